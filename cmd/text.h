@@ -48,7 +48,4 @@ bool text_add_json(struct text *text, const void *data, size_t size, size_t maxi
  * year 9999 is shown as the last millisecond of that year. */
 void text_add_time(struct text *text, uint64_t time_ms);
 
-/* Whether data[size] is valid UTF-8 (RFC 3629). */
-bool text_is_utf8(const void *data, size_t size);
-
 #endif

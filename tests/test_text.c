@@ -1,4 +1,5 @@
 #include "cmd/text.h"
+#include "gossip/base/utf8.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -74,7 +75,7 @@ static void test_no_byte_steers(void **state)
 
             text_add_escaped(&terminal, bytes, 2, TEXT_ESCAPE_TERMINAL);
             text_add_escaped(&ascii, bytes, 2, TEXT_ESCAPE_ASCII);
-            assert_true(text_is_utf8(terminal.data, terminal.size));
+            assert_true(utf8_is_valid(terminal.data, terminal.size));
             for (size_t i = 0; i < terminal.size; i++)
                 assert_true((uint8_t)terminal.data[i] >= ' ' && terminal.data[i] != 0x7f);
             for (size_t i = 0; i < ascii.size; i++)

@@ -5,6 +5,7 @@
 #include <sys/utsname.h>
 
 #include "gossip/gossip.h"
+#include "gossip/base/utf8.h"
 
 static const char *const kind_names[JOURNAL_KINDS] = {
     [JOURNAL_DONE] = "done",           [JOURNAL_ASKED] = "asked",
@@ -14,17 +15,6 @@ static const char *const kind_names[JOURNAL_KINDS] = {
     [JOURNAL_TRAFFIC] = "traffic",     [JOURNAL_NOTICE] = "notice",
     [JOURNAL_CHECKED] = "checked",
 };
-
-/* Decodes the character at `at`, which is valid UTF-8; returns its length in bytes. */
-static size_t decode(const unsigned char *at, uint32_t *ret_point)
-{
-    size_t length = *at < 0x80 ? 1 : *at < 0xe0 ? 2 : *at < 0xf0 ? 3 : 4;
-
-    *ret_point = length == 1 ? *at : *at & (0x7fU >> length);
-    for (size_t i = 1; i < length; i++)
-        *ret_point = *ret_point << 6 | (at[i] & 0x3f);
-    return length;
-}
 
 /* Escapes everything but printable ASCII. */
 static void add_string(struct text *text, const char *string, size_t size)
@@ -36,7 +26,7 @@ static void add_string(struct text *text, const char *string, size_t size)
     while (at < end) {
         uint32_t point;
 
-        at += decode(at, &point);
+        at += utf8_decode(at, (size_t)(end - at), &point);
         if (point == '"' || point == '\\')
             text_print(text, "\\%c", (char)point);
         else if (point >= ' ' && point < 0x7f)
@@ -52,7 +42,7 @@ static void add_string(struct text *text, const char *string, size_t size)
 static void add_name(struct text *text, const char *key, const char *value)
 {
     text_print(text, ",\"%s\":", key);
-    if (text_is_utf8(value, strlen(value)))
+    if (utf8_is_valid(value, strlen(value)))
         add_string(text, value, strlen(value));
     else
         text_add(text, "null"); /* It may be the name of a file. */
@@ -85,7 +75,7 @@ static void add_clock(const struct report *report, const struct counts *clock, s
 
 static void add_payload(const struct journal_event *event, struct text *text)
 {
-    if (text_is_utf8(event->text, event->size)) {
+    if (utf8_is_valid(event->text, event->size)) {
         text_add(text, ",\"data\":");
         add_string(text, event->text, event->size);
         return;
@@ -176,7 +166,7 @@ static void add_witness(const struct text *witness, struct text *text)
         size_t length = strcspn(line, "\n");
 
         text_add(text, any ? "," : "");
-        if (text_is_utf8(line, length))
+        if (utf8_is_valid(line, length))
             add_string(text, line, length);
         else
             text_add(text, "null");

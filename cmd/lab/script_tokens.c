@@ -9,6 +9,7 @@
 #include "cmd/lab/allocate.h"
 #include "cmd/text.h"
 #include "gossip/base/hex.h"
+#include "gossip/base/utf8.h"
 
 enum { TOKEN_SHOWN_MAX = 40 };
 
@@ -187,7 +188,7 @@ void reader_next_line(struct reader *reader)
             return;
         }
     }
-    if (!text_is_utf8(at, (size_t)(end - at))) {
+    if (!utf8_is_valid(at, (size_t)(end - at))) {
         reader_fail(reader, "found bytes that are not UTF-8, expected text");
         return;
     }

@@ -8,6 +8,7 @@
 #include "gossip/gossip.h"
 #include "gossip/limits.h"
 #include "gossip/base/array.h"
+#include "gossip/base/utf8.h"
 
 enum {
     NAME_LENGTH_MAX = GOSSIP_VCLOCK_NAME_MAX - 1, /* Without its NUL. */
@@ -29,48 +30,6 @@ static bool is_digit(uint8_t byte)
 static bool is_plain(uint8_t byte)
 {
     return !is_control(byte) && strchr(" ,:{}", byte) == NULL;
-}
-
-static bool in_range(uint8_t byte, uint8_t first, uint8_t last)
-{
-    return byte >= first && byte <= last;
-}
-
-/* Size of the UTF-8 sequence at the start of data, 1 to 4; 0 if it is invalid (RFC 3629, 4). */
-static size_t utf8_sequence(const uint8_t *data, size_t size)
-{
-    /* Limits of the second byte. Later bytes may be 0x80 to 0xbf. */
-    uint8_t second_first = 0x80;
-    uint8_t second_last = 0xbf;
-    size_t length;
-
-    if (size == 0)
-        return 0;
-    if (data[0] < 0x80)
-        return 1;
-    if (in_range(data[0], 0xc2, 0xdf))
-        length = 2;
-    else if (in_range(data[0], 0xe0, 0xef))
-        length = 3;
-    else if (in_range(data[0], 0xf0, 0xf4))
-        length = 4;
-    else
-        return 0;
-    if (data[0] == 0xe0)
-        second_first = 0xa0; /* Below this, the form is overlong. */
-    else if (data[0] == 0xed)
-        second_last = 0x9f; /* Above this, it is a surrogate. */
-    else if (data[0] == 0xf0)
-        second_first = 0x90;
-    else if (data[0] == 0xf4)
-        second_last = 0x8f; /* Above this, it is past U+10FFFF. */
-    if (size < length || !in_range(data[1], second_first, second_last))
-        return 0;
-    for (size_t i = 2; i < length; i++) {
-        if (!in_range(data[i], 0x80, 0xbf))
-            return 0;
-    }
-    return length;
 }
 
 /* Writing. */
@@ -114,7 +73,8 @@ static bool fits_json(const struct named *named)
     size_t offset = 0;
 
     while (offset < named->length) {
-        size_t size = utf8_sequence(data + offset, named->length - offset);
+        uint32_t point;
+        size_t size = utf8_decode(data + offset, named->length - offset, &point);
 
         if (size == 0)
             return false;
@@ -471,7 +431,8 @@ static int parse_character(struct parser *parser, uint8_t ret_bytes[4], size_t *
     int error;
 
     if (!take(parser, '\\')) {
-        size_t size = utf8_sequence(parser->data + start, parser->size - start);
+        uint32_t point;
+        size_t size = utf8_decode(parser->data + start, parser->size - start, &point);
 
         if (size == 0 || parser->data[start] < 0x20)
             return GOSSIP_ERR_INVALID;

@@ -1,0 +1,58 @@
+/*
+ * Tokens: a set of events as one short word for shells and URLs, which other nodes of the cluster
+ * can check. docs/protocol.md, "Tokens", shows the bytes.
+ */
+#ifndef GOSSIP_TOKEN_H
+#define GOSSIP_TOKEN_H
+
+#include "gossip/gossip.h"
+
+enum { TOKEN_ID_SIZE = 8, TOKEN_HEAD_SIZE = 4 };
+
+/* The first letter of a token. */
+enum token_kind {
+    TOKEN_CURSOR = 'c',  /* A clock: the last event of each author that counts as seen. */
+    TOKEN_CONTEXT = 'v', /* The values and deletes of one key. An author can have several. */
+};
+
+/* An event. */
+struct token_entry {
+    uint8_t id[TOKEN_ID_SIZE];     /* The first bytes of the author's id. */
+    uint8_t head[TOKEN_HEAD_SIZE]; /* The first bytes of the event's hash; zero: not known. */
+    uint64_t seq;                  /* 1 or more. */
+};
+
+struct token {
+    struct token_entry *entries; /* Sorted by id and seq. A cursor has each id once. */
+    size_t count;
+};
+
+/* Why a text was refused. */
+enum token_fault {
+    TOKEN_SOUND,
+    TOKEN_OTHER_KIND, /* It does not begin like a token of this kind. */
+    TOKEN_NEWER,
+    TOKEN_ALTERED,
+    TOKEN_OTHER_CLUSTER,
+    TOKEN_MALFORMED, /* Its checksum fits, but no node writes such entries. */
+};
+
+/* Returns a token, the caller's to free; NULL without memory. Sorts entries. A cursor leaves out
+ * authors whose ids have the same first bytes. */
+char *token_encode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE],
+                   struct token_entry *entries, size_t count);
+
+/* Reads a token, also one with blanks or line ends around it. The caller clears *ret_token. INVALID
+ * (damaged, or not a token), FOREIGN (another cluster or a newer version), NOMEM. *ret_fault,
+ * unless NULL, is always written. */
+int token_decode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE], const char *text,
+                 struct token *ret_token, enum token_fault *ret_fault);
+void token_clear(struct token *token);
+
+/* Finds the entry of the author with this id in a cursor; NULL if there is none. */
+const struct token_entry *token_find(const struct token *token, const uint8_t id[GOSSIP_ID_SIZE]);
+
+/* Whether entry can mean an event with this hash. */
+bool token_entry_fits(const struct token_entry *entry, const uint8_t hash[GOSSIP_HASH_SIZE]);
+
+#endif
