@@ -40,6 +40,8 @@ enum exit_code exit_for(int error)
     case GOSSIP_ERR_PRUNED:
     case GOSSIP_ERR_OBSERVER:
     case GOSSIP_ERR_STOPPED:
+    case GOSSIP_ERR_INDEXING:
+    case GOSSIP_ERR_STALE:
         return EXIT_NO;
     }
     return EXIT_NO;

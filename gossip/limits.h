@@ -109,6 +109,10 @@ enum gossip_limit {
     GOSSIP_FANOUT_MAX = 3,
 
     GOSSIP_ONCE_MAX = 64, /* Bytes of the key of an event that is written once. */
+
+    /* Values. Nodes with other numbers would show other values. */
+    GOSSIP_VALUE_KEY_MAX = 256, /* Bytes of the key of a value. */
+    GOSSIP_BESIDE_MAX = 64,     /* Events that one put or delete can name as not seen. */
 };
 
 /* Bytes of the hash by which a store finds an event that is written once. Local. */

@@ -231,6 +231,47 @@ struct gossip_store {
     const struct gossip_store_ops *ops;
 };
 
+/* A table: sorted entries beside the records of a store. A node keeps its index of keys there, so
+ * only a node with a table can read and write values (values.h). Defined below. */
+struct gossip_table;
+
+/* An entry of a table. This struct never grows. */
+struct gossip_entry {
+    uint32_t space;     /* Each space has its own keys. */
+    const uint8_t *key; /* 1 to 512 bytes. */
+    size_t key_size;
+    const uint8_t *value; /* Up to 64 KiB. NULL in a save: the entry is removed. */
+    size_t value_size;
+};
+
+/* Called once for each entry. A result other than 0 ends the call, which returns it. */
+typedef int gossip_entry_visit(void *context, const struct gossip_entry *entry);
+
+/* Functions of a table. Errors and visits are as for its store, whose explain() tells more. A table
+ * may be older than the store's records, or empty, but never newer: back up and restore both
+ * together. */
+struct gossip_table_ops {
+    size_t size; /* sizeof(struct gossip_table_ops) */
+
+    /* Saves all entries in this order, or none. Each replaces the one with its space and key. FULL:
+     * no room; nothing has changed. */
+    int (*save)(struct gossip_table *table, const struct gossip_entry *entries, size_t count);
+
+    /* Shows the entries of a space whose keys are not less than from, ascending byte by byte. from
+     * is never NULL, and may be empty. */
+    int (*scan)(struct gossip_table *table, uint32_t space, const uint8_t *from, size_t from_size,
+                gossip_entry_visit *visit, void *context);
+};
+
+/* An implementation embeds this, and passes it as gossip_options.table. */
+struct gossip_table {
+    const struct gossip_table_ops *ops;
+};
+
+/* The table of an SQLite or memory store, also through wrappers, which do not see its calls. Lent
+ * until the store is closed. NULL for any other store. */
+struct gossip_table *gossip_store_table(struct gossip_store *store);
+
 /* Whether gossip_sqlite_open() makes a store. */
 enum gossip_sqlite_mode {
     GOSSIP_SQLITE_CREATE, /* The file must not exist; it is made, mode 0600. EXISTS. */

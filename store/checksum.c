@@ -75,6 +75,17 @@ int64_t checksum_context(uint64_t delivery, const void *context, size_t context_
         (const struct gossip_piece[]){{start.bytes, start.size}, {context, context_size}}, 2);
 }
 
+int64_t checksum_entry(const struct gossip_entry *entry)
+{
+    uint8_t space[NUMBER_SIZE];
+
+    put_fixed(space, entry->space, sizeof(space));
+    return new_checksum((const struct gossip_piece[]){{space, sizeof(space)},
+                                                      {entry->key, entry->key_size},
+                                                      {entry->value, entry->value_size}},
+                        3);
+}
+
 bool checksum_fits_event(int64_t checksum, uint64_t delivery, uint32_t author, uint64_t seq,
                          const void *hash_seal, size_t hash_seal_size, const void *body,
                          size_t body_size)

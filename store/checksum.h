@@ -5,6 +5,8 @@
 #ifndef GOSSIP_STORE_CHECKSUM_H
 #define GOSSIP_STORE_CHECKSUM_H
 
+#include "gossip/store.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -15,6 +17,9 @@ int64_t checksum_event(uint64_t delivery, uint32_t author, uint64_t seq, const v
 
 /* The checksum of a row of table contexts. */
 int64_t checksum_context(uint64_t delivery, const void *context, size_t context_size);
+
+/* The checksum of a row of table entries. */
+int64_t checksum_entry(const struct gossip_entry *entry);
 
 /* Whether the stored checksum fits the row. Checksums of table version 3 are accepted too. */
 bool checksum_fits_event(int64_t checksum, uint64_t delivery, uint32_t author, uint64_t seq,

@@ -61,6 +61,6 @@ int gossip_logging_open(struct gossip_store *inner, gossip_store_log *log, void 
     wrapper_start(&store->wrapper, inner, around);
     store->log = log;
     store->context = context;
-    *ret_store = &store->wrapper.base;
+    *ret_store = &store->wrapper.builtin.base;
     return GOSSIP_OK;
 }

@@ -6,8 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "gossip/base/builtin_store.h"
 #include "gossip/gossip.h"
 #include "store/explanation.h"
+#include "store/memory_table.h"
 #include "store/record.h"
 
 enum {
@@ -34,7 +36,8 @@ struct author_events {
 };
 
 struct memory_store {
-    struct gossip_store base;
+    struct builtin_store builtin;
+    struct memory_table entries;
     struct table tables[KINDS];    /* By enum gossip_record_kind. */
     struct table onces;            /* Events that have a once, by once and delivery. */
     struct author_events **events; /* By author, ascending. */
@@ -377,11 +380,9 @@ static int put(struct memory_store *store, const struct gossip_record *record,
     return GOSSIP_OK;
 }
 
-static int save_all(struct memory_store *store, const struct gossip_record *records, size_t count,
-                    memory_store_commit *commit, void *context)
+int memory_store_check_process(struct gossip_store *base)
 {
-    struct changes changes = {NULL, 0};
-    int error = GOSSIP_OK;
+    struct memory_store *store = (struct memory_store *)base;
 
     assert(!store->busy);
     if (store->process != getpid()) {
@@ -390,8 +391,17 @@ static int save_all(struct memory_store *store, const struct gossip_record *reco
                         (long)store->process);
         return GOSSIP_ERR_CHILD;
     }
-    if (count == 0)
-        return GOSSIP_OK;
+    return GOSSIP_OK;
+}
+
+static int save_all(struct memory_store *store, const struct gossip_record *records, size_t count,
+                    memory_store_commit *commit, void *context)
+{
+    struct changes changes = {NULL, 0};
+    int error = memory_store_check_process(&store->builtin.base);
+
+    if (error < 0 || count == 0)
+        return error;
     if (may_allocate(store))
         changes.items = calloc(count, TABLES_CHANGED * sizeof(struct change));
     if (changes.items == NULL)
@@ -529,6 +539,7 @@ static void memory_close(struct gossip_store *base)
         free(store->events[i]);
     }
     free(store->events);
+    memory_table_clear(&store->entries);
     clear_table(&store->onces);
     for (size_t kind = 0; kind < KINDS; kind++)
         clear_table(&store->tables[kind]);
@@ -543,7 +554,7 @@ static const struct gossip_store_ops memory_ops = {
     .follow = memory_follow,
     .has = memory_has,
     .find_once = memory_find_once,
-    .explain = memory_explain,
+    .explain = builtin_store_explain,
     .close = memory_close,
 };
 
@@ -566,7 +577,8 @@ int gossip_memory_open(struct gossip_store **ret_store)
 
     if (store == NULL)
         return GOSSIP_ERR_NOMEM;
-    store->base.ops = &memory_ops;
+    store->builtin = (struct builtin_store){{&memory_ops}, &store->entries.base, memory_explain};
+    memory_table_start(&store->entries, &store->builtin.base, &store->explanation);
     store->allocations_left = SIZE_MAX;
     store->onces.compare = compare_onces;
     for (size_t kind = 0; kind < KINDS; kind++) {
@@ -574,6 +586,6 @@ int gossip_memory_open(struct gossip_store **ret_store)
         store->tables[kind].owns = true;
     }
     store->process = getpid();
-    *ret_store = &store->base;
+    *ret_store = &store->builtin.base;
     return GOSSIP_OK;
 }

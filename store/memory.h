@@ -9,6 +9,9 @@
 
 #include <stddef.h>
 
+/* Before a save: OK, or CHILD if this process is a child of the one that has opened the store. */
+int memory_store_check_process(struct gossip_store *store);
+
 /* For tests: after count more allocations all others fail. SIZE_MAX: no limit. */
 void memory_store_limit_allocations(struct gossip_store *store, size_t count);
 

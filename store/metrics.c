@@ -57,7 +57,7 @@ int gossip_metrics_open(struct gossip_store *inner, gossip_store_clock *clock, v
     wrapper_start(&store->wrapper, inner, around);
     store->clock = clock;
     store->context = context;
-    *ret_store = &store->wrapper.base;
+    *ret_store = &store->wrapper.builtin.base;
     return GOSSIP_OK;
 }
 

@@ -58,6 +58,15 @@ static const struct migration own_steps[] = {
      "                                   -- negative: as version 3 computed it.\n"
      ") STRICT' WHERE name = 'events';\n"
      "PRAGMA writable_schema = RESET"},
+    /* The table begins empty. The node fills it while it runs. */
+    {4, "CREATE TABLE entries (\n"
+        "    -- What the node computes from its events: the index of keys. Local, unsigned.\n"
+        "    space INTEGER NOT NULL,\n"
+        "    key BLOB NOT NULL,\n"
+        "    value BLOB NOT NULL,\n"
+        "    checksum INTEGER NOT NULL,\n"
+        "    PRIMARY KEY (space, key)\n"
+        ") STRICT"},
 };
 enum { OWN_STEPS = sizeof(own_steps) / sizeof(own_steps[0]) };
 

@@ -54,6 +54,6 @@ int gossip_retry_open(struct gossip_store *inner, const struct gossip_retry_opti
         return GOSSIP_ERR_NOMEM;
     wrapper_start(&store->wrapper, inner, around);
     store->options = options;
-    *ret_store = &store->wrapper.base;
+    *ret_store = &store->wrapper.builtin.base;
     return GOSSIP_OK;
 }

@@ -79,6 +79,16 @@ const struct schema_object schema_objects[] = {
      "    address TEXT NOT NULL          -- 192.0.2.1:7000 or [2001:db8::1]:7000\n"
      ") STRICT, WITHOUT ROWID"},
 
+    {"table", "entries",
+     "CREATE TABLE entries (\n"
+     "    -- What the node computes from its events: the index of keys. Local, unsigned.\n"
+     "    space INTEGER NOT NULL,\n"
+     "    key BLOB NOT NULL,\n"
+     "    value BLOB NOT NULL,\n"
+     "    checksum INTEGER NOT NULL,\n"
+     "    PRIMARY KEY (space, key)\n"
+     ") STRICT"},
+
     {"view", "clock",
      "CREATE VIEW clock AS\n"
      "    -- For people: the vector clock.\n"

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/builtin_store.h"
 #include "gossip/format/fingerprint.h"
 #include "gossip/gossip.h"
 #include "store/explanation.h"
@@ -15,7 +16,8 @@
 #include "store/sqlite_rows.h"
 
 struct sqlite_store {
-    struct gossip_store base;
+    struct builtin_store builtin;
+    struct gossip_table table;
     struct sqlite_database database;
     struct sqlite_rows *rows; /* NULL until the database is open. */
     int lock;                 /* From files->ops->lock(), or -1. */
@@ -66,9 +68,9 @@ static int sqlite_load(struct gossip_store *base, gossip_record_visit *visit, vo
     return sqlite_rows_load(store->rows, show, &(struct shown){visit, context});
 }
 
-static int sqlite_save(struct gossip_store *base, const struct gossip_record *records, size_t count)
+static int save(struct sqlite_store *store, const struct gossip_record *records, size_t count,
+                const struct gossip_entry *entries, size_t entry_count)
 {
-    struct sqlite_store *store = (struct sqlite_store *)base;
     int error;
 
     assert(!store->database.busy);
@@ -79,10 +81,15 @@ static int sqlite_save(struct gossip_store *base, const struct gossip_record *re
         return store->database.failure;
     store->is_used = true;
     error = sqlite_file_renew(&store->database);
-    if (error < 0 || count == 0)
+    if (error < 0 || count + entry_count == 0)
         return error;
-    error = sqlite_rows_save(store->rows, records, count);
+    error = sqlite_rows_save(store->rows, records, count, entries, entry_count);
     return error < 0 ? error : sqlite_database_checkpoint(&store->database);
+}
+
+static int sqlite_save(struct gossip_store *base, const struct gossip_record *records, size_t count)
+{
+    return save((struct sqlite_store *)base, records, count, NULL, 0);
 }
 
 static int sqlite_read(struct gossip_store *base, uint32_t author, uint64_t first, uint64_t last,
@@ -107,6 +114,25 @@ static int sqlite_has(struct gossip_store *base, uint32_t author, uint64_t seq)
 {
     return sqlite_rows_has(use(base), author, seq);
 }
+
+static struct sqlite_store *store_of(struct gossip_table *table)
+{
+    return (struct sqlite_store *)((char *)table - offsetof(struct sqlite_store, table));
+}
+
+static int table_save(struct gossip_table *table, const struct gossip_entry *entries, size_t count)
+{
+    return save(store_of(table), NULL, 0, entries, count);
+}
+
+static int table_scan(struct gossip_table *table, uint32_t space, const uint8_t *from,
+                      size_t from_size, gossip_entry_visit *visit, void *context)
+{
+    return sqlite_rows_scan(use(&store_of(table)->builtin.base), space, from, from_size, visit,
+                            context);
+}
+
+static const struct gossip_table_ops table_ops = {sizeof(table_ops), table_save, table_scan};
 
 /* ---- What stands beside the file. ---- */
 
@@ -355,7 +381,7 @@ static const struct gossip_store_ops sqlite_ops = {
     .backup_begin = sqlite_backup_start,
     .backup_step = sqlite_backup_go_on,
     .backup_end = sqlite_backup_stop,
-    .explain = sqlite_explain,
+    .explain = builtin_store_explain,
     .close = sqlite_close,
 };
 
@@ -387,7 +413,8 @@ int sqlite_store_open(struct file_system *files, const char *path, enum gossip_s
     int error = store == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 
     if (error == GOSSIP_OK) {
-        store->base.ops = &sqlite_ops;
+        store->builtin = (struct builtin_store){{&sqlite_ops}, &store->table, sqlite_explain};
+        store->table.ops = &table_ops;
         store->lock = -1;
         error = sqlite_database_begin(&store->database, files);
     }
@@ -414,7 +441,7 @@ int sqlite_store_open(struct file_system *files, const char *path, enum gossip_s
         }
     }
     if (error == GOSSIP_OK) {
-        *ret_store = &store->base;
+        *ret_store = &store->builtin.base;
         return GOSSIP_OK;
     }
     if (ret_explanation != NULL && size > 0)

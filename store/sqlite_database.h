@@ -89,4 +89,7 @@ int sqlite_database_failed(struct sqlite_database *database, enum sqlite_phase p
 int sqlite_database_failed_with(struct sqlite_database *database, enum sqlite_phase phase, int code,
                                 int system_error);
 
+/* Explains how a row of a table is damaged. Sets failure and returns DAMAGED. */
+int sqlite_database_damaged(struct sqlite_database *database, const char *table, const char *how);
+
 #endif

@@ -11,6 +11,7 @@
 #include "gossip/gossip.h"
 #include "store/checksum.h"
 #include "store/record.h"
+#include "store/sqlite_entries.h"
 
 enum statement {
     BEGIN,
@@ -93,6 +94,7 @@ struct sqlite_rows {
     pid_t process; /* The process that opened the database. */
     struct sqlite_database *database;
     sqlite3_stmt *statements[STATEMENTS];
+    struct sqlite_entries entries;
     uint64_t last_delivery; /* The last one committed. */
 };
 
@@ -253,18 +255,9 @@ static const struct {
     [GOSSIP_RECORD_PEER] = {read_peer, "peers"},
 };
 
-static int damaged(struct sqlite_rows *rows, const char *table, const char *how)
-{
-    explanation_set(&rows->database->explanation, "%s: a row of table %s %s; %s",
-                    rows->database->path, table, how,
-                    sqlite_advice(PHASE_READING, GOSSIP_ERR_DAMAGED));
-    rows->database->failure = GOSSIP_ERR_DAMAGED;
-    return GOSSIP_ERR_DAMAGED;
-}
-
 static int damaged_row(struct sqlite_rows *rows, const char *table)
 {
-    return damaged(rows, table, "is not of the form it must have");
+    return sqlite_database_damaged(rows->database, table, "is not of the form it must have");
 }
 
 /* Notes that bits of an event have flipped. The event is shown all the same, marked as damaged, so
@@ -646,7 +639,8 @@ int sqlite_rows_check_process(struct sqlite_rows *rows)
     return rows->process != getpid() ? refuse_child(rows) : GOSSIP_OK;
 }
 
-int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_record *records, size_t count)
+int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_record *records, size_t count,
+                     const struct gossip_entry *entries, size_t entry_count)
 {
     uint64_t last_delivery = rows->last_delivery;
     int error = GOSSIP_OK;
@@ -662,6 +656,8 @@ int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_record *recor
         error = sqlite_database_failed(rows->database, PHASE_SAVING, code);
     for (size_t i = 0; i < count && error == GOSSIP_OK; i++)
         error = put_record(rows, &records[i], &last_delivery);
+    for (size_t i = 0; i < entry_count && error == GOSSIP_OK; i++)
+        error = sqlite_entries_put(&rows->entries, &entries[i]);
     if (error == GOSSIP_OK) {
         code = run_statement(rows, COMMIT);
         if (code != SQLITE_OK)
@@ -732,7 +728,8 @@ int sqlite_rows_check(struct sqlite_rows *rows, size_t *part, size_t bytes)
         if (error < 0)
             return error;
     }
-    return *part == sizeof(parts) / sizeof(parts[0]);
+    return *part < sizeof(parts) / sizeof(parts[0]) ? 0
+                                                    : sqlite_entries_check(&rows->entries, bytes);
 }
 
 int sqlite_rows_read(struct sqlite_rows *rows, uint32_t author, uint64_t first, uint64_t last,
@@ -792,6 +789,15 @@ int sqlite_rows_find_once(struct sqlite_rows *rows, const uint8_t *once, gossip_
     return show_rows(rows, binder.statement, GOSSIP_RECORD_EVENT, visit, context);
 }
 
+int sqlite_rows_scan(struct sqlite_rows *rows, uint32_t space, const uint8_t *from,
+                     size_t from_size, gossip_entry_visit *visit, void *context)
+{
+    assert(!rows->database->busy);
+    if (rows->process != getpid())
+        return refuse_child(rows);
+    return sqlite_entries_scan(&rows->entries, space, from, from_size, visit, context);
+}
+
 int sqlite_rows_has(struct sqlite_rows *rows, uint32_t author, uint64_t seq)
 {
     struct binder binder;
@@ -828,7 +834,8 @@ static int read_last_delivery(struct sqlite_rows *rows)
     /* Otherwise the next new event would get the context of a missing one. */
     else if (sqlite3_column_type(statement, 1) != SQLITE_NULL &&
              (!column_counter(statement, 1, &last_context) || last_context > rows->last_delivery))
-        error = damaged(rows, "contexts", "is of an event that is not there");
+        error =
+            sqlite_database_damaged(rows->database, "contexts", "is of an event that is not there");
     finish(statement);
     return error;
 }
@@ -854,6 +861,7 @@ int sqlite_rows_prepare(struct sqlite_database *database, struct sqlite_rows **r
         return GOSSIP_ERR_NOMEM;
     rows->process = getpid();
     rows->database = database;
+    rows->entries.database = database;
     error = prepare_statements(rows);
     if (error == GOSSIP_OK)
         error = read_last_delivery(rows);
@@ -877,5 +885,7 @@ void sqlite_rows_free(struct sqlite_rows *rows)
     }
     for (size_t i = 0; i < STATEMENTS && rows->database->db != NULL; i++)
         sqlite3_finalize(rows->statements[i]);
+    if (rows->database->db != NULL)
+        sqlite_entries_clear(&rows->entries);
     free(rows);
 }

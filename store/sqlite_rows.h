@@ -25,13 +25,16 @@ void sqlite_rows_free(struct sqlite_rows *rows);
 /* Like the operations of gossip/store.h. No visit may be running. CHILD: another process opened the
  * store, and this one is its child. */
 int sqlite_rows_load(struct sqlite_rows *rows, gossip_record_visit *visit, void *context);
-int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_record *records, size_t count);
+int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_record *records, size_t count,
+                     const struct gossip_entry *entries, size_t entry_count);
 int sqlite_rows_read(struct sqlite_rows *rows, uint32_t author, uint64_t first, uint64_t last,
                      gossip_record_visit *visit, void *context);
 int sqlite_rows_follow(struct sqlite_rows *rows, uint64_t after, gossip_record_visit *visit,
                        void *context);
 int sqlite_rows_find_once(struct sqlite_rows *rows, const uint8_t *once, gossip_record_visit *visit,
                           void *context);
+int sqlite_rows_scan(struct sqlite_rows *rows, uint32_t space, const uint8_t *from,
+                     size_t from_size, gossip_entry_visit *visit, void *context);
 
 /* Reads about so many more bytes of all rows, to check them as they are checked when they are
  * shown. *part is 0 at first. Returns 1 when all rows are checked. DAMAGED, IO, NOMEM. */

@@ -242,11 +242,12 @@ void wrapper_start(struct wrapper *wrapper, struct gossip_store *inner, wrapper_
     *wrapper = (struct wrapper){.ops = {.abilities = abilities,
                                         .load = wrapped_load,
                                         .save = wrapped_save,
-                                        .explain = wrapped_explain,
+                                        .explain = builtin_store_explain,
                                         .close = wrapped_close},
                                 .inner = inner,
                                 .around = around};
-    wrapper->base.ops = &wrapper->ops;
+    wrapper->builtin =
+        (struct builtin_store){{&wrapper->ops}, gossip_store_table(inner), wrapped_explain};
     if (abilities & GOSSIP_STORE_EVENTS) {
         wrapper->ops.read = wrapped_read;
         wrapper->ops.follow = wrapped_follow;

@@ -5,7 +5,7 @@
 #ifndef GOSSIP_STORE_WRAPPER_H
 #define GOSSIP_STORE_WRAPPER_H
 
-#include "gossip/store.h"
+#include "gossip/base/builtin_store.h"
 
 /* A call with its arguments. kind tells which of them are set. */
 struct store_call {
@@ -40,7 +40,7 @@ typedef int wrapper_around(struct wrapper *wrapper, struct store_call *call);
 
 /* A wrapper embeds this as its first member. */
 struct wrapper {
-    struct gossip_store base;
+    struct builtin_store builtin;
     struct gossip_store_ops ops; /* NULL for what the inner store cannot do. */
     struct gossip_store *inner;
     wrapper_around *around;

@@ -17,7 +17,7 @@ from pathlib import Path
 
 import readme
 
-HEADERS = {"gossip.h", "limits.h", "mailbox.h", "store.h", "transport.h", "vclock.h"}
+HEADERS = {"gossip.h", "limits.h", "mailbox.h", "store.h", "transport.h", "values.h", "vclock.h"}
 # What people read and shells complete by, which may be any number of files.
 SHARED = re.compile(r"share/(man|bash-completion|zsh|fish|doc)/.+")
 EXAMPLES = ["cart.c", "chat.c", "embed.c", "embed_thread.c", "order_states.c", "store_custom.c"]

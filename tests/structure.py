@@ -24,13 +24,15 @@ ARROWS = {
     "examples": {"gossip"},
     "tests": {"gossip", "transport", "store", "cmd", "tests"},
 }
-PUBLIC_HEADERS = ["gossip.h", "limits.h", "mailbox.h", "store.h", "transport.h", "vclock.h"]
+PUBLIC_HEADERS = ["gossip.h", "limits.h", "mailbox.h", "store.h", "transport.h", "values.h",
+                  "vclock.h"]
 
 LINES_MAX = 900
 
 # The rooms of gossip/, from the lowest to the highest: no function calls one of a higher room. What
 # stands in gossip/ itself, the node, is a room too.
-ROOMS = ["base", "clocks", "format", "state", "history", "members", "publish", "sync", "", "library"]
+ROOMS = ["base", "clocks", "format", "state", "values", "history", "members", "publish", "sync", "",
+         "library"]
 # Headers that a lower room includes for the structs that they declare.
 DECLARED_ABOVE = {
     "gossip/state/peers.h": {"gossip/sync/spread.h"},
@@ -70,6 +72,7 @@ OTHER_USERS = {
     "cmd/api/http_tcp.c": r"microhttpd\.h",  # Speaks with a TCP port, of less, and with less trust.
     # The owner is sqlite_database.c, which has the connection.
     "store/sqlite_backup.c": r"sqlite3\.h",  # Copies a store by another connection to the copy.
+    "store/sqlite_entries.c": r"sqlite3\.h",  # Has the statements of the table entries.
     "store/sqlite_file.c": r"sqlite3\.h",  # Makes, migrates and judges tables, before there are rows.
     "store/sqlite_rows.c": r"sqlite3\.h",  # Has the statements.
     "store/sqlite_salvage.c": r"sqlite3\.h",  # Reads what no store would open.

@@ -33,7 +33,7 @@ enum { METAS = 40, EVENTS = 12 };
     "ALTER TABLE contexts RENAME TO contexts_3; "                                                  \
     "CREATE TABLE contexts (delivery INTEGER PRIMARY KEY, context BLOB NOT NULL) STRICT; "         \
     "INSERT INTO contexts SELECT delivery, context FROM contexts_3; "                              \
-    "DROP TABLE contexts_3; "                                                                      \
+    "DROP TABLE contexts_3; DROP TABLE entries; "                                                  \
     "CREATE VIEW log AS SELECT delivery, length(hash_seal) > 32 AS sealed FROM events; "
 
 /* Version 0, which never was, had no peers, and its meta table another name. */
@@ -53,9 +53,11 @@ static const char *sql_of(const char *name)
 static char to_version_2[1024];
 static char to_version_3[8192];
 static char to_version_4[2048];
+static char to_version_5[1024];
+static const char back_to_version_4[] = "DROP TABLE entries; PRAGMA user_version = 4";
 /* Version 3 said less of its checksums. */
 static const char back_to_version_3[] =
-    "PRAGMA writable_schema = ON; "
+    "DROP TABLE entries; PRAGMA writable_schema = ON; "
     "UPDATE sqlite_schema SET sql = replace(sql, ' Not\n                                   "
     "-- negative: as version 3 computed it.\n', '\n') WHERE name = 'events'; "
     "PRAGMA writable_schema = RESET; PRAGMA user_version = 3";
@@ -63,7 +65,7 @@ static const char back_to_version_2[] = TO_VERSION_2 "PRAGMA user_version = 2";
 static const char back_to_version_1[] = TO_VERSION_2 "DROP TABLE onces; PRAGMA user_version = 1";
 
 static const struct migration steps[] = {
-    {0, to_version_1}, {1, to_version_2}, {2, to_version_3}, {3, to_version_4}};
+    {0, to_version_1}, {1, to_version_2}, {2, to_version_3}, {3, to_version_4}, {4, to_version_5}};
 static const struct migration no_way[] = {{0, "DROP TABLE facts; DROP TABLE nothing"},
                                           {1, "DROP TABLE meta; DROP TABLE nothing"},
                                           {2, "DROP TABLE meta; DROP TABLE nothing"},
@@ -277,6 +279,13 @@ static void test_version_3(void **state)
     crash_at_every_operation(back_to_version_3, NULL, 0);
 }
 
+/* Version 4 had no table of entries. */
+static void test_version_4(void **state)
+{
+    (void)state;
+    crash_at_every_operation(back_to_version_4, NULL, 0);
+}
+
 /* What does not come to our tables is refused, and is as it was. */
 static void refuse(const char *more, const struct migration *way, size_t count, int expected,
                    const char *part)
@@ -303,7 +312,8 @@ static void test_refusals(void **state)
     const struct migration too_little[] = {{0, "ALTER TABLE facts RENAME TO meta"},
                                            {1, to_version_2},
                                            {2, to_version_3},
-                                           {3, to_version_4}};
+                                           {3, to_version_4},
+                                           {4, to_version_5}};
     static const struct migration nowhere[] = {{0, ""}};
 
     (void)state;
@@ -312,7 +322,7 @@ static void test_refusals(void **state)
     refuse(NULL, too_little, COUNT(too_little), GOSSIP_ERR_DAMAGED, "is not as it must be");
     refuse(NULL, no_way, COUNT(no_way), GOSSIP_ERR_DAMAGED, "opening failed");
     refuse("CREATE TABLE extra (x)", steps, COUNT(steps), GOSSIP_ERR_FOREIGN, "table extra");
-    refuse("PRAGMA user_version = 5", steps, COUNT(steps), GOSSIP_ERR_FOREIGN, "newer version");
+    refuse("PRAGMA user_version = 6", steps, COUNT(steps), GOSSIP_ERR_FOREIGN, "newer version");
 }
 
 /* There is room to open an old store, but none to commit its new tables. It can be read, and saves
@@ -461,7 +471,7 @@ static int count_sound(void *context, const struct gossip_record *record)
 static int64_t memory_for(uint64_t events)
 {
     static char sql[16384];
-    const struct migration way[] = {{2, sql}, {3, to_version_4}};
+    const struct migration way[] = {{2, sql}, {3, to_version_4}, {4, to_version_5}};
     struct gossip_store *store;
     char directory[64];
     char path[96];
@@ -511,6 +521,7 @@ int main(void)
         cmocka_unit_test(test_version_1),
         cmocka_unit_test(test_version_2),
         cmocka_unit_test(test_version_3),
+        cmocka_unit_test(test_version_4),
         cmocka_unit_test(test_refusals),
         cmocka_unit_test(test_refusal_by_a_node),
         cmocka_unit_test(test_full_disk),
@@ -523,6 +534,7 @@ int main(void)
     snprintf(to_version_2, sizeof(to_version_2), "%s", migration_from(1)->sql);
     snprintf(to_version_3, sizeof(to_version_3), "%s", migration_from(2)->sql);
     snprintf(to_version_4, sizeof(to_version_4), "%s", migration_from(3)->sql);
+    snprintf(to_version_5, sizeof(to_version_5), "%s", migration_from(4)->sql);
     virtual_disk_install(1);
     return cmocka_run_group_tests_name("migration", tests, NULL, NULL);
 }

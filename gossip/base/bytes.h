@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 struct reader {
     const uint8_t *data;
@@ -40,5 +41,13 @@ size_t varint_size(uint64_t value);
 
 void put_fixed(uint8_t *data, uint64_t value, size_t size);
 uint64_t get_fixed(const uint8_t *data, size_t size);
+
+/* Like memcmp() for two sizes: a string comes before the longer ones that begin with it. */
+static inline int bytes_compare(const uint8_t *a, size_t a_size, const uint8_t *b, size_t b_size)
+{
+    int order = memcmp(a, b, a_size < b_size ? a_size : b_size);
+
+    return order != 0 ? order : (a_size > b_size) - (a_size < b_size);
+}
 
 #endif

@@ -39,6 +39,10 @@ const char *gossip_strerror(int error)
         return "its key was evicted from the cluster";
     case GOSSIP_ERR_OBSERVER:
         return "its store keeps no events: this node observes, and publishes none";
+    case GOSSIP_ERR_INDEXING:
+        return "the node is still listing the keys of its events; try again";
+    case GOSSIP_ERR_STALE:
+        return "the key was written too often since it was read; read it again";
     case GOSSIP_ERR_CHILD:
         return "the parent of this process has made it; after fork() make another";
     case GOSSIP_ERR_SET_BACK:

@@ -11,6 +11,7 @@
 #include "gossip/mailbox.h"
 #include "gossip/store.h"
 #include "gossip/transport.h"
+#include "gossip/values.h"
 #include "gossip/vclock.h"
 #pragma GCC visibility pop
 

@@ -42,7 +42,7 @@ bool utf8_is_valid(const void *data, size_t size)
     uint32_t point;
 
     for (size_t i = 0, length; i < size; i += length) {
-        length = utf8_decode(bytes + i, size - i, &point);
+        length = bytes[i] < 0x80 ? 1 : utf8_decode(bytes + i, size - i, &point);
         if (length == 0)
             return false;
     }

@@ -4,14 +4,18 @@
 #include <string.h>
 
 #include "gossip/base/bytes.h"
+#include "gossip/base/utf8.h"
 #include "gossip/clocks/hlc.h"
+#include "gossip/gossip.h"
 
 enum {
+    KEY_FIELD = 1,
     SUPERSEDES_FIELD = 2,
     SUPERSEDES_HASH_FIELD = 1,
     PAYLOAD_FIELD = 3,
     ONCE_FIELD = 4,
-    AHEAD_FIELD = 6, /* Field 5 is reserved for a later version. */
+    BESIDE_FIELD = 5,
+    AHEAD_FIELD = 6,
 };
 
 /* The protobuf encodings of a field's value. */
@@ -352,4 +356,91 @@ void supersedes_field_write(uint8_t ret_bytes[SUPERSEDES_FIELD_SIZE],
     write_varint(&writer, GOSSIP_HASH_SIZE);
     write_bytes(&writer, hash, GOSSIP_HASH_SIZE);
     assert(!writer.failed && writer.size == SUPERSEDES_FIELD_SIZE);
+}
+
+bool key_is_valid(const void *key, size_t size)
+{
+    return size > 0 && size <= GOSSIP_VALUE_KEY_MAX && memchr(key, 0, size) == NULL &&
+           utf8_is_valid(key, size);
+}
+
+size_t key_field_size(const char *key)
+{
+    return bytes_field_size(strlen(key));
+}
+
+void key_field_write(uint8_t *ret_bytes, const char *key)
+{
+    write_bytes_field(ret_bytes, KEY_FIELD, key, strlen(key));
+}
+
+bool key_field_find(const struct frame *frame, const uint8_t **ret_key, size_t *ret_size)
+{
+    const uint8_t *key;
+    size_t size;
+
+    if (frame->kind != GOSSIP_EVENT_APPLICATION ||
+        !find_bytes(frame->fields, frame->fields_size, KEY_FIELD, &key, &size) ||
+        !key_is_valid(key, size))
+        return false;
+    *ret_key = key;
+    *ret_size = size;
+    return true;
+}
+
+bool frame_copy_key(const struct frame *frame, char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
+{
+    const uint8_t *key;
+    size_t size;
+
+    if (!key_field_find(frame, &key, &size))
+        return false;
+    memcpy(ret_key, key, size);
+    ret_key[size] = '\0';
+    return true;
+}
+
+bool frame_has_key(const struct frame *frame, const char *key)
+{
+    const uint8_t *found;
+    size_t size;
+
+    if (!key_field_find(frame, &found, &size))
+        return key[0] == '\0';
+    return size == strlen(key) && memcmp(found, key, size) == 0;
+}
+
+bool beside_names(const struct beside *beside, const uint8_t *hash)
+{
+    for (size_t i = 0; i < beside->count; i++) {
+        if (memcmp(beside->hashes[i], hash, BESIDE_HASH_SIZE) == 0)
+            return true;
+    }
+    return false;
+}
+
+size_t beside_field_size(const struct beside *beside)
+{
+    return beside->count == 0 ? 0 : bytes_field_size(beside->count * BESIDE_HASH_SIZE);
+}
+
+void beside_field_write(uint8_t *ret_bytes, const struct beside *beside)
+{
+    if (beside->count > 0)
+        write_bytes_field(ret_bytes, BESIDE_FIELD, beside->hashes,
+                          beside->count * BESIDE_HASH_SIZE);
+}
+
+void beside_field_find(const struct frame *frame, struct beside *ret_beside)
+{
+    const uint8_t *hashes;
+    size_t size;
+
+    ret_beside->count = 0;
+    if (!find_bytes(frame->fields, frame->fields_size, BESIDE_FIELD, &hashes, &size))
+        return;
+    if (size > sizeof(ret_beside->hashes))
+        size = sizeof(ret_beside->hashes);
+    ret_beside->count = size / BESIDE_HASH_SIZE;
+    memcpy(ret_beside->hashes, hashes, size);
 }

@@ -84,6 +84,39 @@ void once_field_write(uint8_t *ret_bytes, const uint8_t *once, size_t once_size)
  * bytes. */
 bool once_field_find(const struct frame *frame, const uint8_t **ret_once, size_t *ret_size);
 
+/* Whether this can be the key of a value: 1 to GOSSIP_VALUE_KEY_MAX bytes of UTF-8 without NUL. */
+bool key_is_valid(const void *key, size_t size);
+
+/* The field that makes an application event a put or a delete. Written first. */
+size_t key_field_size(const char *key);
+void key_field_write(uint8_t *ret_bytes, const char *key);
+
+/* Find that key: lent from the frame, or copied with a final NUL. They return whether this is an
+ * application event with a valid key. */
+bool key_field_find(const struct frame *frame, const uint8_t **ret_key, size_t *ret_size);
+bool frame_copy_key(const struct frame *frame, char ret_key[GOSSIP_VALUE_KEY_MAX + 1]);
+
+/* Whether the event has this key; with "", whether it has none. */
+bool frame_has_key(const struct frame *frame, const char *key);
+
+enum { BESIDE_HASH_SIZE = 16 };
+
+/* The events that a put or delete does not replace although they are in its context, by the first
+ * bytes of their hashes. */
+struct beside {
+    size_t count;
+    uint8_t hashes[GOSSIP_BESIDE_MAX][BESIDE_HASH_SIZE];
+};
+
+bool beside_names(const struct beside *beside, const uint8_t *hash);
+
+/* Their field. Written after the once key, and only if it names any. */
+size_t beside_field_size(const struct beside *beside);
+void beside_field_write(uint8_t *ret_bytes, const struct beside *beside);
+
+/* Reads it. Bytes past the last whole hash, or past GOSSIP_BESIDE_MAX hashes, mean nothing. */
+void beside_field_find(const struct frame *frame, struct beside *ret_beside);
+
 /* The field for a stamp that is ahead of its author's wall clock: the difference in milliseconds.
  * Written last. Without this field, the stamp has the time of the wall clock. */
 enum { AHEAD_FIELD_MAX = 1 + 10 };

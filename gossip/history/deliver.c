@@ -16,6 +16,7 @@
 #include "gossip/history/issued.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
+#include "gossip/values/key_index.h"
 
 /* At a checkpoint, stores the event's context with it. Call this before the event is delivered. */
 static int add_checkpoint(struct gossip_node *node, const struct author *author,
@@ -109,6 +110,8 @@ int deliver_event(struct gossip_node *node, uint32_t number, const struct chain 
         error = once_note(node, author, frame, &event);
     if (error >= 0 && is_kept)
         error = save_event(node, author, body, body_size, seal, &event);
+    if (error >= 0 && is_kept)
+        error = key_index_note(node, &event, frame);
     if (error >= 0)
         error = gossip_vclock_set(&node->have, number, chain->seq);
     if (error < 0)

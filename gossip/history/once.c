@@ -21,12 +21,25 @@ static bool is_own(const struct gossip_node *node, const struct author *author)
 
 struct search {
     const struct gossip_node *node;
-    const uint8_t *once;
-    size_t once_size;
-    const uint8_t *payload;
-    size_t payload_size;
+    const struct gossip_input *request;
     struct once_event found;
 };
+
+/* Whether an event has the value's key and the payload of a request. */
+static bool is_same(const struct frame *frame, const struct gossip_input *request)
+{
+    const struct publish_terms *terms = request->terms;
+    bool deletes = terms != NULL && terms->deletes;
+    const uint8_t *payload;
+    size_t size;
+
+    if (!frame_has_key(frame, terms == NULL ? "" : terms->key))
+        return false;
+    if (!payload_find(frame, &payload, &size))
+        return deletes;
+    return !deletes && size == request->payload_size &&
+           (size == 0 || memcmp(payload, request->payload, size) == 0);
+}
 
 /* Whether this is the event that we look for; 1 ends the search. Two keys can have the same short
  * hash, so compare the key in the event. */
@@ -44,12 +57,11 @@ static int judge(void *context, const struct gossip_record *record)
         return GOSSIP_ERR_DAMAGED;
     if (!is_own(search->node, authors->items[event->author]) ||
         author_is_contested(authors->items[event->author], event->seq) ||
-        !once_field_find(&frame, &bytes, &size) || size != search->once_size ||
-        memcmp(bytes, search->once, size) != 0)
+        !once_field_find(&frame, &bytes, &size) || size != search->request->once_size ||
+        memcmp(bytes, search->request->once, size) != 0)
         return 0;
     search->found.dot = (struct gossip_dot){event->author, event->seq};
-    search->found.is_same = payload_find(&frame, &bytes, &size) && size == search->payload_size &&
-                            (size == 0 || memcmp(bytes, search->payload, size) == 0);
+    search->found.is_same = is_same(&frame, search->request);
     return 1;
 }
 
@@ -69,18 +81,14 @@ static int search_batch(struct gossip_node *node, const uint8_t *hash, struct se
     return result;
 }
 
-int once_find(struct gossip_node *node, const uint8_t *once, size_t once_size,
-              const uint8_t *payload, size_t payload_size, struct once_event *ret_event)
+int once_find(struct gossip_node *node, const struct gossip_input *request,
+              struct once_event *ret_event)
 {
-    struct search search = {.node = node,
-                            .once = once,
-                            .once_size = once_size,
-                            .payload = payload,
-                            .payload_size = payload_size};
+    struct search search = {.node = node, .request = request};
     uint8_t hash[GOSSIP_ONCE_HASH_SIZE];
     int result;
 
-    hash_key(node, once, once_size, hash);
+    hash_key(node, request->once, request->once_size, hash);
     result = node->store->ops->find_once(node->store, hash, judge, &search);
     if (result == 0)
         result = search_batch(node, hash, &search);

@@ -10,13 +10,13 @@
 /* An own event that was written for a key. */
 struct once_event {
     struct gossip_dot dot;
-    bool is_same; /* It has the payload that was asked about. */
+    bool is_same; /* It has the request's payload, and the same value's key or none. */
 };
 
-/* Finds the first own event, of any epoch, that counts and has the key once. Returns 1, or 0 if
- * there is none. IO, DAMAGED, NOMEM. */
-int once_find(struct gossip_node *node, const uint8_t *once, size_t once_size,
-              const uint8_t *payload, size_t payload_size, struct once_event *ret_event);
+/* Finds the first own event, of any epoch, that counts and has the once key of request. Returns 1,
+ * or 0 if there is none. IO, DAMAGED, NOMEM. */
+int once_find(struct gossip_node *node, const struct gossip_input *request,
+              struct once_event *ret_event);
 
 /* Call this before an event is saved: if it is an own event with a key, the store will find it by
  * that key. NOMEM. */

@@ -114,15 +114,25 @@ static bool is_for_applications(const struct gossip_event *event)
            !event->contested;
 }
 
+static void pass(struct gossip *gossip, const struct gossip_event *event)
+{
+    gossip->after = event->delivery;
+    if (gossip->progress.count > 0)
+        progress_pass(&gossip->progress, event);
+}
+
 int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
 {
     struct gossip_store *store = gossip->options.store;
     int error = check_readable(gossip);
 
+    if (error >= 0 && gossip->progress.count > 0)
+        error = progress_reserve(&gossip->progress, gossip);
     if (error < 0 || !node_keeps_events(gossip->node))
         return error;
     for (;;) {
         struct gossip_event event;
+        bool is_due;
         int found;
 
         if (gossip->after >= gossip->node->delivery)
@@ -133,18 +143,19 @@ int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
         found = event_show(gossip, &gossip->popped, &gossip->clock, &event);
         if (found < 0)
             return found;
-        if (is_for_applications(&event) && !poison_is(gossip, event.hash)) {
+        is_due = is_for_applications(&event) && !progress_has_passed(&gossip->progress, event.dot);
+        if (is_due && !poison_is(gossip, event.hash)) {
             error = consumer_advance(gossip, event.delivery);
             if (error >= 0)
                 error = poison_hand_out(gossip, event.hash);
             if (error < 0)
                 return error; /* The next call shows it. */
-            gossip->after = event.delivery;
+            pass(gossip, &event);
             *ret_event = event;
             return 1;
         }
-        gossip->after = event.delivery;
-        if (is_for_applications(&event))
+        pass(gossip, &event);
+        if (is_due)
             tell_poison(gossip, event.dot);
     }
 }
@@ -179,7 +190,7 @@ uint64_t gossip_stamps_ahead_ms(const struct gossip *gossip)
     return hlc_ms(gossip->node->hlc) - wall_ms;
 }
 
-int gossip_event_get(struct gossip *gossip, struct gossip_dot dot, struct gossip_event *ret_event)
+int event_copy_read(struct gossip *gossip, struct gossip_dot dot, struct event_copy *copy)
 {
     const struct gossip_node *node = gossip->node;
     int found = check_readable(gossip);
@@ -191,10 +202,17 @@ int gossip_event_get(struct gossip *gossip, struct gossip_dot dot, struct gossip
         return GOSSIP_ERR_NOT_FOUND;
     if (dot.seq <= node->authors.items[dot.author]->stored.floor)
         return GOSSIP_ERR_PRUNED;
-    found = events_read(&node->contexts, dot.author, dot.seq, dot.seq, take_one, &gossip->shown);
+    found = events_read(&node->contexts, dot.author, dot.seq, dot.seq, take_one, copy);
     if (found <= 0)
         return found < 0 ? found : GOSSIP_ERR_DAMAGED;
-    return event_show(gossip, &gossip->shown, &gossip->clock, ret_event);
+    return GOSSIP_OK;
+}
+
+int gossip_event_get(struct gossip *gossip, struct gossip_dot dot, struct gossip_event *ret_event)
+{
+    int error = event_copy_read(gossip, dot, &gossip->shown);
+
+    return error < 0 ? error : event_show(gossip, &gossip->shown, &gossip->clock, ret_event);
 }
 
 size_t gossip_author_count(const struct gossip *gossip)

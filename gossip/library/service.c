@@ -12,6 +12,7 @@
 #include "gossip/state/museum.h"
 #include "gossip/base/options.h"
 #include "gossip/library/poison.h"
+#include "gossip/values/key_index.h"
 
 enum {
     RECEIVED_AT_ONCE = 64,
@@ -20,12 +21,11 @@ enum {
     NO_MEMORY_MAX = 3,
     RETRY_MS = 1000,
     RETRY_MAX_MS = 60000,
-    WAITING_MAX = 65536,
-    WAITING_BYTES_MAX = 64 << 20,
     PERIOD_MIN_MS = 10,
     PERIOD_MAX_MS = 60000,
     /* The options of the first version end here. */
     OPTIONS_LEAST = offsetof(struct gossip_options, poison_crashes) + sizeof(uint32_t),
+    TABLE_OPS_LEAST = offsetof(struct gossip_table_ops, scan) + sizeof(void (*)(void)),
 };
 
 static uint64_t now_ms(struct gossip *gossip)
@@ -60,6 +60,8 @@ static int make_node(struct gossip *gossip, uint64_t boot_count)
         .is_read_only = gossip->read_only,
         .alone_after_ms = options->alone_after_ms,
         .budgets = options->budgets,
+        .table = options->table,
+        .index_every = gossip->index_every,
         /* A node that cannot write need not ask its peers before it writes. */
         .has_waited = gossip->has_waited || gossip->is_uncounted,
         .has_dated = gossip->has_dated,
@@ -82,6 +84,8 @@ static int check_options(const struct gossip_options *options)
         options->fanout > GOSSIP_FANOUT_MAX || options->payload_max > GOSSIP_PAYLOAD_MAX ||
         options->choice > GOSSIP_CHOOSE_MOST_RELIABLE)
         return GOSSIP_ERR_INVALID;
+    if (options->table != NULL && options->table->ops->size < TABLE_OPS_LEAST)
+        return GOSSIP_ERR_INVALID;
     for (size_t i = GOSSIP_BUDGETS; i < GOSSIP_BUDGETS_ROOM; i++) {
         if (options->budgets[i] != 0)
             return GOSSIP_ERR_INVALID;
@@ -97,6 +101,8 @@ static int copy_options(struct gossip *gossip, const struct gossip_options *opti
     gossip->options = *options;
     if (gossip->options.crypto == NULL)
         gossip->options.crypto = gossip_crypto_sodium();
+    if (gossip->options.table == NULL)
+        gossip->options.table = gossip_store_table(options->store);
     if (gossip->options.period_ms == 0)
         gossip->options.period_ms = GOSSIP_PERIOD_MS;
     if (gossip->options.payload_max == 0)
@@ -210,7 +216,13 @@ static int start_uncounted(struct gossip *gossip)
     return make_node(gossip, boot);
 }
 
-int gossip_create(const struct gossip_options *given, struct gossip **ret_gossip)
+int gossip_create(const struct gossip_options *options, struct gossip **ret_gossip)
+{
+    return service_create(options, KEY_INDEX_EVERY, ret_gossip);
+}
+
+int service_create(const struct gossip_options *given, size_t index_every,
+                   struct gossip **ret_gossip)
 {
     struct gossip_options options;
     struct gossip *gossip;
@@ -223,6 +235,7 @@ int gossip_create(const struct gossip_options *given, struct gossip **ret_gossip
     gossip = calloc(1, sizeof(*gossip));
     if (gossip == NULL)
         return GOSSIP_ERR_NOMEM;
+    gossip->index_every = index_every;
     error = copy_options(gossip, &options);
     if (error >= 0)
         error = make_node(gossip, 0);
@@ -241,37 +254,6 @@ int gossip_create(const struct gossip_options *given, struct gossip **ret_gossip
     watch_stamps(gossip);
     *ret_gossip = gossip;
     return GOSSIP_OK;
-}
-
-/* Turns the first publication into its result. */
-static void finish_publication(struct gossip *gossip, const struct gossip_result *result)
-{
-    struct publication *publication = gossip->first;
-
-    gossip->first = publication->next;
-    if (gossip->first == NULL)
-        gossip->last = NULL;
-    gossip->waiting--;
-    gossip->waiting_bytes -= publication->size;
-
-    assert(publication->result.ticket == result->ticket);
-    publication->result = *result;
-    publication->next = NULL;
-    if (gossip->last_result == NULL)
-        gossip->first_result = publication;
-    else
-        gossip->last_result->next = publication;
-    gossip->last_result = publication;
-}
-
-static void free_publications(struct publication *first)
-{
-    while (first != NULL) {
-        struct publication *publication = first;
-
-        first = publication->next;
-        free(publication);
-    }
 }
 
 /* Sends the own events that wait for others to go with them. If this fails, peers ask for them
@@ -297,8 +279,8 @@ void gossip_destroy(struct gossip *gossip)
     poison_take_back(gossip); /* If this fails, the event counts as the reason for one more end. */
     poison_clear(gossip);
     gossip_node_destroy(gossip->node);
-    free_publications(gossip->first);
-    free_publications(gossip->first_result);
+    publications_clear(gossip);
+    progress_clear(&gossip->progress);
     event_copy_clear(&gossip->popped);
     event_copy_clear(&gossip->shown);
     gossip_vclock_clear(&gossip->clock);
@@ -313,6 +295,28 @@ int gossip_poll_fd(struct gossip *gossip)
     return transport == NULL ? -1 : transport->ops->poll_fd(transport);
 }
 
+/* A node without a network leaves its store as it is, until it writes an event or reads a value. */
+static bool may_save_index(struct gossip *gossip)
+{
+    if (gossip->read_only ||
+        (gossip->index_retry_ms != 0 && gossip->index_retry_ms > now_ms(gossip)))
+        return false;
+    return gossip->options.transport != NULL || gossip->saved.published > 0 ||
+           key_index_is_wanted(gossip->node);
+}
+
+/* Works on the index of keys for a moment, between two batches. Without room the index stays in
+ * memory; the next batch that has no room tells the user. */
+static int tend_index(struct gossip *gossip)
+{
+    int error = key_index_work(gossip->node, may_save_index(gossip));
+
+    if (error != GOSSIP_ERR_FULL)
+        return error;
+    gossip->index_retry_ms = now_ms(gossip) + RETRY_MAX_MS;
+    return GOSSIP_OK;
+}
+
 int gossip_timeout_ms(struct gossip *gossip)
 {
     uint64_t now = now_ms(gossip);
@@ -320,7 +324,8 @@ int gossip_timeout_ms(struct gossip *gossip)
 
     if (gossip->failed < 0)
         return -1;
-    if ((gossip->next != NULL && gossip_node_may_publish(gossip->node)) || gossip->is_stale)
+    if ((gossip->next != NULL && gossip_node_may_publish(gossip->node)) || gossip->is_stale ||
+        key_index_has_work(gossip->node, may_save_index(gossip)))
         return 0;
     if (gossip->options.transport == NULL)
         deadline = UINT64_MAX; /* There is nobody to ask. */
@@ -331,70 +336,6 @@ int gossip_timeout_ms(struct gossip *gossip)
     if (deadline <= now)
         return 0;
     return deadline - now < 3600000 ? (int)(deadline - now) : 3600000;
-}
-
-static int publish(struct gossip *gossip, const void *data, size_t size, const void *once,
-                   size_t once_size, uint64_t *ret_ticket)
-{
-    struct publication *publication;
-
-    if ((gossip->options.store->ops->abilities & GOSSIP_STORE_EVENTS) == 0)
-        return GOSSIP_ERR_OBSERVER;
-    if (size > gossip->options.payload_max || gossip->waiting == WAITING_MAX ||
-        gossip->waiting_bytes + size > WAITING_BYTES_MAX)
-        return GOSSIP_ERR_LIMIT;
-    publication = malloc(sizeof(*publication) + size + once_size);
-    if (publication == NULL)
-        return GOSSIP_ERR_NOMEM;
-    publication->next = NULL;
-    publication->result = (struct gossip_result){.ticket = ++gossip->ticket};
-    publication->size = size;
-    if (size > 0)
-        memcpy(publication->payload, data, size);
-    publication->once_size = once_size;
-    if (once_size > 0)
-        memcpy(publication->payload + size, once, once_size);
-    if (gossip->last == NULL)
-        gossip->first = publication;
-    else
-        gossip->last->next = publication;
-    gossip->last = publication;
-    if (gossip->next == NULL)
-        gossip->next = publication;
-    gossip->waiting++;
-    gossip->waiting_bytes += size;
-    *ret_ticket = publication->result.ticket;
-    return GOSSIP_OK;
-}
-
-int gossip_publish(struct gossip *gossip, const void *data, size_t size, uint64_t *ret_ticket)
-{
-    return publish(gossip, data, size, NULL, 0, ret_ticket);
-}
-
-int gossip_publish_once(struct gossip *gossip, const void *data, size_t size, const void *once,
-                        size_t once_size, uint64_t *ret_ticket)
-{
-    unsigned abilities = gossip->options.store->ops->abilities;
-
-    if (once_size == 0 || once_size > GOSSIP_ONCE_MAX ||
-        (abilities & (GOSSIP_STORE_EVENTS | GOSSIP_STORE_ONCE)) == GOSSIP_STORE_EVENTS)
-        return GOSSIP_ERR_INVALID;
-    return publish(gossip, data, size, once, once_size, ret_ticket);
-}
-
-int gossip_result_pop(struct gossip *gossip, struct gossip_result *ret_result)
-{
-    struct publication *first = gossip->first_result;
-
-    if (first == NULL)
-        return 0;
-    *ret_result = first->result;
-    gossip->first_result = first->next;
-    if (gossip->first_result == NULL)
-        gossip->last_result = NULL;
-    free(first);
-    return 1;
 }
 
 void notice_push(struct gossip *gossip, const struct gossip_notice *notice)
@@ -449,6 +390,7 @@ static int step_waiting(struct gossip *gossip, bool *ret_more)
             input.ticket = gossip->next->result.ticket;
             input.payload = gossip->next->payload;
             input.payload_size = gossip->next->size;
+            input.terms = gossip->next->terms;
             input.once_size = gossip->next->once_size;
             if (input.once_size > 0)
                 input.once = gossip->next->payload + input.payload_size;
@@ -485,7 +427,7 @@ static void show(struct gossip *gossip, const struct gossip_effects *effects)
     for (size_t i = 0; i < effects->notice_count; i++)
         notice_push(gossip, &effects->notices[i]);
     for (size_t i = 0; i < effects->result_count; i++)
-        finish_publication(gossip, &effects->results[i]);
+        publication_finish(gossip, &effects->results[i]);
     assert(gossip->first == gossip->next); /* Each publication has one result. */
 }
 
@@ -540,7 +482,7 @@ static int fall_read_only(struct gossip *gossip)
     }
     gossip->retry_ms = now_ms(gossip) + gossip->retry_after_ms;
     while (gossip->first != gossip->next)
-        finish_publication(gossip, &(struct gossip_result){.ticket = gossip->first->result.ticket,
+        publication_finish(gossip, &(struct gossip_result){.ticket = gossip->first->result.ticket,
                                                            .error = GOSSIP_ERR_FULL});
     return make_again(gossip);
 }
@@ -710,6 +652,8 @@ int gossip_run(struct gossip *gossip)
         return survive(gossip, error);
     for (unsigned i = 0; i < BATCHES_AT_ONCE && more; i++) {
         error = run_batch(gossip, &more);
+        if (error >= 0)
+            error = tend_index(gossip);
         if (error < 0)
             return survive(gossip, error);
         gossip->no_memory = 0;

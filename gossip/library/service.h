@@ -4,6 +4,7 @@
 #ifndef GOSSIP_SERVICE_H
 #define GOSSIP_SERVICE_H
 
+#include "gossip/library/progress.h"
 #include "gossip/state/state.h"
 
 enum { NOTICES_MAX = 256 };
@@ -13,9 +14,10 @@ enum { NOTICES_MAX = 256 };
 struct publication {
     struct publication *next;
     struct gossip_result result; /* Has its ticket from the start. */
+    struct publish_terms *terms; /* NULL: a plain event. */
     size_t size;
-    size_t once_size;  /* 0: it has no key. */
-    uint8_t payload[]; /* Followed by the key. */
+    size_t once_size;  /* 0: it has no once key. */
+    uint8_t payload[]; /* Followed by the once key. */
 };
 
 /* A copy of a stored event. */
@@ -62,6 +64,9 @@ struct gossip {
     bool is_uncounted;       /* This start is not saved, for lack of room: nothing is sent. */
     uint64_t counted_boot;   /* The boot of this start, when it is saved; 0: it is not. */
 
+    size_t index_every;      /* As in struct gossip_node_config. */
+    uint64_t index_retry_ms; /* The index of keys had no room: do not save it before then. */
+
     struct gossip_marker suspect; /* The event that ended the last process; zero: none. */
     bool is_handing_out;          /* The marker names an event. */
     uint8_t *poison;              /* Hashes of the events that are skipped. */
@@ -73,6 +78,7 @@ struct gossip {
     uint64_t set_back; /* The first delivery number that may have changed because the store was set
                           back. 0: none, or the application has got there. */
     bool has_noted;    /* consumer_note() has saved this in this run. */
+    struct progress progress; /* Of gossip_event_pop(). Empty until the program uses cursors. */
     struct event_copy popped;
     struct event_copy shown;    /* For gossip_event_get() and gossip_event_after(). */
     struct gossip_vclock clock; /* Of the event shown last. */
@@ -80,6 +86,17 @@ struct gossip {
     struct gossip_stats saved;  /* Of this node, at its last commit. What a batch has made counts
                                    only when it is saved. */
 };
+
+/* Like gossip_create(), but saves the index of keys after so many events. Simulations use a small
+ * number, so that a few events fill several levels of it. */
+int service_create(const struct gossip_options *options, size_t index_every,
+                   struct gossip **ret_gossip);
+
+/* Turns the first publication into its result. */
+void publication_finish(struct gossip *gossip, const struct gossip_result *result);
+
+/* Frees all publications and results. */
+void publications_clear(struct gossip *gossip);
 
 /* Whether the node's data may be shown. Returns an error after a failed commit, whose outcome is
  * unknown, and while the node must be made again. */
@@ -96,6 +113,9 @@ void notice_push(struct gossip *gossip, const struct gossip_notice *notice);
 /* Copies the record of an event. NOMEM. */
 int event_copy_take(struct event_copy *copy, const struct gossip_event_record *record);
 void event_copy_clear(struct event_copy *copy);
+
+/* Copies a stored event. NOT_FOUND, PRUNED, IO, DAMAGED, NOMEM. */
+int event_copy_read(struct gossip *gossip, struct gossip_dot dot, struct event_copy *copy);
 
 /* Fills ret_event from a copy. Its clock is written to clock. Errors as of context_of(). */
 int event_show(struct gossip *gossip, const struct event_copy *copy, struct gossip_vclock *clock,

@@ -16,6 +16,7 @@
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
 #include "gossip/base/array.h"
+#include "gossip/values/key_index.h"
 
 /* What the check computes from the events of one author. */
 struct retraced {
@@ -428,6 +429,17 @@ static void check_cut(struct verification *verification, uint32_t number)
               (unsigned long long)retraced->cut);
 }
 
+/* The index is made from the events, so it can be judged only if they are sound. */
+static int check_index(struct verification *verification)
+{
+    struct gossip_node *node = verification->gossip->node;
+    int fits = node->keys == NULL || verification->faults > 0 ? 1 : key_index_verify(node);
+
+    if (fits == 0)
+        fault(verification, "the index of keys does not fit the events");
+    return fits;
+}
+
 int gossip_verify(struct gossip *gossip, gossip_verify_report *report, void *context,
                   uint64_t *ret_events)
 {
@@ -451,6 +463,8 @@ int gossip_verify(struct gossip *gossip, gossip_verify_report *report, void *con
         if (node_keeps_events(gossip->node))
             error = check_found(&verification, i);
     }
+    if (error >= 0)
+        error = check_index(&verification);
     if (error >= 0) {
         for (uint32_t i = 0; i < verification.author_count; i++)
             if (node_keeps_events(gossip->node))

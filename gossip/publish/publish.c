@@ -15,6 +15,7 @@
 #include "gossip/history/deliver.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
+#include "gossip/publish/seen.h"
 
 struct growth {
     struct frame_entry *entries;
@@ -54,8 +55,9 @@ static int find_told(struct gossip_node *node)
     return error;
 }
 
-/* Collects what we have delivered and not yet told. The entries are in the batch's memory. */
-static int find_growth(struct gossip_node *node, struct growth *ret_growth)
+/* Collects what clock has and we have not told yet. The entries are in the batch's memory. */
+static int find_growth(struct gossip_node *node, const struct gossip_vclock *clock,
+                       struct growth *ret_growth)
 {
     const struct author *self = node->authors.items[node->self];
     struct growth growth = {0};
@@ -63,13 +65,12 @@ static int find_growth(struct gossip_node *node, struct growth *ret_growth)
 
     if (error < 0)
         return error;
-    growth.entries =
-        arena_alloc(&node->batch.arena, (node->have.count + 1) * sizeof(*growth.entries));
+    growth.entries = arena_alloc(&node->batch.arena, (clock->count + 1) * sizeof(*growth.entries));
     if (growth.entries == NULL)
         return GOSSIP_ERR_NOMEM;
-    for (size_t i = 0; i < node->have.count; i++) {
-        uint32_t number = node->have.authors[i];
-        struct frame_entry entry = {.seq = node->have.counters[i]};
+    for (size_t i = 0; i < clock->count; i++) {
+        uint32_t number = clock->authors[i];
+        struct frame_entry entry = {.seq = clock->counters[i]};
 
         if (number == node->self || entry.seq <= gossip_vclock_get(&node->told, number))
             continue;
@@ -85,13 +86,19 @@ static int find_growth(struct gossip_node *node, struct growth *ret_growth)
 
 static size_t fields_size(const struct publication_fields *fields)
 {
-    return (fields->supersedes == NULL ? 0 : SUPERSEDES_FIELD_SIZE) +
+    return (fields->key == NULL ? 0 : key_field_size(fields->key)) +
+           (fields->supersedes == NULL ? 0 : SUPERSEDES_FIELD_SIZE) +
            (fields->payload == NULL ? 0 : payload_field_size(fields->payload_size)) +
-           (fields->once == NULL ? 0 : once_field_size(fields->once_size));
+           (fields->once == NULL ? 0 : once_field_size(fields->once_size)) +
+           (fields->beside == NULL ? 0 : beside_field_size(fields->beside));
 }
 
 static void write_fields(uint8_t *ret_bytes, const struct publication_fields *fields)
 {
+    if (fields->key != NULL) {
+        key_field_write(ret_bytes, fields->key);
+        ret_bytes += key_field_size(fields->key);
+    }
     if (fields->supersedes != NULL) {
         supersedes_field_write(ret_bytes, fields->supersedes);
         ret_bytes += SUPERSEDES_FIELD_SIZE;
@@ -100,8 +107,12 @@ static void write_fields(uint8_t *ret_bytes, const struct publication_fields *fi
         payload_field_write(ret_bytes, fields->payload, fields->payload_size);
         ret_bytes += payload_field_size(fields->payload_size);
     }
-    if (fields->once != NULL)
+    if (fields->once != NULL) {
         once_field_write(ret_bytes, fields->once, fields->once_size);
+        ret_bytes += once_field_size(fields->once_size);
+    }
+    if (fields->beside != NULL)
+        beside_field_write(ret_bytes, fields->beside);
 }
 
 int publish_write(struct gossip_node *node, enum gossip_event_kind kind,
@@ -159,7 +170,7 @@ int publish_opening(struct gossip_node *node, uint32_t before)
     struct frame_entry entry = {.id = node->authors.items[before]->stored.id,
                                 .seq = author_have(node->authors.items[before])};
     struct growth growth;
-    int error = find_growth(node, &growth);
+    int error = find_growth(node, &node->have, &growth);
 
     if (error < 0)
         return error;
@@ -182,7 +193,7 @@ int publish_fields(struct gossip_node *node, const struct publication_fields *fi
     if (MUSEUM(REUSE_COUNTER) && error >= 0 && node->stats.published == 0)
         error = museum_take_back(node);
     if (error >= 0)
-        error = find_growth(node, &growth);
+        error = find_growth(node, fields->clock == NULL ? &node->have : fields->clock, &growth);
     if (error < 0)
         return error;
     /* The last entries may not fit beside the payload. Then they need one more context event. */
@@ -216,8 +227,7 @@ int publish_fields(struct gossip_node *node, const struct publication_fields *fi
 static int result_of_before(struct gossip_node *node, const struct gossip_input *input)
 {
     struct once_event before;
-    int found = once_find(node, input->once, input->once_size, input->payload, input->payload_size,
-                          &before);
+    int found = once_find(node, input, &before);
 
     if (found <= 0)
         return found;
@@ -229,9 +239,57 @@ static int result_of_before(struct gossip_node *node, const struct gossip_input 
     return found < 0 ? found : 1;
 }
 
-int publish_event(struct gossip_node *node, const struct gossip_input *input)
+/* Writes an event whose writer has said what it had seen. Errors as in seen.h. */
+static int write_as_seen(struct gossip_node *node, const struct publish_terms *terms,
+                         struct publication_fields fields)
+{
+    struct seen seen = {0};
+    int error = seen_resolve(node, terms, &seen);
+
+    /* A new epoch has seen all that is here, so it must be open before the clock is known. */
+    if (error >= 0 && epoch_is_due(node))
+        error = epoch_open(node);
+    if (error >= 0)
+        error = find_told(node);
+    if (error >= 0)
+        error = seen_complete(node, terms, &seen);
+    fields.clock = &seen.clock;
+    fields.beside = &seen.beside;
+    if (error >= 0)
+        error = publish_fields(node, &fields);
+    seen_clear(&seen);
+    return error;
+}
+
+static int write_request(struct gossip_node *node, const struct gossip_input *input)
 {
     static const uint8_t empty[1];
+    const struct publish_terms *terms = input->terms;
+    struct publication_fields fields = {.payload = input->payload == NULL ? empty : input->payload,
+                                        .payload_size = input->payload_size,
+                                        .once = input->once,
+                                        .once_size = input->once_size};
+
+    if (terms == NULL)
+        return publish_fields(node, &fields);
+    if (terms->key[0] != '\0')
+        fields.key = terms->key;
+    if (terms->deletes)
+        fields.payload = NULL;
+    if (terms->has_seen || terms->has_context)
+        return write_as_seen(node, terms, fields);
+    return publish_fields(node, &fields);
+}
+
+/* Whether an error concerns only this request, and the node can go on. */
+static bool is_refusal(int error)
+{
+    return error == GOSSIP_ERR_LIMIT || error == GOSSIP_ERR_NOT_FOUND ||
+           error == GOSSIP_ERR_INVALID || error == GOSSIP_ERR_INDEXING || error == GOSSIP_ERR_STALE;
+}
+
+int publish_event(struct gossip_node *node, const struct gossip_input *input)
+{
     uint64_t ticket = input->ticket;
     size_t size = input->payload_size;
     int error;
@@ -248,12 +306,8 @@ int publish_event(struct gossip_node *node, const struct gossip_input *input)
         return result(node, ticket, GOSSIP_ERR_LIMIT, 0);
     if (node->end != NULL)
         return result(node, ticket, GOSSIP_ERR_EVICTED, 0);
-    error = publish_fields(node, &(struct publication_fields){
-                                     .payload = input->payload == NULL ? empty : input->payload,
-                                     .payload_size = size,
-                                     .once = input->once,
-                                     .once_size = input->once_size});
-    if (error == GOSSIP_ERR_LIMIT)
+    error = write_request(node, input);
+    if (is_refusal(error))
         return result(node, ticket, error, 0);
     if (error < 0)
         return error;

@@ -8,10 +8,13 @@
 
 int publish_event(struct gossip_node *node, const struct gossip_input *input);
 
-/* What an own event contains after its frame. */
+/* What an own event contains. */
 struct publication_fields {
-    const uint8_t *supersedes; /* GOSSIP_HASH_SIZE bytes, or NULL. */
-    const uint8_t *payload;    /* NULL: it has none. */
+    const struct gossip_vclock *clock; /* What it has seen; NULL: all that is delivered. */
+    const char *key;                   /* Of a value; NULL: it has none. */
+    const struct beside *beside;       /* NULL: it names none. */
+    const uint8_t *supersedes;         /* GOSSIP_HASH_SIZE bytes, or NULL. */
+    const uint8_t *payload;            /* NULL: it has none. */
     size_t payload_size;
     const uint8_t *once; /* The key of the request; NULL: it has none. */
     size_t once_size;

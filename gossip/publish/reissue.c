@@ -13,6 +13,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/base/array.h"
+#include "gossip/publish/lineage.h"
 
 enum {
     ATTEMPTS_MAX = 10,
@@ -26,10 +27,18 @@ enum {
     SILENT_PERIODS = 8,
 };
 
+static void original_clear(struct original *original)
+{
+    free(original->payload);
+    keyed_original_destroy(original->keyed);
+}
+
 void reissue_clear(struct reissue *reissue)
 {
     for (size_t i = 0; i < reissue->waiting_count; i++)
-        free(reissue->waiting[i].payload);
+        original_clear(&reissue->waiting[i]);
+    for (size_t i = 0; i < reissue->fetch_count; i++)
+        lineage_release(reissue->fetches[i].lineage);
     free(reissue->waiting);
     free(reissue->issued);
     free(reissue->fetches);
@@ -99,19 +108,44 @@ static bool comes_before(const struct original *a, uint64_t hlc, const uint8_t *
     return memcmp(a->hash, hash, GOSSIP_HASH_SIZE) < 0;
 }
 
-/* Notes an event behind a cut, if it has a payload and was not written again yet. */
-static int note_original(struct gossip_node *node, const uint8_t *hash, const struct frame *frame)
+/* Copies what is needed to write an event again. lineage is NULL unless the event has a key. */
+static int copy_original(struct original *original, struct lineage *lineage,
+                         const struct frame *frame, const uint8_t *payload)
+{
+    const uint8_t *once;
+    bool has_once = once_field_find(frame, &once, &original->once_size);
+
+    original->payload = malloc(original->size + original->once_size + 1);
+    if (lineage != NULL)
+        original->keyed = keyed_original_create(lineage, frame);
+    if (original->payload == NULL || (lineage != NULL && original->keyed == NULL)) {
+        original_clear(original);
+        return GOSSIP_ERR_NOMEM;
+    }
+    original->is_delete = payload == NULL;
+    if (payload != NULL)
+        memcpy(original->payload, payload, original->size);
+    if (has_once)
+        memcpy(original->payload + original->size, once, original->once_size);
+    return GOSSIP_OK;
+}
+
+/* Notes the next event of a branch, if it has a payload or a key and was not written again yet. */
+static int note_original(struct gossip_node *node, struct lineage *lineage, const uint8_t *hash,
+                         const struct frame *frame)
 {
     struct reissue *reissue = &node->reissue;
-    const uint8_t *payload;
+    struct original original = {.hlc = frame->hlc};
+    bool is_keyed = !frame_has_key(frame, "");
+    const uint8_t *payload = NULL;
     const uint8_t *first;
-    const uint8_t *once;
-    struct original original;
-    size_t size;
     size_t place = 0;
+    int error = lineage_advance(lineage, hash, frame);
 
-    if (frame->kind != GOSSIP_EVENT_APPLICATION || !payload_find(frame, &payload, &size))
-        return GOSSIP_OK;
+    if (error < 0 || frame->kind != GOSSIP_EVENT_APPLICATION ||
+        (!payload_find(frame, &payload, &original.size) && !is_keyed))
+        return error;
+    original.bytes = original.size + (is_keyed ? keyed_original_size(lineage) : 0);
     if (supersedes_find(frame, &first))
         hash = first; /* This event was a copy itself: keep the hash of the original. */
     if (issued_has(reissue, hash))
@@ -123,8 +157,9 @@ static int note_original(struct gossip_node *node, const uint8_t *hash, const st
         if (memcmp(reissue->waiting[i].hash, hash, GOSSIP_HASH_SIZE) == 0)
             return GOSSIP_OK;
     }
-    if (reissue->waiting_count == REISSUES_MAX ||
-        reissue->waiting_bytes + size > REISSUE_BYTES_MAX) {
+    /* A small put must not overtake one that had no room: it could not replace that one's copy. */
+    if (reissue->is_full || reissue->waiting_count == REISSUES_MAX ||
+        reissue->waiting_bytes + original.bytes > REISSUE_BYTES_MAX) {
         reissue->is_full = true;
         return GOSSIP_OK;
     }
@@ -136,33 +171,33 @@ static int note_original(struct gossip_node *node, const uint8_t *hash, const st
             return GOSSIP_ERR_NOMEM;
         reissue->waiting = wider;
     }
-    original = (struct original){.hlc = frame->hlc, .size = size};
-    if (!once_field_find(frame, &once, &original.once_size))
-        original.once_size = 0;
-    original.payload = malloc(size + original.once_size + 1);
-    if (original.payload == NULL)
-        return GOSSIP_ERR_NOMEM;
+    error = copy_original(&original, is_keyed ? lineage : NULL, frame, payload);
+    if (error < 0)
+        return error;
     memcpy(original.hash, hash, GOSSIP_HASH_SIZE);
-    memcpy(original.payload, payload, size);
-    if (original.once_size > 0)
-        memcpy(original.payload + size, once, original.once_size);
     if (place < reissue->waiting_count)
         memmove(reissue->waiting + place + 1, reissue->waiting + place,
                 (reissue->waiting_count - place) * sizeof(*reissue->waiting));
     reissue->waiting[place] = original;
     reissue->waiting_count++;
-    reissue->waiting_bytes += size;
+    reissue->waiting_bytes += original.bytes;
     return GOSSIP_OK;
 }
 
+struct stored_branch {
+    struct gossip_node *node;
+    struct lineage *lineage;
+};
+
 static int find_original(void *context, const struct gossip_record *record)
 {
+    const struct stored_branch *branch = context;
     const struct gossip_event_record *event = &record->as.event;
     struct frame frame;
 
     if (!frame_read(event->body, event->body_size, &frame))
         return GOSSIP_ERR_DAMAGED;
-    return note_original(context, event->hash, &frame);
+    return note_original(branch->node, branch->lineage, event->hash, &frame);
 }
 
 /* Notes the events behind cuts that this node has stored. */
@@ -170,12 +205,16 @@ static int find_held(struct gossip_node *node)
 {
     for (uint32_t i = 0; i < node->authors.count; i++) {
         const struct author *author = node->authors.items[i];
+        struct stored_branch branch = {.node = node};
         int error;
 
         if (!is_forked_own(node, author) || author->stored.have < author->stored.cut)
             continue;
-        error = events_read(&node->contexts, i, author->stored.cut, author->stored.have,
-                            find_original, node);
+        error = lineage_begin(node, i, &branch.lineage);
+        if (error >= 0)
+            error = events_read(&node->contexts, i, author->stored.cut, author->stored.have,
+                                find_original, &branch);
+        lineage_release(branch.lineage);
         if (error < 0)
             return error;
     }
@@ -291,6 +330,7 @@ static int begin_fetch(struct gossip_node *node, uint32_t number, uint32_t peer)
     struct reissue *reissue = &node->reissue;
     const struct author *author = node->authors.items[number];
     struct branch_fetch *fetch = find_fetch(reissue, number, peer);
+    struct lineage *lineage;
     struct chain chain;
     int error;
 
@@ -303,8 +343,11 @@ static int begin_fetch(struct gossip_node *node, uint32_t number, uint32_t peer)
     error = branch_chain(node, number, author->stored.cut - 1, &chain);
     if (error >= 0)
         error = add_fetch(reissue, number, peer, &fetch);
+    if (error >= 0)
+        error = lineage_begin(node, number, &lineage);
     if (error < 0)
         return error;
+    lineage_release(fetch->lineage);
     reissue->fetching += fetch->is_done;
     *fetch = (struct branch_fetch){.author = number,
                                    .peer = peer,
@@ -312,6 +355,7 @@ static int begin_fetch(struct gossip_node *node, uint32_t number, uint32_t peer)
                                    .known = fetch->known,
                                    .is_settled = fetch->known == author->stored.cut,
                                    .chain = chain,
+                                   .lineage = lineage,
                                    .window = FETCH_WINDOW};
     return ask(node, fetch);
 }
@@ -351,6 +395,8 @@ static void settle(struct reissue *reissue, struct branch_fetch *fetch)
 
 static void end_fetch(struct reissue *reissue, struct branch_fetch *fetch)
 {
+    lineage_release(fetch->lineage);
+    fetch->lineage = NULL;
     fetch->is_done = true;
     reissue->fetching--;
 }
@@ -426,10 +472,11 @@ void reissue_arrived(struct gossip_node *node, uint32_t author, uint32_t peer, s
         fetch->due_ms = node->now_ms; /* Ask for the next piece. */
 }
 
-/* Goes through a run that follows chain. If notes is set, notes its events, to write them again.
+/* Goes through a run that follows chain. With a lineage, notes its events, to write them again.
  * *ret_is_run: the run is well-formed and has a seal. */
 static int walk_run(struct gossip_node *node, const struct chain_owner *owner,
-                    const struct run *run, bool notes, struct chain *chain, bool *ret_is_run)
+                    const struct run *run, struct lineage *lineage, struct chain *chain,
+                    bool *ret_is_run)
 {
     struct reader reader = {run->data, run->size, 0, false};
 
@@ -447,8 +494,8 @@ static int walk_run(struct gossip_node *node, const struct chain_owner *owner,
         if (chain_advance(chain, node->crypto, owner, body, (size_t)size, &frame) &&
             seq != run->last)
             return GOSSIP_OK;
-        if (notes)
-            error = note_original(node, chain->hash, &frame);
+        if (lineage != NULL)
+            error = note_original(node, lineage, chain->hash, &frame);
         if (error < 0)
             return error;
     }
@@ -469,7 +516,7 @@ int reissue_take_run(struct gossip_node *node, uint32_t number, const struct run
     *ret_verdict = GOSSIP_DATAGRAM_DUPLICATE;
     if (run->first != chain.seq + 1 || memcmp(run->previous, chain.hash, GOSSIP_HASH_SIZE) != 0)
         return GOSSIP_OK; /* Out of order: we ask for it again. */
-    error = walk_run(node, &owner, run, false, &chain, &is_run);
+    error = walk_run(node, &owner, run, NULL, &chain, &is_run);
     if (error < 0)
         return error;
     if (!is_run || !seal_verify(node->crypto, chain.hash, owner.key, run->seal)) {
@@ -477,7 +524,7 @@ int reissue_take_run(struct gossip_node *node, uint32_t number, const struct run
         return GOSSIP_OK;
     }
     chain = fetch->chain;
-    error = walk_run(node, &owner, run, true, &chain, &is_run);
+    error = walk_run(node, &owner, run, fetch->lineage, &chain, &is_run);
     if (error < 0)
         return error;
     fetch->chain = chain;
@@ -528,6 +575,15 @@ static uint64_t silent_ms(const struct gossip_node *node)
     return node->reissue.learn_ms - LEARN_MS + (patience < LEARN_MS ? patience : LEARN_MS);
 }
 
+/* A put or delete waits for the events that it had seen, so that its copy replaces them. They may
+ * be lost, so it waits only as long as for living peers. */
+static bool waits_for_past(const struct gossip_node *node, const struct original *original)
+{
+    return original->keyed != NULL &&
+           (node->reissue.learn_ms == 0 || node->reissue.learn_ms > node->now_ms) &&
+           keyed_original_lacks_past(node, original->keyed);
+}
+
 /*
  * Whether the node may write now, because it has learnt what it wrote again before.
  *
@@ -562,7 +618,7 @@ static bool has_learnt(const struct gossip_node *node, bool *ret_is_alone)
         if (until_ms < peer_until_ms)
             until_ms = peer_until_ms;
     }
-    if (*ret_is_alone)
+    if (*ret_is_alone || waits_for_past(node, &reissue->waiting[0]))
         return false;
     return !waits || (reissue->learn_ms != 0 && until_ms <= node->now_ms);
 }
@@ -598,14 +654,24 @@ static void learn(struct gossip_node *node, bool is_alone)
 
 static int write_again(struct gossip_node *node, const struct original *original)
 {
-    const uint8_t *once = original->once_size == 0 ? NULL : original->payload + original->size;
-    int error =
-        publish_fields(node, &(struct publication_fields){.supersedes = original->hash,
-                                                          .payload = original->payload,
-                                                          .payload_size = original->size,
-                                                          .once = once,
-                                                          .once_size = original->once_size});
+    struct publication_fields fields = {
+        .supersedes = original->hash,
+        .payload = original->is_delete ? NULL : original->payload,
+        .payload_size = original->size,
+        .once = original->once_size == 0 ? NULL : original->payload + original->size,
+        .once_size = original->once_size};
+    struct beside beside;
+    int keeps_key =
+        original->keyed == NULL ? 0 : keyed_original_beside(node, original->keyed, &beside);
+    int error;
 
+    if (keeps_key < 0)
+        return keeps_key;
+    if (keeps_key) {
+        fields.key = keyed_original_key(original->keyed);
+        fields.beside = &beside;
+    }
+    error = publish_fields(node, &fields);
     if (error >= 0)
         error = issued_add(&node->reissue, original->hash);
     if (error < 0)
@@ -637,7 +703,7 @@ static int write_waiting(struct gossip_node *node)
     int error = GOSSIP_OK;
 
     while (done < reissue->waiting_count && done < WRITTEN_AT_ONCE && error >= 0 &&
-           !gossip_node_batch_is_full(node)) {
+           !gossip_node_batch_is_full(node) && !waits_for_past(node, &reissue->waiting[done])) {
         struct original *original = &reissue->waiting[done];
 
         /* Skip it if a peer has sent us our earlier copy. */
@@ -646,9 +712,8 @@ static int write_waiting(struct gossip_node *node)
             if (error < 0)
                 break;
         }
-        reissue->waiting_bytes -= original->size;
-        free(original->payload);
-        original->payload = NULL;
+        reissue->waiting_bytes -= original->bytes;
+        original_clear(original);
         done++;
     }
     reissue->waiting_count -= done;
@@ -657,7 +722,7 @@ static int write_waiting(struct gossip_node *node)
                 reissue->waiting_count * sizeof(*reissue->waiting));
     if (reissue->waiting_count == 0)
         begin_anew(reissue);
-    return error;
+    return error == GOSSIP_ERR_INDEXING ? GOSSIP_OK : error; /* The next step tries again. */
 }
 
 static bool may_write(const struct gossip_node *node)

@@ -14,17 +14,23 @@
 
 enum {
     REISSUES_MAX = 4096,         /* Events that wait to be written again. */
-    REISSUE_BYTES_MAX = 8 << 20, /* Bytes of their payloads. */
+    REISSUE_BYTES_MAX = 8 << 20, /* Their bytes. */
     REISSUE_FETCHES_MAX = 16,    /* Branches that are fetched at the same time. */
 };
+
+struct keyed_original;
+struct lineage;
 
 /* An event to be written again. */
 struct original {
     uint64_t hlc;
     uint8_t hash[GOSSIP_HASH_SIZE]; /* Of the original, even if this is a copy. */
     size_t size;
-    size_t once_size; /* 0: it has no key. */
-    uint8_t *payload; /* Followed by the key. */
+    size_t once_size; /* 0: it has no once key. */
+    uint8_t *payload; /* Followed by the once key. */
+    bool is_delete;
+    struct keyed_original *keyed; /* NULL unless it is a put or a delete. */
+    size_t bytes;                 /* Of payload and keyed. */
 };
 
 /* The fetch of an own author's branch from a peer. It is kept when it is done, so that the branch
@@ -38,11 +44,12 @@ struct branch_fetch {
     bool is_settled; /* The peer knew that cut when the fetch began: its branch is complete. */
     bool knows_have;
     uint64_t have;
-    struct chain chain; /* The branch is verified up to here. */
-    uint32_t window;    /* Bytes to ask for at once. */
-    uint32_t asked;     /* Bytes of the last request; 0: unknown. */
-    uint32_t arrived;   /* Bytes that arrived since that request. */
-    unsigned attempts;  /* Requests in a row that brought nothing. */
+    struct chain chain;      /* The branch is verified up to here. */
+    struct lineage *lineage; /* NULL when the fetch is done. */
+    uint32_t window;         /* Bytes to ask for at once. */
+    uint32_t asked;          /* Bytes of the last request; 0: unknown. */
+    uint32_t arrived;        /* Bytes that arrived since that request. */
+    unsigned attempts;       /* Requests in a row that brought nothing. */
     uint64_t due_ms;
 };
 

@@ -37,6 +37,7 @@ struct inquiry {
     uint64_t due_ms; /* When to ask again. */
 };
 
+struct key_index;
 struct proof_half;
 
 struct gossip_node {
@@ -71,6 +72,7 @@ struct gossip_node {
     bool has_stepped;
     bool taken; /* The caller has taken the batch: the next step starts a new one. */
     struct contexts contexts;
+    struct key_index *keys; /* NULL: the store has no table, so there are no values. */
     struct held held;
     struct runs runs;
     /* When to ask again for what held-back events and early runs wait for; UINT64_MAX: never. */

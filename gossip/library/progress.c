@@ -1,0 +1,238 @@
+#include "gossip/library/progress.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/array.h"
+#include "gossip/library/service.h"
+#include "gossip/state/outbox.h"
+#include "gossip/values.h"
+
+void progress_clear(struct progress *progress)
+{
+    free(progress->passed);
+    *progress = (struct progress){0};
+}
+
+int progress_reserve(struct progress *progress, const struct gossip *gossip)
+{
+    size_t count = gossip_author_count(gossip);
+    struct token_entry *passed;
+
+    if (count <= progress->count)
+        return GOSSIP_OK;
+    passed = array_reserve(progress->passed, &progress->capacity, count, sizeof(*passed));
+    if (passed == NULL)
+        return GOSSIP_ERR_NOMEM;
+    memset(passed + progress->count, 0, (count - progress->count) * sizeof(*passed));
+    progress->passed = passed;
+    progress->count = count;
+    return GOSSIP_OK;
+}
+
+bool progress_has_passed(const struct progress *progress, struct gossip_dot dot)
+{
+    return dot.author < progress->count && dot.seq <= progress->passed[dot.author].seq;
+}
+
+void progress_pass(struct progress *progress, const struct gossip_event *event)
+{
+    if (progress_has_passed(progress, event->dot))
+        return;
+    progress->passed[event->dot.author].seq = event->dot.seq;
+    memcpy(progress->passed[event->dot.author].head, event->hash, TOKEN_HEAD_SIZE);
+}
+
+/* What is needed here of a stored event. */
+struct stored {
+    uint64_t delivery;
+    uint8_t hash[GOSSIP_HASH_SIZE];
+};
+
+static int take_stored(void *context, const struct gossip_record *record)
+{
+    struct stored *stored = context;
+
+    stored->delivery = record->as.event.delivery;
+    memcpy(stored->hash, record->as.event.hash, GOSSIP_HASH_SIZE);
+    return 1;
+}
+
+static int look(struct gossip *gossip, uint32_t author, uint64_t seq, struct stored *ret_stored)
+{
+    int found = events_read(&gossip->node->contexts, author, seq, seq, take_stored, ret_stored);
+
+    if (found < 0)
+        return found;
+    return found == 0 ? GOSSIP_ERR_DAMAGED : GOSSIP_OK;
+}
+
+int progress_pass_until(struct progress *progress, struct gossip *gossip, uint64_t delivery)
+{
+    int error = progress_reserve(progress, gossip);
+
+    for (uint32_t i = 0; i < progress->count && error >= 0; i++) {
+        const struct author *author = gossip->node->authors.items[i];
+        struct token_entry *passed = &progress->passed[i];
+        uint64_t last = delivery == 0 ? 0 : author_have(author);
+
+        /* An author's events are delivered in the order of their seqs. */
+        for (passed->seq = author->stored.floor; passed->seq < last;) {
+            uint64_t middle = passed->seq + (last - passed->seq + 1) / 2;
+            struct stored stored;
+
+            error = look(gossip, i, middle, &stored);
+            if (error < 0)
+                break;
+            if (stored.delivery > delivery) {
+                last = middle - 1;
+                continue;
+            }
+            passed->seq = middle;
+            memcpy(passed->head, stored.hash, TOKEN_HEAD_SIZE);
+        }
+    }
+    return error;
+}
+
+/* Whether a cursor's entry fits the stored events of its author: 1, or 0 with *ret_misfit. */
+static int check_fit(struct gossip *gossip, const struct author *author,
+                     const struct token_entry *entry, enum misfit *ret_misfit)
+{
+    struct stored stored;
+    int error;
+
+    *ret_misfit = MISFIT_LOST;
+    if (author_missing(author, entry->seq) > 0)
+        return 0;
+    if (author_is_contested(author, entry->seq) || entry->seq <= author->stored.floor)
+        return 1;
+    *ret_misfit = MISFIT_OTHER;
+    error = look(gossip, author->stored.number, entry->seq, &stored);
+    return error < 0 ? error : token_entry_fits(entry, stored.hash);
+}
+
+int progress_resume(struct progress *progress, struct gossip *gossip, const struct token *cursor,
+                    progress_report *report, void *context)
+{
+    size_t found = 0;
+    int error = progress_reserve(progress, gossip);
+
+    if (error < 0)
+        return error;
+    for (uint32_t i = 0; i < progress->count; i++) {
+        const struct author *author = gossip->node->authors.items[i];
+        const struct token_entry *entry = token_find(cursor, author->stored.id);
+        enum misfit misfit;
+        int fits;
+
+        if (entry == NULL)
+            continue;
+        found++;
+        fits = check_fit(gossip, author, entry, &misfit);
+        if (fits < 0)
+            return fits;
+        if (fits)
+            progress->passed[i] = *entry;
+        else
+            report(context, misfit, (struct gossip_dot){i, entry->seq});
+    }
+    if (found < cursor->count)
+        report(context, MISFIT_UNKNOWN, (struct gossip_dot){NO_AUTHOR, cursor->count - found});
+    return GOSSIP_OK;
+}
+
+int progress_find_start(struct progress *progress, struct gossip *gossip, progress_report *report,
+                        void *context, uint64_t *ret_after)
+{
+    uint64_t after = gossip_last_delivery(gossip);
+    int error = progress_reserve(progress, gossip);
+
+    for (uint32_t i = 0; i < progress->count && error >= 0; i++) {
+        const struct author *author = gossip->node->authors.items[i];
+        struct token_entry *passed = &progress->passed[i];
+        struct stored next;
+
+        if (passed->seq < author->stored.floor) {
+            report(context, MISFIT_PRUNED, (struct gossip_dot){i, author->stored.floor});
+            *passed = (struct token_entry){.seq = author->stored.floor};
+        }
+        if (passed->seq >= author_have(author))
+            continue;
+        error = look(gossip, i, passed->seq + 1, &next);
+        if (error >= 0 && next.delivery <= after)
+            after = next.delivery - 1;
+    }
+    if (error >= 0)
+        *ret_after = after;
+    return error;
+}
+
+char *progress_cursor(const struct progress *progress, const struct gossip *gossip)
+{
+    const struct gossip_node *node = gossip->node;
+    struct token_entry *entries = malloc((progress->count + 1) * sizeof(*entries));
+    size_t count = 0;
+    char *cursor;
+
+    if (entries == NULL)
+        return NULL;
+    for (size_t i = 0; i < progress->count && i < node->authors.count; i++) {
+        if (progress->passed[i].seq == 0)
+            continue;
+        entries[count] = progress->passed[i];
+        memcpy(entries[count++].id, node->authors.items[i]->stored.id, TOKEN_ID_SIZE);
+    }
+    cursor = token_encode(TOKEN_CURSOR, node->identity->cluster, entries, count);
+    free(entries);
+    return cursor;
+}
+
+int gossip_cursor(struct gossip *gossip, char **ret_cursor)
+{
+    int error = node_keeps_events(gossip->node) ? check_readable(gossip) : GOSSIP_ERR_OBSERVER;
+    char *cursor;
+
+    if (error >= 0 && gossip->progress.count == 0) {
+        error = progress_pass_until(&gossip->progress, gossip, gossip->after);
+        if (error < 0)
+            progress_clear(&gossip->progress);
+    }
+    if (error < 0)
+        return error;
+    cursor = progress_cursor(&gossip->progress, gossip);
+    if (cursor == NULL)
+        return GOSSIP_ERR_NOMEM;
+    *ret_cursor = cursor;
+    return GOSSIP_OK;
+}
+
+static void note_misfit(void *context, enum misfit misfit, struct gossip_dot dot)
+{
+    (void)misfit;
+    (void)dot;
+    *(bool *)context = true;
+}
+
+int gossip_resume(struct gossip *gossip, const char *cursor)
+{
+    struct progress progress = {0};
+    struct token token = {0};
+    bool has_misfit = false;
+    int error = node_keeps_events(gossip->node) ? check_readable(gossip) : GOSSIP_ERR_OBSERVER;
+
+    if (error >= 0)
+        error = token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, cursor, &token, NULL);
+    if (error >= 0)
+        error = progress_resume(&progress, gossip, &token, note_misfit, &has_misfit);
+    if (error >= 0)
+        error = progress_find_start(&progress, gossip, note_misfit, &has_misfit, &gossip->after);
+    token_clear(&token);
+    if (error < 0) {
+        progress_clear(&progress);
+        return error;
+    }
+    progress_clear(&gossip->progress);
+    gossip->progress = progress;
+    return has_misfit;
+}

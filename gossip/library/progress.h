@@ -1,0 +1,54 @@
+/*
+ * How far a reader has come with each author. A cursor is this as text. `gossip watch` and
+ * gossip_event_pop() keep one for their reader.
+ *
+ * Calls that read the store can return IO, DAMAGED and NOMEM. They leave shown events valid.
+ */
+#ifndef GOSSIP_PROGRESS_H
+#define GOSSIP_PROGRESS_H
+
+#include "gossip/format/token.h"
+
+/* All zero: the reader has passed nothing. */
+struct progress {
+    struct token_entry *passed; /* By author number: the last event passed; seq 0: none. */
+    size_t count;
+    size_t capacity;
+};
+
+void progress_clear(struct progress *progress);
+
+/* Makes room for all authors that the node knows. Call it before progress_pass(). NOMEM. */
+int progress_reserve(struct progress *progress, const struct gossip *gossip);
+
+bool progress_has_passed(const struct progress *progress, struct gossip_dot dot);
+
+/* Notes that the reader has passed event, unless it has passed a later one of that author. */
+void progress_pass(struct progress *progress, const struct gossip_event *event);
+
+/* Passes all events up to a delivery number. */
+int progress_pass_until(struct progress *progress, struct gossip *gossip, uint64_t delivery);
+
+/* Where a reader's place does not fit the events that are stored here. */
+enum misfit {
+    MISFIT_LOST,    /* The reader has passed dot, which this node does not have. */
+    MISFIT_OTHER,   /* The reader has passed another event with this dot. */
+    MISFIT_UNKNOWN, /* It has passed events of dot.seq authors that this node does not know. */
+    MISFIT_PRUNED,  /* It has not passed the events up to dot, which are no longer held. */
+};
+
+typedef void progress_report(void *context, enum misfit misfit, struct gossip_dot dot);
+
+/* Passes the events of a cursor. If an author's entry does not fit, reports it and passes none of
+ * that author's events: better twice than never. */
+int progress_resume(struct progress *progress, struct gossip *gossip, const struct token *cursor,
+                    progress_report *report, void *context);
+
+/* Finds the delivery number just before the first event that the reader has not passed. */
+int progress_find_start(struct progress *progress, struct gossip *gossip, progress_report *report,
+                        void *context, uint64_t *ret_after);
+
+/* Returns the cursor, the caller's to free; NULL without memory. */
+char *progress_cursor(const struct progress *progress, const struct gossip *gossip);
+
+#endif

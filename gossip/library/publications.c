@@ -1,0 +1,197 @@
+/*
+ * The queue of publications: they are checked and copied, wait for a batch, and become results.
+ */
+#include "gossip/library/service.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/options.h"
+#include "gossip/values.h"
+
+enum {
+    WAITING_MAX = 65536,
+    WAITING_BYTES_MAX = 64 << 20,
+    /* The struct of the first version ends here. */
+    PUBLICATION_LEAST = offsetof(struct gossip_publication, context) + sizeof(const char *),
+};
+
+static void publication_destroy(struct publication *publication)
+{
+    if (publication->terms != NULL) {
+        token_clear(&publication->terms->seen);
+        token_clear(&publication->terms->context);
+        free(publication->terms);
+    }
+    free(publication);
+}
+
+static void destroy_list(struct publication *first)
+{
+    while (first != NULL) {
+        struct publication *publication = first;
+
+        first = publication->next;
+        publication_destroy(publication);
+    }
+}
+
+void publications_clear(struct gossip *gossip)
+{
+    destroy_list(gossip->first);
+    destroy_list(gossip->first_result);
+}
+
+/* What a publication counts towards WAITING_BYTES_MAX. */
+static size_t bytes_of(const struct publication *publication)
+{
+    const struct publish_terms *terms = publication->terms;
+    size_t entries = terms == NULL ? 0 : terms->seen.count + terms->context.count;
+
+    return publication->size + entries * sizeof(struct token_entry);
+}
+
+static int check(const struct gossip *gossip, const struct gossip_publication *given)
+{
+    unsigned abilities = gossip->options.store->ops->abilities;
+
+    if (given->once_size > GOSSIP_ONCE_MAX || (given->once == NULL) != (given->once_size == 0) ||
+        (given->data_size > 0 && (given->data == NULL || given->deletes)))
+        return GOSSIP_ERR_INVALID;
+    if (given->key == NULL ? given->deletes || given->context != NULL
+                           : !key_is_valid(given->key, strlen(given->key)))
+        return GOSSIP_ERR_INVALID;
+    if ((abilities & GOSSIP_STORE_EVENTS) == 0)
+        return GOSSIP_ERR_OBSERVER;
+    if ((given->once != NULL && (abilities & GOSSIP_STORE_ONCE) == 0) ||
+        (given->key != NULL && gossip->options.table == NULL))
+        return GOSSIP_ERR_INVALID;
+    if (given->data_size > gossip->options.payload_max || gossip->waiting == WAITING_MAX)
+        return GOSSIP_ERR_LIMIT;
+    return GOSSIP_OK;
+}
+
+static int read_terms(const struct gossip *gossip, const struct gossip_publication *given,
+                      struct publication *publication)
+{
+    const uint8_t *cluster = gossip_identity_cluster(gossip->options.identity);
+    struct publish_terms *terms = malloc(sizeof(*terms));
+    int error = GOSSIP_OK;
+
+    if (terms == NULL)
+        return GOSSIP_ERR_NOMEM;
+    *terms = (struct publish_terms){.deletes = given->deletes,
+                                    .has_seen = given->seen != NULL,
+                                    .has_context = given->context != NULL};
+    publication->terms = terms;
+    if (given->key != NULL)
+        memcpy(terms->key, given->key, strlen(given->key) + 1);
+    if (terms->has_seen)
+        error = token_decode(TOKEN_CURSOR, cluster, given->seen, &terms->seen, NULL);
+    if (error >= 0 && terms->has_context)
+        error = token_decode(TOKEN_CONTEXT, cluster, given->context, &terms->context, NULL);
+    return error;
+}
+
+static void append(struct gossip *gossip, struct publication *publication)
+{
+    if (gossip->last == NULL)
+        gossip->first = publication;
+    else
+        gossip->last->next = publication;
+    gossip->last = publication;
+    if (gossip->next == NULL)
+        gossip->next = publication;
+    gossip->waiting++;
+    gossip->waiting_bytes += bytes_of(publication);
+}
+
+static int publish(struct gossip *gossip, const struct gossip_publication *given,
+                   uint64_t *ret_ticket)
+{
+    struct publication *publication;
+    int error = check(gossip, given);
+
+    if (error < 0)
+        return error;
+    publication = malloc(sizeof(*publication) + given->data_size + given->once_size);
+    if (publication == NULL)
+        return GOSSIP_ERR_NOMEM;
+    *publication = (struct publication){.size = given->data_size, .once_size = given->once_size};
+    if (given->key != NULL || given->seen != NULL)
+        error = read_terms(gossip, given, publication);
+    if (error >= 0 && gossip->waiting_bytes + bytes_of(publication) > WAITING_BYTES_MAX)
+        error = GOSSIP_ERR_LIMIT;
+    if (error < 0) {
+        publication_destroy(publication);
+        return error;
+    }
+    if (given->data != NULL)
+        memcpy(publication->payload, given->data, given->data_size);
+    if (given->once != NULL)
+        memcpy(publication->payload + given->data_size, given->once, given->once_size);
+    publication->result.ticket = ++gossip->ticket;
+    append(gossip, publication);
+    *ret_ticket = publication->result.ticket;
+    return GOSSIP_OK;
+}
+
+int gossip_publish(struct gossip *gossip, const void *data, size_t size, uint64_t *ret_ticket)
+{
+    return publish(gossip, &(struct gossip_publication){.data = data, .data_size = size},
+                   ret_ticket);
+}
+
+int gossip_publish_once(struct gossip *gossip, const void *data, size_t size, const void *once,
+                        size_t once_size, uint64_t *ret_ticket)
+{
+    const struct gossip_publication publication = {
+        .data = data, .data_size = size, .once = once, .once_size = once_size};
+
+    return once_size == 0 ? GOSSIP_ERR_INVALID : publish(gossip, &publication, ret_ticket);
+}
+
+int gossip_publish_with(struct gossip *gossip, const struct gossip_publication *given,
+                        uint64_t *ret_ticket)
+{
+    struct gossip_publication publication;
+
+    if (!options_read(&publication, sizeof(publication), PUBLICATION_LEAST, given))
+        return GOSSIP_ERR_INVALID;
+    return publish(gossip, &publication, ret_ticket);
+}
+
+void publication_finish(struct gossip *gossip, const struct gossip_result *result)
+{
+    struct publication *publication = gossip->first;
+
+    gossip->first = publication->next;
+    if (gossip->first == NULL)
+        gossip->last = NULL;
+    gossip->waiting--;
+    gossip->waiting_bytes -= bytes_of(publication);
+
+    assert(publication->result.ticket == result->ticket);
+    publication->result = *result;
+    publication->next = NULL;
+    if (gossip->last_result == NULL)
+        gossip->first_result = publication;
+    else
+        gossip->last_result->next = publication;
+    gossip->last_result = publication;
+}
+
+int gossip_result_pop(struct gossip *gossip, struct gossip_result *ret_result)
+{
+    struct publication *first = gossip->first_result;
+
+    if (first == NULL)
+        return 0;
+    *ret_result = first->result;
+    gossip->first_result = first->next;
+    if (gossip->first_result == NULL)
+        gossip->last_result = NULL;
+    publication_destroy(first);
+    return 1;
+}

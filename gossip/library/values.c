@@ -1,0 +1,218 @@
+/*
+ * Reads values by key.
+ */
+#include "gossip/values.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/options.h"
+#include "gossip/library/service.h"
+#include "gossip/state/outbox.h"
+#include "gossip/values/key_index.h"
+#include "gossip/values/siblings.h"
+
+/* The structs of the first version end here. */
+enum {
+    QUERY_LEAST = offsetof(struct gossip_query, after) + sizeof(const char *),
+    VALUE_LEAST = offsetof(struct gossip_value, count) + sizeof(size_t),
+};
+
+struct gossip_values {
+    struct gossip *gossip;
+    struct gossip_vclock clock; /* What the node held at the opening. */
+    enum gossip_match match;
+    bool with_deletes;
+    char prefix[GOSSIP_VALUE_KEY_MAX + 1];
+
+    char key[GOSSIP_VALUE_KEY_MAX + 1]; /* The key that was read last, or after which to begin. */
+    struct siblings siblings;
+    char *context;
+    size_t puts;  /* How many of the siblings are values. */
+    size_t next;  /* The sibling to look at next. */
+    size_t shown; /* How many of them were shown. */
+    struct event_copy copy;
+};
+
+void gossip_values_close(struct gossip_values *values)
+{
+    if (values == NULL)
+        return;
+    gossip_vclock_clear(&values->clock);
+    siblings_clear(&values->siblings);
+    event_copy_clear(&values->copy);
+    free(values->context);
+    free(values);
+}
+
+/* NULL without memory. */
+static char *context_of_siblings(const struct gossip_node *node, const struct siblings *siblings)
+{
+    struct token_entry *entries = malloc((siblings->count + 1) * sizeof(*entries));
+    char *context;
+
+    if (entries == NULL)
+        return NULL;
+    for (size_t i = 0; i < siblings->count; i++) {
+        memcpy(entries[i].id, siblings->events[i].author, TOKEN_ID_SIZE);
+        memcpy(entries[i].head, siblings->events[i].hash, TOKEN_HEAD_SIZE);
+        entries[i].seq = siblings->events[i].dot.seq;
+    }
+    context = token_encode(TOKEN_CONTEXT, node->identity->cluster, entries, siblings->count);
+    free(entries);
+    return context;
+}
+
+static int read_key(struct gossip_values *values, const char *key)
+{
+    struct gossip_node *node = values->gossip->node;
+    int error = siblings_find(node, key, &values->clock, &values->siblings);
+
+    free(values->context);
+    values->context = error < 0 ? NULL : context_of_siblings(node, &values->siblings);
+    values->next = 0;
+    values->shown = 0;
+    values->puts = 0;
+    if (values->context == NULL) {
+        values->siblings.count = 0;
+        return error < 0 ? error : GOSSIP_ERR_NOMEM;
+    }
+    for (size_t i = 0; i < values->siblings.count; i++)
+        values->puts += !values->siblings.events[i].is_delete;
+    memcpy(values->key, key, strlen(key) + 1);
+    return GOSSIP_OK;
+}
+
+/* Reads the next key with the prefix. Returns 1, or 0 if there is none. */
+static int read_next_key(struct gossip_values *values)
+{
+    struct gossip_node *node = values->gossip->node;
+    bool has_begun = strcmp(values->key, values->prefix) >= 0;
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    int found = key_index_prepare(node); /* The node may have been made again. */
+
+    if (found >= 0)
+        found = key_index_next_key(node, has_begun ? values->key : values->prefix, has_begun, key);
+    if (found <= 0)
+        return found;
+    if (strncmp(key, values->prefix, strlen(values->prefix)) != 0)
+        return 0;
+    found = read_key(values, key);
+    return found < 0 ? found : 1;
+}
+
+static bool is_valid(const struct gossip_query *query)
+{
+    if (query->key == NULL)
+        return false;
+    if (query->match == GOSSIP_MATCH_KEY)
+        return query->after == NULL && key_is_valid(query->key, strlen(query->key));
+    return query->match == GOSSIP_MATCH_PREFIX && strlen(query->key) <= GOSSIP_VALUE_KEY_MAX &&
+           (query->after == NULL || strlen(query->after) <= GOSSIP_VALUE_KEY_MAX);
+}
+
+int gossip_values_open(struct gossip *gossip, const struct gossip_query *given,
+                       struct gossip_values **ret_values)
+{
+    struct gossip_values *values;
+    struct gossip_query query;
+    int error = node_keeps_events(gossip->node) ? check_readable(gossip) : GOSSIP_ERR_OBSERVER;
+
+    if (error < 0)
+        return error;
+    if (!options_read(&query, sizeof(query), QUERY_LEAST, given) || !is_valid(&query) ||
+        gossip->node->keys == NULL)
+        return GOSSIP_ERR_INVALID;
+    values = calloc(1, sizeof(*values));
+    if (values == NULL)
+        return GOSSIP_ERR_NOMEM;
+    values->gossip = gossip;
+    values->match = query.match;
+    values->with_deletes = query.with_deletes;
+    memcpy(values->prefix, query.key, strlen(query.key) + 1);
+    if (query.after != NULL)
+        memcpy(values->key, query.after, strlen(query.after) + 1);
+    error = key_index_prepare(gossip->node);
+    if (error >= 0)
+        error = gossip_vclock_copy(&values->clock, &gossip->node->have);
+    if (error >= 0 && query.match == GOSSIP_MATCH_KEY)
+        error = read_key(values, query.key);
+    if (error < 0) {
+        gossip_values_close(values);
+        return error;
+    }
+    *ret_values = values;
+    return GOSSIP_OK;
+}
+
+static int show(struct gossip_values *values, const struct keyed_event *event,
+                struct gossip_value *ret_value)
+{
+    struct gossip_value value = {.size = ret_value->size,
+                                 .key = values->key,
+                                 .dot = event->dot,
+                                 .hlc = event->hlc,
+                                 .index = values->shown,
+                                 .count = values->puts};
+    struct frame frame;
+    int error = event_copy_read(values->gossip, event->dot, &values->copy);
+
+    if (error < 0)
+        return error;
+    if (!frame_read(values->copy.record.body, values->copy.record.body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    value.time_ms = frame_time_ms(&frame);
+    payload_find(&frame, &value.data, &value.data_size);
+    memcpy(ret_value, &value, value.size < sizeof(value) ? value.size : sizeof(value));
+    values->next++;
+    values->shown++;
+    return 1;
+}
+
+int gossip_values_next(struct gossip_values *values, struct gossip_value *ret_value)
+{
+    int found = ret_value->size < VALUE_LEAST ? GOSSIP_ERR_INVALID : check_readable(values->gossip);
+
+    if (found < 0)
+        return found;
+    do {
+        for (; values->next < values->siblings.count; values->next++) {
+            const struct keyed_event *event = &values->siblings.events[values->next];
+
+            if (!event->is_delete || values->with_deletes)
+                return show(values, event, ret_value);
+        }
+        found = values->match == GOSSIP_MATCH_PREFIX ? read_next_key(values) : 0;
+    } while (found > 0);
+    return found;
+}
+
+const char *gossip_values_context(const struct gossip_values *values)
+{
+    return values->context;
+}
+
+static bool holds(const struct event_copy *copy, struct gossip_dot dot)
+{
+    return dot.seq != 0 && copy->record.author == dot.author && copy->record.seq == dot.seq;
+}
+
+int gossip_event_key(struct gossip *gossip, struct gossip_dot dot,
+                     char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
+{
+    const struct event_copy *copy = holds(&gossip->popped, dot) ? &gossip->popped : &gossip->shown;
+    struct event_copy other = {0};
+    struct frame frame;
+    int result = check_readable(gossip);
+
+    if (result >= 0 && !holds(copy, dot)) {
+        copy = &other;
+        result = event_copy_read(gossip, dot, &other);
+    }
+    if (result >= 0 && !frame_read(copy->record.body, copy->record.body_size, &frame))
+        result = GOSSIP_ERR_DAMAGED;
+    if (result >= 0)
+        result = frame_copy_key(&frame, ret_key);
+    event_copy_clear(&other);
+    return result;
+}

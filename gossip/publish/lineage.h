@@ -1,0 +1,48 @@
+/*
+ * What an own put or delete behind a fork had replaced. Its copy has the clock of now, and must
+ * replace no more and no less: the same events, and the copies of those in its own branch.
+ *
+ * A branch may come from a peer and never be stored. So its contexts are computed here, from the
+ * cut on.
+ */
+#ifndef GOSSIP_LINEAGE_H
+#define GOSSIP_LINEAGE_H
+
+#include "gossip/state/state.h"
+
+/* One branch of a forked author, as far as it was read. */
+struct lineage;
+
+/* Begins at the author's cut. All events before the cut must be here. DAMAGED, IO, NOMEM. */
+int lineage_begin(struct gossip_node *node, uint32_t author, struct lineage **ret_lineage);
+
+/* Gives it up. It is freed with the last of its keyed originals. NULL is allowed. */
+void lineage_release(struct lineage *lineage);
+
+/* Call this for each event of the branch, in order. NOMEM. */
+int lineage_advance(struct lineage *lineage, const uint8_t hash[GOSSIP_HASH_SIZE],
+                    const struct frame *frame);
+
+/* A put or delete of a branch: its key, and what it had seen. */
+struct keyed_original;
+
+/* Makes one of the event that lineage_advance() got last, which has a key. NULL without memory. */
+struct keyed_original *keyed_original_create(struct lineage *lineage, const struct frame *frame);
+void keyed_original_destroy(struct keyed_original *original); /* NULL is allowed. */
+
+/* The memory that keyed_original_create() would take now. */
+size_t keyed_original_size(const struct lineage *lineage);
+
+const char *keyed_original_key(const struct keyed_original *original);
+
+/* Whether events that it had seen are missing here. A copy that is written now leaves them as
+ * siblings. */
+bool keyed_original_lacks_past(const struct gossip_node *node,
+                               const struct keyed_original *original);
+
+/* Finds the field beside for a copy that is written now. Returns 1, or 0 if no copy with the key
+ * can spare all values that the original did not replace. INDEXING, DAMAGED, IO, NOMEM. */
+int keyed_original_beside(struct gossip_node *node, struct keyed_original *original,
+                          struct beside *ret_beside);
+
+#endif

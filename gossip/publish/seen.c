@@ -1,0 +1,166 @@
+#include "gossip/publish/seen.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/values/key_index.h"
+#include "gossip/values/siblings.h"
+
+void seen_clear(struct seen *seen)
+{
+    gossip_vclock_clear(&seen->cursor);
+    gossip_vclock_clear(&seen->past);
+    gossip_vclock_clear(&seen->clock);
+    free(seen->shown);
+}
+
+struct expected {
+    const struct token_entry *entry;
+    const char *key; /* NULL: any, or none. */
+};
+
+/* Returns 1 if this is the event that was expected. */
+static int check_event(void *context, const struct gossip_record *record)
+{
+    const struct gossip_event_record *event = &record->as.event;
+    const struct expected *expected = context;
+    struct frame frame;
+
+    if (!token_entry_fits(expected->entry, event->hash))
+        return 0;
+    if (!frame_read(event->body, event->body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    return expected->key == NULL || frame_has_key(&frame, expected->key) ? 1 : GOSSIP_ERR_INVALID;
+}
+
+/* Finds the event that an entry names. For an event behind a cut, finds the last one before the
+ * cut instead, with seq 0 if there is none. A token has only the start of an id, so several
+ * authors may have to be tried. */
+static int find_event(struct gossip_node *node, const struct token_entry *entry, const char *key,
+                      struct gossip_dot *ret_dot)
+{
+    const struct authors *authors = &node->authors;
+    uint8_t id[GOSSIP_ID_SIZE] = {0};
+    int error = GOSSIP_ERR_NOT_FOUND;
+
+    memcpy(id, entry->id, TOKEN_ID_SIZE);
+    for (size_t i = authors_place(authors, id); i < authors->count; i++) {
+        uint32_t number = authors->by_id[i];
+        const struct author *author = authors->items[number];
+        int found;
+
+        if (memcmp(author->stored.id, id, TOKEN_ID_SIZE) != 0)
+            break;
+        if (author_missing(author, entry->seq) > 0)
+            continue;
+        if (author_is_contested(author, entry->seq)) {
+            *ret_dot = (struct gossip_dot){number, author_have(author)};
+            error = GOSSIP_OK;
+            continue;
+        }
+        found = events_read(&node->contexts, number, entry->seq, entry->seq, check_event,
+                            &(struct expected){entry, key});
+        if (found != 0) {
+            *ret_dot = (struct gossip_dot){number, entry->seq};
+            return found < 0 ? found : GOSSIP_OK;
+        }
+    }
+    return error;
+}
+
+/* Adds an event and all that it had seen to clock. A cursor that leaves an author out would
+ * otherwise give a clock by which a is before b, and b before c, but a not before c. */
+static int add_with_past(struct gossip_node *node, struct gossip_dot dot,
+                         struct gossip_vclock *clock)
+{
+    const struct gossip_vclock *context;
+    int error;
+
+    if (dot.seq <= gossip_vclock_get(clock, dot.author))
+        return GOSSIP_OK;
+    error = context_of(&node->contexts, dot.author, dot.seq, &context);
+    if (error >= 0)
+        error = gossip_vclock_merge(clock, context);
+    return error < 0 ? error : gossip_vclock_raise(clock, dot.author, dot.seq);
+}
+
+static int resolve_context(struct gossip_node *node, const struct publish_terms *terms,
+                           struct seen *seen)
+{
+    int error = GOSSIP_OK;
+
+    seen->shown = calloc(terms->context.count + 1, sizeof(*seen->shown));
+    if (seen->shown == NULL)
+        return GOSSIP_ERR_NOMEM;
+    for (size_t i = 0; i < terms->context.count && error >= 0; i++) {
+        struct gossip_dot dot;
+
+        error = find_event(node, &terms->context.entries[i], terms->key, &dot);
+        /* An event behind a cut replaces nothing, so it says nothing about its past. */
+        if (error < 0 || dot.seq != terms->context.entries[i].seq)
+            continue;
+        seen->shown[seen->shown_count++] = dot;
+        error = add_with_past(node, dot, &seen->past);
+    }
+    return error;
+}
+
+int seen_resolve(struct gossip_node *node, const struct publish_terms *terms, struct seen *seen)
+{
+    int error = terms->has_context ? resolve_context(node, terms, seen) : GOSSIP_OK;
+
+    for (size_t i = 0; i < terms->seen.count && error >= 0; i++) {
+        struct gossip_dot dot;
+
+        error = find_event(node, &terms->seen.entries[i], NULL, &dot);
+        if (error >= 0)
+            error = add_with_past(node, dot, &seen->cursor);
+    }
+    return error < 0 || terms->key[0] == '\0' ? error : key_index_prepare(node);
+}
+
+static enum knowledge known_by_context(void *context, const struct keyed_event *event)
+{
+    const struct seen *seen = context;
+
+    if (!gossip_vclock_covers_dot(&seen->past, event->dot.author, event->dot.seq))
+        return KNOWN_NOT;
+    for (size_t i = 0; i < seen->shown_count; i++) {
+        if (seen->shown[i].author == event->dot.author && seen->shown[i].seq == event->dot.seq)
+            return KNOWN_REPLACED;
+    }
+    return KNOWN_BEFORE;
+}
+
+static enum knowledge known_by_cursor(void *context, const struct keyed_event *event)
+{
+    const struct seen *seen = context;
+
+    if (gossip_vclock_covers_dot(&seen->cursor, event->dot.author, event->dot.seq))
+        return KNOWN_REPLACED;
+    return KNOWN_NOT;
+}
+
+int seen_complete(struct gossip_node *node, const struct publish_terms *terms, struct seen *seen)
+{
+    int result = gossip_vclock_copy(&seen->clock, terms->has_seen ? &seen->cursor : &node->have);
+
+    if (result >= 0)
+        result = gossip_vclock_merge(&seen->clock, &seen->past);
+    if (result >= 0)
+        result = gossip_vclock_merge(&seen->clock, &node->told);
+    if (result >= 0)
+        result = gossip_vclock_raise(&seen->clock, node->self,
+                                     node->authors.items[node->self]->stored.have);
+    if (result < 0)
+        return result;
+    gossip_vclock_meet(&seen->clock, &node->have); /* Contexts can reach behind cuts. */
+    if (terms->key[0] == '\0')
+        return GOSSIP_OK;
+    result = siblings_beside(node, terms->key, &seen->clock,
+                             terms->has_context ? known_by_context : known_by_cursor, seen,
+                             &seen->beside);
+    if (result < 0)
+        return result;
+    return result == BESIDE_COMPLETE ? GOSSIP_OK : GOSSIP_ERR_STALE;
+}

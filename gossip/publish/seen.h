@@ -1,0 +1,30 @@
+/*
+ * What a writer had seen: turns the cursor and the context of a publication into the clock and the
+ * field beside of its event.
+ */
+#ifndef GOSSIP_SEEN_H
+#define GOSSIP_SEEN_H
+
+#include "gossip/state/state.h"
+
+/* All zero: nothing yet. */
+struct seen {
+    struct gossip_vclock cursor; /* The events of the cursor, and all that they had seen. */
+    struct gossip_vclock past;   /* The same for the events of the context. */
+    struct gossip_dot *shown;    /* The events of the context that count. */
+    size_t shown_count;
+    struct gossip_vclock clock; /* The context of the new event, with our own last event. */
+    struct beside beside;
+};
+
+void seen_clear(struct seen *seen);
+
+/* Finds the events that terms name. NOT_FOUND (one is not here), INVALID (one of the context has
+ * another key), INDEXING, DAMAGED, IO, NOMEM. */
+int seen_resolve(struct gossip_node *node, const struct publish_terms *terms, struct seen *seen);
+
+/* Then fills clock and beside for the next own event. node->told must be filled. STALE, DAMAGED,
+ * IO, NOMEM. */
+int seen_complete(struct gossip_node *node, const struct publish_terms *terms, struct seen *seen);
+
+#endif

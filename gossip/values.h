@@ -1,0 +1,136 @@
+/*
+ * Values by key, and events that say what their writer had seen.
+ *
+ * A put or a delete is an event with a key. It replaces the values of the key that its writer had
+ * been shown. Values that were written without knowing of each other all stay: they are a conflict
+ * (siblings), until somebody reads them and writes one value in their place. Nodes that hold the
+ * same events show the same values. docs/values.md explains it with examples.
+ *
+ * Every struct here begins with its size, also those that the library fills: set it to sizeof
+ * before the call. The rules of gossip.h about memory and threads hold here too.
+ */
+#ifndef GOSSIP_VALUES_H
+#define GOSSIP_VALUES_H
+
+#include "gossip/gossip.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* ---- Cursors: what a reader has been shown. ---- */
+
+/*
+ * Writes a cursor: a short text that names all events up to the one that gossip_event_pop() has
+ * shown last. It is the token that `gossip watch` and `gossip clock --token` print. Unlike a
+ * delivery number, it stays valid after a restore, and at every node of the cluster. Events that
+ * were shown stay valid. Free *ret_cursor with free(). OBSERVER, IO, DAMAGED, NOMEM.
+ */
+int gossip_cursor(struct gossip *gossip, char **ret_cursor);
+
+/*
+ * Makes gossip_event_pop() show exactly the events that cursor does not cover. Call it after
+ * gossip_create(), instead of setting options.after. Returns 0 if the cursor fits. Returns 1 if it
+ * covers events that this node does not have, for example after a restore: then all events of their
+ * authors are shown again, so that none is missed. INVALID (not a cursor), FOREIGN (of another
+ * cluster or a newer version), OBSERVER, IO, DAMAGED, NOMEM.
+ */
+int gossip_resume(struct gossip *gossip, const char *cursor);
+
+/* ---- Writing. ---- */
+
+/* An event to be written. Leave at zero what you do not need. Everything is copied. */
+struct gossip_publication {
+    size_t size;      /* sizeof(struct gossip_publication) */
+    const void *data; /* The payload, or the new value of key. */
+    size_t data_size;
+    const void *once; /* As for gossip_publish_once(). */
+    size_t once_size;
+    const char *seen;    /* A cursor: what the writer had been shown. The event comes after those
+                            events and after this node's earlier ones, and is concurrent with all
+                            others. NULL: the writer has seen all that this node holds. */
+    const char *key;     /* UTF-8, 1 to GOSSIP_VALUE_KEY_MAX bytes. NULL: an event without a key. */
+    bool deletes;        /* Deletes the value of key. There is no data. */
+    const char *context; /* From gossip_values_context(): the event replaces the values that were
+                            shown with it, and no others. NULL: it replaces those that seen covers;
+                            without seen, all that this node holds. */
+};
+
+/*
+ * Like gossip_publish(). To change a value, read it, and hand its context back: if somebody else
+ * has written the key meanwhile, both values are kept. INVALID (publication, its key, seen or
+ * context; or a key, and the store has no table), FOREIGN (seen or context is of another cluster or
+ * a newer version), and the errors of gossip_publish_once().
+ *
+ * The result can have four more errors, after which there is no event. NOT_FOUND: seen or context
+ * names an event that is not here yet; try again later. INDEXING: try again later. STALE: more than
+ * GOSSIP_BESIDE_MAX writes of the key have come since; read again. INVALID: the context belongs to
+ * another key.
+ */
+int gossip_publish_with(struct gossip *gossip, const struct gossip_publication *publication,
+                        uint64_t *ret_ticket);
+
+/* ---- Reading. ---- */
+
+/* Which keys to show. */
+enum gossip_match {
+    GOSSIP_MATCH_KEY,    /* This one. */
+    GOSSIP_MATCH_PREFIX, /* All that begin with it; "" begins them all. */
+};
+
+/* Which values to show. Leave at zero what you do not need. Everything is copied. */
+struct gossip_query {
+    size_t size; /* sizeof(struct gossip_query) */
+    const char *key;
+    enum gossip_match match;
+    bool with_deletes; /* Also show the deletes that nothing replaces. */
+    const char *after; /* With a prefix: only keys after this one, for the next page. */
+};
+
+/* One value of a key. Its pointers are lent until the next gossip_values_next(). */
+struct gossip_value {
+    size_t size; /* sizeof(struct gossip_value) */
+    const char *key;
+    struct gossip_dot dot; /* The event that wrote it; gossip_event_get() has its clock. */
+    uint64_t hlc;          /* When it was written, as in struct gossip_event. */
+    uint64_t time_ms;
+    const uint8_t *data; /* NULL: a delete. */
+    size_t data_size;
+    size_t index; /* 0 for the first that is shown of this key, then 1, 2 ... */
+    size_t count; /* How many values the key has, without deletes. More than 1: a conflict. */
+};
+
+/* The values of a key or of several, by the events that were held when it was opened. */
+struct gossip_values;
+
+/* Opens the values that query asks for. *ret_values is the caller's to close, before
+ * gossip_destroy(). INVALID (query; or the store has no table), INDEXING (call gossip_run() and try
+ * again), OBSERVER, IO, DAMAGED, NOMEM. */
+int gossip_values_open(struct gossip *gossip, const struct gossip_query *query,
+                       struct gossip_values **ret_values);
+
+/* Shows the next value. Returns 1, or 0 at the end. Keys ascend byte by byte; of one key the newest
+ * value comes first, in the same order at every node. INVALID (the size in *ret_value), INDEXING,
+ * IO, DAMAGED, NOMEM; then the next call tries the same value again. */
+int gossip_values_next(struct gossip_values *values, struct gossip_value *ret_value);
+
+/* The context of a key: a short text that names all its values and deletes. A key without any has
+ * one too. With GOSSIP_MATCH_KEY it is lent until the close. With a prefix it belongs to the key
+ * that gossip_values_next() has just shown, is lent until the next call, and is NULL before the
+ * first. */
+const char *gossip_values_context(const struct gossip_values *values);
+
+/* Closes them. NULL is allowed. */
+void gossip_values_close(struct gossip_values *values);
+
+/* Writes the key of an event, with a final NUL. Returns 1, or 0 if the event has none. An event
+ * with a key and without data is a delete. Events that were shown stay valid. NOT_FOUND, PRUNED,
+ * IO, DAMAGED, NOMEM. */
+int gossip_event_key(struct gossip *gossip, struct gossip_dot dot,
+                     char ret_key[GOSSIP_VALUE_KEY_MAX + 1]);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

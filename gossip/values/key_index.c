@@ -1,0 +1,341 @@
+#include "gossip/values/key_index.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/bytes.h"
+#include "gossip/values/sorted_set.h"
+
+enum {
+    /* A large event counts as one more for each so many bytes, because it takes longer to read. */
+    BYTES_PER_EVENT = 1024,
+    ASCENDING = 0x00,
+    DESCENDING = 0xff,
+};
+
+struct key_index {
+    struct gossip_table *table;
+    size_t every;
+    struct sorted_set *set; /* NULL until it is needed. */
+    uint64_t listed;        /* The set has the events up to this delivery number. */
+    size_t unsaved;         /* The weight of the listed events since the last flush. */
+    size_t passed;          /* The weight of the events that were delivered while not current. */
+    bool is_current;        /* All delivered events are listed. */
+    bool is_wanted;
+};
+
+int key_index_create(struct gossip_node *node, struct gossip_table *table, size_t every)
+{
+    node->keys = malloc(sizeof(*node->keys));
+    if (node->keys == NULL)
+        return GOSSIP_ERR_NOMEM;
+    *node->keys = (struct key_index){.table = table, .every = every == 0 ? KEY_INDEX_EVERY : every};
+    return GOSSIP_OK;
+}
+
+void key_index_destroy(struct key_index *index)
+{
+    if (index == NULL)
+        return;
+    sorted_set_close(index->set);
+    free(index);
+}
+
+/* Appends a number so that bytes sort as numbers do: its length, then its bytes. order flips all
+ * bits, or none. */
+static void append_number(struct item *item, uint64_t number, uint8_t order)
+{
+    unsigned size = 0;
+
+    while (size < 8 && number >> 8 * size != 0)
+        size++;
+    item->bytes[item->size++] = (uint8_t)(size ^ order);
+    while (size-- > 0)
+        item->bytes[item->size++] = (uint8_t)(number >> 8 * size ^ order);
+}
+
+static uint64_t read_number(struct reader *reader, uint8_t order)
+{
+    uint64_t size = read_fixed(reader, 1) ^ order;
+    uint64_t number = 0;
+
+    reader->failed = reader->failed || size > 8;
+    for (uint64_t i = 0; i < size && !reader->failed; i++)
+        number = number << 8 | (read_fixed(reader, 1) ^ order);
+    return number;
+}
+
+/* The item of an event: its key, a zero byte, its author and its seq. */
+static void make_item(const void *key, size_t size, struct gossip_dot dot, struct item *ret_item)
+{
+    assert(size <= GOSSIP_VALUE_KEY_MAX);
+    item_set(ret_item, key, size);
+    ret_item->bytes[ret_item->size++] = 0;
+    append_number(ret_item, dot.author, ASCENDING);
+    append_number(ret_item, dot.seq, DESCENDING);
+}
+
+static bool item_of(const struct gossip_event_record *event, const struct frame *frame,
+                    struct item *ret_item)
+{
+    const uint8_t *key;
+    size_t size;
+
+    if (!key_field_find(frame, &key, &size))
+        return false;
+    make_item(key, size, (struct gossip_dot){event->author, event->seq}, ret_item);
+    return true;
+}
+
+static size_t weight_of(const struct gossip_event_record *event)
+{
+    return 1 + event->body_size / BYTES_PER_EVENT;
+}
+
+static int list(struct key_index *index, const struct gossip_event_record *event,
+                const struct frame *frame)
+{
+    struct item item;
+    int error = item_of(event, frame, &item) ? sorted_set_add(index->set, &item) : GOSSIP_OK;
+
+    if (error < 0)
+        return error;
+    index->listed = event->delivery;
+    index->unsaved += weight_of(event);
+    return GOSSIP_OK;
+}
+
+int key_index_note(struct gossip_node *node, const struct gossip_event_record *event,
+                   const struct frame *frame)
+{
+    if (node->keys == NULL)
+        return GOSSIP_OK;
+    if (node->keys->is_current)
+        return list(node->keys, event, frame);
+    node->keys->passed += weight_of(event);
+    return GOSSIP_OK;
+}
+
+static int open_set(struct gossip_node *node)
+{
+    struct key_index *index = node->keys;
+    struct sorted_set *set;
+    int error = sorted_set_open(index->table, &set);
+
+    if (error < 0)
+        return error;
+    if (sorted_set_mark(set) > node->delivery) {
+        sorted_set_close(set);
+        return GOSSIP_ERR_DAMAGED; /* It lists events that the store does not have. */
+    }
+    index->set = set;
+    index->listed = sorted_set_mark(set);
+    return GOSSIP_OK;
+}
+
+struct slice {
+    struct key_index *index;
+    size_t until; /* Stop when unsaved has reached this. */
+};
+
+static int list_stored(void *context, const struct gossip_record *record)
+{
+    const struct gossip_event_record *event = &record->as.event;
+    const struct slice *slice = context;
+    struct frame frame;
+
+    if (slice->index->unsaved >= slice->until)
+        return 1;
+    if (event->is_damaged || !frame_read(event->body, event->body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    return list(slice->index, event, &frame);
+}
+
+/* Lists stored events of about this weight. After the last one, lists those of the batch. */
+static int catch_up(struct gossip_node *node, size_t weight)
+{
+    const struct batch *batch = &node->batch;
+    struct key_index *index = node->keys;
+    struct slice slice = {index, index->unsaved + weight};
+    int result = node->store->ops->follow(node->store, index->listed, list_stored, &slice);
+
+    slice.until = SIZE_MAX;
+    for (size_t i = 0; i < batch->event_count && result == 0; i++) {
+        const struct gossip_record *record = &batch->records[batch->events[i].record];
+
+        if (record->as.event.delivery > index->listed)
+            result = list_stored(&slice, record);
+    }
+    index->is_current = result == 0;
+    return result < 0 ? result : GOSSIP_OK;
+}
+
+int key_index_prepare(struct gossip_node *node)
+{
+    struct key_index *index = node->keys;
+    int error = index->set == NULL ? open_set(node) : GOSSIP_OK;
+
+    /* Only the first caller waits. This is enough for what a restart leaves unsaved, and for what
+     * has come since. */
+    if (error >= 0 && !index->is_current && !index->is_wanted)
+        error = catch_up(node, 3 * index->every);
+    if (error < 0)
+        return error;
+    index->is_wanted = true;
+    return index->is_current ? GOSSIP_OK : GOSSIP_ERR_INDEXING;
+}
+
+bool key_index_is_wanted(const struct gossip_node *node)
+{
+    return node->keys != NULL && node->keys->is_wanted;
+}
+
+enum work { WORK_NONE, WORK_OPEN, WORK_FLUSH, WORK_COMPACT, WORK_CATCH_UP };
+
+static enum work next_work(const struct gossip_node *node, bool may_save)
+{
+    const struct key_index *index = node->keys;
+    bool is_far_behind;
+
+    if (index == NULL)
+        return WORK_NONE;
+    if (index->set != NULL && may_save) {
+        if (index->unsaved >= index->every && sorted_set_may_flush(index->set))
+            return WORK_FLUSH;
+        if (sorted_set_needs_compaction(index->set))
+            return WORK_COMPACT;
+    }
+    /* Once it has begun to catch up, it goes on to the end: to list an event as it is delivered is
+     * cheaper than to read it again. */
+    is_far_behind = node->delivery - index->listed >= index->every ||
+                    index->passed >= index->every || index->unsaved > 0;
+    if (index->is_current || !(index->is_wanted || (may_save && is_far_behind)))
+        return WORK_NONE;
+    return index->set == NULL ? WORK_OPEN : WORK_CATCH_UP;
+}
+
+bool key_index_has_work(const struct gossip_node *node, bool may_save)
+{
+    return next_work(node, may_save) != WORK_NONE;
+}
+
+int key_index_work(struct gossip_node *node, bool may_save)
+{
+    struct key_index *index = node->keys;
+    int error = GOSSIP_OK;
+
+    switch (next_work(node, may_save)) {
+    case WORK_NONE:
+        break;
+    case WORK_OPEN:
+        return open_set(node);
+    case WORK_FLUSH:
+        error = sorted_set_flush(index->set, index->listed);
+        if (error >= 0)
+            index->unsaved = 0;
+        break;
+    case WORK_COMPACT:
+        return sorted_set_compact(index->set, 2 * index->every);
+    case WORK_CATCH_UP:
+        return catch_up(node, index->every);
+    }
+    return error;
+}
+
+int key_index_next_key(struct gossip_node *node, const char *from, bool is_after,
+                       char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
+{
+    struct item sought;
+    struct item item;
+    size_t size;
+    int found;
+
+    assert(node->keys->is_current);
+    item_set(&sought, (const uint8_t *)from, strlen(from));
+    sought.bytes[sought.size++] = is_after ? 1 : 0;
+    found = sorted_set_seek(node->keys->set, &sought, &item);
+    if (found <= 0)
+        return found;
+    size = strnlen((const char *)item.bytes, item.size);
+    if (size == item.size || size > GOSSIP_VALUE_KEY_MAX)
+        return GOSSIP_ERR_DAMAGED;
+    memcpy(ret_key, item.bytes, size + 1);
+    return 1;
+}
+
+int key_index_next_event(struct gossip_node *node, const char *key, struct gossip_dot from,
+                         struct gossip_dot *ret_dot)
+{
+    size_t size = strlen(key);
+    struct reader reader;
+    struct item sought;
+    struct item item;
+    uint64_t author;
+    uint64_t seq;
+    int found;
+
+    assert(node->keys->is_current);
+    make_item(key, size, from, &sought);
+    found = sorted_set_seek(node->keys->set, &sought, &item);
+    if (found <= 0)
+        return found;
+    if (item.size <= size || memcmp(item.bytes, key, size + 1) != 0)
+        return 0;
+    reader = (struct reader){item.bytes, item.size, size + 1, false};
+    author = read_number(&reader, ASCENDING);
+    seq = read_number(&reader, DESCENDING);
+    if (reader.failed || author >= node->authors.count || author < from.author || seq == 0 ||
+        (author == from.author && seq > from.seq))
+        return GOSSIP_ERR_DAMAGED;
+    *ret_dot = (struct gossip_dot){(uint32_t)author, seq};
+    return 1;
+}
+
+/* A sum of hashes, which does not depend on the order of the items. */
+struct tally {
+    uint64_t mark;
+    uint64_t sum;
+};
+
+static uint64_t hash_of(const struct item *item)
+{
+    static const uint8_t key[GOSSIP_SHORT_KEY_SIZE];
+
+    return gossip_short_hash(key, item->bytes, item->size);
+}
+
+static int tally_event(void *context, const struct gossip_record *record)
+{
+    const struct gossip_event_record *event = &record->as.event;
+    struct tally *tally = context;
+    struct frame frame;
+    struct item item;
+
+    if (event->delivery > tally->mark)
+        return 1;
+    if (frame_read(event->body, event->body_size, &frame) && item_of(event, &frame, &item))
+        tally->sum += hash_of(&item);
+    return 0;
+}
+
+int key_index_verify(struct gossip_node *node)
+{
+    struct sorted_set *saved = NULL;
+    struct item item = {.size = 1};
+    struct tally tally = {0};
+    int result = sorted_set_open(node->keys->table, &saved);
+
+    if (result >= 0) {
+        tally.mark = sorted_set_mark(saved);
+        result = node->store->ops->follow(node->store, 0, tally_event, &tally);
+    }
+    while (result >= 0 && (result = sorted_set_seek(saved, &item, &item)) > 0) {
+        tally.sum -= hash_of(&item);
+        item.bytes[item.size++] = 0;
+    }
+    sorted_set_close(saved);
+    if (result < 0)
+        return result == GOSSIP_ERR_DAMAGED ? 0 : result;
+    return tally.sum == 0 && tally.mark <= node->delivery;
+}

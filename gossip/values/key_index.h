@@ -1,0 +1,54 @@
+/*
+ * The index of keys: which events have which key. It lists all of them, replaced or not, so a
+ * delivery only adds to it, and a cut changes nothing in it. siblings.h finds the values with it.
+ *
+ * The index can be computed from the events. So it is saved only now and then, after them, with the
+ * delivery number up to which it is complete. The node reads the later events when it first needs
+ * the index: a few after a restart, all after an upgrade.
+ */
+#ifndef GOSSIP_KEY_INDEX_H
+#define GOSSIP_KEY_INDEX_H
+
+#include "gossip/state/state.h"
+
+/* The index is saved after so many events, unless the configuration says otherwise. */
+enum { KEY_INDEX_EVERY = 16384 };
+
+/* Gives the node an index in table. Reads nothing yet. NOMEM. */
+int key_index_create(struct gossip_node *node, struct gossip_table *table, size_t every);
+void key_index_destroy(struct key_index *index); /* NULL is allowed. */
+
+/* Call this for each event that is delivered. NOMEM. */
+int key_index_note(struct gossip_node *node, const struct gossip_event_record *event,
+                   const struct frame *frame);
+
+/* Call this before the index is searched. INDEXING: too many events are still to be read, and
+ * key_index_work() goes on with them. DAMAGED, IO, NOMEM. */
+int key_index_prepare(struct gossip_node *node);
+
+/* Whether key_index_prepare() was ever called. */
+bool key_index_is_wanted(const struct gossip_node *node);
+
+/* Whether there are events to read, or, if may_save, something to save or to compact. */
+bool key_index_has_work(const struct gossip_node *node, bool may_save);
+
+/* Does a slice of that work. Only the driver calls this, when all delivered events are saved. FULL,
+ * DAMAGED, IO, NOMEM. */
+int key_index_work(struct gossip_node *node, bool may_save);
+
+/* Finds the first key that is not less than from; with is_after, the first greater one. from has at
+ * most GOSSIP_VALUE_KEY_MAX bytes. Returns 1, or 0 if there is none. DAMAGED, IO, NOMEM. */
+int key_index_next_key(struct gossip_node *node, const char *from, bool is_after,
+                       char ret_key[GOSSIP_VALUE_KEY_MAX + 1]);
+
+/* The events of a key are listed by author, and those of an author from the newest to the oldest.
+ * Finds the first of them at from or behind it. Returns 1, or 0 if there is none. Errors as
+ * above. */
+int key_index_next_event(struct gossip_node *node, const char *key, struct gossip_dot from,
+                         struct gossip_dot *ret_dot);
+
+/* Whether the saved index lists exactly the stored events that it should: 1 or 0. Reads all of
+ * both. IO, NOMEM. */
+int key_index_verify(struct gossip_node *node);
+
+#endif

@@ -1,0 +1,47 @@
+/*
+ * The manifest of a sorted set: which segments there are. It is one entry of the store's table, and
+ * changes in the same commit as the segments.
+ */
+#ifndef GOSSIP_MANIFEST_H
+#define GOSSIP_MANIFEST_H
+
+#include "gossip/values/segment.h"
+
+enum {
+    MERGED_AT_ONCE = 8,
+    LEVELS = 16, /* The last one takes 8^15 flushes. */
+    /* Room for what each level has at rest, and for the flushes during a long merge. */
+    SEGMENTS_MAX = 12 * LEVELS,
+};
+
+enum segment_state {
+    SEGMENT_LIVE,    /* It is complete, and readers use it. */
+    SEGMENT_GROWING, /* The first live segments of the level below are being merged into it. */
+    SEGMENT_DEAD,    /* Its items are in another segment. Its blocks are being removed. */
+};
+
+struct segment {
+    uint64_t number;
+    unsigned level;
+    enum segment_state state;
+};
+
+struct manifest {
+    uint64_t mark;
+    uint64_t last_number;
+    size_t count;
+    struct segment segments[SEGMENTS_MAX]; /* Ascending by number. */
+    struct item merged[LEVELS];            /* The last item of each level's growing segment. */
+};
+
+/* Reads it into manifest, which is all zero, and stays so if the table has none. DAMAGED, IO,
+ * NOMEM. */
+int manifest_load(struct manifest *manifest, struct gossip_table *table);
+
+/* Adds it to changes. NOMEM. */
+int manifest_write(const struct manifest *manifest, struct table_changes *changes);
+
+/* Appends a segment with a new number. NULL: there is no room. */
+struct segment *manifest_add(struct manifest *manifest, unsigned level, enum segment_state state);
+
+#endif

@@ -1,0 +1,89 @@
+/*
+ * A segment: short byte strings in ascending order, written once, in blocks of the store's table
+ * (elsewhere: an SSTable). docs/stores.md, "The index of keys", shows the bytes.
+ *
+ * A block is stored under its last item, and begins with the last item of the block before. The
+ * first block begins with the empty item, and the last one ends with item_end. So a reader notices
+ * a block that is missing.
+ */
+#ifndef GOSSIP_SEGMENT_H
+#define GOSSIP_SEGMENT_H
+
+#include "gossip/base/arena.h"
+#include "gossip/gossip.h"
+
+enum {
+    ITEM_MAX = GOSSIP_VALUE_KEY_MAX + 16,
+    BLOCK_MAX = 2000, /* With its key, so that two blocks fill a page of SQLite. */
+};
+
+/* The spaces of the store's table that are in use. */
+enum { SPACE_MANIFEST = 1, SPACE_BLOCKS = 2 };
+
+struct item {
+    size_t size;
+    uint8_t bytes[ITEM_MAX];
+};
+
+/* Follows all items: no other begins with the byte 0xff. */
+extern const struct item item_end;
+
+int item_compare(const struct item *a, const struct item *b);
+void item_set(struct item *item, const uint8_t *bytes, size_t size);
+
+/* Entries to be saved together. All zero: none. */
+struct table_changes {
+    struct arena arena;
+    struct gossip_entry *entries;
+    size_t count;
+    size_t capacity;
+};
+
+/* Appends a copy of entry. NOMEM. */
+int table_changes_add(struct table_changes *changes, const struct gossip_entry *entry);
+void table_changes_clear(struct table_changes *changes);
+
+struct segment_writer {
+    uint64_t segment;
+    struct table_changes *changes;
+    struct item last;
+    size_t count; /* Items in block, without the repeated one. */
+    size_t size;
+    uint8_t block[BLOCK_MAX];
+};
+
+/* Begins to write the items that follow after, the last one written before. */
+void segment_write_begin(struct segment_writer *writer, uint64_t segment, const struct item *after,
+                         struct table_changes *changes);
+
+/* Appends an item, which is greater than the one before. NOMEM. */
+int segment_write(struct segment_writer *writer, const uint8_t *bytes, size_t size);
+
+/* Adds the unfinished block to the changes. NOMEM. */
+int segment_write_end(struct segment_writer *writer);
+
+/* A place in a segment. It keeps its block, so a seek nearby reads nothing. To make one, set
+ * segment and leave the rest zero. */
+struct segment_reader {
+    uint64_t segment;
+    struct item item;   /* The item that was found. */
+    struct item sought; /* There is no item from here to just before item. */
+    struct item last;   /* Of the block. */
+    size_t offset;
+    size_t size; /* 0: there is no block. */
+    uint8_t block[BLOCK_MAX];
+};
+
+/* Moves to the first item that is not less than from, which is not empty; or to the item after
+ * after. Past the last one that is item_end. DAMAGED, IO, NOMEM. */
+int segment_seek(struct segment_reader *reader, struct gossip_table *table,
+                 const struct item *from);
+int segment_seek_after(struct segment_reader *reader, struct gossip_table *table,
+                       const struct item *after);
+
+/* Adds the removal of blocks to changes, until these have limit entries. Returns 1 if no block is
+ * left, else 0. DAMAGED, IO, NOMEM. */
+int segment_remove(uint64_t segment, struct gossip_table *table, size_t limit,
+                   struct table_changes *changes);
+
+#endif

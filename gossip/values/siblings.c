@@ -1,0 +1,310 @@
+#include "gossip/values/siblings.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/array.h"
+#include "gossip/values/key_index.h"
+
+/* A walk over the events of one key that count and that a clock covers. */
+struct walk {
+    struct gossip_node *node;
+    const char *key;
+    const struct gossip_vclock *clock;
+    struct keyed_event event; /* Where the walk stands; seq 0: nowhere. */
+    struct beside beside;     /* Of that event. */
+};
+
+void siblings_clear(struct siblings *siblings)
+{
+    free(siblings->events);
+    *siblings = (struct siblings){0};
+}
+
+static int siblings_add(struct siblings *siblings, const struct keyed_event *event)
+{
+    struct keyed_event *events =
+        array_reserve(siblings->events, &siblings->capacity, siblings->count + 1, sizeof(*events));
+
+    if (events == NULL)
+        return GOSSIP_ERR_NOMEM;
+    siblings->events = events;
+    events[siblings->count++] = *event;
+    return GOSSIP_OK;
+}
+
+static int take_event(void *context, const struct gossip_record *record)
+{
+    const struct gossip_event_record *stored = &record->as.event;
+    struct walk *walk = context;
+    const uint8_t *bytes;
+    struct frame frame;
+    size_t size;
+
+    if (!frame_read(stored->body, stored->body_size, &frame) || !frame_has_key(&frame, walk->key))
+        return GOSSIP_ERR_DAMAGED;
+    walk->event = (struct keyed_event){.dot = {stored->author, stored->seq},
+                                       .delivery = stored->delivery,
+                                       .hlc = frame.hlc,
+                                       .is_delete = !payload_find(&frame, &bytes, &size)};
+    memcpy(walk->event.hash, stored->hash, GOSSIP_HASH_SIZE);
+    memcpy(walk->event.original, supersedes_find(&frame, &bytes) ? bytes : stored->hash,
+           GOSSIP_HASH_SIZE);
+    beside_field_find(&frame, &walk->beside);
+    return 1;
+}
+
+/* Goes to an event that the index has. Returns 1. */
+static int walk_to(struct walk *walk, struct gossip_dot dot)
+{
+    int found;
+
+    if (walk->event.dot.author == dot.author && walk->event.dot.seq == dot.seq)
+        return 1;
+    found = events_read(&walk->node->contexts, dot.author, dot.seq, dot.seq, take_event, walk);
+    if (found <= 0)
+        return found < 0 ? found : GOSSIP_ERR_DAMAGED;
+    memcpy(walk->event.author, walk->node->authors.items[dot.author]->stored.id, GOSSIP_ID_SIZE);
+    return 1;
+}
+
+/* Goes to the newest event of the first author, from this one on, that has any. Returns 1 or 0. */
+static int walk_to_author(struct walk *walk, uint32_t author)
+{
+    struct gossip_dot dot = {author, GOSSIP_COUNTER_MAX};
+
+    for (;;) {
+        int found = key_index_next_event(walk->node, walk->key, dot, &dot);
+        uint64_t last;
+
+        if (found <= 0)
+            return found;
+        last = gossip_vclock_get(walk->clock, dot.author);
+        if (last > author_have(walk->node->authors.items[dot.author]))
+            last = author_have(walk->node->authors.items[dot.author]);
+        if (dot.seq <= last)
+            return walk_to(walk, dot);
+        dot.seq = last;
+    }
+}
+
+/* Goes to the same author's event before this one. Returns 1 or 0. */
+static int walk_back(struct walk *walk)
+{
+    struct gossip_dot dot = {walk->event.dot.author, walk->event.dot.seq - 1};
+    int found = key_index_next_event(walk->node, walk->key, dot, &dot);
+
+    if (found <= 0)
+        return found;
+    return dot.author == walk->event.dot.author ? walk_to(walk, dot) : 0;
+}
+
+/* Whether x is in the context of e, which another author has written: 1 or 0. */
+static int is_in_context(struct gossip_node *node, const struct keyed_event *x,
+                         const struct keyed_event *e)
+{
+    const struct gossip_vclock *context;
+    int error;
+
+    if (x->delivery > e->delivery)
+        return 0;
+    error = context_of(&node->contexts, e->dot.author, e->dot.seq, &context);
+    return error < 0 ? error : gossip_vclock_covers_dot(context, x->dot.author, x->dot.seq);
+}
+
+/* Keeps the names that other has too. */
+static void keep_common(struct beside *names, const struct beside *other)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < names->count; i++) {
+        if (beside_names(other, names->hashes[i]))
+            memmove(names->hashes[count++], names->hashes[i], BESIDE_HASH_SIZE);
+    }
+    names->count = count;
+}
+
+/* Adds the events of one author that none of its own later events replaces: its last one, and those
+ * that all later ones name. */
+static int add_candidates(struct walk *walk, struct gossip_dot last, struct siblings *siblings)
+{
+    struct beside spared;
+    int found = walk_to(walk, last);
+    int error = found < 0 ? found : siblings_add(siblings, &walk->event);
+
+    spared = walk->beside;
+    while (error >= 0 && spared.count > 0) {
+        found = walk_back(walk);
+        if (found <= 0)
+            return found;
+        if (beside_names(&spared, walk->event.hash))
+            error = siblings_add(siblings, &walk->event);
+        keep_common(&spared, &walk->beside);
+    }
+    return error;
+}
+
+/* Removes the candidates of other authors that the walk's event replaces. Returns 1 if it spares
+ * one in its context, else 0. */
+static int remove_replaced(struct walk *walk, struct siblings *siblings)
+{
+    int spares = 0;
+
+    for (size_t i = siblings->count; i-- > 0;) {
+        const struct keyed_event *x = &siblings->events[i];
+        int is_seen = 0;
+
+        if (x->dot.author != walk->event.dot.author)
+            is_seen = is_in_context(walk->node, x, &walk->event);
+        if (is_seen < 0)
+            return is_seen;
+        if (is_seen && beside_names(&walk->beside, x->hash))
+            spares = 1;
+        else if (is_seen)
+            siblings->events[i] = siblings->events[--siblings->count];
+    }
+    return spares;
+}
+
+/* Removes the candidates that any event of one author replaces. An author's contexts only grow. So
+ * an earlier event matters only for candidates that all later ones have seen and spared. */
+static int remove_replaced_by_author(struct walk *walk, struct gossip_dot last,
+                                     struct siblings *siblings)
+{
+    int result = walk_to(walk, last);
+
+    while (result > 0) {
+        result = remove_replaced(walk, siblings);
+        if (result > 0)
+            result = walk_back(walk);
+    }
+    return result;
+}
+
+static int by_delivery_descending(const void *a, const void *b)
+{
+    const struct keyed_event *x = a;
+    const struct keyed_event *y = b;
+
+    return (x->delivery < y->delivery) - (x->delivery > y->delivery);
+}
+
+static int newest_first(const void *a, const void *b)
+{
+    const struct keyed_event *x = a;
+    const struct keyed_event *y = b;
+    int order = memcmp(y->author, x->author, GOSSIP_ID_SIZE);
+
+    if (x->hlc != y->hlc)
+        return x->hlc < y->hlc ? 1 : -1;
+    return order != 0 ? order : (x->dot.seq < y->dot.seq) - (x->dot.seq > y->dot.seq);
+}
+
+/* Collects the last event of each author, the one that was delivered last first. */
+static int find_lasts(struct walk *walk, struct siblings *lasts)
+{
+    int result = walk_to_author(walk, 0);
+
+    while (result > 0) {
+        result = siblings_add(lasts, &walk->event);
+        if (result >= 0)
+            result = walk_to_author(walk, walk->event.dot.author + 1);
+    }
+    if (lasts->count > 1)
+        qsort(lasts->events, lasts->count, sizeof(*lasts->events), by_delivery_descending);
+    return result;
+}
+
+/* Collects the candidates of all authors. Usually the last event of the key spares nothing. Then
+ * the authors whose last event it has seen have none. */
+static int find_candidates(struct walk *walk, const struct siblings *lasts,
+                           struct siblings *siblings)
+{
+    int error = walk_to(walk, lasts->events[0].dot);
+    bool spares_nothing = walk->beside.count == 0;
+
+    for (size_t i = 0; i < lasts->count && error >= 0; i++) {
+        int is_replaced = 0;
+
+        if (i > 0 && spares_nothing)
+            is_replaced = is_in_context(walk->node, &lasts->events[i], &lasts->events[0]);
+        error =
+            is_replaced != 0 ? is_replaced : add_candidates(walk, lasts->events[i].dot, siblings);
+    }
+    return error;
+}
+
+/* Whether any candidate was delivered before event. */
+static bool has_older(const struct siblings *siblings, const struct keyed_event *event)
+{
+    for (size_t i = 0; i < siblings->count; i++) {
+        if (siblings->events[i].delivery < event->delivery)
+            return true;
+    }
+    return false;
+}
+
+int siblings_find(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
+                  struct siblings *siblings)
+{
+    struct walk walk = {.node = node, .key = key, .clock = clock};
+    struct siblings lasts = {0};
+    int error = find_lasts(&walk, &lasts);
+
+    siblings->count = 0;
+    if (error >= 0 && lasts.count > 0)
+        error = find_candidates(&walk, &lasts, siblings);
+    for (size_t i = 0; i < lasts.count && error >= 0 && has_older(siblings, &lasts.events[i]); i++)
+        error = remove_replaced_by_author(&walk, lasts.events[i].dot, siblings);
+    siblings_clear(&lasts);
+    if (error < 0) {
+        siblings->count = 0;
+        return error;
+    }
+    if (siblings->count > 1)
+        qsort(siblings->events, siblings->count, sizeof(*siblings->events), newest_first);
+    return GOSSIP_OK;
+}
+
+/* Adds an event to beside. false: there is no room. */
+static bool name(struct beside *beside, const struct keyed_event *event)
+{
+    if (beside_names(beside, event->hash))
+        return true;
+    if (beside->count == GOSSIP_BESIDE_MAX)
+        return false;
+    memcpy(beside->hashes[beside->count++], event->hash, BESIDE_HASH_SIZE);
+    return true;
+}
+
+int siblings_beside(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
+                    siblings_knowledge *knowledge, void *context, struct beside *ret_beside)
+{
+    struct walk walk = {.node = node, .key = key, .clock = clock};
+    struct siblings siblings = {0};
+    int found = siblings_find(node, key, clock, &siblings);
+    bool fits = true;
+
+    ret_beside->count = 0;
+    for (size_t i = 0; i < siblings.count && fits; i++) {
+        if (knowledge(context, &siblings.events[i]) != KNOWN_REPLACED)
+            fits = name(ret_beside, &siblings.events[i]);
+    }
+    siblings_clear(&siblings);
+    if (found < 0 || !fits)
+        return found < 0 ? found : BESIDE_TOO_MANY;
+
+    /* Unknown events that are replaced now are named too. They are values again if the author that
+     * replaced them is cut. */
+    found = walk_to_author(&walk, 0);
+    while (found > 0) {
+        while (found > 0 && knowledge(context, &walk.event) == KNOWN_NOT) {
+            if (!name(ret_beside, &walk.event))
+                return BESIDE_SIBLINGS;
+            found = walk_back(&walk);
+        }
+        if (found >= 0)
+            found = walk_to_author(&walk, walk.event.dot.author + 1);
+    }
+    return found < 0 ? found : BESIDE_COMPLETE;
+}

@@ -1,0 +1,60 @@
+/*
+ * The siblings of a key: its puts and deletes that nothing replaces. Event e replaces event x if
+ * both count, both have the key, x is in the context of e, and the field beside of e does not name
+ * x. docs/protocol.md, "Values".
+ *
+ * key_index_prepare() must have succeeded before these calls. Their errors: DAMAGED, IO, NOMEM.
+ */
+#ifndef GOSSIP_SIBLINGS_H
+#define GOSSIP_SIBLINGS_H
+
+#include "gossip/state/state.h"
+
+/* An event with a key. */
+struct keyed_event {
+    struct gossip_dot dot;
+    uint8_t author[GOSSIP_ID_SIZE];
+    uint8_t hash[GOSSIP_HASH_SIZE];
+    uint8_t original[GOSSIP_HASH_SIZE]; /* For a reissued event, the original's hash; else hash. */
+    uint64_t delivery;
+    uint64_t hlc;
+    bool is_delete;
+};
+
+/* All zero: none. */
+struct siblings {
+    struct keyed_event *events;
+    size_t count;
+    size_t capacity;
+};
+
+void siblings_clear(struct siblings *siblings);
+
+/* Fills siblings from the events of key that clock covers, the newest first. Usually reads one
+ * event for each author that has written the key, however often. */
+int siblings_find(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
+                  struct siblings *siblings);
+
+/* What a writer knew of an event. */
+enum knowledge {
+    KNOWN_NOT,      /* Nothing: the new event must not replace it. */
+    KNOWN_BEFORE,   /* It lies in the writer's past, but the writer was not shown it. */
+    KNOWN_REPLACED, /* The writer was shown it, and replaces it. */
+};
+
+typedef enum knowledge siblings_knowledge(void *context, const struct keyed_event *event);
+
+/* How much fits into the field beside. */
+enum beside_fit {
+    BESIDE_COMPLETE,
+    BESIDE_SIBLINGS, /* The siblings fit. Some replaced events do not: no cut can bring them back.
+                      */
+    BESIDE_TOO_MANY, /* The new event would replace values that its writer does not know. */
+};
+
+/* Finds what a new event of key with this clock has to name, so that it replaces only what its
+ * writer knew. Returns an enum beside_fit. */
+int siblings_beside(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
+                    siblings_knowledge *knowledge, void *context, struct beside *ret_beside);
+
+#endif

@@ -1,0 +1,348 @@
+#include "gossip/values/sorted_set.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/array.h"
+#include "gossip/base/bytes.h"
+#include "gossip/values/manifest.h"
+
+enum {
+    /* Up to so many new items are put into their places one by one. For more, all are sorted. */
+    INSERTED_MAX = 1024,
+    /* To remove a block takes about as long as to merge so many items. */
+    ITEMS_PER_REMOVAL = 32,
+};
+
+/* An item in memory. */
+struct recent {
+    const uint8_t *bytes;
+    size_t size;
+};
+
+struct sorted_set {
+    struct gossip_table *table;
+    struct manifest manifest;
+    struct segment_reader *readers[SEGMENTS_MAX]; /* Beside the manifest's segments, or NULL. */
+    struct arena arena;
+    struct recent *recent;
+    size_t count;
+    size_t sorted; /* So many at the start of recent are in order. */
+    size_t capacity;
+};
+
+int sorted_set_open(struct gossip_table *table, struct sorted_set **ret_set)
+{
+    struct sorted_set *set = calloc(1, sizeof(*set));
+    int error = set == NULL ? GOSSIP_ERR_NOMEM : manifest_load(&set->manifest, table);
+
+    if (error < 0) {
+        free(set);
+        return error;
+    }
+    set->table = table;
+    *ret_set = set;
+    return GOSSIP_OK;
+}
+
+void sorted_set_close(struct sorted_set *set)
+{
+    if (set == NULL)
+        return;
+    for (size_t i = 0; i < SEGMENTS_MAX; i++)
+        free(set->readers[i]);
+    arena_clear(&set->arena);
+    free(set->recent);
+    free(set);
+}
+
+uint64_t sorted_set_mark(const struct sorted_set *set)
+{
+    return set->manifest.mark;
+}
+
+int sorted_set_add(struct sorted_set *set, const struct item *item)
+{
+    struct recent *recent =
+        array_reserve(set->recent, &set->capacity, set->count + 1, sizeof(*recent));
+    const uint8_t *bytes;
+
+    assert(item->size > 0 && item->size < ITEM_MAX && item->bytes[0] < item_end.bytes[0]);
+    if (recent == NULL)
+        return GOSSIP_ERR_NOMEM;
+    set->recent = recent;
+    bytes = arena_copy(&set->arena, item->bytes, item->size);
+    if (bytes == NULL)
+        return GOSSIP_ERR_NOMEM;
+    recent[set->count++] = (struct recent){bytes, item->size};
+    return GOSSIP_OK;
+}
+
+static int compare_recent(const void *a, const void *b)
+{
+    const struct recent *x = a;
+    const struct recent *y = b;
+
+    return bytes_compare(x->bytes, x->size, y->bytes, y->size);
+}
+
+/* The place of the first sorted item in memory that is not less than from. */
+static size_t place_of(const struct sorted_set *set, const struct recent *from)
+{
+    size_t low = 0;
+
+    for (size_t high = set->sorted; low < high;) {
+        size_t middle = low + (high - low) / 2;
+
+        if (compare_recent(&set->recent[middle], from) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static void sort_recent(struct sorted_set *set)
+{
+    if (set->count - set->sorted > INSERTED_MAX) {
+        qsort(set->recent, set->count, sizeof(*set->recent), compare_recent);
+        set->sorted = set->count;
+    }
+    for (; set->sorted < set->count; set->sorted++) {
+        struct recent item = set->recent[set->sorted];
+        size_t place = place_of(set, &item);
+
+        memmove(set->recent + place + 1, set->recent + place, (set->sorted - place) * sizeof(item));
+        set->recent[place] = item;
+    }
+}
+
+/* The reader of the manifest's segment at index; NULL without memory. */
+static struct segment_reader *reader_at(struct sorted_set *set, size_t index)
+{
+    uint64_t number = set->manifest.segments[index].number;
+
+    if (set->readers[index] == NULL)
+        set->readers[index] = calloc(1, sizeof(struct segment_reader));
+    if (set->readers[index] != NULL && set->readers[index]->segment != number)
+        *set->readers[index] = (struct segment_reader){.segment = number};
+    return set->readers[index];
+}
+
+int sorted_set_seek(struct sorted_set *set, const struct item *from, struct item *ret_item)
+{
+    struct recent least = {item_end.bytes, item_end.size};
+    size_t place;
+
+    if (item_compare(from, &item_end) >= 0)
+        return 0;
+    sort_recent(set);
+    place = place_of(set, &(struct recent){from->bytes, from->size});
+    if (place < set->count)
+        least = set->recent[place];
+    for (size_t i = 0; i < set->manifest.count; i++) {
+        struct segment_reader *reader;
+        int error;
+
+        if (set->manifest.segments[i].state != SEGMENT_LIVE)
+            continue;
+        reader = reader_at(set, i);
+        error = reader == NULL ? GOSSIP_ERR_NOMEM : segment_seek(reader, set->table, from);
+        if (error < 0)
+            return error;
+        if (bytes_compare(reader->item.bytes, reader->item.size, least.bytes, least.size) < 0)
+            least = (struct recent){reader->item.bytes, reader->item.size};
+    }
+    if (least.bytes == item_end.bytes)
+        return 0;
+    item_set(ret_item, least.bytes, least.size);
+    return 1;
+}
+
+/* Saves changes with the manifest that describes them. */
+static int commit(struct sorted_set *set, const struct manifest *next,
+                  struct table_changes *changes)
+{
+    int error = manifest_write(next, changes);
+
+    if (error >= 0)
+        error = set->table->ops->save(set->table, changes->entries, changes->count);
+    if (error >= 0)
+        set->manifest = *next;
+    return error;
+}
+
+bool sorted_set_may_flush(const struct sorted_set *set)
+{
+    return set->manifest.count < SEGMENTS_MAX - LEVELS; /* Each level may begin a merge. */
+}
+
+static int write_recent(struct sorted_set *set, struct manifest *next,
+                        struct table_changes *changes)
+{
+    const struct segment *segment = manifest_add(next, 0, SEGMENT_LIVE);
+    struct segment_writer writer;
+    int error = GOSSIP_OK;
+
+    sort_recent(set);
+    segment_write_begin(&writer, segment->number, &(struct item){0}, changes);
+    for (size_t i = 0; i < set->count && error >= 0; i++)
+        error = segment_write(&writer, set->recent[i].bytes, set->recent[i].size);
+    if (error >= 0)
+        error = segment_write(&writer, item_end.bytes, item_end.size);
+    return error < 0 ? error : segment_write_end(&writer);
+}
+
+int sorted_set_flush(struct sorted_set *set, uint64_t mark)
+{
+    struct manifest next = set->manifest;
+    struct table_changes changes = {0};
+    int error = GOSSIP_OK;
+
+    assert(sorted_set_may_flush(set));
+    next.mark = mark;
+    if (set->count > 0)
+        error = write_recent(set, &next, &changes);
+    if (error >= 0)
+        error = commit(set, &next, &changes);
+    table_changes_clear(&changes);
+    if (error < 0)
+        return error;
+    set->count = 0;
+    set->sorted = 0;
+    arena_reset(&set->arena);
+    return GOSSIP_OK;
+}
+
+static bool has_dead(const struct manifest *manifest)
+{
+    for (size_t i = 0; i < manifest->count; i++) {
+        if (manifest->segments[i].state == SEGMENT_DEAD)
+            return true;
+    }
+    return false;
+}
+
+/* The lowest level with enough segments for a merge; LEVELS if there is none. */
+static unsigned full_level(const struct manifest *manifest)
+{
+    unsigned counts[LEVELS] = {0};
+
+    for (size_t i = 0; i < manifest->count; i++)
+        counts[manifest->segments[i].level] += manifest->segments[i].state == SEGMENT_LIVE;
+    for (unsigned level = 0; level + 1 < LEVELS; level++) {
+        if (counts[level] >= MERGED_AT_ONCE)
+            return level;
+    }
+    return LEVELS;
+}
+
+bool sorted_set_needs_compaction(const struct sorted_set *set)
+{
+    return has_dead(&set->manifest) || full_level(&set->manifest) < LEVELS;
+}
+
+static int remove_dead(struct sorted_set *set, size_t limit, struct manifest *next,
+                       struct table_changes *changes)
+{
+    next->count = 0;
+    for (size_t i = 0; i < set->manifest.count; i++) {
+        const struct segment *segment = &set->manifest.segments[i];
+        int is_gone = 0;
+
+        if (segment->state == SEGMENT_DEAD)
+            is_gone = segment_remove(segment->number, set->table, limit, changes);
+        if (is_gone < 0)
+            return is_gone;
+        if (!is_gone)
+            next->segments[next->count++] = *segment;
+    }
+    return GOSSIP_OK;
+}
+
+/* Finds or adds the growing segment of a level. NULL: there is no room. */
+static struct segment *growing_of(struct manifest *manifest, unsigned level)
+{
+    for (size_t i = 0; i < manifest->count; i++) {
+        if (manifest->segments[i].level == level && manifest->segments[i].state == SEGMENT_GROWING)
+            return &manifest->segments[i];
+    }
+    manifest->merged[level].size = 0;
+    return manifest_add(manifest, level, SEGMENT_GROWING);
+}
+
+/* Writes up to limit more items of the segments at these places. Returns 1 after the last one. */
+static int merge_items(struct sorted_set *set, const size_t places[MERGED_AT_ONCE], size_t limit,
+                       struct segment_writer *writer)
+{
+    struct segment_reader *readers[MERGED_AT_ONCE];
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < MERGED_AT_ONCE; i++) {
+        readers[i] = reader_at(set, places[i]);
+        error = readers[i] == NULL ? GOSSIP_ERR_NOMEM
+                                   : segment_seek_after(readers[i], set->table, &writer->last);
+        if (error < 0)
+            return error;
+    }
+    for (size_t done = 0; done < limit && error >= 0; done++) {
+        struct segment_reader *least = readers[0];
+
+        for (size_t i = 1; i < MERGED_AT_ONCE; i++) {
+            if (item_compare(&readers[i]->item, &least->item) < 0)
+                least = readers[i];
+        }
+        error = segment_write(writer, least->item.bytes, least->item.size);
+        if (error >= 0 && item_compare(&least->item, &item_end) >= 0)
+            return 1;
+        if (error >= 0)
+            error = segment_seek_after(least, set->table, &writer->last);
+    }
+    return error;
+}
+
+static int merge(struct sorted_set *set, size_t limit, struct manifest *next,
+                 struct table_changes *changes)
+{
+    unsigned level = full_level(next);
+    struct segment *growing = growing_of(next, level + 1);
+    size_t places[MERGED_AT_ONCE];
+    struct segment_writer writer;
+    int is_complete;
+
+    if (growing == NULL)
+        return GOSSIP_ERR_DAMAGED;
+    for (size_t i = 0, count = 0; count < MERGED_AT_ONCE; i++) {
+        if (next->segments[i].level == level && next->segments[i].state == SEGMENT_LIVE)
+            places[count++] = i;
+    }
+    segment_write_begin(&writer, growing->number, &next->merged[level + 1], changes);
+    is_complete = merge_items(set, places, limit, &writer);
+    if (is_complete < 0)
+        return is_complete;
+    item_set(&next->merged[level + 1], writer.last.bytes, writer.last.size);
+    if (is_complete) {
+        growing->state = SEGMENT_LIVE;
+        for (size_t i = 0; i < MERGED_AT_ONCE; i++)
+            next->segments[places[i]].state = SEGMENT_DEAD;
+    }
+    return segment_write_end(&writer);
+}
+
+int sorted_set_compact(struct sorted_set *set, size_t limit)
+{
+    struct manifest next = set->manifest;
+    struct table_changes changes = {0};
+    int error;
+
+    assert(limit > 0 && sorted_set_needs_compaction(set));
+    if (has_dead(&next))
+        error = remove_dead(set, MERGED_AT_ONCE + limit / ITEMS_PER_REMOVAL, &next, &changes);
+    else
+        error = merge(set, limit, &next, &changes);
+    if (error >= 0)
+        error = commit(set, &next, &changes);
+    table_changes_clear(&changes);
+    return error;
+}
