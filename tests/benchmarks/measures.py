@@ -30,9 +30,11 @@ class Sizes:
     busy: int = 20000  # at 4,000 a second,
     burst: int = 500  # and at once: what Serf's agents remember.
     idle_seconds: int = 30  # In which Serf's agents exchange their state once.
+    keys: int = 1000000
 
 
-QUICK = Sizes(singly=100, batched=5000, stored=5000, calm=20, busy=4000, burst=100, idle_seconds=5)
+QUICK = Sizes(singly=100, batched=5000, stored=5000, calm=20, busy=4000, burst=100, idle_seconds=5,
+              keys=20000)
 
 
 @dataclass(frozen=True)
@@ -71,6 +73,14 @@ PARTS = {
     "idle": Part("Idle traffic of a node", [
         Column(f"{NODES} nodes", "bytes/s"),
         Column(f"{MANY_NODES} nodes", "bytes/s"),
+    ]),
+    "values": Part("Values", [
+        Column("a put, one at a time", "events"),
+        Column(f"a put, {BATCH} in flight", "events"),
+        Column("a get: p99", "ms"),
+        Column("disk: a value", "bytes"),
+        Column("disk: an event", "bytes"),
+        Column("memory at most", "MiB"),
     ]),
 }
 
@@ -205,6 +215,13 @@ def serf_idle(context: Context) -> Figures:
     return [serf.idle(context.directory, NODES, context.sizes.idle_seconds), None]
 
 
+def gossip_values(context: Context) -> Figures:
+    singly = context.run("values", 1, context.sizes.singly)
+    many = context.run("values", BATCH, context.sizes.keys)
+    return [singly["put_in_events"], many["put_in_events"], many["get_p99_ms"], many["value_bytes"],
+            many["event_bytes"], many["peak_mib"]]
+
+
 @dataclass(frozen=True)
 class Measure:
     """One system in one part."""
@@ -233,4 +250,5 @@ MEASURES = [
     Measure("latency", "Serf", serf_latency, "signatures, storage, causal order"),
     Measure("idle", GOSSIP, gossip_idle, "word of a failed node within seconds; it takes half a minute"),
     Measure("idle", "Serf", serf_idle, "signatures, storage, causal order"),
+    Measure("values", GOSSIP, gossip_values),
 ]
