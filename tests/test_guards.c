@@ -25,6 +25,7 @@ enum {
     LATE_MAX_MS = 60000,
     LATEST_MS = 1000,
     WRONG_EVERY_MS = 20, /* and of what the member does. */
+    WRONG_SIZE = 200,
     /* Its budgets, so small that it meets them; and how many periods' worth it has at first. */
     EVENTS_A_MINUTE = 600,
     EPOCHS_A_DAY = 2,
@@ -178,7 +179,7 @@ static void live(uint32_t kinds, struct cost *ret_cost)
                     [GOSSIP_BUDGET_SEALS] = SEALS_A_MINUTE}};
     const struct world_wrongs wrongs = {.kinds = kinds,
                                         .every_ms = WRONG_EVERY_MS,
-                                        .size = 200,
+                                        .size = WRONG_SIZE,
                                         .events_max = 20000,
                                         .epochs_max = 2000};
 
@@ -223,10 +224,6 @@ static void test_one_member_at_its_worst(void **state)
     assert_int_equal(without.deliveries, DELIVERIES);
     assert_int_equal(without.deeds, 0);
     for (enum world_wrong kind = 0; kind < WRONGS; kind++) {
-        /* What it tells only to some, the others have to ask for when an event of somebody else has
-         * seen it. That takes a way there and back more. */
-        unsigned ways = kind == WRONG_EVENTS ? 3 : 2;
-
         live(1u << kind, &with);
         print_message("%s: 99 of 100 within %" PRIu64 " ms, all within %" PRIu64 " ms; %" PRIu64
                       " deeds, %" PRIu64 " signatures, %" PRIu64 " datagrams, %" PRIu64
@@ -236,7 +233,7 @@ static void test_one_member_at_its_worst(void **state)
                       with.read_bytes - without.read_bytes);
         assert_true(with.deeds > EVENTS);
         assert_int_equal(with.deliveries, DELIVERIES);
-        assert_in_range(within(&with, 99), 0, ways * within(&without, 99));
+        assert_in_range(within(&with, 99), 0, 2 * within(&without, 99));
         assert_in_range(with.late_ms[DELIVERIES - 1], 0, LATEST_MS);
 
         /* What is stored and held. */
@@ -250,7 +247,10 @@ static void test_one_member_at_its_worst(void **state)
         assert_in_range(with.forged, 0, NODES * (AT_ONCE + MINUTES + 1) * SEALS_A_MINUTE);
         assert_in_range(with.verified - without.verified, 0, 5 * with.deeds);
         assert_in_range(with.sent - without.sent, 0, 3 * with.deeds);
-        assert_in_range(with.sent_bytes - without.sent_bytes, 0, 1500 * with.deeds);
+        /* An event that a node has stored may also have come along with an honest one. */
+        assert_in_range(with.sent_bytes - without.sent_bytes, 0,
+                        1500 * with.deeds +
+                            WRONG_SIZE * (with.saved_events - without.saved_events));
         assert_in_range(with.read_bytes - without.read_bytes, 0, 16384 * with.deeds);
     }
 }

@@ -454,6 +454,9 @@ static void test_each_allocation_fails(void **state)
     size_t nth = 0;
 
     (void)state;
+    stop(); /* A virtual disk without memory is a disk that fails. */
+    assert_int_equal(gossip_memory_open(&store), GOSSIP_OK);
+    create(1, NULL);
     put("a", "1");
     do {
         const char *text;
@@ -461,7 +464,8 @@ static void test_each_allocation_fails(void **state)
 
         put("k", "first");
         READ(.key = "k");
-        restart(1);
+        gossip_destroy(gossip);
+        create(1, NULL);
         put("k", "other");
         allocation_fail(++nth);
         do

@@ -72,6 +72,8 @@ static int save_mentions(struct gossip_node *node, struct author *author, const 
             if (error < 0)
                 return error;
         }
+        if (author->stored.number != node->self)
+            author_note_named(node->authors.items[named], author, entry.seq);
         if (entry.id == NULL)
             continue;
         record.as.mention.author = author->stored.number;

@@ -209,6 +209,12 @@ bool author_is_contested(const struct author *author, uint64_t seq)
     return author->stored.cut != 0 && seq >= author->stored.cut;
 }
 
+void author_note_named(struct author *author, const struct author *by, uint64_t seq)
+{
+    if (author->named < seq && memcmp(author->stored.key, by->stored.key, GOSSIP_KEY_SIZE) != 0)
+        author->named = seq;
+}
+
 uint64_t author_missing(const struct author *author, uint64_t needed)
 {
     /* Events from the cut on never come. */

@@ -64,7 +64,10 @@ struct author {
     uint32_t source;      /* The peer that brought its last delivered event. */
     uint32_t asked_peer;  /* The peer that was last asked for its events. */
     uint64_t asked_until; /* Ask no other peer before then. */
-    bool disagreed;       /* A peer has shown another head. The user is told once. */
+    uint64_t named;       /* Its last event that an event of another key had seen. */
+    /* Until then we assume that it tells its events only to some nodes: see spread.c. */
+    uint64_t selective_until;
+    bool disagreed; /* A peer has shown another head. The user is told once. */
 
     /* Hash of the event before the cut (stored.cut), if the cut is at or before the last stored
      * event. */
@@ -114,6 +117,9 @@ void author_stir(struct authors *authors, struct author *author);
 int author_reserve_mentions(struct author *author, size_t more, size_t authors_count);
 int author_mention(struct author *author, uint32_t mentioned, size_t authors_count);
 bool author_has_mentioned(const struct author *author, uint32_t mentioned);
+
+/* Notes that an event of by had seen the events of author up to seq. */
+void author_note_named(struct author *author, const struct author *by, uint64_t seq);
 
 /* The number under which author has named other; 0 if it has not. */
 uint64_t author_mention_number(const struct author *author, uint32_t other);

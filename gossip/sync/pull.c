@@ -434,6 +434,7 @@ static size_t find_needs(struct gossip_node *node, uint32_t peer, struct need *n
             memcpy(needs[count].author, entry.id, GOSSIP_ID_SIZE);
             needs[count].cut = 0;
             needs[count++].last = entry.seq;
+            spread_note_missed(node, entry.id, entry.seq);
         }
     }
     for (const struct run *run = node->runs.first; run != NULL && count < NEEDS_MAX;

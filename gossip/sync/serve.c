@@ -19,9 +19,6 @@
 #include "gossip/base/array.h"
 
 enum {
-    /* New events larger than this are not pushed: peers learn of them in an exchange and pull
-     * them. */
-    PUSH_MAX = 8 * PART_ROOM,
     /* With this many bytes waiting to be sent, we do not answer pulls. A pull of a few bytes asks
      * for a whole window, and pulls may come faster than batches end. */
     SENDING_MAX = 4 * GOSSIP_WINDOW_BYTES,
@@ -372,8 +369,8 @@ enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t peer,
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
-int serve_push(struct gossip_node *node, uint32_t number, uint64_t first, const uint32_t *peers,
-               size_t count)
+int serve_push(struct gossip_node *node, uint32_t number, uint64_t first, size_t most,
+               const uint32_t *peers, size_t count)
 {
     const struct author *author = node->authors.items[number];
     struct wire_want want = {
@@ -386,14 +383,14 @@ int serve_push(struct gossip_node *node, uint32_t number, uint64_t first, const 
         return GOSSIP_OK; /* Without the certificate no peer could check whose events they are. */
     *offer = (struct offer){.window = &window, .author = number, .want = &want};
     window.offer_count = 1;
-    error = window_collect(&window, offer, SIZE_MAX, SIZE_MAX);
+    error = window_collect(&window, offer, SIZE_MAX, most + 1);
     if (error >= 0) {
         offer->chosen = offer->count;
         while (offer->chosen > 0 && !offer->facts[offer->chosen - 1].is_sealed)
             offer->chosen--;
         error = window_add_offer(&window, offer);
     }
-    if (error >= 0 && offer->bytes > PUSH_MAX) {
+    if (error >= 0 && offer->bytes > most) {
         for (size_t i = 0; i < count; i++) {
             struct peer *peer = node->peers.items[peers[i]];
 

@@ -9,10 +9,11 @@
 enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t peer,
                                const struct wire_pull *pull, int *ret_error);
 
-/* Pushes an author's events from first on to these peers, which are alive. If the events are large,
- * begins exchanges instead, and the peers ask for what they lack. IO, DAMAGED, NOMEM. */
-int serve_push(struct gossip_node *node, uint32_t author, uint64_t first, const uint32_t *peers,
-               size_t count);
+/* Pushes an author's events from first on to these peers, which are alive. If the events have more
+ * than most bytes, begins exchanges instead, and the peers ask for what they lack. IO, DAMAGED,
+ * NOMEM. */
+int serve_push(struct gossip_node *node, uint32_t author, uint64_t first, size_t most,
+               const uint32_t *peers, size_t count);
 
 /* Whether this batch has room for more answers. */
 bool serve_may_answer(const struct gossip_node *node);

@@ -20,6 +20,15 @@ enum {
     GATHER_MS = 2,
     GATHER_BYTES = 4 * PART_ROOM,
     GATHER_DELIVERIES = 64,
+    /* An author counts as selective for a while if so many of its events have reached another node
+     * and not us. Fewer are lost by chance. */
+    SELECTIVE_EVENTS = 8,
+    SELECTIVE_MS = 60000,
+    /* New events larger than this are not pushed: peers learn of them in an exchange and pull
+     * them. */
+    PUSH_MAX = 8 * PART_ROOM,
+    /* The same for the events of a selective author that go along with ours. */
+    CAUSES_MAX = 32 * PART_ROOM,
 };
 
 bool spread_hears(const struct spread_peer *peer, const uint8_t node[GOSSIP_ID_SIZE])
@@ -264,8 +273,10 @@ static bool is_remote(const struct gossip_node *node, const struct peer *peer)
     return peer->spread.hears_only ? count <= node->peers.count : count >= node->peers.count;
 }
 
-/* Pushes the events of an author from first on. */
-static int push_author(struct gossip_node *node, uint32_t number, uint64_t first, bool is_own)
+/* Pushes the events of an author from first on, if they have at most so many bytes. With is_own, to
+ * the peers that get our own events. */
+static int push_author(struct gossip_node *node, uint32_t number, uint64_t first, size_t most,
+                       bool is_own)
 {
     const struct author *author = node->authors.items[number];
     enum relay_part *parts;
@@ -291,7 +302,7 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
             round_check(node, peer);
         receivers[count++] = i;
     }
-    return count == 0 ? GOSSIP_OK : serve_push(node, number, first, receivers, count);
+    return count == 0 ? GOSSIP_OK : serve_push(node, number, first, most, receivers, count);
 }
 
 /* How many authors the last deliveries are by, one bit for each. */
@@ -305,17 +316,47 @@ static unsigned active_authors(const struct gossip_node *node)
     return (unsigned)__builtin_popcountll(seen);
 }
 
+void spread_note_missed(struct gossip_node *node, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq)
+{
+    uint32_t number = authors_find(&node->authors, id);
+
+    if (number != NO_AUTHOR && seq >= node->authors.items[number]->tail.seq + SELECTIVE_EVENTS)
+        node->authors.items[number]->selective_until = node->now_ms + SELECTIVE_MS;
+}
+
+/* If an author tells its events only to some nodes, our events would wait at the others until these
+ * have asked for what we had seen. So the first node that depends on such events pushes them along
+ * with its own. */
+static int push_causes(struct gossip_node *node)
+{
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < node->told.count && error >= 0; i++) {
+        struct author *author = node->authors.items[node->told.authors[i]];
+        uint64_t first = author->named + 1;
+
+        if (first > node->told.counters[i])
+            continue;
+        author->named = node->told.counters[i];
+        if (author->selective_until > node->now_ms && author->stored.cut == 0)
+            error = push_author(node, author->stored.number, first, CAUSES_MAX, true);
+    }
+    return error;
+}
+
 int spread_push_rest(struct gossip_node *node)
 {
     struct spread_gathered *gathered = &node->gathered;
     uint64_t first = gathered->first;
+    int error;
 
     if (first == 0)
         return GOSSIP_OK;
     gathered->first = 0;
     gathered->bytes = 0;
     gathered->next_ms = node->now_ms + (uint64_t)GATHER_MS * active_authors(node);
-    return push_author(node, gathered->author, first, true);
+    error = push_author(node, gathered->author, first, PUSH_MAX, true);
+    return error < 0 ? error : push_causes(node);
 }
 
 /* Adds the own events of this batch to those that wait. */
@@ -360,8 +401,9 @@ int spread_push(struct gossip_node *node)
 
         if (author->batch_first != (ptrdiff_t)i)
             continue; /* Pushes once for each author. */
-        error = number == node->self ? gather(node)
-                                     : push_author(node, number, author->saved + 1, false);
+        error = number == node->self
+                    ? gather(node)
+                    : push_author(node, number, author->saved + 1, PUSH_MAX, false);
         if (error < 0)
             return error;
     }
