@@ -1,5 +1,8 @@
 #include "cmd/lab/trace.h"
 
+#include <endian.h>
+#include <string.h>
+
 void trace_number(struct trace *trace, uint64_t number)
 {
     /* The finalizer of splitmix64: every bit of hash and number affects every bit of the result. */
@@ -16,12 +19,13 @@ void trace_bytes(struct trace *trace, const void *data, size_t size)
     uint64_t sum = size;
 
     for (size_t at = 0; at < size; at += 8) {
-        size_t rest = size - at < 8 ? size - at : 8;
         uint64_t word = 0;
 
-        for (size_t i = 0; i < rest; i++)
-            word |= (uint64_t)bytes[at + i] << 8 * i;
-        sum = (sum ^ word) * UINT64_C(0x9fb21c651e98df25);
+        if (size - at >= sizeof(word))
+            memcpy(&word, bytes + at, sizeof(word));
+        else
+            memcpy(&word, bytes + at, size - at);
+        sum = (sum ^ le64toh(word)) * UINT64_C(0x9fb21c651e98df25);
         sum ^= sum >> 35;
     }
     trace_number(trace, sum);
