@@ -62,7 +62,7 @@ int event_show(struct gossip *gossip, const struct event_copy *copy, struct goss
 
     if (!frame_read(record->body, record->body_size, &frame))
         return GOSSIP_ERR_DAMAGED;
-    error = context_of(&gossip->node->contexts, record->author, record->seq, &context);
+    error = context_of_record(&gossip->node->contexts, record, &context);
     if (error >= 0)
         error = gossip_vclock_copy(clock, context);
     if (error >= 0)

@@ -249,6 +249,24 @@ int context_of(struct contexts *contexts, uint32_t author, uint64_t seq,
     return GOSSIP_OK;
 }
 
+int context_of_record(struct contexts *contexts, const struct gossip_event_record *event,
+                      const struct gossip_vclock **ret_clock)
+{
+    struct context_slot *slot = slot_of(contexts, event->author);
+
+    if (slot->author == event->author && slot->seq != 0 && slot->seq + 1 == event->seq) {
+        int error =
+            advance(&(struct advance){contexts, slot},
+                    &(struct gossip_record){.kind = GOSSIP_RECORD_EVENT, .as.event = *event});
+
+        if (error < 0) {
+            slot->seq = 0;
+            return error;
+        }
+    }
+    return context_of(contexts, event->author, event->seq, ret_clock);
+}
+
 int context_after(struct contexts *contexts, uint32_t number, const struct frame *frame,
                   const struct gossip_vclock **ret_clock)
 {

@@ -40,6 +40,11 @@ int events_read(const struct contexts *contexts, uint32_t author, uint64_t first
 int context_of(struct contexts *contexts, uint32_t author, uint64_t seq,
                const struct gossip_vclock **ret_clock);
 
+/* The same for a stored event that the caller has read. A reader that goes through an author's
+ * events in order reads none of them twice. */
+int context_of_record(struct contexts *contexts, const struct gossip_event_record *event,
+                      const struct gossip_vclock **ret_clock);
+
 /* The same for the event that follows the author's last stored one and is not stored yet. frame is
  * the event's frame; its new mentions are not yet among the author's. */
 int context_after(struct contexts *contexts, uint32_t author, const struct frame *frame,
