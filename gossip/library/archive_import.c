@@ -13,6 +13,7 @@
 #include "gossip/base/bytes.h"
 #include "gossip/format/eviction.h"
 #include "gossip/format/proof.h"
+#include "gossip/values/key_index.h"
 
 /* ---- Checking. ---- */
 
@@ -306,6 +307,8 @@ int import_commit(struct gossip *gossip)
 
     if (error >= 0 && effects.record_count > 0)
         error = store->ops->save(store, effects.records, effects.record_count);
+    while (error >= 0 && effects.record_count > 0 && key_index_has_work(gossip->node, true))
+        error = key_index_work(gossip->node, true);
     if (error >= 0)
         gossip->saved = gossip->node->stats;
     else

@@ -10,6 +10,8 @@
 enum {
     /* A large event counts as one more for each so many bytes, because it takes longer to read. */
     BYTES_PER_EVENT = 1024,
+    /* Events that are read between two batches: a few milliseconds. */
+    SLICE_MAX = 2048,
     ASCENDING = 0x00,
     DESCENDING = 0xff,
 };
@@ -106,17 +108,6 @@ static int list(struct key_index *index, const struct gossip_event_record *event
     return GOSSIP_OK;
 }
 
-int key_index_note(struct gossip_node *node, const struct gossip_event_record *event,
-                   const struct frame *frame)
-{
-    if (node->keys == NULL)
-        return GOSSIP_OK;
-    if (node->keys->is_current)
-        return list(node->keys, event, frame);
-    node->keys->passed += weight_of(event);
-    return GOSSIP_OK;
-}
-
 static int open_set(struct gossip_node *node)
 {
     struct key_index *index = node->keys;
@@ -131,6 +122,27 @@ static int open_set(struct gossip_node *node)
     }
     index->set = set;
     index->listed = sorted_set_mark(set);
+    return GOSSIP_OK;
+}
+
+int key_index_note(struct gossip_node *node, const struct gossip_event_record *event,
+                   const struct frame *frame)
+{
+    struct key_index *index = node->keys;
+
+    if (index == NULL)
+        return GOSSIP_OK;
+    /* Before the first event of a store there is nothing to catch up with. */
+    if (event->delivery == 1 && index->set == NULL) {
+        int error = open_set(node);
+
+        if (error < 0)
+            return error;
+        index->is_current = true;
+    }
+    if (index->is_current)
+        return list(index, event, frame);
+    index->passed += weight_of(event);
     return GOSSIP_OK;
 }
 
@@ -238,7 +250,7 @@ int key_index_work(struct gossip_node *node, bool may_save)
     case WORK_COMPACT:
         return sorted_set_compact(index->set, 2 * index->every);
     case WORK_CATCH_UP:
-        return catch_up(node, index->every);
+        return catch_up(node, index->every < SLICE_MAX ? index->every : SLICE_MAX);
     }
     return error;
 }

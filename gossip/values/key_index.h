@@ -18,7 +18,7 @@ enum { KEY_INDEX_EVERY = 16384 };
 int key_index_create(struct gossip_node *node, struct gossip_table *table, size_t every);
 void key_index_destroy(struct key_index *index); /* NULL is allowed. */
 
-/* Call this for each event that is delivered. NOMEM. */
+/* Call this for each event that is delivered. DAMAGED, IO, NOMEM. */
 int key_index_note(struct gossip_node *node, const struct gossip_event_record *event,
                    const struct frame *frame);
 
