@@ -584,14 +584,54 @@ static void test_golden_events(void **state)
     vectors_close(vectors);
 }
 
+/* The bytes of docs/protocol.md, "Values". */
+static void test_key_and_beside(void **state)
+{
+    static const struct {
+        const char *fields;
+        size_t size;
+        const char *key;
+        size_t names;
+    } cases[] = {
+        {"\x0a\x01k\x2a\x10ghijklmnopqrstuv", 21, "k", 1},
+        {"\x0a\x01k\x2a\x11ghijklmnopqrstuvw", 22, "k", 1},
+        {"\x0a\x01k\x2a\x0fghijklmnopqrstu", 20, "k", 0},
+        {"\x0a\x01k\x0a\x01l", 6, "l", 0},
+        {"\x0a\x01k\x0a\x00", 5, "", 0},
+        {"\x0a\x02k\x00", 4, "", 0},
+        {"\x0a\x01\xff", 3, "", 0},
+        {"\x0a\x01k\x1a\x05", 5, "", 0},
+    };
+    uint8_t bytes[3 + 65 * BESIDE_HASH_SIZE] = {0x2a, 0x90, 0x08};
+    struct frame frame = {.kind = 1, .fields = bytes, .fields_size = sizeof(bytes)};
+    struct beside beside;
+
+    (void)state;
+    beside_field_find(&frame, &beside);
+    assert_int_equal(beside.count, 64);
+    for (size_t i = sizeof(cases) / sizeof(*cases); i-- > 0;) {
+        frame.fields = (const uint8_t *)cases[i].fields;
+        frame.fields_size = cases[i].size;
+        assert_true(frame_has_key(&frame, cases[i].key));
+        beside_field_find(&frame, &beside);
+        assert_int_equal(beside.count, cases[i].names);
+    }
+    key_field_write(bytes, "k");
+    beside_field_write(bytes + key_field_size("k"), &beside);
+    assert_memory_equal(bytes, cases[0].fields, cases[0].size);
+    frame.kind = 2;
+    assert_true(frame_has_key(&frame, ""));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_refused),        cmocka_unit_test(test_taken),
-        cmocka_unit_test(test_round_trip),     cmocka_unit_test(test_canonical),
-        cmocka_unit_test(test_greatest),       cmocka_unit_test(test_payload),
-        cmocka_unit_test(test_payload_field),  cmocka_unit_test(test_time),
-        cmocka_unit_test(test_golden_refused), cmocka_unit_test(test_golden_events),
+        cmocka_unit_test(test_key_and_beside), cmocka_unit_test(test_refused),
+        cmocka_unit_test(test_taken),          cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_canonical),      cmocka_unit_test(test_greatest),
+        cmocka_unit_test(test_payload),        cmocka_unit_test(test_payload_field),
+        cmocka_unit_test(test_time),           cmocka_unit_test(test_golden_refused),
+        cmocka_unit_test(test_golden_events),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <cmocka.h>
 
@@ -246,6 +247,8 @@ struct punctuality {
     unsigned deliveries;
     unsigned late; /* After more than three times the path's latency. */
     uint64_t longest_ms;
+    uint64_t took_ms[16384]; /* Of each delivery but the author's own. */
+    size_t took_count;
 };
 
 /* Nodes write in turn; each event comes to everybody before the next one. */
@@ -269,6 +272,10 @@ static void write_events(struct story *story, const struct shape *shape,
                 has[j] = true;
                 left--;
                 punctuality->deliveries++;
+                assert_true(punctuality->took_count <
+                            sizeof(punctuality->took_ms) / sizeof(took_ms));
+                if (j != author)
+                    punctuality->took_ms[punctuality->took_count++] = took_ms;
                 punctuality->late += took_ms > 3 * LATENCY_MS * shape->hops[author][j];
                 if (took_ms > punctuality->longest_ms)
                     punctuality->longest_ms = took_ms;
@@ -293,6 +300,12 @@ static void write_in_shape(struct story *story)
     end(story);
 }
 
+static int compare_times(const void *a, const void *b)
+{
+    return (*(const uint64_t *)a > *(const uint64_t *)b) -
+           (*(const uint64_t *)a < *(const uint64_t *)b);
+}
+
 /* Returns how many deliveries were late, over all seeds. */
 static unsigned count_late(const struct shape *told, uint64_t seeds)
 {
@@ -300,6 +313,10 @@ static unsigned count_late(const struct shape *told, uint64_t seeds)
     find_paths(&shape);
     punctuality = (struct punctuality){0};
     story_tell_seeds(write_in_shape, seeds);
+    qsort(punctuality.took_ms, punctuality.took_count, sizeof(uint64_t), compare_times);
+    print_message("median %u ms, 99 of 100 within %u ms\n",
+                  (unsigned)punctuality.took_ms[punctuality.took_count / 2],
+                  (unsigned)punctuality.took_ms[punctuality.took_count * 99 / 100]);
     return punctuality.late;
 }
 
@@ -335,25 +352,40 @@ static void test_grid(void **state)
     comes_in_time(&wide, 2);
 }
 
-/* Two nodes of a full mesh do not hear each other. */
-static void test_bridge(void **state)
+/* Five nodes, of which the first so many do not hear the last so many. With two, the one in the
+ * middle is Jepsen's bridge. */
+static struct shape sides_apart(unsigned side)
 {
     struct shape cut = mesh(5);
 
+    for (unsigned i = 0; i < side; i++) {
+        for (unsigned j = 5 - side; j < 5; j++)
+            cut.hops[i][j] = cut.hops[j][i] = 5;
+    }
+    return cut;
+}
+
+static void test_bridge(void **state)
+{
+    struct shape pair = sides_apart(1);
+    struct shape bridge = sides_apart(2);
+
     (void)state;
-    cut.hops[0][1] = cut.hops[1][0] = 5;
-    comes_in_time(&cut, 10);
+    comes_in_time(&pair, 10);
+    comes_in_time(&bridge, 5);
 }
 
 /* Nobody has noticed yet that links were cut: events come when somebody has, within seconds. */
 static void test_new_cut(void **state)
 {
-    struct shape five = line(5);
+    const struct shape shapes[] = {line(5), sides_apart(1), sides_apart(2)};
 
     (void)state;
     cut_ms = 5 * STORY_SECOND_MS;
-    count_late(&five, 10);
-    assert_true(punctuality.longest_ms < 15 * STORY_SECOND_MS);
+    for (size_t i = 0; i < sizeof(shapes) / sizeof(*shapes); i++) {
+        count_late(&shapes[i], i == 0 ? 10 : 5);
+        assert_true(punctuality.longest_ms < 15 * STORY_SECOND_MS);
+    }
 }
 
 /* Half of what nodes say of whom they hear is lost. */
