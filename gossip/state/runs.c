@@ -202,15 +202,22 @@ static struct run *run_find(const struct runs *runs, const struct wire_run_part 
 }
 
 /* What one peer holds: runs or bytes, depending on which limit is exceeded. */
-static size_t held_of(const struct runs *runs, uint32_t source)
-{
-    size_t held = 0;
+struct share {
+    uint32_t source;
+    size_t held; /* 0: this place is free. */
+};
 
-    for (const struct run *run = runs->first; run != NULL; run = run->next) {
-        if (run->source == source)
-            held += runs->count > GOSSIP_RUNS_HELD ? 1 : run_bytes(run);
-    }
-    return held;
+/* A hash table with room for a peer for each run. */
+enum { SHARES = 2 * GOSSIP_RUNS_HELD };
+
+static struct share *share_of(struct share shares[SHARES], uint32_t source)
+{
+    size_t place = source % SHARES;
+
+    while (shares[place].held > 0 && shares[place].source != source)
+        place = (place + 1) % SHARES;
+    shares[place].source = source;
+    return &shares[place];
 }
 
 /* While there is too much, drops the oldest run of the peer that holds the most, but never kept. */
@@ -220,8 +227,12 @@ static size_t runs_trim(struct runs *runs, const struct run *kept)
 
     while (runs->count > GOSSIP_RUNS_HELD || runs->bytes > GOSSIP_RUNS_BYTES) {
         struct run *oldest = NULL;
+        struct share shares[SHARES] = {0};
         size_t most = 0;
 
+        for (const struct run *run = runs->first; run != NULL; run = run->next)
+            share_of(shares, run->source)->held +=
+                runs->count > GOSSIP_RUNS_HELD ? 1 : run_bytes(run);
         for (struct run *run = runs->first; run != NULL; run = run->next) {
             size_t held;
 
@@ -231,7 +242,7 @@ static size_t runs_trim(struct runs *runs, const struct run *kept)
                 oldest = run;
                 continue;
             }
-            held = held_of(runs, run->source);
+            held = share_of(shares, run->source)->held;
             if (held > most) {
                 most = held;
                 oldest = run;
