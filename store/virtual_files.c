@@ -658,7 +658,10 @@ static uint64_t hash_bytes(uint64_t hash, const uint8_t *bytes, uint64_t size)
         uint64_t left = size - done;
         uint64_t word = 0;
 
-        memcpy(&word, bytes + done, left < sizeof(word) ? left : sizeof(word));
+        if (left >= sizeof(word))
+            memcpy(&word, bytes + done, sizeof(word));
+        else
+            memcpy(&word, bytes + done, left);
         hash = mix(hash, word);
     }
     return hash;

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "cmd/lab/remembering.h"
 #include "gossip/format/archive.h"
 #include "gossip/format/certificate.h"
 #include "gossip/format/identity.h"
@@ -35,6 +36,7 @@ static int begin(void **state)
     assert_int_equal(
         gossip_identity_create(place->cluster, "n1", 0, options.time, &place->identity), GOSSIP_OK);
     assert_int_equal(gossip_memory_open(&place->store), GOSSIP_OK);
+    options.crypto = remembering_crypto();
     options.store = place->store;
     options.identity = place->identity;
     assert_int_equal(gossip_create(&options, &place->gossip), GOSSIP_OK);
@@ -87,7 +89,7 @@ static void test_log_of_a_node_made_again(void **state)
 /* Members number first to last of the cluster become known. */
 static void meet(const struct place *place, unsigned first, unsigned last)
 {
-    const struct gossip_crypto *crypto = gossip_crypto_sodium();
+    const struct gossip_crypto *crypto = remembering_crypto();
 
     for (unsigned i = first; i <= last; i++) {
         const uint8_t seed[GOSSIP_SEED_SIZE] = {1, (uint8_t)i, (uint8_t)(i >> 8)};

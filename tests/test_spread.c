@@ -13,6 +13,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "cmd/lab/standin.h"
 #include "gossip/format/datagram.h"
 #include "gossip/library/service.h"
 
@@ -163,12 +164,11 @@ static size_t open_box(unsigned from, unsigned to, const struct gossip_datagram 
     if (datagram->data[4] != DATAGRAM_BOX || to == UINT_MAX)
         return 0;
     if (!wire.has_key[from][to])
-        assert_true(pair_key(gossip_crypto_sodium(), world_identity(wire.world, from),
+        assert_true(pair_key(standin_crypto(), world_identity(wire.world, from),
                              gossip_identity_key(world_identity(wire.world, to)),
                              wire.keys[from][to]));
     wire.has_key[from][to] = true;
-    return box_open(gossip_crypto_sodium(), wire.keys[from][to], datagram->data, datagram->size,
-                    plain);
+    return box_open(standin_crypto(), wire.keys[from][to], datagram->data, datagram->size, plain);
 }
 
 /* Whether a message is an event that its sender has not written. */
@@ -217,7 +217,7 @@ static uint64_t cut_ms; /* How long before the first event links are cut. */
 static struct world *begin(struct story *story, const struct shape *shape)
 {
     static const struct virtual_link link = {.latency_ms = LATENCY_MS};
-    struct world_options options = {.crypto = WORLD_SODIUM};
+    struct world_options options = {.crypto = WORLD_STANDIN};
     struct world *world = story_begin_with(story, shape->nodes, &options);
 
     virtual_network_set_default(world_network(world), &link);
@@ -521,7 +521,7 @@ static void cut_in_half(struct story *story)
 static void two_meet(struct story *story)
 {
     struct world *world = story_begin_with(
-        story, 2, &(struct world_options){.crypto = WORLD_SODIUM, .unconnected = true});
+        story, 2, &(struct world_options){.crypto = WORLD_STANDIN, .unconnected = true});
 
     wire.world = world;
     memset(wire.has_key, 0, sizeof(wire.has_key));

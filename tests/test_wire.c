@@ -567,7 +567,8 @@ static bool take(enum kind kind, const uint8_t *data, size_t size, union message
         assert_int_equal(codecs[kind].encode(ret_message, again, sizeof(again)), size);
         assert_memory_equal(again, data, size);
     } else {
-        assert_memory_equal(ret_message, &untouched, sizeof(untouched));
+        /* cmocka would compare byte by byte, which is most of the time of this program. */
+        assert_true(memcmp(ret_message, &untouched, sizeof(untouched)) == 0);
     }
     return taken;
 }

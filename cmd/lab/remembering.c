@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "cmd/lab/allocate.h"
+
 enum {
     ANSWERS_MAX = 65536, /* Of each kind; 7 MiB in all. */
     NAME_SIZE = 16,
@@ -23,10 +25,14 @@ struct agreement {
     uint8_t shared[SHARED_SIZE];
 };
 
-static struct verdict verifications[ANSWERS_MAX];
-static struct verdict pairs[ANSWERS_MAX]; /* Whether the halves of a secret key belong together. */
-static struct verdict keys[ANSWERS_MAX];
-static struct agreement agreements[ANSWERS_MAX];
+/* Allocated at the first use: most runs of the command need none of it, and a leak checker would
+ * search it at each exit. */
+static struct {
+    struct verdict verifications[ANSWERS_MAX];
+    struct verdict pairs[ANSWERS_MAX]; /* Whether the halves of a secret key belong together. */
+    struct verdict keys[ANSWERS_MAX];
+    struct agreement agreements[ANSWERS_MAX];
+} * known;
 
 static size_t name_question(const char *kind, const struct gossip_piece *pieces, size_t count,
                             uint8_t ret_name[NAME_SIZE])
@@ -58,7 +64,7 @@ static struct verdict *find_verification(const uint8_t signature[GOSSIP_SIGNATUR
     const struct gossip_piece pieces[] = {
         {signature, GOSSIP_SIGNATURE_SIZE}, {key, GOSSIP_KEY_SIZE}, {data, size}};
 
-    return &verifications[name_question("verify", pieces, 3, ret_name)];
+    return &known->verifications[name_question("verify", pieces, 3, ret_name)];
 }
 
 static bool remembering_verify(const uint8_t signature[GOSSIP_SIGNATURE_SIZE], const void *data,
@@ -76,7 +82,7 @@ static bool remembering_key_valid(const uint8_t key[GOSSIP_KEY_SIZE])
 {
     const struct gossip_piece piece = {key, GOSSIP_KEY_SIZE};
     uint8_t name[NAME_SIZE];
-    struct verdict *verdict = &keys[name_question("key", &piece, 1, name)];
+    struct verdict *verdict = &known->keys[name_question("key", &piece, 1, name)];
 
     if (!recall(verdict, name))
         verdict->answer = gossip_crypto_sodium()->key_valid(key);
@@ -89,7 +95,7 @@ static bool is_pair(const uint8_t secret[GOSSIP_SECRET_SIZE])
 {
     const struct gossip_piece piece = {secret, GOSSIP_SECRET_SIZE};
     uint8_t name[NAME_SIZE];
-    struct verdict *verdict = &pairs[name_question("pair", &piece, 1, name)];
+    struct verdict *verdict = &known->pairs[name_question("pair", &piece, 1, name)];
     uint8_t key[GOSSIP_KEY_SIZE];
     uint8_t made[GOSSIP_SECRET_SIZE];
 
@@ -122,7 +128,7 @@ static bool remembering_agree(uint8_t ret_shared[SHARED_SIZE],
 {
     const struct gossip_piece pieces[] = {{secret, GOSSIP_SECRET_SIZE}, {key, GOSSIP_KEY_SIZE}};
     uint8_t name[NAME_SIZE];
-    struct agreement *place = &agreements[name_question("agree", pieces, 2, name)];
+    struct agreement *place = &known->agreements[name_question("agree", pieces, 2, name)];
 
     if (!place->is_known || memcmp(place->name, name, sizeof(name)) != 0) {
         place->answer = gossip_crypto_sodium()->agree(place->shared, secret, key);
@@ -138,6 +144,8 @@ const struct gossip_crypto *remembering_crypto(void)
 {
     static struct gossip_crypto table;
 
+    if (known == NULL)
+        known = room_new(sizeof(*known));
     table = *gossip_crypto_sodium();
     table.key_valid = remembering_key_valid;
     table.sign = remembering_sign;
@@ -148,8 +156,6 @@ const struct gossip_crypto *remembering_crypto(void)
 
 void remembering_crypto_forget(void)
 {
-    memset(verifications, 0, sizeof(verifications));
-    memset(pairs, 0, sizeof(pairs));
-    memset(keys, 0, sizeof(keys));
-    memset(agreements, 0, sizeof(agreements));
+    if (known != NULL)
+        memset(known, 0, sizeof(*known));
 }
