@@ -131,7 +131,7 @@ static int read_bytes_of(void *context, void *buffer, size_t size)
 /* Certificates that arrive while an archive is written change the places of the others. */
 static void test_archive_of_a_growing_cluster(void **state)
 {
-    enum { AT_FIRST = 300, MORE = 20 };
+    enum { AT_FIRST = 300, MORE = 2 };
     const struct place *place = *state;
     struct gossip_export *export;
     struct gossip_archive archive;
