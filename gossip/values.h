@@ -46,9 +46,10 @@ struct gossip_publication {
     size_t data_size;
     const void *once; /* As for gossip_publish_once(). */
     size_t once_size;
-    const char *seen;    /* A cursor: what the writer had been shown. The event comes after those
-                            events and after this node's earlier ones, and is concurrent with all
-                            others. NULL: the writer has seen all that this node holds. */
+    const char
+        *seen; /* A cursor: what the writer had been shown. The event comes after those events,
+                  those of context, and this node's earlier ones with their past. It is concurrent
+                  with all others. NULL: the writer has seen all that this node holds. */
     const char *key;     /* UTF-8, 1 to GOSSIP_VALUE_KEY_MAX bytes. NULL: an event without a key. */
     bool deletes;        /* Deletes the value of key. There is no data. */
     const char *context; /* From gossip_values_context(): the event replaces the values that were
@@ -64,8 +65,8 @@ struct gossip_publication {
  *
  * The result can have four more errors, after which there is no event. NOT_FOUND: seen or context
  * names an event that is not here yet; try again later. INDEXING: try again later. STALE: more than
- * GOSSIP_BESIDE_MAX writes of the key have come since; read again. INVALID: the context belongs to
- * another key.
+ * GOSSIP_BESIDE_MAX writes of the key are unknown to the writer; read again. INVALID: the context
+ * belongs to another key.
  */
 int gossip_publish_with(struct gossip *gossip, const struct gossip_publication *publication,
                         uint64_t *ret_ticket);

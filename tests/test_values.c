@@ -12,7 +12,9 @@
 #include <cmocka.h>
 
 #include "gossip/library/service.h"
+#include "gossip/publish/publish.h"
 #include "gossip/values.h"
+#include "gossip/values/siblings.h"
 #include "store/virtual_disk.h"
 #include "tests/allocation.h"
 
@@ -360,6 +362,58 @@ static void test_history_costs_a_reader_nothing(void **state)
     assert_in_range(events_shown() - before, 1, EVERY + 2);
 }
 
+/* A writer replaces its own value again and again, and spares another one, as the copies of a
+ * branch do after a fork. */
+static void test_long_conflict(void **state)
+{
+    const uint8_t *key = gossip_identity_cluster(identity);
+    struct beside beside = {.count = 1};
+    struct gossip_event other;
+    char *nothing = token_encode(TOKEN_CONTEXT, key, NULL, 0);
+
+    (void)state;
+    put("k", "other");
+    assert_int_equal(gossip_event_pop(gossip, &other), 1);
+    memcpy(beside.hashes[0], other.hash, BESIDE_HASH_SIZE);
+    for (unsigned i = 0; i < 70; i++) {
+        const struct gossip_input time = {.now_ms = gossip->node->now_ms};
+        const struct publication_fields fields = {
+            .key = "k", .beside = &beside, .payload = (const uint8_t *)"mine", .payload_size = 4};
+        uint64_t before;
+
+        assert_int_equal(gossip_node_step(gossip->node, &time), GOSSIP_OK);
+        assert_int_equal(publish_fields(gossip->node, &fields), GOSSIP_OK);
+        assert_int_equal(gossip_run(gossip), GOSSIP_OK);
+        before = events_shown();
+        assert_string_equal(READ(.key = "k"), " k=mine|other");
+        assert_in_range(events_shown() - before, 1, 10);
+    }
+    assert_int_equal(WRITE(.key = "k", .data = "blind", .context = nothing), GOSSIP_ERR_STALE);
+    assert_int_equal(WRITE(.key = "k", .data = "both", .context = context), GOSSIP_OK);
+    assert_string_equal(READ(.key = "k"), " k=both");
+    free(nothing);
+}
+
+static enum knowledge knows_only_the_last(void *unused, const struct keyed_event *event)
+{
+    (void)unused;
+    return event->delivery == gossip_last_delivery(gossip) ? KNOWN_REPLACED : KNOWN_NOT;
+}
+
+/* A faulty member's put can leave the key's history out of its context. Reading again would not
+ * help the next writer. */
+static void test_fresh_context_is_never_stale(void **state)
+{
+    struct beside beside;
+
+    (void)state;
+    for (unsigned i = 0; i < GOSSIP_BESIDE_MAX + 2; i++)
+        put("k", "v");
+    assert_int_equal(siblings_beside(gossip->node, "k", gossip_clock(gossip), knows_only_the_last,
+                                     NULL, &beside),
+                     BESIDE_COMPLETE);
+}
+
 static void test_full_disk(void **state)
 {
     (void)state;
@@ -494,6 +548,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_cursor_after_a_restore, begin, end),
         cmocka_unit_test_setup_teardown(test_keys_are_listed_in_slices, begin, end),
         cmocka_unit_test_setup_teardown(test_history_costs_a_reader_nothing, begin, end),
+        cmocka_unit_test_setup_teardown(test_long_conflict, begin, end),
+        cmocka_unit_test_setup_teardown(test_fresh_context_is_never_stale, begin, end),
         cmocka_unit_test_setup_teardown(test_full_disk, begin, end),
         cmocka_unit_test_setup_teardown(test_store_of_a_user, begin, end),
         cmocka_unit_test_setup_teardown(test_wrong_index, begin, end),

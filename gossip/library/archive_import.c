@@ -13,7 +13,6 @@
 #include "gossip/base/bytes.h"
 #include "gossip/format/eviction.h"
 #include "gossip/format/proof.h"
-#include "gossip/values/key_index.h"
 
 /* ---- Checking. ---- */
 
@@ -307,12 +306,12 @@ int import_commit(struct gossip *gossip)
 
     if (error >= 0 && effects.record_count > 0)
         error = store->ops->save(store, effects.records, effects.record_count);
-    while (error >= 0 && effects.record_count > 0 && key_index_has_work(gossip->node, true))
-        error = key_index_work(gossip->node, true);
     if (error >= 0)
         gossip->saved = gossip->node->stats;
-    else
-        gossip->failed = error; /* The node is ahead of its store and cannot be used any more. */
+    if (error >= 0 && effects.record_count > 0)
+        error = service_complete_index(gossip);
+    if (error < 0)
+        gossip->failed = error; /* The node may be ahead of its store, and cannot be used. */
     return error;
 }
 

@@ -295,13 +295,14 @@ int gossip_poll_fd(struct gossip *gossip)
     return transport == NULL ? -1 : transport->ops->poll_fd(transport);
 }
 
-/* A node without a network leaves its store as it is, until it writes an event or reads a value. */
+/* A node without a network leaves its store as it is, until it saves an event or reads a value. */
 static bool may_save_index(struct gossip *gossip)
 {
     if (gossip->read_only ||
         (gossip->index_retry_ms != 0 && gossip->index_retry_ms > now_ms(gossip)))
         return false;
-    return gossip->options.transport != NULL || gossip->saved.published > 0 ||
+    return gossip->options.transport != NULL ||
+           gossip->saved.published + gossip->saved.delivered > 0 ||
            key_index_is_wanted(gossip->node);
 }
 
@@ -315,6 +316,15 @@ static int tend_index(struct gossip *gossip)
         return error;
     gossip->index_retry_ms = now_ms(gossip) + RETRY_MAX_MS;
     return GOSSIP_OK;
+}
+
+int service_complete_index(struct gossip *gossip)
+{
+    int error = GOSSIP_OK;
+
+    while (error >= 0 && key_index_has_work(gossip->node, may_save_index(gossip)))
+        error = tend_index(gossip);
+    return error;
 }
 
 int gossip_timeout_ms(struct gossip *gossip)

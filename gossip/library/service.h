@@ -92,6 +92,9 @@ struct gossip {
 int service_create(const struct gossip_options *options, size_t index_every,
                    struct gossip **ret_gossip);
 
+/* Does all work on the index of keys that is due. The batch must be saved. DAMAGED, IO, NOMEM. */
+int service_complete_index(struct gossip *gossip);
+
 /* Turns the first publication into its result. */
 void publication_finish(struct gossip *gossip, const struct gossip_result *result);
 

@@ -74,7 +74,7 @@ int lineage_begin(struct gossip_node *node, uint32_t number, struct lineage **re
         uint64_t seq = gossip_vclock_get(context, author->mentioned[i]);
 
         if (seq == 0)
-            break; /* Only the branch that is stored here has named the others. */
+            break; /* The later mentions come from events behind the cut. */
         error = add_mention(lineage, node->authors.items[author->mentioned[i]]->stored.id, seq);
     }
     if (error < 0) {
@@ -188,7 +188,8 @@ static int by_original(const void *a, const void *b)
                   BESIDE_HASH_SIZE);
 }
 
-/* The hash under which the original knew event, or what event is a copy of. NULL: it did not. */
+/* If the original had seen event, returns its hash. If event is a copy of an earlier event of the
+ * branch, returns the hash of that one. Else NULL. */
 static const uint8_t *known_as(const struct keyed_original *original,
                                const struct keyed_event *event)
 {

@@ -16,7 +16,8 @@ struct lineage;
 /* Begins at the author's cut. All events before the cut must be here. DAMAGED, IO, NOMEM. */
 int lineage_begin(struct gossip_node *node, uint32_t author, struct lineage **ret_lineage);
 
-/* Gives it up. It is freed with the last of its keyed originals. NULL is allowed. */
+/* Ends the caller's use. The lineage is freed when no keyed original uses it either. NULL is
+ * allowed. */
 void lineage_release(struct lineage *lineage);
 
 /* Call this for each event of the branch, in order. NOMEM. */
@@ -26,7 +27,7 @@ int lineage_advance(struct lineage *lineage, const uint8_t hash[GOSSIP_HASH_SIZE
 /* A put or delete of a branch: its key, and what it had seen. */
 struct keyed_original;
 
-/* Makes one of the event that lineage_advance() got last, which has a key. NULL without memory. */
+/* Describes the event that lineage_advance() got last; it must have a key. NULL without memory. */
 struct keyed_original *keyed_original_create(struct lineage *lineage, const struct frame *frame);
 void keyed_original_destroy(struct keyed_original *original); /* NULL is allowed. */
 

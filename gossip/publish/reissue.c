@@ -576,7 +576,7 @@ static uint64_t silent_ms(const struct gossip_node *node)
 }
 
 /* A put or delete waits for the events that it had seen, so that its copy replaces them. They may
- * be lost, so it waits only as long as for living peers. */
+ * be lost, so it waits at most LEARN_MS. */
 static bool waits_for_past(const struct gossip_node *node, const struct original *original)
 {
     return original->keyed != NULL &&
@@ -679,7 +679,8 @@ static int write_again(struct gossip_node *node, const struct original *original
     node->stats.reissued++;
     return node_notice(
         node, GOSSIP_NOTICE_REISSUED, NO_PEER,
-        (struct gossip_dot){node->self, node->authors.items[node->self]->stored.have}, 0);
+        (struct gossip_dot){node->self, node->authors.items[node->self]->stored.have},
+        original->keyed != NULL && !keeps_key);
 }
 
 /* All waiting events are written. If there was no room for more, searches again from the start,

@@ -39,6 +39,7 @@ struct inquiry {
 
 struct key_index;
 struct proof_half;
+struct stretch;
 
 struct gossip_node {
     const struct gossip_crypto *crypto;
@@ -72,7 +73,8 @@ struct gossip_node {
     bool has_stepped;
     bool taken; /* The caller has taken the batch: the next step starts a new one. */
     struct contexts contexts;
-    struct key_index *keys; /* NULL: the store has no table, so there are no values. */
+    struct key_index *keys;    /* NULL: the store has no table, so there are no values. */
+    struct stretch *stretches; /* The cache of stretches.h; NULL until it is needed. */
     struct held held;
     struct runs runs;
     /* When to ask again for what held-back events and early runs wait for; UINT64_MAX: never. */

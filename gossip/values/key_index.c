@@ -188,8 +188,8 @@ int key_index_prepare(struct gossip_node *node)
     struct key_index *index = node->keys;
     int error = index->set == NULL ? open_set(node) : GOSSIP_OK;
 
-    /* Only the first caller waits. This is enough for what a restart leaves unsaved, and for what
-     * has come since. */
+    /* The first call reads as many events as a restart can leave unlisted, and those that have come
+     * since. Later calls leave the rest to key_index_work(). */
     if (error >= 0 && !index->is_current && !index->is_wanted)
         error = catch_up(node, 3 * index->every);
     if (error < 0)

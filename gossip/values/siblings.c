@@ -5,6 +5,7 @@
 
 #include "gossip/base/array.h"
 #include "gossip/values/key_index.h"
+#include "gossip/values/stretches.h"
 
 /* A walk over the events of one key that count and that a clock covers. */
 struct walk {
@@ -99,6 +100,51 @@ static int walk_back(struct walk *walk)
     return dot.author == walk->event.dot.author ? walk_to(walk, dot) : 0;
 }
 
+/* Adds an event to beside. false: there is no room. */
+static bool name(struct beside *beside, const struct keyed_event *event)
+{
+    if (beside_names(beside, event->hash))
+        return true;
+    if (beside->count == GOSSIP_BESIDE_MAX)
+        return false;
+    memcpy(beside->hashes[beside->count++], event->hash, BESIDE_HASH_SIZE);
+    return true;
+}
+
+static bool names_all(const struct beside *beside, const struct beside *names)
+{
+    for (size_t i = 0; i < names->count; i++) {
+        if (!beside_names(beside, names->hashes[i]))
+            return false;
+    }
+    return true;
+}
+
+/* Goes back from an event that has all these names, to the first one that does not. Returns 1 or
+ * 0. */
+static int walk_back_past(struct walk *walk, struct beside *names)
+{
+    struct gossip_dot start = walk->event.dot;
+    struct stretch stretch;
+    uint64_t first;
+    int found = walk_back(walk);
+
+    if (found <= 0 || !names_all(&walk->beside, names))
+        return found;
+    stretch_find(walk->node, walk->key, start.author, names, &stretch);
+    do {
+        first = walk->event.dot.seq;
+        if (first > stretch.first && first <= stretch.last)
+            first = stretch.first;
+        found = walk_to(walk, (struct gossip_dot){start.author, first});
+        if (found > 0)
+            found = walk_back(walk);
+    } while (found > 0 && names_all(&walk->beside, names));
+    stretch.first = first;
+    stretch.last = start.seq;
+    return found >= 0 && stretch_keep(walk->node, &stretch) < 0 ? GOSSIP_ERR_NOMEM : found;
+}
+
 /* Whether x is in the context of e, which another author has written: 1 or 0. */
 static int is_in_context(struct gossip_node *node, const struct keyed_event *x,
                          const struct keyed_event *e)
@@ -134,7 +180,7 @@ static int add_candidates(struct walk *walk, struct gossip_dot last, struct sibl
 
     spared = walk->beside;
     while (error >= 0 && spared.count > 0) {
-        found = walk_back(walk);
+        found = walk_back_past(walk, &spared);
         if (found <= 0)
             return found;
         if (beside_names(&spared, walk->event.hash))
@@ -144,12 +190,11 @@ static int add_candidates(struct walk *walk, struct gossip_dot last, struct sibl
     return error;
 }
 
-/* Removes the candidates of other authors that the walk's event replaces. Returns 1 if it spares
- * one in its context, else 0. */
-static int remove_replaced(struct walk *walk, struct siblings *siblings)
+/* Removes the candidates of other authors that the walk's event replaces, and finds those in its
+ * context that it spares. */
+static int remove_replaced(struct walk *walk, struct siblings *siblings, struct beside *ret_spared)
 {
-    int spares = 0;
-
+    ret_spared->count = 0;
     for (size_t i = siblings->count; i-- > 0;) {
         const struct keyed_event *x = &siblings->events[i];
         int is_seen = 0;
@@ -159,11 +204,11 @@ static int remove_replaced(struct walk *walk, struct siblings *siblings)
         if (is_seen < 0)
             return is_seen;
         if (is_seen && beside_names(&walk->beside, x->hash))
-            spares = 1;
+            name(ret_spared, x);
         else if (is_seen)
             siblings->events[i] = siblings->events[--siblings->count];
     }
-    return spares;
+    return GOSSIP_OK;
 }
 
 /* Removes the candidates that any event of one author replaces. An author's contexts only grow. So
@@ -174,9 +219,11 @@ static int remove_replaced_by_author(struct walk *walk, struct gossip_dot last,
     int result = walk_to(walk, last);
 
     while (result > 0) {
-        result = remove_replaced(walk, siblings);
-        if (result > 0)
-            result = walk_back(walk);
+        struct beside spared;
+
+        result = remove_replaced(walk, siblings, &spared);
+        if (result >= 0 && spared.count > 0)
+            result = walk_back_past(walk, &spared);
     }
     return result;
 }
@@ -266,17 +313,6 @@ int siblings_find(struct gossip_node *node, const char *key, const struct gossip
     return GOSSIP_OK;
 }
 
-/* Adds an event to beside. false: there is no room. */
-static bool name(struct beside *beside, const struct keyed_event *event)
-{
-    if (beside_names(beside, event->hash))
-        return true;
-    if (beside->count == GOSSIP_BESIDE_MAX)
-        return false;
-    memcpy(beside->hashes[beside->count++], event->hash, BESIDE_HASH_SIZE);
-    return true;
-}
-
 int siblings_beside(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
                     siblings_knowledge *knowledge, void *context, struct beside *ret_beside)
 {
@@ -284,6 +320,7 @@ int siblings_beside(struct gossip_node *node, const char *key, const struct goss
     struct siblings siblings = {0};
     int found = siblings_find(node, key, clock, &siblings);
     bool fits = true;
+    bool knows_all;
 
     ret_beside->count = 0;
     for (size_t i = 0; i < siblings.count && fits; i++) {
@@ -293,6 +330,7 @@ int siblings_beside(struct gossip_node *node, const char *key, const struct goss
     siblings_clear(&siblings);
     if (found < 0 || !fits)
         return found < 0 ? found : BESIDE_TOO_MANY;
+    knows_all = ret_beside->count == 0;
 
     /* Unknown events that are replaced now are named too. They are values again if the author that
      * replaced them is cut. */
@@ -300,7 +338,7 @@ int siblings_beside(struct gossip_node *node, const char *key, const struct goss
     while (found > 0) {
         while (found > 0 && knowledge(context, &walk.event) == KNOWN_NOT) {
             if (!name(ret_beside, &walk.event))
-                return BESIDE_SIBLINGS;
+                return knows_all ? BESIDE_COMPLETE : BESIDE_SIBLINGS;
             found = walk_back(&walk);
         }
         if (found >= 0)

@@ -46,9 +46,9 @@ typedef enum knowledge siblings_knowledge(void *context, const struct keyed_even
 
 /* How much fits into the field beside. */
 enum beside_fit {
-    BESIDE_COMPLETE,
-    BESIDE_SIBLINGS, /* The siblings fit. Some replaced events do not: no cut can bring them back.
-                      */
+    BESIDE_COMPLETE, /* All fit; or the writer knew all siblings, and could learn no more. */
+    BESIDE_SIBLINGS, /* The siblings fit. Some replaced events do not: they stay replaced even if
+                        their successor is cut. */
     BESIDE_TOO_MANY, /* The new event would replace values that its writer does not know. */
 };
 
