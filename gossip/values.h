@@ -46,10 +46,10 @@ struct gossip_publication {
     size_t data_size;
     const void *once; /* As for gossip_publish_once(). */
     size_t once_size;
-    const char
-        *seen; /* A cursor: what the writer had been shown. The event comes after those events,
-                  those of context, and this node's earlier ones with their past. It is concurrent
-                  with all others. NULL: the writer has seen all that this node holds. */
+    /* A cursor: what the writer had been shown. The event comes after those events, those of
+     * context, and this node's earlier ones with their past. It is concurrent with all others.
+     * NULL: the writer has seen all that this node holds. */
+    const char *seen;
     const char *key;     /* UTF-8, 1 to GOSSIP_VALUE_KEY_MAX bytes. NULL: an event without a key. */
     bool deletes;        /* Deletes the value of key. There is no data. */
     const char *context; /* From gossip_values_context(): the event replaces the values that were

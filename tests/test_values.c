@@ -407,8 +407,10 @@ static void test_fresh_context_is_never_stale(void **state)
     struct beside beside;
 
     (void)state;
-    for (unsigned i = 0; i < GOSSIP_BESIDE_MAX + 2; i++)
+    for (unsigned i = 0; i < GOSSIP_BESIDE_MAX + 1; i++)
         put("k", "v");
+    gossip->node->amnesia.evidence = GOSSIP_EVIDENCE_MOVED;
+    put("k", "by another author");
     assert_int_equal(siblings_beside(gossip->node, "k", gossip_clock(gossip), knows_only_the_last,
                                      NULL, &beside),
                      BESIDE_COMPLETE);
