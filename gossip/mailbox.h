@@ -12,6 +12,9 @@
  *     if (error < 0)
  *         gossip_mailbox_stop(mailbox, error);
  *
+ * A thread with an event loop of its own must not wait for a post. It calls
+ * gossip_mailbox_submit(), and a descriptor tells it of the results.
+ *
  * A mailbox starts no thread and calls nobody back. It holds a limited number of posts, and every
  * post that it has accepted gets one result. docs/library.md has the whole way of a post.
  */
@@ -19,6 +22,7 @@
 #define GOSSIP_MAILBOX_H
 
 #include "gossip/gossip.h"
+#include "gossip/values.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -37,8 +41,8 @@ struct gossip_post;
 /* How much a mailbox holds. Zero in a field means its default. */
 struct gossip_mailbox_options {
     size_t size;      /* sizeof(struct gossip_mailbox_options) */
-    size_t posts_max; /* Posts that are not destroyed yet; default 1024. */
-    size_t bytes_max; /* Bytes of their data; default 8 MiB. */
+    size_t posts_max; /* Posts that are not destroyed or popped yet; default 1024. */
+    size_t bytes_max; /* Bytes of their data, keys, cursors and contexts; default 8 MiB. */
 };
 
 /* Opens a mailbox, the caller's to close; NULL for options: all defaults. INVALID (options), IO (no
@@ -47,7 +51,7 @@ int gossip_mailbox_open(const struct gossip_mailbox_options *options,
                         struct gossip_mailbox **ret_mailbox);
 
 /* Frees a mailbox. Before that, call gossip_mailbox_stop(), join the threads that use the mailbox,
- * and destroy all posts. NULL is allowed. */
+ * and destroy all posts. Results that nobody has popped are dropped. NULL is allowed. */
 void gossip_mailbox_close(struct gossip_mailbox *mailbox);
 
 /* ---- For any thread, several at once. ---- */
@@ -60,6 +64,13 @@ void gossip_mailbox_close(struct gossip_mailbox *mailbox);
  */
 int gossip_mailbox_post(struct gossip_mailbox *mailbox, const void *data, size_t size,
                         struct gossip_post **ret_post);
+
+/* The same for all that gossip_publish_with() can write: once, with a key, a cursor or a context.
+ * Everything is copied. INVALID (the size of publication, or a size without its pointer), and the
+ * errors above. Any other error of gossip_publish_with() becomes the post's result. */
+int gossip_mailbox_post_with(struct gossip_mailbox *mailbox,
+                             const struct gossip_publication *publication,
+                             struct gossip_post **ret_post);
 
 /*
  * Waits up to timeout_ms milliseconds for the result; -1: as long as it takes, 0: does not wait.
@@ -74,17 +85,33 @@ int gossip_post_wait(struct gossip_post *post, int timeout_ms, struct gossip_res
 /* Frees a post. If it has no result yet, its event is written all the same. NULL is allowed. */
 void gossip_post_destroy(struct gossip_post *post);
 
+/* Like gossip_mailbox_post_with(), but the mailbox keeps the post. gossip_mailbox_result_pop()
+ * brings its result together with tag, which is any pointer of yours. Until then the post takes
+ * room in the mailbox. */
+int gossip_mailbox_submit(struct gossip_mailbox *mailbox,
+                          const struct gossip_publication *publication, void *tag);
+
+/* A descriptor that is readable while results of gossip_mailbox_submit() wait to be popped. Do not
+ * read or close it. If several loops submit, give each its own mailbox. */
+int gossip_mailbox_result_fd(struct gossip_mailbox *mailbox);
+
+/* Takes the next result of gossip_mailbox_submit(), also after the mailbox was stopped. Returns 1,
+ * or 0 if there is none yet. The result is as for gossip_post_wait(); a refusal can overtake
+ * earlier results. ret_tag may be NULL. CHILD. */
+int gossip_mailbox_result_pop(struct gossip_mailbox *mailbox, struct gossip_result *ret_result,
+                              void **ret_tag);
+
 /* ---- For the thread that runs the gossip. ---- */
 
 /* A descriptor that is readable while posts wait to be taken. */
 int gossip_mailbox_poll_fd(struct gossip_mailbox *mailbox);
 
-/* Passes all posts to gossip_publish(), always of the same gossip. If that refuses one, its error
- * becomes the post's result. Call gossip_run() next. Cannot fail. */
+/* Passes all posts to gossip_publish_with(), always of the same gossip. If that refuses one, its
+ * error becomes the post's result. Call gossip_run() next. Cannot fail. */
 void gossip_mailbox_take(struct gossip_mailbox *mailbox, struct gossip *gossip);
 
 /* Passes a result from gossip_result_pop() to the post that waits for it. Returns 1, or 0 if this
- * thread has published the event itself. */
+ * thread has published the event itself, or another mailbox has. */
 int gossip_mailbox_answer(struct gossip_mailbox *mailbox, const struct gossip_result *result);
 
 /*

@@ -111,6 +111,8 @@ static int try_all(struct parent *parent, bool keeps_events)
         return 3;
     if (gossip_post_wait(parent->post, -1, &result) != GOSSIP_ERR_CHILD)
         return 4;
+    if (gossip_mailbox_result_pop(parent->mailbox, &result, NULL) != GOSSIP_ERR_CHILD)
+        return 4;
     if (keeps_events && publish(parent) != GOSSIP_ERR_CHILD)
         return 5;
     if (gossip_run(parent->gossip) != GOSSIP_ERR_CHILD)

@@ -455,6 +455,192 @@ static void test_cancelled_threads_leave_no_lock(void **state)
     end(&place);
 }
 
+#define PUBLICATION(...)                                                                           \
+    (&(struct gossip_publication){.size = sizeof(struct gossip_publication), __VA_ARGS__})
+
+static struct gossip_result result_of(struct place *place,
+                                      const struct gossip_publication *publication)
+{
+    struct gossip_post *made;
+
+    assert_int_equal(gossip_mailbox_post_with(place->mailbox, publication, &made), GOSSIP_OK);
+    turn(place);
+    return finish(made);
+}
+
+static struct gossip_values *values_of(const struct place *place, const char *key)
+{
+    const struct gossip_query query = {.size = sizeof(query), .key = key};
+    struct gossip_values *values;
+
+    assert_int_equal(gossip_values_open(place->gossip, &query, &values), GOSSIP_OK);
+    return values;
+}
+
+static size_t count_values(const struct place *place, const char *key)
+{
+    struct gossip_values *values = values_of(place, key);
+    struct gossip_value value = {.size = sizeof(value)};
+
+    assert_in_range(gossip_values_next(values, &value), 0, 1);
+    gossip_values_close(values);
+    return value.count;
+}
+
+static void test_whole_publication_is_copied(void **state)
+{
+    struct {
+        char data[2], once[2], key[2], context[64];
+    } lent = {"v", "o", "k", ""};
+    struct gossip_publication *again =
+        PUBLICATION(.key = "k", .data = "v", .data_size = 1, .once = "o", .once_size = 1);
+    struct gossip_values *values;
+    struct gossip_post *made;
+    struct place place;
+    char *seen;
+
+    (void)state;
+    start(&place, NULL);
+    values = values_of(&place, "k");
+    snprintf(lent.context, sizeof(lent.context), "%s", gossip_values_context(values));
+    gossip_values_close(values);
+    assert_int_equal(result_of(&place, PUBLICATION(.key = "k")).dot.seq, 1);
+    assert_int_equal(gossip_mailbox_post_with(place.mailbox,
+                                              PUBLICATION(.key = lent.key, .data = lent.data,
+                                                          .data_size = 1, .once = lent.once,
+                                                          .once_size = 1, .context = lent.context),
+                                              &made),
+                     GOSSIP_OK);
+    memset(&lent, 0, sizeof(lent));
+    assert_int_equal(gossip_cursor(place.gossip, &seen), GOSSIP_OK);
+    assert_int_equal(
+        gossip_mailbox_submit(place.mailbox, PUBLICATION(.key = "k", .seen = seen), NULL),
+        GOSSIP_OK);
+    seen[0] = '\0';
+    assert_int_equal(turn(&place), 2);
+    assert_int_equal(finish(made).dot.seq, 2);
+    assert_int_equal(count_values(&place, "k"), 3); /* No writer has seen another. */
+
+    assert_true(result_of(&place, again).repeated);
+    again->data = "w";
+    assert_int_equal(result_of(&place, again).error, GOSSIP_ERR_EXISTS);
+    assert_int_equal(result_of(&place, PUBLICATION(.key = "k", .deletes = true)).dot.seq, 4);
+    assert_int_equal(count_values(&place, "k"), 0);
+    free(seen);
+    end(&place); /* With a result that nobody has popped. */
+}
+
+static void test_bad_publications(void **state)
+{
+    const struct gossip_mailbox_options options = {.size = sizeof(options), .bytes_max = 8};
+    const struct {
+        const struct gossip_publication *publication;
+        int error;
+    } cases[] = {
+        {&(struct gossip_publication){0}, GOSSIP_ERR_INVALID},
+        {PUBLICATION(.data_size = 1), GOSSIP_ERR_INVALID},
+        {PUBLICATION(.once_size = 1), GOSSIP_ERR_INVALID},
+        {PUBLICATION(.key = "abc", .seen = "de", .context = "f"), GOSSIP_ERR_LIMIT},
+        {PUBLICATION(.data = "a", .data_size = 1, .once = "b", .once_size = SIZE_MAX),
+         GOSSIP_ERR_LIMIT},
+    };
+    struct place place;
+
+    (void)state;
+    start(&place, &options);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+        assert_int_equal(gossip_mailbox_submit(place.mailbox, cases[i].publication, NULL),
+                         cases[i].error);
+    assert_false(is_readable(&place));
+    assert_int_equal(result_of(&place, PUBLICATION(.seen = "1234567")).error, GOSSIP_ERR_INVALID);
+    end(&place);
+}
+
+static bool has_results(struct gossip_mailbox *mailbox, int timeout_ms)
+{
+    return poll(&(struct pollfd){gossip_mailbox_result_fd(mailbox), POLLIN, 0}, 1, timeout_ms) == 1;
+}
+
+static struct gossip_result pop_tagged(struct gossip_mailbox *mailbox, const void *expected)
+{
+    struct gossip_result result;
+    void *tag;
+
+    assert_true(has_results(mailbox, 0));
+    assert_int_equal(gossip_mailbox_result_pop(mailbox, &result, &tag), 1);
+    assert_ptr_equal(tag, expected);
+    return result;
+}
+
+static void test_descriptor_tells_of_results(void **state)
+{
+    const struct gossip_mailbox_options options = {.size = sizeof(options), .posts_max = 2};
+    const struct gossip_publication *good = PUBLICATION(.key = "k");
+    struct gossip_mailbox *mailbox;
+    struct gossip_result result;
+    struct place place;
+    char tags[3];
+
+    (void)state;
+    start(&place, &options);
+    mailbox = place.mailbox;
+    assert_int_equal(result_of(&place, good).dot.seq, 1); /* Not for the descriptor. */
+    assert_int_equal(gossip_mailbox_submit(mailbox, good, &tags[0]), GOSSIP_OK);
+    assert_int_equal(gossip_mailbox_submit(mailbox, PUBLICATION(.key = ""), &tags[1]), GOSSIP_OK);
+    assert_false(has_results(mailbox, 0));
+    assert_int_equal(gossip_mailbox_result_pop(mailbox, &result, NULL), 0);
+    turn(&place);
+    assert_int_equal(gossip_mailbox_submit(mailbox, good, NULL), GOSSIP_ERR_LIMIT);
+    assert_int_equal(pop_tagged(mailbox, &tags[1]).error, GOSSIP_ERR_INVALID);
+    assert_int_equal(pop_tagged(mailbox, &tags[0]).dot.seq, 2);
+    assert_false(has_results(mailbox, 0));
+
+    assert_int_equal(gossip_mailbox_submit(mailbox, good, &tags[2]), GOSSIP_OK);
+    gossip_mailbox_stop(mailbox, GOSSIP_ERR_STOPPED);
+    assert_int_equal(pop_tagged(mailbox, &tags[2]).error, GOSSIP_ERR_STOPPED);
+    assert_int_equal(gossip_mailbox_submit(mailbox, good, NULL), GOSSIP_ERR_STOPPED);
+    end(&place);
+}
+
+enum { SUBMITTED = 300 };
+
+/* Keeps the mailbox full, and waits only on its descriptor. Returns NULL after a wrong result. */
+static void *submit_in_loop(void *mailbox)
+{
+    struct gossip_result result;
+    size_t sent = 0;
+    bool is_right = true;
+
+    for (uint64_t seq = 1; seq <= SUBMITTED; seq++) {
+        while (sent < SUBMITTED &&
+               gossip_mailbox_submit(mailbox, PUBLICATION(.key = "k"), NULL) == GOSSIP_OK)
+            sent++;
+        is_right &= has_results(mailbox, -1) &&
+                    gossip_mailbox_result_pop(mailbox, &result, NULL) == 1 && result.dot.seq == seq;
+    }
+    return is_right ? mailbox : NULL;
+}
+
+static void test_loop_in_another_thread(void **state)
+{
+    const struct gossip_mailbox_options options = {.size = sizeof(options), .posts_max = 7};
+    struct place place;
+    pthread_t thread;
+    void *outcome;
+
+    (void)state;
+    start(&place, &options);
+    assert_int_equal(pthread_create(&thread, NULL, submit_in_loop, place.mailbox), 0);
+    for (size_t count = 0; count < SUBMITTED; count += turn(&place)) {
+        struct pollfd wait = {gossip_mailbox_poll_fd(place.mailbox), POLLIN, 0};
+
+        assert_true(poll(&wait, 1, gossip_timeout_ms(place.gossip)) >= 0);
+    }
+    assert_int_equal(pthread_join(thread, &outcome), 0);
+    assert_non_null(outcome);
+    end(&place);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -469,6 +655,10 @@ int main(void)
         cmocka_unit_test(test_threads_post_at_once),
         cmocka_unit_test(test_stop_wakes_who_waits),
         cmocka_unit_test(test_cancelled_threads_leave_no_lock),
+        cmocka_unit_test(test_whole_publication_is_copied),
+        cmocka_unit_test(test_bad_publications),
+        cmocka_unit_test(test_descriptor_tells_of_results),
+        cmocka_unit_test(test_loop_in_another_thread),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
