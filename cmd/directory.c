@@ -9,47 +9,31 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/text_file.h"
-#include "gossip/base/crypto.h"
 #include "store/sqlite.h"
 
-enum {
-    EXPLANATION_SIZE = 1024,
-    /* The largest key file; leaves room for blanks that somebody added. */
-    KEY_FILE_MAX = 2 * GOSSIP_IDENTITY_TEXT_MAX,
-};
+enum { EXPLANATION_SIZE = 1024 };
 
-/* A node belongs to the owner of its key, since only that user may read the key. Without a key it
- * belongs to the owner of the store, or else of the directory. */
-static struct owner find_owner(struct directory *directory)
+/* Prints the complaint if result, from a function of node_files.h, is an error. */
+static enum exit_code report(int result, const struct complaint *complaint)
 {
-    static const char *const names[] = {DIRECTORY_KEY, DIRECTORY_STORE, "."};
-    struct owner owner = {.is_known = false};
-
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && !owner.is_known; i++) {
-        char *path = directory_file(directory, names[i]);
-
-        owner = owner_of(path);
-        free(path);
-    }
-    return owner;
+    if (result >= 0)
+        return EXIT_OK;
+    complain("%s", complaint->text);
+    return exit_for(result);
 }
 
 enum exit_code directory_open(const char *path, enum exit_code missing,
                               struct directory *ret_directory)
 {
-    int descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct complaint complaint;
+    int descriptor = node_files_open(path, "name the directory of a node with --dir", &complaint);
+    enum exit_code code = report(descriptor, &complaint);
 
-    if (descriptor >= 0) {
-        *ret_directory = (struct directory){.path = path, .descriptor = descriptor};
-        ret_directory->owner = find_owner(ret_directory);
-        return EXIT_OK;
-    }
-    if (errno != ENOENT)
-        return complain_of_system("cannot open the directory", path,
-                                  "name the directory of a node with --dir");
-    complain("there is no directory %s; `gossip init --dir %s --name NAME` makes one", path, path);
-    return missing;
+    if (code != EXIT_OK)
+        return descriptor == GOSSIP_ERR_NOT_FOUND ? missing : code;
+    *ret_directory =
+        (struct directory){.path = path, .descriptor = descriptor, .owner = node_files_owner(path)};
+    return EXIT_OK;
 }
 
 void directory_close(struct directory *directory)
@@ -60,17 +44,12 @@ void directory_close(struct directory *directory)
 
 enum exit_code directory_has(const struct directory *directory, const char *name, bool *ret_has)
 {
-    struct stat status;
+    struct complaint complaint;
+    int has = node_files_has(directory->descriptor, directory->path, name, &complaint);
 
-    if (fstatat(directory->descriptor, name, &status, AT_SYMLINK_NOFOLLOW) == 0) {
-        *ret_has = true;
-        return EXIT_OK;
-    }
-    if (errno != ENOENT)
-        return complain_of_system("cannot look into the directory", directory->path,
-                                  "check who may read it");
-    *ret_has = false;
-    return EXIT_OK;
+    if (has >= 0)
+        *ret_has = has == 1;
+    return report(has, &complaint);
 }
 
 char *directory_file(const struct directory *directory, const char *name)
@@ -193,146 +172,30 @@ enum exit_code directory_write(const struct directory *directory, const char *na
     return code;
 }
 
-/* Reads a file that only its owner may read. Free *ret_text with gossip_secret_free(). */
-static enum exit_code read_secret(int at, const char *name, const char *path, char **ret_text,
-                                  size_t *ret_size)
-{
-    int file = openat(at, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
-    struct stat status;
-    char *text;
-    size_t size = 0;
-    ssize_t count;
-
-    if (file < 0)
-        return complain_of_system("cannot read", path, "check that it is there, and whose it is");
-    if (fstat(file, &status) < 0 || !S_ISREG(status.st_mode)) {
-        complain("%s is not a file; name a key that `gossip init` has made", path);
-        close(file);
-        return EXIT_CONFIGURATION;
-    }
-    if (status.st_mode & 077) {
-        complain("%s can be used by others (mode %04o); `chmod 600 %s`, and if they may have read "
-                 "it, make a new one",
-                 path, (unsigned)status.st_mode & 07777, path);
-        close(file);
-        return EXIT_PERMISSION;
-    }
-    text = gossip_secret_alloc(KEY_FILE_MAX);
-    if (!text) {
-        complain("no memory that could hold the secrets of %s; free some, or raise `ulimit -v`",
-                 path);
-        close(file);
-        return EXIT_MEMORY;
-    }
-    do {
-        count = read(file, text + size, KEY_FILE_MAX - size);
-        if (count > 0)
-            size += (size_t)count;
-    } while ((count > 0 && size < KEY_FILE_MAX) || (count < 0 && errno == EINTR));
-    if (count < 0) {
-        enum exit_code code = complain_of_system("cannot read", path, "check the disk");
-
-        gossip_secret_free(text);
-        close(file);
-        return code;
-    }
-    close(file);
-    if (text_file_is_utf16(path, text, size)) {
-        gossip_secret_free(text);
-        return EXIT_CONFIGURATION;
-    }
-    *ret_text = text;
-    *ret_size = size;
-    return EXIT_OK;
-}
-
-static enum exit_code complain_of_key(const char *path, const char *what, int error, size_t line)
-{
-    switch (error) {
-    case GOSSIP_ERR_NOMEM:
-        complain("no memory for %s; free some, or raise `ulimit -v`", path);
-        return EXIT_MEMORY;
-    case GOSSIP_ERR_FORGED:
-        complain("%s is not whole: its key and its certificate do not fit each other; restore it "
-                 "from a copy",
-                 path);
-        return EXIT_CONFIGURATION;
-    default:
-        complain("%s is not the key of a %s: line %zu is not of the form `gossip init` writes; "
-                 "restore it from a copy",
-                 path, what, line);
-        return EXIT_CONFIGURATION;
-    }
-}
-
 enum exit_code directory_key(const struct directory *directory,
                              struct gossip_identity **ret_identity)
 {
-    char *path = directory_file(directory, DIRECTORY_KEY);
-    char *text;
-    size_t size;
-    size_t line = 0;
-    enum exit_code code = read_secret(directory->descriptor, DIRECTORY_KEY, path, &text, &size);
-    int error;
+    struct complaint complaint;
+    int error =
+        node_files_identity(directory->descriptor, directory->path, &complaint, ret_identity);
 
-    if (code == EXIT_OK) {
-        error = gossip_identity_from_text(text, size, ret_identity, &line);
-        if (error < 0)
-            code = complain_of_key(path, "node", error, line);
-        gossip_secret_free(text);
-    }
-    free(path);
-    return code;
+    return report(error, &complaint);
 }
 
 enum exit_code directory_identity(const struct directory *directory,
                                   struct gossip_identity **ret_identity)
 {
-    bool has_key;
-    bool has_store;
-    enum exit_code code = directory_has(directory, DIRECTORY_KEY, &has_key);
+    struct complaint complaint;
+    int error = node_files_check(directory->descriptor, directory->path, &complaint);
 
-    if (code == EXIT_OK)
-        code = directory_has(directory, DIRECTORY_STORE, &has_store);
-    if (code != EXIT_OK)
-        return code;
-    if (!has_key && !has_store) {
-        complain("%s is not the directory of a node; `gossip init --dir %s --name NAME` makes it "
-                 "one",
-                 directory->path, directory->path);
-        return EXIT_CONFIGURATION;
-    }
-    if (!has_key) {
-        complain("%s has %s but no %s; restore the key from a copy, or if `init` was cut off "
-                 "there, remove the directory and init again",
-                 directory->path, DIRECTORY_STORE, DIRECTORY_KEY);
-        return EXIT_CONFIGURATION;
-    }
-    if (!has_store) {
-        complain(
-            "%s has %s but no %s; put a backup there, with no old -wal beside it, or run `gossip "
-            "recover --dir %s`: with an empty store the node would use names of events again",
-            directory->path, DIRECTORY_KEY, DIRECTORY_STORE, directory->path);
-        return EXIT_CONFIGURATION;
-    }
-    return directory_key(directory, ret_identity);
+    return error < 0 ? report(error, &complaint) : directory_key(directory, ret_identity);
 }
 
 enum exit_code directory_cluster(const char *path, struct gossip_cluster **ret_cluster)
 {
-    char *text;
-    size_t size;
-    size_t line = 0;
-    enum exit_code code = read_secret(AT_FDCWD, path, path, &text, &size);
-    int error;
+    struct complaint complaint;
 
-    if (code != EXIT_OK)
-        return code;
-    error = gossip_cluster_from_text(text, size, ret_cluster, &line);
-    if (error < 0)
-        code = complain_of_key(path, "cluster", error, line);
-    gossip_secret_free(text);
-    return code;
+    return report(node_files_cluster(path, &complaint, ret_cluster), &complaint);
 }
 
 enum exit_code directory_try_store(const struct directory *directory, char *ret_explanation,

@@ -8,6 +8,7 @@
 #include "cmd/exit.h"
 #include "gossip/gossip.h"
 #include "store/files.h"
+#include "store/node_files.h"
 #include "store/owner.h"
 
 #include <stdbool.h>
@@ -15,10 +16,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#define DIRECTORY_KEY     "node.key"    /* The node's identity, as text. */
-#define DIRECTORY_CLUSTER "cluster.key" /* Only where a new cluster was made. */
-#define DIRECTORY_STORE   "store.db"
-#define DIRECTORY_SOCKET  "api.sock"
+#define DIRECTORY_SOCKET "api.sock"
 
 struct directory {
     const char *path; /* As the user wrote it, lent. */

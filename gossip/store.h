@@ -231,6 +231,9 @@ struct gossip_store {
     const struct gossip_store_ops *ops;
 };
 
+/* Closes any store, after its gossip was destroyed. Saved records stay. NULL is allowed. */
+void gossip_store_close(struct gossip_store *store);
+
 /* A table: sorted entries beside the records of a store. A node keeps its index of keys there, so
  * only a node with a table can read and write values (values.h). Defined below. */
 struct gossip_table;

@@ -71,6 +71,9 @@ struct gossip_transport {
     const struct gossip_transport_ops *ops;
 };
 
+/* Closes any transport, after its gossip was destroyed. NULL is allowed. */
+void gossip_transport_close(struct gossip_transport *transport);
+
 /*
  * Opens UDP sockets on listen: "ADDR:PORT", "[ADDR]:PORT", "NAME:PORT" (which asks the system's
  * resolver and so may wait), or ":PORT" for all addresses of both families ("0.0.0.0" and "[::]"
@@ -78,7 +81,7 @@ struct gossip_transport {
  * address, the call waits for it for some seconds. On failure ret_explanation (unless NULL) tells
  * in one line what is wrong and what to do next. INVALID (not an address), NOT_FOUND (the name has
  * no address, or none of this machine), IN_USE (port taken), PERMISSION (the port is reserved), IO,
- * NOMEM. *ret_transport is the caller's: close it by its ops after the gossip.
+ * NOMEM. *ret_transport is the caller's to close.
  */
 int gossip_udp_open(const char *listen, char *ret_explanation, size_t size,
                     struct gossip_transport **ret_transport);

@@ -24,8 +24,8 @@ ARROWS = {
     "examples": {"gossip"},
     "tests": {"gossip", "transport", "store", "cmd", "tests"},
 }
-PUBLIC_HEADERS = ["gossip.h", "limits.h", "mailbox.h", "store.h", "transport.h", "values.h",
-                  "vclock.h"]
+PUBLIC_HEADERS = ["directory.h", "gossip.h", "limits.h", "mailbox.h", "store.h", "transport.h",
+                  "values.h", "vclock.h"]
 
 LINES_MAX = 900
 
@@ -116,6 +116,8 @@ def arrows(root):
                 if directory == "gossip" and quote == "<" and name not in CORE_SYSTEM_HEADERS:
                     yield f"{path}:{line}: gossip/ may not use <{name}>"
                 continue
+            if directory == "examples" and "/" not in name and (root / directory / name).is_file():
+                continue  # Examples are built outside the tree, with their headers beside them.
             if name.split("/")[0] not in ARROWS[directory] or "/" not in name:
                 yield f"{path}:{line}: {directory}/ may not include \"{name}\""
             elif not (root / name).is_file():

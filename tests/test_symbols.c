@@ -9,6 +9,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
+#include "gossip/directory.h"
 #include "gossip/gossip.h"
 #include "gossip/mailbox.h"
 #include "gossip/values.h"
@@ -38,6 +39,12 @@ static const struct symbol {
     SYMBOL(gossip_create),
     SYMBOL(gossip_cursor),
     SYMBOL(gossip_destroy),
+    SYMBOL(gossip_directory_close),
+    SYMBOL(gossip_directory_identity),
+    SYMBOL(gossip_directory_node),
+    SYMBOL(gossip_directory_open),
+    SYMBOL(gossip_directory_store),
+    SYMBOL(gossip_directory_transport),
     SYMBOL(gossip_event_after),
     SYMBOL(gossip_event_get),
     SYMBOL(gossip_event_key),
@@ -69,7 +76,11 @@ static const struct symbol {
     SYMBOL(gossip_mailbox_open),
     SYMBOL(gossip_mailbox_poll_fd),
     SYMBOL(gossip_mailbox_post),
+    SYMBOL(gossip_mailbox_post_with),
+    SYMBOL(gossip_mailbox_result_fd),
+    SYMBOL(gossip_mailbox_result_pop),
     SYMBOL(gossip_mailbox_stop),
+    SYMBOL(gossip_mailbox_submit),
     SYMBOL(gossip_mailbox_take),
     SYMBOL(gossip_memory_open),
     SYMBOL(gossip_metrics_open),
@@ -104,11 +115,13 @@ static const struct symbol {
     SYMBOL(gossip_start_state),
     SYMBOL(gossip_stats),
     SYMBOL(gossip_store_call_name),
+    SYMBOL(gossip_store_close),
     SYMBOL(gossip_store_remove),
     SYMBOL(gossip_store_table),
     SYMBOL(gossip_strerror),
     SYMBOL(gossip_system_time),
     SYMBOL(gossip_timeout_ms),
+    SYMBOL(gossip_transport_close),
     SYMBOL(gossip_udp_open),
     SYMBOL(gossip_udp_resolve),
     SYMBOL(gossip_values_close),

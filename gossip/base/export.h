@@ -7,6 +7,7 @@
 #define GOSSIP_EXPORT_H
 
 #pragma GCC visibility push(default)
+#include "gossip/directory.h"
 #include "gossip/gossip.h"
 #include "gossip/mailbox.h"
 #include "gossip/store.h"

@@ -1,0 +1,64 @@
+/*
+ * Directories: one call starts a node on a directory that `gossip init` has made.
+ *
+ * It reads the key, opens the store and a UDP transport, and creates the gossip. For another store
+ * or transport, call gossip_create() yourself. The rules of gossip.h about memory and threads hold
+ * here too.
+ */
+#ifndef GOSSIP_DIRECTORY_H
+#define GOSSIP_DIRECTORY_H
+
+#include "gossip/gossip.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* A node with the identity, store and transport that were opened for it. */
+struct gossip_directory;
+
+/* Options of gossip_directory_open(). Leave at zero what you do not need. Lent for the call. */
+struct gossip_directory_options {
+    size_t size;              /* sizeof(struct gossip_directory_options) */
+    const char *listen;       /* As for gossip_udp_open(). NULL: a node without a network. */
+    const char *const *joins; /* As for gossip_udp_resolve(). Names are looked up once. */
+    size_t join_count;
+    bool is_observer; /* Keep only the clock, in the file store clock.json, which is made if it is
+                         missing. store.db is not needed. */
+    const struct gossip_options *node; /* Further options for gossip_create(). Leave store, table,
+                                          transport, identity and joins at zero; time may be. */
+};
+
+/*
+ * Starts the node of the directory path; NULL for options: all defaults. Waits for the system's
+ * resolver if an address is a name. *ret_directory is the caller's to close; until then no other
+ * process can use the directory. On failure ret_explanation (unless NULL; size bytes) tells in one
+ * line what is wrong, where, and what to do next. NOT_FOUND (no directory, key or store; a name
+ * without an address), PERMISSION (also if others may use node.key), INVALID (options; node.key is
+ * not a key), FORGED (node.key), LOCKED (the node runs already), and the errors of opening the
+ * store, of gossip_udp_open() and of gossip_create().
+ */
+int gossip_directory_open(const char *path, const struct gossip_directory_options *options,
+                          char *ret_explanation, size_t size,
+                          struct gossip_directory **ret_directory);
+
+/* Destroys the node as gossip_destroy() does, and closes all that was opened. NULL is allowed. */
+void gossip_directory_close(struct gossip_directory *directory);
+
+/* The node, for all calls except gossip_destroy(); lent until the close. */
+struct gossip *gossip_directory_node(const struct gossip_directory *directory);
+
+/* Its identity; lent until the close. */
+const struct gossip_identity *gossip_directory_identity(const struct gossip_directory *directory);
+
+/* Its store, for explain() and backups; lent until the close. */
+struct gossip_store *gossip_directory_store(const struct gossip_directory *directory);
+
+/* Its transport, for address() and stats(); lent until the close. NULL without a network. */
+struct gossip_transport *gossip_directory_transport(const struct gossip_directory *directory);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

@@ -1,0 +1,284 @@
+/*
+ * Starts a node on its directory. gossip_create() comes last, because it counts a boot.
+ */
+#include "gossip/directory.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "gossip/base/options.h"
+#include "store/file.h"
+#include "store/node_files.h"
+#include "store/sqlite.h"
+
+enum {
+    ADDRESSES_OF_NAME_MAX = 16,
+    /* The structs ended here when this call was new. */
+    OPTIONS_LEAST = offsetof(struct gossip_directory_options, node) + sizeof(void *),
+    NODE_OPTIONS_LEAST = offsetof(struct gossip_options, table) + sizeof(void *),
+};
+
+struct gossip_directory {
+    struct file_system_owned files;
+    struct gossip_identity *identity;
+    int lock; /* Of store.db, held by an observer; else -1. */
+    struct gossip_store *store;
+    struct gossip_transport *transport;
+    struct gossip *gossip;
+};
+
+/* What is needed only during the call. */
+struct opening {
+    const char *path;
+    struct gossip_directory_options options;
+    struct gossip_options node;
+    struct gossip_address *joins;
+    struct complaint complaint;
+};
+
+static int no_memory(struct opening *opening)
+{
+    return complaint_set(&opening->complaint, GOSSIP_ERR_NOMEM,
+                         "no memory to start the node on %s; free some and try again",
+                         opening->path);
+}
+
+/* Returns what is wrong with them, or NULL. */
+static const char *read_options(struct opening *opening,
+                                const struct gossip_directory_options *given)
+{
+    struct gossip_directory_options *options = &opening->options;
+    struct gossip_options *node = &opening->node;
+
+    if (opening->path == NULL)
+        return "path is NULL; name the directory of a node";
+    if (given != NULL && !options_read(options, sizeof(*options), OPTIONS_LEAST, given))
+        return "options.size does not fit; set it to sizeof, or use a newer library";
+    if (options->node != NULL &&
+        !options_read(node, sizeof(*node), NODE_OPTIONS_LEAST, options->node))
+        return "options.node->size does not fit; set it to sizeof, or use a newer library";
+    if (node->store != NULL || node->table != NULL || node->transport != NULL ||
+        node->identity != NULL || node->joins != NULL || node->join_count > 0)
+        return "options.node has a store, table, transport, identity or joins; leave them at zero, "
+               "or call gossip_create()";
+    if (options->join_count > 0 && options->listen == NULL)
+        return "a node without a network cannot join others; set options.listen";
+    for (size_t i = 0; i < options->join_count; i++) {
+        if (options->joins == NULL || options->joins[i] == NULL)
+            return "options.joins has fewer texts than options.join_count says";
+    }
+    return NULL;
+}
+
+static int read_identity(struct opening *opening, struct gossip_directory *directory)
+{
+    int descriptor =
+        node_files_open(opening->path, "name the directory of a node", &opening->complaint);
+    int error = GOSSIP_OK;
+
+    if (descriptor < 0)
+        return descriptor;
+    if (!opening->options.is_observer)
+        error = node_files_check(descriptor, opening->path, &opening->complaint);
+    if (error == GOSSIP_OK)
+        error = node_files_identity(descriptor, opening->path, &opening->complaint,
+                                    &directory->identity);
+    close(descriptor);
+    return error;
+}
+
+/* An observer does not open store.db. It takes the lock all the same, so that no node runs with the
+ * same key beside it. */
+static int lock_out_node(struct opening *opening, struct gossip_directory *directory)
+{
+    struct file_system *files = &directory->files.base;
+    char *path = file_beside(opening->path, "/" DIRECTORY_STORE ".lock");
+    struct explanation explanation = {""};
+    int error;
+
+    if (path == NULL)
+        return GOSSIP_ERR_NOMEM;
+    error = files->ops->lock(files, path, opening->path, &directory->lock, &explanation);
+    free(path);
+    return complaint_set(&opening->complaint, error, "%s", explanation.text);
+}
+
+static int open_clock(struct opening *opening, struct gossip_directory *directory, const char *path)
+{
+    struct file_system *files = &directory->files.base;
+    char *text = opening->complaint.text;
+    size_t size = sizeof(opening->complaint.text);
+    int error = lock_out_node(opening, directory);
+
+    if (error < 0)
+        return error;
+    error = file_store_open(files, path, GOSSIP_FILE_OPEN, text, size, &directory->store);
+    /* An observer writes no events, so it may begin with an empty store. */
+    if (error == GOSSIP_ERR_NOT_FOUND)
+        error = file_store_open(files, path, GOSSIP_FILE_CREATE, text, size, &directory->store);
+    return error;
+}
+
+static int open_store(struct opening *opening, struct gossip_directory *directory)
+{
+    struct file_system *files = file_system_own(&directory->files, node_files_owner(opening->path));
+    bool is_observer = opening->options.is_observer;
+    char *path =
+        file_beside(opening->path, is_observer ? "/" DIRECTORY_CLOCK : "/" DIRECTORY_STORE);
+    int error;
+
+    if (path == NULL)
+        return no_memory(opening);
+    if (is_observer)
+        error = open_clock(opening, directory, path);
+    else
+        error = sqlite_store_open(files, path, GOSSIP_SQLITE_OPEN, opening->complaint.text,
+                                  sizeof(opening->complaint.text), &directory->store);
+    free(path);
+    return error == GOSSIP_ERR_NOMEM ? no_memory(opening) : error;
+}
+
+static int open_network(struct opening *opening, struct gossip_directory *directory)
+{
+    const struct gossip_directory_options *options = &opening->options;
+    char *text = opening->complaint.text;
+    size_t size = sizeof(opening->complaint.text);
+
+    opening->joins =
+        calloc(options->join_count + 1, ADDRESSES_OF_NAME_MAX * sizeof(*opening->joins));
+    if (opening->joins == NULL)
+        return no_memory(opening);
+    for (size_t i = 0; i < options->join_count; i++) {
+        int count = gossip_udp_resolve(options->joins[i], opening->joins + opening->node.join_count,
+                                       ADDRESSES_OF_NAME_MAX, text, size);
+
+        if (count < 0)
+            return count;
+        opening->node.join_count += (size_t)count;
+    }
+    return gossip_udp_open(options->listen, text, size, &directory->transport);
+}
+
+/* What to do after an error of gossip_create(). */
+static const char *advice_for(int error, bool is_observer)
+{
+    switch (error) {
+    case GOSSIP_ERR_INVALID:
+        return "a number in options.node is out of range: see struct gossip_options";
+    case GOSSIP_ERR_LIMIT:
+        return "join fewer addresses";
+    case GOSSIP_ERR_SET_BACK:
+        return "leave options.node->after at 0, and go on with gossip_resume()";
+    case GOSSIP_ERR_FOREIGN:
+        return "put back the store and the " DIRECTORY_KEY " that belong together";
+    case GOSSIP_ERR_DAMAGED:
+        return is_observer ? "remove " DIRECTORY_CLOCK "*, and the observer begins again"
+                           : "leave its files as they are, and run `gossip recover`";
+    case GOSSIP_ERR_CLONED:
+        return "end the copy, or give it a key of its own with `gossip recover --new-key`";
+    default:
+        return "look at the disk and the memory, and try again";
+    }
+}
+
+static int create_node(struct opening *opening, struct gossip_directory *directory)
+{
+    struct gossip_options *node = &opening->node;
+    const char *detail;
+    int error;
+
+    node->size = sizeof(*node);
+    node->store = directory->store;
+    node->transport = directory->transport;
+    node->identity = directory->identity;
+    node->joins = opening->joins;
+    if (node->time == NULL)
+        node->time = gossip_system_time();
+    error = gossip_create(node, &directory->gossip);
+    if (error == GOSSIP_OK)
+        return GOSSIP_OK;
+    detail = directory->store->ops->explain(directory->store);
+    return complaint_set(&opening->complaint, error, "cannot start the node on %s: %s%s%s; %s",
+                         opening->path, gossip_strerror(error), *detail != '\0' ? ": " : "", detail,
+                         advice_for(error, opening->options.is_observer));
+}
+
+static int open_all(struct opening *opening, struct gossip_directory **ret_directory)
+{
+    struct gossip_directory *directory = calloc(1, sizeof(*directory));
+    int error;
+
+    if (directory == NULL)
+        return no_memory(opening);
+    directory->lock = -1;
+    error = read_identity(opening, directory);
+    if (error == GOSSIP_OK)
+        error = open_store(opening, directory);
+    if (error == GOSSIP_OK && opening->options.listen != NULL)
+        error = open_network(opening, directory);
+    if (error == GOSSIP_OK)
+        error = create_node(opening, directory);
+    free(opening->joins);
+    if (error < 0) {
+        gossip_directory_close(directory);
+        return error;
+    }
+    *ret_directory = directory;
+    return GOSSIP_OK;
+}
+
+int gossip_directory_open(const char *path, const struct gossip_directory_options *options,
+                          char *ret_explanation, size_t size,
+                          struct gossip_directory **ret_directory)
+{
+    struct opening opening = {.path = path};
+    const char *fault = read_options(&opening, options);
+    struct explanation line;
+    int error;
+
+    if (fault != NULL)
+        error = complaint_set(&opening.complaint, GOSSIP_ERR_INVALID, "gossip_directory_open(): %s",
+                              fault);
+    else
+        error = open_all(&opening, ret_directory);
+    if (error < 0 && ret_explanation != NULL) {
+        explanation_set(&line, "%s", opening.complaint.text); /* A path may contain line ends. */
+        snprintf(ret_explanation, size, "%s", line.text);
+    }
+    return error;
+}
+
+/* Gives up the locks last. The next process that gets them finds the port free too. */
+void gossip_directory_close(struct gossip_directory *directory)
+{
+    if (directory == NULL)
+        return;
+    gossip_destroy(directory->gossip);
+    gossip_transport_close(directory->transport);
+    gossip_store_close(directory->store);
+    if (directory->lock >= 0)
+        directory->files.base.ops->unlock(&directory->files.base, directory->lock);
+    gossip_identity_destroy(directory->identity);
+    free(directory);
+}
+
+struct gossip *gossip_directory_node(const struct gossip_directory *directory)
+{
+    return directory->gossip;
+}
+
+const struct gossip_identity *gossip_directory_identity(const struct gossip_directory *directory)
+{
+    return directory->identity;
+}
+
+struct gossip_store *gossip_directory_store(const struct gossip_directory *directory)
+{
+    return directory->store;
+}
+
+struct gossip_transport *gossip_directory_transport(const struct gossip_directory *directory)
+{
+    return directory->transport;
+}
