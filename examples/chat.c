@@ -54,7 +54,7 @@ static void end(struct friend *friend)
 {
     gossip_destroy(friend->gossip);
     gossip_identity_destroy(friend->identity);
-    friend->store->ops->close(friend->store);
+    gossip_store_close(friend->store);
 }
 
 static void write_message(const struct friend *friend, const char *text)

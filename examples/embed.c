@@ -46,8 +46,8 @@ static void end(struct node *node)
 {
     gossip_destroy(node->gossip);
     gossip_identity_destroy(node->identity);
-    node->transport->ops->close(node->transport);
-    node->store->ops->close(node->store);
+    gossip_transport_close(node->transport);
+    gossip_store_close(node->store);
 }
 
 /* A loop has only this to do: wait until a node has something to read or its timeout is over, and

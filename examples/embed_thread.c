@@ -117,7 +117,7 @@ int main(void)
     gossip_destroy(service.gossip);
     gossip_identity_destroy(identity);
     gossip_cluster_destroy(cluster);
-    options.transport->ops->close(options.transport);
-    options.store->ops->close(options.store);
+    gossip_transport_close(options.transport);
+    gossip_store_close(options.store);
     return written == WORKERS * EVENTS ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -102,8 +102,8 @@ static void end(struct node *node)
     uv_run(node->timer.loop, UV_RUN_NOWAIT);
     gossip_destroy(node->gossip);
     gossip_identity_destroy(node->identity);
-    node->transport->ops->close(node->transport);
-    node->store->ops->close(node->store);
+    gossip_transport_close(node->transport);
+    gossip_store_close(node->store);
 }
 
 int main(void)

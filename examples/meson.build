@@ -2,9 +2,13 @@
 example_dependencies = {
   'cart': [],
   'chat': [],
+  'editors': [],
   'embed': [],
   'embed_thread': [threads],
+  'merges': [],
   'order_states': [],
+  'presence': [],
+  'seats': [],
   'store_custom': [],
 }
 uv = dependency('libuv', required: false)

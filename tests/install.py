@@ -17,10 +17,12 @@ from pathlib import Path
 
 import readme
 
-HEADERS = {"gossip.h", "limits.h", "mailbox.h", "store.h", "transport.h", "values.h", "vclock.h"}
+HEADERS = {"directory.h", "gossip.h", "limits.h", "mailbox.h", "store.h", "transport.h", "values.h",
+           "vclock.h"}
 # What people read and shells complete by, which may be any number of files.
 SHARED = re.compile(r"share/(man|bash-completion|zsh|fish|doc)/.+")
-EXAMPLES = ["cart.c", "chat.c", "embed.c", "embed_thread.c", "order_states.c", "store_custom.c"]
+EXAMPLES = ["cart.c", "chat.c", "editors.c", "embed.c", "embed_thread.c", "merges.c", "order_states.c",
+            "presence.c", "seats.c", "store_custom.c"]
 # Of the museum, which is in nothing, and of virtual worlds, which the command has for its
 # experiments: by the beginnings of their names.
 NOT_SHIPPED = re.compile(r"\bmuseum_\w*")
@@ -72,6 +74,8 @@ def check_programs(root, place, compiler, packages):
     library = next(flag for flag in flags("gossip") if flag.startswith("-L"))[2:]
     if flags("gossip")[-1] != "-lgossip":
         raise Fault(f"pkg-config asks for more than the library: {flags('gossip')}")
+    for header in (root / "examples").glob("*.h"):
+        shutil.copyfile(header, place / header.name)
     for name in EXAMPLES:
         source = place / name
         shutil.copyfile(root / "examples" / name, source)
