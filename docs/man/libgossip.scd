@@ -12,7 +12,7 @@ cc program.c $(pkg-config --cflags --libs gossip)
 
 # DESCRIPTION
 
-A *gossip* is a node of a cluster inside your program. It needs a store, a transport, the time and an identity. It publishes events, each on disk with its clock before anybody sees it. It receives the events of others, and gives all events to your program after their causes.
+A *gossip* is a node of a cluster inside your program. It needs a store, a transport, the time and an identity; *gossip\_directory\_open* (gossip/directory.h) opens them all for a directory that *gossip init* has made. A gossip publishes events, each on disk with its clock before anybody sees it. It receives the events of others, and gives all events to your program after their causes.
 
 The library starts no thread, calls no callback and prints nothing. It blocks only while the store commits. A program's loop is
 
@@ -26,6 +26,8 @@ while (gossip_event_pop(node, &event) == 1)
         ...
 ```
 
+To go on after a restart, save the text of *gossip\_cursor*, and pass it to *gossip\_resume*. These calls and values by key are in gossip/values.h.
+
 Calls return GOSSIP\_OK, a count, or a negative error; *gossip\_strerror* has a text for each. Below, errors have no prefix: NOMEM is GOSSIP\_ERR\_NOMEM. One thread at a time may use a gossip; other threads publish through a mailbox (gossip/mailbox.h).
 
-docs/library.md in the sources shows how the calls work together, and explains memory, threads and versions. There are programs in examples/.
+docs/library.md in the sources shows how the calls work together, and explains memory, threads and versions. docs/values.md explains values and their conflicts. There are programs in examples/.
