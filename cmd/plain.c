@@ -57,7 +57,7 @@ void plain_columns(const struct view *view, struct plain_columns *ret_columns)
     text_clear(&text);
 }
 
-void plain_event(const struct names *names, const struct gossip_event *event,
+void plain_event(const struct names *names, const struct gossip_event *event, const char *key,
                  const struct plain_columns *columns, struct text *ret_text)
 {
     size_t start = ret_text->size;
@@ -80,6 +80,10 @@ void plain_event(const struct names *names, const struct gossip_event *event,
             text_print(ret_text, "<kind %" PRIu64 ", of a later version>", event->kind);
         if (event->size > 0)
             text_add(ret_text, " ");
+    } else if (key) {
+        text_add(ret_text, event->data ? "<put " : "<delete ");
+        text_add_escaped(ret_text, key, strlen(key), TEXT_ESCAPE_TERMINAL);
+        text_add(ret_text, event->size > 0 ? "> " : ">");
     } else if (!event->data) {
         text_add(ret_text, "<no readable payload>");
     }

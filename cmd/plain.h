@@ -19,7 +19,7 @@ struct plain_columns {
 /* Makes the columns wide enough for what the node has now, up to a limit. */
 void plain_columns(const struct view *view, struct plain_columns *ret_columns);
 
-void plain_event(const struct names *names, const struct gossip_event *event,
+void plain_event(const struct names *names, const struct gossip_event *event, const char *key,
                  const struct plain_columns *columns, struct text *ret_text);
 void plain_clock(const struct names *names, const struct gossip_vclock *clock,
                  struct text *ret_text);

@@ -101,6 +101,15 @@ void api_answer_failure(struct api_response *response, int error)
         api_answer_error(response, 500, EXIT_INPUT_OUTPUT, "the store could not be read",
                          "look at the node's log and at the disk");
         break;
+    case GOSSIP_ERR_INDEXING:
+        api_answer_error(response, 503, EXIT_TIMED_OUT, "the node is still indexing its keys",
+                         "try again in a moment");
+        break;
+    case GOSSIP_ERR_OBSERVER:
+        api_answer_error(response, 501, EXIT_NO,
+                         "this node is an observer, and keeps no events or values",
+                         "ask a node that keeps them");
+        break;
     default:
         api_answer_error(response, 500, EXIT_NO, gossip_strerror(error), "look at the node's log");
         break;
@@ -171,6 +180,10 @@ static const struct {
     api_view_handler *handle; /* NULL: a publication, which needs no view. */
 } routes[] = {
     {"POST", "/v1/events", NULL},
+    {"GET", "/v1/value", api_handle_value},
+    {"PUT", "/v1/value", NULL},
+    {"DELETE", "/v1/value", NULL},
+    {"GET", "/v1/keys", api_handle_keys},
     {"GET", "/v1/log", api_handle_log},
     {"GET", "/v1/watch", api_handle_watch},
     {"GET", "/v1/wait", api_handle_wait},
@@ -298,7 +311,7 @@ void api_handle(struct api *api, const struct api_request *request,
     for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
         if (strcmp(routes[i].path, request->path) != 0)
             continue;
-        allow = routes[i].method;
+        allow = strcmp(request->path, "/v1/value") == 0 ? "GET, PUT, DELETE" : routes[i].method;
         if (strcmp(routes[i].method, request->method) != 0)
             continue;
         if (request->with_zero)

@@ -45,7 +45,7 @@ int api_create(const struct api_options *options, struct api **ret_api);
 void api_destroy(struct api *api);
 
 struct api_request {
-    const char *method; /* "GET" or "POST" */
+    const char *method; /* "GET", "POST" ... */
     const char *path;   /* "/v1/clock" */
 
     /* Returns the value of the query argument name, unescaped, and its size. A zero byte follows
@@ -76,7 +76,7 @@ struct api_response {
     int status;               /* The HTTP status. */
     enum exit_code exit_code; /* The exit code for the `gossip` command. */
     const char *type;         /* "application/json" ... */
-    const char *allow;        /* With status 405: the method that the path takes. */
+    const char *allow;        /* With status 405: the methods that the path takes. */
     struct text notice;       /* A hint for the reader beside the answer; usually empty. */
     struct text body;
     struct api_stream *stream; /* If not NULL, read the body from here. */

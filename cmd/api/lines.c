@@ -107,9 +107,11 @@ void api_lines_give_up(struct api_response *response, bool plain)
 }
 
 /* Publishes one line. Returns false, and sets lines->refused, if it cannot. */
-static bool publish_line(struct api_lines *lines, const char *line, size_t size,
+static bool publish_line(struct api_lines *lines, const char *line, size_t size, const char *seen,
                          struct api_response *response)
 {
+    const struct gossip_publication publication = {
+        .size = sizeof(publication), .data = line, .data_size = size, .seen = seen};
     struct api *api = lines->api;
     uint64_t ticket;
     int error;
@@ -118,7 +120,7 @@ static bool publish_line(struct api_lines *lines, const char *line, size_t size,
         lines->refused = api_size_fault(api, lines->message);
         return false;
     }
-    error = gossip_publish(api->options.gossip, line, size, &ticket);
+    error = gossip_publish_with(api->options.gossip, &publication, &ticket);
     if (error < 0) {
         lines->refused = api_publish_fault(error);
         if (error == GOSSIP_ERR_LIMIT)
@@ -133,15 +135,15 @@ static bool publish_line(struct api_lines *lines, const char *line, size_t size,
 }
 
 void api_handle_lines(struct api *api, const struct api_request *request,
-                      struct api_response *response)
+                      const struct gossip_publication *all, struct api_response *response)
 {
-    const char *data = request->body;
-    const char *end = data ? data + request->size : NULL;
+    const char *data = all->data;
+    const char *end = data ? data + all->data_size : NULL;
     struct api_lines *lines;
     size_t count;
 
     if (request->size > API_BODY_MAX ||
-        (count = count_lines(data, request->size)) > API_LINES_MAX) {
+        (count = count_lines(data, all->data_size)) > API_LINES_MAX) {
         api_answer_error(response, 413, EXIT_NO,
                          "more lines than one request may have: 4096, of 1048576 bytes in all; "
                          "none was written",
@@ -158,7 +160,7 @@ void api_handle_lines(struct api *api, const struct api_request *request,
     for (const char *line = data; line < end;) {
         const char *stop = memchr(line, '\n', (size_t)(end - line));
 
-        if (!publish_line(lines, line, (size_t)((stop ? stop : end) - line), response))
+        if (!publish_line(lines, line, (size_t)((stop ? stop : end) - line), all->seen, response))
             break;
         line = stop ? stop + 1 : end;
     }

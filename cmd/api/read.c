@@ -1,10 +1,13 @@
-/* Reads the names of nodes and events in requests, and answers if a name is wrong. */
+/* Reads names, keys and numbers in requests, and answers if one is wrong. */
 #include "cmd/api/state.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "cmd/names.h"
+#include "gossip/format/frame.h"
 
 /* Answers why a name could not be read. */
 static void answer_name(int error, const struct text *explanation, const char *hint,
@@ -53,4 +56,49 @@ void api_answer_absent(const struct view *view, struct gossip_dot dot,
     snprintf(message, sizeof(message), "%s:%" PRIu64 " is not here: of %s this node has %" PRIu64,
              name, dot.seq, name, gossip_vclock_get(gossip_clock(view->gossip), dot.author));
     api_answer_error(response, 404, EXIT_NO, message, "ask again when it has arrived");
+}
+
+bool api_read_key(const struct api_request *request, const char **ret_key,
+                  struct api_response *response)
+{
+    *ret_key = api_argument(request, "key");
+    if (*ret_key && key_is_valid(*ret_key, strlen(*ret_key)))
+        return true;
+    api_answer_error(response, 400, EXIT_USAGE,
+                     *ret_key ? "a key has 1 to 256 bytes of UTF-8" : "the argument key is missing",
+                     "ask as /v1/value?key=cart/ann");
+    return false;
+}
+
+bool api_read_prefix(const struct api_request *request, const char *name, const char **ret_prefix,
+                     struct api_response *response)
+{
+    char message[96];
+
+    *ret_prefix = api_argument(request, name);
+    if (!*ret_prefix || strlen(*ret_prefix) <= GOSSIP_VALUE_KEY_MAX)
+        return true;
+    snprintf(message, sizeof(message), "%s is longer than a key can be", name);
+    api_answer_error(response, 400, EXIT_USAGE, message, "give at most 256 bytes");
+    return false;
+}
+
+bool api_read_count(const struct api_request *request, const char *name, uint64_t *ret_count,
+                    struct api_response *response)
+{
+    const char *text = api_argument(request, name);
+    char message[96];
+    char hint[96];
+    char *end;
+
+    *ret_count = UINT64_MAX;
+    if (!text)
+        return true;
+    *ret_count = strtoull(text, &end, 10);
+    if (text[0] >= '1' && text[0] <= '9' && !*end && strlen(text) <= 18)
+        return true;
+    snprintf(message, sizeof(message), "%s is not a number from 1 on", name);
+    snprintf(hint, sizeof(hint), "ask as %s?%s=10", request->path, name);
+    api_answer_error(response, 400, EXIT_USAGE, message, hint);
+    return false;
 }

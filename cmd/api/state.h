@@ -8,6 +8,7 @@
 #include "cmd/api/api.h"
 #include "cmd/plain.h"
 #include "cmd/view.h"
+#include "gossip/values.h"
 
 /* A backup of the store, made while the node runs. */
 struct backup {
@@ -69,6 +70,19 @@ bool api_read_node(const struct view *view, const char *text, size_t size, uint3
 bool api_read_dot(const struct view *view, const char *text, struct gossip_dot *ret_dot,
                   struct api_response *response);
 
+/* Read an argument: key, which must be there; the start of a key, NULL if it is missing; a number
+ * from 1 on, UINT64_MAX if it is missing. They return false if they have answered with an error. */
+bool api_read_key(const struct api_request *request, const char **ret_key,
+                  struct api_response *response);
+bool api_read_prefix(const struct api_request *request, const char *name, const char **ret_prefix,
+                     struct api_response *response);
+bool api_read_count(const struct api_request *request, const char *name, uint64_t *ret_count,
+                    struct api_response *response);
+
+/* Like gossip_values_open(). Returns NULL if it has answered with an error. */
+struct gossip_values *api_open_values(struct api *api, const struct gossip_query *query,
+                                      struct api_response *response);
+
 /* Answers that this node does not have the event. */
 void api_answer_absent(const struct view *view, struct gossip_dot dot,
                        struct api_response *response);
@@ -100,6 +114,8 @@ api_view_handler api_handle_log;
 api_view_handler api_handle_export;
 api_view_handler api_handle_watch;
 api_view_handler api_handle_wait;
+api_view_handler api_handle_value;
+api_view_handler api_handle_keys;
 
 /* Probes are answered even after the node has failed. */
 typedef void api_probe_handler(struct api *api, struct api_response *response);
@@ -112,7 +128,7 @@ api_probe_handler api_handle_metrics;
  * has room on its disk and is a member. */
 bool api_is_ready(const struct api *api);
 
-/* Publishing needs no view. */
+/* Writes an event (POST), a value (PUT) or a delete (DELETE). This needs no view. */
 void api_handle_publish(struct api *api, const struct api_request *request,
                         struct api_response *response);
 
@@ -130,9 +146,9 @@ struct api_fault api_publish_fault(int error);
 /* How to answer a payload that is too large. Writes the error's text to message. */
 struct api_fault api_size_fault(const struct api *api, char message[96]);
 
-/* Publishes each line of the body as one event. */
+/* Publishes each line of the data of all as one event. */
 void api_handle_lines(struct api *api, const struct api_request *request,
-                      struct api_response *response);
+                      const struct gossip_publication *all, struct api_response *response);
 bool api_lines_result(const struct gossip_result *result, bool plain,
                       struct api_response *response);
 void api_lines_give_up(struct api_response *response, bool plain);

@@ -1,4 +1,5 @@
-/* Answers that are read in parts: the log and watches event by event, exports block by block. */
+/* Answers that are read in parts: the log, watches and keys line by line, exports block by block.
+ */
 #include "cmd/api/state.h"
 
 #include <assert.h>
@@ -6,6 +7,7 @@
 #include <string.h>
 
 #include "cmd/api/filter.h"
+#include "cmd/api/keys.h"
 #include "cmd/api/watch.h"
 #include "cmd/json.h"
 #include "cmd/log_search.h"
@@ -15,9 +17,10 @@
 
 struct api_stream {
     struct api *api;
-    struct log_search *search; /* Only one of search, archive and watch is set. */
+    struct log_search *search; /* Only one of search, archive, watch and keys is set. */
     struct gossip_export *archive;
     struct api_watch *watch;
+    struct api_keys *keys;
     struct names *names; /* Of the time when the log was opened. */
     struct plain_columns columns;
     bool plain;
@@ -80,8 +83,6 @@ static int next_block(struct api_stream *stream)
     size_t size;
     int result = gossip_export_next(stream->archive, &bytes, &size);
 
-    stream->offset = 0;
-    stream->line.size = 0;
     if (result <= 0)
         return result;
     text_add_bytes(&stream->line, bytes, size);
@@ -92,29 +93,36 @@ static int next_block(struct api_stream *stream)
  * API_STREAM_AGAIN, or an error. */
 static int next_line(struct api_stream *stream)
 {
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
     struct gossip_event event;
     int result = log_search_next(stream->search, &event);
 
-    stream->offset = 0;
-    stream->line.size = 0;
     if (result == LOG_SEARCH_AGAIN)
         return API_STREAM_AGAIN;
     if (result <= 0)
         return result;
+    result = gossip_event_key(stream->api->options.gossip, event.dot, key);
+    if (result < 0)
+        return result;
     if (stream->plain) {
-        plain_event(stream->names, &event, &stream->columns, &stream->line);
+        plain_event(stream->names, &event, result ? key : NULL, &stream->columns, &stream->line);
     } else {
-        json_event(stream->names, &event, &stream->line);
+        json_event(stream->names, &event, result ? key : NULL, &stream->line);
         text_add(&stream->line, "\n");
     }
     return stream->line.failed ? GOSSIP_ERR_NOMEM : 1;
 }
 
-static int next_watched(struct api_stream *stream)
+/* Replaces stream->line with the next part of the answer. */
+static int next_part(struct api_stream *stream)
 {
     stream->offset = 0;
     stream->line.size = 0;
-    return api_watch_next(stream->watch, &stream->line);
+    if (stream->watch)
+        return api_watch_next(stream->watch, &stream->line);
+    if (stream->keys)
+        return api_keys_next(stream->keys, &stream->line);
+    return stream->archive ? next_block(stream) : next_line(stream);
 }
 
 int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity)
@@ -127,10 +135,7 @@ int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity)
         size_t part = left < capacity - size ? left : capacity - size;
 
         if (left == 0) {
-            int result = stream->ended     ? stream->error
-                         : stream->archive ? next_block(stream)
-                         : stream->watch   ? next_watched(stream)
-                                           : next_line(stream);
+            int result = stream->ended ? stream->error : next_part(stream);
 
             if (result == API_STREAM_AGAIN || result == API_STREAM_WAITS)
                 return size > 0 ? (int)size : result;
@@ -165,6 +170,7 @@ void api_stream_close(struct api_stream *stream)
     log_search_close(stream->search);
     gossip_export_close(stream->archive);
     api_watch_close(stream->watch);
+    api_keys_close(stream->keys);
     names_destroy(stream->names);
     text_clear(&stream->line);
     free(stream);
@@ -228,6 +234,27 @@ void api_handle_watch(struct api *api, const struct view *view, const struct api
     api->streams++;
     response->stream = stream;
     response->notice = notice;
+    response->status = 200;
+    response->exit_code = EXIT_OK;
+    response->type = request->plain ? "text/plain; charset=utf-8" : "application/x-ndjson";
+}
+
+void api_handle_keys(struct api *api, const struct view *view, const struct api_request *request,
+                     struct api_response *response)
+{
+    struct api_keys *keys = api_keys_open(api, request, response);
+
+    (void)view;
+    if (!keys)
+        return;
+    response->stream = malloc(sizeof(*response->stream));
+    if (!response->stream) {
+        api_keys_close(keys);
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+        return;
+    }
+    *response->stream = (struct api_stream){.api = api, .keys = keys};
+    api->streams++;
     response->status = 200;
     response->exit_code = EXIT_OK;
     response->type = request->plain ? "text/plain; charset=utf-8" : "application/x-ndjson";

@@ -25,12 +25,25 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 *POST /v1/events*
 	Writes an event with the body as payload, and answers with its name once it is on disk. *?once=KEY*: only if none has this key yet.
 	*?lines=1*: each line of the body is an event.
+	*?seen=CURSOR*: what the writer had been shown. A long cursor may begin the body, with its length as *seen\_size*.
+
+*GET /v1/value*
+	The values of *key*, the newest first, and its context. *newest=1*: only the first. With "Accept: text/plain": the value byte for byte, 404 if there is none, 409 if there are several.
+
+*PUT /v1/value*
+	Writes the body as the value of *key*. With *context* it replaces only the values that were shown with it. *once* and *seen* work as for events, *context\_size* like *seen\_size*.
+
+*DELETE /v1/value*
+	Deletes the values of *key*. The arguments are those of PUT.
+
+*GET /v1/keys*
+	The keys that begin with *prefix* and have a value, streamed. *after*, *limit* and *conflicts* work as the options of *gossip keys*.
 
 *GET /v1/log*
 	All events, each after its causes, streamed. *since*, *author*, *before*, *after*, *concurrent-with*, *limit*, *all* and *contested* work as the options of *gossip log*.
 
 *GET /v1/watch*
-	Events as they are delivered, streamed. *after*: a cursor or an event; *count*: how many.
+	Events as they are delivered, streamed. *after*: a cursor or an event; *count*: how many; *key*: only puts and deletes of keys that begin with this.
 
 *GET /v1/wait*
 	Waits *for=in-step* or for *clock=TOKEN*; answers 504 after *timeout\_ms*. A long token may be the body.
@@ -91,8 +104,8 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 
 # ERRORS
 
-400 an argument is missing or not understood; 403 the cluster has evicted this node; 404 there is no such path, author or event; 405 wrong method; 409 the key of *once* stands for another event, or the backup's file exists; 413 too large; 500 the store failed, and a publication may or may not be written; 501 the store cannot do
-that; 503 too many requests wait, or the node is stopping; 504 timeout; 507 the disk is full, and nothing was written.
+400 an argument is missing or not understood; 403 the cluster has evicted this node; 404 there is no such path, author or event; 405 wrong method; 409 the key of *once* stands for another event, a context is too old, or the backup's file exists; 413 too large; 500 the store failed, and a publication may or may not be written; 501 the store cannot do
+that; 503 too many requests wait, the node is stopping or still indexing its keys, or an event of *context* or *seen* is not here yet; 504 timeout; 507 the disk is full, and nothing was written.
 
 # EXAMPLES
 

@@ -1,0 +1,184 @@
+/* Reads events, clocks and values from the answers of a node. */
+#include "cmd/json.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/base64.h"
+
+bool json_read_cursor(const char *data, size_t size, struct text *ret_text)
+{
+    json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
+    const char *cursor = json_string_value(json_object_get(object, "cursor"));
+
+    if (cursor)
+        text_add(ret_text, cursor);
+    json_decref(object);
+    return cursor != NULL;
+}
+
+static bool read_clock(const json_t *object, json_clock_entry *visit, void *context)
+{
+    /* json_object_foreach() wants a non-const pointer, but here it only reads. */
+    union {
+        const json_t *constant;
+        json_t *variable;
+    } same = {object};
+    const char *author;
+    json_t *count;
+
+    if (!json_is_object(object))
+        return false;
+    json_object_foreach(same.variable, author, count)
+        visit(context, author, (uint64_t)json_integer_value(count));
+    return true;
+}
+
+static int digit_value(char digit)
+{
+    if (digit >= '0' && digit <= '9')
+        return digit - '0';
+    return digit >= 'a' && digit <= 'f' ? digit - 'a' + 10 : -1;
+}
+
+static bool read_hex(const json_t *value, uint8_t *ret_bytes, size_t size)
+{
+    const char *text = json_string_value(value);
+
+    if (!text || strlen(text) != 2 * size)
+        return false;
+    for (size_t i = 0; i < size; i++) {
+        int high = digit_value(text[2 * i]);
+        int low = digit_value(text[2 * i + 1]);
+
+        if (high < 0 || low < 0)
+            return false;
+        ret_bytes[i] = (uint8_t)(high << 4 | low);
+    }
+    return true;
+}
+
+static bool read_data(const json_t *object, struct json_event *event)
+{
+    const json_t *text = json_object_get(object, "data");
+    const char *encoded = json_string_value(json_object_get(object, "data_base64"));
+
+    if (json_is_string(text)) {
+        event->size = json_string_length(text);
+        event->data = malloc(event->size + 1);
+        if (event->data)
+            memcpy(event->data, json_string_value(text), event->size);
+        return event->data != NULL;
+    }
+    if (!encoded)
+        return json_is_null(text);
+    event->data = malloc(strlen(encoded) + 1);
+    return event->data && base64_read(encoded, strlen(encoded), BASE64_PADDED, event->data,
+                                      strlen(encoded), &event->size);
+}
+
+bool json_read_event(const char *data, size_t size, json_clock_entry *visit, void *context,
+                     struct json_event *ret_event)
+{
+    json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
+    const char *author = json_string_value(json_object_get(object, "author"));
+    const char *cursor = json_string_value(json_object_get(object, "cursor"));
+    const json_t *supersedes = json_object_get(object, "supersedes");
+    const json_t *kind = json_object_get(object, "kind");
+    bool is_whole;
+
+    *ret_event = (struct json_event){.has_supersedes = supersedes != NULL,
+                                     .is_payload = kind == NULL,
+                                     .is_context = json_is_string(kind) &&
+                                                   strcmp(json_string_value(kind), "context") == 0};
+    is_whole = author && cursor && strlen(author) < sizeof(ret_event->author) &&
+               read_hex(json_object_get(object, "hash"), ret_event->hash, GOSSIP_HASH_SIZE) &&
+               (!supersedes || read_hex(supersedes, ret_event->supersedes, GOSSIP_HASH_SIZE)) &&
+               read_data(object, ret_event) &&
+               read_clock(json_object_get(object, "clock"), visit, context);
+    if (is_whole) {
+        strcpy(ret_event->author, author);
+        ret_event->seq = (uint64_t)json_integer_value(json_object_get(object, "seq"));
+        ret_event->cursor = strdup(cursor);
+        is_whole = ret_event->cursor != NULL;
+    }
+    json_decref(object);
+    return is_whole;
+}
+
+void json_event_clear(struct json_event *event)
+{
+    free(event->data);
+    free(event->cursor);
+    *event = (struct json_event){0};
+}
+
+bool json_read_clock(const char *data, size_t size, json_clock_entry *visit, void *context)
+{
+    json_t *object = json_loadb(data, size, 0, NULL);
+    bool is_clock = read_clock(json_object_get(object, "clock"), visit, context);
+
+    json_decref(object);
+    return is_clock;
+}
+
+bool json_read_traffic(const char *data, size_t size, uint64_t *ret_datagrams, uint64_t *ret_bytes)
+{
+    json_t *object = json_loadb(data, size, 0, NULL);
+    const json_t *transport = json_object_get(object, "transport");
+    const json_t *datagrams = json_object_get(transport, "sent");
+    const json_t *bytes = json_object_get(transport, "sent_bytes");
+    bool is_there = json_is_integer(datagrams) && json_is_integer(bytes);
+
+    if (is_there) {
+        *ret_datagrams = (uint64_t)json_integer_value(datagrams);
+        *ret_bytes = (uint64_t)json_integer_value(bytes);
+    }
+    json_decref(object);
+    return is_there;
+}
+
+static char *copy_string(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text ? strdup(text) : NULL;
+}
+
+static bool read_value(const json_t *object, struct json_value *ret_value)
+{
+    struct json_event event = {0};
+    bool is_whole = read_data(object, &event);
+
+    *ret_value = (struct json_value){copy_string(object, "dot"), copy_string(object, "time"),
+                                     event.data, event.size};
+    return is_whole && ret_value->dot && ret_value->time && ret_value->data;
+}
+
+bool json_read_values(const char *data, size_t size, struct json_values *ret_values)
+{
+    json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
+    const json_t *list = json_object_get(object, "values");
+    struct json_values values = {.context = copy_string(object, "context"),
+                                 .items = calloc(json_array_size(list) + 1, sizeof(*values.items))};
+    bool is_whole = json_is_array(list) && values.context && values.items;
+
+    for (; is_whole && values.count < json_array_size(list); values.count++)
+        is_whole = read_value(json_array_get(list, values.count), &values.items[values.count]);
+    json_decref(object);
+    *ret_values = values;
+    return is_whole;
+}
+
+void json_values_clear(struct json_values *values)
+{
+    for (size_t i = 0; i < values->count; i++) {
+        free(values->items[i].dot);
+        free(values->items[i].time);
+        free(values->items[i].data);
+    }
+    free(values->items);
+    free(values->context);
+    *values = (struct json_values){0};
+}
