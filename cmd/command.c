@@ -270,3 +270,14 @@ bool command_line_read_key(struct command_line *line, const char *option, const 
                             option);
     return fits;
 }
+
+bool command_line_read_count(struct command_line *line, const char *option, uint64_t *ret_count)
+{
+    char *rest;
+
+    *ret_count = strtoull(optarg, &rest, 10);
+    if (optarg[0] >= '1' && optarg[0] <= '9' && !*rest && strlen(optarg) <= 15)
+        return true;
+    command_line_refuse(line, "%s is a whole number from 1 on, not \"%s\"", option, optarg);
+    return false;
+}

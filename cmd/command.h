@@ -19,6 +19,7 @@ enum command_offer {
     OFFER_DIRECTORY, /* A node's directory. */
     OFFER_DOT,
     OFFER_AUTHOR,
+    OFFER_KEY,
     OFFER_WORDS, /* The words in the field words. */
     OFFER_VERB,
     OFFER_WORDS_AND_FILES,
@@ -37,6 +38,7 @@ struct command_option {
 enum command_group {
     GROUP_RUN,
     GROUP_EVENTS,
+    GROUP_VALUES,
     GROUP_STATE,
     GROUP_FILES,
     GROUP_LAB,
@@ -116,6 +118,9 @@ bool command_line_read_key(struct command_line *line, const char *option, const 
  * maximum_ms, sets line->ended and returns false. */
 bool command_line_read_duration(struct command_line *line, const char *option, uint32_t minimum_ms,
                                 uint32_t maximum_ms, uint32_t *ret_ms);
+
+/* Reads optarg as a number from 1 on. If it is none, sets line->ended and returns false. */
+bool command_line_read_count(struct command_line *line, const char *option, uint64_t *ret_count);
 
 /* Prints that there is no verb called name. */
 enum exit_code command_refuse_verb(const char *name);

@@ -5,21 +5,26 @@
 
 extern const struct command command_backup;
 extern const struct command command_clock;
+extern const struct command command_delete;
 extern const struct command command_dev;
 extern const struct command command_evict;
 extern const struct command command_export;
+extern const struct command command_get;
 extern const struct command command_help_verb;
 extern const struct command command_import;
 extern const struct command command_init;
 extern const struct command command_key;
+extern const struct command command_keys;
 extern const struct command command_lab;
 extern const struct command command_log;
 extern const struct command command_node;
 extern const struct command command_peers;
 extern const struct command command_proof;
 extern const struct command command_publish;
+extern const struct command command_put;
 extern const struct command command_recover;
 extern const struct command command_relation;
+extern const struct command command_resolve;
 extern const struct command command_status;
 extern const struct command command_stop;
 extern const struct command command_verify;
@@ -29,7 +34,8 @@ extern const struct command command_watch;
 
 const struct command *const commands[] = {
     &command_init,   &command_node,      &command_stop,    &command_dev,      &command_publish,
-    &command_log,    &command_watch,     &command_clock,   &command_relation, &command_peers,
+    &command_log,    &command_watch,     &command_clock,   &command_relation, &command_put,
+    &command_get,    &command_delete,    &command_keys,    &command_resolve,  &command_peers,
     &command_status, &command_evict,     &command_wait,    &command_key,      &command_verify,
     &command_backup, &command_recover,   &command_export,  &command_import,   &command_proof,
     &command_lab,    &command_help_verb, &command_version,
@@ -50,6 +56,7 @@ const char *command_group_title(enum command_group group)
     static const char *const titles[GROUPS] = {
         [GROUP_RUN] = "Nodes",
         [GROUP_EVENTS] = "Events",
+        [GROUP_VALUES] = "Values by key",
         [GROUP_STATE] = "What a node sees",
         [GROUP_FILES] = "What is stored",
         [GROUP_LAB] = "Experiments",
@@ -64,6 +71,7 @@ const char *command_group_summary(enum command_group group)
     static const char *const summaries[GROUPS] = {
         [GROUP_RUN] = "make, run and end nodes of gossip",
         [GROUP_EVENTS] = "write and read events of gossip, and compare them",
+        [GROUP_VALUES] = "write and read values of gossip by key, and resolve their conflicts",
         [GROUP_STATE] = "show what a node of gossip sees of itself and of others",
         [GROUP_FILES] = "check, copy, repair and export what nodes of gossip have stored",
         [GROUP_LAB] = "run experiments on nodes of gossip: crashes, partitions, bad links",

@@ -166,18 +166,25 @@ bool json_read_values(const char *data, size_t size, struct json_values *ret_val
 
     for (; is_whole && values.count < json_array_size(list); values.count++)
         is_whole = read_value(json_array_get(list, values.count), &values.items[values.count]);
+    if (is_whole && json_object_get(object, "base"))
+        is_whole = read_value(json_object_get(object, "base"), &values.base);
     json_decref(object);
     *ret_values = values;
     return is_whole;
 }
 
+static void clear_value(struct json_value *value)
+{
+    free(value->dot);
+    free(value->time);
+    free(value->data);
+}
+
 void json_values_clear(struct json_values *values)
 {
-    for (size_t i = 0; i < values->count; i++) {
-        free(values->items[i].dot);
-        free(values->items[i].time);
-        free(values->items[i].data);
-    }
+    for (size_t i = 0; i < values->count; i++)
+        clear_value(&values->items[i]);
+    clear_value(&values->base);
     free(values->items);
     free(values->context);
     *values = (struct json_values){0};

@@ -73,9 +73,10 @@ static void put_title(const char *name, const char *summary)
 /* ---- Pages of the manual. ---- */
 
 static const char *const page_names[GROUPS] = {
-    [GROUP_RUN] = "gossip-nodes",   [GROUP_EVENTS] = "gossip-events",
-    [GROUP_STATE] = "gossip-state", [GROUP_FILES] = "gossip-files",
-    [GROUP_LAB] = "gossip-lab",     [GROUP_HELP] = "gossip",
+    [GROUP_RUN] = "gossip-nodes",     [GROUP_EVENTS] = "gossip-events",
+    [GROUP_VALUES] = "gossip-values", [GROUP_STATE] = "gossip-state",
+    [GROUP_FILES] = "gossip-files",   [GROUP_LAB] = "gossip-lab",
+    [GROUP_HELP] = "gossip",
 };
 
 static void put_usage(const struct command *command)
@@ -172,6 +173,9 @@ static void put_command(void)
 
 /* ---- Completions. ---- */
 
+/* Other nodes choose keys. Offer only those in which no character means anything to a shell. */
+#define ONLY_PLAIN_KEYS " 2>/dev/null | grep -x '[[:alnum:]_./][[:alnum:]_./:+,-]*'"
+
 static void put_options(const struct command *command, const char *before)
 {
     if (!command->nowhere)
@@ -197,6 +201,8 @@ static const char *offer_name(enum command_offer offer)
         return "dot";
     case OFFER_AUTHOR:
         return "author";
+    case OFFER_KEY:
+        return "key";
     case OFFER_WORDS:
         return "words";
     case OFFER_VERB:
@@ -297,6 +303,10 @@ static void put_bash(void)
         "-- \"$word\") ;;\n"
         "    author) mapfile -t COMPREPLY < <(compgen -W \"$(_gossip_dots '' \"$directory\" | "
         "sed 's/:[0-9]*$//')\" -- \"$word\") ;;\n"
+        "    key) mapfile -t COMPREPLY < <(gossip keys --dir \"$directory\" --limit 1000 "
+        "--timeout 0 -- \"$word\"" ONLY_PLAIN_KEYS ")\n"
+        "        # Of a list that is cut short, bash must not type the common start.\n"
+        "        ((${#COMPREPLY[@]} < 1000)) || COMPREPLY+=(\"$word\") ;;\n"
         "    words) mapfile -t COMPREPLY < <(compgen -W \"$words\" -- \"$word\") ;;\n"
         "    both) compopt -o filenames 2>/dev/null; mapfile -t COMPREPLY < <(compgen -W "
         "\"$words\" "
@@ -343,6 +353,9 @@ static void put_zsh_action(enum command_offer offer, const char *words)
     case OFFER_AUTHOR:
         fputs("_gossip_authors", stdout);
         break;
+    case OFFER_KEY:
+        fputs("_gossip_keys", stdout);
+        break;
     case OFFER_WORDS:
         printf("(%s)", words);
         break;
@@ -372,6 +385,8 @@ static void put_zsh(void)
           "_gossip_clock() { gossip clock --dir \"${opt_args[--dir]:-$GOSSIP_DIR}\" 2>/dev/null | "
           "tr -d '{}' }\n\n"
           "_gossip_dots() { local -a dots=(${=\"$(_gossip_clock)\"}); compadd -a dots }\n\n"
+          "_gossip_keys() { compadd -- $(gossip keys --dir \"${opt_args[--dir]:-$GOSSIP_DIR}\" "
+          "--limit 1000 --timeout 0 -- \"$PREFIX\"" ONLY_PLAIN_KEYS ") }\n\n"
           "_gossip_authors() { local -a dots=(${=\"$(_gossip_clock)\"}); compadd ${dots%:*} }\n\n"
           "_gossip() {\n    if ((CURRENT == 2)); then\n        _gossip_verbs\n        return\n"
           "    fi\n    local verb=$words[2]\n    shift words\n    ((CURRENT--))\n"
@@ -424,6 +439,9 @@ static void put_fish_offer(enum command_offer offer, const char *words)
     case OFFER_AUTHOR:
         fputs(" -a '(__gossip_dots | string replace -r \":\\d+$\" \"\")'", stdout);
         break;
+    case OFFER_KEY:
+        fputs(" -a '(__gossip_keys)'", stdout);
+        break;
     case OFFER_WORDS:
         printf(" -a '%s'", words);
         break;
@@ -444,13 +462,17 @@ static void put_fish_offer(enum command_offer offer, const char *words)
 static void put_fish(void)
 {
     fputs("# Completion of gossip for fish, made when it was built.\n\n"
-          "function __gossip_dots\n"
+          "function __gossip_ask\n"
           "    set -l words (commandline -opc)\n"
           "    set -l directory $GOSSIP_DIR\n"
           "    if set -l at (contains -i -- --dir $words)\n"
           "        set directory $words[(math $at + 1)]\n"
           "    end\n"
-          "    gossip clock --dir $directory 2>/dev/null | string trim -c '{}' | string split ' '\n"
+          "    gossip $argv[1] --dir \"$directory\" $argv[2..-1]\n"
+          "end\n\nfunction __gossip_keys\n"
+          "    __gossip_ask keys --limit 1000 --timeout 0 -- (commandline -ct)" ONLY_PLAIN_KEYS "\n"
+          "end\n\nfunction __gossip_dots\n"
+          "    __gossip_ask clock 2>/dev/null | string trim -c '{}' | string split ' '\n"
           "end\n\ncomplete -c gossip -f\n",
           stdout);
     for (size_t i = 0; i < command_count; i++) {

@@ -146,6 +146,43 @@ void text_add_escaped(struct text *text, const void *data, size_t size, enum tex
     }
 }
 
+static bool is_printable(const char *word, size_t size)
+{
+    size_t length;
+
+    for (size_t i = 0; i < size; i += length) {
+        uint32_t point = 0;
+
+        length = utf8_decode((const uint8_t *)word + i, size - i, &point);
+        if (length == 0 || steers_terminal(point))
+            return false;
+    }
+    return true;
+}
+
+void text_add_quoted(struct text *text, const char *word)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:-";
+    size_t size = strlen(word);
+    bool escapes = !is_printable(word, size);
+
+    if (size > 0 && strspn(word, plain) == size) {
+        text_add(text, word);
+        return;
+    }
+    text_add(text, escapes ? "$'" : "'");
+    for (; *word; word++) {
+        if (escapes && !strchr(plain, *word))
+            text_print(text, "\\%03o", (unsigned char)*word);
+        else if (*word == '\'' || *word == '\\') /* fish obeys a backslash even in quotes. */
+            text_print(text, "'\\%c'", *word);
+        else
+            text_add_bytes(text, word, 1);
+    }
+    text_add(text, "'");
+}
+
 /* Writes a code point as text_add_json() describes. Returns the number of bytes written. */
 static size_t json_escape(uint32_t point, char ret_text[16])
 {

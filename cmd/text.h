@@ -39,6 +39,10 @@ enum text_escape {
  * \n, \t, \r, \\ or \xNN. */
 void text_add_escaped(struct text *text, const void *data, size_t size, enum text_escape escape);
 
+/* Adds word so that a shell reads it as one word, and a terminal shows it safely. Control
+ * characters need the quotes $'...' of POSIX.1-2024, bash and zsh. */
+void text_add_quoted(struct text *text, const char *word);
+
 /* Adds data of any origin as the inside of a JSON string, in ASCII. Other characters become \n, \t,
  * \r, \", \\ or \uXXXX. A byte that is not valid UTF-8 becomes \\xNN, which a JSON reader shows as
  * \xNN. Stops before it adds more than maximum bytes, and then returns false. */

@@ -75,12 +75,18 @@ ROWS = {
     "help":     (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
     "version":  (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
 }
+ROWS.update(dict.fromkeys(["put", "delete", "resolve"], ROWS["publish"]))
+ROWS.update(dict.fromkeys(["get", "keys"], ROWS["log"]))
 
 # What follows the verb and its --dir. FILE is a file that is not there, ARCHIVE one of an export.
 ARGUMENTS = {
     "init": ["--name", "n1"],
     "node": ["--listen", "127.0.0.1:0"],
     "publish": ["x"],
+    "put": ["k", "x"],
+    "get": ["k"],
+    "delete": ["other"],
+    "resolve": ["k", "--with", "cat"],
     "evict": ["nobody"],
     "relation": ["n1:1", "n1:2"],
     "backup": ["FILE"],
@@ -142,8 +148,8 @@ class ConditionsTest(CommandFixture):
         cluster = self.path("archived/cluster.key")
         directory = self.init("n1", self.path(name), cluster if os.path.exists(cluster) else None)
         node = self.start(directory)
-        for data in "one", "two":
-            self.check(gossip("publish", "--dir", directory, data), OK)
+        self.check(gossip("publish", "--dir", directory, "one"), OK)
+        self.check(gossip("put", "--dir", directory, "k", "two"), OK)
         node.end()
         if not os.path.exists(self.path("archive")):
             self.check(gossip("export", "--dir", directory, self.path("archive")), OK)

@@ -94,6 +94,11 @@ def main():
         offers("gossip relation n", ["n1:3"], exactly=True, GOSSIP_DIR="n1")
         offers("gossip relation n", [""][:0], exactly=True)
         offers("gossip export --dir n1 --author ", ["n1"], exactly=True)
+        # Keys: only those that a shell takes as they are.
+        for key in "cart/ann", "cart:bob", "cart/$(false)", "other":
+            run("put", "--dir", "n1", key, "v")
+        offers("gossip get --dir n1 ca", ["cart/ann", "cart:bob"], exactly=True)
+        offers("gossip watch --dir n1 --key cart:", ["bob"], exactly=True)
     finally:
         if node is not None:
             node.terminate()

@@ -1,6 +1,7 @@
 /* Reads the values of one key. */
 #include "cmd/api/state.h"
 
+#include "cmd/api/ancestor.h"
 #include "cmd/json.h"
 
 struct gossip_values *api_open_values(struct api *api, const struct gossip_query *query,
@@ -45,11 +46,16 @@ static void answer_bytes(struct gossip_values *values, bool only_newest,
 }
 
 static void answer_json(const struct view *view, const char *key, struct gossip_values *values,
-                        bool only_newest, struct api_response *response)
+                        const struct api_request *request, struct api_response *response)
 {
-    size_t count;
-    int error = json_values(view->names, key, values, only_newest, &count, &response->body);
+    bool only_newest = api_is_set(request, "newest");
+    struct gossip_event base = {0};
+    size_t count = 0;
+    int error = api_is_set(request, "base") ? ancestor_find(view->gossip, key, &base) : GOSSIP_OK;
 
+    if (error >= 0)
+        error = json_values(view->names, key, values, only_newest, base.data ? &base : NULL, &count,
+                            &response->body);
     if (error < 0) {
         api_answer_failure(response, error);
         return;
@@ -65,7 +71,6 @@ void api_handle_value(struct api *api, const struct view *view, const struct api
                       struct api_response *response)
 {
     struct gossip_query query = {.size = sizeof(query)};
-    bool only_newest = api_is_set(request, "newest");
     struct gossip_values *values;
 
     if (!api_read_key(request, &query.key, response))
@@ -74,8 +79,8 @@ void api_handle_value(struct api *api, const struct view *view, const struct api
     if (!values)
         return;
     if (request->plain)
-        answer_bytes(values, only_newest, response);
+        answer_bytes(values, api_is_set(request, "newest"), response);
     else
-        answer_json(view, query.key, values, only_newest, response);
+        answer_json(view, query.key, values, request, response);
     gossip_values_close(values);
 }

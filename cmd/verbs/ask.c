@@ -1,5 +1,6 @@
 #include "cmd/verbs/ask.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +24,21 @@ enum {
     LOCKED_WAIT_MS = 50,
     /* If a publication takes longer than this, tell the user why. */
     WONDER_MS = 1000,
+    RETRY_WAIT_MS = 50,
 };
+
+void ask_add(struct ask *ask, const char *name, const char *value)
+{
+    size_t i = 0;
+
+    if (!value)
+        return;
+    while (i < ASK_ARGUMENTS_MAX && ask->arguments[i].name)
+        i++;
+    assert(i < ASK_ARGUMENTS_MAX);
+    ask->arguments[i].name = name;
+    ask->arguments[i].value = value;
+}
 
 /* Only for answers that a terminal shows. */
 static bool wants_colour(const struct ask *ask)
@@ -53,6 +68,45 @@ static void add_target(const struct ask *ask, struct text *target)
         client_add_argument(target, ask->arguments[i].name, ask->arguments[i].value);
     if (wants_colour(ask))
         client_add_argument(target, "colour", "1");
+}
+
+/* Adds a token as an argument. A long one begins the body instead. */
+static void add_token(const char *name, const char *size_name, const char *token,
+                      struct text *target, struct text *body)
+{
+    char size[24];
+
+    if (!token)
+        return;
+    if (strlen(token) <= CLIENT_ARGUMENT_MAX) {
+        client_add_argument(target, name, token);
+        return;
+    }
+    snprintf(size, sizeof(size), "%zu", strlen(token));
+    client_add_argument(target, size_name, size);
+    text_add(body, token);
+}
+
+/* Returns false without memory. */
+static bool send_request(const struct ask *ask, struct client *client)
+{
+    struct text target = {0};
+    struct text body = {0};
+    bool has_memory;
+
+    add_target(ask, &target);
+    add_token("seen", "seen_size", ask->seen, &target, &body);
+    add_token("context", "context_size", ask->context, &target, &body);
+    if (body.data)
+        text_add_bytes(&body, ask->body, ask->size);
+    has_memory = !target.failed && !body.failed;
+    /* Ignore errors here: the node may have answered before it read everything. */
+    if (has_memory)
+        client_send(client, ask->method, target.data, ask->plain, body.data ? body.data : ask->body,
+                    body.data ? body.size : ask->size);
+    text_clear(&target);
+    text_clear(&body);
+    return has_memory;
 }
 
 /* Prints the error that an answer contains. */
@@ -190,27 +244,61 @@ static void tell_wait(struct client *client, const struct directory *directory)
     }
 }
 
-static enum exit_code ask_node(const struct ask *ask, struct client *client,
-                               const struct directory *directory)
+/* The tries of one request. */
+struct tries {
+    uint64_t start_ms;
+    bool has_told;
+    bool goes_on; /* The last one did nothing, and there is time for another. */
+};
+
+static uint64_t now_ms(void)
 {
-    struct text target = {0};
+    struct gossip_time *time = gossip_system_time();
+
+    return time->ops->monotonic_ms(time);
+}
+
+/* Whether to repeat a request after this answer. Says once why it takes long. */
+static bool tries_again(const struct ask *ask, struct client *client, const struct http_head *head,
+                        struct tries *tries)
+{
+    uint64_t passed_ms = now_ms() - tries->start_ms;
+    struct text reason = {0};
+    char block[512];
+    int count;
+
+    if (head->status != 503 || head->exit_code != EXIT_TIMED_OUT || passed_ms >= ask->retry_ms)
+        return false;
+    count = client_body(client, block, sizeof(block));
+    if (!tries->has_told && passed_ms >= WONDER_MS && count > 0 &&
+        json_read_error(block, (size_t)count, &reason) && !reason.failed) {
+        complain("%.*s; this waits up to %g s", (int)strcspn(reason.data, ";"), reason.data,
+                 ask->retry_ms / 1000.0);
+        tries->has_told = true;
+    }
+    text_clear(&reason);
+    return true;
+}
+
+static enum exit_code ask_node(const struct ask *ask, struct client *client,
+                               const struct directory *directory, struct tries *tries)
+{
     struct http_head head;
     enum exit_code code;
     int error;
 
-    add_target(ask, &target);
-    if (target.failed) {
+    if (!send_request(ask, client)) {
         complain("no memory to ask with; free some and try again");
         return EXIT_MEMORY;
     }
-    /* Ignore errors here: the node may have answered before it read everything. */
-    client_send(client, ask->method, target.data, ask->plain, ask->body, ask->size);
-    text_clear(&target);
     if (ask->writes)
         tell_wait(client, directory);
     error = client_head(client, &head);
     if (error < 0)
         return complain_of_silence(ask, client, directory->path, error, false);
+    tries->goes_on = tries_again(ask, client, &head, tries);
+    if (tries->goes_on)
+        return EXIT_TIMED_OUT;
     if (head.status != 200 && !ask->whole)
         return read_error(ask, client, directory->path, &head);
     code = copy_answer(ask, client, directory->path);
@@ -289,7 +377,7 @@ static enum exit_code ask_files(const struct ask *ask, struct files *files)
     return code;
 }
 
-enum exit_code ask(const struct ask *ask, const char *path)
+static enum exit_code ask_once(const struct ask *ask, const char *path, struct tries *tries)
 {
     char explanation[1024];
     struct directory directory;
@@ -305,7 +393,7 @@ enum exit_code ask(const struct ask *ask, const char *path)
         if (code == EXIT_OK) {
             client.patience_ms = ask->patience_ms;
             client.lives = ask->files ? &directory : NULL; /* Reading events can take long. */
-            code = ask_node(ask, &client, &directory);
+            code = ask_node(ask, &client, &directory, tries);
             client_close(&client);
             break;
         }
@@ -334,5 +422,18 @@ enum exit_code ask(const struct ask *ask, const char *path)
             nanosleep(&(struct timespec){.tv_nsec = LOCKED_WAIT_MS * 1000000L}, NULL);
     }
     directory_close(&directory);
+    return code;
+}
+
+enum exit_code ask(const struct ask *ask, const char *path)
+{
+    struct tries tries = {.start_ms = now_ms()};
+    enum exit_code code = ask_once(ask, path, &tries);
+
+    while (tries.goes_on) {
+        tries.goes_on = false;
+        nanosleep(&(struct timespec){.tv_nsec = RETRY_WAIT_MS * 1000000L}, NULL);
+        code = ask_once(ask, path, &tries);
+    }
     return code;
 }

@@ -10,8 +10,9 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
-enum { ASK_ARGUMENTS_MAX = 9 };
+enum { ASK_ARGUMENTS_MAX = 9, ASK_RETRY_MS = 10000, ASK_RETRY_MAX_MS = 3600000 };
 
 struct ask {
     const char *method;
@@ -22,6 +23,9 @@ struct ask {
     } arguments[ASK_ARGUMENTS_MAX];
     const void *body;
     size_t size;
+    const char *seen; /* For writes: a cursor and a context, of any length; or NULL. */
+    const char *context;
+    uint32_t retry_ms; /* How long to repeat a request that the node cannot serve yet. */
     bool plain;
     bool files;          /* Works on a stopped node too. */
     struct text *answer; /* Write the answer here; NULL: to standard output. */
@@ -36,6 +40,9 @@ struct ask {
     bool whole;  /* Also write the answer if its status is an error. */
     bool writes; /* The request may wait after a start of the node. Then print the reason. */
 };
+
+/* Adds an argument, unless value is NULL. */
+void ask_add(struct ask *ask, const char *name, const char *value);
 
 /* Sends the request to the node of the directory path, and writes the answer. EXIT_NO_NODE if no
  * node is running and its files do not help. */

@@ -29,6 +29,7 @@ static const struct {
      "   2  usage: the command line is not understood\n"
      "   3  no node is running on the directory\n"
      "   4  no answer in time\n"
+     "   5  get: the key has several values\n"
      "  65  stored data contradicts itself\n"
      "  71  no memory, or no descriptors, left\n"
      "  74  reading or writing failed; after publish, the event may or may not be written\n"

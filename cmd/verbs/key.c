@@ -53,6 +53,9 @@ static enum exit_code run_key(const struct command *command, int argc, char **ar
 
     command_line_start(&line, command, argc, argv);
     command_line_next(&line);
+    if (!line.ended && optind < argc)
+        command_line_refuse(&line, "too many arguments: this verb shows who the node is; for "
+                                   "values use `gossip keys` and `gossip get`");
     if (!command_line_check(&line, 0, 0))
         return line.code;
     code = directory_open(line.directory, EXIT_CONFIGURATION, &directory);
@@ -82,11 +85,12 @@ static enum exit_code run_key(const struct command *command, int argc, char **ar
 const struct command command_key = {
     .name = "key",
     .group = GROUP_STATE,
-    .summary = "show who the node is: its keys, name and certificate",
+    .summary = "show who the node is: its public key, name and certificate",
     .usage = "[--dir D] [--json]",
     .text =
         "Shows the node's public key, the cluster's, and the certificate that binds the name to\n"
-        "the key. It reads only the file node.key, and prints nothing secret.\n",
+        "the key. It reads only the file node.key, and prints nothing secret.\n"
+        "For the keys of values, see `gossip keys` and `gossip get`.\n",
     .json =
         "{\"node\":\"n1\",\"key\":\"64 hex digits\",\"cluster\":\"64 hex digits\",\"rights\":[],"
         "\"issuer\":null,\"certificate\":\"hex digits\"}",

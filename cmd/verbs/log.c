@@ -154,7 +154,7 @@ const struct command command_log = {
         "events show the same order. Events must fit all options. Works on a running and on a\n"
         "stopped node.\n",
     .json = "one object a line: dot, author, seq, clock, time, hlc, hash, and data, or data_base64 "
-            "if it is not UTF-8",
+            "if it is not UTF-8; key for a put, key and deleted for a delete",
     .options = log_options,
     .examples = "  gossip log --dir n1\n"
                 "  gossip log --dir n1 --since 10m --author n2\n"

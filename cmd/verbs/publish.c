@@ -1,69 +1,52 @@
 #include "cmd/command.h"
 
-#include <errno.h>
 #include <stddef.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/input.h"
 #include "cmd/verbs/ask.h"
 #include "cmd/verbs/publish_lines.h"
 #include "gossip/limits.h"
 
-/* Reads standard input to its end. Fails if it is larger than any node accepts. The
- * caller frees *ret_data. */
-static enum exit_code read_input(char **ret_data, size_t *ret_size)
+static enum exit_code publish_one(struct ask question, const char *data, const char *directory)
 {
-    char *data = malloc(GOSSIP_PAYLOAD_MAX + 1);
-    size_t size = 0;
-    ssize_t count;
+    bool is_input = strcmp(data, "-") == 0;
+    struct text input = {0};
+    enum exit_code code = is_input ? input_read("publish", data, &input) : EXIT_OK;
 
-    if (!data) {
-        complain("publish: no memory for the payload; free some and try again");
-        return EXIT_MEMORY;
-    }
-    do {
-        count = read(STDIN_FILENO, data + size, GOSSIP_PAYLOAD_MAX + 1 - size);
-        if (count > 0)
-            size += (size_t)count;
-    } while ((count > 0 && size <= GOSSIP_PAYLOAD_MAX) || (count < 0 && errno == EINTR));
-    if (count < 0) {
-        enum exit_code code =
-            complain_of_system("cannot read", "standard input", "nothing was published");
-
-        free(data);
-        return code;
-    }
-    if (size > GOSSIP_PAYLOAD_MAX) {
-        complain("publish: the payload is larger than %d bytes, which no node publishes at once; "
-                 "split it",
-                 GOSSIP_PAYLOAD_MAX);
-        free(data);
-        return EXIT_NO;
-    }
-    *ret_data = data;
-    *ret_size = size;
-    return EXIT_OK;
+    question.body = is_input ? input.data : data;
+    question.size = is_input ? input.size : strlen(data);
+    if (code == EXIT_OK)
+        code = ask(&question, directory);
+    text_clear(&input);
+    return code;
 }
 
 static enum exit_code run_publish(const struct command *command, int argc, char **argv)
 {
     struct command_line line;
-    char *input = NULL;
+    struct text cursor = {0};
     struct ask question = {.method = "POST",
                            .path = "/v1/events",
+                           .retry_ms = ASK_RETRY_MS,
                            .writes = true,
                            .unsure = "the event may or may not be written: look with `gossip log` "
                                      "before publishing it again"};
-    enum exit_code code = EXIT_OK;
+    enum exit_code code;
+    const char *seen = NULL;
     const char *once = NULL;
     bool lines = false;
     int option;
 
     command_line_start(&line, command, argc, argv);
-    while ((option = command_line_next(&line)) != -1) {
+    while (!line.ended && (option = command_line_next(&line)) != -1) {
         if (option == 'L')
             lines = true;
+        else if (option == 'S')
+            seen = optarg;
+        else if (option == 'T')
+            command_line_read_duration(&line, "--timeout", 0, ASK_RETRY_MAX_MS, &question.retry_ms);
         else
             once = optarg;
     }
@@ -78,23 +61,17 @@ static enum exit_code run_publish(const struct command *command, int argc, char 
                             argv[optind]);
     if (line.ended)
         return line.code;
-    if (lines)
-        return publish_lines(line.directory, !line.json);
     question.plain = !line.json;
-    if (once) {
-        question.arguments[0].name = "once";
-        question.arguments[0].value = once;
+    ask_add(&question, "once", once);
+    if (once)
         question.unsure = "the event may or may not be written: publish it again with the same key";
-    }
-    question.body = argv[optind];
-    question.size = strlen(argv[optind]);
-    if (strcmp(argv[optind], "-") == 0) {
-        code = read_input(&input, &question.size);
-        question.body = input;
-    }
-    if (code == EXIT_OK)
-        code = ask(&question, line.directory);
-    free(input);
+    code = input_read_token(seen, &cursor);
+    question.seen = cursor.data;
+    if (code == EXIT_OK && lines)
+        code = publish_lines(line.directory, question.plain, question.seen, question.retry_ms);
+    else if (code == EXIT_OK)
+        code = publish_one(question, argv[optind], line.directory);
+    text_clear(&cursor);
     return code;
 }
 
@@ -108,6 +85,15 @@ static const struct command_option publish_options[] = {
      .id = 'L',
      .text = "publish each line of standard input as an event; stop at the first that cannot be "
              "written, and say which"},
+    {.name = "seen",
+     .id = 'S',
+     .value = "CURSOR",
+     .text = "what the writer had been shown: a cursor of `watch` or `clock --token`, or @FILE "
+             "with one"},
+    {.name = "timeout",
+     .id = 'T',
+     .value = "TIME",
+     .text = "how long to wait for events of CURSOR that are not here yet (default 10s)"},
     {.name = NULL},
 };
 
@@ -115,8 +101,9 @@ const struct command command_publish = {
     .name = "publish",
     .group = GROUP_EVENTS,
     .summary = "write an event",
-    .usage = "[--dir D] [--once KEY] [--json] DATA\n"
-             "       gossip publish [--dir D] [--json] --lines [-]",
+    .usage =
+        "[--dir D] [--once KEY] [--seen CURSOR] [--timeout TIME] [--json] DATA\n"
+        "       gossip publish [--dir D] [--seen CURSOR] [--timeout TIME] [--json] --lines [-]",
     .text =
         "Writes an event with DATA as its payload, and prints the event's name once it is on\n"
         "disk. If DATA is -, the payload is standard input, byte for byte. Needs a running node.\n",
@@ -125,6 +112,9 @@ const struct command command_publish = {
         "With --once, repeat the same call: it prints the event's name, and writes the event only\n"
         "if it is missing. KEY has 1 to 64 bytes and is stored with the event. The same KEY with\n"
         "other DATA is refused (exit code 1).\n"
+        "\n"
+        "An event comes after all that the node holds. With --seen it comes only after the events\n"
+        "of CURSOR, this node's earlier events, and what those had seen.\n"
         "\n"
         "With --lines, LF or CRLF ends a line and is not published. An empty line is an event\n"
         "without payload.\n"
@@ -137,6 +127,7 @@ const struct command command_publish = {
     .examples = "  gossip publish --dir n1 'add Book'\n"
                 "  gossip publish --dir n1 - < photo.jpg\n"
                 "  gossip publish --dir n1 --once order-4711 'order 4711 is paid'\n"
+                "  gossip publish --dir n1 --seen \"$cursor\" 'reply'\n"
                 "  tail -f access.log | gossip publish --dir n1 --lines\n"
                 "  gossip publish --dir n1 -- -5\n",
     .run = run_publish,

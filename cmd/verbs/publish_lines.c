@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -13,8 +14,12 @@
 #include "cmd/output.h"
 #include "gossip/base/typed.h"
 
+/* The node keeps a copy of the cursor for each line that waits: so many bytes in one request. */
+enum { CURSORS_MAX = 4 << 20 };
+
 struct lines {
     const char *directory;
+    const char *seen;
     bool plain;
     char *data; /* Input that is not published yet; has room for API_BODY_MAX bytes. */
     size_t size;
@@ -56,15 +61,17 @@ static enum exit_code read_more(struct lines *lines)
  * input, a last line without a newline counts too. */
 static size_t next_lines(const struct lines *lines, size_t *ret_size)
 {
+    size_t cursor_size = lines->seen ? strlen(lines->seen) : 0;
     size_t count = 0;
     size_t size = 0;
 
-    while (count < API_LINES_MAX && size < lines->size) {
+    while (count < API_LINES_MAX && count * cursor_size < CURSORS_MAX && size < lines->size) {
         const char *stop = memchr(lines->data + size, '\n', lines->size - size);
+        size_t end = stop ? (size_t)(stop - lines->data) + 1 : lines->size;
 
-        if (!stop && !lines->ended)
+        if ((!stop && !lines->ended) || (count > 0 && cursor_size + end > API_BODY_MAX))
             break;
-        size = stop ? (size_t)(stop - lines->data) + 1 : lines->size;
+        size = end;
         count++;
     }
     *ret_size = size;
@@ -171,6 +178,7 @@ static enum exit_code publish_some(struct lines *lines, size_t count, size_t siz
                              .arguments = {{"lines", "1"}},
                              .body = lines->data,
                              .size = size,
+                             .seen = lines->seen,
                              .plain = lines->plain,
                              .answer = &answer,
                              .whole = true,
@@ -193,15 +201,39 @@ static enum exit_code publish_some(struct lines *lines, size_t count, size_t siz
     return EXIT_NO;
 }
 
-enum exit_code publish_lines(const char *directory, bool plain)
+/* A request with many lines cannot be repeated, since some may be written. So wait beforehand. */
+static enum exit_code wait_for_seen(const struct lines *lines, uint32_t timeout_ms)
 {
-    struct lines lines = {.directory = directory, .plain = plain, .data = malloc(API_BODY_MAX)};
+    struct text answer = {0};
+    enum exit_code code;
+    char timeout[16];
+
+    snprintf(timeout, sizeof(timeout), "%" PRIu32, timeout_ms);
+    code = ask(&(struct ask){.method = "GET",
+                             .path = "/v1/wait",
+                             .arguments = {{"timeout_ms", timeout}},
+                             .body = lines->seen,
+                             .size = strlen(lines->seen),
+                             .patience_ms = (int)timeout_ms + 60000,
+                             .answer = &answer},
+               lines->directory);
+    text_clear(&answer);
+    return code;
+}
+
+enum exit_code publish_lines(const char *directory, bool plain, const char *seen,
+                             uint32_t timeout_ms)
+{
+    struct lines lines = {
+        .directory = directory, .seen = seen, .plain = plain, .data = malloc(API_BODY_MAX)};
     enum exit_code code = EXIT_OK;
 
     if (!lines.data) {
         complain("publish: no memory for the lines; free some and try again");
         return EXIT_MEMORY;
     }
+    if (seen && *seen)
+        code = wait_for_seen(&lines, timeout_ms);
     while (code == EXIT_OK && !(lines.ended && lines.size == 0)) {
         size_t size;
         size_t count;

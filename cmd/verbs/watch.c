@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "cmd/verbs/ask.h"
+#include "cmd/verbs/keyed.h"
 #include "cmd/client.h"
 #include "cmd/colour.h"
 #include "cmd/cursor_file.h"
@@ -39,6 +40,7 @@ struct watch {
     struct directory directory;
     const char *after; /* From --after; NULL: start with the first event. */
     const char *file;  /* The cursor's file; or NULL. */
+    const char *key;   /* Show only keys that begin with this; NULL: all events. */
     uint64_t left;     /* Events still to show; 0: done. */
     bool json;
     bool all;
@@ -454,6 +456,8 @@ static void follow(struct watch *watch)
     client_add_argument(&target, "cursors", "1");
     if (watch->all)
         client_add_argument(&target, "all", "1");
+    if (watch->key)
+        client_add_argument(&target, "key", watch->key);
     if (after && !is_long)
         client_add_argument(&target, "after", after);
     snprintf(number, sizeof(number), "%" PRIu64, watch->left);
@@ -630,17 +634,6 @@ static void close_watch(struct watch *watch)
     directory_close(&watch->directory);
 }
 
-static bool read_count(struct command_line *line, uint64_t *ret_count)
-{
-    char *rest;
-
-    *ret_count = strtoull(optarg, &rest, 10);
-    if (optarg[0] >= '1' && optarg[0] <= '9' && !*rest && strlen(optarg) <= 15)
-        return true;
-    command_line_refuse(line, "--count is a whole number from 1 on, not \"%s\"", optarg);
-    return false;
-}
-
 static bool read_options(struct command_line *line, struct watch *watch)
 {
     int option;
@@ -654,7 +647,11 @@ static bool read_options(struct command_line *line, struct watch *watch)
             watch->file = optarg;
             break;
         case 'N':
-            read_count(line, &watch->left);
+            command_line_read_count(line, "--count", &watch->left);
+            break;
+        case 'K':
+            watch->key = optarg;
+            keyed_check_prefix(line, optarg);
             break;
         case 'L':
             watch->all = true;
@@ -715,6 +712,11 @@ static const struct command_option watch_options[] = {
     {.name = "confirm",
      .id = 'F',
      .text = "move the cursor only when a line on standard input confirms the next event"},
+    {.name = "key",
+     .id = 'K',
+     .value = "PREFIX",
+     .offers = OFFER_KEY,
+     .text = "only puts and deletes of keys that begin with PREFIX"},
     {.name = "all", .id = 'L', .text = "also events that nobody published, as `log --all`"},
     {.name = "reconnect", .id = 'R', .text = "if the node ends or is not running yet, wait for it"},
     {.name = NULL},
@@ -725,7 +727,7 @@ const struct command command_watch = {
     .group = GROUP_EVENTS,
     .summary = "show events as they are delivered",
     .usage = "[--dir D] [--after WHERE] [--count N] [--cursor FILE [--confirm]]\n"
-             "                    [--all] [--reconnect] [--json]",
+             "                    [--key PREFIX] [--all] [--reconnect] [--json]",
     .text =
         "Shows events in the order in which this node delivered them, from the first one that it\n"
         "holds, and goes on as more arrive. Ends on SIGINT and SIGTERM, and when nobody reads its\n"
@@ -746,6 +748,7 @@ const struct command command_watch = {
                 "  gossip watch --dir n1 --after now --json | jq -r .data\n"
                 "  gossip watch --dir n1 --cursor seen --reconnect\n"
                 "  gossip watch --dir n1 --count 10\n"
+                "  gossip watch --dir n1 --key config/\n"
                 "  mkfifo dealt\n"
                 "  gossip watch --dir n1 --cursor seen --confirm <dealt |\n"
                 "      while read -r event; do\n"

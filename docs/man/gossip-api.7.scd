@@ -28,7 +28,7 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 	*?seen=CURSOR*: what the writer had been shown. A long cursor may begin the body, with its length as *seen\_size*.
 
 *GET /v1/value*
-	The values of *key*, the newest first, and its context. *newest=1*: only the first. With "Accept: text/plain": the value byte for byte, 404 if there is none, 409 if there are several.
+	The values of *key*, the newest first, and its context. *newest=1*: only the first. *base=1*: also their common ancestor. With "Accept: text/plain": the value byte for byte, 404 if there is none, 409 if there are several.
 
 *PUT /v1/value*
 	Writes the body as the value of *key*. With *context* it replaces only the values that were shown with it. *once* and *seen* work as for events, *context\_size* like *seen\_size*.
@@ -120,4 +120,4 @@ docs/api.md of the sources shows each request with its answer.
 
 # SEE ALSO
 
-*gossip*(1), *gossip-events*(1), *gossip-state*(1), *gossip-protocol*(7)
+*gossip*(1), *gossip-events*(1), *gossip-values*(1), *gossip-state*(1), *gossip-protocol*(7)

@@ -10,9 +10,10 @@ if scdoc.found()
     'gossip.1': ['man'],
     'gossip-nodes.1': ['man', '0'],
     'gossip-events.1': ['man', '1'],
-    'gossip-state.1': ['man', '2'],
-    'gossip-files.1': ['man', '3'],
-    'gossip-lab.1': ['man', '4'],
+    'gossip-values.1': ['man', '2'],
+    'gossip-state.1': ['man', '3'],
+    'gossip-files.1': ['man', '4'],
+    'gossip-lab.1': ['man', '5'],
   }
   foreach name, arguments : with_command ? pages_of_verbs : {}
     man_pages += custom_target(name, output: name, command: [make_page, pages, arguments],

@@ -233,6 +233,43 @@ class EvictTest(TogetherFixture):
         self.evict(GOSSIP)
 
 
+class ValuesTest(TogetherFixture):
+    def assert_values(self, member):
+        self.assertEqual(member.lines("keys"), [{"key": "cart", "count": 2}], member.name)
+        self.assertEqual(member.run("get", "--newest", "cart"), "lamp", member.name)
+
+    def test_values_pass_through(self):
+        """A release that knows no keys passes puts and deletes on. This version finds them in its
+        store."""
+        a = self.member("a", GOSSIP)
+        old = self.member("old", RELEASE, a)
+        a.run("put", "cart", "book")
+        (read,) = a.lines("get", "cart")
+        for value in "pen", "lamp":
+            a.run("put", "--context", read["context"], "cart", value)
+        cursor = a.run("clock", "--token").strip()
+        old.publish("not seen")
+        self.assert_agree([a, old], {"a": 3, "old": 1})
+        a.run("put", "--seen", cursor, "gone", "x")
+        a.run("delete", "gone")
+        self.assert_agree([a, old], {"a": 5, "old": 1})
+        a.stop()
+        self.assertEqual(old.publish("goes on"), "old:2")
+        c = self.member("c", GOSSIP, old)
+        self.assert_agree([old, c], {"a": 5, "old": 2})
+        self.assert_values(c)
+        c.stop()
+        old.stop()
+        old.run("verify")
+        old.command = GOSSIP
+        old.start(options=["--alone-after", "1ms"])
+        self.assert_values(old)
+        old.run("resolve", "cart", "--with", "cat")
+        old.stop()
+        self.assertEqual(old.run("get", "cart"), "lamppen")
+        old.run("verify")
+
+
 class UpgradeTest(TogetherFixture):
     def test_upgrade(self):
         """One node after the other goes on with this version, after a kill too, among those that

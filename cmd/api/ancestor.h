@@ -1,0 +1,14 @@
+/*
+ * The common ancestor of a key's values, for a three-way merge: the newest put or delete that all
+ * of them replace. Only for cmd/api.
+ */
+#ifndef CMD_API_ANCESTOR_H
+#define CMD_API_ANCESTOR_H
+
+#include "gossip/gossip.h"
+
+/* Call this right after gossip_values_open() has succeeded. Shows the ancestor as
+ * gossip_event_get() does. Returns 1, or 0 if there is none. IO, DAMAGED, NOMEM. */
+int ancestor_find(struct gossip *gossip, const char *key, struct gossip_event *ret_event);
+
+#endif

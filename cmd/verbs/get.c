@@ -1,0 +1,126 @@
+#include "cmd/command.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cmd/verbs/keyed.h"
+
+static enum exit_code print_all(const struct json_values *values)
+{
+    struct text text = {0};
+    int width = 0;
+
+    for (size_t i = 0; i < values->count; i++)
+        if (width < (int)strlen(values->items[i].dot))
+            width = (int)strlen(values->items[i].dot);
+    for (size_t i = 0; i < values->count; i++) {
+        const struct json_value *value = &values->items[i];
+
+        text_print(&text, "%s  %-*s  ", value->time, width, value->dot);
+        text_add_escaped(&text, value->data, value->size, TEXT_ESCAPE_TERMINAL);
+        text_add(&text, "\n");
+    }
+    return keyed_print(&text);
+}
+
+/* Says that there is a conflict, and what to type next. */
+static enum exit_code complain_of_conflict(const struct command_line *line, const char *key,
+                                           const struct json_values *values)
+{
+    const char *end = *key == '-' ? "-- " : "";
+    struct text directory = {0};
+    struct text name = {0};
+
+    text_add_quoted(&directory, line->directory);
+    text_add_quoted(&name, key);
+    if (line->json || directory.failed || name.failed) {
+        complain("the key has %zu values; put one in their place, with their context",
+                 values->count);
+    } else {
+        complain("%s has %zu values, whose writers did not know of each other; write one in their "
+                 "place, or merge them:",
+                 name.data, values->count);
+        fprintf(stderr, "  gossip put --dir %s --context %s %s%s VALUE\n", directory.data,
+                values->context, end, name.data);
+        fprintf(stderr, "  gossip resolve --dir %s --edit %s%s\n", directory.data, end, name.data);
+    }
+    text_clear(&directory);
+    text_clear(&name);
+    return EXIT_CONFLICT;
+}
+
+static enum exit_code show(const struct command_line *line, const char *key, struct text *answer,
+                           const struct json_values *values)
+{
+    enum exit_code code;
+
+    if (line->json)
+        code = keyed_print(answer);
+    else if (values->count == 1)
+        code = keyed_print_value(values->items[0].data, values->items[0].size);
+    else
+        code = print_all(values);
+    if (code != EXIT_OK || values->count == 1)
+        return code;
+    return values->count == 0 ? keyed_complain_of_none(key)
+                              : complain_of_conflict(line, key, values);
+}
+
+static enum exit_code run_get(const struct command *command, int argc, char **argv)
+{
+    struct ask question = {.files = true, .retry_ms = ASK_RETRY_MS};
+    struct json_values values = {0};
+    struct text answer = {0};
+    struct command_line line;
+    bool newest = false;
+    enum exit_code code;
+    int option;
+
+    command_line_start(&line, command, argc, argv);
+    while (!line.ended && (option = command_line_next(&line)) != -1) {
+        if (option == 'N')
+            newest = true;
+        else
+            keyed_read_timeout(&line, &question);
+    }
+    if (!command_line_check(&line, 1, 1) || !keyed_check(&line, argv[optind]))
+        return line.code;
+    ask_add(&question, "newest", newest ? "1" : NULL);
+    code = keyed_get(question, line.directory, argv[optind], &answer, &values);
+    if (code == EXIT_OK)
+        code = show(&line, argv[optind], &answer, &values);
+    json_values_clear(&values);
+    text_clear(&answer);
+    return code;
+}
+
+static const struct command_option get_options[] = {
+    {.name = "newest",
+     .id = 'N',
+     .text = "of several values take the newest, which is the same at every node that has them"},
+    KEYED_TIMEOUT_OPTION("the node indexes its keys"),
+    {.name = NULL},
+};
+
+const struct command command_get = {
+    .name = "get",
+    .group = GROUP_VALUES,
+    .offers = OFFER_KEY,
+    .summary = "print the value of a key, or all if they conflict",
+    .usage = "[--dir D] [--newest] [--timeout TIME] [--json] KEY",
+    .text =
+        "Prints the value of KEY, byte for byte; on a terminal, control characters are escaped.\n"
+        "Works on a running and on a stopped node.\n",
+    .notes =
+        "Values whose writers did not know of each other all stay: a conflict. Then get prints a\n"
+        "line for each, the newest first, and exits with 5. Without a value it exits with 1.\n"
+        "\n"
+        "To change a value, take the context from --json and give it to `gossip put`.\n",
+    .json = "one object: key, count, values (each with dot, time, hlc, and data or data_base64) "
+            "and context; also if there is no value",
+    .options = get_options,
+    .examples = "  gossip get --dir n1 cart/ann\n"
+                "  gossip get --dir n1 --newest photo > photo.jpg\n"
+                "  gossip get --dir n1 --json cart/ann | jq -r .context\n",
+    .run = run_get,
+};

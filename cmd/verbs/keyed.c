@@ -1,0 +1,90 @@
+#include "cmd/verbs/keyed.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/output.h"
+#include "gossip/format/frame.h"
+
+void keyed_read_timeout(struct command_line *line, struct ask *question)
+{
+    command_line_read_duration(line, "--timeout", 0, ASK_RETRY_MAX_MS, &question->retry_ms);
+}
+
+bool keyed_check_prefix(struct command_line *line, const char *prefix)
+{
+    if (strlen(prefix) > GOSSIP_VALUE_KEY_MAX)
+        command_line_refuse(line, "a key has at most %d bytes, and \"%.20s...\" has %zu",
+                            GOSSIP_VALUE_KEY_MAX, prefix, strlen(prefix));
+    return !line->ended;
+}
+
+bool keyed_check(struct command_line *line, const char *key)
+{
+    if (!*key)
+        command_line_refuse(line, "the key is empty");
+    else if (keyed_check_prefix(line, key) && !key_is_valid(key, strlen(key)))
+        command_line_refuse(line, "the key \"%s\" is not UTF-8", key);
+    return !line->ended;
+}
+
+enum exit_code keyed_get(struct ask question, const char *directory, const char *key,
+                         struct text *ret_answer, struct json_values *ret_values)
+{
+    enum exit_code code;
+
+    question.method = "GET";
+    question.path = "/v1/value";
+    question.answer = ret_answer;
+    ask_add(&question, "key", key);
+    code = ask(&question, directory);
+    if (code != EXIT_OK || json_read_values(ret_answer->data, ret_answer->size, ret_values))
+        return code;
+    complain("cannot read the answer of the node on %s; check its version, and free some memory",
+             directory);
+    return EXIT_INPUT_OUTPUT;
+}
+
+enum exit_code keyed_complain_of_none(const char *key)
+{
+    struct text name = {0};
+
+    text_add_quoted(&name, key);
+    complain("%s has no value at this node; `gossip keys` lists the keys that have one",
+             name.failed ? "the key" : name.data);
+    text_clear(&name);
+    return EXIT_NO;
+}
+
+enum exit_code keyed_print(struct text *text)
+{
+    enum exit_code code = EXIT_MEMORY;
+
+    if (text->failed)
+        complain("no memory for the answer; free some and try again");
+    else
+        code = output_write(&(struct output){0}, text->data, text->size);
+    text_clear(text);
+    return code;
+}
+
+enum exit_code keyed_print_value(const void *data, size_t size)
+{
+    const char *bytes = data;
+    struct text text = {0};
+    size_t start = 0;
+
+    if (size == 0 || !isatty(STDOUT_FILENO))
+        return output_write(&(struct output){0}, data, size);
+    for (size_t i = 0; i < size; i++) {
+        if (bytes[i] != '\n' && bytes[i] != '\t')
+            continue;
+        text_add_escaped(&text, bytes + start, i - start, TEXT_ESCAPE_SCRIPT);
+        text_add_bytes(&text, bytes + i, 1);
+        start = i + 1;
+    }
+    text_add_escaped(&text, bytes + start, size - start, TEXT_ESCAPE_SCRIPT);
+    if (bytes[size - 1] != '\n')
+        text_add(&text, "\n");
+    return keyed_print(&text);
+}

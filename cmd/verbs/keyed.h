@@ -1,0 +1,37 @@
+/*
+ * What the verbs for values share.
+ */
+#ifndef CMD_KEYED_H
+#define CMD_KEYED_H
+
+#include "cmd/command.h"
+#include "cmd/json.h"
+#include "cmd/verbs/ask.h"
+
+/* The option --timeout, and its reader. */
+#define KEYED_TIMEOUT_OPTION(what)                                                                 \
+    {                                                                                              \
+        .name = "timeout", .id = 'T', .value = "TIME",                                             \
+        .text = "how long to wait while " what " (default 10s)"                                    \
+    }
+void keyed_read_timeout(struct command_line *line, struct ask *question);
+
+/* Check a key, or the start of one. If it is not valid, they set line->ended and return false. */
+bool keyed_check(struct command_line *line, const char *key);
+bool keyed_check_prefix(struct command_line *line, const char *prefix);
+
+/* Asks for the values of key; question has what else the request needs. ret_answer gets them as
+ * JSON. Clear both results in any case. */
+enum exit_code keyed_get(struct ask question, const char *directory, const char *key,
+                         struct text *ret_answer, struct json_values *ret_values);
+
+/* Says that key has no value. Returns EXIT_NO. */
+enum exit_code keyed_complain_of_none(const char *key);
+
+/* Prints text, and clears it. */
+enum exit_code keyed_print(struct text *text);
+
+/* Prints a value byte for byte; on a terminal, as escaped lines. */
+enum exit_code keyed_print_value(const void *data, size_t size);
+
+#endif

@@ -1,0 +1,211 @@
+#include "cmd/command.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/merge_tool.h"
+#include "cmd/verbs/keyed.h"
+
+struct resolving {
+    struct command_line line;
+    struct ask question;
+    struct merge_tool tool;
+    bool with_base;
+};
+
+static const char *users_editor(void)
+{
+    const char *editor = getenv("VISUAL");
+
+    if (!editor || !*editor)
+        editor = getenv("EDITOR");
+    return editor && *editor ? editor : "vi";
+}
+
+/* Whether the first word of command is this program. */
+static bool runs(const char *command, const char *program)
+{
+    const char *slash = memrchr(command, '/', strcspn(command, " "));
+    const char *name = slash ? slash + 1 : command;
+    size_t size = strcspn(name, " ");
+
+    return strlen(program) == size && memcmp(program, name, size) == 0;
+}
+
+/* Without the terminal an editor would seem to hang, and its screen would become the value. */
+static bool is_editor(const char *command)
+{
+    static const char *const names[] = {
+        "ed",   "editor",          "emacs", "emacsclient", "hx",     "joe",
+        "kak",  "mcedit",          "mg",    "micro",       "nano",   "nvim",
+        "pico", "sensible-editor", "vi",    "vim",         "vimdiff"};
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+        if (runs(command, names[i]))
+            return true;
+    return strcmp(command, users_editor()) == 0;
+}
+
+/* Merges one value after the other into the newest, each time with the ancestor between them. */
+static enum exit_code merge_three_way(const struct merge_tool *tool,
+                                      const struct json_values *values, struct text *ret_merged)
+{
+    static char base_name[] = "base";
+    static char merged_name[] = "merged";
+    struct json_value three[3] = {values->items[0], values->base};
+    enum exit_code code = EXIT_OK;
+
+    three[1].dot = base_name;
+    for (size_t i = 1; i < values->count && code == EXIT_OK; i++) {
+        struct text next = {0};
+
+        three[2] = values->items[i];
+        code = merge_tool_run(tool, three, 3, &next);
+        text_clear(ret_merged);
+        *ret_merged = next;
+        three[0] = (struct json_value){
+            .dot = merged_name, .data = (uint8_t *)next.data, .size = next.size};
+    }
+    return code;
+}
+
+static enum exit_code write_merged(const struct resolving *resolving, const char *context,
+                                   const struct text *merged)
+{
+    enum exit_code code =
+        ask(&(struct ask){.method = "PUT",
+                          .path = "/v1/value",
+                          .arguments = {{"key", resolving->tool.key}},
+                          .body = merged->data,
+                          .size = merged->size,
+                          .context = context,
+                          .retry_ms = resolving->question.retry_ms,
+                          .plain = !resolving->line.json,
+                          .writes = true,
+                          .unsure = "the key may or may not be changed: look with `gossip get`"},
+            resolving->line.directory);
+
+    if (code != EXIT_OK && resolving->tool.is_editor && !resolving->line.json) {
+        complain("resolve: so that your work is not lost, this is what you saved:");
+        keyed_print_value(merged->data, merged->size);
+    }
+    return code;
+}
+
+static enum exit_code resolve(const struct resolving *resolving, const struct json_values *values)
+{
+    struct text text = {0};
+    enum exit_code code;
+
+    if (values->count == 0)
+        return keyed_complain_of_none(resolving->tool.key);
+    if (values->count == 1) {
+        text_print(&text,
+                   resolving->line.json ? "{\"dot\":\"%s\",\"unchanged\":true}\n"
+                                        : "%s is the only value; nothing to resolve\n",
+                   values->items[0].dot);
+        return keyed_print(&text);
+    }
+    if (resolving->with_base)
+        code = merge_three_way(&resolving->tool, values, &text);
+    else
+        code = merge_tool_run(&resolving->tool, values->items, values->count, &text);
+    if (code == EXIT_OK)
+        code = write_merged(resolving, values->context, &text);
+    text_clear(&text);
+    return code;
+}
+
+static bool read_options(struct resolving *resolving)
+{
+    struct command_line *line = &resolving->line;
+    struct merge_tool *tool = &resolving->tool;
+    int option;
+
+    while (!line->ended && (option = command_line_next(line)) != -1) {
+        if (option == 'W')
+            tool->command = optarg + strspn(optarg, " \t\n;");
+        else if (option == 'E')
+            tool->is_editor = true;
+        else if (option == 'B')
+            resolving->with_base = true;
+        else
+            keyed_read_timeout(line, &resolving->question);
+    }
+    if (!command_line_check(line, 1, 1) || !keyed_check(line, line->argv[optind]))
+        return false;
+    tool->key = line->argv[optind];
+    if (!tool->command && tool->is_editor)
+        tool->command = users_editor();
+    if (!tool->command || !*tool->command) {
+        command_line_refuse(line, "say how to merge: --with COMMAND, or --edit");
+        return false;
+    }
+    tool->is_editor = tool->is_editor || is_editor(tool->command);
+    /* Of three values, diff3 would take the second for the ancestor, and undo its changes. */
+    resolving->with_base = resolving->with_base || runs(tool->command, "diff3");
+    if (strcmp(tool->command, "diff3") == 0)
+        tool->command = "diff3 -m -E"; /* Alone it prints a report, which would become the value. */
+    return true;
+}
+
+static enum exit_code run_resolve(const struct command *command, int argc, char **argv)
+{
+    struct resolving resolving = {.question = {.retry_ms = ASK_RETRY_MS}};
+    struct json_values values = {0};
+    struct text answer = {0};
+    enum exit_code code;
+
+    command_line_start(&resolving.line, command, argc, argv);
+    if (!read_options(&resolving))
+        return resolving.line.code;
+    ask_add(&resolving.question, "base", resolving.with_base ? "1" : NULL);
+    code = keyed_get(resolving.question, resolving.line.directory, resolving.tool.key, &answer,
+                     &values);
+    text_clear(&answer);
+    if (code == EXIT_OK)
+        code = resolve(&resolving, &values);
+    json_values_clear(&values);
+    return code;
+}
+
+static const struct command_option resolve_options[] = {
+    {.name = "with",
+     .id = 'W',
+     .value = "COMMAND",
+     .offers = OFFER_FILE,
+     .text = "a shell command; the files are added as arguments, and GOSSIP_KEY is the key"},
+    {.name = "edit",
+     .id = 'E',
+     .text = "COMMAND is an editor (default: VISUAL, EDITOR or vi): it keeps the terminal, and you "
+             "save the first file; implied for well-known editors"},
+    {.name = "base",
+     .id = 'B',
+     .text = "merge two values at a time, with their common ancestor as a file between them; "
+             "implied for diff3"},
+    KEYED_TIMEOUT_OPTION("the node indexes its keys"),
+    {.name = NULL},
+};
+
+const struct command command_resolve = {
+    .name = "resolve",
+    .group = GROUP_VALUES,
+    .offers = OFFER_KEY,
+    .summary = "merge the values of a key into one",
+    .usage = "[--dir D] [OPTION]... KEY (--with COMMAND | --edit)",
+    .text =
+        "Runs COMMAND with a file for each value of KEY, the newest first. COMMAND prints the\n"
+        "merged value, or saves it in the first file. resolve writes that value in place of the\n"
+        "others, and prints the event's name. Needs a running node.\n",
+    .notes = "If COMMAND fails or gives no value, nothing is written (exit code 1). A value that\n"
+             "somebody writes meanwhile stays. If KEY has only one value, COMMAND is not run.\n"
+             "\n"
+             "The files are in a private directory in TMPDIR, and are removed afterwards.\n",
+    .json = "{\"dot\":\"n1:3\"}; with \"unchanged\":true if there was only one value",
+    .options = resolve_options,
+    .examples = "  gossip resolve --dir n1 cart/ann --with 'sort -u'\n"
+                "  gossip resolve --dir n1 notes --with diff3\n"
+                "  gossip resolve --dir n1 notes --with vimdiff\n"
+                "  gossip resolve --dir n1 notes --edit\n",
+    .run = run_resolve,
+};
