@@ -30,6 +30,7 @@ static const struct {
     [INVARIANT_BYTES] = {"I7", "bytes"},
     [INVARIANT_BOUNDS] = {"I8", "bounds"},
     [INVARIANT_ORDER] = {"I9", "order"},
+    [INVARIANT_VALUES] = {"I10", "values"},
 };
 
 const char *invariant_name(enum invariant invariant)

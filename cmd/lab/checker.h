@@ -11,7 +11,7 @@
 #define GOSSIP_LAB_CHECKER_H
 
 #include "cmd/lab/history.h"
-#include "gossip/gossip.h"
+#include "gossip/values.h"
 #include "gossip/base/splitmix.h"
 
 enum invariant {
@@ -27,6 +27,8 @@ enum invariant {
     INVARIANT_BYTES,     /* I7 Every event is stored and sent as its author wrote it. */
     INVARIANT_BOUNDS,    /* I8 No node crashes or spins, and everything has a limit. */
     INVARIANT_ORDER,     /* I9 What nodes accept does not depend on the order of arrival. */
+    INVARIANT_VALUES, /* I10 Nodes show the puts that nothing replaces, and a put replaces what its
+                         writer was shown. */
     INVARIANTS,
 };
 
@@ -69,6 +71,19 @@ struct checker_stats {
     uint64_t unknown;   /* Of restarts, those after a save whose outcome was unknown, */
     uint64_t returned;  /* and of these, those after which the store held that save. */
     uint64_t relations;
+    uint64_t puts; /* Without copies, as the next four. */
+    uint64_t deletes;
+    uint64_t with_context;
+    uint64_t with_seen;
+    uint64_t with_beside;
+    uint64_t reissued_puts;
+    uint64_t reissued_deletes;
+    uint64_t keys_lost; /* Copies without the key of their original, which had too many siblings. */
+    uint64_t keys_read;
+    uint64_t conflicts_read;
+    uint64_t refused_early;    /* Publications that ended with NOT_FOUND, */
+    uint64_t refused_stale;    /* STALE, */
+    uint64_t refused_indexing; /* and INDEXING. */
 };
 
 struct checker;
@@ -134,6 +149,17 @@ void checker_ended(struct checker *checker, unsigned node);
 /* Call this before each save: what the node's wall clock shows. */
 void checker_set_wall(struct checker *checker, unsigned node, uint64_t wall_ms);
 
+/* A publication, and the dot that its node gives it. */
+struct checker_request {
+    struct gossip_dot dot;
+    const struct gossip_publication *publication;
+};
+
+/* Call this before a save that has publications with a key or a cursor. requests is lent until the
+ * next call. */
+void checker_set_requests(struct checker *checker, const struct checker_request *requests,
+                          size_t count);
+
 /* A save has returned result. is_durable: all of it would survive a crash now. */
 void checker_saved(struct checker *checker, unsigned node, const struct gossip_record *records,
                    size_t count, int result, bool is_durable);
@@ -146,10 +172,26 @@ void checker_sent(struct checker *checker, unsigned from, unsigned to,
  * the program has got everything. */
 void checker_stepped(struct checker *checker, unsigned node, struct gossip *gossip);
 
-/* The result of a publication, and what was to be published. */
+/* The result of a publication, and what was to be published. payload is NULL for a delete. */
 void checker_result(struct checker *checker, unsigned node, const struct gossip_result *result,
                     const void *payload, size_t size);
 void checker_notice(struct checker *checker, unsigned node, const struct gossip_notice *notice);
+
+/* Whether node holds all events that the cursor and the context of a publication name. */
+bool checker_holds_seen(struct checker *checker, unsigned node,
+                        const struct gossip_publication *publication);
+
+/* A publication has ended with an error. held_seen: checker_holds_seen() when it was asked for. */
+void checker_refused(struct checker *checker, unsigned node,
+                     const struct gossip_publication *publication, int error, bool held_seen);
+
+/* Reads values, which node has just opened for query, to their end, and compares them and their
+ * contexts with the record. Returns the node's error, if any. */
+int checker_read_values(struct checker *checker, unsigned node, const struct gossip_query *query,
+                        struct gossip_values *values);
+
+/* Checks that a cursor covers exactly the events that the node's program has got. */
+void checker_read_cursor(struct checker *checker, unsigned node, const char *cursor);
 
 /* checker_cursor(): the program gets the deliveries after this number. checker_popped(): it has got
  * this event. */

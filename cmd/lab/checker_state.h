@@ -1,7 +1,7 @@
 /*
  * The state of a checker, for the files that implement it: checker.c (saves), checker_written.c
- * (who may write what), checker_start.c (what a start finds), shown.c (what programs see) and
- * overheard.c (datagrams).
+ * (who may write what), checker_seen.c (what a writer had seen), checker_values.c (values),
+ * checker_start.c (what a start finds), shown.c (what programs see) and overheard.c (datagrams).
  */
 #ifndef GOSSIP_LAB_CHECKER_STATE_H
 #define GOSSIP_LAB_CHECKER_STATE_H
@@ -10,6 +10,7 @@
 #include "gossip/format/datagram.h"
 #include "gossip/state/digest.h"
 #include "gossip/format/eviction.h"
+#include "gossip/format/token.h"
 
 enum { DOT_TEXT = 64 };
 
@@ -108,6 +109,8 @@ struct checker {
     size_t eviction_count;
     size_t eviction_capacity;
     bool has_liar; /* There is a rogue. It may show a hash of an event that nobody wrote. */
+    const struct checker_request *requests; /* Of the save that is being checked. */
+    size_t request_count;
     struct violation violation;
     struct checker_stats stats;
     struct wire_arena arena;
@@ -165,5 +168,35 @@ uint32_t checker_create_event(struct checker *checker, unsigned number, uint32_t
 
 /* The node has delivered an event with this stamp, and its clock follows. */
 void checker_follow_stamp(struct node_record *node, uint64_t stamp);
+
+/* Check an event that node has just written and not yet delivered: one that is no copy, with the
+ * node's dot for it, and a copy. */
+void checker_check_request(struct checker *checker, unsigned number, uint32_t written,
+                           struct gossip_dot dot);
+void checker_check_copy(struct checker *checker, unsigned number, const struct history_event *copy);
+
+/* Reads a token, which the caller clears. NULL gives an empty one. */
+struct token checker_token(struct checker *checker, unsigned number, enum token_kind kind,
+                           const char *text);
+bool checker_token_names(const struct checker *checker, const struct token *token,
+                         const struct history_event *event);
+
+/* Valid until the history grows. The caller frees events. */
+struct event_list {
+    const struct history_event **events;
+    size_t count;
+    size_t capacity;
+};
+
+/* The puts and deletes of key that count at node. */
+struct event_list checker_writes_of(const struct checker *checker, unsigned number,
+                                    const char *key);
+
+/* Whether none of these writes replaces the one at place. */
+bool checker_is_sibling(const struct event_list *writes, size_t place);
+
+/* Reports a violation of I10 that two events show. */
+void checker_report_pair(struct checker *checker, unsigned number, const char *what,
+                         const struct history_event *first, const struct history_event *second);
 
 #endif

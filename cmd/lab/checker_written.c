@@ -171,6 +171,11 @@ uint32_t checker_create_event(struct checker *checker, unsigned number, uint32_t
                        history->events[event].hlc, history->events[before].hlc);
     check_stamp(checker, number, event);
     check_opening(checker, number, event);
+    if (history->events[event].supersedes != NULL)
+        checker_check_copy(checker, number, &history->events[event]);
+    else
+        checker_check_request(checker, number, event,
+                              (struct gossip_dot){record->author, record->seq});
     other = history_check(history, event, &checker->lots);
     if (other != HISTORY_NONE)
         checker_report(checker, INVARIANT_CAUSAL,

@@ -114,6 +114,19 @@ bool counts_cover(const struct counts *a, const struct counts *b)
     return true;
 }
 
+void counts_merge(struct counts *counts, const struct counts *other)
+{
+    for (uint32_t i = 0; i < other->capacity; i++) {
+        if (other->items[i] > counts_get(counts, i))
+            counts_set(counts, i, other->items[i]);
+    }
+}
+
+bool counts_include(const struct counts *counts, const struct history_event *event)
+{
+    return counts_get(counts, event->author) >= event->seq;
+}
+
 void counts_clear(struct counts *counts)
 {
     free(counts->items);
@@ -125,6 +138,11 @@ static void clear_event(struct history_event *event)
     free(event->body);
     event->body = NULL;
     event->supersedes = NULL;
+    event->payload = NULL;
+    free(event->key);
+    event->key = NULL;
+    free(event->beside);
+    event->beside = NULL;
     if (event->owns_mentions)
         free(event->mentions);
     event->mentions = NULL;
@@ -252,10 +270,7 @@ static void follow(const struct history *history, struct history_event *event)
     event->mention_count = before->mention_count;
     /* What its node had delivered then it has delivered still, though some of it may have stopped
      * to count since. */
-    for (uint32_t i = 0; i < before->truth.capacity; i++) {
-        if (before->truth.items[i] > counts_get(&event->truth, i))
-            counts_set(&event->truth, i, before->truth.items[i]);
-    }
+    counts_merge(&event->truth, &before->truth);
 }
 
 static void add_content(struct history *history, uint32_t event)
@@ -273,6 +288,46 @@ static void add_content(struct history *history, uint32_t event)
     history->events[author->events[seq - 1]].other = event;
     if (author->fork == 0 || seq < author->fork)
         author->fork = seq;
+}
+
+static void read_fields(const struct frame *frame, struct history_event *event)
+{
+    struct beside beside;
+    const uint8_t *key;
+    size_t size;
+
+    supersedes_find(frame, &event->supersedes);
+    payload_find(frame, &event->payload, &event->payload_size);
+    if (!key_field_find(frame, &key, &size))
+        return;
+    event->key = memcpy(room_new(size + 1), key, size);
+    beside_field_find(frame, &beside);
+    event->beside_count = beside.count;
+    size = beside.count * BESIDE_HASH_SIZE;
+    event->beside = memcpy(room_new(size + 1), beside.hashes, size);
+}
+
+bool history_has_key(const struct history_event *event, const char *key)
+{
+    return event->key == NULL || key == NULL ? event->key == key : strcmp(event->key, key) == 0;
+}
+
+bool history_has_payload(const struct history_event *event, const void *payload, size_t size)
+{
+    if (event->payload == NULL || payload == NULL)
+        return event->payload == payload;
+    return event->payload_size == size && memcmp(event->payload, payload, size) == 0;
+}
+
+bool history_replaces(const struct history_event *event, const struct history_event *other)
+{
+    if (!counts_include(&event->truth, other))
+        return false;
+    for (size_t i = 0; i < event->beside_count; i++) {
+        if (memcmp(event->beside + i * BESIDE_HASH_SIZE, other->hash, BESIDE_HASH_SIZE) == 0)
+            return false;
+    }
+    return true;
 }
 
 uint32_t history_add(struct history *history, uint32_t number, uint32_t before, unsigned node,
@@ -311,7 +366,7 @@ uint32_t history_add(struct history *history, uint32_t number, uint32_t before, 
     memcpy(event.body, record->body, record->body_size);
     memcpy(event.hash, record->hash, sizeof(event.hash));
     if (frame_read(event.body, event.size, &frame))
-        supersedes_find(&frame, &event.supersedes);
+        read_fields(&frame, &event);
     if (history->event_count < HISTORY_EXACT)
         event_set_copy(&event.past, past);
 

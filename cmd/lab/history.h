@@ -2,7 +2,8 @@
  * What has happened in a world, as the world itself saw it: every author, every event with its
  * bytes, and which events its author had delivered when it was written. It is the truth that clocks
  * are judged by, so it is never made of clocks: an event's past is the set of what its node had
- * saved as delivered before it, as a bit set.
+ * saved as delivered before it, as a bit set. If its writer gave a cursor, checker_seen.c narrows
+ * it to what the writer had seen.
  *
  * A dot may have several contents: a node whose disk was set back, and which could not know, has
  * written another. Each of them is an event of its own, and knows which event it came after; so an
@@ -51,7 +52,8 @@ uint64_t counts_get(const struct counts *counts, uint32_t author);
 void counts_set(struct counts *counts, uint32_t author, uint64_t count);
 void counts_copy(struct counts *counts, const struct counts *other);
 bool counts_equal(const struct counts *a, const struct counts *b);
-bool counts_cover(const struct counts *a, const struct counts *b); /* a >= b, each. */
+bool counts_cover(const struct counts *a, const struct counts *b);    /* a >= b, each. */
+void counts_merge(struct counts *counts, const struct counts *other); /* The greater, each. */
 void counts_clear(struct counts *counts);
 
 struct history_author {
@@ -83,10 +85,15 @@ struct history_event {
     uint8_t *body;
     size_t size;
     const uint8_t *supersedes; /* In body: the hash of what it issues again; NULL as a rule. */
-    struct event_set past;     /* Empty from HISTORY_EXACT on. */
-    struct counts truth;       /* The same, by author. */
-    struct counts claimed;     /* What its bytes and those of the chain before it say. */
-    uint32_t *mentions;        /* Authors in the order in which its chain has named them. */
+    const uint8_t *payload;    /* In body; NULL: it has none. */
+    size_t payload_size;
+    char *key;       /* NULL: it is no put or delete. */
+    uint8_t *beside; /* The starts of the hashes of the events that it spares. */
+    size_t beside_count;
+    struct event_set past; /* Empty from HISTORY_EXACT on. */
+    struct counts truth;   /* The same, by author. */
+    struct counts claimed; /* What its bytes and those of the chain before it say. */
+    uint32_t *mentions;    /* Authors in the order in which its chain has named them. */
     size_t mention_count;
     bool owns_mentions; /* Else they are those of the event before it. */
     bool is_shown;      /* Somebody outside its node has seen it: it can never be another. */
@@ -103,6 +110,16 @@ struct history {
     uint64_t pairs;       /* Checked. */
     uint64_t pairs_exact; /* Of those, against bit sets. */
 };
+
+/* Whether counts reach the dot of event. */
+bool counts_include(const struct counts *counts, const struct history_event *event);
+
+/* Whether event has this key or this payload; with NULL, whether it has none. */
+bool history_has_key(const struct history_event *event, const char *key);
+bool history_has_payload(const struct history_event *event, const void *payload, size_t size);
+
+/* Whether event replaces other, if both count and have the same key. */
+bool history_replaces(const struct history_event *event, const struct history_event *other);
 
 void history_clear(struct history *history);
 

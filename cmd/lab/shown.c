@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "cmd/lab/checker_state.h"
-#include "gossip/format/frame.h"
 #include "gossip/clocks/hlc.h"
 
 enum { RELATIONS_AT_ONCE = 4 };
@@ -145,24 +144,13 @@ void checker_stepped(struct checker *checker, unsigned number, struct gossip *go
     check_all_told(checker, number);
 }
 
-/* Whether the body of event carries this payload. */
-static bool carries(const struct history_event *event, const void *payload, size_t size)
-{
-    const uint8_t *found;
-    size_t found_size;
-    struct frame frame;
-
-    return frame_read(event->body, event->size, &frame) &&
-           payload_find(&frame, &found, &found_size) && found_size == size &&
-           (size == 0 || memcmp(found, payload, size) == 0);
-}
-
 /* Whether an event is shown with what its author put into it. */
 static bool is_as_written(const struct history_event *event, const struct gossip_event *shown)
 {
     return shown->kind == event->kind && shown->hlc == event->hlc &&
            shown->time_ms == event->wall_ms &&
-           (event->kind != GOSSIP_EVENT_APPLICATION || carries(event, shown->data, shown->size));
+           (event->kind != GOSSIP_EVENT_APPLICATION ||
+            history_has_payload(event, shown->data, shown->size));
 }
 
 void checker_result(struct checker *checker, unsigned number, const struct gossip_result *result,
@@ -189,7 +177,7 @@ void checker_result(struct checker *checker, unsigned number, const struct gossi
                        "n%u returns %s as written, and its disk would forget it", number + 1, dot);
         return;
     }
-    if (author == node->own) {
+    if (author == node->own && !result->repeated) {
         uint64_t next = next_answered(checker, node, result->dot.seq);
 
         if (result->dot.seq != next) {
@@ -203,7 +191,7 @@ void checker_result(struct checker *checker, unsigned number, const struct gossi
     }
     event = checker_held_event(node, author, result->dot.seq);
     checker->history.events[event].is_shown = true;
-    if (!carries(&checker->history.events[event], payload, size))
+    if (!history_has_payload(&checker->history.events[event], payload, size))
         checker_report(checker, INVARIANT_BYTES,
                        "n%u was asked to publish %zu bytes and returns an event with others\n  %s",
                        number + 1, size, checker_event_text(checker, event, text));

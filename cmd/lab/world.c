@@ -131,6 +131,7 @@ struct world_node *world_add_node(struct world *world, struct gossip_identity *i
     if (node->is_observer)
         node->watched.base.ops = &world_watched_observer_ops;
     node->watched.node = node;
+    node->table = (struct watched_table){{&world_watched_table_ops}, node};
     node->lots = splitmix_split(&world->lots);
     node->clock.since_ms = world->now_ms;
     node->clock.passed_ms = world->now_ms; /* So the wall clock of a late node is right too. */
@@ -325,6 +326,19 @@ void world_go_wrong(struct world *world, const struct world_wrongs *wrongs)
 
 /* ---- Running. ---- */
 
+void world_drop_asked(struct world_node *node)
+{
+    struct publication_asked *asked = node->asked_first;
+
+    node->asked_first = asked->next;
+    if (node->asked_first == NULL)
+        node->asked_last = NULL;
+    free(asked->key);
+    free(asked->seen);
+    free(asked->context);
+    free(asked);
+}
+
 static void take_results(struct world_node *node)
 {
     struct world *world = node->world;
@@ -339,13 +353,14 @@ static void take_results(struct world_node *node)
             world->stats.published++;
         else
             world->stats.refused++;
-        if (world_checker_of(node) != NULL)
-            checker_result(world->checker, node->number, &result, asked->payload, asked->size);
+        if (world_checker_of(node) != NULL && result.error == GOSSIP_OK)
+            checker_result(world->checker, node->number, &result, asked->publication.data,
+                           asked->publication.data_size);
+        else if (world_checker_of(node) != NULL)
+            checker_refused(world->checker, node->number, &asked->publication, result.error,
+                            asked->held_seen);
         node->last_result = result;
-        node->asked_first = asked->next;
-        if (node->asked_first == NULL)
-            node->asked_last = NULL;
-        free(asked);
+        world_drop_asked(node);
     }
 }
 
@@ -533,20 +548,46 @@ void world_run(struct world *world, uint64_t ms)
     world_run_until(world, NULL, ms);
 }
 
+static struct publication_asked *copy_publication(const struct gossip_publication *given)
+{
+    struct publication_asked *asked = room_new(sizeof(*asked) + given->data_size);
+
+    asked->key = world_copy_text(given->key);
+    asked->seen = world_copy_text(given->seen);
+    asked->context = world_copy_text(given->context);
+    if (given->data_size > 0)
+        memcpy(asked->payload, given->data, given->data_size);
+    asked->publication = (struct gossip_publication){.data = given->deletes ? NULL : asked->payload,
+                                                     .data_size = given->data_size,
+                                                     .seen = asked->seen,
+                                                     .key = asked->key,
+                                                     .deletes = given->deletes,
+                                                     .context = asked->context};
+    return asked;
+}
+
 bool world_publish(struct world *world, unsigned number, const void *payload, size_t size)
+{
+    const struct gossip_publication publication = {
+        .size = sizeof(publication), .data = payload, .data_size = size};
+
+    return world_publish_with(world, number, &publication);
+}
+
+bool world_publish_with(struct world *world, unsigned number,
+                        const struct gossip_publication *publication)
 {
     struct world_node *node = &world->nodes[number];
     struct publication_asked *asked;
     uint64_t ticket;
 
     if (node->state == WORLD_DOWN || world_stands_still(world) ||
-        gossip_publish(node->gossip, payload, size, &ticket) < 0)
+        gossip_publish_with(node->gossip, publication, &ticket) < 0)
         return false;
-    asked = room_new(sizeof(*asked) + size);
+    asked = copy_publication(publication);
     asked->ticket = ticket;
-    asked->size = size;
-    if (size > 0)
-        memcpy(asked->payload, payload, size);
+    asked->held_seen =
+        world_checker_of(node) != NULL && checker_holds_seen(world->checker, number, publication);
     if (node->asked_last == NULL)
         node->asked_first = asked;
     else
@@ -566,13 +607,19 @@ size_t world_asked(const struct world *world, unsigned node)
     return count;
 }
 
-uint64_t world_tell(struct world *world, unsigned number, const char *text)
+struct gossip_result world_last_result(const struct world *world, unsigned node)
+{
+    return world->nodes[node].last_result;
+}
+
+int world_tell_with(struct world *world, unsigned number,
+                    const struct gossip_publication *publication)
 {
     struct world_node *node = &world->nodes[number];
 
-    node->last_result = (struct gossip_result){.error = GOSSIP_ERR_NOT_FOUND};
-    if (node->state != WORLD_UP || !world_publish(world, number, text, strlen(text)))
-        return 0;
+    node->last_result = (struct gossip_result){.error = GOSSIP_ERR_STOPPED};
+    if (node->state != WORLD_UP || !world_publish_with(world, number, publication))
+        return GOSSIP_ERR_STOPPED;
     /* A node that has just started first asks its peers what they know of it, and that takes time.
      */
     while (node->asked_first != NULL && !world_stands_still(world) && node->state == WORLD_UP) {
@@ -584,7 +631,17 @@ uint64_t world_tell(struct world *world, unsigned number, const char *text)
         else
             world_run(world, 1);
     }
-    return node->last_result.error == GOSSIP_OK ? node->last_result.dot.seq : 0;
+    return node->last_result.error;
+}
+
+uint64_t world_tell(struct world *world, unsigned number, const char *text)
+{
+    const struct gossip_publication publication = {
+        .size = sizeof(publication), .data = text, .data_size = strlen(text)};
+
+    if (world_tell_with(world, number, &publication) < 0)
+        return 0;
+    return world->nodes[number].last_result.dot.seq;
 }
 
 /* ---- Agreement. ---- */

@@ -47,7 +47,8 @@ struct world_options {
     uint64_t examine_every; /* Steps between two examinations of all stores; 0: 1000. */
     bool goes_on; /* The run goes on after a violation; from then on the checker judges nothing. */
     uint64_t budgets[GOSSIP_BUDGETS_ROOM]; /* As in gossip_options. */
-    bool has_rogue;                        /* There is a rogue member (rogue.h) beside the nodes. */
+    uint32_t index_every; /* Nodes save their index of keys after so many events; 0: as shipped. */
+    bool has_rogue;       /* There is a rogue member (rogue.h) beside the nodes. */
 };
 
 /* What the rogue can do wrong. */
@@ -107,6 +108,8 @@ struct world_stats {
     uint64_t wrongs[WRONGS]; /* How often the rogue did each. */
     uint64_t refused;        /* Publications that ended with an error. */
     uint64_t published;
+    uint64_t table_saves;
+    uint64_t table_saves_failed;
 };
 
 struct world;
@@ -171,12 +174,37 @@ bool world_in_step(struct world *world);
  */
 bool world_publish(struct world *world, unsigned node, const void *payload, size_t size);
 
+/* The same for a put, a delete, or an event with a cursor. Everything is copied. */
+bool world_publish_with(struct world *world, unsigned node,
+                        const struct gossip_publication *publication);
+
+/* The result that node has returned last. */
+struct gossip_result world_last_result(const struct world *world, unsigned node);
+
 /* How many publications of node have no result yet. */
 size_t world_asked(const struct world *world, unsigned node);
 
 /* Publishes text and waits for the result. Time passes only if node has just started and still asks
  * its peers. Returns the seq; 0 if node is not up or has refused the event. */
 uint64_t world_tell(struct world *world, unsigned node, const char *text);
+
+/* The same for any publication. Returns the error of its result; STOPPED if there is no result. */
+int world_tell_with(struct world *world, unsigned node,
+                    const struct gossip_publication *publication);
+
+/* Reads values at node, for the checker to compare. With GOSSIP_MATCH_KEY, *ret_context is the
+ * key's context, the caller's to free; NULL is allowed. False if node is not up or cannot answer
+ * yet. If its store fails, its process ends. */
+bool world_read(struct world *world, unsigned node, const struct gossip_query *query,
+                char **ret_context);
+
+/* Read the context of a key, and the cursor of the node's program. The caller frees them. NULL
+ * where world_read() returns false. */
+char *world_context(struct world *world, unsigned node, const char *key);
+char *world_cursor(struct world *world, unsigned node);
+
+/* Reads all keys at every node that is up. Time passes if a node still lists its keys. */
+void world_read_all(struct world *world);
 
 /* Ends the process at once. damage says what happens to writes that are not synced: NONE if only
  * the process dies, the others if the machine loses power. */

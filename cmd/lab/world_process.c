@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "gossip/format/datagram.h"
+#include "gossip/library/service.h"
 #include "store/sqlite.h"
 
 static const char FILE_STORE_NAME[] = "clock.json";
@@ -25,13 +26,8 @@ void world_end_process(struct world_node *node)
         node->store->ops->close(node->store);
         node->store = NULL;
     }
-    while (node->asked_first != NULL) {
-        struct publication_asked *asked = node->asked_first;
-
-        node->asked_first = asked->next;
-        free(asked);
-    }
-    node->asked_last = NULL;
+    while (node->asked_first != NULL)
+        world_drop_asked(node);
     node->state = WORLD_DOWN;
     node->busy_until_ms = 0;
     world_set_wake(world, node, UINT64_MAX);
@@ -251,6 +247,7 @@ void world_start(struct world *world, unsigned number)
     struct gossip_options options = {
         .size = sizeof(options),
         .store = &node->watched.base,
+        .table = node->is_observer ? NULL : &node->table.base,
         .time = &node->time,
         .identity = node->identity,
         .crypto = world->crypto,
@@ -323,12 +320,12 @@ void world_start(struct world *world, unsigned number)
         joins[options.join_count++] = world->nodes[member].address;
     if (world_stands_still(world))
         return;
-    error = gossip_create(&options, &node->gossip);
+    error = service_create(&options, world->options.index_every, &node->gossip);
     if (error == GOSSIP_ERR_SET_BACK) { /* Then a program starts anew: docs/library.md. */
         node->cursor = options.after = 0;
         if (world_checker_of(node) != NULL)
             checker_cursor(world->checker, number, 0);
-        error = gossip_create(&options, &node->gossip);
+        error = service_create(&options, world->options.index_every, &node->gossip);
     }
     if (error < 0) {
         node->gossip = NULL;

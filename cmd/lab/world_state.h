@@ -2,7 +2,7 @@
  * The state of a world, for the files that implement it: world.c (creating, running, agreement),
  * world_age.c (counts that do not begin at 1), world_clock.c, world_process.c (starts and ends),
  * world_faults.c (disks, addresses and links), world_evictions.c, world_flips.c (flipped bits, and
- * the repair) and world_watch.c (what nodes save and send).
+ * the repair), world_values.c (reads) and world_watch.c (what nodes save and send).
  */
 #ifndef GOSSIP_LAB_WORLD_STATE_H
 #define GOSSIP_LAB_WORLD_STATE_H
@@ -35,7 +35,11 @@ struct world_clock {
 struct publication_asked {
     struct publication_asked *next;
     uint64_t ticket;
-    size_t size;
+    struct gossip_publication publication; /* Without its once key. Points to the members below. */
+    char *key;
+    char *seen;
+    char *context;
+    bool held_seen; /* As checker_refused() needs it. */
     uint8_t payload[];
 };
 
@@ -45,9 +49,16 @@ struct watched_store {
     struct world_node *node;
 };
 
+/* The same for its table. */
+struct watched_table {
+    struct gossip_table base;
+    struct world_node *node;
+};
+
 struct world_node {
     struct gossip_time time;
     struct watched_store watched;
+    struct watched_table table;
     struct world *world;
     unsigned number;
     enum world_state state;
@@ -135,6 +146,9 @@ void world_set_wake(struct world *world, struct world_node *node, uint64_t wake_
 /* Something has arrived for node: it runs as soon as its disk allows. */
 void world_wake(struct world *world, struct world_node *node);
 
+/* Removes the first publication that node was asked for. */
+void world_drop_asked(struct world_node *node);
+
 /* The checker, if it watches node; else NULL. It checks events, and observers keep none. */
 struct checker *world_checker_of(const struct world_node *node);
 
@@ -153,10 +167,14 @@ extern const struct gossip_time_ops world_time_ops;
 uint64_t world_passed(const struct world_node *node);
 uint64_t world_time_of(const struct world_node *node, uint64_t ms);
 
+/* world_values.c: a copy of text, the caller's to free; NULL for NULL. */
+char *world_copy_text(const char *text);
+
 /* world_watch.c */
 extern const struct gossip_store_ops world_watched_ops;      /* Over the memory store, */
 extern const struct gossip_store_ops world_watched_disk_ops; /* over SQLite on a disk, */
 extern const struct gossip_store_ops world_watched_observer_ops;
+extern const struct gossip_table_ops world_watched_table_ops;
 bool world_overhear(void *context, unsigned from, unsigned to,
                     const struct gossip_datagram *datagram);
 

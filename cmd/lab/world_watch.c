@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/lab/allocate.h"
 #include "gossip/format/datagram.h"
+#include "gossip/library/service.h"
 
 static const char LOG_NAME[] = "node.db-wal";
 
@@ -136,6 +138,30 @@ static bool would_outlive_a_crash(const struct world_node *node,
     return is_held;
 }
 
+/* Finds the publications with a key or a cursor in the batch that node saves. Their results come
+ * too late for the checker, or never, so this looks into the batch. The caller frees them. */
+static struct checker_request *find_requests(const struct world_node *node, size_t *ret_count)
+{
+    const struct publication_asked *asked = node->asked_first;
+    struct checker_request *requests = NULL;
+    size_t capacity = 0;
+    size_t count = 0;
+
+    for (size_t i = 0; asked != NULL && i < node->gossip->node->batch.result_count; i++) {
+        const struct gossip_result *result = &node->gossip->node->batch.results[i];
+
+        while (asked->next != NULL && asked->ticket < result->ticket)
+            asked = asked->next;
+        if (asked->ticket != result->ticket || result->error != GOSSIP_OK || result->repeated ||
+            (asked->key == NULL && asked->seen == NULL))
+            continue;
+        requests = room_for(requests, &capacity, count + 1, sizeof(*requests));
+        requests[count++] = (struct checker_request){result->dot, &asked->publication};
+    }
+    *ret_count = count;
+    return requests;
+}
+
 static int watched_save(struct gossip_store *store, const struct gossip_record *records,
                         size_t count)
 {
@@ -159,8 +185,14 @@ static int watched_save(struct gossip_store *store, const struct gossip_record *
         checker_report(world->checker, INVARIANT_DURABLE, "n%u: a save has left what is not synced",
                        node->number + 1);
     if (world_checker_of(node) != NULL) {
+        size_t request_count;
+        struct checker_request *requests = find_requests(node, &request_count);
+
+        checker_set_requests(world->checker, requests, request_count);
         checker_set_wall(world->checker, node->number, node->time.ops->wall_ms(&node->time));
         checker_saved(world->checker, node->number, records, count, result, is_durable);
+        checker_set_requests(world->checker, NULL, 0);
+        free(requests);
     }
     return result;
 }
@@ -284,6 +316,37 @@ const struct gossip_store_ops world_watched_disk_ops = {
     .write_marker = watched_write_marker,
     .explain = watched_explain,
     .close = watched_close,
+};
+
+static int watched_table_save(struct gossip_table *table, const struct gossip_entry *entries,
+                              size_t count)
+{
+    struct world_node *node = ((struct watched_table *)table)->node;
+    struct gossip_table *inner = gossip_store_table(node->store);
+    struct world *world = node->world;
+    int error =
+        node->save_error != GOSSIP_OK ? node->save_error : inner->ops->save(inner, entries, count);
+
+    world->stats.table_saves++;
+    world->stats.table_saves_failed += error < 0;
+    trace_number(&world->trace, (uint64_t)-error);
+    for (size_t i = 0; i < count; i++)
+        trace_bytes(&world->trace, entries[i].key, entries[i].key_size);
+    return error;
+}
+
+static int watched_table_scan(struct gossip_table *table, uint32_t space, const uint8_t *from,
+                              size_t from_size, gossip_entry_visit *visit, void *context)
+{
+    struct gossip_table *inner = gossip_store_table(((struct watched_table *)table)->node->store);
+
+    return inner->ops->scan(inner, space, from, from_size, visit, context);
+}
+
+const struct gossip_table_ops world_watched_table_ops = {
+    .size = sizeof(struct gossip_table_ops),
+    .save = watched_table_save,
+    .scan = watched_table_scan,
 };
 
 /* Notes that node knows where other is: it sends boxes only to nodes that it has met. It has stored
