@@ -278,6 +278,71 @@ class LabTest(unittest.TestCase):
         self.assertIn("  FAILED  expect no-loss",
                       self.lab("run", self.write(less, "less.lab"), code=NO))
 
+    CONFLICT = ('nodes 3\nat 5s put n1 "other" "x"\nget n1 "k" as r\nget n2 "k" as unused\n'
+                'put n1 "k" "a"\nput n1 "k" "b" after r\nat 9s kill n3\n')
+
+    def test_values(self):
+        """Only exactly the values that are there pass."""
+        seen = ['n2 has "b" "a" for "k"']
+        cases = {'n2 "k" "a" "b"': [], '* "k" "b" "a"': [], '* "k" newest "b"': [],
+                 '* "K" none': [], 'n2 "k" "a"': seen, 'n2 "k" "a" "a"': seen,
+                 'n2 "k" "a" "b" "c"': seen, 'n2 "k" "a" "b\\x00"': seen,
+                 'n2 "k" none within 2s': seen, 'n2 "k" newest "a"': seen,
+                 'n2 "K" newest ""': ['n2 has none for "K"'], 'n2 "K" ""': ['n2 has none for "K"'],
+                 'n2 n3 "K" none': ["n3 does not run"]}
+        script = self.CONFLICT + "".join(f"expect values {case}\n" for case in cases)
+        checks = json.loads(self.lab("run", self.write(script), "--json", code=NO))["checks"]
+        self.assertEqual([(check["passed"], check["witness"]) for check in checks[:-2]],
+                         [(not witness, witness) for witness in cases.values()])
+
+    def test_same_values(self):
+        """Each key is compared, at the nodes that are named."""
+        out = self.lab("run", self.write(
+            'nodes put get values\nat 5s put put "a" "1"\nat 6s partition values | *\n'
+            'put get "b" "2"\nput values "b" "3"\nat 9s expect same-values put get\n'
+            'expect same-values\nheal\nexpect same-values within 1m\n'), "--json", code=NO)
+        self.assertEqual([check["witness"] for check in json.loads(out)["checks"]],
+                         [[], ['put has "2" for "b"', 'values has "3" for "b"'], [], [], []])
+
+    def test_values_shrink(self):
+        """The puts that make the conflict are kept, with the read that one of them uses."""
+        out = self.lab("run", self.write(self.CONFLICT + 'expect values n2 "k" "b"\n'), "--shrink",
+                       code=NO)
+        self.assertEqual(out[out.index("nodes 3\n", out.index("# The least of it")):],
+                         'nodes 3\nat 5s get n1 "k" as r\nat 5s put n1 "k" "a"\n'
+                         'at 5s put n1 "k" "b" after r\nat 9s expect values n2 "k" "b"\n')
+
+    def test_values_unanswered(self):
+        """A node that waits for its disk shows nothing, which is not `none`. A get waits for it."""
+        script = ('nodes 2\nat 5s disk n1 slow %s\nput n1 "k" "a"\n'
+                  'at 6s expect values n1 "j" none\nat 7s get n1 "k" as r\ndelete n1 "k" after r\n'
+                  'expect values n1 "k" none within 1m\n')
+        out = self.lab("run", self.write(script % "4s"), code=NO)
+        self.assertIn('n1 cannot show "j": it waits for its disk', out)
+        self.assertIn(' s  n1 has "a"\n', out)
+        self.assertIn("FAILED: 1 of 4 checks", out)
+        out = self.lab("run", self.write(script % "60s"), code=NO)
+        self.assertIn("n1 cannot show the key: it waits for its disk", out)
+        self.assertIn("within 1m: not reached", out)
+
+    def test_long_key(self):
+        """The longest key works. A title that is cut short stays text, and controls no terminal."""
+        key = "\x9b" + "é" * 127
+        script = f'nodes 1\nput n1 "{key}" "a"\nexpect values n1 "{key}" none\n'
+        out = self.lab("run", self.write(script), code=NO)
+        self.assertIn('n1 has "a" for ', out)
+        self.assertNotIn("\x9b", out)
+        check = json.loads(self.read("gossip-lab/latest/verdict.json"))["checks"][0]
+        self.assertIn(check["check"], script)
+        self.lab("check", self.write(f'nodes 1\nget n1 "{key}x"\n'), code=DAMAGED)
+        self.assertIn("expected a key: 1 to 256 bytes", self.err)
+
+    def test_values_page(self):
+        """The script in docs/lab.md holds."""
+        part = self.read(EXAMPLES, "../../docs/lab.md").split("\n## Values\n")[1].split("\n## ")[0]
+        out = self.lab("run", self.write("".join(re.findall(r"(?m)^    .*\n", part))))
+        self.assertIn("ok: all 4 checks", out)
+
     def test_interrupted(self):
         """Ctrl-C leaves nothing behind."""
         with subprocess.Popen([GOSSIP, "lab", "run", "scale", "--seeds", "1..100", "--json"],

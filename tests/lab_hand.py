@@ -65,6 +65,29 @@ class HandTest(labs.LabTest):
     def driver(self):
         return int(self.read("gossip-lab", "up.lock").split()[0])
 
+    def test_values(self):
+        """A read is shown, later statements can use it, and the script does the same again."""
+        self.lab("up", "2", "--period", "100ms")
+        self.assertRegex(self.lab('get n1 "k"'), r' s  get n1 "k": none\n$')
+        self.lab('put n1 "k" "old"')
+        self.assertRegex(self.lab('get n1 "k" as ann'), r' as ann: "old"\n$')
+        self.assertIn("""such as '"cart"'""", self.lab("put", "n1", "k", "v", code=USAGE))
+        self.assertIn("an earlier read", self.lab('delete n1 "k" after bob', code=USAGE))
+        self.lab('put n1 "k" "a" after ann')
+        self.lab('put n1 "k" "b" after ann')
+        self.lab('expect values * "k" "a" "b" within 60s')
+        self.assertEqual(self.json('get n2 "k" as both')[0]["values"],
+                         [{"data": "b"}, {"data": "a"}])
+        self.assertIn('n2 has "b" "a" for "k"', self.lab('expect values n2 "k" "b"', code=NO))
+        self.lab('delete n2 "k" after both')
+        self.lab('expect values * "k" none within 60s')
+        self.lab("kill n2")
+        self.assertIn("does not run", self.lab('get n2 "k"', code=USAGE))
+        for out in (self.lab("down", code=NO),
+                    self.lab("run", "gossip-lab/hand-1/script.lab", code=NO)):
+            self.assertIn("FAILED: 1 of 8 checks", out)
+            self.assertIn('n2 has "b" "a" for "k"', out)
+
     def test_session(self):
         """What was done by hand is done again by the script of it, and ends in the same clocks."""
         out = self.lab("up", "3", "--period", "100ms")

@@ -24,6 +24,11 @@ class LocalTest(LabTest):
     def test_same_clocks(self):
         self.assert_same_clocks("local")
 
+    def test_values(self):
+        for place in "sim", "local":
+            with self.subTest(place=place):
+                self.assert_values(place)
+
     def test_processes(self):
         """What can be done to a process is done, and told."""
         out, _ = self.lab("run", self.write(

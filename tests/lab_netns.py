@@ -45,6 +45,9 @@ class NetnsTest(LabTest):
     def test_same_clocks(self):
         self.assert_same_clocks("netns")
 
+    def test_values(self):
+        self.assert_values("netns")
+
     def test_links(self):
         """The kernel cuts and loses, in one direction; of what it does the nodes are not told."""
         out, _ = self.lab("run", self.write(

@@ -104,6 +104,58 @@ class LabTest(unittest.TestCase):
         self.lab("run", script, "--on", place, "--out", place)
         self.assertEqual(self.last_clocks("sim"), self.last_clocks(place))
 
+    def assert_values(self, place):
+        """Any key and any value arrive as written, and wrong expectations fail with what is there."""
+        script = r"""nodes 2
+            period 100ms
+            get n2 KEY as nothing
+            publish n1 2
+            put n1 KEY "old"
+            publish n1
+            publish n1 ""
+            get n1 KEY as ann
+            expect values * KEY "old" within 60s
+            put n1 KEY "\x00\xff\n" after ann
+            put n1 KEY "" after ann
+            put n2 KEY "late" after nothing
+            expect values * KEY "" "late" "\x00\xff\n" within 60s
+            expect same-values
+            get n2 KEY as all
+            partition n1 | n2
+            put n1 KEY "new"
+            get n1 KEY as ahead
+            delete n2 KEY after all
+            put n2 KEY "too early" after ahead
+            expect values n2 KEY none
+            expect values * KEY none
+            expect same-values
+            heal
+            expect converged within 60s
+            expect values * KEY "new"
+            expect events * 10
+            expect causal
+            """
+        quoted, key = r'"a&context=%41 +#/\"é\x1b"', 'a&context=%41 +#/"é\x1b'
+        out, _ = self.lab("run", self.write(script.replace("KEY", quoted)), "--on", place, "--json",
+                          code=NO)
+        new, none = 'n1 has "new" for ' + quoted, "n2 has none for " + quoted
+        self.assertEqual([(check.get("line"), check["witness"])
+                          for check in json.loads(out)["checks"] if not check["passed"]],
+                         [(22, [new]), (23, [new, none])])
+        path = os.path.join(self.place, "gossip-lab/latest/events.jsonl")
+        with open(path, encoding="utf-8") as file:
+            lines = [json.loads(line) for line in file]
+        reads = [line["values"] for line in lines if line["what"] == "read" and line["key"] == key]
+        self.assertEqual(reads[:2], [[], [{"data": "old"}]])
+        self.assertCountEqual(reads[2], [{"data": ""}, {"data": "late"}, {"data_hex": "00ff0a"}])
+        self.assertCountEqual([line.get("data", line.get("data_hex")) for line in lines
+                               if line["what"] == "published"],
+                              ["1", "2", "3", "", "old", "00ff0a", "", "late", "new", None])
+        self.assertEqual([line.get("key") for line in lines if line["what"] == "asked"],
+                         [None, None, key, None, None] + [key] * 6)
+        self.assertEqual([line["node"] for line in lines
+                          if line["what"] == "notice" and "refused" in line["text"]], ["n2"])
+
     def assert_ends(self, place, phases):
         """Ctrl-C in any phase leaves no process and no file behind, and no results."""
         script = self.write("nodes 3\npublish n1 1\npause n2\nat 1h expect converged\n")

@@ -23,6 +23,43 @@ static const struct {
     size_t size;
     const char *error;
 } bad[] = {
+    {BYTES("nodes 2\nput n1 cart pen\n"),
+     "2: found cart, expected another node, or a key in quotes, such as \"cart\""},
+    {BYTES("nodes 2\nput n9 \"k\" \"v\" after r\n"), "2: found n9, expected a node: n1 n2"},
+    {BYTES("nodes 2\nput * \"k\"\n"),
+     "2: found the end of the line, expected a value in quotes, such as \"pen\""},
+    {BYTES("nodes 2\nput n1 \"\" \"v\"\n"),
+     "2: found \"\", expected a key: 1 to 256 bytes of UTF-8, without \\x00"},
+    {BYTES("nodes 2\nget n1 \"a\\x00\"\n"),
+     "2: found \"a\\\\x00\", expected a key: 1 to 256 bytes of UTF-8, without \\x00"},
+    {BYTES("nodes 2\ndelete n1 \"\\xff\"\n"),
+     "2: found \"\\\\xff\", expected a key: 1 to 256 bytes of UTF-8, without \\x00"},
+    {BYTES("nodes 2\ndelete n1 \"k\" \"v\"\n"),
+     "2: found \"v\", expected after and the name of a read, or the end of the line"},
+    {BYTES("nodes 2\nput n1 \"k\" \"v\" after r\n"),
+     "2: found r, expected the name of an earlier read: get NODE \"KEY\" as NAME"},
+    {BYTES("nodes 2\nget n1 \"j\" as r\ndelete n1 \"k\" after r\n"),
+     "3: found r, a read of another key, expected a read of this key"},
+    {BYTES("nodes 2\nget * \"k\"\n"), "2: found *, expected a node: n1 n2"},
+    {BYTES("nodes 2\nget n1 n2 \"k\"\n"),
+     "2: found n2, expected a key in quotes, such as \"cart\""},
+    {BYTES("nodes 2\nget n1 \"k\" as 7\n"),
+     "2: found 7, expected a name for a read: a letter, then letters, digits and . _ -, at most "
+     "32, and no word of the language"},
+    {BYTES("nodes 2\nevery 1s until 5s get n1 \"k\"\n"),
+     "2: found every before get, expected it once"},
+    {BYTES("nodes 2\nkill n1\nget n1 \"k\"\n"), "3: found n1, which does not run since line 2, "
+                                                "expected one that runs: start or resume it first"},
+    {BYTES("nodes 2\npause n1\nput n1 \"k\" \"v\"\n"),
+     "3: found n1, which is paused since line 2, expected one that runs: start or resume it first"},
+    {BYTES("nodes 2\nevery 1ms until 60s delete * \"k\"\n"),
+     "2: found 120002 events up to here, expected at most 100000 in a script"},
+    {BYTES("nodes 2\nexpect values * \"k\" within 1s\n"),
+     "2: found within, expected none, newest, or values in quotes, such as \"pen\""},
+    {BYTES("nodes 2\nexpect values * \"k\" newest \"a\" \"b\"\n"),
+     "2: found \"b\", expected the end of the line"},
+    {BYTES("nodes 2\nexpect same-values \"k\"\n"),
+     "2: found \"k\", expected within, a node, or the end of the line"},
     {BYTES("nodes 3\nload 5/s until +0s\n"),
      "2: found 0s, expected until when, a time such as 500ms, 10s, 2m or 1h, at most 24h, and not "
      "0"},
@@ -34,7 +71,8 @@ static const struct {
     {BYTES("at 1s publish n1\n"), "1: found at, expected nodes as the first statement"},
     {BYTES("frobnicate\n"),
      "1: found frobnicate, expected a statement: nodes, period, link, publish, load, partition, "
-     "cut, heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk or expect"},
+     "cut, heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk, put, "
+     "delete, get or expect"},
     {BYTES("nodes\n"), "1: found the end of the line, expected a name for a node: a letter, then "
                        "letters, digits and . _ -, at most 32, and no word of the language"},
     {BYTES("nodes 0\n"), "1: found 0, expected how many nodes, a number from 1 to 64"},
@@ -73,7 +111,8 @@ static const struct {
     {BYTES("nodes 3\nat 1s period 1s\n"), "2: found period at a time, expected it without one"},
     {BYTES("nodes 3\nKILL n1\n"),
      "2: found KILL, expected a statement: nodes, period, link, publish, load, partition, cut, "
-     "heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk or expect"},
+     "heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk, put, delete, get "
+     "or expect"},
     {BYTES("nodes 3\nkill\n"), "2: found the end of the line, expected a node: n1 n2 n3"},
     {BYTES("nodes 3\nkill n4\n"), "2: found n4, expected a node: n1 n2 n3"},
     {BYTES("nodes 3\nkill n1 n1\n"), "2: found n1, expected each node once"},
@@ -92,7 +131,8 @@ static const struct {
      "2: found -5s, expected when, a time such as 500ms, 10s, 2m or 1h, at most 24h"},
     {BYTES("nodes 3\nat 5 s kill n1\n"),
      "2: found s, expected a statement: nodes, period, link, publish, load, partition, cut, heal, "
-     "kill, stop, start, pause, resume, backup, restore, clone, skew, disk or expect"},
+     "kill, stop, start, pause, resume, backup, restore, clone, skew, disk, put, delete, get or "
+     "expect"},
     {BYTES("nodes 3\nat 5d kill n1\n"),
      "2: found 5d, expected when, a time such as 500ms, 10s, 2m or 1h, at most 24h"},
     {BYTES("nodes 3\nat 1.5s kill n1\n"),
@@ -122,8 +162,8 @@ static const struct {
      "2: found every before expect, expected it once"},
     {BYTES("nodes 3\nevery 1s until 5s\n"),
      "2: found the end of the line, expected a statement: nodes, period, link, publish, load, "
-     "partition, cut, heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk "
-     "or expect"},
+     "partition, cut, heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk, "
+     "put, delete, get or expect"},
     {BYTES("nodes 3\nevery 1s until 5s nodes 3\n"),
      "2: found nodes again, expected it once, as the first statement"},
     {BYTES("nodes 3\nevery 1ms until 24h kill n1\n"),
@@ -216,10 +256,10 @@ static const struct {
     {BYTES("nodes 3\ndisk n1 fail rename\n"), "2: found rename, expected the end of the line"},
     {BYTES("nodes 3\nexpect\n"),
      "2: found the end of the line, expected converged, no-loss, no-duplicates, causal, monotonic, "
-     "clock, relation, events, deliveries, concurrent or exit"},
+     "clock, relation, events, deliveries, concurrent, values, same-values or exit"},
     {BYTES("nodes 3\nexpect happiness\n"),
      "2: found happiness, expected converged, no-loss, no-duplicates, causal, monotonic, clock, "
-     "relation, events, deliveries, concurrent or exit"},
+     "relation, events, deliveries, concurrent, values, same-values or exit"},
     {BYTES("nodes 3\nexpect converged in 5s\n"),
      "2: found in, expected within, a node, or the end of the line"},
     {BYTES("nodes 3\nexpect converged within\n"),
@@ -275,13 +315,14 @@ static const struct {
     {BYTES("\177ELF\002\001\001\n"), "1: found the byte 0x02, expected text"},
     {BYTES("\357\273\277nodes 3\n"),
      "1: found \\xef\\xbb\\xbfnodes, expected a statement: nodes, period, link, publish, load, "
-     "partition, cut, heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk "
-     "or expect"},
+     "partition, cut, heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk, "
+     "put, delete, get or expect"},
     {BYTES("nodes 3\nkill n1\015\015\n"), "2: found the byte 0x0d, expected text"},
     {BYTES("nodes 3\nkill n1 \303\251\n"), "2: found \\xc3\\xa9, expected the end of the line"},
-    {BYTES("{ \"nodes\": 3 }\n"), "1: found { \"nodes\": 3 }, expected a statement: nodes, period, "
-                                  "link, publish, load, partition, cut, heal, kill, stop, start, "
-                                  "pause, resume, backup, restore, clone, skew, disk or expect"},
+    {BYTES("{ \"nodes\": 3 }\n"),
+     "1: found { \"nodes\": 3 }, expected a statement: nodes, period, "
+     "link, publish, load, partition, cut, heal, kill, stop, start, "
+     "pause, resume, backup, restore, clone, skew, disk, put, delete, get or expect"},
 };
 
 static void test_bad(void **state)

@@ -35,3 +35,12 @@ void *room_new(size_t size)
         give_up(size);
     return room;
 }
+
+char *room_copy(const void *data, size_t size)
+{
+    char *copy = room_new(size + 1);
+
+    if (size > 0)
+        memcpy(copy, data, size);
+    return copy;
+}

@@ -13,4 +13,7 @@ void *room_for(void *items, size_t *capacity, size_t count, size_t size);
 /* calloc() that ends the process when there is no memory. */
 void *room_new(size_t size);
 
+/* Copies size bytes, and adds a NUL. Ends the process when there is no memory. */
+char *room_copy(const void *data, size_t size);
+
 #endif

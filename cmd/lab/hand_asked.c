@@ -2,8 +2,8 @@
  * The requests to an experiment by hand. Statements are carried out one after the other, and each
  * is written to the script before it is done.
  *
- * An expectation changes nothing, so it is written when it is judged. While it waits, others may
- * ask for the status or end the experiment.
+ * An expectation or a get changes nothing, so it is written when it is over. While it waits, others
+ * may ask for the status or end the experiment.
  */
 #include "cmd/lab/hand_state.h"
 
@@ -100,8 +100,7 @@ static bool check_now(const struct hand *hand, char ret_error[SCRIPT_ERROR_MAX])
     return true;
 }
 
-/* Carries out the last statement of the script. Unless it is an expectation, it must be in the
- * file. */
+/* Carries out the last statement of the script. Unless it only asks, it must be in the file. */
 static void carry_out(struct hand *hand)
 {
     play_statement(hand->play, hand->script->count - 1);
@@ -184,6 +183,8 @@ static void tell_done(const struct hand *hand, const struct guest *guest, uint64
                       struct hand_answer *what)
 {
     const struct statement *statement = last_statement(hand);
+    const struct reading *reading =
+        statement->kind == STATEMENT_GET ? play_reading(hand->play, hand->script->count - 1) : NULL;
     char words[SCRIPT_LINE_MAX + 1];
 
     script_words(hand->script, statement, words, sizeof(words));
@@ -191,22 +192,29 @@ static void tell_done(const struct hand *hand, const struct guest *guest, uint64
         text_print(&what->out, "{\"time_ms\":%" PRIu64 ",\"line\":%u,\"text\":\"", time_ms,
                    statement->line);
         text_add_json(&what->out, words, strlen(words), SIZE_MAX);
-        text_add(&what->out, "\"}\n");
+        text_add(&what->out, "\"");
+        if (reading)
+            lines_reading(reading, &what->out);
+        text_add(&what->out, "}\n");
         return;
     }
     text_print(&what->out, "%" PRIu64 ".%03" PRIu64 " s  ", time_ms / 1000, time_ms % 1000);
     text_add_escaped(&what->out, words, strlen(words), TEXT_ESCAPE_SCRIPT);
+    if (reading) {
+        text_add(&what->out, ": ");
+        reading_print(reading, &what->out);
+    }
     text_add(&what->out, "\n");
 }
 
-/* Carries out a guest's statement. False if there is no answer yet, because an expectation has to
- * be judged. */
+/* Carries out a guest's statement. False if there is no answer yet, because an expectation or a get
+ * has to be waited for. */
 static bool do_statement(struct hand *hand, const struct guest *guest, struct hand_answer *what)
 {
     char error[SCRIPT_ERROR_MAX] = "";
     uint64_t time_ms = hand_now(hand);
     uint64_t last_ms = hand->last_ms;
-    bool is_expectation;
+    bool asks;
 
     if (play_failure(hand->play)) {
         tell_failure(hand, what);
@@ -221,8 +229,8 @@ static bool do_statement(struct hand *hand, const struct guest *guest, struct ha
         hand_refuse(what, EXIT_USAGE, error);
         return true;
     }
-    is_expectation = last_statement(hand)->kind == STATEMENT_EXPECT;
-    if (!is_expectation)
+    asks = statement_asks(last_statement(hand));
+    if (!asks)
         what->code = hand_write_script(hand);
     if (what->code != EXIT_OK) {
         take_back(hand);
@@ -239,7 +247,7 @@ static bool do_statement(struct hand *hand, const struct guest *guest, struct ha
         hand_refuse(what, EXIT_NO, error);
         return true;
     }
-    if (is_expectation) {
+    if (asks) {
         hand->waiting = guest->socket;
         return false;
     }
@@ -253,6 +261,8 @@ static bool do_statement(struct hand *hand, const struct guest *guest, struct ha
 void hand_look(struct hand *hand)
 {
     struct hand_answer what = {0};
+    bool is_get = last_statement(hand)->kind == STATEMENT_GET;
+    uint64_t last_ms = hand->last_ms;
     unsigned number = 0;
 
     if (hand->waiting < 0 || play_is_waiting(hand->play))
@@ -263,10 +273,17 @@ void hand_look(struct hand *hand)
     hand->last_ms = hand_now(hand);
     if (play_failure(hand->play)) {
         tell_failure(hand, &what);
+    } else if (is_get && play_refusal(hand->play)) {
+        script_take_back(hand->script);
+        hand->last_ms = last_ms;
+        hand_refuse(&what, EXIT_NO, play_refusal(hand->play));
     } else {
         enum exit_code written = hand_write_script(hand);
 
-        tell_check(hand, &hand->guests[number], &what);
+        if (is_get)
+            tell_done(hand, &hand->guests[number], hand->last_ms, &what);
+        else
+            tell_check(hand, &hand->guests[number], &what);
         if (what.code == EXIT_OK)
             what.code = written;
     }

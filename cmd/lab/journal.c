@@ -26,6 +26,7 @@ void journal_clear(struct journal *journal)
 {
     for (size_t i = 0; i < journal->entry_count; i++) {
         free(journal->entries[i].text);
+        reading_destroy(journal->entries[i].reading);
         counts_clear(&journal->entries[i].clock);
     }
     for (size_t i = 0; i < journal->event_count; i++) {
@@ -43,6 +44,8 @@ void journal_clear(struct journal *journal)
         counts_clear(&node->kept_seen);
         counts_clear(&node->clock);
     }
+    journal_forget_readings(journal);
+    free(journal->readings);
     free(journal->entries);
     free(journal->places);
     free(journal->originals);
@@ -50,15 +53,6 @@ void journal_clear(struct journal *journal)
     free(journal->authors);
     free(journal->nodes);
     *journal = (struct journal){0};
-}
-
-static char *copy_text(const void *text, size_t size)
-{
-    char *copy = room_new(size + 1);
-
-    if (size > 0)
-        memcpy(copy, text, size);
-    return copy;
 }
 
 static struct journal_entry *add(struct journal *journal, enum journal_kind kind, uint64_t time_ms,
@@ -165,12 +159,14 @@ uint32_t journal_find(const struct journal *journal, struct script_dot dot)
 
 void journal_done(struct journal *journal, uint64_t time_ms, unsigned line, const char *text)
 {
-    add(journal, JOURNAL_DONE, time_ms, line, 0)->text = copy_text(text, strlen(text));
+    add(journal, JOURNAL_DONE, time_ms, line, 0)->text = room_copy(text, strlen(text));
 }
 
-void journal_asked(struct journal *journal, uint64_t time_ms, unsigned line, unsigned node)
+void journal_asked(struct journal *journal, uint64_t time_ms, unsigned line, unsigned node,
+                   const char *key)
 {
-    add(journal, JOURNAL_ASKED, time_ms, line, node);
+    add(journal, JOURNAL_ASKED, time_ms, line, node)->text =
+        key ? room_copy(key, strlen(key)) : NULL;
 }
 
 static uint32_t find_seq(const struct journal *journal, uint32_t author, uint64_t seq)
@@ -209,13 +205,14 @@ static uint32_t add_event(struct journal *journal, uint64_t time_ms,
                                     .node = shown->author_node,
                                     .is_reissue = shown->supersedes != NULL,
                                     .is_payload = shown->is_payload,
+                                    .deletes = shown->is_payload && !shown->data,
                                     .time_ms = time_ms,
                                     .size = shown->size};
     memcpy(event->hash, shown->hash, GOSSIP_HASH_SIZE);
     if (shown->supersedes)
         memcpy(event->supersedes, shown->supersedes, GOSSIP_HASH_SIZE);
     counts_copy(&event->clock, shown->clock);
-    event->text = copy_text(shown->data, shown->size);
+    event->text = room_copy(shown->data, shown->size);
     add_place(journal, (uint32_t)journal->event_count);
     return (uint32_t)journal->event_count++;
 }
@@ -296,7 +293,7 @@ void journal_ended(struct journal *journal, uint64_t time_ms, unsigned line, uns
 
     entry->code = code;
     if (text)
-        entry->text = copy_text(text, strlen(text));
+        entry->text = room_copy(text, strlen(text));
     journal->nodes[node].is_up = false;
     journal->nodes[node].is_paused = false;
     journal->nodes[node].code = code;
@@ -367,7 +364,7 @@ void journal_traffic(struct journal *journal, uint64_t time_ms, uint64_t datagra
 
 void journal_notice(struct journal *journal, uint64_t time_ms, unsigned node, const char *text)
 {
-    add(journal, JOURNAL_NOTICE, time_ms, 0, node)->text = copy_text(text, strlen(text));
+    add(journal, JOURNAL_NOTICE, time_ms, 0, node)->text = room_copy(text, strlen(text));
 }
 
 void journal_checked(struct journal *journal, uint64_t time_ms, unsigned line, const char *text,
@@ -375,8 +372,26 @@ void journal_checked(struct journal *journal, uint64_t time_ms, unsigned line, c
 {
     struct journal_entry *entry = add(journal, JOURNAL_CHECKED, time_ms, line, 0);
 
-    entry->text = copy_text(text, strlen(text));
+    entry->text = room_copy(text, strlen(text));
     entry->is_telling = is_telling;
+}
+
+void journal_read(struct journal *journal, uint64_t time_ms, unsigned line, struct reading *reading)
+{
+    add(journal, JOURNAL_READ, time_ms, line, reading->node)->reading = reading;
+}
+
+void journal_add_reading(struct journal *journal, struct reading *reading)
+{
+    journal->readings = room_for(journal->readings, &journal->reading_capacity,
+                                 journal->reading_count + 1, sizeof(struct reading *));
+    journal->readings[journal->reading_count++] = reading;
+}
+
+void journal_forget_readings(struct journal *journal)
+{
+    while (journal->reading_count > 0)
+        reading_destroy(journal->readings[--journal->reading_count]);
 }
 
 uint64_t journal_count_shown(const struct journal *journal, unsigned node)

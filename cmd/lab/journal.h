@@ -10,12 +10,13 @@
 #define GOSSIP_LAB_JOURNAL_H
 
 #include "cmd/lab/history.h"
+#include "cmd/lab/reading.h"
 #include "cmd/lab/script.h"
 #include "gossip/limits.h"
 
 enum journal_kind {
     JOURNAL_DONE,      /* A statement was carried out: line, text. */
-    JOURNAL_ASKED,     /* node was asked to publish. */
+    JOURNAL_ASKED,     /* node was asked to publish; text is the key, if there is one. */
     JOURNAL_PUBLISHED, /* node has shown an event that it has written. */
     JOURNAL_DELIVERED, /* node has shown another node's event, or one again. */
     JOURNAL_STARTED,   /* A process of node has started. */
@@ -25,6 +26,7 @@ enum journal_kind {
     JOURNAL_TRAFFIC,   /* How many datagrams and bytes were sent since the start. */
     JOURNAL_NOTICE,    /* Something that a user wants to know: text. */
     JOURNAL_CHECKED,   /* An expectation was judged: line, text. */
+    JOURNAL_READ,      /* node has answered a get: line, reading. */
     JOURNAL_KINDS,
 };
 
@@ -42,8 +44,9 @@ struct journal_entry {
     int code;
     uint64_t datagrams;
     uint64_t bytes;
-    struct counts clock; /* By author. If an event is_early, what the node had shown. */
-    char *text;          /* NULL: none. */
+    struct counts clock;     /* By author. If an event is_early, what the node had shown. */
+    char *text;              /* NULL: none. */
+    struct reading *reading; /* NULL: none. */
 };
 
 struct journal_author {
@@ -68,6 +71,7 @@ struct journal_event {
     struct counts past;  /* What its writer had shown before. */
     char *text;
     size_t size;
+    bool deletes;
 };
 
 /* What the journal knows of a node. */
@@ -97,7 +101,7 @@ struct journal_shown {
     const uint8_t *hash;
     const uint8_t *supersedes; /* NULL: it reissues nothing. */
     bool is_payload;
-    const void *data;
+    const void *data; /* NULL with is_payload: a delete. */
     size_t size;
     const struct counts *clock; /* By the journal's numbers of authors. */
 };
@@ -114,10 +118,13 @@ struct journal {
     struct journal_event *events;
     size_t event_count;
     size_t event_capacity;
-    uint32_t *places;    /* Open hash table of events: 0 is free, else number + 1. */
-    uint32_t *originals; /* The same, of the first event with each content. */
-    size_t place_count;  /* Of each table. A power of two. */
-    uint64_t version;    /* Grows whenever an expectation could be judged differently. */
+    uint32_t *places;          /* Open hash table of events: 0 is free, else number + 1. */
+    uint32_t *originals;       /* The same, of the first event with each content. */
+    size_t place_count;        /* Of each table. A power of two. */
+    uint64_t version;          /* Grows whenever an expectation could be judged differently. */
+    struct reading **readings; /* For the present expectation; those of one key stand together. */
+    size_t reading_count;
+    size_t reading_capacity;
 };
 
 void journal_start(struct journal *journal, unsigned node_count);
@@ -142,7 +149,8 @@ uint32_t journal_first_of(const struct journal *journal, uint32_t event);
 
 /* Call each of these when it happens; time_ms must not go back. */
 void journal_done(struct journal *journal, uint64_t time_ms, unsigned line, const char *text);
-void journal_asked(struct journal *journal, uint64_t time_ms, unsigned line, unsigned node);
+void journal_asked(struct journal *journal, uint64_t time_ms, unsigned line, unsigned node,
+                   const char *key);
 void journal_shown(struct journal *journal, uint64_t time_ms, unsigned node,
                    const struct journal_shown *shown);
 void journal_started(struct journal *journal, uint64_t time_ms, unsigned node);
@@ -162,6 +170,13 @@ void journal_notice(struct journal *journal, uint64_t time_ms, unsigned node, co
 /* is_telling: a user wants to know when it was judged. */
 void journal_checked(struct journal *journal, uint64_t time_ms, unsigned line, const char *text,
                      bool is_telling);
+
+/* Both take over reading. The answer to a get stays as an entry; a reading for an expectation stays
+ * until journal_forget_readings(). */
+void journal_read(struct journal *journal, uint64_t time_ms, unsigned line,
+                  struct reading *reading);
+void journal_add_reading(struct journal *journal, struct reading *reading);
+void journal_forget_readings(struct journal *journal);
 
 /* How many events of the application node has shown. */
 uint64_t journal_count_shown(const struct journal *journal, unsigned node);

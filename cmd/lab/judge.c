@@ -492,6 +492,65 @@ static void judge_concurrent(struct bench *bench)
         tell(bench, "%" PRIu64 " of %" PRIu64 " pairs are concurrent", pairs, all);
 }
 
+/* ---- Values. ---- */
+
+/* Values can be longer than the lines of tell(), and may differ only at their end. */
+static void tell_reading(struct bench *bench, const struct reading *reading)
+{
+    if (bench->shown++ >= SHOWN_MAX)
+        return;
+    text_print(bench->witness, "%s %s ", name_of(bench, reading->node),
+               reading->problem ? "cannot show" : "has");
+    if (!reading->problem) {
+        reading_print(reading, bench->witness);
+        text_add(bench->witness, " for ");
+    }
+    reading_quote(reading->key, strlen(reading->key), bench->witness);
+    if (reading->problem)
+        text_print(bench->witness, ": %s", reading->problem);
+    text_add(bench->witness, "\n");
+}
+
+static void judge_values(struct bench *bench)
+{
+    const struct statement *statement = bench->statement;
+
+    require_up(bench);
+    for (size_t i = 0; i < bench->journal->reading_count; i++) {
+        const struct reading *reading = bench->journal->readings[i];
+        bool holds = statement->is_newest
+                         ? reading_starts_with(reading, statement->values, 1)
+                         : reading_has(reading, statement->values, statement->value_count);
+
+        if (reading->problem || !holds)
+            tell_reading(bench, reading);
+    }
+}
+
+/* Compares each node with the first that has shown the key. */
+static void judge_same_values(struct bench *bench)
+{
+    const struct reading *first = NULL;
+    const struct reading *told = NULL;
+
+    require_up(bench);
+    for (size_t i = 0; i < bench->journal->reading_count; i++) {
+        const struct reading *reading = bench->journal->readings[i];
+
+        if (reading->problem) {
+            tell_reading(bench, reading);
+        } else if (!first || strcmp(first->key, reading->key) != 0) {
+            first = reading;
+        } else if (reading->count != first->count ||
+                   !reading_starts_with(reading, first->values, first->count)) {
+            if (told != first)
+                tell_reading(bench, first);
+            told = first;
+            tell_reading(bench, reading);
+        }
+    }
+}
+
 bool judge(const struct journal *journal, const struct script *script,
            const struct statement *statement, struct text *ret_witness)
 {
@@ -532,6 +591,12 @@ bool judge(const struct journal *journal, const struct script *script,
         break;
     case EXPECT_EXIT:
         judge_exit(&bench);
+        break;
+    case EXPECT_VALUES:
+        judge_values(&bench);
+        break;
+    case EXPECT_SAME_VALUES:
+        judge_same_values(&bench);
         break;
     case EXPECTATIONS:
         break;

@@ -13,7 +13,7 @@ static const char *const kind_names[JOURNAL_KINDS] = {
     [JOURNAL_STARTED] = "started",     [JOURNAL_ENDED] = "ended",
     [JOURNAL_RESTORED] = "restored",   [JOURNAL_CLOCK] = "clock",
     [JOURNAL_TRAFFIC] = "traffic",     [JOURNAL_NOTICE] = "notice",
-    [JOURNAL_CHECKED] = "checked",
+    [JOURNAL_CHECKED] = "checked",     [JOURNAL_READ] = "read",
 };
 
 /* Escapes everything but printable ASCII. */
@@ -73,16 +73,29 @@ static void add_clock(const struct report *report, const struct counts *clock, s
     text_add(text, "}");
 }
 
-static void add_payload(const struct journal_event *event, struct text *text)
+static void add_payload(const char *data, size_t size, struct text *text)
 {
-    if (utf8_is_valid(event->text, event->size)) {
-        text_add(text, ",\"data\":");
-        add_string(text, event->text, event->size);
+    if (utf8_is_valid(data, size)) {
+        text_add(text, "\"data\":");
+        add_string(text, data, size);
         return;
     }
-    text_add(text, ",\"data_hex\":\"");
-    text_add_hex(text, (const uint8_t *)event->text, event->size);
+    text_add(text, "\"data_hex\":\"");
+    text_add_hex(text, (const uint8_t *)data, size);
     text_add(text, "\"");
+}
+
+void lines_reading(const struct reading *reading, struct text *ret_text)
+{
+    add_name(ret_text, "key", reading->key);
+    text_add(ret_text, ",\"values\":[");
+    for (size_t i = 0; i < reading->count; i++) {
+        text_add(ret_text, i > 0 ? ",{" : "{");
+        add_payload(reading->values[i].data, reading->values[i].size, ret_text);
+        text_add(ret_text, "}");
+    }
+    text_add(ret_text, "]");
+    add_name(ret_text, "context", reading->context);
 }
 
 static void start_line(const struct journal_entry *entry, struct text *text)
@@ -104,7 +117,11 @@ static void add_event(const struct report *report, const struct journal_entry *e
     add_name(text, "event", dot);
     if (entry->kind != JOURNAL_PUBLISHED)
         return;
-    add_payload(event, text);
+    text_add(text, ",");
+    if (event->deletes)
+        text_add(text, "\"data\":null");
+    else
+        add_payload(event->text, event->size, text);
     add_clock(report, &event->clock, text);
     text_add(text, ",\"hash\":\"");
     text_add_hex(text, event->hash, sizeof(event->hash));
@@ -124,10 +141,12 @@ void lines_events(const struct report *report, struct text *ret_text)
         if (entry->kind != JOURNAL_DONE && entry->kind != JOURNAL_CHECKED)
             add_name(ret_text, "node", report->script->nodes[entry->node].name);
         add_event(report, entry, ret_text);
+        if (entry->reading)
+            lines_reading(entry->reading, ret_text);
         if (entry->kind == JOURNAL_ENDED)
             text_print(ret_text, ",\"code\":%d", entry->code);
         if (entry->text)
-            add_name(ret_text, "text", entry->text);
+            add_name(ret_text, entry->kind == JOURNAL_ASKED ? "key" : "text", entry->text);
         text_add(ret_text, "}\n");
     }
 }

@@ -22,4 +22,7 @@ void lines_check(const struct check *check, struct text *ret_text);
 /* One line: the versions that were in use. */
 void lines_versions(const struct report *report, struct text *ret_text);
 
+/* Adds the fields key, values and context to an object that has others before them. */
+void lines_reading(const struct reading *reading, struct text *ret_text);
+
 #endif

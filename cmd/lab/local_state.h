@@ -36,8 +36,9 @@ extern const struct local_network local_namespaces; /* Each node in its own name
 
 struct publication {
     struct publication *next;
-    size_t size;
-    char data[];
+    struct text target; /* The request for a put or a delete; empty for any other event. */
+    bool deletes;
+    struct text body;
 };
 
 struct local_node {
@@ -128,8 +129,12 @@ bool local_read_watch(struct local *local, unsigned number);
 bool local_ask(struct local *local, unsigned number, const char *method, const char *target,
                const struct text *body, struct text *ret_answer);
 
-/* Publications: local_post() sends those that wait, local_read_post() reads the answer, and
- * local_drop_publications() drops them all. */
+/* As read_values() of a stage. */
+bool local_get(struct local *local, struct reading *reading);
+
+/* Publications: local_queue() adds one, local_post() sends those that wait, local_read_post() reads
+ * the answer, and local_drop_publications() drops them all. */
+void local_queue(struct local_node *node, const struct gossip_publication *given);
 bool local_post(struct local *local, unsigned number);
 void local_read_post(struct local *local, unsigned number);
 void local_drop_publications(struct local_node *node);

@@ -222,16 +222,85 @@ bool local_ask(struct local *local, unsigned number, const char *method, const c
                       ret_answer->data ? ret_answer->data : "nothing");
 }
 
+static void start_value_target(const char *key, struct text *ret_target)
+{
+    text_add(ret_target, "/v1/value");
+    client_add_argument(ret_target, "key", key);
+    if (ret_target->failed)
+        abort(); /* No memory. */
+}
+
+bool local_get(struct local *local, struct reading *reading)
+{
+    struct json_values values = {0};
+    struct text target = {0};
+    struct text answer = {0};
+    struct text fault = {0};
+    bool is_good = true;
+
+    start_value_target(reading->key, &target);
+    if (!local_ask(local, reading->node, "GET", target.data, NULL, &answer)) {
+        if (answer.data && json_read_error(answer.data, answer.size, &fault) && fault.data)
+            reading_fail(reading, fault.data);
+        else if (local_has_ended(local, reading->node))
+            reading_fail(reading, "it has ended");
+        else
+            is_good = false;
+    } else if (json_read_values(answer.data, answer.size, &values)) {
+        for (size_t i = 0; i < values.count; i++)
+            reading_add(reading, values.items[i].data, values.items[i].size);
+        reading->context = room_copy(values.context, strlen(values.context));
+    } else {
+        is_good = local_fail(local, "%s shows values that cannot be read: %.200s",
+                             local_name(local, reading->node), answer.data ? answer.data : "");
+    }
+    json_values_clear(&values);
+    text_clear(&target);
+    text_clear(&answer);
+    text_clear(&fault);
+    return is_good;
+}
+
+void local_queue(struct local_node *node, const struct gossip_publication *given)
+{
+    struct publication *publication = room_new(sizeof(*publication));
+
+    publication->deletes = given->deletes;
+    if (given->key)
+        start_value_target(given->key, &publication->target);
+    if (given->context) { /* It can be too long for an argument. */
+        text_print(&publication->target, "&context_size=%zu", strlen(given->context));
+        text_add(&publication->body, given->context);
+    }
+    if (given->data_size > 0)
+        text_add_bytes(&publication->body, given->data, given->data_size);
+    if (publication->target.failed || publication->body.failed)
+        abort(); /* No memory. */
+    if (node->last)
+        node->last->next = publication;
+    else
+        node->first = publication;
+    node->last = publication;
+    node->queued++;
+}
+
+static void drop_first(struct local_node *node)
+{
+    struct publication *publication = node->first;
+
+    node->first = publication->next;
+    if (!node->first)
+        node->last = NULL;
+    node->queued--;
+    text_clear(&publication->target);
+    text_clear(&publication->body);
+    free(publication);
+}
+
 void local_drop_publications(struct local_node *node)
 {
-    while (node->first) {
-        struct publication *next = node->first->next;
-
-        free(node->first);
-        node->first = next;
-    }
-    node->last = NULL;
-    node->queued = 0;
+    while (node->first)
+        drop_first(node);
     if (node->asked > 0)
         client_close(&node->post);
     node->asked = 0;
@@ -240,43 +309,65 @@ void local_drop_publications(struct local_node *node)
 /* Whether the publication can share a request with others, as one of its lines. */
 static bool is_line(const struct publication *publication)
 {
-    return publication->size > 0 && !memchr(publication->data, '\n', publication->size);
+    return !publication->target.data && publication->body.size > 0 &&
+           !memchr(publication->body.data, '\n', publication->body.size);
+}
+
+static bool send_lines(struct local_node *node)
+{
+    struct text body = {0};
+    bool is_sent;
+
+    do {
+        text_add_bytes(&body, node->first->body.data, node->first->body.size);
+        text_add(&body, "\n");
+        drop_first(node);
+        node->asked++;
+    } while (node->first && is_line(node->first) && node->asked < BATCH_MAX &&
+             body.size + node->first->body.size < BATCH_SIZE);
+    if (body.failed)
+        abort(); /* No memory. */
+    is_sent = client_send(&node->post, "POST", "/v1/events?lines=1", false, body.data, body.size);
+    text_clear(&body);
+    return is_sent;
+}
+
+static bool send_one(struct local_node *node)
+{
+    const struct publication *first = node->first;
+    const char *target = first->target.data;
+    const char *method = first->deletes ? "DELETE" : "PUT";
+    bool is_sent =
+        client_send(&node->post, target ? method : "POST", target ? target : "/v1/events", false,
+                    first->body.data ? first->body.data : "", first->body.size);
+
+    drop_first(node);
+    node->asked++;
+    return is_sent;
 }
 
 /* Sends the publications that wait. Those in one request share a commit. */
 bool local_post(struct local *local, unsigned number)
 {
     struct local_node *node = &local->nodes[number];
-    bool are_lines = node->queued > 0 && is_line(node->first);
-    struct text body = {0};
     bool is_sent;
 
     if (node->queued == 0 || node->asked > 0 || node->is_paused || node->watch < 0)
         return true;
     if (client_connect(&node->home, &node->post) != EXIT_OK)
         return true; /* The node is ending. */
-    do {
-        struct publication *publication = node->first;
-
-        text_add_bytes(&body, publication->data, publication->size);
-        if (are_lines)
-            text_add(&body, "\n");
-        node->first = publication->next;
-        if (!node->first)
-            node->last = NULL;
-        free(publication);
-        node->queued--;
-        node->asked++;
-    } while (are_lines && node->first && is_line(node->first) && node->asked < BATCH_MAX &&
-             body.size + node->first->size < BATCH_SIZE);
-    if (body.failed)
-        abort(); /* No memory. */
     node->post.patience_ms = ANSWER_MS;
-    is_sent = client_send(&node->post, "POST", are_lines ? "/v1/events?lines=1" : "/v1/events",
-                          false, body.data, body.size);
-    text_clear(&body);
+    is_sent = is_line(node->first) ? send_lines(node) : send_one(node);
     return is_sent || local_has_ended(local, number) ||
            local_fail(local, "%s does not take an event", local_name(local, number));
+}
+
+static void see_refusal(struct local *local, unsigned number, const char *reason)
+{
+    char line[STAGE_EXPLANATION_MAX];
+
+    snprintf(line, sizeof(line), "a write was refused: %s", reason);
+    journal_notice(local->base.journal, local_now(&local->base), number, line);
 }
 
 void local_read_post(struct local *local, unsigned number)
@@ -298,7 +389,7 @@ void local_read_post(struct local *local, unsigned number)
         if (strncmp(line, "{\"dot\":", 7) == 0)
             node->answered++;
         else if (!fault.data && json_read_error(line, length, &fault))
-            journal_notice(local->base.journal, local_now(&local->base), number, fault.data);
+            see_refusal(local, number, fault.data);
         line += length + (line[length] == '\n');
     }
     text_clear(&fault);

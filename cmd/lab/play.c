@@ -1,5 +1,6 @@
 #include "cmd/lab/play.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,7 +30,7 @@ struct repeated {
     bool is_told;   /* Its user was told that a turn was left out. */
 };
 
-/* The present expectation, until it is judged. */
+/* The present expectation or get, until it is judged or answered. */
 struct asked {
     bool is_waiting;
     size_t index;       /* Of the statement. */
@@ -37,7 +38,8 @@ struct asked {
     uint64_t settle_ms; /* ... but not past this time. */
     uint64_t began_ms;  /* When that wait was over. */
     uint64_t end_ms;
-    uint64_t version; /* Of the journal, when it was last judged. */
+    uint64_t version;   /* Of the journal, when it was last judged. */
+    bool is_unanswered; /* A node could not show its values: ask again soon. */
 };
 
 struct play {
@@ -48,6 +50,8 @@ struct play {
     size_t repeated_count;
     size_t repeated_capacity;
     struct asked asked;
+    const struct reading **reads; /* What each get has shown, by the index of its statement. */
+    size_t read_capacity;
     uint64_t sample_ms; /* When to read the clocks next. */
     uint64_t late_ms;   /* How far real time is behind the script; 0 in virtual time. */
     struct script_link links[SCRIPT_NODES_MAX][SCRIPT_NODES_MAX];
@@ -156,6 +160,11 @@ static void change_links(struct play *play, const struct statement *statement)
 
 /* ---- Nodes. ---- */
 
+static bool runs(const struct play *play, unsigned node)
+{
+    return play->stage->journal->nodes[node].is_up && !play->stage->journal->nodes[node].is_paused;
+}
+
 /* Whether a statement about a node's files must be left out for now, because the node runs. */
 static bool is_left_out(struct play *play, const struct statement *statement, unsigned node)
 {
@@ -245,17 +254,25 @@ static void publish(struct play *play, const struct statement *statement, unsign
 {
     struct stage *stage = play->stage;
     uint64_t count = statement->kind == STATEMENT_LOAD ? 1 : statement->number;
+    struct gossip_publication publication = {
+        .size = sizeof(publication),
+        .data = statement->text,
+        .data_size = statement->size,
+        .key = statement->key,
+        .deletes = statement->kind == STATEMENT_DELETE,
+        .context = statement->read > 0 ? play_reading(play, statement->read)->context : NULL,
+    };
 
-    if (!stage->journal->nodes[node].is_up || stage->journal->nodes[node].is_paused)
+    if (!runs(play, node))
         return; /* Part of *, or script_check() could not know that it does not run. */
     for (uint64_t i = 0; i < count && !play->failed; i++) {
         size_t size = statement->size;
         char text[32];
         char *data;
 
-        journal_asked(stage->journal, now(play), statement->line, node);
-        if (statement->text) {
-            require(play, statement->line, stage->ops->publish(stage, node, statement->text, size));
+        journal_asked(stage->journal, now(play), statement->line, node, statement->key);
+        if (statement->text || publication.deletes) {
+            require(play, statement->line, stage->ops->publish(stage, node, &publication));
             continue;
         }
         snprintf(text, sizeof(text), "%" PRIu64, ++play->published);
@@ -264,7 +281,9 @@ static void publish(struct play *play, const struct statement *statement, unsign
         data = room_new(size);
         memset(data, '.', size);
         memcpy(data, text, size < strlen(text) ? size : strlen(text));
-        require(play, statement->line, stage->ops->publish(stage, node, data, size));
+        publication.data = data;
+        publication.data_size = size;
+        require(play, statement->line, stage->ops->publish(stage, node, &publication));
         free(data);
     }
 }
@@ -278,14 +297,12 @@ static void publish_in_turn(struct play *play, const struct repeated *repeated)
     unsigned able = 0;
 
     for (unsigned i = 0; i < count; i++)
-        able += has(statement->nodes, i) && play->stage->journal->nodes[i].is_up &&
-                !play->stage->journal->nodes[i].is_paused;
+        able += has(statement->nodes, i) && runs(play, i);
     if (able == 0)
         return;
     wanted = (unsigned)(repeated->count % able);
     for (unsigned i = 0; i < count; i++) {
-        if (!has(statement->nodes, i) || !play->stage->journal->nodes[i].is_up ||
-            play->stage->journal->nodes[i].is_paused)
+        if (!has(statement->nodes, i) || !runs(play, i))
             continue;
         if (wanted-- == 0) {
             publish(play, statement, i);
@@ -330,6 +347,7 @@ static void perform(struct play *play, const struct statement *statement)
     case STATEMENT_NODES:
     case STATEMENT_PERIOD:
     case STATEMENT_LOAD:
+    case STATEMENT_GET:
     case STATEMENT_EXPECT:
     case STATEMENTS:
         return;
@@ -349,7 +367,7 @@ static void perform(struct play *play, const struct statement *statement)
     for (unsigned i = 0; i < play->script->node_count && !play->failed && !play->is_refused; i++) {
         if (!has(statement->nodes, i))
             continue;
-        if (statement->kind == STATEMENT_PUBLISH)
+        if (statement->kind == STATEMENT_PUBLISH || statement_writes_key(statement))
             publish(play, statement, i);
         else
             do_to_node(play, statement, i);
@@ -430,6 +448,77 @@ static void wait_until(struct play *play, uint64_t until_ms)
         pass(play, until_ms);
 }
 
+/* ---- Values. ---- */
+
+/* The reading is the caller's. */
+static struct reading *read_at(struct play *play, unsigned line, unsigned node, const char *key)
+{
+    struct reading *reading = reading_create(node, key);
+
+    if (runs(play, node) && !play->failed)
+        require(play, line, play->stage->ops->read_values(play->stage, reading));
+    else
+        reading_fail(reading, "it does not run");
+    if (reading->problem)
+        play->asked.is_unanswered = true;
+    return reading;
+}
+
+/* Reads key at the nodes of an expectation, unless the journal has it already. */
+static void read_key(struct play *play, const struct statement *statement, const char *key)
+{
+    struct journal *journal = play->stage->journal;
+
+    for (size_t i = 0; i < journal->reading_count; i++)
+        if (strcmp(journal->readings[i]->key, key) == 0)
+            return;
+    for (unsigned i = 0; i < play->script->node_count; i++)
+        if (has(statement->nodes, i) && runs(play, i))
+            journal_add_reading(journal, read_at(play, statement->line, i, key));
+}
+
+/* Reads the key of an expectation; if it has none, all keys that were written. */
+static void read_keys(struct play *play, const struct statement *statement)
+{
+    journal_forget_readings(play->stage->journal);
+    if (statement->key) {
+        read_key(play, statement, statement->key);
+        return;
+    }
+    for (const struct statement *before = play->script->statements; before < statement; before++)
+        if (statement_writes_key(before) && !before->is_dropped)
+            read_key(play, statement, before->key);
+}
+
+/* Carries out a get. False if the node must be asked again. */
+static bool get(struct play *play, const struct statement *statement)
+{
+    struct stage *stage = play->stage;
+    unsigned node = (unsigned)__builtin_ctzll(statement->nodes);
+    struct reading *reading = read_at(play, statement->line, node, statement->key);
+    bool is_over = play->failed || !runs(play, node) || now(play) >= play->asked.end_ms;
+
+    play->is_refused = false;
+    if (!play->failed && !reading->problem) {
+        note(play, statement);
+        journal_read(stage->journal, now(play), statement->line, reading);
+        play->reads = room_for(play->reads, &play->read_capacity, play->asked.index + 1,
+                               sizeof(struct reading *));
+        play->reads[play->asked.index] = reading;
+        return true;
+    }
+    if (is_over && !play->failed) {
+        snprintf(stage->explanation, sizeof(stage->explanation), "%s cannot show the key: %s",
+                 play->script->nodes[node].name, reading->problem);
+        if (play->script->by_hand)
+            play->is_refused = true;
+        else
+            require(play, statement->line, false);
+    }
+    reading_destroy(reading);
+    return is_over;
+}
+
 /* ---- Expectations. ---- */
 
 static bool needs_clocks(const struct statement *statement)
@@ -439,6 +528,15 @@ static bool needs_clocks(const struct statement *statement)
 
 static bool judge_now(struct play *play, const struct statement *statement, struct text *witness)
 {
+    if (statement->expectation == EXPECT_VALUES || statement->expectation == EXPECT_SAME_VALUES) {
+        read_keys(play, statement);
+        if (play->failed || !judge(play->stage->journal, play->script, statement, witness))
+            return false;
+        /* A real node can show a value before the journal has its event. The next expectation may
+         * count that event, so let the journal catch up. */
+        require(play, statement->line, play->stage->ops->read_clocks(play->stage));
+        return !play->failed;
+    }
     if (needs_clocks(statement))
         require(play, statement->line, play->stage->ops->read_clocks(play->stage));
     return !play->failed && judge(play->stage->journal, play->script, statement, witness);
@@ -466,7 +564,7 @@ static void add_judgement(struct play *play, bool passed, const struct text *wit
                     !passed || check->took_ms > 0);
 }
 
-/* Judges the expectation if there is something new to judge. */
+/* Judges the expectation if there is something new to judge, or tries the get. */
 static void look(struct play *play)
 {
     struct asked *asked = &play->asked;
@@ -483,8 +581,15 @@ static void look(struct play *play)
         asked->is_settling = false;
         asked->began_ms = now(play);
         asked->end_ms = now(play) + (statement->is_within ? statement->within_ms : 0);
-    } else if (!play->failed && play->stage->journal->version == asked->version &&
-               now(play) < asked->end_ms) {
+        if (statement->kind == STATEMENT_GET)
+            asked->end_ms += ANSWER_MS;
+    } else if (!play->failed && !asked->is_unanswered &&
+               play->stage->journal->version == asked->version && now(play) < asked->end_ms) {
+        return;
+    }
+    asked->is_unanswered = false;
+    if (statement->kind == STATEMENT_GET) {
+        asked->is_waiting = !get(play, statement);
         return;
     }
     passed = judge_now(play, statement, &witness);
@@ -503,7 +608,12 @@ static void look(struct play *play)
 /* When to look again if nothing happens before. */
 static uint64_t look_ms(const struct play *play)
 {
-    return play->asked.is_settling ? now(play) + LOOK_MS : play->asked.end_ms;
+    const struct asked *asked = &play->asked;
+    uint64_t soon_ms = now(play) + LOOK_MS;
+
+    if (asked->is_settling || (asked->is_unanswered && soon_ms < asked->end_ms))
+        return soon_ms;
+    return asked->end_ms;
 }
 
 /* ---- The whole script. ---- */
@@ -593,7 +703,7 @@ void play_statement(struct play *play, size_t index)
         return;
     else if (statement->every_ms > 0 || statement->kind == STATEMENT_LOAD)
         begin_repeating(play, index);
-    else if (statement->kind == STATEMENT_EXPECT)
+    else if (statement_asks(statement))
         ask(play, index);
     else
         perform(play, statement);
@@ -616,6 +726,12 @@ void play_pass(struct play *play, uint64_t until_ms)
 void play_give_up(struct play *play)
 {
     play->asked.is_waiting = false;
+}
+
+const struct reading *play_reading(const struct play *play, size_t index)
+{
+    assert(index < play->read_capacity && play->reads[index]);
+    return play->reads[index];
 }
 
 const char *play_failure(const struct play *play)
@@ -655,6 +771,7 @@ void play_end(struct play *play)
     outcome->end_ms = now(play);
     outcome->passed = outcome_failure(outcome) == NULL;
     free(play->repeated);
+    free(play->reads);
     free(play);
 }
 
@@ -664,7 +781,7 @@ static void note_lateness(struct play *play, const struct statement *statement, 
 {
     uint64_t took_ms = now(play) - began_ms;
 
-    if (statement->kind != STATEMENT_EXPECT || took_ms < MOMENT_MS)
+    if (!statement_asks(statement) || took_ms < MOMENT_MS)
         play->late_ms += took_ms;
 }
 

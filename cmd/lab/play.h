@@ -40,8 +40,8 @@ struct play *play_begin(const struct script *script, struct stage *stage,
  * something. */
 void play_start(struct play *play);
 
-/* Carries out this statement now, whatever time it has. An expectation only begins here: let time
- * pass until play_is_waiting() returns false, and carry out nothing else before. */
+/* Carries out this statement now, whatever time it has. An expectation or a get only begins here:
+ * let time pass until play_is_waiting() returns false, and carry out nothing else before. */
 void play_statement(struct play *play, size_t index);
 
 /* Judges the present expectation if it can be judged now. Returns whether it must still be waited
@@ -53,6 +53,9 @@ void play_pass(struct play *play, uint64_t until_ms);
 
 /* Drops the present expectation, without a check. */
 void play_give_up(struct play *play);
+
+/* What the get with this index has shown, lent by the journal. It must have been carried out. */
+const struct reading *play_reading(const struct play *play, size_t index);
 
 /* Why the run cannot go on; NULL: it can. */
 const char *play_failure(const struct play *play);

@@ -12,10 +12,18 @@
 /* The way in which a run fails. */
 struct way {
     unsigned line; /* Of the check; 0: the check is not in the script, and key tells which it is. */
-    char key[64];  /* The part of title and witness that is the same in every run. */
+    char key[256]; /* The part of title and witness that is the same in every run. */
 };
 
-static void way_of(const struct check *check, struct way *ret_way)
+static bool expects_values(const struct script *script, unsigned line)
+{
+    for (size_t i = 0; i < script->count; i++)
+        if (script->statements[i].line == line)
+            return script->statements[i].expectation == EXPECT_VALUES;
+    return false;
+}
+
+static void way_of(const struct script *script, const struct check *check, struct way *ret_way)
 {
     const char *witness = check->witness.data ? check->witness.data : "";
 
@@ -24,6 +32,9 @@ static void way_of(const struct check *check, struct way *ret_way)
     if (check->line == 0)
         snprintf(ret_way->key, sizeof(ret_way->key), "%.8s %.*s", check->title,
                  (int)strcspn(witness, " ,\n"), witness);
+    /* The same wrong values must be seen. Otherwise a script without any put would do. */
+    if (expects_values(script, check->line))
+        snprintf(ret_way->key, sizeof(ret_way->key), "%.*s", (int)strcspn(witness, "\n"), witness);
 }
 
 static void play_once(const struct script *script, uint64_t seed, struct way *ret_ways,
@@ -40,7 +51,7 @@ static void play_once(const struct script *script, uint64_t seed, struct way *re
     *ret_count = 0;
     for (size_t i = 0; i < outcome.count && *ret_count < capacity; i++)
         if (!outcome.checks[i].passed && !outcome.checks[i].was_not_reached)
-            way_of(&outcome.checks[i], &ret_ways[(*ret_count)++]);
+            way_of(script, &outcome.checks[i], &ret_ways[(*ret_count)++]);
     outcome_clear(&outcome);
     journal_clear(&journal);
 }
@@ -159,7 +170,7 @@ unsigned reduce(struct script *script, uint64_t seed, const struct check *failur
     struct way way;
     bool any = true;
 
-    way_of(failure, &way);
+    way_of(script, failure, &way);
     settle_times(script);
     if (!script_check(script, error) || fails(script, seed, &way) != 1)
         return 0;

@@ -19,7 +19,7 @@ static void add_seconds(struct text *text, uint64_t ms)
 static bool is_shown(const struct journal_entry *entry)
 {
     return entry->kind == JOURNAL_DONE || entry->kind == JOURNAL_NOTICE ||
-           (entry->kind == JOURNAL_CHECKED && entry->is_telling) ||
+           entry->kind == JOURNAL_READ || (entry->kind == JOURNAL_CHECKED && entry->is_telling) ||
            entry->kind == JOURNAL_STARTED ||
            (entry->kind == JOURNAL_ENDED && (entry->line == 0 || entry->text));
 }
@@ -70,8 +70,10 @@ static void add_entry(const struct report *report, size_t *index, struct text *t
     case JOURNAL_NOTICE:
         text_print(text, "%s notices: %s\n", nodes[entry->node].name, entry->text);
         break;
-    case JOURNAL_CHECKED:
-        text_print(text, "%s\n", entry->text);
+    case JOURNAL_READ:
+        text_print(text, "%s has ", nodes[entry->node].name);
+        reading_print(entry->reading, text);
+        text_add(text, "\n");
         break;
     default:
         text_add_escaped(text, entry->text, strlen(entry->text), TEXT_ESCAPE_SCRIPT);

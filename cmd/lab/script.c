@@ -9,6 +9,7 @@
 #include "cmd/lab/script_check.h"
 #include "cmd/lab/script_reader.h"
 #include "cmd/text.h"
+#include "gossip/base/utf8.h"
 
 enum {
     PERIOD_DEFAULT_MS = 1000,
@@ -26,7 +27,8 @@ const char *const statement_names[STATEMENTS] = {
     [STATEMENT_RESUME] = "resume",   [STATEMENT_BACKUP] = "backup",
     [STATEMENT_RESTORE] = "restore", [STATEMENT_CLONE] = "clone",
     [STATEMENT_SKEW] = "skew",       [STATEMENT_DISK] = "disk",
-    [STATEMENT_EXPECT] = "expect",
+    [STATEMENT_EXPECT] = "expect",   [STATEMENT_PUT] = "put",
+    [STATEMENT_DELETE] = "delete",   [STATEMENT_GET] = "get",
 };
 
 const char *const expectation_names[EXPECTATIONS] = {
@@ -41,6 +43,8 @@ const char *const expectation_names[EXPECTATIONS] = {
     [EXPECT_DELIVERIES] = "deliveries",
     [EXPECT_CONCURRENT] = "concurrent",
     [EXPECT_EXIT] = "exit",
+    [EXPECT_VALUES] = "values",
+    [EXPECT_SAME_VALUES] = "same-values",
 };
 
 const char *const relation_words[RELATIONS] = {
@@ -65,6 +69,16 @@ const char *relation_word(enum script_relation relation)
     return relation_words[relation];
 }
 
+bool statement_writes_key(const struct statement *statement)
+{
+    return statement->kind == STATEMENT_PUT || statement->kind == STATEMENT_DELETE;
+}
+
+bool statement_asks(const struct statement *statement)
+{
+    return statement->kind == STATEMENT_EXPECT || statement->kind == STATEMENT_GET;
+}
+
 static void read_when(struct reader *reader, struct statement *statement)
 {
     if (reader_take_word(reader, "at")) {
@@ -86,6 +100,11 @@ static void clear_statement(struct statement *statement)
     free(statement->parts);
     free(statement->text);
     free(statement->clock);
+    free(statement->key);
+    free(statement->name);
+    for (size_t i = 0; i < statement->value_count; i++)
+        free(statement->values[i].data);
+    free(statement->values);
 }
 
 /* A time alone in a line holds for the next statement; *time keeps it until then. */
@@ -127,7 +146,7 @@ static void read_line(struct reader *reader, struct statement *time)
         reader_refuse(
             reader, token,
             "a statement: nodes, period, link, publish, load, partition, cut, heal, kill, stop, "
-            "start, pause, resume, backup, restore, clone, skew, disk or expect");
+            "start, pause, resume, backup, restore, clone, skew, disk, put, delete, get or expect");
         return;
     }
     reader_take(reader);
@@ -336,6 +355,12 @@ void script_words(const struct script *script, const struct statement *statement
                   size_t size)
 {
     const char *at = script->text + statement->words;
+    size_t length = line_length(at, script->text + script->size);
 
-    snprintf(ret_text, size, "%.*s", (int)line_length(at, script->text + script->size), at);
+    if (length >= size) {
+        length = size - 1;
+        while (!utf8_is_valid(at, length))
+            length--; /* Do not cut a character in two. */
+    }
+    snprintf(ret_text, size, "%.*s", (int)length, at);
 }

@@ -30,6 +30,9 @@ enum statement_kind {
     STATEMENT_PERIOD,
     STATEMENT_LINK,
     STATEMENT_PUBLISH,
+    STATEMENT_PUT,
+    STATEMENT_DELETE,
+    STATEMENT_GET,
     STATEMENT_LOAD,
     STATEMENT_PARTITION,
     STATEMENT_CUT,
@@ -77,6 +80,8 @@ enum expectation {
     EXPECT_DELIVERIES,    /* The nodes together have shown `number` events. */
     EXPECT_CONCURRENT,    /* So many pairs of events are concurrent. */
     EXPECT_EXIT,          /* The last process of each node has ended with `number`. */
+    EXPECT_VALUES,        /* Each of the nodes shows these values of key. */
+    EXPECT_SAME_VALUES,   /* They show the same values of every key that was written. */
     EXPECTATIONS,
 };
 
@@ -100,6 +105,12 @@ struct script_dot {
     unsigned node;
     unsigned epoch; /* The first is 1. */
     uint64_t seq;
+};
+
+/* Any bytes, with a NUL after them. */
+struct script_text {
+    char *data;
+    size_t size;
 };
 
 struct statement {
@@ -127,13 +138,20 @@ struct statement {
     unsigned copy; /* The node that a clone makes. */
     struct script_link link;
 
-    char *text;  /* To publish, size bytes. NULL: publish number made-up events. */
+    char *text;  /* To publish or put, size bytes. NULL: publish number made-up events. */
     size_t size; /* Of text, or of each made-up event (0: as short as possible); room on a disk. */
     uint64_t number;  /* Of events, also expected ones; for a load, of events per time_ms. */
     uint64_t time_ms; /* Of a load, a period, a skew or a slow disk. */
     bool is_negative; /* The skew sets the clock back. */
     bool is_machine;  /* Restore the whole machine, so that the node cannot notice. */
     enum script_disk disk;
+
+    char *key;   /* NULL: the statement is not about one key. */
+    char *name;  /* Of a get; NULL: none. */
+    size_t read; /* The index of the get whose context a put or delete uses; 0: none. */
+    struct script_text *values; /* Those that are expected. */
+    size_t value_count;
+    bool is_newest; /* Only the newest value is compared. */
 
     enum expectation expectation;
     bool is_within;
@@ -169,6 +187,12 @@ struct script {
 const char *statement_name(enum statement_kind kind);
 const char *expectation_name(enum expectation expectation);
 const char *relation_word(enum script_relation relation);
+
+/* Whether it is a put or a delete. */
+bool statement_writes_key(const struct statement *statement);
+
+/* Whether it is an expectation or a get. These change nothing, and may have to be waited for. */
+bool statement_asks(const struct statement *statement);
 
 /* Reads and checks text[size] (script_check.h). name is for errors; NULL: typed by hand. On an
  * error returns false and sets ret_error. Clear script in either case. */

@@ -116,7 +116,7 @@ static bool check_amount(struct check *check, const struct statement *statement)
                     "found what happens %" PRIu64 " times, expected at most "
                     "%d",
                     times(check, statement), SCRIPT_EVENTS_MAX);
-    if (statement->kind == STATEMENT_PUBLISH)
+    if (statement->kind == STATEMENT_PUBLISH || statement_writes_key(statement))
         check->events += times(check, statement) * statement->number * nodes;
     else if (statement->kind == STATEMENT_LOAD)
         check->events += times(check, statement);
@@ -134,6 +134,9 @@ static bool fits(enum statement_kind kind, enum process process)
 {
     switch (kind) {
     case STATEMENT_PUBLISH:
+    case STATEMENT_PUT:
+    case STATEMENT_DELETE:
+    case STATEMENT_GET:
     case STATEMENT_STOP:
     case STATEMENT_PAUSE:
         return process == PROCESS_UP;
@@ -278,6 +281,7 @@ static bool check_repeat(const struct check *check, const struct statement *stat
     case STATEMENT_PERIOD:
     case STATEMENT_LOAD:
     case STATEMENT_CLONE:
+    case STATEMENT_GET:
     case STATEMENT_EXPECT:
         return fail(check, statement->line, "found every before %s, expected it once",
                     statement_name(statement->kind));
@@ -301,6 +305,16 @@ static bool check_shape(const struct check *check, const struct statement *state
     return true;
 }
 
+/* The reader has found the get, but it may have been dropped since. */
+static bool check_read(const struct check *check, const struct statement *statement)
+{
+    const struct statement *get = &check->script->statements[statement->read];
+
+    return statement->read == 0 || !get->is_dropped ||
+           fail(check, statement->line, "found %s, expected a read that is not left out",
+                get->name);
+}
+
 bool script_check(struct script *script, char ret_error[SCRIPT_ERROR_MAX])
 {
     struct check check = {.script = script, .error = ret_error};
@@ -318,7 +332,7 @@ bool script_check(struct script *script, char ret_error[SCRIPT_ERROR_MAX])
             continue;
         if (!check_shape(&check, statement, has_begun) || !check_repeat(&check, statement) ||
             !check_time(&check, statement) || !check_amount(&check, statement) ||
-            !check_processes(&check, statement))
+            !check_processes(&check, statement) || !check_read(&check, statement))
             return false;
         has_begun = has_begun ||
                     (statement->kind != STATEMENT_NODES && statement->kind != STATEMENT_PERIOD);

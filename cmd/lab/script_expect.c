@@ -27,13 +27,14 @@ void reader_read_expectation(struct reader *reader, struct statement *statement)
         reader_refuse(
             reader, token,
             "converged, no-loss, no-duplicates, causal, monotonic, clock, relation, events, "
-            "deliveries, concurrent or exit");
+            "deliveries, concurrent, values, same-values or exit");
         return;
     }
     statement->expectation = (enum expectation)found;
     switch (statement->expectation) {
     case EXPECT_CONVERGED:
     case EXPECT_NO_LOSS:
+    case EXPECT_SAME_VALUES:
         if (reader_peek(reader)->kind != TOKEN_END &&
             !token_is_word(reader_peek(reader), "within")) {
             if (!token_is_word(reader_peek(reader), "*") &&
@@ -74,6 +75,9 @@ void reader_read_expectation(struct reader *reader, struct statement *statement)
         break;
     case EXPECT_CONCURRENT:
         read_comparison(reader, statement, ">=, <= or how many pairs");
+        break;
+    case EXPECT_VALUES:
+        reader_read_values(reader, statement);
         break;
     case EXPECT_EXIT:
         statement->is_all = false;

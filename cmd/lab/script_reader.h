@@ -97,6 +97,9 @@ uint32_t reader_need_percent(struct reader *reader);
 /* All nodes that the script has so far. */
 uint64_t script_everybody(const struct script *script);
 
+/* Whether token can be a name. what is for the error: "a node". */
+bool reader_check_name(struct reader *reader, const struct token *token, const char *what);
+
 /* Adds a node with this name; returns its number. */
 unsigned reader_add_node(struct reader *reader, const struct token *token);
 
@@ -114,7 +117,7 @@ bool token_looks_like_dot(const struct token *token);
 struct script_dot reader_need_dot(struct reader *reader);
 void reader_need_clock(struct reader *reader, struct statement *statement);
 
-/* ---- Statements (script_statements.c, script_expect.c). ---- */
+/* ---- Statements (script_statements.c, script_expect.c, script_keys.c). ---- */
 
 extern const char *const statement_names[STATEMENTS];
 extern const char *const expectation_names[EXPECTATIONS];
@@ -123,5 +126,8 @@ extern const char *const relation_words[RELATIONS];
 /* Reads what follows the name of a statement; kind is set already. */
 void reader_read_statement(struct reader *reader, struct statement *statement);
 void reader_read_expectation(struct reader *reader, struct statement *statement);
+void reader_read_write(struct reader *reader, struct statement *statement); /* put, delete */
+void reader_read_get(struct reader *reader, struct statement *statement);
+void reader_read_values(struct reader *reader, struct statement *statement); /* expect values */
 
 #endif

@@ -300,6 +300,13 @@ void reader_read_statement(struct reader *reader, struct statement *statement)
     case STATEMENT_PUBLISH:
         read_publish(reader, statement);
         break;
+    case STATEMENT_PUT:
+    case STATEMENT_DELETE:
+        reader_read_write(reader, statement);
+        break;
+    case STATEMENT_GET:
+        reader_read_get(reader, statement);
+        break;
     case STATEMENT_LOAD:
         read_load(reader, statement);
         break;

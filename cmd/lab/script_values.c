@@ -140,8 +140,13 @@ static const char *const other_words[] = {
     "latency", "jitter", "loss",  "full",   "machine", "slow",  "fail",     "ok",
     "read",    "write",  "sync",  "before", "after",   "equal", "duplicate"};
 
+/* Scripts that are older than these words may use them as names. */
+static const char *const free_words[] = {"put", "delete", "get", "values", "same-values"};
+
 static bool is_reserved(const struct token *token)
 {
+    if (token_find_word(token, free_words, COUNT_OF(free_words)) >= 0)
+        return false;
     return token_find_word(token, statement_names, STATEMENTS) >= 0 ||
            token_find_word(token, expectation_names, EXPECTATIONS) >= 0 ||
            token_find_word(token, other_words, COUNT_OF(other_words)) >= 0;
@@ -159,6 +164,17 @@ static bool is_name(const struct token *token)
             return false;
     }
     return !is_reserved(token);
+}
+
+bool reader_check_name(struct reader *reader, const struct token *token, const char *what)
+{
+    if (is_name(token))
+        return true;
+    reader_refuse(reader, token,
+                  "a name for %s: a letter, then letters, digits and . _ -, at most %d, and no "
+                  "word of the language",
+                  what, SCRIPT_NAME_MAX);
+    return false;
 }
 
 static int find_node(const struct script *script, const char *name, size_t length)
@@ -215,14 +231,8 @@ unsigned reader_add_node(struct reader *reader, const struct token *token)
 {
     struct script *script = reader->script;
 
-    if (!is_name(token)) {
-        reader_refuse(
-            reader, token,
-            "a name for a node: a letter, then letters, digits and . _ -, at most %d, and no "
-            "word of the language",
-            SCRIPT_NAME_MAX);
+    if (!reader_check_name(reader, token, "a node"))
         return 0;
-    }
     if (find_node(script, token->start, token->length) >= 0) {
         reader_refuse(reader, token, "a name that no other node has");
         return 0;

@@ -12,6 +12,7 @@
 #include "cmd/lab/script_check.h"
 #include "cmd/text.h"
 #include "gossip/transport.h"
+#include "gossip/values.h"
 
 enum { STAGE_EXPLANATION_MAX = 1024, STAGE_WITNESS_MAX = 9000 };
 
@@ -49,7 +50,15 @@ struct stage_ops {
     bool (*kill)(struct stage *stage, unsigned line, unsigned node);
     bool (*pause)(struct stage *stage, unsigned node);
     bool (*resume)(struct stage *stage, unsigned node);
-    bool (*publish)(struct stage *stage, unsigned node, const void *data, size_t size);
+
+    /* Asks for an event, a put or a delete; once and seen are not set. If the node refuses a put or
+     * a delete, the journal gets a notice. */
+    bool (*publish)(struct stage *stage, unsigned node,
+                    const struct gossip_publication *publication);
+
+    /* Asks the node of reading, which runs, for the values of its key. Fills in the values and
+     * their context, or the problem if the node cannot show them now. */
+    bool (*read_values)(struct stage *stage, struct reading *reading);
 
     /* How many publications at running nodes are not done yet. In virtual time, those at a node
      * that waits for a slow disk count only if with_disks. */

@@ -317,21 +317,20 @@ static bool local_resume(struct stage *stage, unsigned number)
     return local_tell_links(local);
 }
 
-static bool local_publish(struct stage *stage, unsigned number, const void *data, size_t size)
+static bool local_publish(struct stage *stage, unsigned number,
+                          const struct gossip_publication *publication)
 {
     struct local *local = local_of(stage);
-    struct local_node *node = &local->nodes[number];
-    struct publication *publication = room_new(sizeof(*publication) + size);
 
-    publication->size = size;
-    memcpy(publication->data, data, size);
-    if (node->last)
-        node->last->next = publication;
-    else
-        node->first = publication;
-    node->last = publication;
-    node->queued++;
+    local_queue(&local->nodes[number], publication);
     return local_tell_links(local) && local_post(local, number);
+}
+
+static bool local_read_values(struct stage *stage, struct reading *reading)
+{
+    struct local *local = local_of(stage);
+
+    return local_tell_links(local) && local_get(local, reading);
 }
 
 static size_t local_waiting(struct stage *stage, bool with_disks)
@@ -718,7 +717,7 @@ static struct stage *open_stage(const struct stage_ops *ops, const struct local_
     .restore = local_restore, .clone = local_clone, .skew = local_skew, .disk = local_disk,        \
     .read_clocks = local_read_clocks, .count_traffic = local_count_traffic,                        \
     .verdict = local_verdict, .read_log = local_read_log, .locate = local_locate,                  \
-    .close = local_close
+    .read_values = local_read_values, .close = local_close
 
 static const struct stage_ops local_ops = {.name = "local", PROCESSES, .add = local_add};
 static const struct stage_ops netns_ops = {.name = "netns", PROCESSES};

@@ -26,6 +26,8 @@ struct sim {
     unsigned numbers[SCRIPT_NODES_MAX]; /* To the world's nodes; UINT_MAX: none yet. */
     unsigned nodes[SCRIPT_NODES_MAX];   /* From the world's nodes. */
     bool is_up[SCRIPT_NODES_MAX];       /* As the journal has it. */
+    size_t owed[SCRIPT_NODES_MAX]; /* Publications that each node has neither shown nor refused. */
+    bool has_keys;                 /* A put or a delete was asked for. */
     uint64_t datagrams;
     uint64_t bytes;
     bool has_told; /* The violated invariant is in the journal. */
@@ -104,10 +106,15 @@ static void see_event(struct sim *sim, unsigned number, const struct gossip_even
  * here right before the author's second event. */
 static void see_popped(void *context, unsigned number, const struct gossip_event *popped)
 {
-    struct gossip *gossip = world_gossip(((struct sim *)context)->world, number);
+    struct sim *sim = context;
+    struct gossip *gossip = world_gossip(sim->world, number);
+    size_t *owed = &sim->owed[sim->nodes[number]];
     const struct gossip_dot dot = popped->dot;
     struct gossip_event event = *popped;
 
+    if (dot.author == gossip_self(gossip) && !event.supersedes &&
+        *owed > world_asked(sim->world, number))
+        (*owed)--;
     if (dot.seq == 2) {
         if (gossip_event_get(gossip, (struct gossip_dot){dot.author, 1}, &event) == GOSSIP_OK &&
             event.kind == GOSSIP_EVENT_EPOCH_OPEN)
@@ -161,6 +168,26 @@ static void see_ends(struct sim *sim, unsigned line)
     }
 }
 
+/* A publication that has a result but no event was refused. The world keeps only the last result,
+ * so the reason is not always known. */
+static void see_refusals(struct sim *sim)
+{
+    for (unsigned i = 0; i < sim->node_count; i++) {
+        while (sim->is_up[i] && sim->owed[i] > world_asked(sim->world, sim->numbers[i])) {
+            int error = world_last_result(sim->world, sim->numbers[i]).error;
+            char line[256] = "a write was refused";
+
+            sim->owed[i]--;
+            if (error < 0)
+                snprintf(line, sizeof(line), "a write was refused: %s",
+                         error == GOSSIP_ERR_NOT_FOUND ? "what its read has shown is not here yet"
+                                                       : gossip_strerror(error));
+            if (sim->has_keys)
+                journal_notice(sim->base.journal, world_now(sim->world), i, line);
+        }
+    }
+}
+
 /* Whether time still moves. After a violated invariant the run goes on, so that the expectations
  * are judged too. */
 static bool goes_on(struct sim *sim)
@@ -192,6 +219,7 @@ static bool sim_advance(struct stage *stage, uint64_t until_ms)
 
         world_run(sim->world, left < STEP_MS ? left : STEP_MS);
         see_ends(sim, 0);
+        see_refusals(sim);
         if (!goes_on(sim))
             return false;
     }
@@ -206,6 +234,7 @@ static bool sim_start(struct stage *stage, unsigned line, unsigned node)
 
     journal_started(stage->journal, world_now(sim->world), node);
     sim->is_up[node] = true;
+    sim->owed[node] = 0;
     world_start(sim->world, sim->numbers[node]);
     see_ends(sim, line);
     return goes_on(sim);
@@ -247,14 +276,54 @@ static bool sim_resume(struct stage *stage, unsigned node)
     return goes_on(sim);
 }
 
-static bool sim_publish(struct stage *stage, unsigned node, const void *data, size_t size)
+static bool sim_publish(struct stage *stage, unsigned node,
+                        const struct gossip_publication *publication)
 {
     struct sim *sim = sim_of(stage);
 
-    if (world_publish(sim->world, sim->numbers[node], data, size))
+    if (world_publish_with(sim->world, sim->numbers[node], publication)) {
+        sim->owed[node]++;
+        sim->has_keys = sim->has_keys || publication->key;
         return true;
+    }
     snprintf(stage->explanation, sizeof(stage->explanation), "too much waits to be published");
     return false;
+}
+
+static int copy_values(struct gossip *gossip, const struct gossip_query *query,
+                       struct reading *reading)
+{
+    struct gossip_value value = {.size = sizeof(value)};
+    struct gossip_values *values = NULL;
+    int result = gossip_values_open(gossip, query, &values);
+
+    while (result >= 0 && (result = gossip_values_next(values, &value)) > 0)
+        reading_add(reading, value.data, value.data_size);
+    gossip_values_close(values);
+    return result;
+}
+
+static bool sim_read_values(struct stage *stage, struct reading *reading)
+{
+    struct sim *sim = sim_of(stage);
+    const struct gossip_query query = {.size = sizeof(query), .key = reading->key};
+    unsigned number = sim->numbers[reading->node];
+    int error;
+
+    if (virtual_network_is_held(world_network(sim->world), number)) {
+        reading_fail(reading, "it waits for its disk");
+        return true;
+    }
+    /* The checker must know what each context stands for, so the world reads first. */
+    if (!world_read(sim->world, number, &query, &reading->context)) {
+        see_ends(sim, 0);
+        reading_fail(reading, sim->is_up[reading->node] ? "it is not ready yet" : "it has ended");
+        return goes_on(sim);
+    }
+    error = copy_values(world_gossip(sim->world, number), &query, reading);
+    if (error < 0)
+        reading_fail(reading, gossip_strerror(error));
+    return goes_on(sim);
 }
 
 static size_t sim_waiting(struct stage *stage, bool with_disks)
@@ -428,6 +497,7 @@ static const struct stage_ops sim_ops = {
     .pause = sim_pause,
     .resume = sim_resume,
     .publish = sim_publish,
+    .read_values = sim_read_values,
     .waiting = sim_waiting,
     .set_link = sim_set_link,
     .backup = sim_backup,

@@ -386,7 +386,7 @@ const struct command command_lab = {
     .group = GROUP_LAB,
     .offers = OFFER_WORDS_AND_FILES,
     .words = "run new list check up status wait down publish load link partition cut heal kill "
-             "stop start pause resume backup restore clone expect every",
+             "stop start pause resume backup restore clone put delete get expect every",
     .summary = "run experiments: crashes, partitions, bad links",
     .usage =
         "run FILE|NAME [--on sim|local|netns] [--seed N | --seeds A..B] [--shrink]\n"
@@ -419,8 +419,8 @@ const struct command command_lab = {
             "deliveries, datagrams, bytes, results, again; and after --seeds one of seeds, passed, "
             "failed; down: the same. list: name, title. up, status: one object a line for each "
             "node: node, state, code, address, dir, pid, events, part, cut_to, clock. A statement: "
-            "time_ms, line, text. expect, wait: passed, line, check, time_ms, took_ms, reached, "
-            "witness",
+            "time_ms, line, text; get also key, values, context. expect, wait: passed, line, "
+            "check, time_ms, took_ms, reached, witness",
     .notes =
         "`gossip help experiments` shows the language. Put statements with | -> * or \" in '...',\n"
         "because these are also the shell's. docs/lab.md explains expectations and results.\n",
