@@ -29,6 +29,7 @@ static const char usage[] =
     "  --counts         print what was covered, and how long it took until all agreed\n"
     "  --shrink         of a seed that fails: leave out what is not needed, and print the rest\n"
     "  --crypto NAME    standin or sodium, whatever the seed says\n"
+    "  --no-values      plain events only: no keys, no cursors\n"
     "These repeat what --shrink has printed:\n"
     "  --nodes N        so many nodes at first\n"
     "  --until MS       faults end so early\n"
@@ -46,6 +47,7 @@ struct arguments {
     bool shrink;
     bool calm;
     bool alone;
+    bool no_values;
     const char *keep;
     const char *crypto;
     uint64_t nodes;
@@ -136,6 +138,11 @@ static void print_plan(const struct plan *plan)
            options->nodes, stores[options->store], cryptos[options->crypto], options->period_ms,
            options->fanout, (int)options->choice, plan->wild_ms / 1000,
            plan->late_joiner ? "; a late joiner" : "");
+    if (options->keys > 0)
+        printf("  %u%% of the publications write one of %u keys\n", plan->keyed_percent,
+               options->keys);
+    if (options->index_every > 0)
+        printf("  the index of keys is saved every %" PRIu32 " events\n", options->index_every);
     if (options->counted > 0)
         printf("  new nodes count from %" PRIu64 "\n", options->counted);
     for (size_t i = 0; i < plan->action_count; i++) {
@@ -233,14 +240,15 @@ static void print_violation(const char *program, uint64_t seed, const struct vio
 /* Returns an exit code. */
 static int make_plan(const struct arguments *arguments, uint64_t seed, struct plan *plan)
 {
-    static const struct plan_faults faults = {.moves = true,
-                                              .restores = true,
-                                              .copies = true,
-                                              .flips = true,
-                                              .evicts = true,
-                                              .nights = true,
-                                              .ages = true,
-                                              .wrongs = true};
+    const struct plan_faults faults = {.moves = true,
+                                       .restores = true,
+                                       .copies = true,
+                                       .flips = true,
+                                       .evicts = true,
+                                       .nights = true,
+                                       .ages = true,
+                                       .wrongs = true,
+                                       .values = !arguments->no_values};
 
     plan_draw(plan, seed, &faults);
     if (arguments->crypto != NULL)
@@ -280,10 +288,11 @@ static int shrink(const struct arguments *arguments, const char *program, uint64
     print_plan(plan);
     if (shrink_try(plan, &violation))
         print_violation(program, seed, &violation);
-    printf("  shrunk: %s --log --nodes %u --until %" PRIu64 "%s%s%s%s --keep ", program,
+    printf("  shrunk: %s --log --nodes %u --until %" PRIu64 "%s%s%s%s%s --keep ", program,
            plan->options.nodes, plan->wild_ms,
            plan->links.loss_ppm == 0 && plan->links.jitter_ms == 0 ? " --calm" : "",
-           plan->late_joiner ? "" : " --alone", arguments->crypto == NULL ? "" : " --crypto ",
+           plan->late_joiner ? "" : " --alone", arguments->no_values ? " --no-values" : "",
+           arguments->crypto == NULL ? "" : " --crypto ",
            arguments->crypto == NULL ? "" : arguments->crypto);
     print_kept(plan);
     printf(" %" PRIu64 "\n", seed);
@@ -300,7 +309,7 @@ static bool set_flag(struct arguments *arguments, const char *argument)
         {"--log", &arguments->log},       {"--plan", &arguments->plan},
         {"--trace", &arguments->trace},   {"--counts", &arguments->counts},
         {"--shrink", &arguments->shrink}, {"--calm", &arguments->calm},
-        {"--alone", &arguments->alone},
+        {"--alone", &arguments->alone},   {"--no-values", &arguments->no_values},
     };
 
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cmd/lab/allocate.h"
+#include "cmd/lab/campaign_writers.h"
 #include "gossip/base/splitmix.h"
 
 enum {
@@ -29,6 +30,7 @@ struct campaign {
     const struct plan *plan;
     struct world *world;
     struct splitmix lots; /* For payloads. */
+    struct writers *writers;
     struct world_wrongs wrongs;
     uint64_t published; /* Publications that nodes have accepted. */
     uint64_t published_bytes;
@@ -50,7 +52,7 @@ static void publish(struct campaign *campaign, const struct action *action)
 
         memset(campaign->payload, filler, size);
         memcpy(campaign->payload, text, length < size ? length : size);
-        if (world_publish(campaign->world, action->node, campaign->payload, size)) {
+        if (writers_publish(campaign->writers, action->node, campaign->payload, size)) {
             campaign->published++;
             campaign->published_bytes += size;
         }
@@ -91,6 +93,7 @@ static void perform(struct campaign *campaign, const struct action *action)
         !world_is_sound(world))
         return;
     campaign->coverage.actions[action->kind]++;
+    writers_begin(campaign->writers, action);
     switch (action->kind) {
     case ACTION_PUBLISH:
         publish(campaign, action);
@@ -555,6 +558,7 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
     options.stopped = true;
     world = world_create(&options);
     campaign.world = world;
+    campaign.writers = writers_create(plan, world);
     world_set_narrator(world, narrator, context);
     virtual_network_set_default(world_network(world), &plan->links);
     for (size_t i = 0; i < plan->action_count; i++) {
@@ -585,6 +589,8 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
         require_reissues(&campaign);
     if (world_is_sound(world) && plan->late_joiner)
         add_late_joiner(&campaign);
+    if (world_is_sound(world) && options.keys > 0)
+        world_read_all(world);
     world_examine(world);
     if (world_is_sound(world))
         require_same_logs(&campaign);
@@ -593,6 +599,7 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
     ret_result->violation = *world_violation(world);
     ret_result->trace = world_trace(world);
     ret_result->coverage = campaign.coverage;
+    writers_destroy(campaign.writers);
     world_destroy(world);
     free(campaign.payload);
 }
@@ -646,6 +653,21 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(checker.contested, "events behind cuts");
     COUNT(checker.reissued, "events issued again");
     COUNT(checker.excused, "causes behind cuts");
+    COUNT(checker.puts, "puts");
+    COUNT(checker.deletes, "deletes");
+    COUNT(checker.with_context, "events with a context");
+    COUNT(checker.with_seen, "events with a cursor");
+    COUNT(checker.with_beside, "events that spare others");
+    COUNT(checker.reissued_puts, "puts issued again");
+    COUNT(checker.reissued_deletes, "deletes issued again");
+    COUNT(checker.keys_lost, "issued again without their key");
+    COUNT(checker.keys_read, "keys read");
+    COUNT(checker.conflicts_read, "conflicts read");
+    COUNT(checker.refused_early, "refused: not here yet");
+    COUNT(checker.refused_stale, "refused: stale");
+    COUNT(checker.refused_indexing, "refused: indexing");
+    COUNT(world.table_saves, "saves of the index");
+    COUNT(world.table_saves_failed, "of those, failed");
     COUNT(world.backups, "backups");
     COUNT(world.restored, "fault: machines set back");
     COUNT(world.restored_databases, "fault: databases set back");

@@ -28,6 +28,7 @@ enum {
     SPARE_EVENTS = 50,
     BUDGET_MINUTES = 10, /* An unused budget adds up to so many minutes' worth. */
     WRONG_EPOCHS_MAX = 40,
+    FLUSHES_MAX = 200, /* Of all indexes of keys in a run, roughly, because each is a commit. */
     SEALS_BUDGET = 10, /* A minute. Honest nodes need none. */
 };
 
@@ -714,6 +715,24 @@ static void draw_wrongs(struct plan *plan, uint64_t seed, uint64_t honest)
              &(struct action){.at_ms = plan->wild_ms, .kind = ACTION_WRONG, .wrongs = wrongs});
 }
 
+/* Most worlds have a few keys, so that writers meet. Some have so many that the index needs several
+ * blocks. In half of them the index is saved and merged after a few events. */
+static void draw_values(struct plan *plan, uint64_t seed, uint64_t events)
+{
+    struct drawing drawing = {.plan = plan, .lots = {seed ^ UINT64_C(0x76616c75)}};
+    uint64_t least = 2 + events * plan->options.nodes / FLUSHES_MAX;
+
+    if (one_in(&drawing, 8))
+        return;
+    plan->options.keys = one_in(&drawing, 8) ? 48 : (unsigned)between(&drawing, 1, 6);
+    plan->keyed_percent = (unsigned)between(&drawing, 20, 100);
+    if (one_in(&drawing, 2)) {
+        uint64_t every = skewed(&drawing, 32);
+
+        plan->options.index_every = (uint32_t)(every > least ? every : least);
+    }
+}
+
 /* Draws what is done to whole disks. Each kind was added later and has its own random numbers, so
  * that older seeds keep their plans. */
 static void draw_disks(struct plan *plan, uint64_t seed, const struct plan_faults *faults)
@@ -785,5 +804,7 @@ void plan_draw(struct plan *plan, uint64_t seed, const struct plan_faults *fault
         draw_night(plan, seed);
     if (faults->ages)
         draw_age(plan, seed);
+    if (faults->values)
+        draw_values(plan, seed, honest);
     sort_actions(plan);
 }

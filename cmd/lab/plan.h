@@ -76,6 +76,7 @@ struct plan {
     uint64_t wild_ms;  /* How long faults last. */
     uint64_t quiet_ms; /* How long the nodes may take to agree after that, without the time to fetch
                           many events. */
+    unsigned keyed_percent; /* With options.keys: how many publications are puts or deletes. */
     bool late_joiner; /* At the end a node joins over bad links, and must come to the same state. */
     bool joins_first_only; /* It can reach only the first node, and all others must still learn of
                               it. */
@@ -92,6 +93,7 @@ struct plan_faults {
     bool nights;   /* Splits last for hours. */
     bool ages;     /* Nodes begin with high counts. */
     bool wrongs;   /* There is a rogue. */
+    bool values;   /* Publications have keys and cursors. The actions stay the same. */
 };
 
 /* Draws a plan from seed. Every tenth seed uses real cryptography. */

@@ -39,6 +39,7 @@ struct rogue *rogue_create(struct world *world, unsigned host)
     rogue->wake_ms = UINT64_MAX;
     /* Apart, so that a world with it is otherwise the one without. */
     rogue->lots = (struct splitmix){world->options.seed ^ UINT64_C(0x726f677565)};
+    rogue->value_lots = (struct splitmix){~rogue->lots.state};
     rogue_fill(rogue, seed, sizeof(seed));
     rogue->boot_id = splitmix_next(&rogue->lots);
     if (identity_make(world->crypto, world->cluster, "rogue", 0, seed, &rogue->identity) < 0)

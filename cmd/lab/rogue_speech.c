@@ -167,16 +167,25 @@ void rogue_write(struct rogue *rogue, struct rogue_author *author, size_t size,
 {
     const struct chain_owner owner = {rogue->identity->cluster, rogue->identity->key,
                                       author->epoch};
+    bool may_have_key = rogue->world->options.keys > 0 && waits_for == NULL;
+    size_t capacity = size + FRAME_SIZE + (may_have_key ? ROGUE_KEY_ROOM : 0);
     struct rogue_event *event;
     struct frame frame;
 
     author->events =
         room_for(author->events, &author->capacity, author->count + 1, sizeof(*author->events));
     event = &author->events[author->count];
-    *event = (struct rogue_event){.body = room_new(size + FRAME_SIZE)};
+    *event = (struct rogue_event){.body = room_new(capacity)};
     if (author->count > 0)
         event->chain = event[-1].chain;
-    event->size = write_body(rogue, event->body, size + FRAME_SIZE, size, waits_for);
+    event->size = write_body(rogue, event->body, capacity, size, waits_for);
+    if (may_have_key) {
+        struct writer body = {.data = event->body, .capacity = capacity, .size = event->size};
+
+        rogue_add_key(rogue, author, &body);
+        assert(!body.failed);
+        event->size = body.size;
+    }
     if (!frame_read(event->body, event->size, &frame))
         abort();
     chain_advance(&event->chain, rogue->world->crypto, &owner, event->body, event->size, &frame);

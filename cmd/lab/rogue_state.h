@@ -1,11 +1,12 @@
 /*
  * What a member that goes wrong is made of: rogue.c decides what it does, rogue_speech.c writes its
- * events and datagrams.
+ * events and datagrams, rogue_values.c its keys.
  */
 #ifndef GOSSIP_LAB_ROGUE_STATE_H
 #define GOSSIP_LAB_ROGUE_STATE_H
 
 #include "cmd/lab/rogue.h"
+#include "gossip/base/bytes.h"
 #include "gossip/format/datagram.h"
 #include "gossip/format/event.h"
 #include "gossip/base/splitmix.h"
@@ -56,6 +57,7 @@ struct rogue {
     struct gossip_address address;
     struct gossip_transport *transport; /* NULL: it is silent. */
     struct splitmix lots;
+    struct splitmix value_lots; /* Apart, so that keys change nothing else that it does. */
     uint64_t boot_id;
     struct rogue_tie *ties; /* By node. */
     struct world_wrongs wrongs;
@@ -96,6 +98,11 @@ void rogue_open_epoch(struct rogue *rogue, struct rogue_author *ret_author);
  * claims to have seen, or NULL. Such an event is never delivered, and the checker is not told. */
 void rogue_write(struct rogue *rogue, struct rogue_author *author, size_t size,
                  const uint8_t *waits_for);
+
+/* May turn body, the next event of author, into a put or a delete. Adds at most ROGUE_KEY_ROOM
+ * bytes. */
+enum { ROGUE_KEY_ROOM = 3000 };
+void rogue_add_key(struct rogue *rogue, const struct rogue_author *author, struct writer *body);
 
 /* Tells node events first to last of author; as, if not NULL, is whose they are said to be, and
  * then, or if is_forged, the seal is none. */

@@ -48,6 +48,7 @@ struct world_options {
     bool goes_on; /* The run goes on after a violation; from then on the checker judges nothing. */
     uint64_t budgets[GOSSIP_BUDGETS_ROOM]; /* As in gossip_options. */
     uint32_t index_every; /* Nodes save their index of keys after so many events; 0: as shipped. */
+    unsigned keys;        /* Campaigns and the rogue write the first so many of world_key(). */
     bool has_rogue;       /* There is a rogue member (rogue.h) beside the nodes. */
 };
 
@@ -202,6 +203,10 @@ bool world_read(struct world *world, unsigned node, const struct gossip_query *q
  * where world_read() returns false. */
 char *world_context(struct world *world, unsigned node, const char *key);
 char *world_cursor(struct world *world, unsigned node);
+
+/* Writes the key with this number, and returns it. Some keys begin with others, some are not ASCII,
+ * and some are as long as a key can be. */
+const char *world_key(unsigned number, char ret_key[GOSSIP_VALUE_KEY_MAX + 1]);
 
 /* Reads all keys at every node that is up. Time passes if a node still lists its keys. */
 void world_read_all(struct world *world);

@@ -1,6 +1,7 @@
 /* A node's program reads values and cursors, and the checker compares them with its record. */
 #include "cmd/lab/world_state.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "cmd/lab/allocate.h"
@@ -9,6 +10,18 @@
 char *world_copy_text(const char *text)
 {
     return text == NULL ? NULL : memcpy(room_new(strlen(text) + 1), text, strlen(text) + 1);
+}
+
+const char *world_key(unsigned number, char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
+{
+    size_t size = (size_t)snprintf(ret_key, GOSSIP_VALUE_KEY_MAX + 1, "k%u%s", number / 3,
+                                   number % 3 == 1 ? "\xc3\xa4" : "");
+
+    if (number % 3 == 2) {
+        memset(ret_key + size, '/', GOSSIP_VALUE_KEY_MAX - size);
+        ret_key[GOSSIP_VALUE_KEY_MAX] = '\0';
+    }
+    return ret_key;
 }
 
 /* A node that was told something since its last run has not saved it, so the checker cannot know
