@@ -76,7 +76,7 @@ void reader_read_write(struct reader *reader, struct statement *statement)
         statement->text = value.data;
         statement->size = value.size;
     }
-    if (goes_on_with(reader, "after"))
+    if (statement->key && goes_on_with(reader, "after"))
         need_read(reader, statement);
 }
 
