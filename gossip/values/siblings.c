@@ -277,6 +277,33 @@ static bool name(struct beside *beside, const struct keyed_event *event)
     return true;
 }
 
+/* Names the unknown events of one author, from the walk's event backwards. An unknown event can lie
+ * before known ones if they all spare it: the copies of two branches are written in turns. Returns
+ * 1 if there is no room, else 0. */
+static int name_unknown(struct walk *walk, siblings_knowledge *knowledge, void *context,
+                        struct beside *beside)
+{
+    struct beside spared;
+    bool has_known = false;
+    int found = 1;
+
+    for (; found > 0; found = walk_back(walk)) {
+        if (knowledge(context, &walk->event) == KNOWN_NOT) {
+            if (!name(beside, &walk->event))
+                return 1;
+            continue;
+        }
+        if (has_known)
+            keep_common(&spared, &walk->beside);
+        else
+            spared = walk->beside;
+        has_known = true;
+        if (spared.count == 0)
+            return 0;
+    }
+    return found;
+}
+
 int siblings_beside(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
                     siblings_knowledge *knowledge, void *context, struct beside *ret_beside)
 {
@@ -298,11 +325,9 @@ int siblings_beside(struct gossip_node *node, const char *key, const struct goss
      * replaced them is cut. */
     found = walk_to_author(&walk, 0);
     while (found > 0) {
-        while (found > 0 && knowledge(context, &walk.event) == KNOWN_NOT) {
-            if (!name(ret_beside, &walk.event))
-                return BESIDE_SIBLINGS;
-            found = walk_back(&walk);
-        }
+        found = name_unknown(&walk, knowledge, context, ret_beside);
+        if (found > 0)
+            return BESIDE_SIBLINGS;
         if (found >= 0)
             found = walk_to_author(&walk, walk.event.dot.author + 1);
     }
