@@ -313,6 +313,33 @@ int siblings_find(struct gossip_node *node, const char *key, const struct gossip
     return GOSSIP_OK;
 }
 
+/* Names the unknown events of one author, from the walk's event backwards. An unknown event can lie
+ * before known ones if they all spare it: the copies of two branches are written in turns. Returns
+ * 1 if there is no room, else 0. */
+static int name_unknown(struct walk *walk, siblings_knowledge *knowledge, void *context,
+                        struct beside *beside)
+{
+    struct beside spared;
+    bool has_known = false;
+    int found = 1;
+
+    while (found > 0) {
+        if (knowledge(context, &walk->event) == KNOWN_NOT) {
+            if (!name(beside, &walk->event))
+                return 1;
+            found = walk_back(walk);
+            continue;
+        }
+        if (has_known)
+            keep_common(&spared, &walk->beside);
+        else
+            spared = walk->beside;
+        has_known = true;
+        found = spared.count == 0 ? 0 : walk_back_past(walk, &spared);
+    }
+    return found;
+}
+
 int siblings_beside(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
                     siblings_knowledge *knowledge, void *context, struct beside *ret_beside)
 {
@@ -336,11 +363,9 @@ int siblings_beside(struct gossip_node *node, const char *key, const struct goss
      * replaced them is cut. */
     found = walk_to_author(&walk, 0);
     while (found > 0) {
-        while (found > 0 && knowledge(context, &walk.event) == KNOWN_NOT) {
-            if (!name(ret_beside, &walk.event))
-                return knows_all ? BESIDE_COMPLETE : BESIDE_SIBLINGS;
-            found = walk_back(&walk);
-        }
+        found = name_unknown(&walk, knowledge, context, ret_beside);
+        if (found > 0)
+            return knows_all ? BESIDE_COMPLETE : BESIDE_SIBLINGS;
         if (found >= 0)
             found = walk_to_author(&walk, walk.event.dot.author + 1);
     }
