@@ -113,6 +113,28 @@ static void test_one_seed_one_plan(void **state)
     }
 }
 
+/* Most seeds have values, and keep their actions. */
+static void test_values_change_no_action(void **state)
+{
+    struct plan_faults faults = all;
+    unsigned with_keys = 0;
+    unsigned with_small_index = 0;
+
+    (void)state;
+    faults.values = true;
+    for (uint64_t seed = 0; seed < 200; seed++) {
+        struct plan plan;
+
+        plan_draw(&plan, seed, &faults);
+        assert_true(trace_plan(&plan) == trace_seed(seed, &all));
+        with_keys += plan.options.keys > 0;
+        with_small_index += plan.options.index_every > 0;
+        plan_clear(&plan);
+    }
+    assert_in_range(with_keys, 160, 190);
+    assert_in_range(with_small_index, 60, 120);
+}
+
 static void test_times_ascend(void **state)
 {
     unsigned nights = 0;
@@ -411,6 +433,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_one_seed_one_plan),
+        cmocka_unit_test(test_values_change_no_action),
         cmocka_unit_test(test_times_ascend),
         cmocka_unit_test(test_everything_comes_up),
         cmocka_unit_test(test_capabilities_switch_faults_on),

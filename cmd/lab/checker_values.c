@@ -290,18 +290,19 @@ static bool may_lose_key(const struct checker *checker, unsigned number,
 void checker_check_copy(struct checker *checker, unsigned number, const struct history_event *copy)
 {
     struct event_list issues = issues_of(&checker->history, copy, copy);
-    const struct history_event *original;
+    const struct history_event *original = issues.count > 0 ? issues.events[0] : NULL;
 
-    if (issues.count == 0) {
-        checker_report(checker, INVARIANT_BYTES, "n%u writes a copy of an event that nobody wrote",
-                       number + 1);
+    if (original == NULL || original->key == NULL) {
+        if (copy->key != NULL)
+            checker_report(checker, INVARIANT_VALUES,
+                           "n%u writes a copy of a put or delete that nobody wrote", number + 1);
+        free(issues.events);
         return;
     }
-    original = issues.events[0];
     checker->stats.checks++;
     checker->stats.reissued_puts += copy->key != NULL && copy->payload != NULL;
     checker->stats.reissued_deletes += copy->key != NULL && copy->payload == NULL;
-    checker->stats.keys_lost += copy->key == NULL && original->key != NULL;
+    checker->stats.keys_lost += copy->key == NULL;
     if (!history_has_payload(copy, original->payload, original->payload_size) ||
         (copy->key == NULL ? !may_lose_key(checker, number, &issues)
                            : !history_has_key(original, copy->key)))

@@ -29,7 +29,8 @@ const char *world_key(unsigned number, char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
 static bool can_read(const struct world_node *node)
 {
     return node->state == WORLD_UP && !node->is_observer && !world_stands_still(node->world) &&
-           !node->gossip->is_stale && node->gossip->node->batch.record_count == 0;
+           !node->gossip->is_stale &&
+           (node->gossip->node->taken || node->gossip->node->batch.record_count == 0);
 }
 
 /* Returns whether the read has succeeded. A program ends when it cannot read its store. */
