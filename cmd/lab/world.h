@@ -47,7 +47,8 @@ struct world_options {
     uint64_t examine_every; /* Steps between two examinations of all stores; 0: 1000. */
     bool goes_on; /* The run goes on after a violation; from then on the checker judges nothing. */
     uint64_t budgets[GOSSIP_BUDGETS_ROOM]; /* As in gossip_options. */
-    uint32_t index_every; /* Nodes save their index of keys after so many events; 0: as shipped. */
+    uint32_t index_every; /* Most processes save their index of keys after so many events; 0: as
+                             shipped. */
     unsigned keys;        /* Campaigns and the rogue write the first so many of world_key(). */
     bool has_rogue;       /* There is a rogue member (rogue.h) beside the nodes. */
 };

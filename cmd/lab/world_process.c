@@ -240,6 +240,13 @@ unsigned world_first_member(const struct world *world)
     return number < world->count ? number : 0;
 }
 
+/* One process in four saves its index as seldom as shipped. The next one then has many events to
+ * list, as after an upgrade. */
+static size_t index_every(const struct world *world)
+{
+    return world->stats.starts % 4 == 0 ? 0 : world->options.index_every;
+}
+
 void world_start(struct world *world, unsigned number)
 {
     struct world_node *node = &world->nodes[number];
@@ -320,12 +327,12 @@ void world_start(struct world *world, unsigned number)
         joins[options.join_count++] = world->nodes[member].address;
     if (world_stands_still(world))
         return;
-    error = service_create(&options, world->options.index_every, &node->gossip);
+    error = service_create(&options, index_every(world), &node->gossip);
     if (error == GOSSIP_ERR_SET_BACK) { /* Then a program starts anew: docs/library.md. */
         node->cursor = options.after = 0;
         if (world_checker_of(node) != NULL)
             checker_cursor(world->checker, number, 0);
-        error = service_create(&options, world->options.index_every, &node->gossip);
+        error = service_create(&options, index_every(world), &node->gossip);
     }
     if (error < 0) {
         node->gossip = NULL;
