@@ -232,7 +232,7 @@ enum exit_code publish_lines(const char *directory, bool plain, const char *seen
         complain("publish: no memory for the lines; free some and try again");
         return EXIT_MEMORY;
     }
-    if (seen && *seen)
+    if (seen && seen[strspn(seen, "\r\n")]) /* An empty one is refused with the first line. */
         code = wait_for_seen(&lines, timeout_ms);
     while (code == EXIT_OK && !(lines.ended && lines.size == 0)) {
         size_t size;
