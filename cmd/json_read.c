@@ -98,7 +98,7 @@ bool json_read_event(const char *data, size_t size, json_clock_entry *visit, voi
                read_data(object, ret_event) &&
                read_clock(json_object_get(object, "clock"), visit, context);
     if (is_whole) {
-        strcpy(ret_event->author, author);
+        memcpy(ret_event->author, author, strlen(author) + 1);
         ret_event->seq = (uint64_t)json_integer_value(json_object_get(object, "seq"));
         ret_event->cursor = strdup(cursor);
         is_whole = ret_event->cursor != NULL;

@@ -130,7 +130,8 @@ static enum exit_code run_tool(const struct merge *merge)
     if (is_interrupted)
         complain("resolve: interrupted; nothing was written");
     else if (child_code(status) != 0)
-        complain("resolve: the command ended with exit code %d; nothing was written; try another, or merge by hand with --edit",
+        complain("resolve: the command ended with exit code %d; nothing was written; try another, "
+                 "or merge by hand with --edit",
                  child_code(status));
     else
         return EXIT_OK;

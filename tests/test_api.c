@@ -84,6 +84,10 @@ static void test_results_that_fail(void **state)
     api_result(node->api, &(struct gossip_result){.error = GOSSIP_ERR_LIMIT}, true, &response);
     assert_error(response, 507, EXIT_NO, "the event was not written");
     api_result(node->api, &(struct gossip_result){.error = GOSSIP_ERR_INVALID}, true, &response);
+    assert_error(response, 400, EXIT_USAGE, "another key; nothing was written");
+    api_result(node->api, &(struct gossip_result){.error = GOSSIP_ERR_INDEXING}, true, &response);
+    assert_error(response, 503, EXIT_TIMED_OUT, "indexing its keys; nothing was written");
+    api_result(node->api, &(struct gossip_result){.error = GOSSIP_ERR_FORGED}, true, &response);
     assert_error(response, 500, EXIT_NO, "the event was not written");
     api_give_up(&response, false);
     assert_error(response, 500, EXIT_INPUT_OUTPUT, "before it could tell whether");

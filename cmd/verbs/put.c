@@ -143,7 +143,7 @@ const struct command command_put = {
     .options = put_options,
     .examples = "  gossip put --dir n1 cart/ann book\n"
                 "  gossip put --dir n1 photo --file photo.jpg\n"
-"  gossip put --dir n1 -- degrees -5\n"
+                "  gossip put --dir n1 -- degrees -5\n"
                 "  context=$(gossip get --dir n1 --json cart/ann | jq -r .context)\n"
                 "  gossip put --dir n1 --context \"$context\" cart/ann 'book, pen'\n",
     .run = run_put,
