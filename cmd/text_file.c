@@ -7,7 +7,8 @@
 
 #include "gossip/base/typed.h"
 
-bool text_file_is_utf16(const char *path, const char *text, size_t size)
+/* Returns whether text, from the file path, is UTF-16. If so, prints an error. */
+static bool is_utf16(const char *path, const char *text, size_t size)
 {
     if (!typed_is_utf16(text, size))
         return false;
@@ -48,7 +49,7 @@ enum exit_code text_file_read(const char *path, size_t maximum, const char *next
     close(file);
     if (code != EXIT_OK || ret_text->size == 0)
         return code;
-    if (text_file_is_utf16(path, ret_text->data, ret_text->size))
+    if (is_utf16(path, ret_text->data, ret_text->size))
         return EXIT_DAMAGED;
     mark = typed_mark_size(ret_text->data, ret_text->size);
     ret_text->size -= mark;

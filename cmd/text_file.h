@@ -14,7 +14,4 @@
 enum exit_code text_file_read(const char *path, size_t maximum, const char *next,
                               struct text *ret_text);
 
-/* Returns whether text, from the file path, is UTF-16. If so, prints an error. */
-bool text_file_is_utf16(const char *path, const char *text, size_t size);
-
 #endif

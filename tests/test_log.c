@@ -233,6 +233,9 @@ static void test_notices(void **state)
          "level=warn event=store-set-back dot=n2#ab12:3 evidence=moved next=\"if this is a copy of "
          "a node that runs elsewhere, stop it and run gossip recover --new-key\""},
         {GOSSIP_NOTICE_EPOCH, 0, "level=info event=new-epoch dot=n2#ab12:3"},
+        {GOSSIP_NOTICE_REISSUED, 1,
+         "level=info event=reissued dot=n2#ab12:3 next=\"it has lost its key: put or delete the "
+         "value again\""},
         {GOSSIP_NOTICE_REISSUED, 0, "level=info event=reissued dot=n2#ab12:3"},
         {GOSSIP_NOTICE_CLONED, 0, "level=error event=cloned address=127.0.0.1:7002 dot=n2#ab12:3"},
         {GOSSIP_NOTICE_POISON, 0, "level=error event=poison node=n2 dot=n2#ab12:3"},

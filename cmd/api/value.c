@@ -1,7 +1,7 @@
 /* Reads the values of one key. */
 #include "cmd/api/state.h"
 
-#include "cmd/api/ancestor.h"
+#include "gossip/library/ancestor.h"
 #include "cmd/json.h"
 
 struct gossip_values *api_open_values(struct api *api, const struct gossip_query *query,

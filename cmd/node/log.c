@@ -431,6 +431,8 @@ void log_notice(struct log *log, const struct gossip_notice *notice, const char 
                 log_add(log, field,
                         "nothing if the clock is right now and the order of events in the log does "
                         "not matter; else stop the node and run gossip recover --force");
+            else if (notice->kind == GOSSIP_NOTICE_REISSUED && notice->number != 0)
+                log_add(log, field, "it has lost its key: put or delete the value again");
             else if ((notice->number & (GOSSIP_EVIDENCE_MOVED | GOSSIP_EVIDENCE_BACKUP)) != 0)
                 log_add(log, field,
                         "if this is a copy of a node that runs elsewhere, stop it and run gossip "

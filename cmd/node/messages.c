@@ -48,7 +48,7 @@ static const struct message_row messages[MESSAGES] = {
     [MESSAGE_STORE_SET_BACK] = {"store-set-back", LEVEL_WARN, &all, BIT(EVIDENCE),
                                 BIT(DOT) | BIT(NEXT)},
     [MESSAGE_NEW_EPOCH] = {"new-epoch", LEVEL_INFO, &all, BIT(DOT), 0},
-    [MESSAGE_REISSUED] = {"reissued", LEVEL_INFO, &many, BIT(DOT), 0},
+    [MESSAGE_REISSUED] = {"reissued", LEVEL_INFO, &many, BIT(DOT), BIT(NEXT)},
     [MESSAGE_CLONED] = {"cloned", LEVEL_ERROR, &all, 0, BIT(ADDRESS) | BIT(DOT)},
     [MESSAGE_EVICTED] = {"evicted", LEVEL_ERROR, &all, BIT(NEXT), 0},
     [MESSAGE_API] = {"api", LEVEL_WARN, &few, BIT(MESSAGE), 0},

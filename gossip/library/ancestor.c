@@ -1,4 +1,4 @@
-#include "cmd/api/ancestor.h"
+#include "gossip/library/ancestor.h"
 
 #include <stdlib.h>
 

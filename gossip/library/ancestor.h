@@ -2,8 +2,8 @@
  * The common ancestor of a key's values, for a three-way merge: the newest put or delete that all
  * of them replace. Only for cmd/api.
  */
-#ifndef CMD_API_ANCESTOR_H
-#define CMD_API_ANCESTOR_H
+#ifndef GOSSIP_ANCESTOR_H
+#define GOSSIP_ANCESTOR_H
 
 #include "gossip/gossip.h"
 
