@@ -57,7 +57,7 @@ static int check(const struct gossip *gossip, const struct gossip_publication *g
     unsigned abilities = gossip->options.store->ops->abilities;
 
     if (given->once_size > GOSSIP_ONCE_MAX || (given->once == NULL) != (given->once_size == 0) ||
-        (given->data_size > 0 && (given->data == NULL || given->deletes)))
+        (given->data_size > 0 && given->deletes))
         return GOSSIP_ERR_INVALID;
     if (given->key == NULL ? given->deletes || given->context != NULL
                            : !key_is_valid(given->key, strlen(given->key)))
@@ -69,7 +69,7 @@ static int check(const struct gossip *gossip, const struct gossip_publication *g
         return GOSSIP_ERR_INVALID;
     if (given->data_size > gossip->options.payload_max || gossip->waiting == WAITING_MAX)
         return GOSSIP_ERR_LIMIT;
-    return GOSSIP_OK;
+    return given->data_size > 0 && given->data == NULL ? GOSSIP_ERR_INVALID : GOSSIP_OK;
 }
 
 static int read_terms(const struct gossip *gossip, const struct gossip_publication *given,
