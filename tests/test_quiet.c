@@ -255,6 +255,33 @@ static void gone_while_idle(struct story *story)
     }
 }
 
+/* With ten events a second, all of ten nodes know within seconds that one is gone. */
+static void test_gone_under_traffic(void **state)
+{
+    enum { COUNT = 10, SEEDS = 11, EVERY_MS = 100, KILLED_AT = 100 };
+    unsigned in_time = 0;
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        struct world *world =
+            world_create(&(struct world_options){.seed = seed, .nodes = COUNT, .unchecked = true});
+        unsigned turn = 0;
+
+        world_run(world, STORY_MINUTE_MS + seed * EVERY_MS);
+        for (; turn <= KILLED_AT || known_alive(world, 0, COUNT) > 0; turn++) {
+            assert_true(turn < KILLED_AT + 15 * STORY_SECOND_MS / EVERY_MS);
+            if (turn == KILLED_AT)
+                world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
+            assert_true(world_publish(world, 1 + turn % (COUNT - 1), "x", 1));
+            world_run(world, EVERY_MS);
+        }
+        print_message("known to all after %u ms\n", (turn - KILLED_AT) * EVERY_MS);
+        in_time += (turn - KILLED_AT) * EVERY_MS <= 5 * STORY_SECOND_MS;
+        world_destroy(world);
+    }
+    assert_true(in_time > SEEDS / 2);
+}
+
 LONG_STORY(idle_behind_a_firewall, 5)
 LONG_STORY(gone_while_idle, 1)
 LONG_STORY(idle_after_outages, 5)
@@ -263,6 +290,7 @@ LONG_STORY(one_way_out, 5)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_gone_under_traffic),
         STORY_TEST(in_step_for_sixty_periods),
         STORY_TEST(idle_behind_a_firewall),
         STORY_TEST(one_way_out),

@@ -253,6 +253,26 @@ static void chains_in_both_branches(struct story *story)
     story_end(story);
 }
 
+/* The copy of V could not spare all values. It is written without its key, and they all stay. */
+static void copy_among_too_many(struct story *story)
+{
+    struct world *world = begin_at_trunk(story);
+    char *context = world_context(world, 2, STORY_KEY);
+
+    story_part_all(world);
+    story_puts(world, 0, "V");
+    for (size_t i = 0; i <= GOSSIP_BESIDE_MAX; i++)
+        assert_int_equal(story_try_put(world, 2, "x", context), GOSSIP_OK);
+    story_settle(world);
+    story_set_back(world, 0);
+    story_tells(world, 0, "fork");
+    story_settle(world);
+    assert_int_equal(story_stats(world, 0).reissued, 2);
+    assert_int_equal(strspn(story_values(world, 1), "x "), 2 * GOSSIP_BESIDE_MAX + 1);
+    free(context);
+    story_end(story);
+}
+
 /* The branches' stamps alternate, and so do their copies: a1, b1, a2, b2. The checker sees to it
  * that b2 spares a1 too. */
 static void branches_in_turns(struct story *story)
@@ -285,6 +305,7 @@ LONG_STORY(writers_in_turns, SEEDS)
 LONG_STORY(one_context_again_and_again, SEEDS)
 STORY_OF_DISKS(copy_spares_what_came_since)
 STORY_OF_DISKS(chains_in_both_branches)
+STORY_OF_DISKS(copy_among_too_many)
 STORY_OF_DISKS(branches_in_turns)
 
 int main(void)
@@ -301,6 +322,7 @@ int main(void)
         STORY_TEST(one_context_again_and_again),
         STORY_TEST(copy_spares_what_came_since),
         STORY_TEST(chains_in_both_branches),
+        STORY_TEST(copy_among_too_many),
         STORY_TEST(branches_in_turns),
     };
 
