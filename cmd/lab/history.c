@@ -67,11 +67,6 @@ uint32_t event_set_missing(const struct event_set *a, const struct event_set *b,
     return HISTORY_NONE;
 }
 
-uint64_t counts_get(const struct counts *counts, uint32_t author)
-{
-    return author < counts->capacity ? counts->items[author] : 0;
-}
-
 void counts_set(struct counts *counts, uint32_t author, uint64_t count)
 {
     counts->items =

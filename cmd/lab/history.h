@@ -48,7 +48,11 @@ struct counts {
     size_t capacity;
 };
 
-uint64_t counts_get(const struct counts *counts, uint32_t author);
+static inline uint64_t counts_get(const struct counts *counts, uint32_t author)
+{
+    return author < counts->capacity ? counts->items[author] : 0;
+}
+
 void counts_set(struct counts *counts, uint32_t author, uint64_t count);
 void counts_copy(struct counts *counts, const struct counts *other);
 bool counts_equal(const struct counts *a, const struct counts *b);

@@ -432,7 +432,7 @@ static void examine(struct world *world, bool everything)
         bool is_read = everything || node->compared != node->saves;
 
         if (node->gossip == NULL || node->faulted != 0 || node->is_observer ||
-            node->gossip->node->batch.record_count > 0)
+            (node->gossip->node->batch.record_count > 0 && !node->gossip->node->taken))
             continue;
         checker_examine(world->checker, i, node->gossip, is_read ? node->store : NULL);
         node->compared = node->saves;
