@@ -55,10 +55,20 @@ static uint64_t told_ms[EVENTS];
 static const struct gossip_crypto *crypto;
 static const struct gossip_store_ops *store_ops;
 
+/* The checker verifies stores too, between the nodes' batches. That does not count. */
+static bool is_in_batch(void)
+{
+    for (unsigned i = 0; i < NODES; i++) {
+        if (!world_gossip(world, i)->node->taken)
+            return true;
+    }
+    return false;
+}
+
 static bool verify_counted(const uint8_t signature[GOSSIP_SIGNATURE_SIZE], const void *data,
                            size_t size, const uint8_t key[GOSSIP_KEY_SIZE])
 {
-    cost->verified++;
+    cost->verified += is_in_batch();
     return crypto->verify(signature, data, size, key);
 }
 

@@ -347,6 +347,7 @@ static void write_lines(struct log *log, struct test_time *time, size_t count)
 {
     struct gossip_notice notice = make_notice(GOSSIP_NOTICE_REISSUED);
 
+    notice.number = 0; /* The line ends with its dot. */
     for (size_t i = 0; i < count; i++) {
         time->ms += 100; /* Slow enough not to be held back for its rate. */
         notice.dot.seq = i + 1;

@@ -69,7 +69,8 @@ static const struct migration steps[] = {
 static const struct migration no_way[] = {{0, "DROP TABLE facts; DROP TABLE nothing"},
                                           {1, "DROP TABLE meta; DROP TABLE nothing"},
                                           {2, "DROP TABLE meta; DROP TABLE nothing"},
-                                          {3, "DROP TABLE meta; DROP TABLE nothing"}};
+                                          {3, "DROP TABLE meta; DROP TABLE nothing"},
+                                          {4, "DROP TABLE meta; DROP TABLE nothing"}};
 
 static void run_sql(struct virtual_disk *disk, const char *sql)
 {
