@@ -55,7 +55,7 @@ static uint64_t told_ms[EVENTS];
 static const struct gossip_crypto *crypto;
 static const struct gossip_store_ops *store_ops;
 
-/* The checker verifies stores too, between the nodes' batches. That does not count. */
+/* The checker reads and verifies stores too, between the nodes' batches. That does not count. */
 static bool is_in_batch(void)
 {
     for (unsigned i = 0; i < NODES; i++) {
@@ -81,7 +81,8 @@ static int count_read(void *context, const struct gossip_record *record)
 {
     const struct counted_visit *reader = context;
 
-    cost->read_bytes += record->as.event.body_size;
+    if (is_in_batch())
+        cost->read_bytes += record->as.event.body_size;
     return reader->visit(reader->context, record);
 }
 
@@ -224,6 +225,11 @@ static uint64_t within(const struct cost *of, unsigned percent)
     return of->late_ms[of->deliveries * percent / 100];
 }
 
+static uint64_t excess(uint64_t with, uint64_t without)
+{
+    return with > without ? with - without : 0;
+}
+
 static void test_one_member_at_its_worst(void **state)
 {
     static struct cost without;
@@ -239,8 +245,8 @@ static void test_one_member_at_its_worst(void **state)
                       " deeds, %" PRIu64 " signatures, %" PRIu64 " datagrams, %" PRIu64
                       " bytes read\n",
                       world_wrong_name(kind), within(&with, 99), with.late_ms[DELIVERIES - 1],
-                      with.deeds, with.verified - without.verified, with.sent - without.sent,
-                      with.read_bytes - without.read_bytes);
+                      with.deeds, excess(with.verified, without.verified), with.sent - without.sent,
+                      excess(with.read_bytes, without.read_bytes));
         assert_true(with.deeds > EVENTS);
         assert_int_equal(with.deliveries, DELIVERIES);
         assert_in_range(within(&with, 99), 0, 2 * within(&without, 99));
@@ -255,13 +261,13 @@ static void test_one_member_at_its_worst(void **state)
 
         /* What is done, for each thing that it does. */
         assert_in_range(with.forged, 0, NODES * (AT_ONCE + MINUTES + 1) * SEALS_A_MINUTE);
-        assert_in_range(with.verified - without.verified, 0, 5 * with.deeds);
+        assert_in_range(excess(with.verified, without.verified), 0, 5 * with.deeds);
         assert_in_range(with.sent - without.sent, 0, 3 * with.deeds);
         /* An event that a node has stored may also have come along with an honest one. */
         assert_in_range(with.sent_bytes - without.sent_bytes, 0,
                         1500 * with.deeds +
                             WRONG_SIZE * (with.saved_events - without.saved_events));
-        assert_in_range(with.read_bytes - without.read_bytes, 0, 16384 * with.deeds);
+        assert_in_range(excess(with.read_bytes, without.read_bytes), 0, 16384 * with.deeds);
     }
 }
 
