@@ -144,9 +144,9 @@ class NetworkTest(unittest.TestCase):
         self.await_agreement(nodes, new, 10)
         for node in nodes:
             node.gossip("publish", "after")
-        self.await_agreement(nodes, new, 10)
         for node in nodes:
-            self.assertEqual(len(node.gossip("log").splitlines()), 4)
+            # "In step" tells of the last exchange, which may lie before these events.
+            until(lambda: len(node.gossip("log").splitlines()) == 4, "all events", 10)
             self.assertEqual(len(node.lines("join-unresolved")), 2)
 
     def test_moved_at_once(self):
