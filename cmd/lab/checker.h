@@ -146,6 +146,9 @@ int checker_started(struct checker *checker, unsigned node, struct gossip_store 
                     enum checker_disk disk);
 void checker_ended(struct checker *checker, unsigned node);
 
+/* The store of node has its events in another order from now on, and so has each backup of it. */
+void checker_rebuilt(struct checker *checker, unsigned node);
+
 /* Call this before each save: what the node's wall clock shows. */
 void checker_set_wall(struct checker *checker, unsigned node, uint64_t wall_ms);
 

@@ -286,6 +286,11 @@ int checker_started(struct checker *checker, unsigned number, struct gossip_stor
     return GOSSIP_OK;
 }
 
+void checker_rebuilt(struct checker *checker, unsigned number)
+{
+    checker->nodes[number].was_set_back = true;
+}
+
 void checker_cloned(struct checker *checker, unsigned number, unsigned other)
 {
     struct node_record *original = &checker->nodes[other];
@@ -299,6 +304,7 @@ void checker_cloned(struct checker *checker, unsigned number, unsigned other)
         checker_deliver(checker, node, original->deliveries[i]);
     checker->stats.deliveries -= original->delivery_count;
     node->known_count = original->known_count;
+    node->was_set_back = original->was_set_back;
     node->delivered_before = original->delivered_before;
     /* The clone's disk has the latest stamp that the original's clock has led to. */
     if (node->wall_most_ms < original->wall_most_ms)

@@ -215,6 +215,8 @@ static void rebuild(struct world_node *node)
     virtual_disk_image_destroy(node->backup);
     node->backup = NULL;
     node->disk_is = CHECKER_REBUILT;
+    if (world_checker_of(node) != NULL)
+        checker_rebuilt(world->checker, node->number);
     node->cursor = 0;
     memset(node->joined, 0, sizeof(node->joined));
     world->stats.rebuilt++;
