@@ -93,7 +93,7 @@ static const char *const statement_texts[STATEMENTS] = {
 struct sqlite_rows {
     pid_t process; /* The process that opened the database. */
     struct sqlite_database *database;
-    sqlite3_stmt *statements[STATEMENTS];
+    sqlite3_stmt *statements[STATEMENTS]; /* NULL until first used. */
     struct sqlite_entries entries;
     uint64_t last_delivery; /* The last one committed. */
 };
@@ -289,39 +289,7 @@ static int read_record(struct sqlite_rows *rows, sqlite3_stmt *statement,
     return GOSSIP_OK;
 }
 
-static void finish(sqlite3_stmt *statement)
-{
-    /* sqlite3_reset() repeats the error of the last step. */
-    sqlite3_reset(statement);
-    sqlite3_clear_bindings(statement);
-}
-
-/* Shows all rows of a statement whose values are bound, and finishes it. */
-static int show_rows(struct sqlite_rows *rows, sqlite3_stmt *statement,
-                     enum gossip_record_kind kind, gossip_record_visit *visit, void *context)
-{
-    int result = 0;
-    int code = SQLITE_ROW;
-
-    while (result == 0 && (code = sqlite3_step(statement)) == SQLITE_ROW) {
-        struct gossip_record record;
-
-        result = read_record(rows, statement, kind, &record);
-        if (result != 0)
-            break;
-        rows->database->busy = true;
-        result = visit(context, &record);
-        rows->database->busy = false;
-    }
-    if (code != SQLITE_ROW && code != SQLITE_DONE)
-        result = sqlite_database_failed(rows->database, PHASE_READING, code);
-    finish(statement);
-    return result;
-}
-
-/* ---- Records to rows. ---- */
-
-/* Binds the values of a statement in order. code keeps the first error for run(). */
+/* Binds the values of a statement in order. code keeps the first error for step(). */
 struct binder {
     sqlite3_stmt *statement;
     int next;
@@ -330,8 +298,53 @@ struct binder {
 
 static struct binder bind(struct sqlite_rows *rows, enum statement statement)
 {
-    return (struct binder){rows->statements[statement], 1, SQLITE_OK};
+    sqlite3_stmt **prepared = &rows->statements[statement];
+    int code = *prepared != NULL
+                   ? SQLITE_OK
+                   : sqlite3_prepare_v3(rows->database->db, statement_texts[statement], -1,
+                                        SQLITE_PREPARE_PERSISTENT, prepared, NULL);
+
+    return (struct binder){*prepared, 1, code};
 }
+
+static int step(const struct binder *binder)
+{
+    return binder->code == SQLITE_OK ? sqlite3_step(binder->statement) : binder->code;
+}
+
+static void finish(sqlite3_stmt *statement)
+{
+    if (statement == NULL)
+        return;
+    /* sqlite3_reset() repeats the error of the last step. */
+    sqlite3_reset(statement);
+    sqlite3_clear_bindings(statement);
+}
+
+/* Shows all rows of a statement whose values are bound, and finishes it. */
+static int show_rows(struct sqlite_rows *rows, struct binder binder, enum gossip_record_kind kind,
+                     gossip_record_visit *visit, void *context)
+{
+    int result = 0;
+    int code = SQLITE_ROW;
+
+    while (result == 0 && (code = step(&binder)) == SQLITE_ROW) {
+        struct gossip_record record;
+
+        result = read_record(rows, binder.statement, kind, &record);
+        if (result != 0)
+            break;
+        rows->database->busy = true;
+        result = visit(context, &record);
+        rows->database->busy = false;
+    }
+    if (code != SQLITE_ROW && code != SQLITE_DONE)
+        result = sqlite_database_failed(rows->database, PHASE_READING, code);
+    finish(binder.statement);
+    return result;
+}
+
+/* ---- Records to rows. ---- */
 
 static void bind_number(struct binder *binder, uint64_t number)
 {
@@ -367,10 +380,8 @@ static void bind_text(struct binder *binder, const char *text)
 /* Runs a statement that shows no rows, and finishes it. */
 static int run(struct binder *binder)
 {
-    int code = binder->code;
+    int code = step(binder);
 
-    if (code == SQLITE_OK)
-        code = sqlite3_step(binder->statement);
     finish(binder->statement);
     return code == SQLITE_DONE ? SQLITE_OK : code;
 }
@@ -468,11 +479,9 @@ static int compare_with_stored(struct sqlite_rows *rows, struct binder *binder,
 {
     struct gossip_record stored;
     int error = GOSSIP_OK;
-    int code = binder->code;
+    int code = step(binder);
 
     *ret_found = false;
-    if (code == SQLITE_OK)
-        code = sqlite3_step(binder->statement);
     if (code == SQLITE_ROW) {
         *ret_found = true;
         error = read_record(rows, binder->statement, GOSSIP_RECORD_EVENT, &stored);
@@ -524,10 +533,11 @@ static int put_old_event(struct sqlite_rows *rows, const struct gossip_event_rec
 
 static int put_once(struct sqlite_rows *rows, const struct gossip_event_record *event)
 {
-    struct binder binder = bind(rows, ADD_ONCE);
+    struct binder binder;
 
     if (event->once == NULL)
         return GOSSIP_OK;
+    binder = bind(rows, ADD_ONCE);
     bind_blob(&binder, event->once, GOSSIP_ONCE_HASH_SIZE);
     bind_number(&binder, event->delivery);
     return put(rows, &binder);
@@ -685,8 +695,7 @@ int sqlite_rows_load(struct sqlite_rows *rows, gossip_record_visit *visit, void 
     if (rows->process != getpid())
         return refuse_child(rows);
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]) && result == 0; i++)
-        result =
-            show_rows(rows, rows->statements[parts[i].statement], parts[i].kind, visit, context);
+        result = show_rows(rows, bind(rows, parts[i].statement), parts[i].kind, visit, context);
     return result;
 }
 
@@ -704,14 +713,15 @@ int sqlite_rows_check(struct sqlite_rows *rows, size_t *part, size_t bytes)
     };
 
     for (size_t checked = 0; checked < bytes && *part < sizeof(parts) / sizeof(parts[0]);) {
-        sqlite3_stmt *statement = rows->statements[parts[*part].statement];
+        struct binder binder = bind(rows, parts[*part].statement);
+        sqlite3_stmt *statement = binder.statement;
         struct gossip_record record = {.kind = parts[*part].kind};
         int error = GOSSIP_OK;
         int code;
 
         if (record.kind == GOSSIP_RECORD_EVENT && !sqlite3_stmt_busy(statement))
-            sqlite3_bind_int64(statement, 1, 0); /* From the first delivery on. */
-        code = sqlite3_step(statement);
+            bind_number(&binder, 0); /* From the first delivery on. */
+        code = step(&binder);
         if (code == SQLITE_ROW)
             error = read_record(rows, statement, record.kind, &record);
         else if (code != SQLITE_DONE)
@@ -746,11 +756,7 @@ int sqlite_rows_read(struct sqlite_rows *rows, uint32_t author, uint64_t first, 
     bind_number(&binder, author);
     bind_number(&binder, first);
     bind_number(&binder, last > INT64_MAX ? INT64_MAX : last);
-    if (binder.code != SQLITE_OK) {
-        finish(binder.statement);
-        return sqlite_database_failed(rows->database, PHASE_READING, binder.code);
-    }
-    return show_rows(rows, binder.statement, GOSSIP_RECORD_EVENT, visit, context);
+    return show_rows(rows, binder, GOSSIP_RECORD_EVENT, visit, context);
 }
 
 int sqlite_rows_follow(struct sqlite_rows *rows, uint64_t after, gossip_record_visit *visit,
@@ -765,11 +771,7 @@ int sqlite_rows_follow(struct sqlite_rows *rows, uint64_t after, gossip_record_v
     if (after > INT64_MAX)
         return 0;
     bind_number(&binder, after);
-    if (binder.code != SQLITE_OK) {
-        finish(binder.statement);
-        return sqlite_database_failed(rows->database, PHASE_READING, binder.code);
-    }
-    return show_rows(rows, binder.statement, GOSSIP_RECORD_EVENT, visit, context);
+    return show_rows(rows, binder, GOSSIP_RECORD_EVENT, visit, context);
 }
 
 int sqlite_rows_find_once(struct sqlite_rows *rows, const uint8_t *once, gossip_record_visit *visit,
@@ -782,11 +784,7 @@ int sqlite_rows_find_once(struct sqlite_rows *rows, const uint8_t *once, gossip_
         return refuse_child(rows);
     binder = bind(rows, FIND_ONCE);
     bind_blob(&binder, once, GOSSIP_ONCE_HASH_SIZE);
-    if (binder.code != SQLITE_OK) {
-        finish(binder.statement);
-        return sqlite_database_failed(rows->database, PHASE_READING, binder.code);
-    }
-    return show_rows(rows, binder.statement, GOSSIP_RECORD_EVENT, visit, context);
+    return show_rows(rows, binder, GOSSIP_RECORD_EVENT, visit, context);
 }
 
 int sqlite_rows_scan(struct sqlite_rows *rows, uint32_t space, const uint8_t *from,
@@ -811,7 +809,7 @@ int sqlite_rows_has(struct sqlite_rows *rows, uint32_t author, uint64_t seq)
         return 0;
     bind_number(&binder, author);
     bind_number(&binder, seq);
-    code = binder.code == SQLITE_OK ? sqlite3_step(binder.statement) : binder.code;
+    code = step(&binder);
     finish(binder.statement);
     if (code == SQLITE_ROW || code == SQLITE_DONE)
         return code == SQLITE_ROW;
@@ -820,8 +818,9 @@ int sqlite_rows_has(struct sqlite_rows *rows, uint32_t author, uint64_t seq)
 
 static int read_last_delivery(struct sqlite_rows *rows)
 {
-    sqlite3_stmt *statement = rows->statements[LAST_DELIVERY];
-    int code = sqlite3_step(statement);
+    struct binder binder = bind(rows, LAST_DELIVERY);
+    sqlite3_stmt *statement = binder.statement;
+    int code = step(&binder);
     uint64_t last_context = 0;
     int error = GOSSIP_OK;
 
@@ -840,21 +839,10 @@ static int read_last_delivery(struct sqlite_rows *rows)
     return error;
 }
 
-static int prepare_statements(struct sqlite_rows *rows)
-{
-    for (size_t i = 0; i < STATEMENTS; i++) {
-        int code = sqlite3_prepare_v3(rows->database->db, statement_texts[i], -1,
-                                      SQLITE_PREPARE_PERSISTENT, &rows->statements[i], NULL);
-
-        if (code != SQLITE_OK)
-            return sqlite_database_failed(rows->database, PHASE_OPENING, code);
-    }
-    return GOSSIP_OK;
-}
-
 int sqlite_rows_prepare(struct sqlite_database *database, struct sqlite_rows **ret_rows)
 {
     struct sqlite_rows *rows = calloc(1, sizeof(*rows));
+    int code;
     int error;
 
     if (rows == NULL)
@@ -862,9 +850,10 @@ int sqlite_rows_prepare(struct sqlite_database *database, struct sqlite_rows **r
     rows->process = getpid();
     rows->database = database;
     rows->entries.database = database;
-    error = prepare_statements(rows);
-    if (error == GOSSIP_OK)
-        error = read_last_delivery(rows);
+    /* A save that has no memory left must still be able to roll back. */
+    code = bind(rows, ROLLBACK).code;
+    error = code == SQLITE_OK ? read_last_delivery(rows)
+                              : sqlite_database_failed(database, PHASE_OPENING, code);
     if (error < 0) {
         sqlite_rows_free(rows);
         return error;
