@@ -1,15 +1,17 @@
-# All of it once more, with the mistakes of gossip/state/museum.h built in. What is built elsewhere has
-# none of them, with or without this option.
+# The files that have mistakes of gossip/state/museum.h are compiled once more, with these built in, and
+# take the place of the usual ones. What is built elsewhere has none, with or without this option.
 museum_defines = '-DGOSSIP_MUSEUM'
-museum_dependencies = library_dependencies + [microhttpd, jansson]
+museum_sources = files('../../gossip/state/museum.c', 'choose.c')
+foreach source : library_sources + cmd_sources + lab_sources
+  if import('fs').read(source).contains('MUSEUM')
+    museum_sources += source
+  endif
+endforeach
 
-museum_static = static_library('gossip-museum-all',
-  library_sources, cmd_sources, lab_sources, wire_proto[1],
-  files('../../gossip/state/museum.c', 'choose.c'),
-  include_directories: root, dependencies: museum_dependencies, link_whole: wire_library,
-  c_args: museum_defines)
-museum_internal = declare_dependency(link_with: museum_static, include_directories: root,
-  dependencies: museum_dependencies, compile_args: museum_defines, sources: wire_proto[1])
+museum_static = static_library('gossip-museum-all', museum_sources,
+  dependencies: cmd_internal, c_args: museum_defines)
+museum_internal = declare_dependency(link_whole: museum_static, dependencies: cmd_internal,
+  compile_args: museum_defines)
 
 gossip_museum = executable('gossip-museum', cmd_main, dependencies: museum_internal)
 
