@@ -42,6 +42,7 @@ enum exit_code exit_for(int error)
     case GOSSIP_ERR_STOPPED:
     case GOSSIP_ERR_INDEXING:
     case GOSSIP_ERR_STALE:
+    case GOSSIP_ERR_LEFT:
         return EXIT_NO;
     }
     return EXIT_NO;

@@ -250,9 +250,25 @@ struct gossip_entry {
 /* Called once for each entry. A result other than 0 ends the call, which returns it. */
 typedef int gossip_entry_visit(void *context, const struct gossip_entry *entry);
 
-/* Functions of a table. Errors and visits are as for its store, whose explain() tells more. A table
- * may be older than the store's records, or empty, but never newer: back up and restore both
- * together. */
+/* Removes the events of an author up to a seq. This struct never grows. */
+struct gossip_removal {
+    uint32_t author;
+    uint64_t last;
+};
+
+/* Changes of a store and its table that belong together. This struct never grows. */
+struct gossip_commit {
+    const struct gossip_record *records; /* Never events. */
+    size_t record_count;
+    const struct gossip_entry *entries;
+    size_t entry_count;
+    const struct gossip_removal *removals;
+    size_t removal_count;
+};
+
+/* Functions of a table. Errors and visits are as for its store, whose explain() tells more. Back up
+ * and restore both together. Until the first commit(), a table may be older than the store's
+ * records, or empty. */
 struct gossip_table_ops {
     size_t size; /* sizeof(struct gossip_table_ops) */
 
@@ -264,6 +280,11 @@ struct gossip_table_ops {
      * is never NULL, and may be empty. */
     int (*scan)(struct gossip_table *table, uint32_t space, const uint8_t *from, size_t from_size,
                 gossip_entry_visit *visit, void *context);
+
+    /* Saves the records as the store does, saves the entries, and removes the events with their
+     * contexts and onces: all of it durably, or none. FULL. May be NULL: then no node of the
+     * cluster prunes (retention.h). */
+    int (*commit)(struct gossip_table *table, const struct gossip_commit *commit);
 };
 
 /* An implementation embeds this, and passes it as gossip_options.table. */

@@ -380,6 +380,48 @@ static int put(struct memory_store *store, const struct gossip_record *record,
     return GOSSIP_OK;
 }
 
+/* Takes count events out of a table: those whose seq was set to 0. They are mostly the first ones.
+ */
+static void drop_marked(struct table *table, size_t count)
+{
+    size_t kept = 0;
+
+    if (count == 0)
+        return;
+    for (size_t i = 0; i < kept + count; i++) {
+        if (table->items[i]->as.event.seq != 0)
+            table->items[kept++] = table->items[i];
+        else if (table->owns)
+            free(table->items[i]);
+    }
+    table->count -= count;
+    memmove(table->items + kept, table->items + kept + count,
+            (table->count - kept) * sizeof(struct gossip_record *));
+}
+
+void memory_store_remove(struct gossip_store *base, const struct gossip_removal *removals,
+                         size_t count)
+{
+    struct memory_store *store = (struct memory_store *)base;
+    size_t events = 0;
+    size_t onces = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        struct table *table = events_of(store, removals[i].author);
+        size_t marked = 0;
+
+        while (table != NULL && marked < table->count &&
+               table->items[marked]->as.event.seq <= removals[i].last) {
+            onces += table->items[marked]->as.event.once != NULL;
+            table->items[marked++]->as.event.seq = 0;
+        }
+        drop_marked(table, marked);
+        events += marked;
+    }
+    drop_marked(&store->onces, onces);
+    drop_marked(&store->tables[GOSSIP_RECORD_EVENT], events);
+}
+
 int memory_store_check_process(struct gossip_store *base)
 {
     struct memory_store *store = (struct memory_store *)base;

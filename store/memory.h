@@ -22,4 +22,8 @@ typedef int memory_store_commit(void *context);
 int memory_store_save(struct gossip_store *store, const struct gossip_record *records, size_t count,
                       memory_store_commit *commit, void *context);
 
+/* Removes events, which cannot fail. */
+void memory_store_remove(struct gossip_store *store, const struct gossip_removal *removals,
+                         size_t count);
+
 #endif

@@ -37,6 +37,16 @@ static size_t place_of(const struct memory_table *table, const struct gossip_ent
     return low;
 }
 
+static void free_all(struct memory_entry *first)
+{
+    while (first != NULL) {
+        struct memory_entry *next = first->next;
+
+        free(first);
+        first = next;
+    }
+}
+
 /* Returns a list of copies; NULL without memory. */
 static struct memory_entry *copy_all(const struct gossip_entry *entries, size_t count)
 {
@@ -56,13 +66,10 @@ static struct memory_entry *copy_all(const struct gossip_entry *entries, size_t 
         copy->next = first;
         first = copy;
     }
-    while (count > 0 && first != NULL) {
-        struct memory_entry *next = first->next;
-
-        free(first);
-        first = next;
-    }
-    return first;
+    if (count == 0)
+        return first;
+    free_all(first);
+    return NULL;
 }
 
 /* Takes copy into the table, which has room for it. */
@@ -83,24 +90,33 @@ static void put(struct memory_table *table, struct memory_entry *copy)
         free(copy);
 }
 
-static int table_save(struct gossip_table *base, const struct gossip_entry *entries, size_t count)
+static int table_commit(struct gossip_table *base, const struct gossip_commit *commit)
 {
+    size_t count = commit->entry_count;
     struct memory_table *table = (struct memory_table *)base;
     struct memory_entry *copy = NULL;
     struct memory_entry **wider;
     int error = memory_store_check_process(table->store);
 
-    if (error < 0 || count == 0)
+    if (error < 0)
         return error;
-    wider = array_reserve(table->entries, &table->capacity, table->count + count, sizeof(void *));
+    wider =
+        array_reserve(table->entries, &table->capacity, table->count + count + 1, sizeof(void *));
     if (wider != NULL) {
         table->entries = wider;
-        copy = copy_all(entries, count);
+        copy = copy_all(commit->entries, count);
     }
-    if (copy == NULL) {
+    if (copy == NULL && count > 0) {
         explanation_set(table->explanation, "out of memory: nothing was stored");
         return GOSSIP_ERR_NOMEM;
     }
+    if (commit->record_count > 0)
+        error = table->store->ops->save(table->store, commit->records, commit->record_count);
+    if (error < 0) {
+        free_all(copy);
+        return error;
+    }
+    memory_store_remove(table->store, commit->removals, commit->removal_count);
     while (copy != NULL) {
         struct memory_entry *next = copy->next;
 
@@ -108,6 +124,11 @@ static int table_save(struct gossip_table *base, const struct gossip_entry *entr
         copy = next;
     }
     return GOSSIP_OK;
+}
+
+static int table_save(struct gossip_table *table, const struct gossip_entry *entries, size_t count)
+{
+    return table_commit(table, &(struct gossip_commit){.entries = entries, .entry_count = count});
 }
 
 static int table_scan(struct gossip_table *base, uint32_t space, const uint8_t *from,
@@ -125,7 +146,7 @@ static int table_scan(struct gossip_table *base, uint32_t space, const uint8_t *
 void memory_table_start(struct memory_table *table, struct gossip_store *store,
                         struct explanation *explanation)
 {
-    static const struct gossip_table_ops ops = {sizeof(ops), table_save, table_scan};
+    static const struct gossip_table_ops ops = {sizeof(ops), table_save, table_scan, table_commit};
 
     *table = (struct memory_table){.base.ops = &ops, .store = store, .explanation = explanation};
 }

@@ -81,7 +81,7 @@ const struct schema_object schema_objects[] = {
 
     {"table", "entries",
      "CREATE TABLE entries (\n"
-     "    -- What the node computes from its events: the index of keys. Local, unsigned.\n"
+     "    -- The index of keys, the floor, and the values below it.\n"
      "    space INTEGER NOT NULL,\n"
      "    key BLOB NOT NULL,\n"
      "    value BLOB NOT NULL,\n"

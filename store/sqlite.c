@@ -68,8 +68,7 @@ static int sqlite_load(struct gossip_store *base, gossip_record_visit *visit, vo
     return sqlite_rows_load(store->rows, show, &(struct shown){visit, context});
 }
 
-static int save(struct sqlite_store *store, const struct gossip_record *records, size_t count,
-                const struct gossip_entry *entries, size_t entry_count)
+static int save(struct sqlite_store *store, const struct gossip_commit *commit)
 {
     int error;
 
@@ -81,15 +80,16 @@ static int save(struct sqlite_store *store, const struct gossip_record *records,
         return store->database.failure;
     store->is_used = true;
     error = sqlite_file_renew(&store->database);
-    if (error < 0 || count + entry_count == 0)
+    if (error < 0 || commit->record_count + commit->entry_count + commit->removal_count == 0)
         return error;
-    error = sqlite_rows_save(store->rows, records, count, entries, entry_count);
+    error = sqlite_rows_save(store->rows, commit);
     return error < 0 ? error : sqlite_database_checkpoint(&store->database);
 }
 
 static int sqlite_save(struct gossip_store *base, const struct gossip_record *records, size_t count)
 {
-    return save((struct sqlite_store *)base, records, count, NULL, 0);
+    return save((struct sqlite_store *)base,
+                &(struct gossip_commit){.records = records, .record_count = count});
 }
 
 static int sqlite_read(struct gossip_store *base, uint32_t author, uint64_t first, uint64_t last,
@@ -120,9 +120,14 @@ static struct sqlite_store *store_of(struct gossip_table *table)
     return (struct sqlite_store *)((char *)table - offsetof(struct sqlite_store, table));
 }
 
+static int table_commit(struct gossip_table *table, const struct gossip_commit *commit)
+{
+    return save(store_of(table), commit);
+}
+
 static int table_save(struct gossip_table *table, const struct gossip_entry *entries, size_t count)
 {
-    return save(store_of(table), NULL, 0, entries, count);
+    return table_commit(table, &(struct gossip_commit){.entries = entries, .entry_count = count});
 }
 
 static int table_scan(struct gossip_table *table, uint32_t space, const uint8_t *from,
@@ -132,7 +137,8 @@ static int table_scan(struct gossip_table *table, uint32_t space, const uint8_t 
                             context);
 }
 
-static const struct gossip_table_ops table_ops = {sizeof(table_ops), table_save, table_scan};
+static const struct gossip_table_ops table_ops = {sizeof(table_ops), table_save, table_scan,
+                                                  table_commit};
 
 /* ---- What stands beside the file. ---- */
 

@@ -5,6 +5,8 @@
 #include "gossip/gossip.h"
 #include "store/checksum.h"
 
+#define REMOVED "FROM events WHERE author = ?1 AND seq <= ?2"
+
 static const char *const statement_texts[ENTRY_STATEMENTS] = {
     [ENTRY_PUT] = "INSERT INTO entries (space, key, value, checksum) VALUES (?1, ?2, ?3, ?4) "
                   "ON CONFLICT (space, key) DO UPDATE SET value = ?3, checksum = ?4",
@@ -12,6 +14,10 @@ static const char *const statement_texts[ENTRY_STATEMENTS] = {
     [ENTRY_SCAN] = "SELECT space, key, value, checksum FROM entries "
                    "WHERE space = ?1 AND key >= ?2 ORDER BY key",
     [ENTRY_CHECK] = "SELECT space, key, value, checksum FROM entries ORDER BY space, key",
+    [ENTRY_REMOVE_CONTEXTS] =
+        "DELETE FROM contexts WHERE delivery IN (SELECT delivery " REMOVED ")",
+    [ENTRY_REMOVE_ONCES] = "DELETE FROM onces WHERE delivery IN (SELECT delivery " REMOVED ")",
+    [ENTRY_REMOVE_EVENTS] = "DELETE " REMOVED,
 };
 
 void sqlite_entries_clear(struct sqlite_entries *entries)
@@ -57,6 +63,28 @@ int sqlite_entries_put(struct sqlite_entries *entries, const struct gossip_entry
     sqlite3_reset(statement);
     if (code != SQLITE_DONE)
         return sqlite_database_failed(entries->database, PHASE_SAVING, code);
+    return GOSSIP_OK;
+}
+
+int sqlite_entries_remove_events(struct sqlite_entries *entries,
+                                 const struct gossip_removal *removal)
+{
+    int64_t last = removal->last < INT64_MAX ? (int64_t)removal->last : INT64_MAX;
+
+    for (int which = ENTRY_REMOVE_CONTEXTS; which <= ENTRY_REMOVE_EVENTS; which++) {
+        int code = prepare(entries, which);
+        sqlite3_stmt *statement = entries->statements[which];
+
+        if (code == SQLITE_OK)
+            code = sqlite3_bind_int64(statement, 1, removal->author);
+        if (code == SQLITE_OK)
+            code = sqlite3_bind_int64(statement, 2, last);
+        if (code == SQLITE_OK)
+            code = sqlite3_step(statement);
+        sqlite3_reset(statement);
+        if (code != SQLITE_DONE)
+            return sqlite_database_failed(entries->database, PHASE_SAVING, code);
+    }
     return GOSSIP_OK;
 }
 

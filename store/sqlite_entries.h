@@ -8,7 +8,16 @@
 
 struct sqlite3_stmt;
 
-enum entry_statement { ENTRY_PUT, ENTRY_REMOVE, ENTRY_SCAN, ENTRY_CHECK, ENTRY_STATEMENTS };
+enum entry_statement {
+    ENTRY_PUT,
+    ENTRY_REMOVE,
+    ENTRY_SCAN,
+    ENTRY_CHECK,
+    ENTRY_REMOVE_CONTEXTS,
+    ENTRY_REMOVE_ONCES,
+    ENTRY_REMOVE_EVENTS,
+    ENTRY_STATEMENTS
+};
 
 /* To make one, set database and leave the rest zero. */
 struct sqlite_entries {
@@ -29,5 +38,9 @@ int sqlite_entries_scan(struct sqlite_entries *entries, uint32_t space, const ui
 /* Checks about so many more bytes of all rows. Returns 1 when all are checked. DAMAGED, IO,
  * NOMEM. */
 int sqlite_entries_check(struct sqlite_entries *entries, size_t bytes);
+
+/* Removes events for a commit of the table, inside its transaction. */
+int sqlite_entries_remove_events(struct sqlite_entries *entries,
+                                 const struct gossip_removal *removal);
 
 #endif

@@ -649,8 +649,7 @@ int sqlite_rows_check_process(struct sqlite_rows *rows)
     return rows->process != getpid() ? refuse_child(rows) : GOSSIP_OK;
 }
 
-int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_record *records, size_t count,
-                     const struct gossip_entry *entries, size_t entry_count)
+int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_commit *commit)
 {
     uint64_t last_delivery = rows->last_delivery;
     int error = GOSSIP_OK;
@@ -664,10 +663,12 @@ int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_record *recor
     code = run_statement(rows, BEGIN);
     if (code != SQLITE_OK)
         error = sqlite_database_failed(rows->database, PHASE_SAVING, code);
-    for (size_t i = 0; i < count && error == GOSSIP_OK; i++)
-        error = put_record(rows, &records[i], &last_delivery);
-    for (size_t i = 0; i < entry_count && error == GOSSIP_OK; i++)
-        error = sqlite_entries_put(&rows->entries, &entries[i]);
+    for (size_t i = 0; i < commit->record_count && error == GOSSIP_OK; i++)
+        error = put_record(rows, &commit->records[i], &last_delivery);
+    for (size_t i = 0; i < commit->entry_count && error == GOSSIP_OK; i++)
+        error = sqlite_entries_put(&rows->entries, &commit->entries[i]);
+    for (size_t i = 0; i < commit->removal_count && error == GOSSIP_OK; i++)
+        error = sqlite_entries_remove_events(&rows->entries, &commit->removals[i]);
     if (error == GOSSIP_OK) {
         code = run_statement(rows, COMMIT);
         if (code != SQLITE_OK)

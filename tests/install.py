@@ -17,7 +17,8 @@ from pathlib import Path
 
 import readme
 
-HEADERS = {"directory.h", "gossip.h", "limits.h", "mailbox.h", "store.h", "transport.h", "values.h",
+HEADERS = {"directory.h", "gossip.h", "limits.h", "mailbox.h", "membership.h", "retention.h",
+           "store.h", "transport.h", "values.h",
            "vclock.h"}
 # What people read and shells complete by, which may be any number of files.
 SHARED = re.compile(r"share/(man|bash-completion|zsh|fish|doc)/.+")

@@ -25,14 +25,14 @@ ARROWS = {
     "tests": {"gossip", "transport", "store", "cmd", "tests"},
 }
 PUBLIC_HEADERS = ["directory.h", "gossip.h", "limits.h", "mailbox.h", "store.h", "transport.h",
-                  "values.h", "vclock.h"]
+                  "membership.h", "retention.h", "values.h", "vclock.h"]
 
 LINES_MAX = 900
 
 # The rooms of gossip/, from the lowest to the highest: no function calls one of a higher room. What
 # stands in gossip/ itself, the node, is a room too.
-ROOMS = ["base", "clocks", "format", "state", "values", "history", "members", "publish", "sync", "",
-         "library"]
+ROOMS = ["base", "clocks", "format", "state", "values", "history", "members", "publish", "floors",
+         "sync", "", "library"]
 # Headers that a lower room includes for the structs that they declare.
 DECLARED_ABOVE = {
     "gossip/state/peers.h": {"gossip/sync/spread.h"},

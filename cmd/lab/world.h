@@ -50,6 +50,7 @@ struct world_options {
     uint32_t index_every; /* Most processes save their index of keys after so many events; 0: as
                              shipped. */
     unsigned keys;        /* Campaigns and the rogue write the first so many of world_key(). */
+    uint64_t absent_ms;   /* As in gossip_options. */
     bool has_rogue;       /* There is a rogue member (rogue.h) beside the nodes. */
 };
 

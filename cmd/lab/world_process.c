@@ -260,6 +260,7 @@ void world_start(struct world *world, unsigned number)
         .crypto = world->crypto,
         .joins = joins,
         .period_ms = world->options.period_ms,
+        .absent_ms = world->options.absent_ms,
         .payload_max = world->options.payload_max,
         .fanout = world->options.fanout,
         .choice = world->options.choice,

@@ -335,6 +335,14 @@ static int watched_table_save(struct gossip_table *table, const struct gossip_en
     return error;
 }
 
+static int watched_table_commit(struct gossip_table *table, const struct gossip_commit *commit)
+{
+    struct world_node *node = ((struct watched_table *)table)->node;
+    struct gossip_table *inner = gossip_store_table(node->store);
+
+    return node->save_error != GOSSIP_OK ? node->save_error : inner->ops->commit(inner, commit);
+}
+
 static int watched_table_scan(struct gossip_table *table, uint32_t space, const uint8_t *from,
                               size_t from_size, gossip_entry_visit *visit, void *context)
 {
@@ -347,6 +355,7 @@ const struct gossip_table_ops world_watched_table_ops = {
     .size = sizeof(struct gossip_table_ops),
     .save = watched_table_save,
     .scan = watched_table_scan,
+    .commit = watched_table_commit,
 };
 
 /* Notes that node knows where other is: it sends boxes only to nodes that it has met. It has stored

@@ -51,6 +51,10 @@ static const struct message_row messages[MESSAGES] = {
     [MESSAGE_REISSUED] = {"reissued", LEVEL_INFO, &many, BIT(DOT), BIT(NEXT)},
     [MESSAGE_CLONED] = {"cloned", LEVEL_ERROR, &all, 0, BIT(ADDRESS) | BIT(DOT)},
     [MESSAGE_EVICTED] = {"evicted", LEVEL_ERROR, &all, BIT(NEXT), 0},
+    [MESSAGE_LEFT] = {"left", LEVEL_INFO, &few, BIT(DOT), BIT(NODE)},
+    [MESSAGE_FLOOR_TAKEN] = {"floor", LEVEL_WARN, &few, BIT(NODE) | BIT(COUNT), BIT(ADDRESS)},
+    [MESSAGE_VALUES_FOUND] = {"values", LEVEL_WARN, &few, BIT(NODE) | BIT(COUNT), BIT(ADDRESS)},
+    [MESSAGE_EVENTS_SKIPPED] = {"pruned", LEVEL_WARN, &few, 0, 0},
     [MESSAGE_API] = {"api", LEVEL_WARN, &few, BIT(MESSAGE), 0},
     [MESSAGE_API_REFUSED] = {"api-refused", LEVEL_WARN, &few, BIT(REASON), 0},
     [MESSAGE_NOTICES_LOST] = {"notices-lost", LEVEL_WARN, &few, BIT(COUNT), 0},
@@ -138,6 +142,14 @@ enum message message_of_notice(enum gossip_notice_kind kind)
         return MESSAGE_NAMESAKE;
     case GOSSIP_NOTICE_EVICTED:
         return MESSAGE_EVICTED;
+    case GOSSIP_NOTICE_LEFT:
+        return MESSAGE_LEFT;
+    case GOSSIP_NOTICE_FLOOR:
+        return MESSAGE_FLOOR_TAKEN;
+    case GOSSIP_NOTICE_VALUES:
+        return MESSAGE_VALUES_FOUND;
+    case GOSSIP_NOTICE_PRUNED:
+        return MESSAGE_EVENTS_SKIPPED;
     case GOSSIP_NOTICE_BUDGET:
         return MESSAGE_BUDGET;
     }

@@ -3,6 +3,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "gossip/base/array.h"
+
 uint64_t get_fixed(const uint8_t *data, size_t size)
 {
     uint64_t value = 0;
@@ -105,4 +107,14 @@ size_t varint_size(uint64_t value)
         size++;
     }
     return size;
+}
+
+void writer_reserve(struct writer *writer, size_t more)
+{
+    uint8_t *data = array_reserve(writer->data, &writer->capacity, writer->size + more + 1, 1);
+
+    if (data == NULL)
+        writer->failed = true;
+    else
+        writer->data = data;
 }

@@ -36,6 +36,10 @@ void write_fixed(struct writer *writer, uint64_t value, size_t size);
 void write_varint(struct writer *writer, uint64_t value);
 void write_bytes(struct writer *writer, const void *data, size_t size);
 
+/* Makes room for more bytes in a writer that began all zero; free its data with free(). Without
+ * memory the writer fails. */
+void writer_reserve(struct writer *writer, size_t more);
+
 /* Size of a varint in bytes: 1 to 10. */
 size_t varint_size(uint64_t value);
 

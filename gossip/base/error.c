@@ -43,6 +43,8 @@ const char *gossip_strerror(int error)
         return "the node is still listing the keys of its events; try again";
     case GOSSIP_ERR_STALE:
         return "the key was written too often since it was read; read it again";
+    case GOSSIP_ERR_LEFT:
+        return "this node has left its cluster";
     case GOSSIP_ERR_CHILD:
         return "the parent of this process has made it; after fork() make another";
     case GOSSIP_ERR_SET_BACK:
@@ -146,6 +148,14 @@ const char *gossip_notice_name(enum gossip_notice_kind kind)
         return "namesake";
     case GOSSIP_NOTICE_EVICTED:
         return "evicted";
+    case GOSSIP_NOTICE_LEFT:
+        return "left";
+    case GOSSIP_NOTICE_FLOOR:
+        return "floor";
+    case GOSSIP_NOTICE_VALUES:
+        return "values";
+    case GOSSIP_NOTICE_PRUNED:
+        return "pruned";
     case GOSSIP_NOTICE_BUDGET:
         return "budget";
     }

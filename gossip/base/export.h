@@ -10,6 +10,8 @@
 #include "gossip/directory.h"
 #include "gossip/gossip.h"
 #include "gossip/mailbox.h"
+#include "gossip/membership.h"
+#include "gossip/retention.h"
 #include "gossip/store.h"
 #include "gossip/transport.h"
 #include "gossip/values.h"

@@ -30,6 +30,11 @@ enum message_kind {
     MESSAGE_TREE = 9,
     MESSAGE_RELAY_ASK = 10, /* This one and the next have no fields. */
     MESSAGE_RELAY_AGREE = 11,
+    MESSAGE_RECEIPT_ASK = 12,
+    MESSAGE_RECEIPT = 13,
+    MESSAGE_PRUNED = 14,
+    MESSAGE_PAGE_ASK = 15,
+    MESSAGE_PAGE = 16,
 };
 
 /* Checks what all datagrams have in common, and returns the kind. */

@@ -24,6 +24,10 @@ int branch_hash(struct gossip_node *node, uint32_t number, uint64_t seq,
         memcpy(ret_hash, author->stored.head_hash, GOSSIP_HASH_SIZE);
         return 1;
     }
+    if (author->base != NULL && seq == author->stored.floor) {
+        memcpy(ret_hash, author->base->chain.hash, GOSSIP_HASH_SIZE);
+        return 1;
+    }
     if (seq < author->stored.have)
         return events_read(&node->contexts, number, seq, seq, take_hash, ret_hash);
     for (const struct held_event *event = author->held_first; event != NULL; event = event->next) {
@@ -74,7 +78,7 @@ int branch_chain(struct gossip_node *node, uint32_t number, uint64_t seq, struct
         *ret_chain = author_stored_chain(author);
         return GOSSIP_OK;
     }
-    if (author->stored.floor > 0 && start <= author->stored.floor)
+    if (seq < author->stored.floor)
         return GOSSIP_ERR_NOT_FOUND;
     /* By event seq the author has mentioned exactly the authors in the event's context. */
     error = context_of(&node->contexts, number, seq, &context);
@@ -82,9 +86,13 @@ int branch_chain(struct gossip_node *node, uint32_t number, uint64_t seq, struct
         walk.chain.mentions = context->count;
     /* Each multiple of 64 has a seal, so the sizes are counted anew after it. Read that event only
      * for its hash. */
-    if (error >= 0 && start > 0)
+    if (author->base != NULL && start <= author->stored.floor) {
+        start = walk.chain.seq = author->stored.floor;
+        walk.chain.unsealed_size = author->base->chain.unsealed_size;
+        memcpy(walk.chain.hash, author->base->chain.hash, GOSSIP_HASH_SIZE);
+    } else if (error >= 0 && start > 0) {
         error = events_read(&node->contexts, number, start, start, sum_sizes, &walk);
-    walk.chain.unsealed_size = 0;
+    }
     if (error >= 0 && start < seq)
         error = events_read(&node->contexts, number, start + 1, seq, sum_sizes, &walk);
     if (error < 0)
@@ -184,8 +192,8 @@ static int chain_before(struct gossip_node *node, uint32_t number, uint64_t seq,
     return GOSSIP_ERR_NOT_FOUND;
 }
 
-int branch_find(struct gossip_node *node, uint32_t number, uint64_t seq,
-                struct proof_branch *ret_branch)
+int branch_follow(struct gossip_node *node, uint32_t number, uint64_t seq, struct chain *ret_before,
+                  struct proof_branch *ret_branch)
 {
     const struct author *author = node->authors.items[number];
     struct proof_branch branch = {.link_count = 0};
@@ -197,9 +205,8 @@ int branch_find(struct gossip_node *node, uint32_t number, uint64_t seq,
     int error = seq <= author->stored.floor ? GOSSIP_ERR_NOT_FOUND
                                             : chain_before(node, number, seq, &walk.chain);
 
-    if (error == GOSSIP_ERR_NOT_FOUND)
-        return 0;
     if (error >= 0) {
+        *ret_before = walk.chain;
         memcpy(branch.previous, walk.chain.hash, GOSSIP_HASH_SIZE);
         if (seq <= author->stored.have)
             error = events_read(&node->contexts, number, seq, author->stored.have, walk_on, &walk);
@@ -210,10 +217,17 @@ int branch_find(struct gossip_node *node, uint32_t number, uint64_t seq,
         walk_held(&walk, author);
     walk_witness(&walk, author->tail_witness);
     walk_witness(&walk, author->stored_witness);
-    if (!walk.sealed)
-        return 0;
     *ret_branch = branch;
-    return 1;
+    return walk.sealed;
+}
+
+int branch_find(struct gossip_node *node, uint32_t number, uint64_t seq,
+                struct proof_branch *ret_branch)
+{
+    struct chain before;
+    int found = branch_follow(node, number, seq, &before, ret_branch);
+
+    return found == GOSSIP_ERR_NOT_FOUND ? 0 : found;
 }
 
 int branch_link(struct gossip_node *node, uint32_t number, uint64_t seq,

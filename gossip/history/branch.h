@@ -18,6 +18,11 @@ int branch_hash(struct gossip_node *node, uint32_t author, uint64_t seq,
 int branch_find(struct gossip_node *node, uint32_t author, uint64_t seq,
                 struct proof_branch *ret_branch);
 
+/* The same, and finds the state of the chain before seq. After 0 the branch has the links that are
+ * here, without a seal. NOT_FOUND too. */
+int branch_follow(struct gossip_node *node, uint32_t author, uint64_t seq, struct chain *ret_before,
+                  struct proof_branch *ret_branch);
+
 /* Finds the link of event seq, WIRE_LINK_SIZE bytes. Returns 1, or 0 if the event is not stored.
  * IO, DAMAGED, NOMEM. */
 int branch_link(struct gossip_node *node, uint32_t author, uint64_t seq,

@@ -17,6 +17,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/values/key_index.h"
+#include "gossip/history/departure.h"
 
 /* At a checkpoint, stores the event's context with it. Call this before the event is delivered. */
 static int add_checkpoint(struct gossip_node *node, const struct author *author,
@@ -131,7 +132,8 @@ int deliver_event(struct gossip_node *node, uint32_t number, const struct chain 
     author_stir(&node->authors, author);
     node->delivery++;
     node->recent[node->delivery % RECENT_DELIVERIES] = number;
-    return issued_note(node, number, frame);
+    error = departure_note(node, author, frame);
+    return error < 0 ? error : issued_note(node, number, frame);
 }
 
 enum context_state {

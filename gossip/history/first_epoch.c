@@ -74,19 +74,29 @@ bool first_epoch_read(const struct gossip_meta_record *meta, const uint8_t id[GO
     return true;
 }
 
+int first_epoch_record(const struct author *author, bool is_first, struct arena *arena,
+                       struct gossip_record *ret_record)
+{
+    char name[NAME_SIZE];
+
+    write_name(author->stored.id, name);
+    *ret_record = (struct gossip_record){
+        .kind = GOSSIP_RECORD_META,
+        .as.meta = {.name = arena_copy(arena, name, sizeof(name)), .number = !is_first}};
+    return ret_record->as.meta.name == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+}
+
 int first_epoch_note(struct gossip_node *node, struct author *author, uint64_t seq, uint32_t named)
 {
-    struct gossip_record record = {.kind = GOSSIP_RECORD_META, .as.meta.number = seq == 1};
-    char name[NAME_SIZE];
+    struct gossip_record record;
+    int error;
 
     if (node_keeps_events(node) || !is_of_key(node, named, author->stored.key) ||
         has_named_epoch(node, author))
         return GOSSIP_OK;
     author->epoch_place = seq == 1 ? EPOCH_FOLLOWS : EPOCH_FIRST;
-    write_name(author->stored.id, name);
-    record.as.meta.name =
-        (const char *)arena_copy(&node->batch.arena, (const uint8_t *)name, sizeof(name));
-    return record.as.meta.name == NULL ? GOSSIP_ERR_NOMEM : batch_save(&node->batch, &record);
+    error = first_epoch_record(author, seq != 1, &node->batch.arena, &record);
+    return error < 0 ? error : batch_save(&node->batch, &record);
 }
 
 static int load(void *context, const struct gossip_record *record)
@@ -110,6 +120,8 @@ bool first_epoch_is(struct gossip_node *node, uint32_t number)
 
     if (author->stored.have == 0)
         return false;
+    if (author->base != NULL)
+        return author->base->is_first_epoch;
     if (author->epoch_place != EPOCH_UNKNOWN)
         return author->epoch_place == EPOCH_FIRST;
     if (!node_keeps_events(node))

@@ -9,6 +9,7 @@
 
 #include "gossip/base/options.h"
 #include "gossip/values.h"
+#include "gossip/membership.h"
 
 enum {
     WAITING_MAX = 65536,
@@ -107,7 +108,7 @@ static void append(struct gossip *gossip, struct publication *publication)
     gossip->waiting_bytes += bytes_of(publication);
 }
 
-static int publish(struct gossip *gossip, const struct gossip_publication *given,
+static int publish(struct gossip *gossip, const struct gossip_publication *given, bool leaves,
                    uint64_t *ret_ticket)
 {
     struct publication *publication;
@@ -119,8 +120,10 @@ static int publish(struct gossip *gossip, const struct gossip_publication *given
     if (publication == NULL)
         return GOSSIP_ERR_NOMEM;
     *publication = (struct publication){.size = given->data_size, .once_size = given->once_size};
-    if (given->key != NULL || given->seen != NULL)
+    if (given->key != NULL || given->seen != NULL || leaves)
         error = read_terms(gossip, given, publication);
+    if (error >= 0 && leaves)
+        publication->terms->leaves = true;
     if (error >= 0 && gossip->waiting_bytes + bytes_of(publication) > WAITING_BYTES_MAX)
         error = GOSSIP_ERR_LIMIT;
     if (error < 0) {
@@ -139,7 +142,7 @@ static int publish(struct gossip *gossip, const struct gossip_publication *given
 
 int gossip_publish(struct gossip *gossip, const void *data, size_t size, uint64_t *ret_ticket)
 {
-    return publish(gossip, &(struct gossip_publication){.data = data, .data_size = size},
+    return publish(gossip, &(struct gossip_publication){.data = data, .data_size = size}, false,
                    ret_ticket);
 }
 
@@ -149,7 +152,7 @@ int gossip_publish_once(struct gossip *gossip, const void *data, size_t size, co
     const struct gossip_publication publication = {
         .data = data, .data_size = size, .once = once, .once_size = once_size};
 
-    return once_size == 0 ? GOSSIP_ERR_INVALID : publish(gossip, &publication, ret_ticket);
+    return once_size == 0 ? GOSSIP_ERR_INVALID : publish(gossip, &publication, false, ret_ticket);
 }
 
 int gossip_publish_with(struct gossip *gossip, const struct gossip_publication *given,
@@ -159,7 +162,12 @@ int gossip_publish_with(struct gossip *gossip, const struct gossip_publication *
 
     if (!options_read(&publication, sizeof(publication), PUBLICATION_LEAST, given))
         return GOSSIP_ERR_INVALID;
-    return publish(gossip, &publication, ret_ticket);
+    return publish(gossip, &publication, false, ret_ticket);
+}
+
+int gossip_leave(struct gossip *gossip, uint64_t *ret_ticket)
+{
+    return publish(gossip, &(struct gossip_publication){0}, true, ret_ticket);
 }
 
 void publication_finish(struct gossip *gossip, const struct gossip_result *result)

@@ -111,7 +111,7 @@ static void tell_poison(struct gossip *gossip, struct gossip_dot dot)
 static bool is_for_applications(const struct gossip_event *event)
 {
     return event->kind != GOSSIP_EVENT_CONTEXT && event->kind != GOSSIP_EVENT_EPOCH_OPEN &&
-           !event->contested;
+           event->kind != GOSSIP_EVENT_LEAVE && !event->contested;
 }
 
 static void pass(struct gossip *gossip, const struct gossip_event *event)
@@ -123,7 +123,6 @@ static void pass(struct gossip *gossip, const struct gossip_event *event)
 
 int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
 {
-    struct gossip_store *store = gossip->options.store;
     int error = check_readable(gossip);
 
     if (error >= 0 && gossip->progress.count > 0)
@@ -137,7 +136,7 @@ int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
 
         if (gossip->after >= gossip->node->delivery)
             return poison_take_back(gossip); /* Usually there is nothing new. */
-        found = store->ops->follow(store, gossip->after, take_one, &gossip->popped);
+        found = events_follow(&gossip->node->contexts, gossip->after, take_one, &gossip->popped);
         if (found <= 0)
             return found;
         found = event_show(gossip, &gossip->popped, &gossip->clock, &event);
@@ -162,12 +161,11 @@ int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
 
 int gossip_event_after(struct gossip *gossip, uint64_t after, struct gossip_event *ret_event)
 {
-    struct gossip_store *store = gossip->options.store;
     int found = check_readable(gossip);
 
     if (found < 0 || !node_keeps_events(gossip->node) || after >= gossip->node->delivery)
         return found;
-    found = store->ops->follow(store, after, take_one, &gossip->shown);
+    found = events_follow(&gossip->node->contexts, after, take_one, &gossip->shown);
     if (found <= 0)
         return found;
     found = event_show(gossip, &gossip->shown, &gossip->clock, ret_event);

@@ -62,6 +62,7 @@ static int make_node(struct gossip *gossip, uint64_t boot_count)
         .budgets = options->budgets,
         .table = options->table,
         .index_every = gossip->index_every,
+        .absent_ms = options->absent_ms,
         /* A node that cannot write need not ask its peers before it writes. */
         .has_waited = gossip->has_waited || gossip->is_uncounted,
         .has_dated = gossip->has_dated,
@@ -82,7 +83,7 @@ static int check_options(const struct gossip_options *options)
     if (options->store == NULL || options->time == NULL || options->identity == NULL ||
         (options->joins == NULL && options->join_count > 0) ||
         options->fanout > GOSSIP_FANOUT_MAX || options->payload_max > GOSSIP_PAYLOAD_MAX ||
-        options->choice > GOSSIP_CHOOSE_MOST_RELIABLE)
+        options->choice > GOSSIP_CHOOSE_MOST_RELIABLE || options->absent_ms > GOSSIP_COUNTER_MAX)
         return GOSSIP_ERR_INVALID;
     if (options->table != NULL && options->table->ops->size < TABLE_OPS_LEAST)
         return GOSSIP_ERR_INVALID;
@@ -335,7 +336,7 @@ int gossip_timeout_ms(struct gossip *gossip)
     if (gossip->failed < 0)
         return -1;
     if ((gossip->next != NULL && gossip_node_may_publish(gossip->node)) || gossip->is_stale ||
-        key_index_has_work(gossip->node, may_save_index(gossip)))
+        key_index_has_work(gossip->node, may_save_index(gossip)) || retention_has_work(gossip))
         return 0;
     if (gossip->options.transport == NULL)
         deadline = UINT64_MAX; /* There is nobody to ask. */
@@ -441,10 +442,7 @@ static void show(struct gossip *gossip, const struct gossip_effects *effects)
     assert(gossip->first == gossip->next); /* Each publication has one result. */
 }
 
-/* Replaces a node that is ahead of its store by a new one, made from the store. Of the old node's
- * batch, nothing but requests for events has been sent. If this fails, the old node stays, marked
- * as stale. */
-static int make_again(struct gossip *gossip)
+int service_make_again(struct gossip *gossip)
 {
     struct gossip_node *stale = gossip->node;
     struct gossip_stats past;
@@ -460,6 +458,9 @@ static int make_again(struct gossip *gossip)
     gossip->node->start_ms = stale->start_ms; /* It is as old as the process: see double.c. */
     gossip->past = past;                      /* Counters go on. */
     memcpy(gossip->node->budgets.above, stale->budgets.above, sizeof(stale->budgets.above));
+    gossip->node->receipts.are_wanted = stale->receipts.are_wanted;
+    gossip->node->was_away = stale->was_away;
+    gossip->node->amnesia.was_set_back = stale->amnesia.was_set_back;
     gossip->saved = (struct gossip_stats){0};
     gossip_node_destroy(stale);
     gossip->is_stale = false;
@@ -479,9 +480,7 @@ static uint64_t later(uint64_t retry_after_ms)
     return retry_after_ms * 2 < RETRY_MAX_MS ? retry_after_ms * 2 : RETRY_MAX_MS;
 }
 
-/* Makes the node read-only because the disk is full. If this happens soon after a try found room,
- * the room was enough for the try but not for a batch. Then the next try comes later. */
-static int fall_read_only(struct gossip *gossip)
+int service_fall_read_only(struct gossip *gossip)
 {
     if (!gossip->read_only) {
         bool soon = gossip->retry_after_ms > 0 && now_ms(gossip) - gossip->freed_ms < RETRY_MAX_MS;
@@ -494,7 +493,7 @@ static int fall_read_only(struct gossip *gossip)
     while (gossip->first != gossip->next)
         publication_finish(gossip, &(struct gossip_result){.ticket = gossip->first->result.ticket,
                                                            .error = GOSSIP_ERR_FULL});
-    return make_again(gossip);
+    return service_make_again(gossip);
 }
 
 /* Saves the start for which there was no room, as if the node started now. If there is still no
@@ -560,7 +559,7 @@ static int try_writing(struct gossip *gossip)
 static int run_out_of_room(struct gossip *gossip, const struct gossip_effects *effects)
 {
     return gossip_node_is_cloned(gossip->node) ? stop_as_clone(gossip, effects)
-                                               : fall_read_only(gossip);
+                                               : service_fall_read_only(gossip);
 }
 
 /* Sends requests for events before the batch is saved. No crash can make them false, and the
@@ -631,9 +630,7 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
     return GOSSIP_OK;
 }
 
-/* Survives running out of memory twice in a row: drops the batch, keeps the publications, and lets
- * the next run make the node again. */
-static int survive(struct gossip *gossip, int error)
+int service_survive(struct gossip *gossip, int error)
 {
     if (error == GOSSIP_ERR_NOMEM && ++gossip->no_memory < NO_MEMORY_MAX) {
         gossip->next = gossip->first; /* The dropped publications wait again. */
@@ -655,17 +652,19 @@ int gossip_run(struct gossip *gossip)
         return gossip->failed;
     error = poison_take_back(gossip);
     if (error >= 0 && gossip->is_stale)
-        error = make_again(gossip);
+        error = service_make_again(gossip);
     if (error >= 0)
         error = try_writing(gossip);
     if (error < 0)
-        return survive(gossip, error);
+        return service_survive(gossip, error);
     for (unsigned i = 0; i < BATCHES_AT_ONCE && more; i++) {
         error = run_batch(gossip, &more);
         if (error >= 0)
+            error = retention_work(gossip);
+        if (error >= 0)
             error = tend_index(gossip);
         if (error < 0)
-            return survive(gossip, error);
+            return service_survive(gossip, error);
         gossip->no_memory = 0;
     }
     watch_stamps(gossip);

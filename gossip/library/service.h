@@ -66,6 +66,7 @@ struct gossip {
 
     size_t index_every;      /* As in struct gossip_node_config. */
     uint64_t index_retry_ms; /* The index of keys had no room: do not save it before then. */
+    uint64_t sweep_retry_ms; /* The same for removing what a taken floor has left. */
 
     struct gossip_marker suspect; /* The event that ended the last process; zero: none. */
     bool is_handing_out;          /* The marker names an event. */
@@ -94,6 +95,23 @@ int service_create(const struct gossip_options *options, size_t index_every,
 
 /* Does all work on the index of keys that is due. The batch must be saved. DAMAGED, IO, NOMEM. */
 int service_complete_index(struct gossip *gossip);
+
+/* Replaces a node that is ahead of its store by a new one, made from the store. Of the old node's
+ * batch, nothing but requests for events has been sent. If this fails, the old node stays, marked
+ * as stale. */
+int service_make_again(struct gossip *gossip);
+
+/* Survives running out of memory twice in a row: drops the batch, keeps the publications, and lets
+ * the next run make the node again. Any other error stops the node, and is returned. */
+int service_survive(struct gossip *gossip, int error);
+
+/* Makes the node read-only because the disk is full. If this happens soon after a try found room,
+ * the room was enough for the try but not for a batch. Then the next try comes later. */
+int service_fall_read_only(struct gossip *gossip);
+
+/* Saves a slice of what concerns the floor, right after a batch. DAMAGED, IO, NOMEM. */
+bool retention_has_work(const struct gossip *gossip);
+int retention_work(struct gossip *gossip);
 
 /* Turns the first publication into its result. */
 void publication_finish(struct gossip *gossip, const struct gossip_result *result);

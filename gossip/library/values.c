@@ -11,6 +11,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
+#include "gossip/values/kept.h"
 
 /* The structs of the first version end here. */
 enum {
@@ -32,6 +33,8 @@ struct gossip_values {
     size_t next;  /* The sibling to look at next. */
     size_t shown; /* How many of them were shown. */
     struct event_copy copy;
+    struct kept_event kept;
+    uint64_t checked; /* The clock covers the floor as of this version. */
 };
 
 void gossip_values_close(struct gossip_values *values)
@@ -41,6 +44,7 @@ void gossip_values_close(struct gossip_values *values)
     gossip_vclock_clear(&values->clock);
     siblings_clear(&values->siblings);
     event_copy_clear(&values->copy);
+    kept_event_clear(&values->kept);
     free(values->context);
     free(values);
 }
@@ -145,6 +149,39 @@ int gossip_values_open(struct gossip *gossip, const struct gossip_query *given,
     return GOSSIP_OK;
 }
 
+static int read_frame(struct gossip_values *values, const struct keyed_event *event,
+                      struct frame *ret_frame)
+{
+    const struct gossip_event_record *record = &values->copy.record;
+    int found = event_copy_read(values->gossip, event->dot, &values->copy);
+
+    if (found >= 0)
+        return frame_read(record->body, record->body_size, ret_frame) ? GOSSIP_OK
+                                                                      : GOSSIP_ERR_DAMAGED;
+    if (found != GOSSIP_ERR_PRUNED)
+        return found;
+    place_make(values->key, event->author, event->dot.seq, &values->kept.place);
+    found = kept_get(kept_of(values->gossip->node), &values->kept);
+    *ret_frame = values->kept.excerpt.frame;
+    return found == 0 ? GOSSIP_ERR_PRUNED : found;
+}
+
+/* Whether the floor has risen past the opening. Then the values as they were may be gone. */
+static bool is_overtaken(struct gossip_values *values)
+{
+    const struct gossip_node *node = values->gossip->node;
+    uint64_t version = node->floor.marks.passed + node->floor.marks.taken;
+
+    for (uint32_t i = 0; version != values->checked && i < node->authors.count; i++) {
+        uint64_t seq = gossip_vclock_get(&values->clock, i);
+
+        if (seq < node->authors.items[i]->stored.floor && seq < author_have(node->authors.items[i]))
+            return true;
+    }
+    values->checked = version;
+    return false;
+}
+
 static int show(struct gossip_values *values, const struct keyed_event *event,
                 struct gossip_value *ret_value)
 {
@@ -155,12 +192,10 @@ static int show(struct gossip_values *values, const struct keyed_event *event,
                                  .index = values->shown,
                                  .count = values->puts};
     struct frame frame;
-    int error = event_copy_read(values->gossip, event->dot, &values->copy);
+    int error = read_frame(values, event, &frame);
 
     if (error < 0)
         return error;
-    if (!frame_read(values->copy.record.body, values->copy.record.body_size, &frame))
-        return GOSSIP_ERR_DAMAGED;
     value.time_ms = frame_time_ms(&frame);
     payload_find(&frame, &value.data, &value.data_size);
     memcpy(ret_value, &value, value.size < sizeof(value) ? value.size : sizeof(value));
@@ -175,11 +210,16 @@ int gossip_values_next(struct gossip_values *values, struct gossip_value *ret_va
 
     if (found < 0)
         return found;
+    if (is_overtaken(values))
+        return GOSSIP_ERR_PRUNED;
     do {
         for (; values->next < values->siblings.count; values->next++) {
             const struct keyed_event *event = &values->siblings.events[values->next];
 
-            if (!event->is_delete || values->with_deletes)
+            if (!event->is_delete ||
+                (values->with_deletes &&
+                 event->dot.seq >
+                     values->gossip->node->authors.items[event->dot.author]->stored.floor))
                 return show(values, event, ret_value);
         }
         found = values->match == GOSSIP_MATCH_PREFIX ? read_next_key(values) : 0;

@@ -21,6 +21,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/base/hex.h"
+#include "gossip/history/departure.h"
 
 /* ---- What records tell. ---- */
 
@@ -219,9 +220,9 @@ static bool hash_before_cut(const struct gossip_node *node, const struct author 
     return false;
 }
 
-/* Lowers the floor to a cut below it, because no event is left to show there. The record has the
- * hash of the last event that counts. If it does not, our digests differ from those of other nodes
- * in this author. */
+/* Lowers an observer's floor to a cut below it, because no event is left to show there. The record
+ * has the hash of the last event that counts. If it does not, our digests differ from those of
+ * other nodes in this author. */
 static int lower_floor(struct gossip_node *node, struct author *author)
 {
     hash_before_cut(node, author, author->cut_hash);
@@ -254,8 +255,12 @@ static int settle(struct gossip_node *node, struct author *author)
         held_drop_last(&node->held, author);
     if (author->stored.have < cut)
         return GOSSIP_OK;
-    if (cut <= author->stored.floor)
+    if (cut <= author->stored.floor && !node_keeps_events(node))
         return lower_floor(node, author);
+    if (cut <= author->stored.floor) {
+        hash_before_cut(node, author, author->cut_hash);
+        return gossip_vclock_set(&node->have, author->stored.number, cut - 1);
+    }
     result = branch_hash(node, author->stored.number, cut - 1, author->cut_hash);
     if (result <= 0)
         return result < 0 ? result : GOSSIP_ERR_DAMAGED;
@@ -287,6 +292,8 @@ static int cut_author(struct gossip_node *node, struct author *author, uint64_t 
         error = settle(node, author);
     if (error < 0)
         return error;
+    if (author->has_left)
+        departure_review(node, author->stored.key);
     author->asked_until = 0;
     if (proof != NULL && memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0) {
         node->reissue.has_issued = false; /* An event written again may now be cut off. */
@@ -671,4 +678,19 @@ int cuts_close(struct gossip_node *node, uint32_t number, bool *ret_links,
         return result;
     *ret_links = true;
     return cuts_vouch(node, author, hash, ret_link);
+}
+
+uint64_t cuts_sum(const struct gossip_node *node)
+{
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < node->records.eviction_count; i++)
+        sum += get_fixed(node->records.evictions[i]->id, 8);
+    for (size_t i = 0; i < node->authors.count; i++) {
+        const struct author *author = node->authors.items[i];
+
+        if (author->proof != NULL)
+            sum += (get_fixed(author->stored.id, 8) | 1) * author->stored.cut;
+    }
+    return sum;
 }

@@ -36,7 +36,11 @@ int members_add(struct gossip_node *node, const struct certificate *certificate)
         return standing_review(node, number);
     }
     error = peers_add(&node->peers, certificate, &number);
-    return error < 0 ? error : standing_review(node, number);
+    if (error < 0)
+        return error;
+    node->peers.items[number]->absence =
+        (struct absence){.since_ms = node->now_ms, .since_wall_ms = node->wall_ms};
+    return standing_review(node, number);
 }
 
 static int save_certificate(struct gossip_node *node, const struct certificate *certificate)

@@ -31,6 +31,7 @@ struct lineage {
     size_t count;
     size_t capacity;
     bool is_sorted; /* The ancestors ascend by original. */
+    bool is_pruned;
 };
 
 struct keyed_original {
@@ -55,13 +56,13 @@ static int add_mention(struct lineage *lineage, const uint8_t *id, uint64_t seq)
     return GOSSIP_OK;
 }
 
-int lineage_begin(struct gossip_node *node, uint32_t number, struct lineage **ret_lineage)
+int lineage_begin(struct gossip_node *node, uint32_t number, uint64_t last,
+                  struct lineage **ret_lineage)
 {
     static const struct gossip_vclock nothing;
     const struct author *author = node->authors.items[number];
     const struct gossip_vclock *context = &nothing;
     struct lineage *lineage = calloc(1, sizeof(*lineage));
-    uint64_t last = author->stored.cut - 1;
     int error;
 
     if (lineage == NULL)
@@ -112,6 +113,11 @@ static int add_ancestor(struct lineage *lineage, const uint8_t *hash, const stru
     return GOSSIP_OK;
 }
 
+void lineage_set_pruned(struct lineage *lineage, bool is_pruned)
+{
+    lineage->is_pruned = is_pruned;
+}
+
 int lineage_advance(struct lineage *lineage, const uint8_t hash[GOSSIP_HASH_SIZE],
                     const struct frame *frame)
 {
@@ -121,7 +127,7 @@ int lineage_advance(struct lineage *lineage, const uint8_t hash[GOSSIP_HASH_SIZE
     size_t size;
     int error = GOSSIP_OK;
 
-    while (error >= 0 && frame_next(&entries, &entry)) {
+    while (error >= 0 && !lineage->is_pruned && frame_next(&entries, &entry)) {
         if (entry.id != NULL)
             error = add_mention(lineage, entry.id, entry.seq);
         else if (entry.mention < lineage->context_count &&
@@ -148,8 +154,8 @@ struct keyed_original *keyed_original_create(struct lineage *lineage, const stru
     has_key = frame_copy_key(frame, original->key);
     assert(has_key);
     beside_field_find(frame, &original->beside);
-    original->place = lineage->count - 1;
-    original->context_count = lineage->context_count;
+    original->place = lineage->is_pruned ? 0 : lineage->count - 1;
+    original->context_count = lineage->is_pruned ? 0 : lineage->context_count;
     memcpy(original->context, lineage->context, lineage->context_count * sizeof(struct mention));
     original->lineage = lineage;
     lineage->references++;

@@ -13,12 +13,17 @@
 /* One branch of a forked author, as far as it was read. */
 struct lineage;
 
-/* Begins at the author's cut. All events before the cut must be here. DAMAGED, IO, NOMEM. */
-int lineage_begin(struct gossip_node *node, uint32_t author, struct lineage **ret_lineage);
+/* Begins after event last of the author, which is stored or at the floor. DAMAGED, IO, NOMEM. */
+int lineage_begin(struct gossip_node *node, uint32_t author, uint64_t last,
+                  struct lineage **ret_lineage);
 
 /* Ends the caller's use. The lineage is freed when no keyed original uses it either. NULL is
  * allowed. */
 void lineage_release(struct lineage *lineage);
+
+/* Says whether the next events are values from below the floor. What these had seen is not known,
+ * so their copies replace nothing. */
+void lineage_set_pruned(struct lineage *lineage, bool is_pruned);
 
 /* Call this for each event of the branch, in order. NOMEM. */
 int lineage_advance(struct lineage *lineage, const uint8_t hash[GOSSIP_HASH_SIZE],

@@ -16,6 +16,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/publish/seen.h"
+#include "gossip/history/departure.h"
 
 struct growth {
     struct frame_entry *entries;
@@ -215,8 +216,8 @@ int publish_fields(struct gossip_node *node, const struct publication_fields *fi
             return error;
         done += count;
     }
-    error = publish_write(node, GOSSIP_EVENT_APPLICATION, growth.entries + done,
-                          growth.count - done, fields);
+    error = publish_write(node, fields->leaves ? GOSSIP_EVENT_LEAVE : GOSSIP_EVENT_APPLICATION,
+                          growth.entries + done, growth.count - done, fields);
     if (error < 0)
         return error;
     node_wake(node);
@@ -272,6 +273,8 @@ static int write_request(struct gossip_node *node, const struct gossip_input *in
 
     if (terms == NULL)
         return publish_fields(node, &fields);
+    if (terms->leaves)
+        return publish_fields(node, &(struct publication_fields){.leaves = true});
     if (terms->key[0] != '\0')
         fields.key = terms->key;
     if (terms->deletes)
@@ -288,6 +291,18 @@ static bool is_refusal(int error)
            error == GOSSIP_ERR_INVALID || error == GOSSIP_ERR_INDEXING || error == GOSSIP_ERR_STALE;
 }
 
+static int result_after_leaving(struct gossip_node *node, const struct gossip_input *input)
+{
+    uint32_t author = departure_find(node, node->identity->key);
+
+    if (input->terms == NULL || !input->terms->leaves)
+        return result(node, input->ticket, GOSSIP_ERR_LEFT, 0);
+    return batch_result(&node->batch, &(struct gossip_result){
+                                          .ticket = input->ticket,
+                                          .dot = {author, node->authors.items[author]->stored.have},
+                                          .repeated = true});
+}
+
 int publish_event(struct gossip_node *node, const struct gossip_input *input)
 {
     uint64_t ticket = input->ticket;
@@ -300,6 +315,8 @@ int publish_event(struct gossip_node *node, const struct gossip_input *input)
         if (error != 0)
             return error < 0 ? error : GOSSIP_OK;
     }
+    if (node->has_left)
+        return result_after_leaving(node, input);
     if (node->read_only)
         return result(node, ticket, GOSSIP_ERR_FULL, 0);
     if (size > node->payload_max)

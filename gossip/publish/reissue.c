@@ -14,6 +14,8 @@
 #include "gossip/publish/epoch.h"
 #include "gossip/base/array.h"
 #include "gossip/publish/lineage.h"
+#include "gossip/values/kept.h"
+#include "gossip/members/members.h"
 
 enum {
     ATTEMPTS_MAX = 10,
@@ -74,10 +76,30 @@ static int find_issued(void *context, const struct gossip_record *record)
 static bool has_forked(const struct gossip_node *node)
 {
     for (size_t i = 0; i < node->authors.count; i++) {
-        if (is_forked_own(node, node->authors.items[i]))
+        if (is_forked_own(node, node->authors.items[i]) || node->authors.items[i]->diverged != 0)
             return true;
     }
     return false;
+}
+
+static int find_kept_issued(struct gossip_node *node)
+{
+    struct kept_event copy = {0};
+    int result = GOSSIP_OK;
+
+    while (node->floor.exists && result >= 0 &&
+           (result = kept_next(kept_of(node), "", &copy)) > 0) {
+        uint32_t number = authors_find(&node->authors, copy.excerpt.author);
+        const uint8_t *hash;
+
+        if (number == NO_AUTHOR || !supersedes_find(&copy.excerpt.frame, &hash))
+            result = GOSSIP_ERR_DAMAGED;
+        else if (members_is_self(node, node->authors.items[number]->stored.key) &&
+                 !author_is_contested(node->authors.items[number], copy.excerpt.seq))
+            result = issued_add(&node->reissue, hash);
+    }
+    kept_event_clear(&copy);
+    return result;
 }
 
 /* Reads all own events that count, to find what was written again. */
@@ -91,12 +113,14 @@ static int find_all_issued(struct gossip_node *node)
         if (memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) != 0 ||
             author_have(author) == 0)
             continue;
-        error = events_read(&node->contexts, i, 1, author_have(author), find_issued, node);
+        error = events_read(&node->contexts, i, 1,
+                            author->diverged != 0 ? author->diverged - 1 : author_have(author),
+                            find_issued, node);
         if (error < 0)
             return error;
     }
     node->reissue.has_issued = true;
-    return GOSSIP_OK;
+    return find_kept_issued(node);
 }
 
 /* ---- What is to be written again. ---- */
@@ -200,20 +224,43 @@ static int find_original(void *context, const struct gossip_record *record)
     return note_original(branch->node, branch->lineage, event->hash, &frame);
 }
 
+/* Notes the values of an author below the floor that its cut has taken away. */
+static int find_kept(struct gossip_node *node, const struct author *author, struct lineage *lineage)
+{
+    struct kept_event kept = {0};
+    int result = GOSSIP_OK;
+
+    lineage_set_pruned(lineage, true);
+    while (result >= 0 && (result = kept_next(kept_of(node), NULL, &kept)) > 0) {
+        if (place_key(&kept.place)[0] != '\0' && author_is_contested(author, kept.excerpt.seq) &&
+            memcmp(kept.excerpt.author, author->stored.id, GOSSIP_ID_SIZE) == 0)
+            result = note_original(node, lineage, kept.excerpt.hash, &kept.excerpt.frame);
+    }
+    lineage_set_pruned(lineage, false);
+    kept_event_clear(&kept);
+    return result;
+}
+
 /* Notes the events behind cuts that this node has stored. */
 static int find_held(struct gossip_node *node)
 {
     for (uint32_t i = 0; i < node->authors.count; i++) {
         const struct author *author = node->authors.items[i];
         struct stored_branch branch = {.node = node};
+        uint64_t first = is_forked_own(node, author) && author->diverged == 0 ? author->stored.cut
+                                                                              : author->diverged;
+        bool is_pruned = first <= author->stored.floor;
         int error;
 
-        if (!is_forked_own(node, author) || author->stored.have < author->stored.cut)
+        if (first == 0 || author->stored.have + 1 < first)
             continue;
-        error = lineage_begin(node, i, &branch.lineage);
+        error =
+            lineage_begin(node, i, is_pruned ? author->stored.floor : first - 1, &branch.lineage);
+        if (error >= 0 && (is_pruned || node->floor.marks.taken > 0))
+            error = find_kept(node, author, branch.lineage);
         if (error >= 0)
-            error = events_read(&node->contexts, i, author->stored.cut, author->stored.have,
-                                find_original, &branch);
+            error =
+                events_read(&node->contexts, i, first, author->stored.have, find_original, &branch);
         lineage_release(branch.lineage);
         if (error < 0)
             return error;
@@ -344,7 +391,7 @@ static int begin_fetch(struct gossip_node *node, uint32_t number, uint32_t peer)
     if (error >= 0)
         error = add_fetch(reissue, number, peer, &fetch);
     if (error >= 0)
-        error = lineage_begin(node, number, &lineage);
+        error = lineage_begin(node, number, chain.seq, &lineage);
     if (error < 0)
         return error;
     lineage_release(fetch->lineage);
@@ -366,7 +413,8 @@ static int begin_fetches(struct gossip_node *node)
     for (uint32_t i = 0; i < node->authors.count; i++) {
         const struct author *author = node->authors.items[i];
 
-        if (!is_forked_own(node, author))
+        /* A branch that begins below our floor cannot be verified. */
+        if (!is_forked_own(node, author) || author->stored.cut <= author->stored.floor)
             continue;
         if (author_have(author) + 1 != author->stored.cut) {
             node->reissue.seeks = true; /* The events before the cut must be here first. */
@@ -608,7 +656,7 @@ static bool has_learnt(const struct gossip_node *node, bool *ret_is_alone)
         bool is_alive = peer->state == GOSSIP_PEER_ALIVE;
         uint64_t peer_until_ms = is_alive ? reissue->learn_ms : silent_ms(node);
 
-        if (peer->end != NULL)
+        if (peer->end != NULL || (peer->has_left && !is_alive))
             continue; /* Nobody talks to it any more. */
         if (is_alive)
             *ret_is_alone = false;
@@ -728,8 +776,10 @@ static int write_waiting(struct gossip_node *node)
 
 static bool may_write(const struct gossip_node *node)
 {
-    return node_keeps_events(node) && !node->read_only && epoch_may_write(node) &&
-           !cuts_key_is_evicted(node, node->identity->key);
+    if (node->floor.is_taking && !node->reissue.has_diverged)
+        return false; /* The floor may bring copies that we have forgotten. */
+    return node_keeps_events(node) && !node->has_left && !node->read_only &&
+           epoch_may_write(node) && !cuts_key_is_evicted(node, node->identity->key);
 }
 
 int reissue_time(struct gossip_node *node)

@@ -63,6 +63,7 @@ struct reissue {
     size_t waiting_count;
     size_t waiting_capacity;
     size_t waiting_bytes;
+    bool has_diverged; /* Some author has: a floor waits for its copies. */
     bool is_full;      /* There was no room for all events: search again when these are written. */
     bool seeks;        /* A peer may have a branch that we have not asked for. */
     uint64_t seek_ms;  /* When to ask peers again that did not answer; 0: there are none. */

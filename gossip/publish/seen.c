@@ -53,6 +53,11 @@ static int find_event(struct gossip_node *node, const struct token_entry *entry,
             break;
         if (author_missing(author, entry->seq) > 0)
             continue;
+        if (entry->seq <= author->stored.floor && !author_is_contested(author, entry->seq)) {
+            *ret_dot = (struct gossip_dot){number, entry->seq};
+            error = GOSSIP_OK;
+            continue;
+        }
         if (author_is_contested(author, entry->seq)) {
             *ret_dot = (struct gossip_dot){number, author_have(author)};
             error = GOSSIP_OK;
@@ -79,9 +84,28 @@ static int add_with_past(struct gossip_node *node, struct gossip_dot dot,
     if (dot.seq <= gossip_vclock_get(clock, dot.author))
         return GOSSIP_OK;
     error = context_of(&node->contexts, dot.author, dot.seq, &context);
+    if (error == GOSSIP_ERR_PRUNED)
+        return gossip_vclock_raise(clock, dot.author, dot.seq); /* See add_pruned_pasts(). */
     if (error >= 0)
         error = gossip_vclock_merge(clock, context);
     return error < 0 ? error : gossip_vclock_raise(clock, dot.author, dot.seq);
+}
+
+/* What a pruned event had seen is not known any more. The last one of its author below the floor
+ * had seen at least as much, so that one takes its place. */
+static int add_pruned_pasts(struct gossip_node *node, const struct gossip_vclock *named,
+                            struct gossip_vclock *clock)
+{
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < named->count && error >= 0; i++) {
+        uint32_t number = named->authors[i];
+        uint64_t floor = node->authors.items[number]->stored.floor;
+
+        if (named->counters[i] < floor)
+            error = add_with_past(node, (struct gossip_dot){number, floor}, clock);
+    }
+    return error;
 }
 
 static int resolve_context(struct gossip_node *node, const struct publish_terms *terms,
@@ -147,6 +171,10 @@ int seen_complete(struct gossip_node *node, const struct publish_terms *terms, s
 
     if (result >= 0)
         result = gossip_vclock_merge(&seen->clock, &seen->past);
+    if (result >= 0)
+        result = add_pruned_pasts(node, &seen->cursor, &seen->clock);
+    if (result >= 0)
+        result = add_pruned_pasts(node, &seen->past, &seen->clock);
     if (result >= 0)
         result = gossip_vclock_merge(&seen->clock, &node->told);
     if (result >= 0)

@@ -17,6 +17,9 @@ void authors_clear(struct authors *authors)
         free(authors->items[i]->refused_branch);
         free(authors->items[i]->tail_witness);
         free(authors->items[i]->stored_witness);
+        if (authors->items[i]->base != NULL)
+            gossip_vclock_clear(&authors->items[i]->base->context);
+        free(authors->items[i]->base);
         free(authors->items[i]);
     }
     free(authors->items);

@@ -9,6 +9,7 @@
 #include "gossip/store.h"
 #include "gossip/state/trie.h"
 #include "gossip/format/wire.h"
+#include "gossip/vclock.h"
 
 struct held_event;
 struct proof_branch;
@@ -21,6 +22,13 @@ enum { NO_INDEX = -1 };
 
 /* Position of an epoch among the epochs of its key: epoch.h. */
 enum epoch_place { EPOCH_UNKNOWN, EPOCH_FIRST, EPOCH_FOLLOWS };
+
+/* An author's state at the floor: all that its later events need of the earlier ones. */
+struct base {
+    struct chain chain;
+    struct gossip_vclock context;
+    bool is_first_epoch;
+};
 
 /* Below, "it" is this author. */
 struct author {
@@ -81,6 +89,11 @@ struct author {
      * counts. */
     bool is_void;
     enum epoch_place epoch_place; /* UNKNOWN until somebody asks. */
+
+    struct base *base; /* NULL: its floor is 0, or this node keeps no events. */
+    bool has_left;     /* Its last stored event says so. */
+    /* It is ours, and from this seq on a peer's floor covers other events than we hold; 0: no. */
+    uint64_t diverged;
 
     uint8_t leaf[GOSSIP_HASH_SIZE]; /* Its leaf in the digest's trie. */
     bool leaf_fits;                 /* Whether leaf is up to date. */

@@ -71,6 +71,31 @@ int events_read(const struct contexts *contexts, uint32_t author_number, uint64_
     return GOSSIP_OK;
 }
 
+struct above {
+    const struct authors *authors;
+    gossip_record_visit *visit;
+    void *context;
+};
+
+/* After a floor was taken, the store has events below it for a while. */
+static int visit_above(void *context, const struct gossip_record *record)
+{
+    const struct gossip_event_record *event = &record->as.event;
+    const struct above *above = context;
+
+    if (!event->is_damaged && event->author < above->authors->count &&
+        event->seq <= above->authors->items[event->author]->stored.floor)
+        return 0;
+    return above->visit(above->context, record);
+}
+
+int events_follow(const struct contexts *contexts, uint64_t after, gossip_record_visit *visit,
+                  void *context)
+{
+    return contexts->store->ops->follow(contexts->store, after, visit_above,
+                                        &(struct above){contexts->authors, visit, context});
+}
+
 size_t context_encoded_size(const struct gossip_vclock *clock)
 {
     size_t size = varint_size(clock->count);
@@ -202,14 +227,24 @@ static int load_checkpoint(void *context, const struct gossip_record *record)
 static int fill(struct contexts *contexts, struct context_slot *slot, uint32_t author, uint64_t seq)
 {
     uint64_t base = seq - seq % GOSSIP_CHECKPOINT_EVERY;
+    const struct base *floor = contexts->authors->items[author]->base;
     struct advance walk = {contexts, slot};
     int error;
 
+    if (floor != NULL && seq < floor->chain.seq)
+        return GOSSIP_ERR_PRUNED;
+    if (floor != NULL && base < floor->chain.seq)
+        base = floor->chain.seq;
     if (slot->author != author || slot->seq < base || slot->seq > seq || slot->seq == 0) {
         slot->author = author;
         slot->seq = 0;
         gossip_vclock_clear(&slot->clock);
-        if (base > 0) {
+        if (floor != NULL && base == floor->chain.seq) {
+            error = gossip_vclock_copy(&slot->clock, &floor->context);
+            if (error < 0)
+                return error;
+            slot->seq = base;
+        } else if (base > 0) {
             error = events_read(contexts, author, base, base, load_checkpoint, &walk);
             if (error < 0)
                 return error;

@@ -35,8 +35,13 @@ void contexts_clear(struct contexts *contexts);
 int events_read(const struct contexts *contexts, uint32_t author, uint64_t first, uint64_t last,
                 gossip_record_visit *visit, void *context);
 
+/* Shows the saved events above the floor in the order of delivery, from the first one past after.
+ * Unlike events_read(), shows damaged ones too. */
+int events_follow(const struct contexts *contexts, uint64_t after, gossip_record_visit *visit,
+                  void *context);
+
 /* The context of event seq of an author, without the event itself. Lent until the next call.
- * NOT_FOUND (not stored), DAMAGED, IO, NOMEM. */
+ * NOT_FOUND (not stored), PRUNED (seq is less than the floor), DAMAGED, IO, NOMEM. */
 int context_of(struct contexts *contexts, uint32_t author, uint64_t seq,
                const struct gossip_vclock **ret_clock);
 

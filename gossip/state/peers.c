@@ -118,6 +118,7 @@ void peers_clear(struct peers *peers)
     for (size_t i = 0; i < peers->count; i++) {
         gossip_wipe(peers->items[i]->pair_key, sizeof(peers->items[i]->pair_key));
         free(peers->items[i]->pull.seen);
+        gossip_vclock_clear(&peers->items[i]->holdings.clock);
         for (size_t j = 0; j < WITNESSES_OF_PEER; j++)
             free(peers->items[i]->witnesses[j]);
         free(peers->items[i]);
@@ -278,6 +279,9 @@ void peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
     peer->has_boot = true;
     peer->boot_id = boot_id;
     peer->keep_ms = 0;
+    /* Its store may have been set back. */
+    gossip_vclock_clear(&peer->holdings.clock);
+    peer->holdings = (struct holdings){0};
     peer->spread =
         /* The new process has told us nothing yet, and we have told it nothing. */
         (struct spread_peer){0};
@@ -480,5 +484,6 @@ int targets_configure(struct peers *peers, const struct gossip_address *addresse
 bool target_rests(const struct peers *peers, const struct target *target)
 {
     return !target->urgent && target->peer != NO_PEER &&
-           peers->items[target->peer]->state == GOSSIP_PEER_ALIVE;
+           (peers->items[target->peer]->state == GOSSIP_PEER_ALIVE ||
+            (peers->items[target->peer]->has_left && !target->configured));
 }

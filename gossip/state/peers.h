@@ -8,6 +8,7 @@
 #include "gossip/base/deadlines.h"
 #include "gossip/state/budget.h"
 #include "gossip/format/datagram.h"
+#include "gossip/state/floor.h"
 #include "gossip/state/replay.h"
 #include "gossip/sync/spread.h"
 
@@ -205,6 +206,10 @@ struct peer {
 
     struct spread_peer spread; /* Which events to pass on to it. */
     struct peer_budget budget;
+    struct holdings holdings;
+    struct absence absence;
+    uint64_t audit_ms; /* Do not compare values with it before then. */
+    bool has_left;
 };
 
 /* An address that we say hello to. */
@@ -350,7 +355,8 @@ void target_allow_one(struct peers *peers, struct target *target, uint64_t soon_
 int targets_configure(struct peers *peers, const struct gossip_address *addresses, size_t count,
                       uint64_t now_ms, uint64_t interval_ms);
 
-/* Whether a target needs no hello: the peer there is alive, and the target is not urgent. */
+/* Whether a target needs no hello: the peer there is alive or has left, and the target is not
+ * urgent. */
 bool target_rests(const struct peers *peers, const struct target *target);
 
 #endif

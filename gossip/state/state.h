@@ -37,7 +37,10 @@ struct inquiry {
     uint64_t due_ms; /* When to ask again. */
 };
 
+struct audit;
+struct gap;
 struct key_index;
+struct offered_page;
 struct proof_half;
 struct stretch;
 
@@ -114,6 +117,17 @@ struct gossip_node {
     uint64_t verdict_ms;             /* The earliest verdict_ms of all peers. */
     uint32_t watched;                /* The peer that we ask more often than others, or NO_PEER. */
     uint8_t set[GOSSIP_HASH_SIZE];   /* Hash of the set of records. */
+
+    bool has_left;
+    uint64_t absent_ms;
+    uint64_t absences_ms; /* When to save for how long members have been away. */
+    struct receipts receipts;
+    struct floor floor;
+    bool was_away;       /* At the start, nothing had been delivered for a long time, or ever. */
+    struct gap *gap;     /* NULL until a peer has pruned what we ask for. */
+    struct audit *audit; /* NULL unless we compare values with a peer. */
+    struct bucket audits;
+    struct offered_page *pages; /* NULL until a peer asks for one. */
 
     struct gossip_stats stats;
     struct wire_arena arena;

@@ -151,6 +151,7 @@ int amnesia_start(struct gossip_node *node, const struct gossip_node_config *con
     amnesia->end_ms = node->now_ms + amnesia->alone_after_ms;
     amnesia->awaits_joins = config->awaits_joins;
     amnesia->is_copy = evidence != 0;
+    amnesia->was_set_back = evidence != 0;
     amnesia->is_unsure = amnesia->is_unsure || evidence != 0 || amnesia->is_cloned;
     /* With evidence this node waits even if it knows no peer: its store may have lost the peers. */
     if (config->is_offline || config->has_waited)
@@ -173,6 +174,7 @@ int amnesia_found(struct gossip_node *node, unsigned bit)
 
     if ((amnesia->evidence & bit) != 0 || MUSEUM(OLD_EPOCH))
         return GOSSIP_OK;
+    amnesia->was_set_back = true;
     error = epoch_save_evidence(node, amnesia->evidence | bit);
     if (error < 0)
         return error;

@@ -38,6 +38,7 @@ struct amnesia {
     unsigned evidence; /* Bits of enum gossip_evidence. Not 0: a new epoch opens before the next own
                           event. */
 
+    bool was_set_back; /* There has been evidence in this run. */
     enum start_state start;
     uint64_t heard_ms; /* When start became START_HEARD. */
     bool has_dated; /* This boot has written an own event that bears the time of the wall clock. */

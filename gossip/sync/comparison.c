@@ -7,6 +7,7 @@
 #include "gossip/base/bytes.h"
 #include "gossip/state/museum.h"
 #include "gossip/sync/receive.h"
+#include "gossip/members/holdings.h"
 
 void comparison_start(struct comparison *comparison, size_t room)
 {
@@ -170,13 +171,17 @@ int compare_authors(struct gossip_node *node, uint32_t peer, const uint8_t *exch
             else if (order > 0)
                 break;
         }
-        error = compare_entry(node, peer, exchange, &entry, comparison);
+        error = holdings_note(node, node->peers.items[peer], exchange, &entry);
+        if (error >= 0)
+            error = compare_entry(node, peer, exchange, &entry, comparison);
         if (error < 0)
             return error;
         before = entry.id;
     }
     if (reader.failed)
         return 0;
+    if (is_complete && list->first == NULL && list->last == NULL)
+        node->peers.items[peer]->holdings.is_known = true;
     for (; is_complete && place < authors->count; place++) {
         const struct author *author = authors->items[authors->by_id[place]];
 

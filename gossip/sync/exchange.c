@@ -11,6 +11,8 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/pull.h"
+#include "gossip/members/holdings.h"
+#include "gossip/sync/receipts.h"
 
 enum {
     STEP_OPEN = 1,
@@ -151,12 +153,13 @@ static int compare(struct gossip_node *node, uint32_t peer, const struct wire_di
     return result;
 }
 
-static void note_step(const struct gossip_node *node, struct peer *peer, bool in_step)
+static int note_step(struct gossip_node *node, struct peer *peer, bool in_step)
 {
     peer->in_step = in_step;
     peer->in_step_ms = node->now_ms;
     peer->check_ms = 0; /* If the peer lacks events, they are on their way. */
     peer->in_step_number = node->delivery;
+    return in_step ? holdings_note_all(node, peer) : GOSSIP_OK;
 }
 
 static bool is_whole(const struct wire_list *list)
@@ -199,7 +202,9 @@ static int answer(struct gossip_node *node, uint32_t number, const struct wire_d
     int error;
 
     roots(node, opening->exchange, &own);
-    note_step(node, peer, memcmp(own.root, opening->root, sizeof(own.root)) == 0);
+    error = note_step(node, peer, memcmp(own.root, opening->root, sizeof(own.root)) == 0);
+    if (error < 0)
+        return error;
     if (!peer->in_step) {
         node_wake(node);
         walks =
@@ -268,8 +273,8 @@ static void slow_down(struct gossip_node *node)
     node->interval_ms = node->interval_ms * 2 < limit ? node->interval_ms * 2 : limit;
 }
 
-enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t number,
-                                     const struct wire_digest *digest, int *ret_error)
+static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number,
+                                       const struct wire_digest *digest, int *ret_error)
 {
     struct peer *peer = node->peers.items[number];
     struct comparison comparison;
@@ -294,7 +299,7 @@ enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t number,
         peer_stir(&node->peers, peer);
         peer->answers++;
         roots(node, digest->exchange, &own);
-        note_step(node, peer, memcmp(own.root, digest->root, sizeof(own.root)) == 0);
+        *ret_error = note_step(node, peer, memcmp(own.root, digest->root, sizeof(own.root)) == 0);
         if (peer->in_step) {
             peer->has_shown = true;
             reissue_knows_all(node, number, &(struct digest_path){.depth = 0});
@@ -324,4 +329,15 @@ enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t number,
                             comparison.records, comparison.record_count);
     *ret_error = result < 0 ? result : GOSSIP_OK;
     return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t number,
+                                     const struct wire_digest *digest, int *ret_error)
+{
+    bool is_old = digest->step == STEP_OPEN && !walk_is_marked(digest->exchange);
+    enum gossip_verdict verdict = take_digest(node, number, digest, ret_error);
+
+    if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED)
+        *ret_error = receipts_review(node, number, is_old);
+    return verdict;
 }

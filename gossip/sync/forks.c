@@ -89,6 +89,8 @@ int forks_begin(struct gossip_node *node, uint32_t number, uint32_t peer, uint64
         return GOSSIP_OK;
     inquiry = &node->inquiries[node->inquiry_count++];
     *inquiry = (struct inquiry){.author = number, .peer = peer, .high = seq};
+    if (author->base != NULL)
+        inquiry->low = author->stored.floor - 1;
     /* Refused events are not stored. So we can only ask about the first refused one. */
     if (is_refused) {
         inquiry->high = author->refused;
@@ -266,6 +268,9 @@ static int answer_hashes(struct gossip_node *node, uint32_t peer, uint32_t numbe
         uint8_t *entry = entries + hashes.entries.size;
         int result;
 
+        /* The oldest hash that we have stands for all that are pruned. */
+        if (author != NULL && author->base != NULL && seq < author->stored.floor)
+            seq = author->stored.floor;
         if (seq <= before || seq > hashes.have)
             continue;
         before = seq;

@@ -724,7 +724,7 @@ static int ask_addresses(struct gossip_node *node)
         if (peer->state == GOSSIP_PEER_ALIVE) {
             if (random_below(&node->random, ++alive) == 0)
                 asked = i;
-        } else if (peer->end == NULL && addresses.ask.size < sizeof(ids) &&
+        } else if (peer->end == NULL && !peer->has_left && addresses.ask.size < sizeof(ids) &&
                    (peer->state == GOSSIP_PEER_SILENT || target_of(node, i) == NULL)) {
             memcpy(ids + addresses.ask.size, peer->certificate.node, GOSSIP_ID_SIZE);
             addresses.ask.size += GOSSIP_ID_SIZE;

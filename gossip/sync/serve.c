@@ -17,6 +17,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/sync/window.h"
 #include "gossip/base/array.h"
+#include "gossip/sync/gap.h"
 
 enum {
     /* With this many bytes waiting to be sent, we do not answer pulls. A pull of a few bytes asks
@@ -242,6 +243,20 @@ static int send_nothing(struct gossip_node *node, uint32_t peer, uint64_t reques
                      wire_encode_part(&part, message, sizeof(message)));
 }
 
+/* Tells the peer of the first event that it wants and we have pruned. */
+static int tell_pruned(struct gossip_node *node, uint32_t peer, const struct wire_pull *pull)
+{
+    for (size_t i = 0; i < pull->want_count && node->floor.exists; i++) {
+        const struct wire_want *want = &pull->wants[i];
+        uint32_t number = authors_find(&node->authors, want->author);
+
+        if (number != NO_AUTHOR && want->first <= node->authors.items[number]->stored.floor &&
+            !author_is_contested(node->authors.items[number], want->first))
+            return gap_tell(node, peer, want->author, want->first);
+    }
+    return GOSSIP_OK;
+}
+
 static int answer_pull(struct gossip_node *node, uint32_t peer, const struct wire_pull *pull,
                        struct window *window)
 {
@@ -251,6 +266,8 @@ static int answer_pull(struct gossip_node *node, uint32_t peer, const struct wir
     size_t bytes;
     int error = cut_records(window, &pull->records);
 
+    if (error >= 0)
+        error = tell_pruned(node, peer, pull);
     for (size_t i = 0; i < pull->want_count && error >= 0; i++) {
         struct offer *offer = &window->offers[window->offer_count];
         uint32_t author = authors_find(&node->authors, pull->wants[i].author);

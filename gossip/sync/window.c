@@ -235,6 +235,10 @@ static int offer_begin(struct offer *offer)
     }
     if (first == 1)
         return GOSSIP_OK;
+    if (author->base != NULL && start <= author->stored.floor + 1) {
+        offer->unsealed = author->base->chain.unsealed_size;
+        memcpy(offer->previous, author->base->chain.hash, GOSSIP_HASH_SIZE);
+    }
     result = events_read(contexts, offer->author, first - 1, first - 1, look_back, offer);
     if (start == first) {
         offer->unsealed = 0;

@@ -6,6 +6,7 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/values/sorted_set.h"
+#include "gossip/values/kept.h"
 
 enum {
     /* A large event counts as one more for each so many bytes, because it takes longer to read. */
@@ -170,7 +171,7 @@ static int catch_up(struct gossip_node *node, size_t weight)
     const struct batch *batch = &node->batch;
     struct key_index *index = node->keys;
     struct slice slice = {index, index->unsaved + weight};
-    int result = node->store->ops->follow(node->store, index->listed, list_stored, &slice);
+    int result = events_follow(&node->contexts, index->listed, list_stored, &slice);
 
     slice.until = SIZE_MAX;
     for (size_t i = 0; i < batch->event_count && result == 0; i++) {
@@ -237,6 +238,8 @@ int key_index_work(struct gossip_node *node, bool may_save)
     struct key_index *index = node->keys;
     int error = GOSSIP_OK;
 
+    if (index != NULL && index->set != NULL && node->floor.exists)
+        sorted_set_expire(index->set, node->floor.marks.passed);
     switch (next_work(node, may_save)) {
     case WORK_NONE:
         break;
@@ -255,8 +258,8 @@ int key_index_work(struct gossip_node *node, bool may_save)
     return error;
 }
 
-int key_index_next_key(struct gossip_node *node, const char *from, bool is_after,
-                       char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
+static int next_listed_key(struct gossip_node *node, const char *from, bool is_after,
+                           char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
 {
     struct item sought;
     struct item item;
@@ -276,44 +279,80 @@ int key_index_next_key(struct gossip_node *node, const char *from, bool is_after
     return 1;
 }
 
+int key_index_next_key(struct gossip_node *node, const char *from, bool is_after,
+                       char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
+{
+    bool skips = is_after || from[0] == '\0'; /* No value has the empty key. */
+    uint8_t id[GOSSIP_ID_SIZE];
+    struct place place;
+    int is_listed;
+    int is_kept;
+
+    memset(id, skips ? UINT8_MAX : 0, sizeof(id));
+    place_make(from, id, skips ? UINT64_MAX : 0, &place);
+    is_listed = next_listed_key(node, from, is_after, ret_key);
+    if (is_listed < 0 || !node->floor.exists)
+        return is_listed;
+    is_kept = kept_next_place(kept_of(node), &place);
+    if (is_kept > 0 && (!is_listed || strcmp(place_key(&place), ret_key) < 0))
+        memcpy(ret_key, place_key(&place), strlen(place_key(&place)) + 1);
+    return is_kept == 0 ? is_listed : is_kept;
+}
+
+static bool read_dot(const struct gossip_node *node, const struct item *item,
+                     struct gossip_dot *ret_dot)
+{
+    size_t size = strnlen((const char *)item->bytes, item->size);
+    struct reader reader = {item->bytes, item->size, size + 1, size == item->size};
+    uint64_t author = read_number(&reader, ASCENDING);
+
+    *ret_dot = (struct gossip_dot){(uint32_t)author, read_number(&reader, DESCENDING)};
+    return !reader.failed && author < node->authors.count && ret_dot->seq > 0;
+}
+
 int key_index_next_event(struct gossip_node *node, const char *key, struct gossip_dot from,
                          struct gossip_dot *ret_dot)
 {
     size_t size = strlen(key);
-    struct reader reader;
-    struct item sought;
-    struct item item;
-    uint64_t author;
-    uint64_t seq;
-    int found;
 
     assert(node->keys->is_current);
-    make_item(key, size, from, &sought);
-    found = sorted_set_seek(node->keys->set, &sought, &item);
-    if (found <= 0)
-        return found;
-    if (item.size <= size || memcmp(item.bytes, key, size + 1) != 0)
-        return 0;
-    reader = (struct reader){item.bytes, item.size, size + 1, false};
-    author = read_number(&reader, ASCENDING);
-    seq = read_number(&reader, DESCENDING);
-    if (reader.failed || author >= node->authors.count || author < from.author || seq == 0 ||
-        (author == from.author && seq > from.seq))
-        return GOSSIP_ERR_DAMAGED;
-    *ret_dot = (struct gossip_dot){(uint32_t)author, seq};
-    return 1;
+    for (;;) {
+        struct item sought;
+        struct item item;
+        int found;
+
+        make_item(key, size, from, &sought);
+        found = sorted_set_seek(node->keys->set, &sought, &item);
+        if (found <= 0)
+            return found;
+        if (item.size <= size || memcmp(item.bytes, key, size + 1) != 0)
+            return 0;
+        if (!read_dot(node, &item, ret_dot) || ret_dot->author < from.author ||
+            (ret_dot->author == from.author && ret_dot->seq > from.seq))
+            return GOSSIP_ERR_DAMAGED;
+        if (ret_dot->seq > node->authors.items[ret_dot->author]->stored.floor)
+            return 1;
+        from = (struct gossip_dot){ret_dot->author + 1, GOSSIP_COUNTER_MAX};
+    }
 }
 
 /* A sum of hashes, which does not depend on the order of the items. */
 struct tally {
+    const struct gossip_node *node;
     uint64_t mark;
     uint64_t sum;
 };
 
-static uint64_t hash_of(const struct item *item)
+/* 0 for an item that may have expired. */
+static uint64_t hash_of(const struct gossip_node *node, const struct item *item)
 {
     static const uint8_t key[GOSSIP_SHORT_KEY_SIZE];
+    struct gossip_dot dot;
 
+    if (node->floor.exists && read_dot(node, item, &dot) &&
+        (dot.seq <= node->authors.items[dot.author]->stored.floor ||
+         author_is_contested(node->authors.items[dot.author], dot.seq)))
+        return 0;
     return gossip_short_hash(key, item->bytes, item->size);
 }
 
@@ -327,7 +366,7 @@ static int tally_event(void *context, const struct gossip_record *record)
     if (event->delivery > tally->mark)
         return 1;
     if (frame_read(event->body, event->body_size, &frame) && item_of(event, &frame, &item))
-        tally->sum += hash_of(&item);
+        tally->sum += hash_of(tally->node, &item);
     return 0;
 }
 
@@ -335,15 +374,15 @@ int key_index_verify(struct gossip_node *node)
 {
     struct sorted_set *saved = NULL;
     struct item item = {.size = 1};
-    struct tally tally = {0};
+    struct tally tally = {.node = node};
     int result = sorted_set_open(node->keys->table, &saved);
 
     if (result >= 0) {
         tally.mark = sorted_set_mark(saved);
-        result = node->store->ops->follow(node->store, 0, tally_event, &tally);
+        result = events_follow(&node->contexts, 0, tally_event, &tally);
     }
     while (result >= 0 && (result = sorted_set_seek(saved, &item, &item)) > 0) {
-        tally.sum -= hash_of(&item);
+        tally.sum -= hash_of(node, &item);
         item.bytes[item.size++] = 0;
     }
     sorted_set_close(saved);

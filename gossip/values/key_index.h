@@ -41,9 +41,9 @@ int key_index_work(struct gossip_node *node, bool may_save);
 int key_index_next_key(struct gossip_node *node, const char *from, bool is_after,
                        char ret_key[GOSSIP_VALUE_KEY_MAX + 1]);
 
-/* The events of a key are listed by author, and those of an author from the newest to the oldest.
- * Finds the first of them at from or behind it. Returns 1, or 0 if there is none. Errors as
- * above. */
+/* The events of a key above the floor are listed by author, and those of an author from the newest
+ * to the oldest. Finds the first of them at from or behind it. Returns 1, or 0 if there is none.
+ * Errors as above. */
 int key_index_next_event(struct gossip_node *node, const char *key, struct gossip_dot from,
                          struct gossip_dot *ret_dot);
 

@@ -4,7 +4,7 @@
 
 #include "gossip/base/bytes.h"
 
-enum { MANIFEST_MAX = (3 + SEGMENTS_MAX) * (VARINT_MAX_SIZE + 2) + LEVELS * (2 + ITEM_MAX) };
+enum { MANIFEST_MAX = (3 + SEGMENTS_MAX) * (2 * VARINT_MAX_SIZE + 2) + LEVELS * (2 + ITEM_MAX) };
 
 static const uint8_t name[] = {'k', 'e', 'y', 's'};
 
@@ -14,12 +14,13 @@ static bool read_segment(struct reader *reader, struct manifest *manifest)
     uint64_t number = read_varint(reader);
     uint64_t level = read_varint(reader);
     uint64_t state = read_varint(reader);
+    uint64_t mark = read_varint(reader);
 
     if (manifest->count == SEGMENTS_MAX || number <= before || number > manifest->last_number ||
         level >= LEVELS || state > SEGMENT_DEAD)
         return false;
     manifest->segments[manifest->count++] =
-        (struct segment){number, (unsigned)level, (enum segment_state)state};
+        (struct segment){number, (unsigned)level, (enum segment_state)state, mark};
     if (state == SEGMENT_GROWING) {
         uint64_t size = read_varint(reader);
         const uint8_t *bytes = size < ITEM_MAX ? read_bytes(reader, (size_t)size) : NULL;
@@ -77,6 +78,7 @@ int manifest_write(const struct manifest *manifest, struct table_changes *change
         write_varint(&writer, segment->number);
         write_varint(&writer, segment->level);
         write_varint(&writer, segment->state);
+        write_varint(&writer, segment->mark);
         if (segment->state == SEGMENT_GROWING) {
             write_varint(&writer, merged->size);
             write_bytes(&writer, merged->bytes, merged->size);
@@ -91,6 +93,7 @@ struct segment *manifest_add(struct manifest *manifest, unsigned level, enum seg
 {
     if (manifest->count == SEGMENTS_MAX)
         return NULL;
-    manifest->segments[manifest->count] = (struct segment){++manifest->last_number, level, state};
+    manifest->segments[manifest->count] =
+        (struct segment){++manifest->last_number, level, state, manifest->mark};
     return &manifest->segments[manifest->count++];
 }

@@ -24,6 +24,7 @@ struct segment {
     uint64_t number;
     unsigned level;
     enum segment_state state;
+    uint64_t mark; /* Of the last flush whose items it has. */
 };
 
 struct manifest {

@@ -18,7 +18,16 @@ enum {
 };
 
 /* The spaces of the store's table that are in use. */
-enum { SPACE_MANIFEST = 1, SPACE_BLOCKS = 2 };
+enum {
+    SPACE_MANIFEST = 1,
+    SPACE_BLOCKS = 2,
+    SPACE_MARKS = 3,  /* struct floor_marks */
+    SPACE_BASES = 4,  /* By author: struct base. */
+    SPACE_LASTS = 5,  /* By author: the excerpt of its event at the floor. */
+    SPACE_AUDITS = 6, /* By member: the state in which we last compared values. */
+    SPACE_KEPT = 8,   /* And 9. By place: excerpts. */
+    SPACE_LINKS = 10, /* And 11. By author and seal: the links that these excerpts share. */
+};
 
 struct item {
     size_t size;

@@ -6,6 +6,7 @@
 #include "gossip/base/array.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/stretches.h"
+#include "gossip/values/kept.h"
 
 /* A walk over the events of one key that count and that a clock covers. */
 struct walk {
@@ -53,6 +54,36 @@ static int take_event(void *context, const struct gossip_record *record)
            GOSSIP_HASH_SIZE);
     beside_field_find(&frame, &walk->beside);
     return 1;
+}
+
+/* Adds the values of the key as of the floor. None of them replaces another. */
+static int add_kept(const struct walk *walk, struct siblings *siblings)
+{
+    const struct gossip_node *node = walk->node;
+    struct kept_event kept = {0};
+    int result = GOSSIP_OK;
+
+    while (node->floor.exists && result >= 0 &&
+           (result = kept_next(kept_of(node), walk->key, &kept)) > 0) {
+        const struct excerpt *excerpt = &kept.excerpt;
+        struct keyed_event event = {
+            .dot = {authors_find(&node->authors, excerpt->author), excerpt->seq},
+            .hlc = excerpt->frame.hlc};
+        const uint8_t *original;
+
+        memcpy(event.author, excerpt->author, GOSSIP_ID_SIZE);
+        memcpy(event.hash, excerpt->hash, GOSSIP_HASH_SIZE);
+        memcpy(event.original,
+               supersedes_find(&excerpt->frame, &original) ? original : excerpt->hash,
+               GOSSIP_HASH_SIZE);
+        if (event.dot.author == NO_AUTHOR)
+            result = GOSSIP_ERR_DAMAGED;
+        else if (gossip_vclock_covers_dot(walk->clock, event.dot.author, event.dot.seq) &&
+                 !author_is_contested(node->authors.items[event.dot.author], event.dot.seq))
+            result = siblings_add(siblings, &event);
+    }
+    kept_event_clear(&kept);
+    return result;
 }
 
 /* Goes to an event that the index has. Returns 1. */
@@ -197,7 +228,7 @@ static int remove_replaced(struct walk *walk, struct siblings *siblings, struct 
     ret_spared->count = 0;
     for (size_t i = siblings->count; i-- > 0;) {
         const struct keyed_event *x = &siblings->events[i];
-        int is_seen = 0;
+        int is_seen = x->delivery == 0; /* An author has seen its own events below the floor. */
 
         if (x->dot.author != walk->event.dot.author)
             is_seen = is_in_context(walk->node, x, &walk->event);
@@ -301,6 +332,8 @@ int siblings_find(struct gossip_node *node, const char *key, const struct gossip
     siblings->count = 0;
     if (error >= 0 && lasts.count > 0)
         error = find_candidates(&walk, &lasts, siblings);
+    if (error >= 0)
+        error = add_kept(&walk, siblings);
     for (size_t i = 0; i < lasts.count && error >= 0 && has_older(siblings, &lasts.events[i]); i++)
         error = remove_replaced_by_author(&walk, lasts.events[i].dot, siblings);
     siblings_clear(&lasts);
@@ -340,6 +373,19 @@ static int name_unknown(struct walk *walk, siblings_knowledge *knowledge, void *
     return found;
 }
 
+/* The same for the values as of the floor. */
+static int name_unknown_kept(const struct walk *walk, siblings_knowledge *knowledge, void *context,
+                             struct beside *beside)
+{
+    struct siblings kept = {0};
+    int result = add_kept(walk, &kept);
+
+    for (size_t i = 0; i < kept.count && result == 0; i++)
+        result = knowledge(context, &kept.events[i]) == KNOWN_NOT && !name(beside, &kept.events[i]);
+    siblings_clear(&kept);
+    return result;
+}
+
 int siblings_beside(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
                     siblings_knowledge *knowledge, void *context, struct beside *ret_beside)
 {
@@ -369,5 +415,9 @@ int siblings_beside(struct gossip_node *node, const char *key, const struct goss
         if (found >= 0)
             found = walk_to_author(&walk, walk.event.dot.author + 1);
     }
-    return found < 0 ? found : BESIDE_COMPLETE;
+    if (found >= 0)
+        found = name_unknown_kept(&walk, knowledge, context, ret_beside);
+    if (found < 0)
+        return found;
+    return found == 0 || knows_all ? BESIDE_COMPLETE : BESIDE_SIBLINGS;
 }

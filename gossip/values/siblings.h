@@ -16,7 +16,7 @@ struct keyed_event {
     uint8_t author[GOSSIP_ID_SIZE];
     uint8_t hash[GOSSIP_HASH_SIZE];
     uint8_t original[GOSSIP_HASH_SIZE]; /* For a reissued event, the original's hash; else hash. */
-    uint64_t delivery;
+    uint64_t delivery;                  /* 0: it is below the floor. */
     uint64_t hlc;
     bool is_delete;
 };

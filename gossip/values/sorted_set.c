@@ -243,6 +243,16 @@ bool sorted_set_needs_compaction(const struct sorted_set *set)
     return has_dead(&set->manifest) || full_level(&set->manifest) < LEVELS;
 }
 
+void sorted_set_expire(struct sorted_set *set, uint64_t mark)
+{
+    if (full_level(&set->manifest) < LEVELS)
+        return; /* A merge must keep its segments. */
+    for (size_t i = 0; i < set->manifest.count; i++) {
+        if (set->manifest.segments[i].mark <= mark)
+            set->manifest.segments[i].state = SEGMENT_DEAD;
+    }
+}
+
 static int remove_dead(struct sorted_set *set, size_t limit, struct manifest *next,
                        struct table_changes *changes)
 {

@@ -1,5 +1,5 @@
 /*
- * A sorted set of short byte strings in the store's table, which only grows: a log-structured merge
+ * A sorted set of short byte strings in the store's table: a log-structured merge
  * tree (O'Neil and others, 1996) with tiers. New items gather in memory and are saved as one
  * segment. Eight segments of a level are merged into one of the next level, a slice at a time.
  *
@@ -34,6 +34,10 @@ bool sorted_set_may_flush(const struct sorted_set *set);
 
 /* Saves the items in memory, together with mark, in one commit. FULL, DAMAGED, IO, NOMEM. */
 int sorted_set_flush(struct sorted_set *set, uint64_t mark);
+
+/* Lets compaction remove the items that were flushed with this mark or a lesser one. They go in
+ * whole segments, so some stay for a while. */
+void sorted_set_expire(struct sorted_set *set, uint64_t mark);
 
 /* Whether segments are to be merged or removed. */
 bool sorted_set_needs_compaction(const struct sorted_set *set);

@@ -1,0 +1,329 @@
+#include "gossip/floors/floor_store.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/array.h"
+#include "gossip/floors/proving.h"
+#include "gossip/history/branch.h"
+#include "gossip/history/departure.h"
+#include "gossip/history/first_epoch.h"
+#include "gossip/state/outbox.h"
+
+enum {
+    MARKS = sizeof(struct floor_marks) / sizeof(uint64_t),
+    SWEPT_ENTRIES = 128,
+    SWEPT_BYTES = 262144,
+    ROW_BYTES = 256
+};
+
+static const struct blob_key marks_key = {SPACE_MARKS, (const uint8_t *)"floor", 5};
+
+static int load_marks(struct gossip_node *node)
+{
+    struct writer blob = {0};
+    int found = blob_get(node->floor.table, marks_key, &blob);
+    struct reader reader = {blob.data, blob.size, 0, false};
+    uint64_t marks[MARKS] = {0};
+
+    for (size_t i = 0; i < MARKS && found > 0; i++)
+        marks[i] = read_varint(&reader);
+    free(blob.data);
+    memcpy(&node->floor.marks, marks, sizeof(marks));
+    return found == 0 || reader.failed || node->floor.marks.side > 1 ? GOSSIP_ERR_DAMAGED : found;
+}
+
+static int add_marks(struct floor_commit *commit)
+{
+    uint8_t bytes[MARKS * VARINT_MAX_SIZE];
+    struct writer blob = {bytes, sizeof(bytes), 0, false};
+    uint64_t marks[MARKS];
+
+    memcpy(marks, &commit->marks, sizeof(marks));
+    for (size_t i = 0; i < MARKS; i++)
+        write_varint(&blob, marks[i]);
+    return blob_put(&commit->changes.table, marks_key, &blob, 0);
+}
+
+static void encode_base(const struct base *base, struct writer *blob)
+{
+    size_t size = context_encoded_size(&base->context);
+
+    writer_reserve(blob, 2 * GOSSIP_HASH_SIZE + 3 * VARINT_MAX_SIZE + size);
+    write_bytes(blob, base->chain.hash, GOSSIP_HASH_SIZE);
+    write_bytes(blob, base->chain.mentions_hash, GOSSIP_HASH_SIZE);
+    write_varint(blob, base->chain.seq);
+    write_varint(blob, base->chain.unsealed_size);
+    write_varint(blob, base->is_first_epoch);
+    if (blob->failed)
+        return;
+    context_encode(&base->context, blob->data + blob->size);
+    blob->size += size;
+}
+
+static int decode_base(const struct writer *blob, size_t author_count, struct base *base)
+{
+    struct reader reader = {blob->data, blob->size, 0, false};
+    const uint8_t *hashes = read_bytes(&reader, 2 * GOSSIP_HASH_SIZE);
+    int error;
+
+    base->chain.seq = read_varint(&reader);
+    base->chain.unsealed_size = read_varint(&reader);
+    base->is_first_epoch = read_varint(&reader) != 0;
+    if (reader.failed)
+        return GOSSIP_ERR_DAMAGED;
+    memcpy(base->chain.hash, hashes, GOSSIP_HASH_SIZE);
+    memcpy(base->chain.mentions_hash, hashes + GOSSIP_HASH_SIZE, GOSSIP_HASH_SIZE);
+    error = context_decode(reader.data + reader.offset, reader.size - reader.offset, author_count,
+                           &base->context);
+    base->chain.mentions = base->context.count;
+    return error;
+}
+
+int floor_read_base(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
+                    size_t author_count, struct base *base)
+{
+    struct writer blob = {0};
+    int error = blob_get(table, (struct blob_key){SPACE_BASES, id, GOSSIP_ID_SIZE}, &blob);
+
+    if (error >= 0)
+        error = decode_base(&blob, author_count, base);
+    free(blob.data);
+    return error;
+}
+
+int floor_read_last(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
+                    struct writer *blob, struct excerpt *ret_last)
+{
+    int found = blob_get(table, (struct blob_key){SPACE_LASTS, id, GOSSIP_ID_SIZE}, blob);
+
+    if (found < 0)
+        return found;
+    return found && excerpt_read(blob->data, blob->size, ret_last) ? GOSSIP_OK : GOSSIP_ERR_DAMAGED;
+}
+
+static int load_base(struct gossip_node *node, struct author *author)
+{
+    int error;
+
+    if (node->floor.table == NULL)
+        return GOSSIP_ERR_DAMAGED;
+    if (author->base == NULL)
+        author->base = calloc(1, sizeof(*author->base));
+    if (author->base == NULL)
+        return GOSSIP_ERR_NOMEM;
+    error =
+        floor_read_base(node->floor.table, author->stored.id, node->authors.count, author->base);
+    if (error < 0)
+        return error;
+    if (author->base->chain.seq != author->stored.floor ||
+        author->base->chain.mentions > author->stored.mentions)
+        return GOSSIP_ERR_DAMAGED;
+    node->floor.exists = true;
+    return GOSSIP_OK;
+}
+
+int floor_load(struct gossip_node *node)
+{
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < node->authors.count && error >= 0 && node_keeps_events(node); i++) {
+        if (node->authors.items[i]->stored.floor > 0)
+            error = load_base(node, node->authors.items[i]);
+    }
+    if (error >= 0 && node->floor.exists)
+        error = load_marks(node);
+    node->delivery = node->floor.marks.last_gone;
+    return error;
+}
+
+void floor_commit_begin(const struct gossip_node *node, struct kept side,
+                        struct floor_commit *commit)
+{
+    *commit = (struct floor_commit){.marks = node->floor.marks, .changes.kept = side};
+}
+
+void floor_commit_clear(struct floor_commit *commit)
+{
+    kept_changes_clear(&commit->changes);
+    batch_clear(&commit->records);
+    free(commit->removals);
+    *commit = (struct floor_commit){0};
+}
+
+static int add_entries(struct gossip_table *table, struct table_changes *changes,
+                       const struct base *base, const struct excerpt *last)
+{
+    struct writer blob = {0};
+    int error;
+
+    encode_base(base, &blob);
+    error = blob_replace(table, changes,
+                         (struct blob_key){SPACE_BASES, last->author, GOSSIP_ID_SIZE}, &blob);
+    blob.size = 0;
+    excerpt_write(last, &blob);
+    if (error >= 0)
+        error = blob_replace(table, changes,
+                             (struct blob_key){SPACE_LASTS, last->author, GOSSIP_ID_SIZE}, &blob);
+    free(blob.data);
+    return error;
+}
+
+int floor_commit_base(struct gossip_node *node, struct floor_commit *commit,
+                      const struct gossip_author_record *record, const struct base *base,
+                      const struct excerpt *last)
+{
+    const struct author *author = node->authors.items[record->number];
+    struct gossip_record saved = {.kind = GOSSIP_RECORD_AUTHOR, .as.author = *record};
+    int error = batch_save(&commit->records, &saved);
+
+    if (error >= 0 && last->frame.kind == GOSSIP_EVENT_LEAVE) {
+        error = departure_record(author, last->seq, &commit->records.arena, &saved);
+        if (error >= 0)
+            error = batch_save(&commit->records, &saved);
+    }
+    if (error < 0)
+        return error;
+    if (node_keeps_events(node))
+        return add_entries(node->floor.table, &commit->changes.table, base, last);
+    error = first_epoch_record(author, base->is_first_epoch, &commit->records.arena, &saved);
+    return error < 0 ? error : batch_save(&commit->records, &saved);
+}
+
+int floor_commit_raise(struct gossip_node *node, struct floor_commit *commit, struct gossip_dot dot)
+{
+    struct gossip_author_record record = node->authors.items[dot.author]->stored;
+    struct base base = {.is_first_epoch = first_epoch_is(node, dot.author)};
+    const struct gossip_vclock *context;
+    struct writer blob = {0};
+    struct excerpt last;
+    int error = proving_write(node, dot, &blob);
+
+    record.floor = dot.seq;
+    if (error >= 0 && !excerpt_read(blob.data, blob.size, &last))
+        error = GOSSIP_ERR_DAMAGED;
+    if (error >= 0)
+        error = branch_chain(node, dot.author, dot.seq, &base.chain);
+    if (error >= 0)
+        error = context_of(&node->contexts, dot.author, dot.seq, &context);
+    if (error >= 0)
+        error = gossip_vclock_copy(&base.context, context);
+    if (error >= 0)
+        error = floor_commit_base(node, commit, &record, &base, &last);
+    gossip_vclock_clear(&base.context);
+    free(blob.data);
+    return error;
+}
+
+int floor_commit_remove(struct floor_commit *commit, struct gossip_dot dot)
+{
+    struct gossip_removal *removals = array_reserve(commit->removals, &commit->removal_capacity,
+                                                    commit->removal_count + 1, sizeof(*removals));
+
+    if (removals == NULL)
+        return GOSSIP_ERR_NOMEM;
+    commit->removals = removals;
+    removals[commit->removal_count++] = (struct gossip_removal){dot.author, dot.seq};
+    return GOSSIP_OK;
+}
+
+int floor_commit_save(struct gossip_node *node, struct floor_commit *commit)
+{
+    struct gossip_table *table = node->floor.table;
+    const struct batch *records = &commit->records;
+    int error;
+
+    if (table == NULL)
+        return node->store->ops->save(node->store, records->records, records->record_count);
+    if (commit->changes.kept.side == commit->marks.side)
+        commit->marks.kept += (uint64_t)commit->changes.growth;
+    error = kept_finish(&commit->changes);
+    if (error >= 0)
+        error = add_marks(commit);
+    if (error >= 0)
+        error = table->ops->commit(
+            table, &(struct gossip_commit){
+                       records->records, records->record_count, commit->changes.table.entries,
+                       commit->changes.table.count, commit->removals, commit->removal_count});
+    if (error >= 0)
+        node->floor.marks = commit->marks;
+    return error;
+}
+
+int floor_commit_apply(struct gossip_node *node, const struct floor_commit *commit)
+{
+    int error = GOSSIP_OK;
+
+    free(node->stretches); /* They may reach below the floor. */
+    node->stretches = NULL;
+    for (size_t i = 0; i < commit->records.record_count && error >= 0; i++) {
+        const struct gossip_record *record = &commit->records.records[i];
+        struct author *author;
+
+        if (record->kind != GOSSIP_RECORD_AUTHOR)
+            continue;
+        author = node->authors.items[record->as.author.number];
+        author->stored.floor = record->as.author.floor;
+        error = load_base(node, author);
+    }
+    return error;
+}
+
+struct litter {
+    struct gossip_dot last;
+    size_t bytes;
+};
+
+static int note_litter(void *context, const struct gossip_record *record)
+{
+    struct litter *litter = context;
+
+    litter->last.seq = record->as.event.seq;
+    litter->bytes += ROW_BYTES + record->as.event.body_size;
+    return litter->bytes >= SWEPT_BYTES;
+}
+
+/* Goes on from the author *number. Returns 1 if more are left. */
+static int sweep_events(struct gossip_node *node, struct floor_commit *commit, uint32_t *number)
+{
+    struct litter litter = {0};
+
+    for (; *number < node->authors.count; ++*number) {
+        uint64_t floor = node->authors.items[*number]->stored.floor;
+        int result;
+
+        litter.last = (struct gossip_dot){*number, 0};
+        result = floor == 0
+                     ? 0
+                     : node->store->ops->read(node->store, *number, 1, floor, note_litter, &litter);
+        if (result >= 0 && litter.last.seq > 0 && floor_commit_remove(commit, litter.last) < 0)
+            return GOSSIP_ERR_NOMEM;
+        if (result != 0)
+            return result;
+    }
+    return 0;
+}
+
+int floor_sweep(struct gossip_node *node)
+{
+    struct kept spare = kept_spare(node);
+    uint32_t swept = node->floor.swept;
+    struct floor_commit commit;
+    int result;
+
+    floor_commit_begin(node, spare, &commit);
+    result = blobs_remove_all(spare.table, SPACE_KEPT + spare.side, SWEPT_ENTRIES,
+                              &commit.changes.table);
+    if (result == 0)
+        result = blobs_remove_all(spare.table, SPACE_LINKS + spare.side, SWEPT_ENTRIES,
+                                  &commit.changes.table);
+    if (result == 0)
+        result = sweep_events(node, &commit, &swept);
+    commit.marks.is_littered = result != 0;
+    if (result >= 0)
+        result = floor_commit_save(node, &commit);
+    if (result >= 0)
+        node->floor.swept = swept;
+    floor_commit_clear(&commit);
+    return result;
+}

@@ -1,0 +1,59 @@
+/*
+ * The floor in the store: its marks, and each author's base. docs/stores.md, "The floor".
+ *
+ * Only the driver saves here, between two batches. Errors: FULL (nothing has changed), DAMAGED, IO,
+ * NOMEM; after the last three the node must be made again.
+ */
+#ifndef GOSSIP_FLOOR_STORE_H
+#define GOSSIP_FLOOR_STORE_H
+
+#include "gossip/values/kept.h"
+
+/* Loads the marks and the bases, after the authors. */
+int floor_load(struct gossip_node *node);
+
+/* Reads the base that the store has for an author. base is all zero, or an earlier one. */
+int floor_read_base(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
+                    size_t author_count, struct base *base);
+
+/* Reads the excerpt of an author's event at the floor. It is lent from blob. */
+int floor_read_last(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
+                    struct writer *blob, struct excerpt *ret_last);
+
+/* What one commit changes. */
+struct floor_commit {
+    struct floor_marks marks;
+    struct kept_changes changes;
+    struct batch records;
+    struct gossip_removal *removals;
+    size_t removal_count;
+    size_t removal_capacity;
+};
+
+/* Begins one that changes the events kept on this side. */
+void floor_commit_begin(const struct gossip_node *node, struct kept side,
+                        struct floor_commit *commit);
+void floor_commit_clear(struct floor_commit *commit);
+
+/* Adds an author's new record and base. last is its event at the floor. */
+int floor_commit_base(struct gossip_node *node, struct floor_commit *commit,
+                      const struct gossip_author_record *record, const struct base *base,
+                      const struct excerpt *last);
+
+/* The same for a floor at a stored event. NOT_FOUND as in proving_write(). */
+int floor_commit_raise(struct gossip_node *node, struct floor_commit *commit,
+                       struct gossip_dot dot);
+
+/* Adds the removal of an author's events up to this one. */
+int floor_commit_remove(struct floor_commit *commit, struct gossip_dot dot);
+
+/* Saves it, and gives the node the new marks. */
+int floor_commit_save(struct gossip_node *node, struct floor_commit *commit);
+
+/* Gives the node the floors of a saved commit that has only raised them. */
+int floor_commit_apply(struct gossip_node *node, const struct floor_commit *commit);
+
+/* Removes a slice of what marks.is_littered tells of. */
+int floor_sweep(struct gossip_node *node);
+
+#endif

@@ -1,0 +1,207 @@
+#include "gossip/floors/give.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/floors/floor_store.h"
+#include "gossip/floors/proving.h"
+#include "gossip/values/key_index.h"
+#include "gossip/values/siblings.h"
+
+/* A page of present values has so many keys, or so many excerpts: a few milliseconds of reading. */
+enum { PAGE_KEYS = 128, PAGE_EXCERPTS = 16 };
+
+static void add_next(struct writer *page, enum query_kind kind, const struct place *after)
+{
+    size_t start = page_begin(page, PAGE_NEXT);
+
+    writer_reserve(page, 1 + after->size);
+    query_write(&(struct query){kind, *after}, page);
+    page_end(page, start);
+}
+
+static int add_author(struct gossip_node *node, const struct author *author, struct writer *page)
+{
+    struct page_author shown = {.key = author->stored.key, .epoch = author->stored.epoch};
+    const struct base *base = author->base;
+    struct writer mentions = {0};
+    struct writer last = {0};
+    int error = GOSSIP_OK;
+
+    if (author->proof != NULL)
+        page_add(page, PAGE_PROOF, author->proof->bytes, author->proof->size);
+    if (base != NULL) {
+        writer_reserve(&mentions, base->context.count * PAGE_MENTION_SIZE);
+        for (size_t i = 0; i < base->context.count; i++) {
+            write_bytes(&mentions, node->authors.items[author->mentioned[i]]->stored.id,
+                        GOSSIP_ID_SIZE);
+            write_fixed(&mentions, gossip_vclock_get(&base->context, author->mentioned[i]), 8);
+        }
+        shown.is_first_epoch = base->is_first_epoch;
+        shown.unsealed_size = base->chain.unsealed_size;
+        shown.mention_count = base->context.count;
+        shown.mentions = mentions.data;
+        error = mentions.failed
+                    ? GOSSIP_ERR_NOMEM
+                    : floor_read_last(node->floor.table, author->stored.id, &last, &shown.last);
+    }
+    if (error >= 0)
+        page_add_author(page, &shown);
+    free(mentions.data);
+    free(last.data);
+    return error;
+}
+
+/* Authors that are cut come too: contexts may name their events, which nobody has. */
+static int give_authors(struct gossip_node *node, const struct place *after, struct writer *page)
+{
+    const struct authors *authors = &node->authors;
+
+    for (size_t i = after->size == 0 ? 0 : authors_place(authors, place_author(after));
+         i < authors->count; i++) {
+        const struct author *author = authors->items[authors->by_id[i]];
+        struct place place;
+        int error;
+
+        place_make("", author->stored.id, 0, &place);
+        if (place_compare(&place, after) <= 0 || (author->base == NULL && author->stored.cut == 0))
+            continue;
+        error = add_author(node, author, page);
+        if (error < 0 || page->size >= PAGE_ENOUGH) {
+            add_next(page, QUERY_AUTHORS, &place);
+            return error;
+        }
+    }
+    add_next(page, QUERY_KEPT, &(struct place){0});
+    return GOSSIP_OK;
+}
+
+static int add_kept(struct gossip_node *node, struct kept_event *event, struct writer *page)
+{
+    int error = kept_get_links(kept_of(node), event);
+    size_t start;
+
+    if (error < 0)
+        return error;
+    start = page_begin(page, place_key(&event->place)[0] == '\0' ? PAGE_COPY : PAGE_VALUE);
+    excerpt_write(&event->excerpt, page);
+    page_end(page, start);
+    return page->failed ? GOSSIP_ERR_NOMEM : 1;
+}
+
+static int give_kept(struct gossip_node *node, const struct place *after, struct writer *page)
+{
+    struct kept_event event = {.place = *after};
+    int result = 1;
+
+    while (result > 0 && page->size < PAGE_ENOUGH) {
+        result = kept_next(kept_of(node), NULL, &event);
+        if (result > 0)
+            result = add_kept(node, &event, page);
+    }
+    if (result > 0)
+        add_next(page, QUERY_KEPT, &event.place);
+    kept_event_clear(&event);
+    return result;
+}
+
+static int add_value(struct gossip_node *node, const struct place *place,
+                     const struct keyed_event *value, struct writer *page)
+{
+    struct kept_event event = {.place = *place};
+    int result;
+
+    if (value->delivery == 0) {
+        result = kept_get(kept_of(node), &event);
+        if (result > 0)
+            result = add_kept(node, &event, page);
+    } else {
+        result = proving_write(node, value->dot, &event.bytes);
+        if (result >= 0)
+            page_add(page, PAGE_VALUE, event.bytes.data, event.bytes.size);
+    }
+    kept_event_clear(&event);
+    return result == GOSSIP_ERR_NOT_FOUND ? GOSSIP_OK : result; /* Nobody would believe it. */
+}
+
+static int by_place(const void *a, const void *b)
+{
+    const struct keyed_event *x = a;
+    const struct keyed_event *y = b;
+    int order = memcmp(x->author, y->author, GOSSIP_ID_SIZE);
+
+    return order != 0 ? order : (x->dot.seq > y->dot.seq) - (x->dot.seq < y->dot.seq);
+}
+
+/* Adds the values of a key after the query's place, and moves that on. Returns 1 if the page is
+ * full. */
+static int add_key(struct gossip_node *node, const char *key, struct query *query, size_t *excerpts,
+                   struct writer *page)
+{
+    struct siblings siblings = {0};
+    uint8_t last[GOSSIP_ID_SIZE];
+    int result = siblings_find(node, key, &node->have, &siblings);
+
+    if (siblings.count > 1)
+        qsort(siblings.events, siblings.count, sizeof(*siblings.events), by_place);
+    for (size_t i = 0; i < siblings.count && result == 0; i++) {
+        const struct keyed_event *value = &siblings.events[i];
+        struct place place;
+
+        place_make(key, value->author, value->dot.seq, &place);
+        if (value->is_delete || place_compare(&place, &query->after) <= 0)
+            continue;
+        query->after = place;
+        if (query->kind == QUERY_PLACES)
+            page_add(page, PAGE_PLACE, place.bytes, place.size);
+        else
+            result = add_value(node, &place, value, page);
+        *excerpts += query->kind == QUERY_VALUES;
+        if (result >= 0)
+            result = page->size >= PAGE_ENOUGH || *excerpts == PAGE_EXCERPTS;
+    }
+    siblings_clear(&siblings);
+    memset(last, UINT8_MAX, sizeof(last));
+    if (result == 0)
+        place_make(key, last, UINT64_MAX, &query->after);
+    return result;
+}
+
+static int give_values(struct gossip_node *node, struct query query, struct writer *page)
+{
+    size_t excerpts = 0;
+    int result = node->keys == NULL ? GOSSIP_ERR_NOT_FOUND : key_index_prepare(node);
+
+    for (size_t i = 0; i < PAGE_KEYS && result == 0; i++) {
+        char key[GOSSIP_VALUE_KEY_MAX + 1];
+
+        result = key_index_next_key(node, place_key(&query.after), i > 0, key);
+        if (result <= 0)
+            return result;
+        result = add_key(node, key, &query, &excerpts, page);
+    }
+    add_next(page, QUERY_PLACES, &query.after);
+    return result;
+}
+
+int give_page(struct gossip_node *node, const struct query *query, struct writer *page)
+{
+    const struct floor_marks *marks = &node->floor.marks;
+    uint8_t version[PAGE_VERSION_SIZE];
+    int error;
+
+    put_fixed(version, marks->passed, 8);
+    put_fixed(version + 8, marks->taken, 8);
+    page_add(page, PAGE_VERSION, version, sizeof(version));
+    if (query->kind == QUERY_PLACES || query->kind == QUERY_VALUES)
+        error = give_values(node, *query, page);
+    else if (!node->floor.exists)
+        error = GOSSIP_ERR_NOT_FOUND;
+    else if (query->kind == QUERY_AUTHORS)
+        error = give_authors(node, &query->after, page);
+    else
+        error = give_kept(node, &query->after, page);
+    if (error < 0)
+        return error;
+    return page->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+}

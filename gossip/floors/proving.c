@@ -1,0 +1,86 @@
+#include "gossip/floors/proving.h"
+
+#include <string.h>
+
+#include "gossip/history/branch.h"
+#include "gossip/members/cuts.h"
+
+struct writing {
+    const struct gossip_node *node;
+    struct chain chain;
+    struct excerpt excerpt;
+    struct writer *writer;
+};
+
+static int write_event(void *context, const struct gossip_record *record)
+{
+    const struct gossip_event_record *event = &record->as.event;
+    struct writing *writing = context;
+    const struct gossip_node *node = writing->node;
+    const struct author *author = node->authors.items[event->author];
+    struct chain_owner owner = {node->identity->cluster, author->stored.key, author->stored.epoch};
+    struct frame frame;
+
+    if (!frame_read(event->body, event->body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    chain_advance(&writing->chain, node->crypto, &owner, event->body, event->body_size, &frame);
+    if (memcmp(writing->chain.hash, event->hash, GOSSIP_HASH_SIZE) != 0)
+        return GOSSIP_ERR_DAMAGED;
+    writing->excerpt.hash = event->hash;
+    writing->excerpt.mentions_hash = writing->chain.mentions_hash;
+    writing->excerpt.body = event->body;
+    writing->excerpt.body_size = event->body_size;
+    excerpt_write(&writing->excerpt, writing->writer);
+    return writing->writer->failed ? GOSSIP_ERR_NOMEM : 1;
+}
+
+int proving_write(struct gossip_node *node, struct gossip_dot dot, struct writer *writer)
+{
+    const struct author *author = node->authors.items[dot.author];
+    struct writing writing = {.node = node, .writer = writer};
+    uint8_t bytes[PROOF_LINKS_MAX * PROOF_LINK_SIZE];
+    struct writer links = {bytes, sizeof(bytes), 0, false};
+    struct proof_branch branch;
+    int is_sealed = branch_follow(node, dot.author, dot.seq, &writing.chain, &branch);
+    int found;
+
+    if (is_sealed < 0)
+        return is_sealed;
+    if (!is_sealed && !author_is_contested(author, dot.seq + branch.link_count))
+        return GOSSIP_ERR_NOT_FOUND;
+    for (size_t i = 1; i < branch.link_count; i++) {
+        write_fixed(&links, branch.links[i].body_size, 4);
+        write_bytes(&links, branch.links[i].inner, GOSSIP_HASH_SIZE);
+    }
+    if (!is_sealed && author->has_cut_link && dot.seq + branch.link_count == author->stored.cut)
+        write_bytes(&links, author->cut_link, PROOF_LINK_SIZE);
+    writing.excerpt = (struct excerpt){.author = author->stored.id,
+                                       .seq = dot.seq,
+                                       .previous = branch.previous,
+                                       .seal = is_sealed ? branch.seal : NULL,
+                                       .link_count = links.size / PROOF_LINK_SIZE,
+                                       .links = bytes};
+    found = events_read(&node->contexts, dot.author, dot.seq, dot.seq, write_event, &writing);
+    return found == 0 ? GOSSIP_ERR_DAMAGED : found;
+}
+
+bool proving_check(const struct gossip_node *node, const uint8_t *key, const uint8_t *epoch,
+                   const struct excerpt *excerpt)
+{
+    struct chain_owner owner = {node->identity->cluster, key, epoch};
+    uint32_t number = authors_find(&node->authors, excerpt->author);
+    const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
+    uint8_t hash[GOSSIP_HASH_SIZE];
+    uint64_t count;
+
+    if (excerpt->seal != NULL)
+        return excerpt_follow(node->crypto, &owner, excerpt, excerpt->link_count, hash) &&
+               seal_verify(node->crypto, hash, key, excerpt->seal);
+    if (author == NULL || author->stored.cut <= excerpt->seq)
+        return false;
+    count = author->stored.cut - 1 - excerpt->seq;
+    return excerpt_follow(node->crypto, &owner, excerpt, count, hash) &&
+           cuts_vouch(node, author, hash,
+                      count < excerpt->link_count ? excerpt->links + count * PROOF_LINK_SIZE
+                                                  : NULL);
+}

@@ -1,0 +1,18 @@
+/*
+ * Makes excerpts of stored events, and checks those of others.
+ */
+#ifndef GOSSIP_PROVING_H
+#define GOSSIP_PROVING_H
+
+#include "gossip/format/excerpt.h"
+#include "gossip/state/state.h"
+
+/* Appends the excerpt of an event above the floor to a writer that can grow. NOT_FOUND (nothing
+ * here proves it), DAMAGED, IO, NOMEM. */
+int proving_write(struct gossip_node *node, struct gossip_dot dot, struct writer *writer);
+
+/* Whether an excerpt was written by the author with this key and epoch. */
+bool proving_check(const struct gossip_node *node, const uint8_t *key, const uint8_t *epoch,
+                   const struct excerpt *excerpt);
+
+#endif

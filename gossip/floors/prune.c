@@ -1,0 +1,267 @@
+#include "gossip/floors/prune.h"
+
+#include "gossip/floors/raise.h"
+#include "gossip/members/holdings.h"
+
+enum {
+    /* A slice ends at any of these. */
+    SLICE_EVENTS = 512,
+    SLICE_BYTES = 262144,
+    SLICE_EXCERPTS = 24,
+    MEASURED_BYTES = 2 << 20,
+
+    ROW_BYTES = 72, /* What a stored event takes beside its body and its seal, about. */
+    /* An event from further in the future was written by a wrong clock. */
+    FUTURE_MS = 60000,
+};
+
+struct slice {
+    struct gossip_node *node;
+    const struct gossip_retention *retention;
+    uint64_t wall_ms;
+    struct gossip_pruned *pruned;
+    struct batch events; /* Copies: the store answers nothing else while it shows them. */
+    size_t events_max;
+    struct raise raise;
+    struct gossip_vclock allowed; /* What the members are known to allow. */
+    uint64_t old_until;           /* The events up to this delivery number are old enough. */
+};
+
+static uint64_t room_of(const struct gossip_event_record *event)
+{
+    return ROW_BYTES + event->body_size + (event->seal == NULL ? 0 : GOSSIP_SIGNATURE_SIZE);
+}
+
+struct measuring {
+    struct floor_marks *marks;
+    uint64_t until;
+};
+
+static int measure_event(void *context, const struct gossip_record *record)
+{
+    const struct measuring *measuring = context;
+
+    measuring->marks->measured = record->as.event.delivery;
+    measuring->marks->bytes += room_of(&record->as.event);
+    return measuring->marks->bytes >= measuring->until;
+}
+
+/* Adds the room of some new events to the marks, in memory. Returns 1 if more are left. */
+static int measure(struct gossip_node *node)
+{
+    struct floor_marks *marks = &node->floor.marks;
+
+    return events_follow(&node->contexts, marks->measured, measure_event,
+                         &(struct measuring){marks, marks->bytes + MEASURED_BYTES});
+}
+
+static int copy_event(void *context, const struct gossip_record *record)
+{
+    struct slice *slice = context;
+    struct gossip_record copy = *record;
+    struct gossip_event_record *event = &copy.as.event;
+
+    if (slice->events.record_count == slice->events_max ||
+        slice->events.record_bytes >= SLICE_BYTES)
+        return 1;
+    if (event->is_damaged || event->author >= slice->node->authors.count)
+        return GOSSIP_ERR_DAMAGED;
+    event->body = arena_copy(&slice->events.arena, event->body, event->body_size);
+    return event->body == NULL ? GOSSIP_ERR_NOMEM : batch_save(&slice->events, &copy);
+}
+
+static int take_time(void *context, const struct gossip_record *record)
+{
+    struct frame frame;
+
+    if (record->as.event.is_damaged ||
+        !frame_read(record->as.event.body, record->as.event.body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    *(uint64_t *)context = frame_time_ms(&frame);
+    return 1;
+}
+
+/* Returns 1 or 0. An event from the future is at least as old as one that was delivered later. */
+static int is_old_enough(struct slice *slice, uint64_t delivery, uint64_t time_ms)
+{
+    uint64_t skipped = 0;
+
+    if (slice->retention->keep_ms == 0 ||
+        (time_ms > slice->wall_ms && delivery <= slice->old_until))
+        return 1;
+    for (uint64_t step = 1; time_ms > slice->wall_ms + FUTURE_MS; step *= 2) {
+        int found;
+
+        if (delivery + skipped >= slice->node->delivery)
+            return 0;
+        skipped = step < slice->node->delivery - delivery ? step : slice->node->delivery - delivery;
+        found = events_follow(&slice->node->contexts, delivery + skipped - 1, take_time, &time_ms);
+        if (found <= 0)
+            return found;
+    }
+    slice->old_until = delivery + skipped;
+    return time_ms <= slice->wall_ms && slice->wall_ms - time_ms >= slice->retention->keep_ms;
+}
+
+/* Finds whether the members let an event go. Notes up to where they let its author's events go.
+ * Returns an enum gossip_kept. */
+static int ask_members(struct slice *slice, struct gossip_dot dot)
+{
+    const struct gossip_node *node = slice->node;
+    /* A node that has not met the cluster that it is to join is not alone. */
+    bool is_alone =
+        node->peers.count > 0 || (node->peers.target_count == 0 && !node->amnesia.awaits_joins);
+    uint64_t least = GOSSIP_COUNTER_MAX;
+    uint64_t most = 0;
+    int error;
+
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.items[i];
+        const struct holdings *holdings = &peer->holdings;
+        uint64_t has = (holdings->flags & RECEIPT_TAKES_FLOORS) == 0
+                           ? 0
+                           : gossip_vclock_get(&holdings->clock, dot.author);
+
+        if (holdings_is_present(node, peer) && has < least) {
+            least = has;
+            slice->pruned->member = i;
+        }
+        if (!holdings_takes_part(peer) ||
+            (holdings->has_receipt && !holdings_keeps_events(node, peer)))
+            continue;
+        is_alone = false;
+        most = has > most ? has : most;
+    }
+    if (least < dot.seq)
+        return GOSSIP_KEPT_MEMBER;
+    if (!is_alone && most < dot.seq)
+        return GOSSIP_KEPT_ONLY_COPY;
+    error = gossip_vclock_set(&slice->allowed, dot.author, is_alone || least < most ? least : most);
+    return error < 0 ? error : GOSSIP_KEPT_NOTHING;
+}
+
+/* Returns why an event stays; GOSSIP_KEPT_NOTHING if it goes. */
+static int judge(struct slice *slice, const struct gossip_event_record *event,
+                 const struct frame *frame)
+{
+    const struct gossip_retention *retention = slice->retention;
+    int is_old;
+
+    if (slice->node->delivery - event->delivery < retention->keep_events ||
+        (retention->keep_bytes > 0 && slice->raise.commit.marks.bytes <= retention->keep_bytes))
+        return GOSSIP_KEPT_RETAINED;
+    is_old = is_old_enough(slice, event->delivery, frame_time_ms(frame));
+    if (is_old <= 0)
+        return is_old < 0 ? is_old : GOSSIP_KEPT_RETAINED;
+    if (retention->keep_from > 0 && event->delivery >= retention->keep_from)
+        return GOSSIP_KEPT_UNREAD;
+    if (raise_excerpts(&slice->raise) >= SLICE_EXCERPTS)
+        return GOSSIP_KEPT_FOR_NOW;
+    if (gossip_vclock_covers_dot(&slice->allowed, event->author, event->seq))
+        return GOSSIP_KEPT_NOTHING;
+    return ask_members(slice, (struct gossip_dot){event->author, event->seq});
+}
+
+/* The same, and takes the event into the slice if it goes. An event behind a cut stays for its
+ * author to write again, and holds up no other. */
+static int pass(struct slice *slice, const struct gossip_event_record *event)
+{
+    struct floor_marks *marks = &slice->raise.commit.marks;
+    struct frame frame;
+    int result;
+
+    if (!frame_read(event->body, event->body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    if (!author_is_contested(slice->node->authors.items[event->author], event->seq)) {
+        result = judge(slice, event, &frame);
+        if (result != GOSSIP_KEPT_NOTHING)
+            return result;
+        result = raise_over(slice->node, &slice->raise, event, &frame);
+        if (result < 0)
+            return result;
+        slice->pruned->events++;
+        slice->pruned->bytes += room_of(event);
+        if (marks->last_gone < event->delivery)
+            marks->last_gone = event->delivery;
+    }
+    marks->passed = event->delivery;
+    marks->bytes -= room_of(event) < marks->bytes ? room_of(event) : marks->bytes;
+    if (marks->measured < event->delivery)
+        marks->measured = event->delivery;
+    return GOSSIP_KEPT_NOTHING;
+}
+
+/* Passes up to count more events. Returns an enum gossip_kept. */
+static int pass_some(struct slice *slice, size_t count)
+{
+    size_t first = slice->events.record_count;
+    int has_more;
+
+    slice->events_max = first + count;
+    has_more =
+        events_follow(&slice->node->contexts, slice->raise.commit.marks.passed, copy_event, slice);
+    if (has_more < 0)
+        return has_more;
+    for (size_t i = first; i < slice->events.record_count; i++) {
+        int kept = pass(slice, &slice->events.records[i].as.event);
+
+        if (kept != GOSSIP_KEPT_NOTHING)
+            return kept;
+    }
+    return has_more ? GOSSIP_KEPT_FOR_NOW : GOSSIP_KEPT_NOTHING;
+}
+
+static int run(struct slice *slice)
+{
+    int kept = GOSSIP_KEPT_FOR_NOW;
+    int error;
+
+    /* Most calls end at the first event, so they read few. */
+    for (size_t count = 1; count < SLICE_EVENTS && kept == GOSSIP_KEPT_FOR_NOW &&
+                           raise_excerpts(&slice->raise) < SLICE_EXCERPTS;
+         count *= 2)
+        kept = pass_some(slice, count);
+    if (kept < 0)
+        return kept;
+    if (slice->pruned->events == 0) {
+        slice->node->floor.marks = slice->raise.commit.marks;
+        return kept;
+    }
+    error = raise_save(slice->node, &slice->raise);
+    if (error >= 0)
+        return kept;
+    slice->pruned->events = slice->pruned->bytes = 0;
+    return error == GOSSIP_ERR_NOT_FOUND ? GOSSIP_KEPT_UNSEALED : error;
+}
+
+/* A store that was set back has old times of absence, and a fork may be about to show. */
+static bool is_busy(const struct gossip_node *node)
+{
+    return node->floor.is_taking || node->floor.still_ms > node->now_ms ||
+           !start_is_over(&node->amnesia);
+}
+
+int prune_slice(struct gossip_node *node, const struct gossip_retention *retention,
+                uint64_t wall_ms, struct gossip_pruned *pruned)
+{
+    struct slice slice = {
+        .node = node, .retention = retention, .wall_ms = wall_ms, .pruned = pruned};
+    int result;
+
+    pruned->kept = GOSSIP_KEPT_BUSY;
+    if (is_busy(node))
+        return GOSSIP_OK;
+    pruned->kept = GOSSIP_KEPT_FOR_NOW;
+    result = retention->keep_bytes > 0 ? measure(node) : 0;
+    if (result != 0)
+        return result < 0 ? result : GOSSIP_OK;
+    raise_begin(node, &slice.raise);
+    result = run(&slice);
+    raise_clear(&slice.raise);
+    batch_clear(&slice.events);
+    gossip_vclock_clear(&slice.allowed);
+    if (result < 0)
+        return result;
+    pruned->kept = (enum gossip_kept)result;
+    return GOSSIP_OK;
+}

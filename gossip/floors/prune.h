@@ -1,0 +1,15 @@
+/*
+ * Decides how far the floor may rise: over the oldest deliveries that the program does not want any
+ * more, and that all present members have.
+ */
+#ifndef GOSSIP_PRUNE_H
+#define GOSSIP_PRUNE_H
+
+#include "gossip/state/state.h"
+
+/* Prunes one slice, as gossip_prune() does; retention->keep_from stands for all readers. Errors as
+ * in floor_store.h. */
+int prune_slice(struct gossip_node *node, const struct gossip_retention *retention,
+                uint64_t wall_ms, struct gossip_pruned *pruned);
+
+#endif

@@ -1,0 +1,168 @@
+#include "gossip/floors/raise.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/array.h"
+#include "gossip/floors/proving.h"
+
+struct raised_put {
+    struct place place;
+    struct gossip_dot dot;
+    uint8_t hash[BESIDE_HASH_SIZE];
+    bool is_removed; /* It was kept before this slice. Else it is new. */
+};
+
+/* A put or delete that goes below the floor. */
+struct replacer {
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    uint32_t author;
+    const struct gossip_vclock *context;
+    struct beside beside;
+};
+
+void raise_begin(const struct gossip_node *node, struct raise *raise)
+{
+    *raise = (struct raise){0};
+    floor_commit_begin(node, kept_of(node), &raise->commit);
+}
+
+void raise_clear(struct raise *raise)
+{
+    floor_commit_clear(&raise->commit);
+    gossip_vclock_clear(&raise->floors);
+    free(raise->puts);
+}
+
+size_t raise_excerpts(const struct raise *raise)
+{
+    return raise->count + raise->floors.count;
+}
+
+static int append(struct raise *raise, const struct raised_put *put)
+{
+    struct raised_put *puts =
+        array_reserve(raise->puts, &raise->capacity, raise->count + 1, sizeof(*puts));
+
+    if (puts == NULL)
+        return GOSSIP_ERR_NOMEM;
+    raise->puts = puts;
+    puts[raise->count++] = *put;
+    return GOSSIP_OK;
+}
+
+static int keep(const struct gossip_node *node, struct raise *raise, const char *key,
+                const struct gossip_event_record *event)
+{
+    struct raised_put put = {.dot = {event->author, event->seq}};
+
+    place_make(key, node->authors.items[event->author]->stored.id, event->seq, &put.place);
+    memcpy(put.hash, event->hash, sizeof(put.hash));
+    return append(raise, &put);
+}
+
+static bool replaces(const struct replacer *replacer, struct gossip_dot dot, const uint8_t *hash)
+{
+    return (dot.author == replacer->author ||
+            gossip_vclock_covers_dot(replacer->context, dot.author, dot.seq)) &&
+           !beside_names(&replacer->beside, hash);
+}
+
+static bool has_place(const struct raise *raise, const struct place *place)
+{
+    for (size_t i = 0; i < raise->count; i++) {
+        if (place_compare(&raise->puts[i].place, place) == 0)
+            return true;
+    }
+    return false;
+}
+
+static int remove_replaced(struct gossip_node *node, struct raise *raise,
+                           const struct replacer *replacer)
+{
+    struct kept_event kept = {0};
+    int result = GOSSIP_OK;
+
+    for (size_t i = raise->count; i-- > 0;) {
+        const struct raised_put *put = &raise->puts[i];
+
+        if (!put->is_removed && strcmp(place_key(&put->place), replacer->key) == 0 &&
+            replaces(replacer, put->dot, put->hash))
+            raise->puts[i] = raise->puts[--raise->count];
+    }
+    while (result >= 0 && (result = kept_next(kept_of(node), replacer->key, &kept)) > 0) {
+        struct gossip_dot dot = {authors_find(&node->authors, kept.excerpt.author),
+                                 kept.excerpt.seq};
+
+        if (!replaces(replacer, dot, kept.excerpt.hash) || has_place(raise, &kept.place))
+            continue;
+        result = append(raise, &(struct raised_put){.place = kept.place, .is_removed = true});
+        if (result >= 0)
+            result = kept_remove(&raise->commit.changes, &kept);
+    }
+    kept_event_clear(&kept);
+    return result;
+}
+
+int raise_over(struct gossip_node *node, struct raise *raise,
+               const struct gossip_event_record *event, const struct frame *frame)
+{
+    uint64_t floor = gossip_vclock_get(&raise->floors, event->author);
+    struct replacer replacer;
+    const uint8_t *bytes;
+    size_t size;
+    int error;
+
+    if (event->seq != 1 + (floor > 0 ? floor : node->authors.items[event->author]->stored.floor))
+        return GOSSIP_ERR_DAMAGED;
+    error = gossip_vclock_set(&raise->floors, event->author, event->seq);
+    if (error >= 0 && supersedes_find(frame, &bytes))
+        error = keep(node, raise, "", event);
+    if (error < 0 || !frame_copy_key(frame, replacer.key))
+        return error;
+    replacer.author = event->author;
+    beside_field_find(frame, &replacer.beside);
+    error = context_of_record(&node->contexts, event, &replacer.context);
+    if (error >= 0)
+        error = remove_replaced(node, raise, &replacer);
+    if (error >= 0 && payload_find(frame, &bytes, &size))
+        error = keep(node, raise, replacer.key, event);
+    return error;
+}
+
+static int add_put(struct gossip_node *node, struct raise *raise, const struct raised_put *put)
+{
+    struct writer blob = {0};
+    struct excerpt excerpt;
+    int error = proving_write(node, put->dot, &blob);
+
+    if (error >= 0)
+        error = excerpt_read(blob.data, blob.size, &excerpt)
+                    ? kept_add(&raise->commit.changes, &put->place, &excerpt)
+                    : GOSSIP_ERR_DAMAGED;
+    free(blob.data);
+    return error;
+}
+
+int raise_save(struct gossip_node *node, struct raise *raise)
+{
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < raise->count && error >= 0; i++) {
+        if (!raise->puts[i].is_removed)
+            error = add_put(node, raise, &raise->puts[i]);
+    }
+    for (size_t i = 0; i < raise->floors.count && error >= 0; i++) {
+        struct gossip_dot dot = {raise->floors.authors[i], raise->floors.counters[i]};
+
+        error = floor_commit_raise(node, &raise->commit, dot);
+        if (error >= 0)
+            error = floor_commit_remove(&raise->commit, dot);
+    }
+    /* A start without a floor reads no marks, so it did not know what a taken floor had left. */
+    if (!node->floor.exists)
+        raise->commit.marks.is_littered = 1;
+    if (error >= 0)
+        error = floor_commit_save(node, &raise->commit);
+    return error < 0 ? error : floor_commit_apply(node, &raise->commit);
+}

@@ -1,0 +1,36 @@
+/*
+ * Raises the floor over the oldest events, and keeps the values as of the new floor. Those that
+ * only events above the floor replace stay too: a cut may take these events away.
+ *
+ * Errors as in floor_store.h.
+ */
+#ifndef GOSSIP_RAISE_H
+#define GOSSIP_RAISE_H
+
+#include "gossip/floors/floor_store.h"
+
+struct raised_put;
+
+/* One slice. */
+struct raise {
+    struct floor_commit commit;
+    struct gossip_vclock floors; /* Those that rise. */
+    struct raised_put *puts;     /* What is to be kept, or no longer. */
+    size_t count;
+    size_t capacity;
+};
+
+void raise_begin(const struct gossip_node *node, struct raise *raise);
+void raise_clear(struct raise *raise);
+
+/* Adds the next event that counts, in the order of delivery. */
+int raise_over(struct gossip_node *node, struct raise *raise,
+               const struct gossip_event_record *event, const struct frame *frame);
+
+/* How many excerpts the slice writes or removes so far. These take most of its time. */
+size_t raise_excerpts(const struct raise *raise);
+
+/* Saves it. NOT_FOUND as in proving_write(). */
+int raise_save(struct gossip_node *node, struct raise *raise);
+
+#endif

@@ -1,0 +1,458 @@
+#include "gossip/floors/take.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/array.h"
+#include "gossip/clocks/hlc.h"
+#include "gossip/floors/proving.h"
+#include "gossip/history/branch.h"
+#include "gossip/history/issued.h"
+#include "gossip/members/cuts.h"
+#include "gossip/members/members.h"
+#include "gossip/state/outbox.h"
+
+enum { AUTHORS_BYTES_MAX = 256 << 20, MERGED_BYTES = 65536 };
+
+int take_begin(struct take **ret_take)
+{
+    *ret_take = calloc(1, sizeof(**ret_take));
+    return *ret_take == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+}
+
+void take_destroy(struct gossip_node *node, struct take *take)
+{
+    if (take == NULL)
+        return;
+    node->floor.is_taking = false;
+    arena_clear(&take->arena);
+    gossip_vclock_clear(&take->floors);
+    floor_commit_clear(&take->commit);
+    free(take->authors);
+    free(take);
+}
+
+/* NULL: it is not known here. */
+static struct author *author_of(const struct gossip_node *node, const uint8_t *id)
+{
+    uint32_t number = authors_find(&node->authors, id);
+
+    return number == NO_AUTHOR ? NULL : node->authors.items[number];
+}
+
+/* The last event up to seq that counts. */
+static uint64_t counting(const struct author *author, uint64_t seq)
+{
+    return author_is_contested(author, seq) ? author->stored.cut - 1 : seq;
+}
+
+/* ---- Authors. ---- */
+
+static int take_proof(struct gossip_node *node, const struct page_item *item)
+{
+    enum gossip_verdict verdict;
+    struct proof proof;
+    int error = GOSSIP_OK;
+
+    if (!proof_read(node->crypto, &node->arena, item->bytes, item->size, &proof))
+        return GOSSIP_ERR_FORGED;
+    verdict = cuts_take_proof(node, &proof, &error);
+    if (error < 0)
+        return error;
+    if (verdict == GOSSIP_DATAGRAM_NO_ROOM)
+        return GOSSIP_ERR_NOT_FOUND;
+    return verdict == GOSSIP_DATAGRAM_FORGED ? GOSSIP_ERR_FORGED : GOSSIP_OK;
+}
+
+/* An event behind a cut needs no proof: nothing ever follows it. */
+static bool is_proven(const struct gossip_node *node, const struct page_author *shown)
+{
+    const struct author *author = author_of(node, shown->last.author);
+    uint8_t hash[GOSSIP_HASH_SIZE] = {0};
+
+    for (size_t i = 0; i < shown->mention_count; i++)
+        mentions_hash_add(node->crypto, hash, shown->mentions + i * PAGE_MENTION_SIZE);
+    return memcmp(hash, shown->last.mentions_hash, sizeof(hash)) == 0 &&
+           ((author != NULL && author_is_contested(author, shown->last.seq)) ||
+            proving_check(node, shown->key, shown->epoch, &shown->last));
+}
+
+int take_author(struct gossip_node *node, struct take *take, const struct page_item *item)
+{
+    struct page_item copy = *item;
+    struct page_author *shown;
+    uint8_t id[GOSSIP_ID_SIZE];
+
+    assert(take->state == TAKE_AUTHORS);
+    take->arena_bytes += item->size + sizeof(*shown);
+    if (take->arena_bytes > AUTHORS_BYTES_MAX)
+        return GOSSIP_ERR_LIMIT;
+    if (item->kind == PAGE_PROOF)
+        return take_proof(node, item);
+    shown = array_reserve(take->authors, &take->capacity, take->count + 1, sizeof(*shown));
+    if (shown != NULL)
+        take->authors = shown;
+    copy.bytes = arena_copy(&take->arena, item->bytes, item->size);
+    if (shown == NULL || copy.bytes == NULL)
+        return GOSSIP_ERR_NOMEM;
+    shown += take->count;
+    if (!page_read_author(&copy, shown))
+        return GOSSIP_ERR_FORGED;
+    if (members_certificate(node, shown->key) == NULL)
+        return GOSSIP_ERR_NOT_FOUND;
+    author_id(node->crypto, shown->key, shown->epoch, id);
+    if (shown->last.seq == 0)
+        shown->last.author = arena_copy(&take->arena, id, sizeof(id));
+    if (shown->last.author == NULL)
+        return GOSSIP_ERR_NOMEM;
+    if (memcmp(id, shown->last.author, sizeof(id)) != 0 ||
+        (take->count > 0 && memcmp(shown[-1].last.author, id, sizeof(id)) >= 0))
+        return GOSSIP_ERR_FORGED;
+    /* Without a seal, the cut of the author is needed. take_accept() has it. */
+    if (shown->last.seal != NULL
+            ? !is_proven(node, shown)
+            : author_of(node, id) == NULL && !cuts_key_is_evicted(node, shown->key))
+        return shown->last.seal != NULL ? GOSSIP_ERR_FORGED : GOSSIP_ERR_NOT_FOUND;
+    take->count++;
+    return GOSSIP_OK;
+}
+
+bool take_skips(const struct gossip_node *node, const struct page_author *author)
+{
+    const struct author *known = author_of(node, author->last.author);
+
+    if (known == NULL && cuts_of_key(node, author->key, author->epoch) == 1)
+        return false;
+    return author_missing(known, author->last.seq) > 0;
+}
+
+/* Reads the context of an author's last event. No entry of it may lie above the floor. */
+static int read_context(const struct gossip_node *node, const struct take *take,
+                        const struct page_author *shown, struct gossip_vclock *context)
+{
+    int error = GOSSIP_OK;
+
+    gossip_vclock_clear(context);
+    for (size_t i = 0; i < shown->mention_count && error >= 0; i++) {
+        const uint8_t *id = shown->mentions + i * PAGE_MENTION_SIZE;
+        const struct author *other = author_of(node, id);
+        uint64_t seq = get_fixed(id + GOSSIP_ID_SIZE, 8);
+
+        if (other == NULL ||
+            counting(other, seq) > gossip_vclock_get(&take->floors, other->stored.number))
+            return GOSSIP_ERR_NOT_FOUND;
+        if (seq == 0 || seq > GOSSIP_COUNTER_MAX ||
+            gossip_vclock_get(context, other->stored.number) != 0 ||
+            memcmp(id, shown->last.author, GOSSIP_ID_SIZE) == 0)
+            return GOSSIP_ERR_FORGED;
+        error = gossip_vclock_set(context, other->stored.number, seq);
+    }
+    return error;
+}
+
+/* Whether the other node's chain of an author takes the place of ours: 1 or 0. EXISTS if they
+ * differ and ours is longer, for other events may have seen its end. */
+static int is_replaced(struct gossip_node *node, const struct author *author,
+                       const struct excerpt *last)
+{
+    uint8_t hash[GOSSIP_HASH_SIZE];
+    int found;
+
+    if (author_missing(author, last->seq) > 0)
+        return 1;
+    if (last->seq == 0 || author_is_contested(author, last->seq))
+        return 0;
+    found = branch_hash(node, author->stored.number, last->seq, hash);
+    if (found <= 0 || memcmp(hash, last->hash, sizeof(hash)) == 0)
+        return found < 0 ? found : 0;
+    return last->seq == author->stored.have ? 1 : GOSSIP_ERR_EXISTS;
+}
+
+struct stored {
+    uint64_t delivery;
+    uint64_t hlc;
+};
+
+static int take_stored(void *context, const struct gossip_record *record)
+{
+    struct frame frame;
+
+    if (!frame_read(record->as.event.body, record->as.event.body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    *(struct stored *)context = (struct stored){record->as.event.delivery, frame.hlc};
+    return 1;
+}
+
+/* Stamps grow along a chain. So own events that are later than the other node's last one are not in
+ * its chain: this store was set back unnoticed, and has used their dots again. */
+static int find_diverged(struct gossip_node *node, struct author *author,
+                         const struct excerpt *last)
+{
+    uint64_t low = author->stored.floor;
+
+    for (uint64_t high = author->stored.have; low < high;) {
+        uint64_t seq = high - (high - low) / 2;
+        struct stored stored = {0};
+        int error =
+            events_read(&node->contexts, author->stored.number, seq, seq, take_stored, &stored);
+
+        if (error < 0)
+            return error;
+        if (stored.hlc > last->frame.hlc)
+            high = seq - 1;
+        else
+            low = seq;
+    }
+    if (low < author->stored.have) {
+        author->diverged = low + 1;
+        node->reissue.has_diverged = true;
+        node->reissue.has_issued = false;
+        issued_look_again(node);
+    }
+    return GOSSIP_OK;
+}
+
+static int add_authors(struct gossip_node *node, struct take *take)
+{
+    struct gossip_vclock context = {0};
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < take->count && error >= 0; i++) {
+        const struct page_author *shown = &take->authors[i];
+        uint32_t number = authors_find(&node->authors, shown->last.author);
+
+        if (number == NO_AUTHOR)
+            error = cuts_add_author(node, shown->key, shown->epoch, &number);
+        if (error >= 0 && shown->last.seq > 0 && shown->last.seal == NULL &&
+            !is_proven(node, shown))
+            error = GOSSIP_ERR_NOT_FOUND;
+        if (error >= 0)
+            error = gossip_vclock_set(&take->floors, number, shown->last.seq);
+    }
+    for (size_t i = 0; i < take->count && error >= 0; i++) {
+        const struct page_author *shown = &take->authors[i];
+
+        error = read_context(node, take, shown, &context);
+        if (error >= 0)
+            error = is_replaced(node, author_of(node, shown->last.author), &shown->last);
+    }
+    gossip_vclock_clear(&context);
+    return error;
+}
+
+int take_accept(struct gossip_node *node, struct take *take)
+{
+    bool was_set_back = false;
+    int result = add_authors(node, take);
+
+    for (size_t i = 0; i < take->count && result >= 0; i++) {
+        const struct excerpt *last = &take->authors[i].last;
+        struct author *author = author_of(node, last->author);
+
+        if (last->seq > 0)
+            hlc_merge(&node->hlc, last->frame.hlc, node->wall_ms);
+        result = members_is_self(node, author->stored.key) ? is_replaced(node, author, last) : 0;
+        if (result <= 0)
+            continue;
+        was_set_back = was_set_back || author->stored.number == node->self;
+        result = find_diverged(node, author, last);
+    }
+    if (result < 0)
+        return result;
+    node->floor.is_taking = true;
+    take->state = node_keeps_events(node) ? TAKE_SWEEPING : TAKE_KEPT;
+    floor_commit_begin(node, kept_spare(node), &take->commit);
+    return was_set_back;
+}
+
+/* ---- Kept events. ---- */
+
+int take_kept(struct gossip_node *node, struct take *take, const struct page_item *item)
+{
+    const struct author *author;
+    struct excerpt excerpt;
+    struct place place;
+    int stays;
+
+    assert(take->state == TAKE_KEPT && node_keeps_events(node));
+    if (!page_read_kept(item, &excerpt, &place) || place_compare(&place, &take->place) <= 0)
+        return GOSSIP_ERR_FORGED;
+    take->place = place;
+    author = author_of(node, excerpt.author);
+    if (author == NULL || (excerpt.seq > gossip_vclock_get(&take->floors, author->stored.number) &&
+                           !author_is_contested(author, excerpt.seq)))
+        return GOSSIP_ERR_FORGED;
+    if (!proving_check(node, author->stored.key, author->stored.epoch, &excerpt))
+        return excerpt.seal == NULL && author_is_contested(author, excerpt.seq) ? GOSSIP_OK
+                                                                                : GOSSIP_ERR_FORGED;
+    stays = excerpt.seq > author->stored.floor || item->kind == PAGE_COPY
+                ? 1
+                : kept_has(kept_of(node), &place);
+    return stays <= 0 ? stays : kept_add(&take->commit.changes, &place, &excerpt);
+}
+
+void take_end(const struct gossip_node *node, struct take *take)
+{
+    assert(take->state == TAKE_KEPT);
+    take->state = node->floor.exists ? TAKE_MERGING : TAKE_TURNING;
+    take->place.size = 0;
+}
+
+static int save_kept(struct gossip_node *node, struct take *take)
+{
+    int error;
+
+    take->kept += (uint64_t)take->commit.changes.growth;
+    take->commit.marks = node->floor.marks;
+    take->commit.marks.is_littered = 1;
+    error = floor_commit_save(node, &take->commit);
+    kept_changes_clear(&take->commit.changes);
+    return error;
+}
+
+/* Copies stay, and so does what is behind a cut: its author may still write it again. */
+static int merge_event(struct gossip_node *node, struct take *take, struct kept_event *event)
+{
+    const struct author *author = author_of(node, event->excerpt.author);
+    int result;
+
+    if (author == NULL)
+        return GOSSIP_ERR_DAMAGED;
+    if (gossip_vclock_covers_dot(&take->floors, author->stored.number, event->excerpt.seq) &&
+        !author_is_contested(author, event->excerpt.seq) && place_key(&event->place)[0] != '\0')
+        return GOSSIP_OK;
+    result = kept_has(kept_spare(node), &event->place);
+    if (result == 0)
+        result = kept_get_links(kept_of(node), event);
+    return result != 0 ? result : kept_add(&take->commit.changes, &event->place, &event->excerpt);
+}
+
+static int merge(struct gossip_node *node, struct take *take)
+{
+    struct kept_event event = {.place = take->place};
+    int result = GOSSIP_OK;
+
+    for (size_t bytes = 0; bytes < MERGED_BYTES && result >= 0; bytes += event.bytes.size) {
+        result = kept_next(kept_of(node), NULL, &event);
+        if (result == 0)
+            take->state = TAKE_TURNING;
+        if (result <= 0)
+            break;
+        result = merge_event(node, take, &event);
+    }
+    take->place = event.place;
+    kept_event_clear(&event);
+    return result;
+}
+
+/* ---- The last commit. ---- */
+
+static int replace_chain(struct gossip_node *node, struct take *take, const struct author *author,
+                         const struct page_author *shown)
+{
+    struct gossip_author_record record = author->stored;
+    struct base base = {.chain = {.seq = shown->last.seq, .unsealed_size = shown->unsealed_size},
+                        .is_first_epoch = shown->is_first_epoch};
+    int error = read_context(node, take, shown, &base.context);
+
+    memcpy(base.chain.hash, shown->last.hash, GOSSIP_HASH_SIZE);
+    memcpy(base.chain.mentions_hash, shown->last.mentions_hash, GOSSIP_HASH_SIZE);
+    memcpy(record.head_hash, shown->last.hash, GOSSIP_HASH_SIZE);
+    memcpy(record.mentions_hash, shown->last.mentions_hash, GOSSIP_HASH_SIZE);
+    record.have = record.floor = shown->last.seq;
+    record.mentions = shown->mention_count;
+    record.unsealed_size = shown->unsealed_size;
+    for (size_t i = 0; i < shown->mention_count && error >= 0; i++) {
+        uint32_t other = authors_find(&node->authors, shown->mentions + i * PAGE_MENTION_SIZE);
+
+        error = batch_save(&take->commit.records,
+                           &(struct gossip_record){.kind = GOSSIP_RECORD_MENTION,
+                                                   .as.mention = {record.number, i + 1, other}});
+    }
+    if (error >= 0)
+        error = floor_commit_base(node, &take->commit, &record, &base, &shown->last);
+    gossip_vclock_clear(&base.context);
+    take->skipped += counting(author, record.have) -
+                     (author->diverged != 0 ? author->diverged - 1 : author->stored.have);
+    return error;
+}
+
+static int turn_author(struct gossip_node *node, struct take *take, const struct page_author *shown)
+{
+    const struct author *author = author_of(node, shown->last.author);
+    struct gossip_dot gone = {author->stored.number, counting(author, shown->last.seq)};
+    struct stored stored = {0};
+    int result = is_replaced(node, author, &shown->last);
+
+    if (result > 0) {
+        gone.seq = author->stored.have;
+        result = replace_chain(node, take, author, shown);
+    } else if (result == 0 && gone.seq > author->stored.floor) {
+        result = floor_commit_raise(node, &take->commit, gone);
+    }
+    if (result >= 0)
+        result =
+            events_read(&node->contexts, gone.author, gone.seq, gone.seq, take_stored, &stored);
+    if (take->commit.marks.last_gone < stored.delivery)
+        take->commit.marks.last_gone = stored.delivery;
+    return result;
+}
+
+static int turn(struct gossip_node *node, struct take *take)
+{
+    struct floor_marks *marks = &take->commit.marks;
+    int error = GOSSIP_OK;
+
+    *marks = node->floor.marks;
+    marks->side = kept_spare(node).side;
+    marks->kept = take->kept;
+    marks->taken++;
+    marks->measured = marks->passed;
+    marks->bytes = 0;
+    marks->is_littered = 1;
+    for (size_t i = 0; i < take->count && error >= 0; i++)
+        error = turn_author(node, take, &take->authors[i]);
+    if (error >= 0 && take->commit.records.record_count > 0) {
+        error =
+            batch_save(&take->commit.records,
+                       &(struct gossip_record){.kind = GOSSIP_RECORD_META,
+                                               .as.meta = {.name = "hlc", .number = node->hlc}});
+        if (error >= 0)
+            error = floor_commit_save(node, &take->commit);
+    }
+    if (error >= 0)
+        take->state = TAKE_DONE;
+    return error;
+}
+
+bool take_has_work(const struct gossip_node *node, const struct take *take)
+{
+    const struct reissue *reissue = &node->reissue;
+
+    if (take->state == TAKE_DONE)
+        return false;
+    if (take->commit.changes.table.count > 0)
+        return true;
+    if (take->state == TAKE_TURNING)
+        return !reissue->has_diverged || node->has_left ||
+               (!reissue->is_due && reissue->waiting_count == 0);
+    return take->state == TAKE_SWEEPING || take->state == TAKE_MERGING;
+}
+
+int take_work(struct gossip_node *node, struct take *take)
+{
+    int error;
+
+    assert(take_has_work(node, take));
+    if (take->commit.changes.table.count > 0)
+        return save_kept(node, take);
+    if (take->state == TAKE_MERGING)
+        return merge(node, take);
+    if (take->state == TAKE_TURNING)
+        return turn(node, take);
+    error = floor_sweep(node);
+    if (error >= 0 && !node->floor.marks.is_littered)
+        take->state = TAKE_KEPT;
+    return error;
+}

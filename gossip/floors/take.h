@@ -1,0 +1,66 @@
+/*
+ * Takes the floor of another node. Each author's floor becomes the greater of both. A value stays
+ * if each side has it or does not cover it.
+ *
+ * The values gather on the spare side of the table, in many commits. One last commit turns the
+ * sides and moves the clock; until then a crash or a failure changes nothing. The order of calls:
+ *
+ *     take_begin(), take_author() for each item, take_accept(),
+ *     take_kept() for each item, take_end().
+ *
+ * These belong into a step. After take_accept(), after each page and after take_end(), the driver
+ * saves the batch and calls take_work() while take_has_work().
+ *
+ * Errors: FORGED (the floor is not sound), NOT_FOUND (a certificate, a cut or a seal is not here
+ * yet), EXISTS (this node holds other events under its dots), LIMIT, and those of floor_store.h.
+ * After any of them, only take_destroy() is left.
+ */
+#ifndef GOSSIP_TAKE_H
+#define GOSSIP_TAKE_H
+
+#include "gossip/floors/floor_store.h"
+
+enum take_state {
+    TAKE_AUTHORS,  /* It gathers the authors, in memory. */
+    TAKE_SWEEPING, /* It empties the spare side. */
+    TAKE_KEPT,     /* It gathers the other node's kept events. */
+    TAKE_MERGING,  /* It adds our own. */
+    TAKE_TURNING,  /* It waits until own events that the floor would bury are written again. */
+    TAKE_DONE,     /* The store has the floor. The node must be made again. */
+};
+
+struct take {
+    enum take_state state;
+    struct arena arena;
+    size_t arena_bytes;
+    struct page_author *authors; /* Ascending by id. */
+    size_t count;
+    size_t capacity;
+    struct gossip_vclock floors; /* Of the other node. */
+    struct floor_commit commit;
+    struct place place; /* Of the last kept event that was looked at. */
+    uint64_t kept;      /* Events on the spare side. */
+    uint64_t skipped;   /* When done: events that were never delivered here. */
+};
+
+int take_begin(struct take **ret_take);
+void take_destroy(struct gossip_node *node, struct take *take); /* NULL is allowed. */
+
+/* Takes a PAGE_PROOF or a PAGE_AUTHOR. */
+int take_author(struct gossip_node *node, struct take *take, const struct page_item *item);
+
+/* Whether the floor covers events of this author that count and are not here. */
+bool take_skips(const struct gossip_node *node, const struct page_author *author);
+
+/* Adds the authors to the node. Returns 1 if the floor shows that this node has lost events of its
+ * present epoch: the caller must note that as evidence. */
+int take_accept(struct gossip_node *node, struct take *take);
+
+/* Takes a PAGE_VALUE or a PAGE_COPY. Their places must ascend. Observers need none. */
+int take_kept(struct gossip_node *node, struct take *take, const struct page_item *item);
+void take_end(const struct gossip_node *node, struct take *take);
+
+bool take_has_work(const struct gossip_node *node, const struct take *take);
+int take_work(struct gossip_node *node, struct take *take);
+
+#endif

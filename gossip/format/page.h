@@ -1,0 +1,93 @@
+/*
+ * Pages: the pieces in which a node shows its floor and its values. A query names a page, and each
+ * page but the last ends with the query for the next one. docs/protocol.md, "Floors".
+ */
+#ifndef GOSSIP_PAGE_H
+#define GOSSIP_PAGE_H
+
+#include "gossip/format/excerpt.h"
+
+enum {
+    PLACE_MAX = GOSSIP_VALUE_KEY_MAX + 1 + GOSSIP_ID_SIZE + 8,
+    PAGE_ENOUGH = 30000, /* A page of this size gets no further item. */
+    PAGE_MAX = 4 << 20,  /* Room for the largest event of an author that has named 100,000. */
+};
+
+/* Where a value stands among all values: its key, a zero byte, its author's id and its seq. Copies
+ * after forks have the empty key. All zero: before the first. */
+struct place {
+    size_t size;
+    uint8_t bytes[PLACE_MAX + 1];
+};
+
+void place_make(const char *key, const uint8_t *author, uint64_t seq, struct place *ret_place);
+int place_compare(const struct place *a, const struct place *b);
+
+/* Whether the bytes are a whole place. Only such a one has an author and a seq. */
+bool place_read(const uint8_t *bytes, size_t size, struct place *ret_place);
+const char *place_key(const struct place *place);
+const uint8_t *place_author(const struct place *place);
+uint64_t place_seq(const struct place *place);
+
+enum query_kind {
+    QUERY_AUTHORS = 1, /* The authors of the floor, after the place's author. */
+    QUERY_KEPT = 2,    /* What is kept below the floor, after the place. */
+    QUERY_PLACES = 3,  /* The places of the present values, after the place. */
+    QUERY_VALUES = 4,  /* These values themselves. */
+};
+
+struct query {
+    enum query_kind kind;
+    struct place after;
+};
+
+void query_write(const struct query *query, struct writer *writer);
+bool query_read(const uint8_t *bytes, size_t size, struct query *ret_query);
+
+enum page_item_kind {
+    PAGE_VERSION = 1, /* 16 bytes that change whenever the floor does. */
+    PAGE_PROOF = 2,   /* The proof that has cut the next author. */
+    PAGE_AUTHOR = 3,
+    PAGE_VALUE = 4, /* The excerpt of a put. */
+    PAGE_COPY = 5,  /* The excerpt of an event that was written again after a fork. */
+    PAGE_PLACE = 6,
+    PAGE_NEXT = 7, /* A query. */
+};
+
+enum { PAGE_VERSION_SIZE = 16 };
+
+struct page_item {
+    uint8_t kind;
+    const uint8_t *bytes;
+    size_t size;
+};
+
+/* Begins an item in a writer that can grow. Write its bytes, and pass the result to page_end(). */
+size_t page_begin(struct writer *page, enum page_item_kind kind);
+void page_end(struct writer *page, size_t start);
+void page_add(struct writer *page, enum page_item_kind kind, const void *bytes, size_t size);
+
+/* Reads the next item. false: there is none, or the reader has failed. */
+bool page_next(struct reader *page, struct page_item *ret_item);
+
+/* Reads a PAGE_VALUE or PAGE_COPY. Returns whether it is what its kind says. */
+bool page_read_kept(const struct page_item *item, struct excerpt *ret_excerpt,
+                    struct place *ret_place);
+
+enum { PAGE_MENTION_SIZE = GOSSIP_ID_SIZE + 8 };
+
+/* A PAGE_AUTHOR. All pointers are lent. */
+struct page_author {
+    const uint8_t *key;
+    const uint8_t *epoch;
+    struct excerpt last; /* Its event at the floor. seq 0: there is none, and no more is said. */
+    bool is_first_epoch;
+    uint64_t unsealed_size;
+    size_t mention_count;
+    const uint8_t *mentions; /* The context of last: id and seq, in the order of mention. */
+};
+
+void page_add_author(struct writer *page, const struct page_author *author);
+bool page_read_author(const struct page_item *item, struct page_author *ret_author);
+
+#endif

@@ -1,0 +1,90 @@
+#include "gossip/history/departure.h"
+
+#include <string.h>
+
+#include "gossip/base/bytes.h"
+#include "gossip/base/hex.h"
+#include "gossip/state/outbox.h"
+
+/* The meta record's name: "left " and the author's id in hex. Its value is the id and the seq. */
+static const char prefix[] = "left ";
+
+enum { NAME_SIZE = sizeof(prefix) + 2 * GOSSIP_ID_SIZE, VALUE_SIZE = GOSSIP_ID_SIZE + 8 };
+
+uint32_t departure_find(const struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    for (uint32_t i = 0; i < node->authors.count; i++) {
+        const struct author *author = node->authors.items[i];
+
+        if (author->has_left && author->stored.cut == 0 &&
+            memcmp(author->stored.key, key, GOSSIP_KEY_SIZE) == 0)
+            return i;
+    }
+    return NO_AUTHOR;
+}
+
+void departure_review(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    bool has_left = departure_find(node, key) != NO_AUTHOR;
+    uint32_t peer = peers_find_key(&node->peers, key);
+
+    if (peer != NO_PEER)
+        node->peers.items[peer]->has_left = has_left;
+    else if (memcmp(key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
+        node->has_left = has_left;
+    targets_stir(&node->peers);
+}
+
+int departure_record(const struct author *author, uint64_t seq, struct arena *arena,
+                     struct gossip_record *ret_record)
+{
+    char *name = arena_alloc(arena, NAME_SIZE);
+    uint8_t *value = arena_alloc(arena, VALUE_SIZE);
+
+    if (name == NULL || value == NULL)
+        return GOSSIP_ERR_NOMEM;
+    memcpy(name, prefix, sizeof(prefix));
+    hex_write(author->stored.id, GOSSIP_ID_SIZE, name + sizeof(prefix) - 1);
+    memcpy(value, author->stored.id, GOSSIP_ID_SIZE);
+    put_fixed(value + GOSSIP_ID_SIZE, seq, 8);
+    *ret_record = (struct gossip_record){
+        .kind = GOSSIP_RECORD_META, .as.meta = {.name = name, .bytes = value, .size = VALUE_SIZE}};
+    return GOSSIP_OK;
+}
+
+int departure_note(struct gossip_node *node, struct author *author, const struct frame *frame)
+{
+    struct gossip_dot dot = {author->stored.number, author->stored.have};
+    struct gossip_record record;
+    int error;
+
+    if (!author->has_left && frame->kind != GOSSIP_EVENT_LEAVE)
+        return GOSSIP_OK;
+    author->has_left = frame->kind == GOSSIP_EVENT_LEAVE;
+    departure_review(node, author->stored.key);
+    if (!author->has_left)
+        return GOSSIP_OK;
+    error = node_notice(node, GOSSIP_NOTICE_LEFT, peers_find_key(&node->peers, author->stored.key),
+                        dot, 0);
+    if (error < 0 || node_keeps_events(node))
+        return error;
+    error = departure_record(author, dot.seq, &node->batch.arena, &record);
+    return error < 0 ? error : batch_save(&node->batch, &record);
+}
+
+bool departure_is_in(const struct gossip_meta_record *meta)
+{
+    return strncmp(meta->name, prefix, sizeof(prefix) - 1) == 0 && meta->bytes != NULL &&
+           meta->size == VALUE_SIZE;
+}
+
+void departure_load(struct gossip_node *node, const struct gossip_meta_record *meta)
+{
+    uint32_t number = departure_is_in(meta) ? authors_find(&node->authors, meta->bytes) : NO_AUTHOR;
+    struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
+
+    if (author == NULL || author->stored.have != get_fixed(meta->bytes + GOSSIP_ID_SIZE, 8))
+        return;
+    author->has_left = true;
+    departure_review(node, author->stored.key);
+}

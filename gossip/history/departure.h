@@ -1,0 +1,27 @@
+/*
+ * Who has left. A member has left if the last event of one of its authors says so, and that author
+ * is not cut. This depends only on the set of events and records, so nodes in step agree.
+ */
+#ifndef GOSSIP_DEPARTURE_H
+#define GOSSIP_DEPARTURE_H
+
+#include "gossip/state/state.h"
+
+/* Call this after each event of author that is delivered. NOMEM. */
+int departure_note(struct gossip_node *node, struct author *author, const struct frame *frame);
+
+/* Call this when an author with has_left was cut or loaded. */
+void departure_review(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE]);
+
+/* The author whose last event says that key has left, or NO_AUTHOR. */
+uint32_t departure_find(const struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE]);
+
+/* Makes the meta record that tells of such an event where the event is not stored. NOMEM. */
+int departure_record(const struct author *author, uint64_t seq, struct arena *arena,
+                     struct gossip_record *ret_record);
+
+/* At a start: whether a meta record is such a one, and loading it after the authors and peers. */
+bool departure_is_in(const struct gossip_meta_record *meta);
+void departure_load(struct gossip_node *node, const struct gossip_meta_record *meta);
+
+#endif

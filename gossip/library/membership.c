@@ -1,0 +1,109 @@
+#include "gossip/membership.h"
+
+#include <string.h>
+
+#include "gossip/library/service.h"
+#include "gossip/members/absence.h"
+#include "gossip/members/holdings.h"
+#include "gossip/sync/receipts.h"
+
+/* The struct of the first version ends here. */
+enum { MEMBER_LEAST = offsetof(struct gossip_member, away_ms) + sizeof(uint64_t) };
+
+size_t gossip_member_count(const struct gossip *gossip)
+{
+    return gossip->node->peers.count + 1;
+}
+
+static enum gossip_member_state state_of(const struct signed_record *end, bool has_left)
+{
+    if (end != NULL)
+        return GOSSIP_MEMBER_EVICTED;
+    return has_left ? GOSSIP_MEMBER_LEFT : GOSSIP_MEMBER_ACTIVE;
+}
+
+int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_member *ret_member)
+{
+    const struct gossip_node *node = gossip->node;
+    const struct certificate *certificate = &node->identity->certificate;
+    struct gossip_member member = {.size = ret_member->size,
+                                   .state = state_of(node->end, node->has_left),
+                                   .is_self = index == node->peers.count,
+                                   .has = &node->have};
+    int error = member.size < MEMBER_LEAST ? GOSSIP_ERR_INVALID : check_readable(gossip);
+
+    if (error < 0)
+        return error;
+    if (index > node->peers.count)
+        return GOSSIP_ERR_NOT_FOUND;
+    if (!member.is_self) {
+        const struct peer *peer = node->peers.items[index];
+
+        certificate = &peer->certificate;
+        member.state = state_of(peer->end, peer->has_left);
+        member.hold = holdings_hold(node, peer);
+        member.is_absent = holdings_takes_part(peer) && !holdings_is_present(node, peer);
+        member.has = peer->holdings.is_known ? &peer->holdings.clock : NULL;
+        member.lacks = holdings_lacks(node, peer);
+        member.away_ms = absence_ms(node, peer);
+    }
+    member.name = certificate->name;
+    memcpy(member.key, certificate->key, GOSSIP_KEY_SIZE);
+    memcpy(ret_member, &member, member.size < sizeof(member) ? member.size : sizeof(member));
+    return GOSSIP_OK;
+}
+
+static int note_oldest(void *context, const struct gossip_record *record)
+{
+    uint64_t *oldest_ms = context;
+    struct frame frame;
+
+    if (!frame_read(record->as.event.body, record->as.event.body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    if (frame_time_ms(&frame) < *oldest_ms)
+        *oldest_ms = frame_time_ms(&frame);
+    return 1;
+}
+
+int gossip_member_lacks_since(struct gossip *gossip, size_t index, uint64_t *ret_time_ms)
+{
+    const struct gossip_node *node = gossip->node;
+    uint64_t oldest_ms = UINT64_MAX;
+    int error = index > node->peers.count ? GOSSIP_ERR_NOT_FOUND : check_readable(gossip);
+
+    for (uint32_t i = 0; i < node->authors.count && index < node->peers.count && error >= 0; i++) {
+        uint64_t has = gossip_vclock_get(&node->peers.items[index]->holdings.clock, i);
+
+        error = events_read(&node->contexts, i, has + 1, author_have(node->authors.items[i]),
+                            note_oldest, &oldest_ms);
+    }
+    if (error < 0 || oldest_ms == UINT64_MAX)
+        return error < 0 ? error : 0;
+    *ret_time_ms = oldest_ms;
+    return 1;
+}
+
+void gossip_members_ask(struct gossip *gossip)
+{
+    receipts_want(gossip->node);
+    gossip->deadline_ms = 0;
+}
+
+int gossip_received_by(const struct gossip *gossip, struct gossip_dot dot)
+{
+    const struct gossip_node *node = gossip->node;
+    int count = check_readable(gossip);
+
+    if (count < 0)
+        return count;
+    if (dot.seq == 0 || !gossip_vclock_covers_dot(&node->have, dot.author, dot.seq))
+        return GOSSIP_ERR_NOT_FOUND;
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        count += holdings_takes_part(peer) &&
+                 gossip_vclock_covers_dot(&peer->holdings.clock, dot.author, dot.seq) &&
+                 holdings_keeps_events(node, peer);
+    }
+    return count;
+}

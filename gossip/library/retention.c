@@ -1,0 +1,112 @@
+#include "gossip/retention.h"
+
+#include <string.h>
+
+#include "gossip/base/options.h"
+#include "gossip/floors/floor_store.h"
+#include "gossip/floors/prune.h"
+#include "gossip/library/service.h"
+#include "gossip/membership.h"
+#include "gossip/state/outbox.h"
+#include "gossip/sync/audit.h"
+#include "gossip/sync/gap.h"
+
+enum {
+    RETRY_MS = 60000,
+    /* The structs of the first version end here. */
+    RETENTION_LEAST = offsetof(struct gossip_retention, prunes_unread) + sizeof(bool),
+    PRUNED_LEAST = offsetof(struct gossip_pruned, member) + sizeof(size_t),
+    FLOOR_LEAST = offsetof(struct gossip_floor, member) + sizeof(size_t),
+};
+
+static bool may_sweep(const struct gossip *gossip)
+{
+    const struct gossip_node *node = gossip->node;
+
+    return node->floor.marks.is_littered && !node->floor.is_taking && !gossip->read_only &&
+           gossip->options.transport != NULL && gossip->sweep_retry_ms <= node->now_ms;
+}
+
+bool retention_has_work(const struct gossip *gossip)
+{
+    return gap_has_work(gossip->node) || may_sweep(gossip);
+}
+
+int retention_work(struct gossip *gossip)
+{
+    struct gossip_node *node = gossip->node;
+    struct gossip_notice notice = {0};
+    int result = GOSSIP_OK;
+
+    if (audit_has_work(node))
+        result = audit_work(node, &notice);
+    else if (gap_has_work(node))
+        result = gap_work(node, &notice);
+    else if (may_sweep(gossip))
+        result = floor_sweep(node);
+    if (result == GOSSIP_ERR_FULL) {
+        gossip->sweep_retry_ms = node->now_ms + RETRY_MS;
+        return service_fall_read_only(gossip);
+    }
+    if (result <= 0)
+        return result;
+    notice_push(gossip, &notice);
+    if (notice.kind != GOSSIP_NOTICE_FLOOR)
+        return GOSSIP_OK;
+    gossip->deadline_ms = 0;
+    return service_make_again(gossip);
+}
+
+int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
+                 struct gossip_pruned *ret_pruned)
+{
+    struct gossip_pruned pruned = {.size = ret_pruned->size, .kept = GOSSIP_KEPT_FOR_NOW};
+    struct gossip_time *time = gossip->options.time;
+    struct gossip_node *node = gossip->node;
+    struct gossip_retention retention;
+    int error = node_keeps_events(node) ? check_readable(gossip) : GOSSIP_ERR_OBSERVER;
+
+    if (error < 0)
+        return error;
+    if (!options_read(&retention, sizeof(retention), RETENTION_LEAST, given) ||
+        pruned.size < PRUNED_LEAST || node->floor.table == NULL)
+        return GOSSIP_ERR_INVALID;
+    if (gossip->is_uncounted)
+        return GOSSIP_ERR_FULL;
+    if (!retention.prunes_unread &&
+        (retention.keep_from == 0 || retention.keep_from > gossip->after))
+        retention.keep_from = gossip->after + 1;
+    if (!node->receipts.are_wanted)
+        gossip_members_ask(gossip);
+    /* After gossip_evict() the node is ahead of its store until the next run. */
+    if (node->taken || node->batch.record_count == 0)
+        error = prune_slice(node, &retention, time->ops->wall_ms(time), &pruned);
+    if (error < 0 && error != GOSSIP_ERR_FULL)
+        service_survive(gossip, error);
+    if (error >= 0)
+        memcpy(ret_pruned, &pruned, pruned.size < sizeof(pruned) ? pruned.size : sizeof(pruned));
+    return error;
+}
+
+int gossip_floor(const struct gossip *gossip, struct gossip_floor *ret_floor)
+{
+    const struct gossip_node *node = gossip->node;
+    struct gossip_floor floor = {
+        .size = ret_floor->size, .kept = node->floor.marks.kept, .taken = node->floor.marks.taken};
+    int error = floor.size < FLOOR_LEAST ? GOSSIP_ERR_INVALID : check_readable(gossip);
+
+    if (error < 0)
+        return error;
+    for (size_t i = 0; i < node->authors.count && node->floor.exists; i++)
+        floor.events += node->authors.items[i]->stored.floor;
+    for (size_t i = 0; i < node->peers.count && floor.gap != GOSSIP_GAP_TAKING; i++) {
+        enum gossip_gap gap = gap_state(node, node->peers.items[i]);
+
+        if (gap > floor.gap || gap == GOSSIP_GAP_TAKING) {
+            floor.gap = gap;
+            floor.member = i;
+        }
+    }
+    memcpy(ret_floor, &floor, floor.size < sizeof(floor) ? floor.size : sizeof(floor));
+    return GOSSIP_OK;
+}

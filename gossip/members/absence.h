@@ -1,0 +1,28 @@
+/*
+ * For how long members have not been heard. This counts the node's own running time, so neither a
+ * wrong wall clock nor a long stop makes it give a member up.
+ */
+#ifndef GOSSIP_ABSENCE_H
+#define GOSSIP_ABSENCE_H
+
+#include "gossip/state/state.h"
+
+uint64_t absence_ms(const struct gossip_node *node, const struct peer *peer);
+
+/* Whether one of us may have pruned without the other, and we were not in step since. */
+bool absence_was_long(const struct gossip_node *node, const struct peer *peer);
+
+/* Call this when peer was heard. */
+void absence_end(struct gossip_node *node, struct peer *peer);
+
+/* A 720th of the limit of absence, which is an hour by default; at least a period. */
+uint64_t absence_hour_ms(const struct gossip_node *node);
+
+/* Saves the times once in that hour, while a member is away and not yet given up. NOMEM. */
+int absence_time(struct gossip_node *node);
+
+/* At a start: whether a meta record holds the times, and loading it after the peers. */
+bool absence_is_in(const struct gossip_meta_record *meta);
+void absence_load(struct gossip_node *node, const struct gossip_meta_record *meta);
+
+#endif

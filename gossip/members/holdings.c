@@ -1,0 +1,88 @@
+#include "gossip/members/holdings.h"
+
+#include <string.h>
+
+#include "gossip/history/branch.h"
+#include "gossip/members/absence.h"
+
+int holdings_note_all(struct gossip_node *node, struct peer *peer)
+{
+    peer->holdings.is_known = true;
+    peer->holdings.gap = GOSSIP_GAP_NONE;
+    peer->absence.was_in_step = true;
+    peer->absence.was_long = false;
+    return gossip_vclock_copy(&peer->holdings.clock, &node->have);
+}
+
+int holdings_note(struct gossip_node *node, struct peer *peer, const uint8_t *exchange,
+                  const struct digest_entry *entry)
+{
+    uint32_t number = authors_find(&node->authors, entry->id);
+    const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
+    uint8_t head[GOSSIP_SHORT_HASH_SIZE];
+    uint8_t hash[GOSSIP_HASH_SIZE];
+    int found;
+
+    if (author == NULL || entry->have > author_have(author) ||
+        entry->have <= gossip_vclock_get(&peer->holdings.clock, number))
+        return GOSSIP_OK;
+    /* Below the floor there is nothing to compare with, and nothing to lose. */
+    if (entry->have >= author->stored.floor) {
+        found = branch_hash(node, number, entry->have, hash);
+        if (found <= 0)
+            return found;
+        digest_head_of(node->crypto, exchange, entry->id, entry->have, hash, head);
+        if (memcmp(head, entry->head, sizeof(head)) != 0)
+            return GOSSIP_OK;
+    }
+    return gossip_vclock_set(&peer->holdings.clock, number, entry->have);
+}
+
+uint64_t holdings_lacks(const struct gossip_node *node, const struct peer *peer)
+{
+    uint64_t lacks = 0;
+
+    for (size_t i = 0; i < node->have.count; i++) {
+        uint64_t has = gossip_vclock_get(&peer->holdings.clock, node->have.authors[i]);
+
+        if (has < node->have.counters[i] && lacks < GOSSIP_COUNTER_MAX)
+            lacks += node->have.counters[i] - has;
+    }
+    return lacks;
+}
+
+bool holdings_takes_part(const struct peer *peer)
+{
+    return peer->end == NULL && !peer->has_left;
+}
+
+bool holdings_keeps_events(const struct gossip_node *node, const struct peer *peer)
+{
+    if (peer->holdings.has_receipt)
+        return (peer->holdings.flags & RECEIPT_KEEPS_EVENTS) != 0;
+    for (size_t i = 0; i < node->authors.count; i++) {
+        if (memcmp(node->authors.items[i]->stored.key, peer->certificate.key, GOSSIP_KEY_SIZE) == 0)
+            return true; /* Observers write nothing. */
+    }
+    return false;
+}
+
+bool holdings_is_present(const struct gossip_node *node, const struct peer *peer)
+{
+    return holdings_takes_part(peer) &&
+           (peer->state == GOSSIP_PEER_ALIVE || absence_ms(node, peer) < node->absent_ms);
+}
+
+enum gossip_hold holdings_hold(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct holdings *holdings = &peer->holdings;
+
+    if (!holdings_is_present(node, peer))
+        return GOSSIP_HOLD_NONE;
+    if (holdings->has_receipt ? (holdings->flags & RECEIPT_TAKES_FLOORS) == 0 : holdings->seems_old)
+        return GOSSIP_HOLD_OLD;
+    if (!holdings->is_known || (!holdings->has_receipt && node->receipts.are_wanted))
+        return GOSSIP_HOLD_UNKNOWN;
+    return gossip_vclock_covers(&holdings->clock, &node->have) ? GOSSIP_HOLD_NONE
+                                                               : GOSSIP_HOLD_LACKS;
+}

@@ -1,0 +1,77 @@
+/*
+ * Members: who takes part, which events each one has, and leaving. docs/retention.md.
+ *
+ * A node knows only what members have told it themselves, since it and they last started.
+ */
+#ifndef GOSSIP_MEMBERSHIP_H
+#define GOSSIP_MEMBERSHIP_H
+
+#include "gossip/gossip.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* Whether a member still takes part. */
+enum gossip_member_state {
+    GOSSIP_MEMBER_ACTIVE,
+    GOSSIP_MEMBER_LEFT,
+    GOSSIP_MEMBER_EVICTED, /* Or the member that admitted it was: see gossip_standing(). */
+};
+
+/* Why a member keeps this node from pruning. */
+enum gossip_hold {
+    GOSSIP_HOLD_NONE,    /* It has all events, is absent, or no longer takes part. */
+    GOSSIP_HOLD_LACKS,   /* The events that it has not confirmed stay. */
+    GOSSIP_HOLD_UNKNOWN, /* All events stay: it has not told what it has. */
+    GOSSIP_HOLD_OLD,     /* All events stay: its version or its store cannot take a floor. */
+};
+
+/* What is known of a member. Set size before the call. */
+struct gossip_member {
+    size_t size; /* sizeof(struct gossip_member) */
+    uint8_t key[GOSSIP_KEY_SIZE];
+    const char *name; /* Lent until gossip_run(). */
+    enum gossip_member_state state;
+    enum gossip_hold hold;
+    bool is_self;
+    bool is_absent; /* Not heard for gossip_options.absent_ms: nothing is kept for it. */
+    const struct gossip_vclock
+        *has; /* Lent likewise: the events that it has confirmed as saved. NULL: it has not told. */
+    uint64_t lacks;   /* How many of the events delivered here it has not confirmed. */
+    uint64_t away_ms; /* For how long this node has run without hearing it, across restarts. */
+};
+
+/* How many members are known. Their numbers are those of gossip_peer(); the last one is this node.
+ */
+size_t gossip_member_count(const struct gossip *gossip);
+
+/* Shows a member. NOT_FOUND, INVALID (size), and the error that has stopped the node. */
+int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_member *ret_member);
+
+/* Finds when the oldest event was written that a member lacks and this node still holds, in
+ * milliseconds since 1970. Returns 1, or 0 if there is none. Reads one event for each author that
+ * it lacks. NOT_FOUND, DAMAGED, IO, NOMEM. */
+int gossip_member_lacks_since(struct gossip *gossip, size_t index, uint64_t *ret_time_ms);
+
+/* Makes gossip_run() ask the members what they have: at once, and for a few periods again while
+ * they lack something. Without this call the node learns it from exchanges, which takes a period
+ * for each member. */
+void gossip_members_ask(struct gossip *gossip);
+
+/* Returns how many other members have confirmed that they saved this event. Only those count that
+ * take part and keep events. Call gossip_members_ask() once before you wait for a number. NOT_FOUND
+ * (not delivered here, or behind a cut). */
+int gossip_received_by(const struct gossip *gossip, struct gossip_dot dot);
+
+/* Writes this node's last event, which says that it leaves for good; the result comes from
+ * gossip_result_pop(). A second call gives the same dot, as repeated. Later publications have the
+ * result LEFT. Run the node until gossip_received_by() shows that another member has the event,
+ * then stop it. LIMIT, OBSERVER, NOMEM. */
+int gossip_leave(struct gossip *gossip, uint64_t *ret_ticket);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

@@ -1,0 +1,80 @@
+/*
+ * What a node holds in memory of its floor, and of what its peers have. The code is in floors/ and
+ * sync/.
+ */
+#ifndef GOSSIP_FLOOR_H
+#define GOSSIP_FLOOR_H
+
+#include "gossip/retention.h"
+
+/* The default of gossip_options.absent_ms. */
+#define ABSENT_MS (UINT64_C(30) * 24 * 3600 * 1000)
+
+/* The part that is saved. All zero: the store has never had a floor. */
+struct floor_marks {
+    uint64_t passed;      /* No event up to this delivery number is left that counts. */
+    uint64_t last_gone;   /* The greatest delivery number that an event below the floor had. */
+    uint64_t side;        /* 0 or 1: where the kept events are. A floor is taken into the other. */
+    uint64_t kept;        /* How many these are. */
+    uint64_t taken;       /* Floors that were taken. */
+    uint64_t found;       /* Values that peers have brought. */
+    uint64_t measured;    /* The events after passed, up to this delivery number, */
+    uint64_t bytes;       /* take this much room. */
+    uint64_t is_littered; /* 1: events below the floor, or the other side, are still stored. */
+};
+
+struct floor {
+    struct gossip_table *table; /* NULL: the store cannot have a floor, or keeps no events. */
+    struct floor_marks marks;
+    bool exists;       /* The node keeps events, and some author's floor is above 0. */
+    bool is_taking;    /* It is taking a peer's floor. */
+    uint32_t swept;    /* The authors before this one have no litter. */
+    uint64_t still_ms; /* A peer is taking our floor: it must not move before then. */
+};
+
+/* What a peer has said of itself in a receipt. */
+enum receipt_flag {
+    RECEIPT_KEEPS_EVENTS = 1,
+    RECEIPT_TAKES_FLOORS = 2,
+    RECEIPT_SHOWS_VALUES = 4,
+};
+
+/* What a peer has, as far as its present process has told us. */
+struct holdings {
+    bool is_known;
+    struct gossip_vclock clock;
+    bool has_receipt; /* The next three are known. */
+    unsigned flags;
+    uint64_t revision;   /* Grows when it gets values without their events. */
+    uint64_t cuts;       /* A sum over the cuts that it knows. */
+    unsigned unanswered; /* Requests for a receipt. */
+    bool seems_old;      /* Its version knows no receipts. */
+    uint64_t asked_ms;
+    size_t place; /* Where the next request goes on in the list of authors. */
+
+    /* It has pruned an event that we asked for. */
+    uint8_t gap_author[GOSSIP_ID_SIZE];
+    uint64_t gap_seq;
+    uint64_t gap_ms;     /* Since when we know. */
+    uint64_t gap_due_ms; /* Do not ask for its floor before then. */
+    enum gossip_gap gap;
+};
+
+/* For how long we have not heard a member. */
+struct absence {
+    uint64_t before_ms; /* In earlier runs of this node. */
+    uint64_t since_ms;  /* In this run: when it was last heard, or became known. */
+    uint64_t since_wall_ms;
+    uint64_t saved_ms; /* What the store says. */
+    bool was_in_step;  /* In this run. */
+    bool was_long;     /* One of us may have given the other up, and we were not in step since. */
+};
+
+/* When to ask peers for receipts. */
+struct receipts {
+    bool are_wanted;   /* The program prunes, or has asked. */
+    uint64_t due_ms;   /* When to ask all that lack something; 0: no need. */
+    uint64_t pause_ms; /* From then to the next time. */
+};
+
+#endif

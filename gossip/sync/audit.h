@@ -1,0 +1,35 @@
+/*
+ * Finds values that are missing below our floor. A floor that we took may have left some out, and a
+ * cut below the floor brings back values that we have removed.
+ *
+ * A peer that has all events up to our floor lists its present values. Those of them that lie below
+ * our floor are values as of our floor too, so we take what we lack. This happens once with each
+ * peer, and again when one of us has got a floor, a value or a cut.
+ */
+#ifndef GOSSIP_AUDIT_H
+#define GOSSIP_AUDIT_H
+
+#include "gossip/base/bytes.h"
+#include "gossip/state/state.h"
+
+/* Whether values may be missing here. */
+bool audit_is_needed(const struct gossip_node *node);
+
+/* Begins to compare with peer, if that is due. DAMAGED, IO, NOMEM. */
+int audit_review(struct gossip_node *node, uint32_t peer);
+
+enum gossip_verdict audit_receive_page(struct gossip_node *node, uint32_t peer,
+                                       struct reader message, int *ret_error);
+
+int audit_time(struct gossip_node *node);
+uint64_t audit_deadline(const struct gossip_node *node);
+
+/* For the driver, right after each batch: saves what was found. Returns 1 and a notice if there
+ * were values. Errors as in floor_store.h. */
+bool audit_has_work(const struct gossip_node *node);
+int audit_work(struct gossip_node *node, struct gossip_notice *ret_notice);
+
+/* Ends the comparison, if there is one. */
+void audit_clear(struct gossip_node *node);
+
+#endif

@@ -1,0 +1,365 @@
+#include "gossip/sync/gap.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/floors/take.h"
+#include "gossip/members/absence.h"
+#include "gossip/state/outbox.h"
+#include "gossip/sync/audit.h"
+#include "gossip/sync/pages.h"
+
+enum {
+    /* For so many periods, other peers may bring the events. */
+    GRACE_PERIODS = 3,
+    /* While a peer that may have them has not said that it has pruned them too. */
+    LONG_GRACE_PERIODS = 8,
+    RETRY_PERIODS_MAX = 300,
+    /* After a page of an author that has used up its budget. */
+    BUDGET_PAUSE_MS = 1000,
+};
+
+struct gap {
+    uint64_t due_ms;   /* When to look for a peer whose floor to take; UINT64_MAX: never. */
+    struct take *take; /* NULL: none is being taken. */
+    struct fetch fetch;
+    bool has_version;
+    uint8_t version[PAGE_VERSION_SIZE];
+};
+
+static uint64_t periods(const struct gossip_node *node, unsigned count)
+{
+    return (uint64_t)count * node->period_ms;
+}
+
+int gap_tell(struct gossip_node *node, uint32_t peer, const uint8_t author[GOSSIP_ID_SIZE],
+             uint64_t seq)
+{
+    uint8_t message[GOSSIP_ID_SIZE + 8];
+
+    memcpy(message, author, GOSSIP_ID_SIZE);
+    put_fixed(message + GOSSIP_ID_SIZE, seq, 8);
+    return node_send(node, peer, MESSAGE_PRUNED, message, sizeof(message));
+}
+
+static bool is_missing(const struct gossip_node *node, const uint8_t *id, uint64_t seq)
+{
+    uint32_t number = authors_find(&node->authors, id);
+
+    return author_missing(number == NO_AUTHOR ? NULL : node->authors.items[number], seq) > 0;
+}
+
+enum gossip_gap gap_state(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct holdings *holdings = &peer->holdings;
+
+    if (node->floor.is_taking && node->gap != NULL && node->gap->fetch.peer == peer->number)
+        return GOSSIP_GAP_TAKING;
+    if (holdings->gap == GOSSIP_GAP_NONE || peer->state != GOSSIP_PEER_ALIVE ||
+        !is_missing(node, holdings->gap_author, holdings->gap_seq))
+        return GOSSIP_GAP_NONE;
+    return node_keeps_events(node) && node->floor.table == NULL ? GOSSIP_GAP_UNABLE : holdings->gap;
+}
+
+enum gossip_verdict gap_receive(struct gossip_node *node, uint32_t number, struct reader message,
+                                int *ret_error)
+{
+    struct holdings *holdings = &node->peers.items[number]->holdings;
+    const uint8_t *author = read_bytes(&message, GOSSIP_ID_SIZE);
+    uint64_t seq = read_fixed(&message, 8);
+
+    if (message.failed || message.offset != message.size || seq == 0 || seq > GOSSIP_COUNTER_MAX)
+        return GOSSIP_DATAGRAM_MALFORMED;
+    if (!is_missing(node, author, seq))
+        return GOSSIP_DATAGRAM_DUPLICATE;
+    if (node->gap == NULL)
+        node->gap = calloc(1, sizeof(*node->gap));
+    if (node->gap == NULL) {
+        *ret_error = GOSSIP_ERR_NOMEM;
+        return GOSSIP_DATAGRAM_NO_ROOM;
+    }
+    if (node->gap->due_ms == UINT64_MAX)
+        node->gap->due_ms = node->now_ms;
+    if (gap_state(node, node->peers.items[number]) != GOSSIP_GAP_NONE)
+        return GOSSIP_DATAGRAM_DUPLICATE;
+    memcpy(holdings->gap_author, author, GOSSIP_ID_SIZE);
+    holdings->gap_seq = seq;
+    holdings->gap_ms = node->now_ms;
+    holdings->gap_due_ms = node->now_ms + periods(node, GRACE_PERIODS);
+    holdings->gap = GOSSIP_GAP_WAITING;
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+/* ---- Who may take a floor. ---- */
+
+/* Whether every peer that answers has pruned what we lack, or keeps no events. */
+static bool have_all_pruned(const struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        if (peer->state == GOSSIP_PEER_ALIVE && gap_state(node, peer) == GOSSIP_GAP_NONE &&
+            (!peer->holdings.has_receipt || (peer->holdings.flags & RECEIPT_KEEPS_EVENTS) != 0))
+            return false;
+    }
+    return true;
+}
+
+static int is_recent(void *context, const struct gossip_record *record)
+{
+    const struct gossip_node *node = context;
+    struct frame frame;
+
+    if (!frame_read(record->as.event.body, record->as.event.body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    return frame_time_ms(&frame) + node->absent_ms / 2 > node->wall_ms ? 1 : 2;
+}
+
+/* Whether members may not know what this store lacks: 1 or 0. If all peers have pruned, that shows
+ * a store that was set back without any other sign. */
+static int is_new_or_old(struct gossip_node *node)
+{
+    int result;
+
+    if (node->was_away || node->amnesia.was_set_back || have_all_pruned(node))
+        return 1;
+    if (node->floor.exists)
+        return 0;
+    result = events_follow(&node->contexts, 0, is_recent, node);
+    return result < 0 ? result : result != 2;
+}
+
+/* A member that we have been in step with knows what we have, and keeps the rest for us. */
+static bool may_have_pruned(const struct gossip_node *node, const struct peer *peer,
+                            bool is_unknown)
+{
+    return absence_was_long(node, peer) || (is_unknown && !peer->absence.was_in_step);
+}
+
+/* Returns 1 or 0. The peer may have its floor from the member whose events we would skip. */
+static int may_take(struct gossip_node *node, const struct peer *peer, const struct take *take)
+{
+    int is_unknown = node_keeps_events(node) ? is_new_or_old(node) : 1;
+    bool may_skip_any;
+
+    if (is_unknown < 0)
+        return is_unknown;
+    may_skip_any = !node_keeps_events(node) || may_have_pruned(node, peer, is_unknown) ||
+                   node->now_ms - peer->holdings.gap_ms >= node->absent_ms / 2;
+    for (size_t i = 0; i < take->count; i++) {
+        const struct page_author *author = &take->authors[i];
+        uint32_t member = peers_find_key(&node->peers, author->key);
+
+        if (take_skips(node, author) &&
+            (may_skip_any || member == NO_PEER ||
+             may_have_pruned(node, node->peers.items[member], is_unknown)))
+            return 1;
+    }
+    return 0;
+}
+
+/* ---- Taking it. ---- */
+
+/* Ends the attempt. The next one comes the later, the longer the gap has lasted. */
+static void give_up(struct gossip_node *node, enum gossip_gap why)
+{
+    struct gap *gap = node->gap;
+    struct holdings *holdings = &node->peers.items[gap->fetch.peer]->holdings;
+    uint64_t pause_ms = (node->now_ms - holdings->gap_ms) / 4;
+
+    take_destroy(node, gap->take);
+    gap->take = NULL;
+    fetch_clear(&gap->fetch);
+    gap->due_ms = node->now_ms + node->period_ms;
+    if (pause_ms > periods(node, RETRY_PERIODS_MAX))
+        pause_ms = periods(node, RETRY_PERIODS_MAX);
+    holdings->gap_due_ms = node->now_ms + pause_ms;
+    holdings->gap = why;
+}
+
+/* Gives up after an error. Returns it if it concerns the node, and not only this floor. */
+static int settle(struct gossip_node *node, int error)
+{
+    if (error >= 0)
+        return GOSSIP_OK;
+    if (error == GOSSIP_ERR_EXISTS)
+        give_up(node, GOSSIP_GAP_FORKED);
+    else if (error == GOSSIP_ERR_PERMISSION)
+        give_up(node, GOSSIP_GAP_IGNORED);
+    else
+        give_up(node, GOSSIP_GAP_WAITING);
+    return error == GOSSIP_ERR_EXISTS || error == GOSSIP_ERR_PERMISSION ||
+                   error == GOSSIP_ERR_FORGED || error == GOSSIP_ERR_NOT_FOUND ||
+                   error == GOSSIP_ERR_LIMIT
+               ? GOSSIP_OK
+               : error;
+}
+
+static int begin(struct gossip_node *node)
+{
+    struct gap *gap = node->gap;
+    uint64_t grace_ms = have_all_pruned(node) ? 0 : periods(node, LONG_GRACE_PERIODS);
+    const struct peer *chosen = NULL;
+
+    gap->due_ms = UINT64_MAX;
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.items[i];
+        enum gossip_gap state = gap_state(node, peer);
+
+        if (state == GOSSIP_GAP_NONE || state == GOSSIP_GAP_UNABLE)
+            continue;
+        gap->due_ms = node->now_ms + node->period_ms;
+        node->receipts.are_wanted = true; /* They tell who is an observer. */
+        if (peer->holdings.gap_due_ms <= node->now_ms &&
+            peer->holdings.gap_ms + grace_ms <= node->now_ms &&
+            (chosen == NULL || peer->holdings.gap_due_ms < chosen->holdings.gap_due_ms))
+            chosen = peer;
+    }
+    if (chosen == NULL || node->read_only)
+        return GOSSIP_OK;
+    gap->has_version = false;
+    fetch_start(node, chosen->number, &gap->fetch);
+    fetch_page(node, &gap->fetch, &(struct query){.kind = QUERY_AUTHORS}, 0);
+    return take_begin(&gap->take);
+}
+
+static int accept_floor(struct gossip_node *node, struct gap *gap)
+{
+    int result = may_take(node, node->peers.items[gap->fetch.peer], gap->take);
+
+    if (result <= 0)
+        return result < 0 ? result : GOSSIP_ERR_PERMISSION;
+    audit_clear(node);
+    result = take_accept(node, gap->take);
+    return result <= 0 ? result : amnesia_found(node, GOSSIP_EVIDENCE_EVENTS);
+}
+
+/* Whether a page is of the same floor as the ones before. */
+static bool read_version(struct gap *gap, struct reader *page)
+{
+    struct page_item item;
+
+    if (!page_next(page, &item) || item.kind != PAGE_VERSION || item.size != PAGE_VERSION_SIZE)
+        return false;
+    if (!gap->has_version)
+        memcpy(gap->version, item.bytes, item.size);
+    gap->has_version = true;
+    return memcmp(gap->version, item.bytes, item.size) == 0;
+}
+
+/* Returns 1 if the item has used up a budget. */
+static int read_item(struct gossip_node *node, struct gap *gap, const struct page_item *item)
+{
+    int error;
+
+    if (gap->take->state == TAKE_AUTHORS)
+        return item->kind == PAGE_PROOF || item->kind == PAGE_AUTHOR
+                   ? take_author(node, gap->take, item)
+                   : GOSSIP_ERR_FORGED;
+    error = item->kind == PAGE_VALUE || item->kind == PAGE_COPY ? take_kept(node, gap->take, item)
+                                                                : GOSSIP_ERR_FORGED;
+    return error < 0 ? error : fetch_charge(node, &gap->fetch, item);
+}
+
+static int read_page(struct gossip_node *node, struct gap *gap)
+{
+    struct reader page = {gap->fetch.bytes, gap->fetch.size, 0, false};
+    enum query_kind kind = gap->fetch.query.kind;
+    struct page_item item = {0};
+    struct query next = {0};
+    uint64_t pause_ms = 0;
+    int result = read_version(gap, &page) ? GOSSIP_OK : GOSSIP_ERR_FORGED;
+
+    while (result >= 0 && page_next(&page, &item) && item.kind != PAGE_NEXT) {
+        result = read_item(node, gap, &item);
+        if (result > 0)
+            pause_ms = BUDGET_PAUSE_MS * (1 + page.size / PAGE_ENOUGH);
+    }
+    if (result < 0)
+        return result;
+    if (page.failed || (item.kind == PAGE_NEXT && !query_read(item.bytes, item.size, &next)))
+        return GOSSIP_ERR_FORGED;
+    /* Only the last page of a kind is short, so a peer cannot hold us up with empty ones. */
+    if (next.kind == kind ? page.size < PAGE_ENOUGH
+                          : next.kind != (kind == QUERY_AUTHORS ? QUERY_KEPT : 0))
+        return GOSSIP_ERR_FORGED;
+    if (kind == QUERY_AUTHORS && next.kind == QUERY_KEPT)
+        result = accept_floor(node, gap);
+    if (result < 0)
+        return result;
+    fetch_clear(&gap->fetch);
+    if (next.kind == QUERY_AUTHORS || (next.kind == QUERY_KEPT && node_keeps_events(node)))
+        fetch_page(node, &gap->fetch, &next, pause_ms);
+    else
+        take_end(node, gap->take);
+    return GOSSIP_OK;
+}
+
+enum gossip_verdict gap_receive_page(struct gossip_node *node, uint32_t peer, struct reader message,
+                                     int *ret_error)
+{
+    return node->gap == NULL ? GOSSIP_DATAGRAM_UNASKED
+                             : fetch_receive(node, &node->gap->fetch, peer, message, ret_error);
+}
+
+int gap_time(struct gossip_node *node)
+{
+    struct gap *gap = node->gap;
+    int error = GOSSIP_OK;
+
+    if (gap == NULL)
+        return GOSSIP_OK;
+    if (gap->take == NULL && gap->due_ms <= node->now_ms)
+        error = begin(node);
+    else if (gap->fetch.state == FETCH_WHOLE && !gap_has_work(node))
+        error = settle(node, read_page(node, gap));
+    if (error >= 0)
+        error = fetch_time(node, &gap->fetch);
+    if (gap->fetch.state == FETCH_FAILED)
+        give_up(node, GOSSIP_GAP_WAITING);
+    return error;
+}
+
+uint64_t gap_deadline(const struct gossip_node *node)
+{
+    const struct gap *gap = node->gap;
+
+    if (gap == NULL)
+        return UINT64_MAX;
+    if (gap->take == NULL)
+        return gap->due_ms;
+    return gap->fetch.state == FETCH_WHOLE ? node->now_ms + 1 : fetch_deadline(&gap->fetch);
+}
+
+bool gap_has_work(const struct gossip_node *node)
+{
+    return node->gap != NULL && node->gap->take != NULL && take_has_work(node, node->gap->take);
+}
+
+int gap_work(struct gossip_node *node, struct gossip_notice *ret_notice)
+{
+    struct gap *gap = node->gap;
+    const struct peer *peer = node->peers.items[gap->fetch.peer];
+    bool is_needed = gap->take->state != TAKE_TURNING;
+    int error;
+
+    /* Another peer may have brought the events meanwhile. */
+    for (size_t i = 0; i < gap->take->count && !is_needed; i++)
+        is_needed = take_skips(node, &gap->take->authors[i]);
+    error = is_needed && peer->end == NULL ? take_work(node, gap->take) : GOSSIP_ERR_NOT_FOUND;
+    if (error < 0 || gap->take->state != TAKE_DONE)
+        return settle(node, error);
+    *ret_notice = (struct gossip_notice){
+        .kind = GOSSIP_NOTICE_FLOOR, .address = peer->address, .number = gap->take->skipped};
+    memcpy(ret_notice->name, peer->certificate.name, sizeof(ret_notice->name));
+    return 1;
+}
+
+void gap_clear(struct gossip_node *node)
+{
+    if (node->gap == NULL)
+        return;
+    take_destroy(node, node->gap->take);
+    fetch_clear(&node->gap->fetch);
+    free(node->gap);
+}

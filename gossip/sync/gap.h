@@ -1,0 +1,36 @@
+/*
+ * A gap: this node lacks events that a peer has pruned. If no other peer brings them, the node
+ * takes that peer's floor. But a floor cannot prove that it has all values. So only a node takes
+ * one for which an honest peer may have kept nothing: one that is new, was set back, or was away
+ * for long.
+ */
+#ifndef GOSSIP_GAP_H
+#define GOSSIP_GAP_H
+
+#include "gossip/base/bytes.h"
+#include "gossip/state/state.h"
+
+/* Tells peer that we have pruned this event, which it has asked for. NOMEM. */
+int gap_tell(struct gossip_node *node, uint32_t peer, const uint8_t author[GOSSIP_ID_SIZE],
+             uint64_t seq);
+
+/* A peer tells us so; or sends a chunk of a page. */
+enum gossip_verdict gap_receive(struct gossip_node *node, uint32_t peer, struct reader message,
+                                int *ret_error);
+enum gossip_verdict gap_receive_page(struct gossip_node *node, uint32_t peer, struct reader message,
+                                     int *ret_error);
+
+/* How this node stands to the floor of peer. */
+enum gossip_gap gap_state(const struct gossip_node *node, const struct peer *peer);
+
+int gap_time(struct gossip_node *node);
+uint64_t gap_deadline(const struct gossip_node *node);
+
+/* For the driver, between two batches: saves a part of the floor. Returns 1 and a notice when all
+ * is saved; then the node must be made again. Errors as in floor_store.h. */
+bool gap_has_work(const struct gossip_node *node);
+int gap_work(struct gossip_node *node, struct gossip_notice *ret_notice);
+
+void gap_clear(struct gossip_node *node);
+
+#endif

@@ -1,0 +1,265 @@
+#include "gossip/sync/pages.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/floors/give.h"
+#include "gossip/state/outbox.h"
+#include "gossip/sync/serve.h"
+
+enum {
+    WINDOW_MAX = 64, /* The bits of a request. */
+    WINDOW_MIN = 8,
+    ATTEMPTS_MAX = 20,
+    OFFERED_MAX = 4,
+    /* A floor does not move for so many periods after a page of it was asked for. */
+    STILL_PERIODS = 10,
+    /* To write a page costs about as much as to read so many bytes of events. */
+    FLOOR_PAGE_COST = 65536,
+    VALUES_PAGE_COST = 1 << 20,
+};
+
+struct offered_page {
+    uint32_t peer;
+    uint64_t request;
+    uint64_t used_ms;
+    uint8_t hash[GOSSIP_HASH_SIZE];
+    struct writer page; /* Empty: there is none. */
+};
+
+static size_t chunks_of(size_t size)
+{
+    return (size + PAGE_CHUNK - 1) / PAGE_CHUNK;
+}
+
+static size_t chunk_size(size_t size, size_t chunk)
+{
+    return chunk + 1 < chunks_of(size) ? PAGE_CHUNK : size - chunk * PAGE_CHUNK;
+}
+
+/* ---- Asking. ---- */
+
+void fetch_start(const struct gossip_node *node, uint32_t peer, struct fetch *fetch)
+{
+    *fetch = (struct fetch){
+        .peer = peer, .boot_id = node->peers.items[peer]->boot_id, .window = WINDOW_MAX / 2};
+}
+
+void fetch_clear(struct fetch *fetch)
+{
+    free(fetch->bytes);
+    fetch->bytes = NULL;
+    fetch->state = FETCH_IDLE;
+    memset(fetch->has, 0, sizeof(fetch->has));
+}
+
+void fetch_page(struct gossip_node *node, struct fetch *fetch, const struct query *query,
+                uint64_t pause_ms)
+{
+    fetch_clear(fetch);
+    fetch->state = FETCH_ASKING;
+    fetch->request = random_below(&node->random, UINT64_MAX);
+    fetch->query = *query;
+    fetch->due_ms = node->now_ms + pause_ms;
+    fetch->attempts = fetch->awaited = 0;
+}
+
+static int ask(struct gossip_node *node, struct fetch *fetch)
+{
+    size_t count = fetch->bytes == NULL ? WINDOW_MAX : chunks_of(fetch->size);
+    uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
+    struct writer message = {bytes, sizeof(bytes), 0, false};
+    uint64_t wanted = 0;
+    size_t first = 0;
+
+    if (fetch->awaited > fetch->window / 2 && fetch->window > WINDOW_MIN)
+        fetch->window /= 2;
+    else if (fetch->awaited == 0 && fetch->window < WINDOW_MAX)
+        fetch->window++;
+    while (fetch->has[first])
+        first++;
+    fetch->awaited = 0;
+    for (size_t i = 0; i < WINDOW_MAX && first + i < count && fetch->awaited < fetch->window; i++) {
+        wanted |= (uint64_t)!fetch->has[first + i] << i;
+        fetch->awaited += !fetch->has[first + i];
+    }
+    write_fixed(&message, fetch->request, 8);
+    write_fixed(&message, first, 2);
+    write_fixed(&message, wanted, 8);
+    query_write(&fetch->query, &message);
+    fetch->attempts++;
+    fetch->due_ms = node->now_ms + fetch->attempts * peer_patience(node->peers.items[fetch->peer]);
+    return node_send(node, fetch->peer, MESSAGE_PAGE_ASK, bytes, message.size);
+}
+
+int fetch_time(struct gossip_node *node, struct fetch *fetch)
+{
+    const struct peer *peer;
+
+    if (fetch_deadline(fetch) > node->now_ms)
+        return GOSSIP_OK;
+    peer = node->peers.items[fetch->peer];
+    if (peer->state == GOSSIP_PEER_ALIVE && peer->boot_id == fetch->boot_id &&
+        fetch->attempts < ATTEMPTS_MAX)
+        return ask(node, fetch);
+    fetch->state = FETCH_FAILED;
+    return GOSSIP_OK;
+}
+
+uint64_t fetch_deadline(const struct fetch *fetch)
+{
+    return fetch->state == FETCH_ASKING ? fetch->due_ms : UINT64_MAX;
+}
+
+enum gossip_verdict fetch_receive(struct gossip_node *node, struct fetch *fetch, uint32_t peer,
+                                  struct reader message, int *ret_error)
+{
+    uint64_t request = read_fixed(&message, 8);
+    const uint8_t *hash = read_bytes(&message, PAGE_HASH_SIZE);
+    size_t size = (size_t)read_fixed(&message, 4);
+    size_t chunk = (size_t)read_fixed(&message, 2);
+
+    if (message.failed || size == 0 || size > PAGE_MAX || chunk >= chunks_of(size) ||
+        message.size - message.offset != chunk_size(size, chunk))
+        return GOSSIP_DATAGRAM_MALFORMED;
+    if (fetch->state != FETCH_ASKING || fetch->peer != peer || fetch->request != request ||
+        fetch->boot_id != node->peers.items[peer]->boot_id)
+        return GOSSIP_DATAGRAM_UNASKED;
+    if (fetch->bytes == NULL) {
+        fetch->bytes = malloc(size);
+        fetch->size = size;
+        fetch->missing = chunks_of(size);
+        memcpy(fetch->hash, hash, PAGE_HASH_SIZE);
+    }
+    if (fetch->bytes == NULL) {
+        *ret_error = GOSSIP_ERR_NOMEM;
+        return GOSSIP_DATAGRAM_NO_ROOM;
+    }
+    if (size != fetch->size || memcmp(hash, fetch->hash, PAGE_HASH_SIZE) != 0) {
+        fetch->state = FETCH_FAILED; /* The peer has written the page again, and it has changed. */
+        return GOSSIP_DATAGRAM_ACCEPTED;
+    }
+    if (fetch->has[chunk])
+        return GOSSIP_DATAGRAM_DUPLICATE;
+    memcpy(fetch->bytes + chunk * PAGE_CHUNK, message.data + message.offset,
+           chunk_size(size, chunk));
+    fetch->has[chunk] = true;
+    fetch->attempts = 0;
+    fetch->awaited -= fetch->awaited > 0;
+    fetch->due_ms =
+        node->now_ms + (fetch->awaited == 0 ? 0 : peer_patience(node->peers.items[peer]));
+    if (--fetch->missing == 0)
+        fetch->state = FETCH_WHOLE;
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+int fetch_charge(struct gossip_node *node, const struct fetch *fetch, const struct page_item *item)
+{
+    struct budget_origin origin = {.source = fetch->peer};
+    struct excerpt excerpt;
+    bool is_excerpt = excerpt_read(item->bytes, item->size, &excerpt);
+    int takes;
+
+    assert(is_excerpt);
+    origin.key = node->authors.items[authors_find(&node->authors, excerpt.author)]->stored.key;
+    origin.stamp_ms = frame_time_ms(&excerpt.frame);
+    takes = budget_takes_events(node, &origin, excerpt.author, GOSSIP_COUNTER_MAX);
+    if (takes < 0)
+        return takes;
+    budget_note_events(node, &origin, 1, excerpt.body_size);
+    return !takes;
+}
+
+/* ---- Answering. ---- */
+
+void pages_clear(struct gossip_node *node)
+{
+    for (size_t i = 0; node->pages != NULL && i < OFFERED_MAX; i++)
+        free(node->pages[i].page.data);
+    free(node->pages);
+}
+
+/* The page of this peer, or else the one that was not used for the longest time. */
+static struct offered_page *place_for(struct gossip_node *node, uint32_t peer)
+{
+    struct offered_page *oldest = node->pages;
+
+    for (size_t i = 0; i < OFFERED_MAX; i++) {
+        if (node->pages[i].peer == peer)
+            return &node->pages[i];
+        if (node->pages[i].used_ms < oldest->used_ms)
+            oldest = &node->pages[i];
+    }
+    return oldest;
+}
+
+/* Leaves the page empty if there is none to give. */
+static int write_page(struct gossip_node *node, const struct query *query,
+                      struct offered_page *offered)
+{
+    bool is_of_floor = query->kind == QUERY_AUTHORS || query->kind == QUERY_KEPT;
+    struct writer *page = &offered->page;
+    int error = give_page(node, query, page);
+
+    serve_note_read(node, offered->peer,
+                    page->size + (is_of_floor ? FLOOR_PAGE_COST : VALUES_PAGE_COST));
+    if (error < 0 || page->size > PAGE_MAX) {
+        page->size = 0;
+        return error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_INDEXING ? GOSSIP_OK : error;
+    }
+    if (is_of_floor)
+        node->floor.still_ms = node->now_ms + STILL_PERIODS * (uint64_t)node->period_ms;
+    node->crypto->hash(offered->hash, &(struct gossip_piece){page->data, page->size}, 1);
+    return GOSSIP_OK;
+}
+
+static int send_chunk(struct gossip_node *node, const struct offered_page *offered, size_t chunk)
+{
+    uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
+    struct writer message = {bytes, sizeof(bytes), 0, false};
+
+    write_fixed(&message, offered->request, 8);
+    write_bytes(&message, offered->hash, PAGE_HASH_SIZE);
+    write_fixed(&message, offered->page.size, 4);
+    write_fixed(&message, chunk, 2);
+    write_bytes(&message, offered->page.data + chunk * PAGE_CHUNK,
+                chunk_size(offered->page.size, chunk));
+    serve_note_read(node, offered->peer, message.size);
+    return node_send(node, offered->peer, MESSAGE_PAGE, bytes, message.size);
+}
+
+enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct reader message,
+                                 int *ret_error)
+{
+    uint64_t request = read_fixed(&message, 8);
+    size_t first = (size_t)read_fixed(&message, 2);
+    uint64_t wanted = read_fixed(&message, 8);
+    struct offered_page *offered;
+    struct query query;
+
+    if (message.failed ||
+        !query_read(message.data + message.offset, message.size - message.offset, &query))
+        return GOSSIP_DATAGRAM_MALFORMED;
+    if (!serve_may_answer(node) || !serve_may_read(node, peer))
+        return GOSSIP_DATAGRAM_LIMITED;
+    if (node->pages == NULL)
+        node->pages = calloc(OFFERED_MAX, sizeof(*node->pages));
+    if (node->pages == NULL) {
+        *ret_error = GOSSIP_ERR_NOMEM;
+        return GOSSIP_DATAGRAM_NO_ROOM;
+    }
+    offered = place_for(node, peer);
+    if (offered->page.size == 0 || offered->peer != peer || offered->request != request) {
+        free(offered->page.data);
+        *offered = (struct offered_page){.peer = peer, .request = request};
+        *ret_error = write_page(node, &query, offered);
+    }
+    offered->used_ms = node->now_ms;
+    for (size_t i = 0;
+         i < WINDOW_MAX && first + i < chunks_of(offered->page.size) && *ret_error >= 0; i++) {
+        if ((wanted >> i & 1) != 0)
+            *ret_error = send_chunk(node, offered, first + i);
+    }
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}

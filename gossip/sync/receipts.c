@@ -1,0 +1,162 @@
+#include "gossip/sync/receipts.h"
+
+#include <assert.h>
+
+#include "gossip/members/absence.h"
+#include "gossip/members/cuts.h"
+#include "gossip/members/holdings.h"
+#include "gossip/state/outbox.h"
+#include "gossip/sync/audit.h"
+
+enum {
+    AUTHORS_MAX = 24, /* Their entries fit a datagram. */
+    FIRST_PAUSE_MS = 4,
+    /* A peer that sends digests but has left so many requests unanswered does not know them. */
+    UNANSWERED_MAX = 12,
+};
+
+void receipts_want(struct gossip_node *node)
+{
+    struct receipts *receipts = &node->receipts;
+
+    receipts->are_wanted = true;
+    if (receipts->due_ms == 0 || receipts->due_ms > node->now_ms + FIRST_PAUSE_MS)
+        receipts->due_ms = node->now_ms + 1;
+    receipts->pause_ms = FIRST_PAUSE_MS;
+}
+
+/* Asks about the next authors of which the peer has not confirmed all. */
+static int ask(struct gossip_node *node, uint32_t number)
+{
+    struct holdings *holdings = &node->peers.items[number]->holdings;
+    uint8_t bytes[AUTHORS_MAX * GOSSIP_ID_SIZE];
+    struct writer ids = {bytes, sizeof(bytes), 0, false};
+
+    for (; holdings->place < node->authors.count && ids.size < ids.capacity; holdings->place++) {
+        const struct author *author = node->authors.items[node->authors.by_id[holdings->place]];
+
+        if (gossip_vclock_get(&holdings->clock, author->stored.number) < author_have(author))
+            write_bytes(&ids, author->stored.id, GOSSIP_ID_SIZE);
+    }
+    if (holdings->place >= node->authors.count)
+        holdings->place = 0;
+    holdings->unanswered++;
+    holdings->asked_ms = node->now_ms;
+    return node_send(node, number, MESSAGE_RECEIPT_ASK, bytes, ids.size);
+}
+
+static bool is_in_doubt(const struct gossip_node *node, const struct holdings *holdings)
+{
+    if (!holdings->has_receipt)
+        return !holdings->seems_old;
+    return !gossip_vclock_covers(&holdings->clock, &node->have);
+}
+
+int receipts_review(struct gossip_node *node, uint32_t number, bool is_old)
+{
+    struct peer *peer = node->peers.items[number];
+    struct holdings *holdings = &peer->holdings;
+    uint64_t passed_ms =
+        node->now_ms - (holdings->asked_ms == 0 ? node->start_ms : holdings->asked_ms);
+    bool is_long_ago = passed_ms >= absence_hour_ms(node) / 12; /* Five minutes by default. */
+    bool is_due;
+
+    holdings->seems_old = holdings->seems_old || is_old || holdings->unanswered >= UNANSWERED_MAX;
+    if (peer->state != GOSSIP_PEER_ALIVE ||
+        (holdings->asked_ms != 0 && passed_ms < node->period_ms))
+        return GOSSIP_OK;
+    if (audit_is_needed(node))
+        is_due = is_long_ago || is_in_doubt(node, holdings) ||
+                 (holdings->has_receipt && holdings->cuts != cuts_sum(node));
+    else if (node->receipts.are_wanted)
+        is_due = (is_long_ago && !holdings->has_receipt) || is_in_doubt(node, holdings);
+    else
+        is_due = is_long_ago && !peer->in_step && node->authors.count > AUTHORS_MAX &&
+                 is_in_doubt(node, holdings);
+    return is_due ? ask(node, number) : audit_review(node, number);
+}
+
+static unsigned own_flags(const struct gossip_node *node)
+{
+    if (!node_keeps_events(node))
+        return RECEIPT_TAKES_FLOORS;
+    return RECEIPT_KEEPS_EVENTS | (node->floor.table == NULL ? 0 : RECEIPT_TAKES_FLOORS) |
+           (node->keys == NULL ? 0 : RECEIPT_SHOWS_VALUES);
+}
+
+enum gossip_verdict receipts_answer(struct gossip_node *node, uint32_t peer, struct reader message,
+                                    int *ret_error)
+{
+    uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
+    struct writer receipt = {bytes, sizeof(bytes), GOSSIP_NONCE_SIZE, false};
+
+    if (message.size % GOSSIP_ID_SIZE != 0 || message.size > AUTHORS_MAX * GOSSIP_ID_SIZE)
+        return GOSSIP_DATAGRAM_MALFORMED;
+    random_bytes(&node->random, bytes, GOSSIP_NONCE_SIZE);
+    write_varint(&receipt, own_flags(node));
+    write_varint(&receipt, node->floor.marks.taken + node->floor.marks.found);
+    write_fixed(&receipt, cuts_sum(node), 8);
+    while (message.offset < message.size) {
+        uint32_t number = authors_find(&node->authors, read_bytes(&message, GOSSIP_ID_SIZE));
+        uint8_t entry[DIGEST_ENTRY_MAX];
+
+        if (number != NO_AUTHOR && digest_shows(node->authors.items[number]))
+            write_bytes(
+                &receipt, entry,
+                digest_entry_write(node->crypto, bytes, node->authors.items[number], entry));
+    }
+    assert(!receipt.failed);
+    *ret_error = node_send(node, peer, MESSAGE_RECEIPT, bytes, receipt.size);
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+enum gossip_verdict receipts_receive(struct gossip_node *node, uint32_t number,
+                                     struct reader message, int *ret_error)
+{
+    struct peer *peer = node->peers.items[number];
+    struct holdings *holdings = &peer->holdings;
+    const uint8_t *nonce = read_bytes(&message, GOSSIP_NONCE_SIZE);
+    uint64_t flags = read_varint(&message);
+    uint64_t revision = read_varint(&message);
+    uint64_t cuts = read_fixed(&message, 8);
+    struct digest_entry entry = {0};
+
+    if (holdings->unanswered == 0 && !message.failed)
+        return GOSSIP_DATAGRAM_UNASKED;
+    while (*ret_error >= 0 && !message.failed && digest_entry_read(&message, entry.id, &entry))
+        *ret_error = holdings_note(node, peer, nonce, &entry);
+    if (message.failed)
+        return GOSSIP_DATAGRAM_MALFORMED;
+    holdings->is_known = holdings->has_receipt = true;
+    holdings->flags = (unsigned)flags;
+    holdings->revision = revision;
+    holdings->cuts = cuts;
+    holdings->unanswered--;
+    if (*ret_error >= 0)
+        *ret_error = holdings->place != 0 ? ask(node, number) : audit_review(node, number);
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+int receipts_time(struct gossip_node *node)
+{
+    struct receipts *receipts = &node->receipts;
+    int error = GOSSIP_OK;
+
+    if (receipts_deadline(node) > node->now_ms)
+        return GOSSIP_OK;
+    for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        if (peer->state == GOSSIP_PEER_ALIVE && is_in_doubt(node, &peer->holdings))
+            error = ask(node, i);
+    }
+    receipts->due_ms =
+        receipts->pause_ms > 4 * (uint64_t)node->period_ms ? 0 : node->now_ms + receipts->pause_ms;
+    receipts->pause_ms *= 2;
+    return error;
+}
+
+uint64_t receipts_deadline(const struct gossip_node *node)
+{
+    return node->receipts.due_ms == 0 ? UINT64_MAX : node->receipts.due_ms;
+}

@@ -1,0 +1,76 @@
+/*
+ * The events that are kept below the floor, as excerpts in the store's table: the values as of the
+ * floor, and the copies that were written after forks, so that nobody writes them once more.
+ *
+ * Up to 64 events share the links to one seal. These are stored once, with a count of their users.
+ *
+ * Errors: DAMAGED, IO, NOMEM.
+ */
+#ifndef GOSSIP_KEPT_H
+#define GOSSIP_KEPT_H
+
+#include "gossip/format/page.h"
+#include "gossip/state/state.h"
+#include "gossip/values/blobs.h"
+
+/* One of the two sides of a table. */
+struct kept {
+    struct gossip_table *table;
+    uint32_t side;
+};
+
+/* The side that is in use, and the other one. */
+struct kept kept_of(const struct gossip_node *node);
+struct kept kept_spare(const struct gossip_node *node);
+
+/* A kept event that was read. All zero: before the first. */
+struct kept_event {
+    struct place place;
+    struct excerpt excerpt;
+    struct writer bytes;
+    struct writer links;
+};
+
+void kept_event_clear(struct kept_event *event);
+
+/* Moves place to the next one that is kept. Returns 1, or 0 at the end. */
+int kept_next_place(struct kept kept, struct place *place);
+
+/* Whether an event is kept at this place: 1 or 0. */
+int kept_has(struct kept kept, const struct place *place);
+
+/* Reads the event at event->place, without its links. Returns 1, or 0 if there is none. */
+int kept_get(struct kept kept, struct kept_event *event);
+
+/* Reads the next event of key, without its links; of any key if that is NULL. Returns 1, or 0 at
+ * the end. */
+int kept_next(struct kept kept, const char *key, struct kept_event *event);
+
+/* Reads the links of an event that was read. */
+int kept_get_links(struct kept kept, struct kept_event *event);
+
+struct shared_links;
+
+/* Changes of one side, to be saved together. Set kept, and leave the rest zero. */
+struct kept_changes {
+    struct kept kept;
+    struct table_changes table;
+    int64_t growth; /* Of the number of events. */
+    struct shared_links *links;
+    size_t link_count;
+    size_t link_capacity;
+};
+
+/* Add an event that is not kept yet, with its links; or remove one that was read. Each place
+ * changes at most once. */
+int kept_add(struct kept_changes *changes, const struct place *place,
+             const struct excerpt *excerpt);
+int kept_remove(struct kept_changes *changes, const struct kept_event *event);
+
+/* Completes changes->table. */
+int kept_finish(struct kept_changes *changes);
+
+/* Empties changes for the next ones of the same side. */
+void kept_changes_clear(struct kept_changes *changes);
+
+#endif
