@@ -31,6 +31,7 @@ static const struct {
     [INVARIANT_BOUNDS] = {"I8", "bounds"},
     [INVARIANT_ORDER] = {"I9", "order"},
     [INVARIANT_VALUES] = {"I10", "values"},
+    [INVARIANT_RETENTION] = {"I11", "retention"},
 };
 
 const char *invariant_name(enum invariant invariant)
@@ -90,6 +91,9 @@ void checker_destroy(struct checker *checker)
         counts_clear(&node->cuts_durable);
         counts_clear(&node->cuts_before);
         counts_clear(&node->shown);
+        counts_clear(&node->floors);
+        counts_clear(&node->floors_tried);
+        event_set_clear(&node->lost);
     }
     history_clear(&checker->history);
     free(checker->evictions);
@@ -402,14 +406,11 @@ void checker_learn_author(struct checker *checker, unsigned number,
 
 /* ---- Deliveries. ---- */
 
-void checker_deliver(struct checker *checker, struct node_record *node, uint32_t event)
+void checker_hold(struct checker *checker, struct node_record *node, uint32_t event)
 {
     const struct history_event *delivered = &checker->history.events[event];
     struct held_chain *chain;
 
-    node->deliveries = room_for(node->deliveries, &node->delivery_capacity,
-                                node->delivery_count + 1, sizeof(*node->deliveries));
-    node->deliveries[node->delivery_count++] = event;
     event_set_add(&node->delivered, event);
     node->chains = room_for(node->chains, &node->chain_capacity, (size_t)delivered->author + 1,
                             sizeof(*node->chains));
@@ -417,7 +418,18 @@ void checker_deliver(struct checker *checker, struct node_record *node, uint32_t
     chain->events =
         room_for(chain->events, &chain->capacity, (size_t)delivered->seq, sizeof(*chain->events));
     chain->events[delivered->seq - 1] = event;
-    counts_set(&node->have, delivered->author, delivered->seq);
+}
+
+void checker_deliver(struct checker *checker, struct node_record *node, uint32_t event)
+{
+    node->deliveries = room_for(node->deliveries, &node->delivery_capacity,
+                                node->delivery_count + 1, sizeof(*node->deliveries));
+    node->deliveries[node->delivery_count++] = event;
+    if (event == HISTORY_NONE)
+        return;
+    checker_hold(checker, node, event);
+    counts_set(&node->have, checker->history.events[event].author,
+               checker->history.events[event].seq);
     checker->stats.deliveries++;
 }
 
@@ -429,8 +441,11 @@ void checker_forget_deliveries(struct checker *checker, unsigned number, size_t 
 
     while (node->delivery_count > count) {
         uint32_t event = node->deliveries[--node->delivery_count];
-        const struct history_event *forgotten = &checker->history.events[event];
+        const struct history_event *forgotten;
 
+        if (event == HISTORY_NONE)
+            continue;
+        forgotten = &checker->history.events[event];
         event_set_remove(&node->delivered, event);
         counts_set(&node->have, forgotten->author, forgotten->seq - 1);
         /* The clone goes on with this event, and the original without it. That is as if the
@@ -595,6 +610,9 @@ static void save_clock(struct checker *checker, unsigned number,
     char dot[DOT_TEXT];
 
     checker->stats.checks++;
+    if (record->floor != counts_get(&node->floors, author))
+        checker_report(checker, INVARIANT_RETENTION, "n%u moves its floor in an ordinary save",
+                       number + 1);
     if (author != HISTORY_NONE && record->have != have)
         checker_report(checker, INVARIANT_DURABLE,
                        "n%u saves the clock entry %s, and with this save it holds that author's "
@@ -736,6 +754,8 @@ void checker_saved(struct checker *checker, unsigned number, const struct gossip
     if (checker->violation.invariant != INVARIANT_NONE)
         return;
     if (result == GOSSIP_OK) {
+        for (size_t i = 0; i < count; i++)
+            checker_learn_member(checker, number, &records[i], true);
         node->known_count = node->delivery_count;
         if (!is_durable)
             return;
@@ -776,7 +796,7 @@ void checker_put_away(struct checker *checker, unsigned number)
         for (unsigned j = 0; j < checker->node_max; j++)
             is_held = is_held || (!checker->nodes[j].is_away &&
                                   counts_get(&checker->nodes[j].have, i) == author->count);
-        author->is_lossy = author->is_lossy || !is_held;
+        author->is_lossy = author->is_lossy || !is_held || author->node == number;
     }
 }
 

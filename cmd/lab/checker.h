@@ -11,6 +11,7 @@
 #define GOSSIP_LAB_CHECKER_H
 
 #include "cmd/lab/history.h"
+#include "gossip/retention.h"
 #include "gossip/values.h"
 #include "gossip/base/splitmix.h"
 
@@ -29,6 +30,8 @@ enum invariant {
     INVARIANT_ORDER,     /* I9 What nodes accept does not depend on the order of arrival. */
     INVARIANT_VALUES, /* I10 Nodes show the puts that nothing replaces, and a put replaces what its
                          writer was shown. */
+    INVARIANT_RETENTION, /* I11 A node prunes only what may go, and knows who has what and who has
+                            left. */
     INVARIANTS,
 };
 
@@ -46,6 +49,18 @@ struct violation {
     uint64_t time_ms;
     char witness[WITNESS_MAX]; /* Lines for a person: what, where, and what was seen. */
 };
+
+/* The limits of pruning that the checker lets pass: docs/testing.md. */
+enum checker_excuse {
+    EXCUSE_CUT_VALUE, /* A value is missing. An event had replaced it, was pruned, and is contested.
+                       */
+    EXCUSE_FORKED_VALUE, /* A value is missing that follows a pruned fork of its author. */
+    EXCUSE_WITHHELD,     /* A value is missing that the rogue has left out of a floor. */
+    EXCUSE_NO_COPY,      /* An event that follows a pruned fork is not written again. */
+    EXCUSES,
+};
+
+const char *checker_excuse_name(enum checker_excuse excuse);
 
 struct checker_stats {
     uint64_t checks; /* Comparisons that could have failed. */
@@ -81,9 +96,17 @@ struct checker_stats {
     uint64_t keys_lost; /* Copies without the key of their original, which had too many siblings. */
     uint64_t keys_read;
     uint64_t conflicts_read;
-    uint64_t refused_early;    /* Publications that ended with NOT_FOUND, */
-    uint64_t refused_stale;    /* STALE, */
-    uint64_t refused_indexing; /* and INDEXING. */
+    uint64_t refused_early;      /* Publications that ended with NOT_FOUND, */
+    uint64_t refused_stale;      /* STALE, */
+    uint64_t refused_indexing;   /* and INDEXING. */
+    uint64_t pruned;             /* Events, at all nodes. */
+    uint64_t pruned_past_absent; /* Of those, how many an absent member lacked. */
+    uint64_t floors_taken;
+    uint64_t floors_unknown;  /* Commits of unknown outcome, */
+    uint64_t floors_returned; /* and those that had raised a floor. */
+    uint64_t values_found;    /* Below floors, by comparing with peers. */
+    uint64_t left;            /* Events that say so. */
+    uint64_t excuses[EXCUSES];
 };
 
 struct checker;
@@ -166,6 +189,25 @@ void checker_set_requests(struct checker *checker, const struct checker_request 
 /* A save has returned result. is_durable: all of it would survive a crash now. */
 void checker_saved(struct checker *checker, unsigned node, const struct gossip_record *records,
                    size_t count, int result, bool is_durable);
+
+/* The same for a commit of the table. */
+void checker_committed(struct checker *checker, unsigned node, const struct gossip_commit *commit,
+                       int result, bool is_durable);
+
+/* Call this before gossip_prune(), and with NULL after it. */
+void checker_set_retention(struct checker *checker, const struct gossip_retention *retention);
+
+/* Sets gossip_options.absent_ms of all nodes. */
+void checker_set_absence(struct checker *checker, uint64_t absent_ms);
+
+/* Call this before each run: for how long all processes of node have run, by its own clock. */
+void checker_set_running(struct checker *checker, unsigned node, uint64_t running_ms);
+
+/* The rogue has left the value with this dot out of a floor. */
+void checker_withheld(struct checker *checker, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq);
+
+/* Checks who has left and who has the newest events, as the node shows it. */
+void checker_ask_members(struct checker *checker, unsigned node, struct gossip *gossip);
 
 /* A node sends a datagram. to is the node at that address, or UINT_MAX. */
 void checker_sent(struct checker *checker, unsigned from, unsigned to,

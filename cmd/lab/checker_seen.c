@@ -62,7 +62,8 @@ static bool holds_entry(const struct history *history, const struct node_record 
 
     if (checker_is_cut(node, author, entry->seq))
         return checker_have(node, author) + 1 == counts_get(&node->cuts, author);
-    return event != HISTORY_NONE && token_entry_fits(entry, history->events[event].hash);
+    return event != HISTORY_NONE && (checker_is_below(node, &history->events[event]) ||
+                                     token_entry_fits(entry, history->events[event].hash));
 }
 
 static bool holds_token(struct checker *checker, unsigned number, enum token_kind kind,
@@ -132,6 +133,7 @@ static struct past past_of(const struct history *history, const struct node_reco
 static void narrow_past(struct checker *checker, unsigned number, uint32_t written,
                         const struct past *cursor, const struct past *context)
 {
+    const struct node_record *node = &checker->nodes[number];
     struct history *history = &checker->history;
     struct history_event *event = &history->events[written];
     struct past past = {0};
@@ -143,6 +145,12 @@ static void narrow_past(struct checker *checker, unsigned number, uint32_t writt
     counts_merge(&past.most, &past.least);
     counts_merge(&past.most, &cursor->most);
     counts_merge(&past.most, &context->most);
+    /* The event at the floor stands for the pruned ones before it. */
+    for (uint32_t i = 0; i < history->author_count; i++) {
+        if (counts_get(&cursor->most, i) > 0 || counts_get(&context->most, i) > 0)
+            add_with_past(history, checker_held_event(node, i, counts_get(&node->floors, i)),
+                          &past.most);
+    }
     for (uint32_t i = 0; i < history->author_count; i++)
         counts_set(&past.least, i, uncontested(history, i, counts_get(&past.least, i)));
 
@@ -188,7 +196,8 @@ static void check_replaced(struct checker *checker, unsigned number,
                     other);
         } else if (replaces &&
                    (!counts_include(&known->most, other) ||
-                    (shown != NULL && !has_new_cut && checker_is_sibling(&writes, i)))) {
+                    (shown != NULL && !has_new_cut && checker_is_sibling(&writes, i))) &&
+                   !checker_may_forget(checker, number, &writes, i)) {
             checker_report_pair(
                 checker, number,
                 "writes an event that replaces the second, which its writer had not seen", event,
@@ -273,8 +282,9 @@ static size_t count_writes(const struct checker *checker, unsigned number, const
     const struct node_record *node = &checker->nodes[number];
     size_t count = 0;
 
-    for (size_t i = 0; i < node->delivery_count; i++)
-        count += history_has_key(&checker->history.events[node->deliveries[i]], key);
+    for (size_t i = 0; i < checker->history.event_count; i++)
+        count += event_set_has(&node->delivered, (uint32_t)i) &&
+                 history_has_key(&checker->history.events[i], key);
     return count;
 }
 
@@ -342,9 +352,12 @@ void checker_read_cursor(struct checker *checker, unsigned number, const char *c
                            "the cursor of n%u names an event that it lacks", number + 1);
     }
     for (size_t i = 0; i < node->delivery_count; i++) {
-        const struct history_event *event = &history->events[node->deliveries[i]];
+        const struct history_event *event;
         bool is_shown = i < node->next_pop;
 
+        if (node->deliveries[i] == HISTORY_NONE)
+            continue;
+        event = &history->events[node->deliveries[i]];
         if (event->kind == GOSSIP_EVENT_APPLICATION &&
             counts_include(&covered, event) != is_shown &&
             !checker_is_cut(node, event->author, event->seq))

@@ -17,6 +17,7 @@ struct walk {
     struct counts have;
     struct counts rows; /* The clock in the rows of the authors, */
     struct counts cuts; /* and the cuts there. */
+    struct counts floors;
     uint64_t boot;
     bool has_yielded;
     uint64_t hlc;
@@ -27,6 +28,7 @@ static int walk_record(void *context, const struct gossip_record *record)
     struct walk *walk = context;
     struct node_record *node = &walk->checker->nodes[walk->number];
 
+    checker_learn_member(walk->checker, walk->number, record, false);
     if (record->kind == GOSSIP_RECORD_META && record->as.meta.bytes == NULL) {
         if (strcmp(record->as.meta.name, "boot") == 0)
             walk->boot = record->as.meta.number;
@@ -48,6 +50,7 @@ static int walk_record(void *context, const struct gossip_record *record)
         if (author != HISTORY_NONE) {
             counts_set(&walk->rows, author, record->as.author.have);
             counts_set(&walk->cuts, author, record->as.author.cut);
+            counts_set(&walk->floors, author, record->as.author.floor);
         }
     }
     return walk->checker->violation.invariant != INVARIANT_NONE;
@@ -60,7 +63,20 @@ static void note_first_delivery(const struct walk *walk, uint64_t delivery)
     struct node_record *node = &walk->checker->nodes[walk->number];
 
     if (walk->count == 0)
-        node->delivered_before = delivery == 1 ? 0 : walk->checker->delivered_before;
+        node->delivered_before =
+            delivery <= walk->checker->delivered_before ? 0 : walk->checker->delivered_before;
+}
+
+/* Passes the deliveries up to this number that are below the floor. */
+static void pass_pruned(struct walk *walk, uint64_t delivery)
+{
+    struct node_record *node = &walk->checker->nodes[walk->number];
+
+    while (walk->is_anew && node->had_floor &&
+           node->delivered_before + node->delivery_count < delivery)
+        checker_deliver(walk->checker, node, HISTORY_NONE);
+    while (walk->count < node->delivery_count && node->deliveries[walk->count] == HISTORY_NONE)
+        walk->count++;
 }
 
 /* Takes a delivery of such a store into the record. It must be an event that somebody wrote, right
@@ -100,7 +116,10 @@ static int walk_event(void *context, const struct gossip_record *record)
     char text[HISTORY_TEXT_MAX];
 
     checker->stats.checks++;
+    if (event->seq <= counts_get(&walk->floors, author))
+        return 0; /* It waits to be swept. */
     note_first_delivery(walk, event->delivery);
+    pass_pruned(walk, event->delivery - 1);
     if (walk->is_anew)
         return take_rebuilt(walk, author, event);
     if (walk->count == node->delivery_count || author == HISTORY_NONE) {
@@ -133,11 +152,20 @@ static int walk_store(struct walk *walk, struct gossip_store *store)
 {
     struct checker *checker = walk->checker;
     int error = store->ops->load(store, walk_record, walk);
+    struct floor_marks marks = {0};
 
+    if (error >= 0 && checker->violation.invariant == INVARIANT_NONE)
+        error = checker_load_floors(checker, walk->number, &walk->floors, walk->is_anew);
+    if (error >= 0 && walk->is_anew && checker->nodes[walk->number].had_floor)
+        error = checker_read_marks(checker->nodes[walk->number].table, &marks);
+    counts_copy(&walk->have, &walk->floors);
     if (error >= 0 && checker->violation.invariant == INVARIANT_NONE)
         error = store->ops->follow(store, 0, walk_event, walk);
     if (error < 0)
         return error;
+    if (marks.last_gone > 0)
+        note_first_delivery(walk, marks.last_gone);
+    pass_pruned(walk, marks.last_gone);
     if (checker->violation.invariant == INVARIANT_NONE && !counts_equal(&walk->have, &walk->rows)) {
         char have[HISTORY_TEXT_MAX];
         char rows[HISTORY_TEXT_MAX];
@@ -157,6 +185,7 @@ static void walk_clear(struct walk *walk)
     counts_clear(&walk->have);
     counts_clear(&walk->rows);
     counts_clear(&walk->cuts);
+    counts_clear(&walk->floors);
 }
 
 /* The store must hold all that was saved, and nothing else. */
@@ -231,15 +260,23 @@ int checker_started(struct checker *checker, unsigned number, struct gossip_stor
     struct node_record *node = &checker->nodes[number];
     /* A disk that was set back twice can hold events that the node had replaced by others in
      * between. */
-    bool is_anew = disk == CHECKER_REBUILT || (disk != CHECKER_AS_IT_WAS && node->was_set_back);
+    bool is_anew = disk == CHECKER_REBUILT ||
+                   (disk != CHECKER_AS_IT_WAS && (node->was_set_back || node->had_floor));
     struct walk walk = {.checker = checker, .number = number, .is_anew = is_anew};
     int error;
 
     node->number_count = 0; /* The store tells these again. */
     node->has_epoch = false;
     node->own = HISTORY_NONE;
-    if (is_anew)
+    node->table = gossip_store_table(store);
+    if (disk != CHECKER_AS_IT_WAS)
+        checker_forget_members(checker, number);
+    if (is_anew) {
         checker_forget_deliveries(checker, number, 0, true);
+        event_set_clear(&node->delivered);
+        counts_clear(&node->have);
+        counts_clear(&node->floors);
+    }
     error = walk_store(&walk, store);
     if (error < 0 || checker->violation.invariant != INVARIANT_NONE) {
         walk_clear(&walk);
@@ -300,9 +337,11 @@ void checker_cloned(struct checker *checker, unsigned number, unsigned other)
     /* The clone has these events and can show them, and the original's disk can still lose them. */
     for (size_t i = original->durable_count; i < original->delivery_count; i++)
         event_set_add(&original->copied, original->deliveries[i]);
-    for (size_t i = 0; i < original->delivery_count; i++)
+    /* With a floor, the record follows the clone's store at its start. */
+    node->had_floor = original->had_floor;
+    for (size_t i = 0; i < original->delivery_count && !node->had_floor; i++)
         checker_deliver(checker, node, original->deliveries[i]);
-    checker->stats.deliveries -= original->delivery_count;
+    checker->stats.deliveries -= node->delivery_count;
     node->known_count = original->known_count;
     node->was_set_back = original->was_set_back;
     node->delivered_before = original->delivered_before;

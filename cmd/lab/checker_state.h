@@ -1,7 +1,8 @@
 /*
  * The state of a checker, for the files that implement it: checker.c (saves), checker_written.c
  * (who may write what), checker_seen.c (what a writer had seen), checker_values.c (values),
- * checker_start.c (what a start finds), shown.c (what programs see) and overheard.c (datagrams).
+ * checker_floors.c (what is pruned), checker_members.c (who has what), checker_start.c (what a
+ * start finds), shown.c (what programs see) and overheard.c (datagrams).
  */
 #ifndef GOSSIP_LAB_CHECKER_STATE_H
 #define GOSSIP_LAB_CHECKER_STATE_H
@@ -11,6 +12,7 @@
 #include "gossip/state/digest.h"
 #include "gossip/format/eviction.h"
 #include "gossip/format/token.h"
+#include "gossip/state/floor.h"
 
 enum { DOT_TEXT = 64 };
 
@@ -26,7 +28,7 @@ struct node_record {
     uint32_t *numbers; /* The history's author for each of the node's author numbers. */
     size_t number_count;
     size_t number_capacity;
-    uint32_t *deliveries; /* Events in the order of delivery. */
+    uint32_t *deliveries; /* Events in the order of delivery. HISTORY_NONE: below the floor. */
     size_t delivery_count;
     uint64_t delivered_before; /* The first of them has the number after this. */
     size_t delivery_capacity;
@@ -85,6 +87,14 @@ struct node_record {
     bool is_unknown; /* A save has failed, and its outcome is unknown. This process must show
                         nothing any more. */
     size_t relations_asked;
+    struct counts floors;
+    struct counts floors_tried; /* With its last commit, whose outcome may be unknown. */
+    bool had_floor;             /* At any time. */
+    struct gossip_table *table; /* Of its store, while it is up. */
+    struct event_set lost;      /* What it held whenever it was set back or took a floor, */
+    uint64_t set_back_ms;       /* and when that last happened. */
+    uint64_t running_ms;
+    bool is_liar;
 };
 
 struct pair {
@@ -94,6 +104,9 @@ struct pair {
     uint64_t boot_id; /* Of the last box, as the next two. */
     uint64_t counter;
     uint8_t nonce[GOSSIP_BOX_NONCE_SIZE];
+    bool is_member;      /* The first node has saved the certificate of the second. */
+    uint64_t heard_ms;   /* When it last answered the second. */
+    uint64_t present_ms; /* Before this running time of the first, the second is not absent. */
 };
 
 struct checker {
@@ -111,6 +124,8 @@ struct checker {
     bool has_liar; /* There is a rogue. It may show a hash of an event that nobody wrote. */
     const struct checker_request *requests; /* Of the save that is being checked. */
     size_t request_count;
+    const struct gossip_retention *retention; /* NULL: no node is pruning. */
+    uint64_t absent_ms;
     struct violation violation;
     struct checker_stats stats;
     struct wire_arena arena;
@@ -198,5 +213,57 @@ bool checker_is_sibling(const struct event_list *writes, size_t place);
 /* Reports a violation of I10 that two events show. */
 void checker_report_pair(struct checker *checker, unsigned number, const char *what,
                          const struct history_event *first, const struct history_event *second);
+
+/* The first place from this one on in the deliveries whose event programs get. */
+size_t checker_next_shown(const struct checker *checker, const struct node_record *node,
+                          size_t place);
+
+/* Puts an event into the node's chain of its author. */
+void checker_hold(struct checker *checker, struct node_record *node, uint32_t event);
+
+/* Whether the dot of event is below the floor of node. */
+bool checker_is_below(const struct node_record *node, const struct history_event *event);
+
+/* Notes that last and the events before it in its chain are below the floor. */
+void checker_raise_floor(struct checker *checker, unsigned number, uint32_t last);
+
+/* Compares the stored floors with the record. With is_anew, or after a commit of unknown outcome,
+ * the record follows them. Returns the store's error. */
+int checker_load_floors(struct checker *checker, unsigned number, const struct counts *stored,
+                        bool is_anew);
+
+/* Reads passed, last_gone and side. Returns the store's error. */
+int checker_read_marks(struct gossip_table *table, struct floor_marks *ret_marks);
+
+/* Why node may lack a value; EXCUSES: it may not. */
+enum checker_excuse checker_may_lack(const struct checker *checker, unsigned number,
+                                     const struct history_event *value);
+
+/* Whether the store of node has a value below its floor: 1, 0 or an error. */
+int checker_is_kept(const struct checker *checker, unsigned number,
+                    const struct history_event *value);
+
+/* Whether node may have forgotten the write at place, so that its events cannot spare it. */
+bool checker_may_forget(const struct checker *checker, unsigned number,
+                        const struct event_list *writes, size_t place);
+
+/* Whether author has forked, and some node has pruned the first event of a branch. */
+bool checker_is_fork_buried(const struct checker *checker, uint32_t author);
+
+/* Notes a record if it is a member's certificate. is_saved is as in checker_learn_author(). */
+void checker_learn_member(struct checker *checker, unsigned number,
+                          const struct gossip_record *record, bool is_saved);
+
+/* The store of node was set back, and with it what it knows of members. */
+void checker_forget_members(struct checker *checker, unsigned number);
+
+/* node is about to lose events that it may have confirmed. */
+void checker_note_losses(const struct checker *checker, struct node_record *node);
+
+/* node answers member, so it has just heard it. */
+void checker_note_heard(struct checker *checker, unsigned number, unsigned member);
+
+/* Checks that the members of node let it prune an event. */
+void checker_check_holders(struct checker *checker, unsigned number, uint32_t event);
 
 #endif

@@ -32,10 +32,11 @@ struct event_list checker_writes_of(const struct checker *checker, unsigned numb
     const struct node_record *node = &checker->nodes[number];
     struct event_list writes = {0};
 
-    for (size_t i = 0; i < node->delivery_count; i++) {
-        const struct history_event *event = &checker->history.events[node->deliveries[i]];
+    for (uint32_t i = 0; i < checker->history.event_count; i++) {
+        const struct history_event *event = &checker->history.events[i];
 
-        if (history_has_key(event, key) && !checker_is_cut(node, event->author, event->seq))
+        if (event_set_has(&node->delivered, i) && history_has_key(event, key) &&
+            !checker_is_cut(node, event->author, event->seq))
             list_add(&writes, event);
     }
     return writes;
@@ -49,6 +50,16 @@ bool checker_is_sibling(const struct event_list *writes, size_t place)
             return false;
     }
     return true;
+}
+
+bool checker_may_forget(const struct checker *checker, unsigned number,
+                        const struct event_list *writes, size_t place)
+{
+    const struct history_event *event = writes->events[place];
+
+    return checker_is_below(&checker->nodes[number], event) &&
+           (event->payload == NULL || !checker_is_sibling(writes, place) ||
+            checker_may_lack(checker, number, event) != EXCUSES);
 }
 
 /* ---- Reads. ---- */
@@ -126,6 +137,32 @@ static bool is_value_of(const struct node_record *node, const struct gossip_valu
            history_has_payload(event, value->data, value->data_size);
 }
 
+/* Removes the deletes below the floor, and the values that node may lack and does lack. Returns the
+ * store's error. */
+static int remove_pruned(struct checker *checker, unsigned number, struct event_list *siblings)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < siblings->count; i++) {
+        const struct history_event *event = siblings->events[i];
+        enum checker_excuse excuse;
+        int stays;
+
+        if (event->payload == NULL && checker_is_below(&checker->nodes[number], event))
+            continue;
+        excuse = checker_may_lack(checker, number, event);
+        stays = excuse == EXCUSES ? 1 : checker_is_kept(checker, number, event);
+        if (stays < 0)
+            return stays;
+        if (stays)
+            siblings->events[count++] = event;
+        else
+            checker->stats.excuses[excuse]++;
+    }
+    siblings->count = count;
+    return GOSSIP_OK;
+}
+
 /* Checks that values goes on with the siblings of key. Returns the node's error, if any. */
 static int read_key(struct checker *checker, unsigned number, const struct gossip_query *query,
                     const char *key, struct gossip_values *values)
@@ -133,7 +170,7 @@ static int read_key(struct checker *checker, unsigned number, const struct gossi
     struct event_list siblings = siblings_of(checker, number, key);
     size_t puts = 0;
     size_t shown = 0;
-    int found = 0;
+    int found = remove_pruned(checker, number, &siblings);
 
     for (size_t i = 0; i < siblings.count; i++)
         puts += siblings.events[i]->payload != NULL;
@@ -262,7 +299,7 @@ static void check_replaced(struct checker *checker, unsigned number,
             continue;
         }
         /* When the field beside is full, only the siblings must be in it. */
-        if (replacing == 0 &&
+        if (replacing == 0 && !checker_may_forget(checker, number, &writes, i) &&
             (copy->beside_count < GOSSIP_BESIDE_MAX || checker_is_sibling(&writes, i)) &&
             !replace_an_issue(&checker->history, issues, other))
             checker_report_pair(

@@ -164,6 +164,7 @@ uint32_t checker_create_event(struct checker *checker, unsigned number, uint32_t
     checker->stats.events++;
     checker->stats.forks += history->events[event].other != HISTORY_NONE ||
                             history_find(history, author, record->seq) != event;
+    checker->stats.left += history->events[event].kind == GOSSIP_EVENT_LEAVE;
     checker->stats.reissued += history->events[event].supersedes != NULL;
     if (before != HISTORY_NONE && history->events[before].hlc >= history->events[event].hlc)
         checker_report(checker, INVARIANT_MONOTONIC,
@@ -193,6 +194,7 @@ void checker_add_liar(struct checker *checker, unsigned node,
 {
     checker_add_node(checker, node, identity);
     checker->has_liar = true;
+    checker->nodes[node].is_liar = true;
 }
 
 uint32_t checker_opened(struct checker *checker, unsigned node, const uint8_t id[GOSSIP_ID_SIZE],

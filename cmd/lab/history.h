@@ -101,6 +101,8 @@ struct history_event {
     size_t mention_count;
     bool owns_mentions; /* Else they are those of the event before it. */
     bool is_shown;      /* Somebody outside its node has seen it: it can never be another. */
+    bool is_pruned;     /* Some node has pruned it. */
+    bool is_withheld;   /* A floor has left it out. */
     bool is_void;       /* Nobody saw it and its node has forgotten it. */
 };
 

@@ -166,8 +166,28 @@ static void hear_digest(struct overheard *overheard, const uint8_t *data, size_t
         checker_report(checker, INVARIANT_BYTES, "a %s cannot be read", where(overheard, text));
         return;
     }
+    if (digest.step == 2 && overheard->to != UINT_MAX)
+        checker_note_heard(checker, overheard->from, overheard->to);
     if (digest.authors.present)
         check_digest_entries(overheard, digest.exchange, &digest.authors.entries);
+}
+
+static void hear_receipt(struct overheard *overheard, const uint8_t *data, size_t size)
+{
+    struct reader reader = {data, size, 0, false};
+    const uint8_t *nonce = read_bytes(&reader, GOSSIP_NONCE_SIZE);
+    char text[128];
+
+    overheard->kind = "receipt";
+    read_varint(&reader); /* Flags, revision and cuts. */
+    read_varint(&reader);
+    read_fixed(&reader, 8);
+    if (reader.failed)
+        checker_report(overheard->checker, INVARIANT_BYTES, "a %s cannot be read",
+                       where(overheard, text));
+    else
+        check_digest_entries(overheard, nonce,
+                             &(struct wire_bytes){data + reader.offset, size - reader.offset});
 }
 
 static void hear_tree(struct overheard *overheard, const uint8_t *data, size_t size)
@@ -313,6 +333,9 @@ static void hear_message(struct overheard *overheard, const uint8_t *plain, size
     switch (plain[0]) {
     case MESSAGE_DIGEST:
         hear_digest(overheard, plain + 1, size - 1);
+        break;
+    case MESSAGE_RECEIPT:
+        hear_receipt(overheard, plain + 1, size - 1);
         break;
     case MESSAGE_TREE:
         hear_tree(overheard, plain + 1, size - 1);

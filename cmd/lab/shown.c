@@ -56,15 +56,17 @@ static void check_clock(struct checker *checker, unsigned number, const struct g
                        number + 1, shown, held);
 }
 
-/* The first of the application's events at this place of the deliveries or after it: what lies
- * behind a cut is none. */
-static size_t next_shown(const struct checker *checker, const struct node_record *node,
-                         size_t place)
+size_t checker_next_shown(const struct checker *checker, const struct node_record *node,
+                          size_t place)
 {
     for (; place < node->delivery_count; place++) {
-        const struct history_event *event = &checker->history.events[node->deliveries[place]];
+        const struct history_event *event;
 
-        if (event->kind != GOSSIP_EVENT_CONTEXT && event->kind != GOSSIP_EVENT_EPOCH_OPEN &&
+        if (node->deliveries[place] == HISTORY_NONE)
+            continue;
+        event = &checker->history.events[node->deliveries[place]];
+        if (event->kind != GOSSIP_EVENT_LEAVE && event->kind != GOSSIP_EVENT_CONTEXT &&
+            event->kind != GOSSIP_EVENT_EPOCH_OPEN &&
             !checker_is_cut(node, event->author, event->seq))
             break;
     }
@@ -86,7 +88,8 @@ static uint64_t next_answered(const struct checker *checker, const struct node_r
 
         if (seq < below && event_set_has(&node->regained, number))
             continue;
-        if (event->kind == GOSSIP_EVENT_APPLICATION && event->supersedes == NULL)
+        if (event->kind == GOSSIP_EVENT_LEAVE ||
+            (event->kind == GOSSIP_EVENT_APPLICATION && event->supersedes == NULL))
             break;
     }
     return seq;
@@ -100,7 +103,7 @@ static void check_all_told(struct checker *checker, unsigned number)
     char dot[DOT_TEXT];
 
     checker->stats.checks += 2;
-    if (next_shown(checker, node, node->next_pop) < node->delivery_count)
+    if (checker_next_shown(checker, node, node->next_pop) < node->delivery_count)
         checker_report(checker, INVARIANT_CLOSED,
                        "n%u has delivered %zu events and keeps those past delivery %zu to itself",
                        number + 1, node->delivery_count, node->next_pop);
@@ -246,6 +249,8 @@ void checker_notice(struct checker *checker, unsigned number, const struct gossi
         checker_report(checker, INVARIANT_NO_REUSE,
                        "n%u hears of another event under seq %" PRIu64 " of %s", number + 1,
                        notice->dot.seq, notice->name);
+    if (notice->kind == GOSSIP_NOTICE_VALUES)
+        checker->stats.values_found += notice->number;
     if (notice->kind == GOSSIP_NOTICE_EVIDENCE)
         note_evidence(checker, number, notice->number);
     if (notice->kind == GOSSIP_NOTICE_EPOCH)
@@ -273,7 +278,7 @@ void checker_popped(struct checker *checker, unsigned number, const struct gossi
 
     checker->stats.popped++;
     checker->stats.checks += 3;
-    node->next_pop = next_shown(checker, node, node->next_pop);
+    node->next_pop = checker_next_shown(checker, node, node->next_pop);
     if (node->next_pop >= node->durable_count) {
         checker_report(checker, INVARIANT_DURABLE,
                        "n%u shows delivery number %" PRIu64 ", and its disk holds %zu deliveries",
@@ -341,14 +346,22 @@ static bool knows_of_cut(const struct checker *checker, const struct node_record
            checker_is_cut(node, events[b].author, events[b].seq);
 }
 
+/* One of the events that node holds, above or below its floor. It must have a delivery. */
+static uint32_t draw_event(struct checker *checker, const struct node_record *node)
+{
+    uint32_t event = node->deliveries[splitmix_below(&checker->lots, node->delivery_count)];
+
+    while (!event_set_has(&node->delivered, event))
+        event = (uint32_t)splitmix_below(&checker->lots, checker->history.event_count);
+    return event;
+}
+
 static void check_relation(struct checker *checker, unsigned number, struct gossip *gossip)
 {
     struct node_record *node = &checker->nodes[number];
     const struct history *history = &checker->history;
-    uint64_t first = splitmix_below(&checker->lots, node->delivery_count);
-    uint64_t second = splitmix_below(&checker->lots, node->delivery_count);
-    uint32_t a = node->deliveries[first];
-    uint32_t b = node->deliveries[second];
+    uint32_t a = draw_event(checker, node);
+    uint32_t b = draw_event(checker, node);
     struct gossip_dot dot_a = {local_number(node, history->events[a].author),
                                history->events[a].seq};
     struct gossip_dot dot_b = {local_number(node, history->events[b].author),
@@ -361,6 +374,9 @@ static void check_relation(struct checker *checker, unsigned number, struct goss
 
     checker->stats.relations++;
     checker->stats.checks++;
+    if (error == GOSSIP_ERR_PRUNED && checker_is_below(node, &history->events[a]) &&
+        checker_is_below(node, &history->events[b]))
+        return;
     if (a == b)
         right = GOSSIP_EQUAL;
     else if (is_open(checker, node, a) || is_open(checker, node, b))
@@ -385,12 +401,13 @@ void checker_ask(struct checker *checker, unsigned number, struct gossip *gossip
 {
     struct node_record *node = &checker->nodes[number];
     const struct history *history = &checker->history;
-    uint32_t known = node->deliveries[splitmix_below(&checker->lots, node->delivery_count)];
+    uint32_t known = draw_event(checker, node);
     const struct history_event *event = &history->events[known];
     uint32_t author = local_number(node, event->author);
     struct gossip_author shown_author;
     struct gossip_event shown;
     char text[HISTORY_TEXT_MAX];
+    int error;
 
     checker->stats.checks += 2;
     if (gossip_author(gossip, author, &shown_author) < 0 ||
@@ -403,10 +420,12 @@ void checker_ask(struct checker *checker, unsigned number, struct gossip *gossip
         (shown_author.is_self && event->author != node->own))
         checker_report(checker, INVARIANT_BYTES, "n%u tells something else of the author of\n  %s",
                        number + 1, checker_event_text(checker, known, text));
-    else if (gossip_event_get(gossip, (struct gossip_dot){author, event->seq}, &shown) < 0 ||
-             shown.dot.author != author || shown.dot.seq != event->seq ||
-             shown.contested != checker_is_cut(node, event->author, event->seq) ||
-             !is_as_written(event, &shown))
+    error = gossip_event_get(gossip, (struct gossip_dot){author, event->seq}, &shown);
+    if (error == GOSSIP_ERR_PRUNED && checker_is_below(node, event))
+        return;
+    if (error < 0 || shown.dot.author != author || shown.dot.seq != event->seq ||
+        shown.contested != checker_is_cut(node, event->author, event->seq) ||
+        !is_as_written(event, &shown))
         checker_report(checker, INVARIANT_BYTES, "n%u does not show as it was written\n  %s",
                        number + 1, checker_event_text(checker, known, text));
 }
@@ -440,13 +459,16 @@ static bool has_shown_causes(const struct history *history, const struct node_re
     return true;
 }
 
-/* How many of the events that node has delivered count. */
-static size_t counted_deliveries(const struct checker *checker, const struct node_record *node)
+/* How many events above the floor of node are behind cuts, or are not. */
+static size_t count_stored(const struct checker *checker, const struct node_record *node,
+                           bool are_cut)
 {
     size_t count = 0;
 
-    for (uint32_t i = 0; i < checker->history.author_count; i++)
-        count += checker_have(node, i);
+    for (uint32_t i = 0; i < checker->history.author_count; i++) {
+        for (uint64_t seq = counts_get(&node->have, i); seq > counts_get(&node->floors, i); seq--)
+            count += checker_is_cut(node, i, seq) == are_cut;
+    }
     return count;
 }
 
@@ -484,7 +506,7 @@ static uint32_t next_in_log(const struct history *history, const struct node_rec
 static void read_contested(struct checker *checker, unsigned number, struct gossip *gossip)
 {
     const struct node_record *node = &checker->nodes[number];
-    size_t contested = node->delivery_count - counted_deliveries(checker, node);
+    size_t contested = count_stored(checker, node, true);
     struct gossip_event event;
     struct gossip_log *log;
     size_t count = 0;
@@ -528,6 +550,7 @@ void checker_read_log(struct checker *checker, unsigned number, struct gossip *g
                        gossip_strerror(found));
         return;
     }
+    counts_copy(&shown, &node->floors);
     while ((found = gossip_log_next(log, &event)) == 1) {
         uint32_t author = checker_author(node, event.dot.author);
         uint32_t known =
@@ -556,9 +579,9 @@ void checker_read_log(struct checker *checker, unsigned number, struct gossip *g
     }
     gossip_log_close(log);
     counts_clear(&shown);
-    if (found < 0 || (found == 0 && count != counted_deliveries(checker, node)))
+    if (found < 0 || (found == 0 && count != count_stored(checker, node, false)))
         checker_report(checker, INVARIANT_ORDER, "the log of n%u shows %zu of %zu events%s%s",
-                       number + 1, count, counted_deliveries(checker, node), found < 0 ? ": " : "",
+                       number + 1, count, count_stored(checker, node, false), found < 0 ? ": " : "",
                        found < 0 ? gossip_strerror(found) : "");
     read_contested(checker, number, gossip);
 }
@@ -589,6 +612,7 @@ void checker_examine(struct checker *checker, unsigned number, struct gossip *go
         check_relation(checker, number, gossip);
     if (node->delivery_count > 0)
         checker_ask(checker, number, gossip);
+    checker_ask_members(checker, number, gossip);
 }
 
 /* Whether there is more of an author than node holds of it, and somebody must have it. */
@@ -682,10 +706,10 @@ static unsigned count_copies(const struct checker *checker, const struct node_re
     const uint8_t *original = event->supersedes != NULL ? event->supersedes : event->hash;
     unsigned count = 0;
 
-    for (size_t i = 0; i < node->delivery_count; i++) {
-        const struct history_event *copy = &checker->history.events[node->deliveries[i]];
+    for (uint32_t i = 0; i < checker->history.event_count; i++) {
+        const struct history_event *copy = &checker->history.events[i];
 
-        count += copy->supersedes != NULL &&
+        count += copy->supersedes != NULL && event_set_has(&node->delivered, i) &&
                  memcmp(copy->supersedes, original, GOSSIP_HASH_SIZE) == 0 &&
                  !checker_is_cut(node, copy->author, copy->seq);
     }
@@ -699,22 +723,23 @@ void checker_reissues(struct checker *checker, const unsigned *nodes, size_t cou
     for (size_t i = 0; i < count; i++) {
         const struct node_record *node = &checker->nodes[nodes[i]];
 
-        for (size_t j = 0; j < node->delivery_count; j++) {
-            const struct history_event *event = &history->events[node->deliveries[j]];
+        for (uint32_t j = 0; j < history->event_count; j++) {
+            const struct history_event *event = &history->events[j];
             char text[HISTORY_TEXT_MAX];
             unsigned issues;
 
-            if (event->kind != GOSSIP_EVENT_APPLICATION ||
+            if (!event_set_has(&node->delivered, j) || event->kind != GOSSIP_EVENT_APPLICATION ||
                 !checker_is_cut(node, event->author, event->seq) ||
                 !has_writer(checker, nodes, count, event->author))
                 continue;
             checker->stats.checks++;
             issues = count_copies(checker, &checker->nodes[nodes[0]], event);
-            if (issues != 1)
+            if (issues == 0 && checker_is_fork_buried(checker, event->author))
+                checker->stats.excuses[EXCUSE_NO_COPY]++;
+            else if (issues != 1)
                 checker_report(checker, issues == 0 ? INVARIANT_DURABLE : INVARIANT_NO_REUSE,
                                "of an event that n%u holds behind a cut %u issues count\n  %s",
-                               nodes[i] + 1, issues,
-                               checker_event_text(checker, node->deliveries[j], text));
+                               nodes[i] + 1, issues, checker_event_text(checker, j, text));
         }
     }
 }

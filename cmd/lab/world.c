@@ -14,6 +14,7 @@
 #include "cmd/lab/world_state.h"
 #include "gossip/format/identity.h"
 #include "gossip/library/service.h"
+#include "gossip/membership.h"
 
 enum {
     EXAMINE_EVERY = 1000,
@@ -194,8 +195,10 @@ struct world *world_create(const struct world_options *options)
         virtual_disk_install(splitmix_next(&world->lots));
     if (!options->unchecked)
         world->checker = checker_create(world->crypto, splitmix_next(&world->lots), hosts);
-    if (world->checker != NULL)
+    if (world->checker != NULL) {
         checker_begin_at(world->checker, options->counted);
+        checker_set_absence(world->checker, options->absent_ms);
+    }
     if (options->has_rogue)
         world->rogue = rogue_create(world, world->options.nodes_max);
     for (unsigned i = 0; i < options->nodes; i++)
@@ -457,6 +460,8 @@ static void run_node(struct world_node *node)
         world->stats.steps++;
         check_spin(node);
         world_age_node(node);
+        if (world->checker != NULL)
+            checker_set_running(world->checker, node->number, world_passed(node) - node->down_ms);
         if (node->disk != NULL)
             virtual_network_hold(world->network, node->number);
         error = gossip_run(node->gossip);
@@ -477,6 +482,10 @@ static void run_node(struct world_node *node)
     take_notices(node);
     if (world_checker_of(node) != NULL)
         checker_stepped(world->checker, node->number, node->gossip);
+    node->has_left = node->gossip->node->has_left;
+    world_go_on_pruning(node);
+    if (node->state == WORLD_DOWN)
+        return;
     world_set_deadline(node);
     if (world->stats.steps % world->options.examine_every == 0)
         examine(world, false);
@@ -566,6 +575,16 @@ static struct publication_asked *copy_publication(const struct gossip_publicatio
     return asked;
 }
 
+static void append_asked(struct world_node *node, struct publication_asked *asked)
+{
+    if (node->asked_last == NULL)
+        node->asked_first = asked;
+    else
+        node->asked_last->next = asked;
+    node->asked_last = asked;
+    world_wake(node->world, node);
+}
+
 bool world_publish(struct world *world, unsigned number, const void *payload, size_t size)
 {
     const struct gossip_publication publication = {
@@ -588,13 +607,29 @@ bool world_publish_with(struct world *world, unsigned number,
     asked->ticket = ticket;
     asked->held_seen =
         world_checker_of(node) != NULL && checker_holds_seen(world->checker, number, publication);
-    if (node->asked_last == NULL)
-        node->asked_first = asked;
-    else
-        node->asked_last->next = asked;
-    node->asked_last = asked;
-    world_wake(world, node);
+    append_asked(node, asked);
     return true;
+}
+
+bool world_leave(struct world *world, unsigned number)
+{
+    struct world_node *node = &world->nodes[number];
+    struct publication_asked *asked;
+    uint64_t ticket;
+
+    if (node->state == WORLD_DOWN || world_stands_still(world) ||
+        gossip_leave(node->gossip, &ticket) < 0)
+        return false;
+    asked = room_new(sizeof(*asked));
+    asked->ticket = ticket;
+    append_asked(node, asked);
+    world_narrate(world, "n%u leaves", number + 1);
+    return true;
+}
+
+bool world_has_left(const struct world *world, unsigned node)
+{
+    return world->nodes[node].has_left;
 }
 
 size_t world_asked(const struct world *world, unsigned node)

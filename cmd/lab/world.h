@@ -113,6 +113,7 @@ struct world_stats {
     uint64_t published;
     uint64_t table_saves;
     uint64_t table_saves_failed;
+    uint64_t absence_saves; /* Saves of nothing but how long members are away. */
 };
 
 struct world;
@@ -268,7 +269,7 @@ unsigned world_clone(struct world *world, unsigned node);
 
 /* Puts all clones away and stops their originals, which can then be started again. */
 void world_put_copies_away(struct world *world);
-bool world_is_retired(const struct world *world, unsigned node); /* A clone that was put away. */
+bool world_is_retired(const struct world *world, unsigned node); /* Or a clone that was put away. */
 
 /* Whether all other nodes are up. */
 bool world_is_all_up(const struct world *world);
@@ -285,7 +286,33 @@ bool world_evict_by(struct world *world, unsigned node, unsigned told);
 
 bool world_is_evicted(const struct world *world, unsigned node);
 
-/* Whether node is up and was not evicted. */
+/* Asks node to leave, like world_publish(). The node runs on until it is stopped. */
+bool world_leave(struct world *world, unsigned node);
+
+/* Whether node, when it last ran, knew that it has left. */
+bool world_has_left(const struct world *world, unsigned node);
+
+/* Stops node for good. Events that only this node has are lost. */
+void world_retire(struct world *world, unsigned node);
+
+/* Calls gossip_members_ask() at node, if it is up. The answers come as time passes. */
+void world_ask_members(struct world *world, unsigned node);
+
+/* Prunes at node, a slice each millisecond, until something keeps the rest. *ret_pruned has the
+ * sums and that reason. A node prunes only what its members have confirmed: ask them first. STOPPED
+ * if node is not up, and the errors of gossip_prune(). */
+int world_prune(struct world *world, unsigned node, const struct gossip_retention *retention,
+                struct gossip_pruned *ret_pruned);
+
+/* From now on all processes of node prune when they run, at most every so many ms. retention is
+ * copied; NULL: they do not. */
+void world_keep(struct world *world, unsigned node, const struct gossip_retention *retention,
+                uint64_t every_ms);
+
+/* Whether all members that are up show the same values. False if one cannot answer now. */
+bool world_values_agree(struct world *world);
+
+/* Whether node is up, has not left and was not evicted. */
 bool world_takes_part(const struct world *world, unsigned node);
 
 /* Tells every node that is up of every eviction: the node that was told first may have lost it. */

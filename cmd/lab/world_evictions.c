@@ -173,7 +173,8 @@ bool world_is_evicted(const struct world *world, unsigned number)
 
 bool world_takes_part(const struct world *world, unsigned number)
 {
-    return world->nodes[number].state == WORLD_UP && !world_is_evicted(world, number);
+    return world->nodes[number].state == WORLD_UP && !world_has_left(world, number) &&
+           !world_is_evicted(world, number);
 }
 
 void world_tell_evictions(struct world *world)

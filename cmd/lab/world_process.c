@@ -17,6 +17,8 @@ void world_end_process(struct world_node *node)
 {
     struct world *world = node->world;
 
+    if (node->gossip != NULL)
+        node->ended_ms = world_passed(node);
     gossip_destroy(node->gossip);
     node->gossip = NULL;
     if (node->transport != NULL)
@@ -64,6 +66,17 @@ static void put_away(struct world_node *node)
     if (world_checker_of(node) != NULL)
         checker_put_away(node->world->checker, node->number);
     world_narrate(node->world, "n%u was a copy, and is put away", node->number + 1);
+}
+
+void world_retire(struct world *world, unsigned number)
+{
+    struct world_node *node = &world->nodes[number];
+
+    world_stop(world, number);
+    node->is_retired = true;
+    if (world_checker_of(node) != NULL)
+        checker_put_away(world->checker, number);
+    world_tell_names(world);
 }
 
 void world_put_copies_away(struct world *world)
@@ -235,7 +248,8 @@ unsigned world_first_member(const struct world *world)
 {
     unsigned number = 0;
 
-    while (number < world->count && world_is_evicted(world, number))
+    while (number < world->count &&
+           (world_is_evicted(world, number) || world_has_left(world, number)))
         number++;
     return number < world->count ? number : 0;
 }
@@ -340,6 +354,7 @@ void world_start(struct world *world, unsigned number)
         world_died(node, "cannot start", error, node->store->ops->explain(node->store));
         return;
     }
+    node->down_ms += world_passed(node) - node->ended_ms;
     node->state = WORLD_UP;
     world_note_delay(node);
     world_set_deadline(node);

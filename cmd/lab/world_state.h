@@ -2,7 +2,8 @@
  * The state of a world, for the files that implement it: world.c (creating, running, agreement),
  * world_age.c (counts that do not begin at 1), world_clock.c, world_process.c (starts and ends),
  * world_faults.c (disks, addresses and links), world_evictions.c, world_flips.c (flipped bits, and
- * the repair), world_values.c (reads) and world_watch.c (what nodes save and send).
+ * the repair), world_retention.c (pruning), world_values.c (reads) and world_watch.c (what nodes
+ * save and send).
  */
 #ifndef GOSSIP_LAB_WORLD_STATE_H
 #define GOSSIP_LAB_WORLD_STATE_H
@@ -87,7 +88,7 @@ struct world_node {
     bool is_copy;     /* It is a clone of another node. */
     bool has_double;  /* It is a clone or was cloned, so one of the two has to stop. */
     bool was_stopped; /* Because of its double. Its next start settles which of the two goes on. */
-    bool is_retired;  /* It is a clone that was put away. */
+    bool is_retired;  /* It never starts again. */
     bool is_apart;    /* It is cut off from all others, whatever heals. */
     struct gossip_address
         joined[JOINS];   /* Where it has met the nodes that it joins, as far as its store knows. */
@@ -105,6 +106,12 @@ struct world_node {
     struct publication_asked *asked_last;
     struct gossip_result last_result;
     int end_error; /* Why its last process ended by itself; GOSSIP_OK: it did not. */
+    bool has_left;
+    struct gossip_retention retention; /* As in world_keep(); size 0: none. */
+    uint64_t prune_every_ms;
+    uint64_t prune_ms; /* It does not prune before then. */
+    uint64_t ended_ms; /* By world_passed(): when its last process ended, */
+    uint64_t down_ms;  /* and for how long none has run, in all. */
 };
 
 struct world {
@@ -170,6 +177,9 @@ uint64_t world_time_of(const struct world_node *node, uint64_t ms);
 /* world_values.c: a copy of text, the caller's to free; NULL for NULL. */
 char *world_copy_text(const char *text);
 
+/* world_retention.c: prunes a slice if world_keep() says so. The process may end. */
+void world_go_on_pruning(struct world_node *node);
+
 /* world_watch.c */
 extern const struct gossip_store_ops world_watched_ops;      /* Over the memory store, */
 extern const struct gossip_store_ops world_watched_disk_ops; /* over SQLite on a disk, */
@@ -199,8 +209,8 @@ void world_mend_crash(struct world_node *node);
 /* world_faults.c: what happens to unsynced writes, in words. */
 const char *world_damage_name(enum virtual_damage damage);
 
-/* The first node that was not evicted; 0 if there is none. All nodes are told to join the first two
- * nodes; if both are evicted, they are told to join this one too. */
+/* The first node that has not left and was not evicted; 0 if there is none. All nodes are told to
+ * join the first two nodes; if both are gone, they are told to join this one too. */
 unsigned world_first_member(const struct world *world);
 
 /* Tells all nodes the present addresses of the nodes that they were told to join. */

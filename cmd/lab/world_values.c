@@ -98,3 +98,37 @@ void world_read_all(struct world *world)
                            "n%u still shows no values after %d ms", i + 1, PATIENCE_MS);
     }
 }
+
+static bool trace_values(struct world_node *node, struct trace *trace)
+{
+    static const struct gossip_query all = {
+        .size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX};
+    struct gossip_value value = {.size = sizeof(value)};
+    struct gossip_values *values = NULL;
+    int found = gossip_values_open(node->gossip, &all, &values);
+
+    while (found >= 0 && (found = gossip_values_next(values, &value)) == 1) {
+        trace_bytes(trace, value.key, strlen(value.key));
+        trace_bytes(trace, value.data, value.data_size);
+        trace_number(trace, value.hlc);
+    }
+    gossip_values_close(values);
+    return end_read(node, found);
+}
+
+bool world_values_agree(struct world *world)
+{
+    uint64_t first = 0;
+
+    for (unsigned i = 0, seen = 0; i < world->count; i++) {
+        struct world_node *node = &world->nodes[i];
+        struct trace trace = {0};
+
+        if (!world_takes_part(world, i) || node->is_observer)
+            continue;
+        if (!can_read(node) || !trace_values(node, &trace) || (seen++ > 0 && trace.hash != first))
+            return false;
+        first = trace.hash;
+    }
+    return true;
+}

@@ -8,6 +8,7 @@
 #include "cmd/lab/allocate.h"
 #include "gossip/format/datagram.h"
 #include "gossip/library/service.h"
+#include "gossip/members/absence.h"
 
 static const char LOG_NAME[] = "node.db-wal";
 
@@ -71,7 +72,8 @@ static int compare_loaded(void *context, const struct gossip_record *record)
                                           strcmp(record->as.meta.name, wanted->as.meta.name) == 0);
     if (record->kind == GOSSIP_RECORD_AUTHOR)
         search->found = search->found || (record->as.author.number == wanted->as.author.number &&
-                                          record->as.author.have == wanted->as.author.have);
+                                          record->as.author.have == wanted->as.author.have &&
+                                          record->as.author.floor == wanted->as.author.floor);
     return 0;
 }
 
@@ -174,6 +176,8 @@ static int watched_save(struct gossip_store *store, const struct gossip_record *
                       would_outlive_a_crash(node, records, count);
 
     node->saves++;
+    world->stats.absence_saves +=
+        count == 1 && records->kind == GOSSIP_RECORD_META && absence_is_in(&records->as.meta);
     trace_number(&world->trace, node->number);
     trace_number(&world->trace, (uint64_t)-result);
     for (size_t i = 0; i < count; i++)
@@ -339,8 +343,21 @@ static int watched_table_commit(struct gossip_table *table, const struct gossip_
 {
     struct world_node *node = ((struct watched_table *)table)->node;
     struct gossip_table *inner = gossip_store_table(node->store);
+    struct world *world = node->world;
+    int result =
+        node->save_error != GOSSIP_OK ? node->save_error : inner->ops->commit(inner, commit);
 
-    return node->save_error != GOSSIP_OK ? node->save_error : inner->ops->commit(inner, commit);
+    node->saves++;
+    trace_number(&world->trace, (uint64_t)-result);
+    for (size_t i = 0; i < commit->entry_count; i++)
+        trace_bytes(&world->trace, commit->entries[i].key, commit->entries[i].key_size);
+    if (world_checker_of(node) != NULL) {
+        checker_set_wall(world->checker, node->number, node->time.ops->wall_ms(&node->time));
+        checker_committed(world->checker, node->number, commit, result,
+                          result == GOSSIP_OK &&
+                              would_outlive_a_crash(node, commit->records, commit->record_count));
+    }
+    return result;
 }
 
 static int watched_table_scan(struct gossip_table *table, uint32_t space, const uint8_t *from,
