@@ -60,7 +60,7 @@ static const struct migration own_steps[] = {
      "PRAGMA writable_schema = RESET"},
     /* The table begins empty. The node fills it while it runs. */
     {4, "CREATE TABLE entries (\n"
-        "    -- What the node computes from its events: the index of keys. Local, unsigned.\n"
+        "    -- The index of keys, the floor, and the values below it.\n"
         "    space INTEGER NOT NULL,\n"
         "    key BLOB NOT NULL,\n"
         "    value BLOB NOT NULL,\n"

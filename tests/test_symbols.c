@@ -12,6 +12,8 @@
 #include "gossip/directory.h"
 #include "gossip/gossip.h"
 #include "gossip/mailbox.h"
+#include "gossip/membership.h"
+#include "gossip/retention.h"
 #include "gossip/values.h"
 
 #define SYMBOL(name)                                                                               \
@@ -54,6 +56,7 @@ static const struct symbol {
     SYMBOL(gossip_export_next),
     SYMBOL(gossip_export_open),
     SYMBOL(gossip_file_open),
+    SYMBOL(gossip_floor),
     SYMBOL(gossip_held),
     SYMBOL(gossip_identity_cluster),
     SYMBOL(gossip_identity_create),
@@ -67,6 +70,7 @@ static const struct symbol {
     SYMBOL(gossip_join_count),
     SYMBOL(gossip_joins_set),
     SYMBOL(gossip_last_delivery),
+    SYMBOL(gossip_leave),
     SYMBOL(gossip_log_close),
     SYMBOL(gossip_log_next),
     SYMBOL(gossip_log_open),
@@ -82,6 +86,10 @@ static const struct symbol {
     SYMBOL(gossip_mailbox_stop),
     SYMBOL(gossip_mailbox_submit),
     SYMBOL(gossip_mailbox_take),
+    SYMBOL(gossip_member_count),
+    SYMBOL(gossip_member_get),
+    SYMBOL(gossip_member_lacks_since),
+    SYMBOL(gossip_members_ask),
     SYMBOL(gossip_memory_open),
     SYMBOL(gossip_metrics_open),
     SYMBOL(gossip_metrics_read),
@@ -94,9 +102,11 @@ static const struct symbol {
     SYMBOL(gossip_post_destroy),
     SYMBOL(gossip_post_wait),
     SYMBOL(gossip_proof_check),
+    SYMBOL(gossip_prune),
     SYMBOL(gossip_publish),
     SYMBOL(gossip_publish_once),
     SYMBOL(gossip_publish_with),
+    SYMBOL(gossip_received_by),
     SYMBOL(gossip_recover),
     SYMBOL(gossip_relation),
     SYMBOL(gossip_relation_name),
