@@ -66,7 +66,8 @@ static const struct migration own_steps[] = {
         "    value BLOB NOT NULL,\n"
         "    checksum INTEGER NOT NULL,\n"
         "    PRIMARY KEY (space, key)\n"
-        ") STRICT"},
+        ") STRICT;\n"
+        "CREATE INDEX onces_by_delivery ON onces (delivery)"},
 };
 enum { OWN_STEPS = sizeof(own_steps) / sizeof(own_steps[0]) };
 

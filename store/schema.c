@@ -64,6 +64,8 @@ const struct schema_object schema_objects[] = {
      "    PRIMARY KEY (hash, delivery)\n"
      ") STRICT, WITHOUT ROWID"},
 
+    {"index", "onces_by_delivery", "CREATE INDEX onces_by_delivery ON onces (delivery)"},
+
     {"table", "records",
      "CREATE TABLE records (\n"
      "    -- Certificates (type 1), evictions (3) and proofs of forks (4), as they were signed.\n"

@@ -33,7 +33,7 @@ enum { METAS = 40, EVENTS = 12 };
     "ALTER TABLE contexts RENAME TO contexts_3; "                                                  \
     "CREATE TABLE contexts (delivery INTEGER PRIMARY KEY, context BLOB NOT NULL) STRICT; "         \
     "INSERT INTO contexts SELECT delivery, context FROM contexts_3; "                              \
-    "DROP TABLE contexts_3; DROP TABLE entries; "                                                  \
+    "DROP TABLE contexts_3; DROP TABLE entries; DROP INDEX onces_by_delivery; "                    \
     "CREATE VIEW log AS SELECT delivery, length(hash_seal) > 32 AS sealed FROM events; "
 
 /* Version 0, which never was, had no peers, and its meta table another name. */
@@ -54,10 +54,11 @@ static char to_version_2[1024];
 static char to_version_3[8192];
 static char to_version_4[2048];
 static char to_version_5[1024];
-static const char back_to_version_4[] = "DROP TABLE entries; PRAGMA user_version = 4";
+static const char back_to_version_4[] =
+    "DROP TABLE entries; DROP INDEX onces_by_delivery; PRAGMA user_version = 4";
 /* Version 3 said less of its checksums. */
 static const char back_to_version_3[] =
-    "DROP TABLE entries; PRAGMA writable_schema = ON; "
+    "DROP TABLE entries; DROP INDEX onces_by_delivery; PRAGMA writable_schema = ON; "
     "UPDATE sqlite_schema SET sql = replace(sql, ' Not\n                                   "
     "-- negative: as version 3 computed it.\n', '\n') WHERE name = 'events'; "
     "PRAGMA writable_schema = RESET; PRAGMA user_version = 3";
