@@ -57,7 +57,8 @@ bool log_filter_is_of(const struct log_filter *filter, uint32_t author)
 
 bool log_is_published(const struct gossip_event *event)
 {
-    return event->kind != GOSSIP_EVENT_CONTEXT && event->kind != GOSSIP_EVENT_EPOCH_OPEN;
+    return event->kind != GOSSIP_EVENT_CONTEXT && event->kind != GOSSIP_EVENT_EPOCH_OPEN &&
+           event->kind != GOSSIP_EVENT_LEAVE;
 }
 
 bool log_filter_shows(const struct log_filter *filter, const struct gossip_event *event)

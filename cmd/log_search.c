@@ -22,6 +22,7 @@ struct log_search {
     struct gossip_log *log; /* Reads from the start; NULL if not used. */
     size_t limit;           /* 0: no limit. */
     struct log_found found;
+    bool has_shown;
 };
 
 /* Sets ends to the last event of each author that can match the filter. */
@@ -133,7 +134,7 @@ static int read_on(struct log_search *search, struct gossip_event *ret_event)
     return LOG_SEARCH_AGAIN;
 }
 
-int log_search_next(struct log_search *search, struct gossip_event *ret_event)
+static int find_next(struct log_search *search, struct gossip_event *ret_event)
 {
     struct gossip_dot dot;
     int result = search->newest ? look_back(search) : 0;
@@ -148,4 +149,15 @@ int log_search_next(struct log_search *search, struct gossip_event *ret_event)
     if (result == GOSSIP_ERR_NOT_FOUND)
         return GOSSIP_ERR_DAMAGED; /* It was there a moment ago. */
     return result < 0 ? result : 1;
+}
+
+int log_search_next(struct log_search *search, struct gossip_event *ret_event)
+{
+    int result = find_next(search, ret_event);
+
+    /* Events that are pruned before the first one is shown leave no hole in the answer. */
+    while (result == GOSSIP_ERR_PRUNED && !search->has_shown)
+        result = find_next(search, ret_event);
+    search->has_shown = search->has_shown || result == 1;
+    return result;
 }

@@ -56,6 +56,7 @@ static int judge(void *context, const struct gossip_record *record)
         !frame_read(event->body, event->body_size, &frame))
         return GOSSIP_ERR_DAMAGED;
     if (!is_own(search->node, authors->items[event->author]) ||
+        event->seq <= authors->items[event->author]->stored.floor ||
         author_is_contested(authors->items[event->author], event->seq) ||
         !once_field_find(&frame, &bytes, &size) || size != search->request->once_size ||
         memcmp(bytes, search->request->once, size) != 0)

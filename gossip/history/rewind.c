@@ -184,12 +184,17 @@ static int advance(void *context, const struct gossip_record *record)
 static int fill(struct rewind *rewind, uint64_t seq)
 {
     uint64_t base = seq - seq % GOSSIP_CHECKPOINT_EVERY;
+    const struct base *floor = rewind->contexts->authors->items[rewind->author]->base;
     int error = GOSSIP_OK;
 
     gossip_vclock_clear(&rewind->clock);
     rewind->last = 0;
     rewind->count = rewind->raised_count = 0;
-    if (base > 0) {
+    if (floor != NULL && base <= floor->chain.seq) {
+        base = rewind->last = floor->chain.seq;
+        error =
+            seq <= base ? GOSSIP_ERR_DAMAGED : gossip_vclock_copy(&rewind->clock, &floor->context);
+    } else if (base > 0) {
         error = events_read(rewind->contexts, rewind->author, base, base, start, rewind);
         if (error >= 0 && rewind->last != base)
             error = GOSSIP_ERR_DAMAGED;

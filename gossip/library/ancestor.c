@@ -1,8 +1,10 @@
 #include "gossip/library/ancestor.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "gossip/library/service.h"
+#include "gossip/values/kept.h"
 #include "gossip/values/siblings.h"
 
 struct search {
@@ -42,6 +44,38 @@ static bool is_spared(const struct search *search, const struct keyed_event *eve
     return false;
 }
 
+/* Shows a value as of the floor. */
+static int show_kept(struct gossip *gossip, const char *key, const struct keyed_event *value,
+                     struct gossip_event *ret_event)
+{
+    struct gossip_event_record record = {.author = value->dot.author, .seq = value->dot.seq};
+    struct kept_event kept = {0};
+    struct frame frame;
+    int result;
+
+    place_make(key, value->author, value->dot.seq, &kept.place);
+    result = kept_get(kept_of(gossip->node), &kept);
+    if (result == 0)
+        result = GOSSIP_ERR_DAMAGED;
+    record.body = kept.excerpt.body;
+    record.body_size = kept.excerpt.body_size;
+    memcpy(record.hash, value->hash, GOSSIP_HASH_SIZE);
+    if (result >= 0)
+        result = event_copy_take(&gossip->shown, &record);
+    kept_event_clear(&kept);
+    if (result < 0)
+        return result;
+    if (!frame_read(gossip->shown.record.body, record.body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    *ret_event = (struct gossip_event){.dot = value->dot,
+                                       .kind = frame.kind,
+                                       .hlc = frame.hlc,
+                                       .time_ms = frame_time_ms(&frame),
+                                       .hash = gossip->shown.record.hash};
+    payload_find(&frame, &ret_event->data, &ret_event->size);
+    return GOSSIP_OK;
+}
+
 int ancestor_find(struct gossip *gossip, const char *key, struct gossip_event *ret_event)
 {
     struct siblings siblings = {0};
@@ -64,9 +98,13 @@ int ancestor_find(struct gossip *gossip, const char *key, struct gossip_event *r
         is_found = !is_spared(&search, &siblings.events[0]);
         error = is_found ? gossip_event_get(gossip, siblings.events[0].dot, ret_event)
                          : leave_out(&search, siblings.events[0].dot);
+        if (error == GOSSIP_ERR_PRUNED)
+            error = show_kept(gossip, key, &siblings.events[0], ret_event);
     }
     siblings_clear(&siblings);
     gossip_vclock_clear(&search.clock);
     free(search.spared);
+    if (error == GOSSIP_ERR_PRUNED)
+        return 0; /* A value lies below the floor, so the events that it replaces are gone. */
     return error < 0 ? error : is_found;
 }

@@ -8,7 +8,8 @@
 #include "gossip/gossip.h"
 
 /* Call this right after gossip_values_open() has succeeded. Shows the ancestor as
- * gossip_event_get() does. Returns 1, or 0 if there is none. IO, DAMAGED, NOMEM. */
+ * gossip_event_get() does; below the floor, without clock and delivery number. Returns 1, or 0 if
+ * there is none, or it is pruned. IO, DAMAGED, NOMEM. */
 int ancestor_find(struct gossip *gossip, const char *key, struct gossip_event *ret_event);
 
 #endif

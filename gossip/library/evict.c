@@ -60,7 +60,8 @@ static int note_sealed(void *context, const struct gossip_record *record)
     return 0;
 }
 
-/* Adds the last event of an author that has a seal and counts here. */
+/* Adds the last event of an author that has a seal and counts here. If that is pruned, adds the
+ * event at the floor: the eviction vouches for it, and a cut below it stays. */
 static int add_author(struct gossip_node *node, const struct author *author,
                       struct remains *remains)
 {
@@ -71,6 +72,10 @@ static int add_author(struct gossip_node *node, const struct author *author,
 
     if (have == 0)
         return GOSSIP_OK;
+    if (author->base != NULL) {
+        sealed.last.seq = author->stored.floor;
+        memcpy(sealed.last.hash, author->base->chain.hash, GOSSIP_HASH_SIZE);
+    }
     error = events_read(&node->contexts, author->stored.number, first, have, note_sealed, &sealed);
     if (error < 0 || sealed.last.seq == 0)
         return error < 0 ? error : GOSSIP_OK;

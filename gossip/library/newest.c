@@ -63,6 +63,19 @@ static int find_after(struct newest *newest)
     return error;
 }
 
+/* Leaves out the events below the floor, which may rise between two calls. */
+static void skip_pruned(struct newest *newest)
+{
+    const struct authors *authors = &newest->gossip->node->authors;
+
+    for (uint32_t i = 0; i < newest->count; i++) {
+        struct tail *tail = &newest->tails[i];
+
+        if (is_left(tail) && tail->first <= authors->items[i]->stored.floor)
+            tail->first = authors->items[i]->stored.floor + 1;
+    }
+}
+
 int newest_open(struct gossip *gossip, enum gossip_log_kind kind,
                 const struct newest_bounds *bounds, struct newest **ret_newest)
 {
@@ -304,6 +317,7 @@ int newest_next(struct newest *newest, struct gossip_event *ret_event)
         newest->tails[newest->shown].is_read = false;
         newest->shown = NO_AUTHOR;
     }
+    skip_pruned(newest);
     error = count_asked_for(newest, &count, &last);
     if (error < 0 || count == 0)
         return error;

@@ -25,7 +25,8 @@ int newest_open(struct gossip *gossip, enum gossip_log_kind kind,
                 const struct newest_bounds *bounds, struct newest **ret_newest);
 
 /* Shows the next event, in the reverse order of gossip_log_next(). Returns 1, or 0 at the end. Hash
- * and payload are left out; the clock is lent until the next call. IO, DAMAGED, NOMEM. */
+ * and payload are left out; the clock is lent until the next call. Events that were pruned
+ * meanwhile are left out. IO, DAMAGED, NOMEM. */
 int newest_next(struct newest *newest, struct gossip_event *ret_event);
 
 void newest_close(struct newest *newest); /* NULL is allowed. */

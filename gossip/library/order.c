@@ -34,6 +34,24 @@ struct gossip_log {
     struct gossip_vclock clock;
 };
 
+/* Leaves out the events below the floor. Returns whether the log would have shown any of them. */
+static bool skip_pruned(struct gossip_log *log)
+{
+    const struct authors *authors = &log->gossip->node->authors;
+    bool has_skipped = false;
+
+    for (size_t i = 0; i < log->count; i++) {
+        struct head *head = &log->heads[i];
+
+        if (head->next > head->last || head->next > authors->items[i]->stored.floor)
+            continue;
+        head->next = authors->items[i]->stored.floor + 1;
+        head->state = HEAD_UNREAD;
+        has_skipped = true;
+    }
+    return has_skipped;
+}
+
 int gossip_log_open(struct gossip *gossip, enum gossip_log_kind kind, struct gossip_log **ret_log)
 {
     const struct authors *authors = &gossip->node->authors;
@@ -57,9 +75,10 @@ int gossip_log_open(struct gossip *gossip, enum gossip_log_kind kind, struct gos
         const struct author *author = authors->items[i];
         uint64_t counts = author_have(author);
 
-        log->heads[i].next = kind == GOSSIP_LOG_EVENTS ? author->stored.floor + 1 : counts + 1;
+        log->heads[i].next = kind == GOSSIP_LOG_EVENTS ? 1 : counts + 1;
         log->heads[i].last = kind == GOSSIP_LOG_EVENTS ? counts : author->stored.have;
     }
+    skip_pruned(log);
     *ret_log = log;
     return GOSSIP_OK;
 }
@@ -169,7 +188,8 @@ int gossip_log_next(struct gossip_log *log, struct gossip_event *ret_event)
 
     if (error < 0)
         return error;
-
+    if (log->gossip->node->floor.exists && skip_pruned(log))
+        return GOSSIP_ERR_PRUNED;
     for (uint32_t i = 0; i < log->count; i++) {
         struct head *head = &log->heads[i];
 

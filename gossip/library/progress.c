@@ -67,6 +67,38 @@ static int look(struct gossip *gossip, uint32_t author, uint64_t seq, struct sto
     return found == 0 ? GOSSIP_ERR_DAMAGED : GOSSIP_OK;
 }
 
+/* The last event below the floor that counts. */
+static struct token_entry floor_entry(const struct author *author)
+{
+    struct token_entry entry = {.seq = author->stored.floor};
+
+    if (entry.seq >= author_have(author)) {
+        entry.seq = author_have(author);
+        memcpy(entry.head, author_head(author), TOKEN_HEAD_SIZE);
+    } else if (author->base != NULL) {
+        memcpy(entry.head, author->base->chain.hash, TOKEN_HEAD_SIZE);
+    }
+    return entry;
+}
+
+int progress_pass_floor(struct progress *progress, const struct gossip *gossip,
+                        progress_report *report, void *context)
+{
+    int error = progress_reserve(progress, gossip);
+
+    for (uint32_t i = 0; i < progress->count && i < gossip->node->authors.count && error >= 0;
+         i++) {
+        struct token_entry floor = floor_entry(gossip->node->authors.items[i]);
+
+        if (progress->passed[i].seq < floor.seq)
+            report(context, MISFIT_PRUNED, (struct gossip_dot){i, floor.seq});
+        /* A taken floor may have another event under the same dot. */
+        if (progress->passed[i].seq <= floor.seq)
+            progress->passed[i] = floor;
+    }
+    return error;
+}
+
 int progress_pass_until(struct progress *progress, struct gossip *gossip, uint64_t delivery)
 {
     int error = progress_reserve(progress, gossip);
@@ -77,7 +109,7 @@ int progress_pass_until(struct progress *progress, struct gossip *gossip, uint64
         uint64_t last = delivery == 0 ? 0 : author_have(author);
 
         /* An author's events are delivered in the order of their seqs. */
-        for (passed->seq = author->stored.floor; passed->seq < last;) {
+        for (*passed = floor_entry(author); passed->seq < last;) {
             uint64_t middle = passed->seq + (last - passed->seq + 1) / 2;
             struct stored stored;
 
@@ -105,9 +137,11 @@ static int check_fit(struct gossip *gossip, const struct author *author,
     *ret_misfit = MISFIT_LOST;
     if (author_missing(author, entry->seq) > 0)
         return 0;
-    if (author_is_contested(author, entry->seq) || entry->seq <= author->stored.floor)
+    if (author_is_contested(author, entry->seq) || entry->seq < author->stored.floor)
         return 1;
     *ret_misfit = MISFIT_OTHER;
+    if (entry->seq == author->stored.floor)
+        return author->base == NULL || token_entry_fits(entry, author->base->chain.hash);
     error = look(gossip, author->stored.number, entry->seq, &stored);
     return error < 0 ? error : token_entry_fits(entry, stored.hash);
 }
@@ -146,17 +180,13 @@ int progress_find_start(struct progress *progress, struct gossip *gossip, progre
                         void *context, uint64_t *ret_after)
 {
     uint64_t after = gossip_last_delivery(gossip);
-    int error = progress_reserve(progress, gossip);
+    int error = progress_pass_floor(progress, gossip, report, context);
 
     for (uint32_t i = 0; i < progress->count && error >= 0; i++) {
         const struct author *author = gossip->node->authors.items[i];
         struct token_entry *passed = &progress->passed[i];
         struct stored next;
 
-        if (passed->seq < author->stored.floor) {
-            report(context, MISFIT_PRUNED, (struct gossip_dot){i, author->stored.floor});
-            *passed = (struct token_entry){.seq = author->stored.floor};
-        }
         if (passed->seq >= author_have(author))
             continue;
         error = look(gossip, i, passed->seq + 1, &next);
@@ -188,11 +218,49 @@ char *progress_cursor(const struct progress *progress, const struct gossip *goss
     return cursor;
 }
 
+static void note_misfit(void *context, enum misfit misfit, struct gossip_dot dot)
+{
+    (void)misfit;
+    (void)dot;
+    *(bool *)context = true;
+}
+
+static void tell_pruned(struct gossip *gossip)
+{
+    notice_push(gossip, &(struct gossip_notice){.kind = GOSSIP_NOTICE_PRUNED});
+}
+
+int progress_follow_floor(struct gossip *gossip)
+{
+    const struct floor_marks *marks = &gossip->node->floor.marks;
+    const struct floor_marks *known = &gossip->popped_floor;
+    uint64_t gone = marks->last_gone;
+    bool may_miss = gossip->progress.count == 0;
+    int error = GOSSIP_OK;
+
+    if (gone == known->last_gone && marks->passed == known->passed && marks->taken == known->taken)
+        return GOSSIP_OK;
+    /* A taken floor leaves events before the last one that is gone. Pruning takes them later. */
+    if (gone == known->last_gone)
+        gone = marks->passed > known->passed && marks->passed < gone ? marks->passed : 0;
+    /* A cursor of another node may cover events with later delivery numbers. */
+    if (gossip->progress.count > 0)
+        error = progress_pass_floor(&gossip->progress, gossip, note_misfit, &may_miss);
+    if (error < 0)
+        return error;
+    if (may_miss && gone > gossip->after)
+        tell_pruned(gossip);
+    gossip->popped_floor = *marks;
+    return GOSSIP_OK;
+}
+
 int gossip_cursor(struct gossip *gossip, char **ret_cursor)
 {
     int error = node_keeps_events(gossip->node) ? check_readable(gossip) : GOSSIP_ERR_OBSERVER;
     char *cursor;
 
+    if (error >= 0)
+        error = progress_follow_floor(gossip);
     if (error >= 0 && gossip->progress.count == 0) {
         error = progress_pass_until(&gossip->progress, gossip, gossip->after);
         if (error < 0)
@@ -207,18 +275,12 @@ int gossip_cursor(struct gossip *gossip, char **ret_cursor)
     return GOSSIP_OK;
 }
 
-static void note_misfit(void *context, enum misfit misfit, struct gossip_dot dot)
-{
-    (void)misfit;
-    (void)dot;
-    *(bool *)context = true;
-}
-
 int gossip_resume(struct gossip *gossip, const char *cursor)
 {
     struct progress progress = {0};
     struct token token = {0};
     bool has_misfit = false;
+    bool has_missed = false;
     int error = node_keeps_events(gossip->node) ? check_readable(gossip) : GOSSIP_ERR_OBSERVER;
 
     if (error >= 0)
@@ -226,7 +288,7 @@ int gossip_resume(struct gossip *gossip, const char *cursor)
     if (error >= 0)
         error = progress_resume(&progress, gossip, &token, note_misfit, &has_misfit);
     if (error >= 0)
-        error = progress_find_start(&progress, gossip, note_misfit, &has_misfit, &gossip->after);
+        error = progress_find_start(&progress, gossip, note_misfit, &has_missed, &gossip->after);
     token_clear(&token);
     if (error < 0) {
         progress_clear(&progress);
@@ -234,5 +296,8 @@ int gossip_resume(struct gossip *gossip, const char *cursor)
     }
     progress_clear(&gossip->progress);
     gossip->progress = progress;
-    return has_misfit;
+    gossip->popped_floor = gossip->node->floor.marks;
+    if (has_missed)
+        tell_pruned(gossip);
+    return has_misfit || has_missed;
 }

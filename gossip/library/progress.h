@@ -44,6 +44,15 @@ typedef void progress_report(void *context, enum misfit misfit, struct gossip_do
 int progress_resume(struct progress *progress, struct gossip *gossip, const struct token *cursor,
                     progress_report *report, void *context);
 
+/* Passes the events below the floor, and reports each author of which the reader has missed some.
+ */
+int progress_pass_floor(struct progress *progress, const struct gossip *gossip,
+                        progress_report *report, void *context);
+
+/* Takes the reader of gossip_event_pop() over a floor that has risen. Pushes a notice if events are
+ * gone that were waiting for it. */
+int progress_follow_floor(struct gossip *gossip);
+
 /* Finds the delivery number just before the first event that the reader has not passed. */
 int progress_find_start(struct progress *progress, struct gossip *gossip, progress_report *report,
                         void *context, uint64_t *ret_after);

@@ -127,6 +127,8 @@ int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
 
     if (error >= 0 && gossip->progress.count > 0)
         error = progress_reserve(&gossip->progress, gossip);
+    if (error >= 0 && gossip->node->floor.exists)
+        error = progress_follow_floor(gossip);
     if (error < 0 || !node_keeps_events(gossip->node))
         return error;
     for (;;) {
@@ -137,8 +139,10 @@ int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
         if (gossip->after >= gossip->node->delivery)
             return poison_take_back(gossip); /* Usually there is nothing new. */
         found = events_follow(&gossip->node->contexts, gossip->after, take_one, &gossip->popped);
+        if (found == 0 && gossip->after < gossip->node->floor.marks.last_gone)
+            gossip->after = gossip->node->floor.marks.last_gone;
         if (found <= 0)
-            return found;
+            return found < 0 ? found : poison_take_back(gossip);
         found = event_show(gossip, &gossip->popped, &gossip->clock, &event);
         if (found < 0)
             return found;
@@ -281,81 +285,68 @@ const struct gossip_vclock *gossip_clock(const struct gossip *gossip)
     return check_readable(gossip) < 0 ? &nothing : &gossip->node->have;
 }
 
-/* Finds out about a dot. NOT_FOUND: it was not delivered here. *ret_pruned: its event is not stored
- * any more. *ret_contested: it does not count. */
-static int check_dot(const struct gossip_node *node, struct gossip_dot dot, bool *ret_pruned,
-                     bool *ret_contested)
+static bool is_delivered(const struct gossip_node *node, struct gossip_dot dot)
 {
-    const struct author *author;
-
-    if (dot.author >= node->authors.count || dot.seq == 0)
-        return GOSSIP_ERR_NOT_FOUND;
-    author = node->authors.items[dot.author];
-    if (dot.seq > author->stored.have)
-        return GOSSIP_ERR_NOT_FOUND;
-    *ret_pruned = dot.seq <= author->stored.floor;
-    *ret_contested = author_is_contested(author, dot.seq);
-    return GOSSIP_OK;
+    return dot.author < node->authors.count && dot.seq > 0 &&
+           dot.seq <= node->authors.items[dot.author]->stored.have;
 }
 
-/* Whether a happened before b: the context of b covers a. */
-static int happened_before(struct gossip *gossip, struct gossip_dot a, struct gossip_dot b,
-                           bool *ret_before)
+/* Whether a happened before b, that is whether the context of b covers a: 1 or 0. PRUNED if this
+ * node cannot know. */
+static int happened_before(struct gossip_node *node, struct gossip_dot a, struct gossip_dot b)
 {
+    const struct author *author = node->authors.items[b.author];
     const struct gossip_vclock *context;
     int error;
 
-    if (a.author == b.author) {
-        *ret_before = a.seq < b.seq;
-        return GOSSIP_OK;
+    if (!node_keeps_events(node))
+        return GOSSIP_ERR_PRUNED;
+    if (a.author == b.author)
+        return a.seq < b.seq;
+    if (b.seq >= author->stored.floor) {
+        error = context_of(&node->contexts, b.author, b.seq, &context);
+        return error < 0 ? error : gossip_vclock_covers_dot(context, a.author, a.seq);
     }
-    error = context_of(&gossip->node->contexts, b.author, b.seq, &context);
-    if (error < 0)
-        return error;
-    *ret_before = gossip_vclock_covers_dot(context, a.author, a.seq);
-    return GOSSIP_OK;
+    /* b has seen nothing above the floor, and no more than its author's event at the floor. */
+    if (a.seq > node->authors.items[a.author]->stored.floor ||
+        (!author_is_contested(author, author->stored.floor) &&
+         !gossip_vclock_covers_dot(&author->base->context, a.author, a.seq)))
+        return 0;
+    return GOSSIP_ERR_PRUNED;
 }
 
 int gossip_relation(struct gossip *gossip, struct gossip_dot a, struct gossip_dot b,
                     enum gossip_relation *ret_relation)
 {
-    bool a_pruned = false;
-    bool b_pruned = false;
-    bool a_contested = false;
-    bool b_contested = false;
-    bool before = false;
+    struct gossip_node *node = gossip->node;
     int error = check_readable(gossip);
+    int is_before;
+    int is_after;
 
-    if (error >= 0)
-        error = check_dot(gossip->node, a, &a_pruned, &a_contested);
-    if (error >= 0)
-        error = check_dot(gossip->node, b, &b_pruned, &b_contested);
     if (error < 0)
         return error;
+    if (!is_delivered(node, a) || !is_delivered(node, b))
+        return GOSSIP_ERR_NOT_FOUND;
     if (a.author == b.author && a.seq == b.seq) {
         *ret_relation = GOSSIP_EQUAL;
         return GOSSIP_OK;
     }
     /* A dot behind a cut can have several contents. Nobody knows which one the caller means. */
-    if (a_contested || b_contested) {
+    if (author_is_contested(node->authors.items[a.author], a.seq) ||
+        author_is_contested(node->authors.items[b.author], b.seq)) {
         *ret_relation = GOSSIP_CONTESTED;
         return GOSSIP_OK;
     }
-    if (a_pruned || b_pruned) {
-        *ret_relation = GOSSIP_PRUNED;
-        return GOSSIP_OK;
-    }
-    error = happened_before(gossip, a, b, &before);
-    if (error < 0)
-        return error;
-    if (before) {
-        *ret_relation = GOSSIP_BEFORE;
-        return GOSSIP_OK;
-    }
-    error = happened_before(gossip, b, a, &before);
-    if (error < 0)
-        return error;
-    *ret_relation = before ? GOSSIP_AFTER : GOSSIP_CONCURRENT;
+    is_before = happened_before(node, a, b);
+    if (is_before < 0 && is_before != GOSSIP_ERR_PRUNED)
+        return is_before;
+    is_after = is_before > 0 ? 0 : happened_before(node, b, a);
+    if (is_after < 0 && is_after != GOSSIP_ERR_PRUNED)
+        return is_after;
+    if (is_before > 0 || is_after > 0)
+        *ret_relation = is_before > 0 ? GOSSIP_BEFORE : GOSSIP_AFTER;
+    else
+        *ret_relation = is_before == 0 && is_after == 0 ? GOSSIP_CONCURRENT : GOSSIP_PRUNED;
     return GOSSIP_OK;
 }
 

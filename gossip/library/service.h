@@ -80,6 +80,7 @@ struct gossip {
                           back. 0: none, or the application has got there. */
     bool has_noted;    /* consumer_note() has saved this in this run. */
     struct progress progress; /* Of gossip_event_pop(). Empty until the program uses cursors. */
+    struct floor_marks popped_floor; /* The floor when gossip_event_pop() last looked at it. */
     struct event_copy popped;
     struct event_copy shown;    /* For gossip_event_get() and gossip_event_after(). */
     struct gossip_vclock clock; /* Of the event shown last. */

@@ -13,6 +13,7 @@
 #include "gossip/format/eviction.h"
 #include "gossip/history/once.h"
 #include "gossip/format/proof.h"
+#include "gossip/library/verify_floor.h"
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
 #include "gossip/base/array.h"
@@ -202,6 +203,51 @@ static int check_keyed(struct verification *verification)
     return GOSSIP_OK;
 }
 
+static void tell_floor_fault(void *context, const struct author *author, uint64_t seq,
+                             const char *text)
+{
+    struct verification *verification = context;
+
+    if (author == NULL)
+        fault(verification, "the floor: %s", text);
+    else
+        fault(verification, "%s:%llu: %s", name_of(verification->gossip->node, author),
+              (unsigned long long)seq, text);
+}
+
+/* Checks the floor, and lets each author's chain begin there. */
+static int begin_at_floor(struct verification *verification)
+{
+    struct gossip_node *node = verification->gossip->node;
+    int error = verify_floor(node, tell_floor_fault, verification);
+
+    for (size_t i = 0; i < verification->author_count && error >= 0; i++) {
+        const struct base *base = node->authors.items[i]->base;
+        struct retraced *retraced = &verification->authors[i];
+
+        if (base == NULL)
+            continue;
+        retraced->chain = base->chain;
+        retraced->sealed = true; /* Its excerpt has the seal. */
+        error = gossip_vclock_copy(&retraced->context, &base->context);
+    }
+    return error;
+}
+
+/* Checks an event against the floor's marks. Returns whether it only waits to be removed. */
+static bool check_litter(struct verification *verification, const struct author *author,
+                         const struct gossip_event_record *event)
+{
+    const struct floor_marks *marks = &verification->gossip->node->floor.marks;
+    bool is_litter = author->base != NULL && event->seq <= author->stored.floor;
+
+    if (is_litter && (!marks->is_littered || event->delivery > marks->last_gone))
+        tell_floor_fault(verification, author, event->seq, "is stored, but lies below the floor");
+    if (!is_litter && event->delivery <= marks->passed && !author_is_contested(author, event->seq))
+        tell_floor_fault(verification, author, event->seq, "is stored, but marked as pruned");
+    return is_litter;
+}
+
 static int check_event(void *context, const struct gossip_record *record)
 {
     struct verification *verification = context;
@@ -228,6 +274,10 @@ static int check_event(void *context, const struct gossip_record *record)
         return 0;
     }
     author = node->authors.items[event->author];
+    if (check_litter(verification, author, event)) {
+        verification->events--;
+        return 0;
+    }
     retraced = &verification->authors[event->author];
     if (event->seq != retraced->chain.seq + 1) {
         fault(verification, "%s:%llu: comes after %llu", name_of(node, author),
@@ -455,7 +505,9 @@ int gossip_verify(struct gossip *gossip, gossip_verify_report *report, void *con
     verification.authors = calloc(verification.author_count + 1, sizeof(*verification.authors));
     if (verification.authors == NULL)
         return GOSSIP_ERR_NOMEM;
-    if (node_keeps_events(gossip->node))
+    if (gossip->node->floor.exists)
+        error = begin_at_floor(&verification);
+    if (error >= 0 && node_keeps_events(gossip->node))
         error = store->ops->follow(store, 0, check_event, &verification);
     if (error >= 0)
         error = check_keyed(&verification);

@@ -1,0 +1,227 @@
+#include "gossip/library/verify_floor.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/floors/floor_store.h"
+#include "gossip/floors/proving.h"
+
+enum { LINKS_KEY_SIZE = GOSSIP_ID_SIZE + GOSSIP_SIGNATURE_SIZE };
+
+struct check {
+    struct gossip_node *node;
+    verify_floor_report *report;
+    void *context;
+    /* Each user of shared links adds a hash of their key, and each count takes it away again. */
+    uint64_t links_sum;
+};
+
+static void fault(const struct check *check, const char *text)
+{
+    check->report(check->context, NULL, 0, text);
+}
+
+/* An excerpt may lack its seal only if its links lead up to a cut. */
+static bool is_proven(const struct gossip_node *node, const struct author *author,
+                      const struct excerpt *excerpt)
+{
+    struct chain_owner owner = {node->identity->cluster, author->stored.key, author->stored.epoch};
+    uint8_t hash[GOSSIP_HASH_SIZE];
+
+    if (excerpt->seal != NULL)
+        return proving_check(node, author->stored.key, author->stored.epoch, excerpt);
+    return author_is_contested(author, excerpt->seq + excerpt->link_count + 1) &&
+           excerpt_follow(node->crypto, &owner, excerpt, 0, hash);
+}
+
+/* Whether the context has exactly the mentioned authors, and nothing above the floor. */
+static bool fits_mentions(const struct gossip_node *node, const struct author *author,
+                          const struct base *base)
+{
+    uint8_t hash[GOSSIP_HASH_SIZE] = {0};
+
+    for (size_t i = 0; i < base->context.count && i < author->stored.mentions; i++) {
+        const struct author *other = node->authors.items[author->mentioned[i]];
+        uint64_t seq = gossip_vclock_get(&base->context, author->mentioned[i]);
+
+        if (seq == 0 ||
+            (seq > other->stored.floor && !author_is_contested(other, other->stored.floor + 1)))
+            return false;
+        mentions_hash_add(node->crypto, hash, other->stored.id);
+    }
+    return base->context.count <= author->stored.mentions &&
+           memcmp(hash, base->chain.mentions_hash, sizeof(hash)) == 0;
+}
+
+static bool covers_frame(const struct gossip_node *node, const struct author *author,
+                         const struct base *base, const struct frame *frame)
+{
+    struct frame_entries entries = frame_entries(frame);
+    struct frame_entry entry;
+
+    while (frame_next(&entries, &entry)) {
+        uint32_t other = context_author(&node->contexts, author, &entry);
+
+        if (other == NO_AUTHOR || !gossip_vclock_covers_dot(&base->context, other, entry.seq))
+            return false;
+    }
+    return true;
+}
+
+/* Returns the fault, or NULL. An event behind a cut was taken without a proof. */
+static const char *judge_base(const struct gossip_node *node, const struct author *author,
+                              const struct base *base, const struct excerpt *last)
+{
+    bool counts = !author_is_contested(author, author->stored.floor);
+
+    if (last->seq != author->stored.floor ||
+        memcmp(last->author, author->stored.id, GOSSIP_ID_SIZE) != 0 ||
+        (counts && !is_proven(node, author, last)))
+        return "the event at the floor does not fit its seal";
+    if (base->chain.seq != last->seq ||
+        memcmp(base->chain.hash, last->hash, GOSSIP_HASH_SIZE) != 0 ||
+        memcmp(base->chain.mentions_hash, last->mentions_hash, GOSSIP_HASH_SIZE) != 0)
+        return "the chain at the floor does not fit this event";
+    if (!fits_mentions(node, author, base) ||
+        (counts && !covers_frame(node, author, base, &last->frame)))
+        return "the context at the floor does not fit this event";
+    return NULL;
+}
+
+static int check_base(const struct check *check, const struct author *author)
+{
+    const struct gossip_node *node = check->node;
+    const char *text = NULL;
+    struct writer blob = {0};
+    struct base base = {0};
+    struct excerpt last;
+    int error = floor_read_base(node->floor.table, author->stored.id, node->authors.count, &base);
+
+    if (error >= 0)
+        error = floor_read_last(node->floor.table, author->stored.id, &blob, &last);
+    if (error >= 0)
+        text = judge_base(node, author, &base, &last);
+    else if (error == GOSSIP_ERR_DAMAGED)
+        text = "the state at the floor is missing or cannot be read";
+    if (text != NULL)
+        check->report(check->context, author, author->stored.floor, text);
+    gossip_vclock_clear(&base.context);
+    free(blob.data);
+    return text != NULL ? GOSSIP_OK : error;
+}
+
+static uint64_t hash_links_key(const uint8_t *author, const uint8_t *seal)
+{
+    _Static_assert((int)GOSSIP_ID_SIZE == (int)GOSSIP_SHORT_KEY_SIZE, "The id is the hash's key.");
+    return gossip_short_hash(author, seal, GOSSIP_SIGNATURE_SIZE);
+}
+
+/* Returns the fault, or NULL. */
+static const char *judge_kept(const struct gossip_node *node, const struct author *author,
+                              const struct kept_event *event)
+{
+    struct page_item item = {place_key(&event->place)[0] == '\0' ? PAGE_COPY : PAGE_VALUE,
+                             event->bytes.data, event->bytes.size};
+    struct excerpt excerpt;
+    struct place place;
+
+    if (!page_read_kept(&item, &excerpt, &place) || place_compare(&place, &event->place) != 0)
+        return "another event is kept in its place";
+    if (excerpt.seq > author->stored.floor && !author_is_contested(author, excerpt.seq))
+        return "is kept, but lies above the floor";
+    return is_proven(node, author, &event->excerpt) ? NULL : "is kept, but does not fit its seal";
+}
+
+static int check_kept_event(struct check *check, struct kept_event *event)
+{
+    const struct gossip_node *node = check->node;
+    uint32_t number = authors_find(&node->authors, place_author(&event->place));
+    const char *text = "is kept, but cannot be read with its links";
+    int found = kept_get(kept_of(node), event);
+    int error = found == 0 ? GOSSIP_ERR_DAMAGED : found;
+
+    if (error >= 0 && event->excerpt.seal != NULL && event->excerpt.link_count > 0) {
+        check->links_sum += hash_links_key(event->excerpt.author, event->excerpt.seal);
+        error = kept_get_links(kept_of(node), event);
+    }
+    if (error < 0 && error != GOSSIP_ERR_DAMAGED)
+        return error;
+    if (number == NO_AUTHOR) {
+        fault(check, "the author of a kept event is not known");
+        return GOSSIP_OK;
+    }
+    if (error >= 0)
+        text = judge_kept(node, node->authors.items[number], event);
+    if (text != NULL)
+        check->report(check->context, node->authors.items[number], place_seq(&event->place), text);
+    return GOSSIP_OK;
+}
+
+/* The first byte of the first chunk counts the users. */
+static int count_users(void *context, const struct gossip_entry *entry)
+{
+    struct check *check = context;
+
+    if (entry->key_size != LINKS_KEY_SIZE + 1)
+        return GOSSIP_ERR_DAMAGED;
+    if (entry->key[LINKS_KEY_SIZE] > 0)
+        return 0;
+    if (entry->value_size == 0 || entry->value[0] == 0)
+        return GOSSIP_ERR_DAMAGED;
+    check->links_sum -= entry->value[0] * hash_links_key(entry->key, entry->key + GOSSIP_ID_SIZE);
+    return 0;
+}
+
+static int check_kept(struct check *check)
+{
+    struct kept kept = kept_of(check->node);
+    struct kept_event event = {0};
+    uint64_t count = 0;
+    int result = GOSSIP_OK;
+
+    for (; result >= 0 && (result = kept_next_place(kept, &event.place)) > 0; count++)
+        result = check_kept_event(check, &event);
+    kept_event_clear(&event);
+    if (result < 0)
+        return result;
+    if (count != check->node->floor.marks.kept)
+        fault(check, count < check->node->floor.marks.kept ? "kept events are missing"
+                                                           : "more events are kept than counted");
+    result = kept.table->ops->scan(kept.table, SPACE_LINKS + kept.side, (const uint8_t *)"", 0,
+                                   count_users, check);
+    if (result >= 0 && check->links_sum != 0)
+        fault(check, "the counts of shared links do not fit the kept events");
+    return result;
+}
+
+static int check_marks(const struct check *check)
+{
+    const struct gossip_node *node = check->node;
+    const struct floor_marks *marks = &node->floor.marks;
+    int found = marks->is_littered ? 0 : kept_next_place(kept_spare(node), &(struct place){0});
+
+    if (marks->passed > marks->measured || marks->measured > node->delivery)
+        fault(check, "its marks lie past the last delivery");
+    if (found > 0)
+        fault(check, "events of another floor are left, and not marked for removal");
+    return found;
+}
+
+int verify_floor(struct gossip_node *node, verify_floor_report *report, void *context)
+{
+    struct check check = {.node = node, .report = report, .context = context};
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < node->authors.count && error >= 0; i++) {
+        if (node->authors.items[i]->stored.floor > 0)
+            error = check_base(&check, node->authors.items[i]);
+    }
+    if (error >= 0)
+        error = check_kept(&check);
+    if (error >= 0)
+        error = check_marks(&check);
+    if (error != GOSSIP_ERR_DAMAGED)
+        return error;
+    fault(&check, "the kept events cannot be read");
+    return GOSSIP_OK;
+}
