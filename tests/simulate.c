@@ -30,6 +30,7 @@ static const char usage[] =
     "  --shrink         of a seed that fails: leave out what is not needed, and print the rest\n"
     "  --crypto NAME    standin or sodium, whatever the seed says\n"
     "  --no-values      plain events only: no keys, no cursors\n"
+    "  --retention      nodes also prune, leave, and stay away for too long\n"
     "These repeat what --shrink has printed:\n"
     "  --nodes N        so many nodes at first\n"
     "  --until MS       faults end so early\n"
@@ -48,6 +49,7 @@ struct arguments {
     bool calm;
     bool alone;
     bool no_values;
+    bool retention;
     const char *keep;
     const char *crypto;
     uint64_t nodes;
@@ -143,6 +145,14 @@ static void print_plan(const struct plan *plan)
                options->keys);
     if (options->index_every > 0)
         printf("  the index of keys is saved every %" PRIu32 " events\n", options->index_every);
+    if (plan->retention.size > 0) {
+        char text[256];
+
+        plan_retention_text(&plan->retention, text, sizeof(text));
+        printf("  each node prunes every %" PRIu64 " ms and %s\n", plan->prune_every_ms, text);
+    }
+    if (options->absent_ms > 0)
+        printf("  members are absent after %" PRIu64 " ms\n", options->absent_ms);
     if (options->counted > 0)
         printf("  new nodes count from %" PRIu64 "\n", options->counted);
     for (size_t i = 0; i < plan->action_count; i++) {
@@ -248,6 +258,7 @@ static int make_plan(const struct arguments *arguments, uint64_t seed, struct pl
                                        .nights = true,
                                        .ages = true,
                                        .wrongs = true,
+                                       .retention = arguments->retention,
                                        .values = !arguments->no_values};
 
     plan_draw(plan, seed, &faults);
@@ -306,10 +317,15 @@ static bool set_flag(struct arguments *arguments, const char *argument)
         const char *name;
         bool *flag;
     } flags[] = {
-        {"--log", &arguments->log},       {"--plan", &arguments->plan},
-        {"--trace", &arguments->trace},   {"--counts", &arguments->counts},
-        {"--shrink", &arguments->shrink}, {"--calm", &arguments->calm},
-        {"--alone", &arguments->alone},   {"--no-values", &arguments->no_values},
+        {"--log", &arguments->log},
+        {"--plan", &arguments->plan},
+        {"--trace", &arguments->trace},
+        {"--counts", &arguments->counts},
+        {"--shrink", &arguments->shrink},
+        {"--calm", &arguments->calm},
+        {"--alone", &arguments->alone},
+        {"--no-values", &arguments->no_values},
+        {"--retention", &arguments->retention},
     };
 
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
@@ -404,7 +420,7 @@ static int run_seed(const struct arguments *arguments, const char *program, uint
         if (arguments->counts && code == EXIT_OK) {
             times_add(plan.late_joiner ? &agreement->joiner : &agreement->calm,
                       result.coverage.converged_ms_max);
-            if (!measure_spreading(&plan, seed, agreement))
+            if (!arguments->retention && !measure_spreading(&plan, seed, agreement))
                 code = EXIT_FAILED;
         }
         fflush(stdout);
@@ -419,9 +435,11 @@ int main(int argc, char **argv)
     struct campaign_coverage sum = {0};
     struct agreement agreement = {0};
     int code = parse(argc, argv, &arguments);
+    char program[4096]; /* As it is printed for replays. */
 
+    snprintf(program, sizeof(program), "%s%s", argv[0], arguments.retention ? " --retention" : "");
     for (uint64_t seed = arguments.from; code != EXIT_USAGE && seed <= arguments.to; seed++) {
-        int result = run_seed(&arguments, argv[0], seed, &sum, &agreement);
+        int result = run_seed(&arguments, program, seed, &sum, &agreement);
 
         if (result != EXIT_OK)
             code = result;

@@ -22,7 +22,7 @@ static const struct plan_faults usual = {.restores = true,
                                          .nights = true,
                                          .ages = true,
                                          .wrongs = true};
-static const struct plan_faults all = {.moves = true,
+static const struct plan_faults all = {.moves = true, .retention = true,
                                        .restores = true,
                                        .copies = true,
                                        .flips = true,
@@ -239,7 +239,7 @@ static void require_all(const unsigned *counts, size_t count)
 
 static bool is_off(enum action_kind kind)
 {
-    return kind == ACTION_MOVE;
+    return kind == ACTION_MOVE || kind >= ACTION_PRUNE;
 }
 
 static void test_everything_comes_up(void **state)

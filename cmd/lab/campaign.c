@@ -20,6 +20,8 @@ enum {
     SETTLE_NODE_MS = 20 * SECOND_MS,
     /* After that, for so long, there must be no commit and little traffic. */
     IDLE_MS = 120 * SECOND_MS,
+    /* A node asks a peer every five minutes whether it has found values. */
+    AUDITS_MS = 900 * SECOND_MS,
     /* How often nodes that have ended are started again. More ends are not explained by clones. */
     ENDS_MAX = 16,
     /* How often the rogue acts while the others come to agree. */
@@ -80,6 +82,21 @@ static void storm(struct world *world, const struct action *action)
         world_run(world, action->size);
     }
     world_start(world, action->node);
+}
+
+/* Lets a new node prune as the plan says, and returns it. UINT_MAX is allowed. */
+static unsigned set_retention(const struct campaign *campaign, unsigned node)
+{
+    if (node != UINT_MAX && campaign->plan->retention.size > 0)
+        world_keep(campaign->world, node, &campaign->plan->retention,
+                   campaign->plan->prune_every_ms);
+    return node;
+}
+
+static void retire_if_left(struct world *world, unsigned node)
+{
+    if (world_has_left(world, node) && !world_is_retired(world, node))
+        world_retire(world, node);
 }
 
 static void perform(struct campaign *campaign, const struct action *action)
@@ -160,7 +177,7 @@ static void perform(struct campaign *campaign, const struct action *action)
         world_slow_disk(world, node, (uint32_t)action->number);
         break;
     case ACTION_ADD:
-        world_add(world);
+        set_retention(campaign, world_add(world));
         break;
     case ACTION_MOVE:
         world_stop(world, node);
@@ -201,11 +218,23 @@ static void perform(struct campaign *campaign, const struct action *action)
         campaign->wrongs = action->wrongs;
         world_go_wrong(world, &action->wrongs);
         break;
+    case ACTION_PRUNE:
+        world_prune(world, node, &action->retention, &(struct gossip_pruned){0});
+        break;
+    case ACTION_KEEP:
+        world_keep(world, node, &action->retention, campaign->plan->prune_every_ms);
+        break;
+    case ACTION_LEAVE:
+        world_leave(world, node);
+        break;
+    case ACTION_RETIRE:
+        retire_if_left(world, node);
+        break;
     case ACTION_CLONE: {
         unsigned clone;
 
         world_stop(world, node);
-        clone = world_clone(world, node);
+        clone = set_retention(campaign, world_clone(world, node));
         world_start(world, node);
         if (clone != UINT_MAX) {
             world_run(world, action->number);
@@ -345,8 +374,10 @@ static void require_agreement(struct campaign *campaign)
         campaign->coverage.converged_ms_max = took;
 }
 
+/* Without the saves of how long members are away. */
 static uint64_t commits(struct world *world)
 {
+    struct world_stats done;
     uint64_t sum = 0;
 
     for (unsigned i = 0; i < world_nodes(world); i++) {
@@ -357,7 +388,8 @@ static uint64_t commits(struct world *world)
         gossip_stats(world_gossip(world, i), &stats);
         sum += stats.commits;
     }
-    return sum;
+    world_stats(world, &done);
+    return sum - done.absence_saves;
 }
 
 static bool is_somebody_down(struct world *world)
@@ -393,6 +425,9 @@ static void require_quiet(struct campaign *campaign)
     /* Each node also asks at least one peer every 33 s. */
     uint64_t needed = nodes > 1 ? nodes * (IDLE_MS / 33000) * 2 : 0;
 
+    /* With a limit of absence of seconds, both sides of an exchange can ask for a receipt. */
+    if (campaign->plan->options.absent_ms > 0)
+        allowed *= 3;
     settle(campaign, 5 * SECOND_MS); /* Disks that were full have room again, so */
     world_tell_evictions(world);     /* all nodes can now be told of all evictions. */
     settle(campaign, SETTLE_MS + nodes * SETTLE_NODE_MS);
@@ -414,6 +449,31 @@ static void require_quiet(struct campaign *campaign)
                        "in %d s without an event %" PRIu64 " nodes sent %" PRIu64
                        " datagrams; %" PRIu64 " are allowed",
                        IDLE_MS / 1000, nodes, after.sent - before.sent, allowed);
+}
+
+/* A node that was just started may still be about to leave, or to learn that it has left. */
+static void retire_all_left(struct campaign *campaign)
+{
+    if (campaign->coverage.actions[ACTION_LEAVE] == 0)
+        return;
+    world_run(campaign->world, 20 * SECOND_MS);
+    for (unsigned i = 0; i < world_nodes(campaign->world); i++)
+        retire_if_left(campaign->world, i);
+}
+
+/* The checker excuses some values that are missing below floors, but they must be missing
+ * everywhere once the nodes have compared. */
+static void require_same_values(struct campaign *campaign)
+{
+    struct world *world = campaign->world;
+
+    for (uint64_t ms = 0; world_is_sound(world) && !world_values_agree(world); ms += IDLE_MS) {
+        if (ms >= AUDITS_MS)
+            checker_report(world_checker(world), INVARIANT_VALUES,
+                           "nodes in step still show different values after %d s",
+                           AUDITS_MS / SECOND_MS);
+        world_run(world, IDLE_MS);
+    }
 }
 
 /* A hash over the order in which a node shows its events. */
@@ -441,7 +501,8 @@ static bool log_trace(struct world *world, unsigned node, uint64_t *ret_hash)
     return found == 0;
 }
 
-/* Nodes with the same events must show them in the same order. */
+/* Nodes with the same events must show them in the same order. Nodes that prune have different
+ * ones. */
 static void require_same_logs(struct campaign *campaign)
 {
     struct world *world = campaign->world;
@@ -459,7 +520,7 @@ static void require_same_logs(struct campaign *campaign)
                            i + 1);
             return;
         }
-        if (any && hash != first)
+        if (any && hash != first && campaign->plan->retention.size == 0)
             checker_report(world_checker(world), INVARIANT_ORDER,
                            "n%u shows the same events as the others in another order", i + 1);
         first = hash;
@@ -494,7 +555,7 @@ static void add_late_joiner(struct campaign *campaign)
     while (first + 1 < world_nodes(world) && !world_takes_part(world, first))
         first++;
     virtual_network_set_default(world_network(world), &bad);
-    joiner = world_add(world);
+    joiner = set_retention(campaign, world_add(world));
     for (unsigned i = 0; i < joiner && joiner != UINT_MAX && campaign->plan->joins_first_only;
          i++) {
         if (i == first)
@@ -566,7 +627,7 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
             perform(&campaign, &plan->actions[i]);
     }
     for (unsigned i = 0; i < options.nodes; i++)
-        world_start(world, i);
+        world_start(world, set_retention(&campaign, i));
     for (size_t i = 0; i < plan->action_count && world_is_sound(world); i++) {
         const struct action *action = &plan->actions[i];
 
@@ -581,7 +642,9 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
         world_run(world, plan->wild_ms - world_now(world));
     end_faults(world);
     calm_wrongs(&campaign, ~(1u << WRONG_EVENTS | 1u << WRONG_EPOCHS));
+    retire_all_left(&campaign);
     require_agreement(&campaign);
+    retire_all_left(&campaign);
     calm_wrongs(&campaign, 0);
     if (world_is_sound(world))
         require_quiet(&campaign);
@@ -589,6 +652,8 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
         require_reissues(&campaign);
     if (world_is_sound(world) && plan->late_joiner)
         add_late_joiner(&campaign);
+    if (plan->retention.size > 0)
+        require_same_values(&campaign);
     if (world_is_sound(world) && options.keys > 0)
         world_read_all(world);
     world_examine(world);
@@ -668,6 +733,18 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(checker.refused_indexing, "refused: indexing");
     COUNT(world.table_saves, "saves of the index");
     COUNT(world.table_saves_failed, "of those, failed");
+    COUNT(checker.pruned, "retention: events pruned");
+    COUNT(checker.pruned_past_absent, "retention: lacked by the absent");
+    COUNT(checker.floors_taken, "retention: floors taken");
+    COUNT(checker.floors_unknown, "retention: unknown outcomes");
+    COUNT(checker.floors_returned, "of those, had raised a floor");
+    COUNT(checker.left, "retention: members left");
+    COUNT(world.rogue_pages, "retention: the rogue's pages");
+    COUNT(checker.values_found, "values found below floors");
+    for (enum checker_excuse i = 0; i < EXCUSES; i++) {
+        snprintf(name, sizeof(name), "excused: %s", checker_excuse_name(i));
+        COUNT(checker.excuses[i], name);
+    }
     COUNT(world.backups, "backups");
     COUNT(world.restored, "fault: machines set back");
     COUNT(world.restored_databases, "fault: databases set back");
@@ -682,7 +759,8 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(world.moves, "fault: moves");
     COUNT(world.evictions, "fault: evictions");
     for (enum world_wrong i = 0; i < WRONGS; i++) {
-        snprintf(name, sizeof(name), "fault: a member's wrong %s", world_wrong_name(i));
+        snprintf(name, sizeof(name), "%s wrong %s",
+                 i < WRONG_RECEIPTS ? "fault: a member's" : "retention:", world_wrong_name(i));
         COUNT(world.wrongs[i], name);
     }
     for (enum gossip_budget i = 0; i < GOSSIP_BUDGETS; i++) {

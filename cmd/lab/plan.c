@@ -49,6 +49,8 @@ static const char *const names[ACTIONS] = {
     [ACTION_COPY_BACK] = "copy-back", [ACTION_COPY_OVER] = "copy-over",
     [ACTION_CLONE] = "clone",         [ACTION_FLIP] = "flip",
     [ACTION_EVICT] = "evict",         [ACTION_WRONG] = "wrong",
+    [ACTION_PRUNE] = "prune",         [ACTION_KEEP] = "keep",
+    [ACTION_LEAVE] = "leave",         [ACTION_RETIRE] = "retire",
 };
 
 const char *action_name(enum action_kind kind)
@@ -91,6 +93,14 @@ static void wrongs_text(const struct world_wrongs *wrongs, char *ret_text, size_
     snprintf(ret_text + used, size - used,
              "; at most %" PRIu64 " events of %" PRIu32 " bytes, %" PRIu64 " epochs",
              wrongs->events_max, wrongs->size, wrongs->epochs_max);
+}
+
+void plan_retention_text(const struct gossip_retention *retention, char *ret_text, size_t size)
+{
+    snprintf(ret_text, size,
+             "keeps %" PRIu64 " ms, %" PRIu64 " bytes, %" PRIu64 " events, from delivery %" PRIu64,
+             retention->keep_ms, retention->keep_bytes, retention->keep_events,
+             retention->keep_from);
 }
 
 void action_text(const struct action *action, char *ret_text, size_t size)
@@ -160,6 +170,13 @@ void action_text(const struct action *action, char *ret_text, size_t size)
     case ACTION_WRONG:
         wrongs_text(&action->wrongs, detail, sizeof(detail));
         break;
+    case ACTION_PRUNE:
+    case ACTION_KEEP: {
+        size_t used = (size_t)snprintf(detail, sizeof(detail), "n%u ", node);
+
+        plan_retention_text(&action->retention, detail + used, sizeof(detail) - used);
+        break;
+    }
     case ACTION_RING:
     case ACTION_HEAL:
     case ACTION_ADD:
@@ -178,6 +195,8 @@ void action_text(const struct action *action, char *ret_text, size_t size)
     case ACTION_COPY_BACK:
     case ACTION_COPY_OVER:
     case ACTION_CLONE:
+    case ACTION_LEAVE:
+    case ACTION_RETIRE:
         snprintf(detail, sizeof(detail), "n%u", node);
         break;
     }
@@ -484,6 +503,10 @@ static void draw_action(struct drawing *drawing, uint64_t at_ms, uint64_t *event
     case ACTION_FLIP:
     case ACTION_EVICT:
     case ACTION_WRONG:
+    case ACTION_PRUNE:
+    case ACTION_KEEP:
+    case ACTION_LEAVE:
+    case ACTION_RETIRE:
     case ACTION_HEAL:
     case ACTION_ADD:
     case ACTION_START:
@@ -699,8 +722,8 @@ static void draw_wrongs(struct plan *plan, uint64_t seed, uint64_t honest)
     for (uint64_t i = between(&drawing, 1, 3); i > 0; i--) {
         struct action action = {.kind = ACTION_WRONG};
 
-        wrongs.kinds = 1u << below(&drawing, WRONGS);
-        for (enum world_wrong j = 0; j < WRONGS; j++) {
+        wrongs.kinds = 1u << below(&drawing, WRONG_RECEIPTS); /* Later kinds need retention. */
+        for (enum world_wrong j = 0; j < WRONG_RECEIPTS; j++) {
             if (one_in(&drawing, 3))
                 wrongs.kinds |= 1u << j;
         }
@@ -800,6 +823,8 @@ void plan_draw(struct plan *plan, uint64_t seed, const struct plan_faults *fault
         draw_wrongs(plan, seed, honest);
     if (faults->evicts)
         draw_evictions(plan, seed);
+    if (faults->retention)
+        plan_draw_retention(plan, seed);
     if (faults->nights)
         draw_night(plan, seed);
     if (faults->ages)

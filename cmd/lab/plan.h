@@ -37,11 +37,15 @@ enum action_kind {
     ACTION_RESTORE_DATABASE, /* or except for its side file, */
     ACTION_COPY_BACK,        /* or by a person who copies the files, */
     ACTION_COPY_OVER,        /* or by a person who copies over the files that are there. */
-    ACTION_CLONE, /* node stops, is cloned, and starts. Its clone starts number ms later. */
-    ACTION_FLIP,  /* node ends, and some bits (times) of a file flip; number decides which. */
-    ACTION_EVICT, /* The key of node is evicted, and other is told first; number decides which of
-                     its events count. */
-    ACTION_WRONG, /* The rogue does what wrongs says. */
+    ACTION_CLONE,  /* node stops, is cloned, and starts. Its clone starts number ms later. */
+    ACTION_FLIP,   /* node ends, and some bits (times) of a file flip; number decides which. */
+    ACTION_EVICT,  /* The key of node is evicted, and other is told first; number decides which of
+                      its events count. */
+    ACTION_WRONG,  /* The rogue does what wrongs says. */
+    ACTION_PRUNE,  /* node prunes now; retention */
+    ACTION_KEEP,   /* node prunes by retention from now on. */
+    ACTION_LEAVE,  /* node leaves, and runs on. */
+    ACTION_RETIRE, /* node stops for good if it has left. */
     ACTIONS,
 };
 
@@ -63,6 +67,7 @@ struct action {
     enum virtual_operation operation;
     struct virtual_link link;
     struct world_wrongs wrongs;
+    struct gossip_retention retention;
     bool is_early;   /* It happens before any node starts; at_ms is 0. */
     bool is_dropped; /* Shrinking has dropped it. */
 };
@@ -77,6 +82,8 @@ struct plan {
     uint64_t quiet_ms; /* How long the nodes may take to agree after that, without the time to fetch
                           many events. */
     unsigned keyed_percent; /* With options.keys: how many publications are puts or deletes. */
+    struct gossip_retention retention; /* All nodes prune by it at first; size 0: none does. */
+    uint64_t prune_every_ms;
     bool late_joiner; /* At the end a node joins over bad links, and must come to the same state. */
     bool joins_first_only; /* It can reach only the first node, and all others must still learn of
                               it. */
@@ -85,25 +92,30 @@ struct plan {
 /* Kinds of faults that plan_draw() can leave out. Without them, a seed gives the plan that it gave
  * before they existed. */
 struct plan_faults {
-    bool moves;    /* Nodes change their addresses. */
-    bool restores; /* Nodes are set back to backups. */
-    bool copies;   /* Nodes are cloned. */
-    bool flips;    /* Bits of files flip. */
-    bool evicts;   /* Keys are evicted. */
-    bool nights;   /* Splits last for hours. */
-    bool ages;     /* Nodes begin with high counts. */
-    bool wrongs;   /* There is a rogue. */
-    bool values;   /* Publications have keys and cursors. The actions stay the same. */
+    bool moves;     /* Nodes change their addresses. */
+    bool restores;  /* Nodes are set back to backups. */
+    bool copies;    /* Nodes are cloned. */
+    bool flips;     /* Bits of files flip. */
+    bool evicts;    /* Keys are evicted. */
+    bool nights;    /* Splits last for hours. */
+    bool ages;      /* Nodes begin with high counts. */
+    bool wrongs;    /* There is a rogue. */
+    bool values;    /* Publications have keys and cursors. The actions stay the same. */
+    bool retention; /* Nodes prune, leave, and are absent. */
 };
 
 /* Draws a plan from seed. Every tenth seed uses real cryptography. */
 void plan_draw(struct plan *plan, uint64_t seed, const struct plan_faults *faults);
 void plan_clear(struct plan *plan);
 
+/* The part of plan_draw() for plan_faults.retention. It leaves the actions unsorted. */
+void plan_draw_retention(struct plan *plan, uint64_t seed);
+
 /* Appends an action. Add actions in the order of their times. */
 void plan_add(struct plan *plan, const struct action *action);
 
 /* Writes one line for a person. */
 void action_text(const struct action *action, char *ret_text, size_t size);
+void plan_retention_text(const struct gossip_retention *retention, char *ret_text, size_t size);
 
 #endif

@@ -21,7 +21,8 @@ enum {
 static const char *const names[WRONGS] = {
     [WRONG_EVENTS] = "events",       [WRONG_EPOCHS] = "epochs",       [WRONG_WAITING] = "waiting",
     [WRONG_SEALS] = "seals",         [WRONG_QUESTIONS] = "questions", [WRONG_CLAIMS] = "claims",
-    [WRONG_ADDRESSES] = "addresses", [WRONG_REPLAYS] = "replays",
+    [WRONG_ADDRESSES] = "addresses", [WRONG_REPLAYS] = "replays",     [WRONG_RECEIPTS] = "receipts",
+    [WRONG_FLOORS] = "floors",
 };
 
 const char *world_wrong_name(enum world_wrong wrong)
@@ -386,9 +387,11 @@ static bool replay(struct rogue *rogue, unsigned node)
 typedef bool wrong_deed(struct rogue *rogue, unsigned node);
 
 static wrong_deed *const deeds[WRONGS] = {
-    [WRONG_EVENTS] = flood,      [WRONG_EPOCHS] = open_epoch, [WRONG_WAITING] = tell_waiting,
-    [WRONG_SEALS] = forge,       [WRONG_QUESTIONS] = ask,     [WRONG_CLAIMS] = claim,
-    [WRONG_ADDRESSES] = mislead, [WRONG_REPLAYS] = replay,
+    [WRONG_EVENTS] = flood,           [WRONG_EPOCHS] = open_epoch,
+    [WRONG_WAITING] = tell_waiting,   [WRONG_SEALS] = forge,
+    [WRONG_QUESTIONS] = ask,          [WRONG_CLAIMS] = claim,
+    [WRONG_ADDRESSES] = mislead,      [WRONG_REPLAYS] = replay,
+    [WRONG_RECEIPTS] = rogue_confirm, [WRONG_FLOORS] = rogue_say_pruned,
 };
 
 void rogue_run(struct rogue *rogue)
@@ -462,6 +465,8 @@ static void hear_box(struct rogue *rogue, unsigned node, const struct gossip_dat
         memcpy(tie->exchange, digest.exchange, sizeof(tie->exchange));
         tie->is_asked = true;
     }
+    if (plain[0] == MESSAGE_PAGE_ASK && does(rogue, WRONG_FLOORS))
+        rogue_give_page(rogue, node, (struct reader){plain + 1, size - 1, 0, false});
     if (plain[0] == MESSAGE_PULL && wire_decode_pull(arena, plain + 1, size - 1, &pull)) {
         tie->request = pull.request;
         tie->index = 0;

@@ -1,6 +1,6 @@
 /*
  * What a member that goes wrong is made of: rogue.c decides what it does, rogue_speech.c writes its
- * events and datagrams, rogue_values.c its keys.
+ * events and datagrams, rogue_values.c its keys, rogue_floors.c its receipts and floors.
  */
 #ifndef GOSSIP_LAB_ROGUE_STATE_H
 #define GOSSIP_LAB_ROGUE_STATE_H
@@ -108,6 +108,13 @@ void rogue_add_key(struct rogue *rogue, const struct rogue_author *author, struc
  * then, or if is_forged, the seal is none. */
 void rogue_push(struct rogue *rogue, unsigned node, const struct rogue_author *author,
                 uint64_t first, uint64_t last, const uint8_t *as, bool is_forged);
+
+/* The acts of WRONG_RECEIPTS and WRONG_FLOORS, at a node that is up. They return true. */
+bool rogue_confirm(struct rogue *rogue, unsigned node);
+bool rogue_say_pruned(struct rogue *rogue, unsigned node);
+
+/* Answers a request for a page of its floor with that of an honest node, spoilt. */
+void rogue_give_page(struct rogue *rogue, unsigned node, struct reader ask);
 
 void rogue_clear_author(struct rogue_author *author);
 

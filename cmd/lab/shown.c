@@ -374,7 +374,7 @@ static void check_relation(struct checker *checker, unsigned number, struct goss
 
     checker->stats.relations++;
     checker->stats.checks++;
-    if (error == GOSSIP_ERR_PRUNED && checker_is_below(node, &history->events[a]) &&
+    if (error >= 0 && said == GOSSIP_PRUNED && checker_is_below(node, &history->events[a]) &&
         checker_is_below(node, &history->events[b]))
         return;
     if (a == b)

@@ -65,6 +65,9 @@ enum world_wrong {
     WRONG_CLAIMS,    /* It claims to have the next event of other authors, and never sends it. */
     WRONG_ADDRESSES, /* It gives false addresses for members, and sends hellos from there. */
     WRONG_REPLAYS,   /* It repeats datagrams that nodes have sent. */
+    WRONG_RECEIPTS,  /* It confirms all events, and has none. */
+    WRONG_FLOORS, /* It says "pruned" of any event, and gives floors that are broken or leave values
+                     out. */
     WRONGS,
 };
 
@@ -113,6 +116,7 @@ struct world_stats {
     uint64_t published;
     uint64_t table_saves;
     uint64_t table_saves_failed;
+    uint64_t rogue_pages;   /* Pages of floors that the rogue has given. */
     uint64_t absence_saves; /* Saves of nothing but how long members are away. */
 };
 
