@@ -47,7 +47,7 @@ bool story_is_short(void)
     return getenv("GOSSIP_TEST_SEEDS") != NULL; /* Under valgrind, and sanitizers. */
 }
 
-static void tell_over(story_teller *teller, enum world_store store, uint64_t seeds)
+void story_tell_over(story_teller *teller, enum world_store store, uint64_t seeds)
 {
     const char *only = getenv("GOSSIP_TEST_SEED");
     const char *fewer = getenv("GOSSIP_TEST_SEEDS"); /* Under valgrind. */
@@ -67,8 +67,8 @@ static void tell_over(story_teller *teller, enum world_store store, uint64_t see
 
 void story_tell_seeds(story_teller *teller, uint64_t seeds)
 {
-    tell_over(teller, WORLD_MEMORY, seeds);
-    tell_over(teller, WORLD_SQLITE, seeds);
+    story_tell_over(teller, WORLD_MEMORY, seeds);
+    story_tell_over(teller, WORLD_SQLITE, seeds);
 }
 
 void story_tell(story_teller *teller)
@@ -78,12 +78,12 @@ void story_tell(story_teller *teller)
 
 void story_tell_of_memory(story_teller *teller)
 {
-    tell_over(teller, WORLD_MEMORY, STORY_SEEDS);
+    story_tell_over(teller, WORLD_MEMORY, STORY_SEEDS);
 }
 
 void story_tell_of_disks(story_teller *teller)
 {
-    tell_over(teller, WORLD_SQLITE, STORY_SEEDS);
+    story_tell_over(teller, WORLD_SQLITE, STORY_SEEDS);
 }
 
 struct world *story_begin_with(struct story *story, unsigned nodes,

@@ -35,6 +35,7 @@ void story_tell_of_disks(story_teller *teller);
 
 /* The same, with fewer seeds than STORY_SEEDS where one of them takes long. */
 void story_tell_seeds(story_teller *teller, uint64_t seeds);
+void story_tell_over(story_teller *teller, enum world_store store, uint64_t seeds);
 
 /* The teardown of every test: tells what failed, if anything. */
 int story_teardown(void **state);

@@ -22,7 +22,7 @@ static const struct plan_faults usual = {.restores = true,
                                          .nights = true,
                                          .ages = true,
                                          .wrongs = true};
-static const struct plan_faults all = {.moves = true, .retention = true,
+static const struct plan_faults all = {.moves = true,
                                        .restores = true,
                                        .copies = true,
                                        .flips = true,
@@ -30,6 +30,12 @@ static const struct plan_faults all = {.moves = true, .retention = true,
                                        .nights = true,
                                        .ages = true,
                                        .wrongs = true};
+
+static struct plan_faults with_retention(struct plan_faults faults)
+{
+    faults.retention = true;
+    return faults;
+}
 
 static void trace_link(struct trace *trace, const struct virtual_link *link)
 {
@@ -270,9 +276,10 @@ static void test_capabilities_switch_faults_on(void **state)
     static const struct plan_faults copies = {.copies = true};
     static const struct plan_faults flips = {.flips = true};
     struct drawn drawn;
+    const struct plan_faults every = with_retention(all);
 
     (void)state;
-    draw_all(&all, &drawn);
+    draw_all(&every, &drawn);
     require_all(drawn.kinds, ACTIONS);
     draw_all(&moves, &drawn);
     assert_true(drawn.kinds[ACTION_MOVE] > 0);
@@ -291,6 +298,7 @@ static void test_capabilities_switch_faults_on(void **state)
 /* In every fifth seed a member goes wrong, in each of the ways, and half of them meet a budget. */
 static void test_members_that_go_wrong(void **state)
 {
+    const struct plan_faults every = with_retention(all);
     unsigned kinds[WRONGS] = {0};
     unsigned rogues = 0;
     unsigned limited = 0;
@@ -299,7 +307,7 @@ static void test_members_that_go_wrong(void **state)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct plan plan;
 
-        plan_draw(&plan, seed, &all);
+        plan_draw(&plan, seed, &every);
         rogues += plan.options.has_rogue;
         limited += plan.options.budgets[GOSSIP_BUDGET_EVENTS] > 0;
         for (size_t i = 0; i < plan.action_count; i++) {

@@ -17,7 +17,7 @@ void world_end_process(struct world_node *node)
 {
     struct world *world = node->world;
 
-    if (node->gossip != NULL)
+    if (node->state != WORLD_DOWN)
         node->ended_ms = world_passed(node);
     gossip_destroy(node->gossip);
     node->gossip = NULL;
