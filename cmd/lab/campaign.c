@@ -8,6 +8,7 @@
 
 #include "cmd/lab/allocate.h"
 #include "cmd/lab/campaign_writers.h"
+#include "cmd/lab/world_state.h"
 #include "gossip/base/splitmix.h"
 
 enum {
@@ -331,6 +332,19 @@ static void require_up(struct world *world)
     }
 }
 
+/* Tells the narrator each node's floor, and why it takes no other. */
+static void narrate_floors(struct world *world, const unsigned *nodes, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        struct gossip_floor floor = {.size = sizeof(floor)};
+        char text[HISTORY_TEXT_MAX];
+
+        checker_floor_text(world_checker(world), nodes[i], text);
+        if (gossip_floor(world_gossip(world, nodes[i]), &floor) == GOSSIP_OK)
+            world_narrate(world, "n%u has gap %d and floor %s", nodes[i] + 1, (int)floor.gap, text);
+    }
+}
+
 static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
 {
     struct world *world = campaign->world;
@@ -338,6 +352,7 @@ static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
     size_t count = nodes_up(world, nodes);
     char lines[4096];
 
+    narrate_floors(world, nodes, count);
     checker_disagreement(world_checker(world), nodes, count, lines, sizeof(lines));
     checker_report(world_checker(world), INVARIANT_AGREEMENT,
                    "%" PRIu64 " s after the last fault %zu nodes are not in step%s",

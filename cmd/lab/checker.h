@@ -263,6 +263,9 @@ void checker_read_log(struct checker *checker, unsigned node, struct gossip *gos
  * back or its key was evicted. */
 bool checker_agree(const struct checker *checker, const unsigned *nodes, size_t count);
 
+void checker_floor_text(const struct checker *checker, unsigned node,
+                        char ret_text[HISTORY_TEXT_MAX]);
+
 /* Tells which node lacks what, one line each. */
 void checker_disagreement(const struct checker *checker, const unsigned *nodes, size_t count,
                           char *ret_text, size_t size);

@@ -49,6 +49,13 @@ void checker_raise_floor(struct checker *checker, unsigned number, uint32_t last
     }
 }
 
+void checker_floor_text(const struct checker *checker, unsigned number,
+                        char ret_text[HISTORY_TEXT_MAX])
+{
+    history_counts_text(&checker->history, &checker->nodes[number].floors, ret_text,
+                        HISTORY_TEXT_MAX);
+}
+
 int checker_read_marks(struct gossip_table *table, struct floor_marks *ret_marks)
 {
     struct writer blob = {0};

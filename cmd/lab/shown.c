@@ -674,10 +674,10 @@ void checker_disagreement(const struct checker *checker, const unsigned *nodes, 
                 used += (size_t)snprintf(
                     ret_text + used, size - used,
                     "\n  of the author of %s n%u has %" PRIu64 ", cut at %" PRIu64
-                    ", and n%u %" PRIu64 ", cut at %" PRIu64 "%s",
+                    ", and n%u %" PRIu64 ", cut at %" PRIu64 "; fork at %" PRIu64 "%s",
                     dot, nodes[i] + 1, checker_have(node, j), counts_get(&node->cuts, j),
                     nodes[0] + 1, checker_have(&checker->nodes[nodes[0]], j),
-                    counts_get(&checker->nodes[nodes[0]].cuts, j),
+                    counts_get(&checker->nodes[nodes[0]].cuts, j), history->authors[j].fork,
                     checker_have(node, j) == checker_have(&checker->nodes[nodes[0]], j)
                         ? ": other contents"
                         : "");
