@@ -19,7 +19,8 @@ int log_search_open(struct gossip *gossip, enum gossip_log_kind kind, struct log
 enum { LOG_SEARCH_AGAIN = -1000 };
 
 /* Shows the next event, in the log's order. Returns 1, 0 at the end, LOG_SEARCH_AGAIN, or an error
- * of enum gossip_error. *ret_event is lent until the next call. */
+ * of enum gossip_error: PRUNED if pruning has overtaken the reader. *ret_event is lent until the
+ * next call. */
 int log_search_next(struct log_search *search, struct gossip_event *ret_event);
 
 void log_search_close(struct log_search *search); /* NULL is allowed. */

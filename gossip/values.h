@@ -32,8 +32,9 @@ int gossip_cursor(struct gossip *gossip, char **ret_cursor);
  * Makes gossip_event_pop() show exactly the events that cursor does not cover. Call it after
  * gossip_create(), instead of setting options.after. Returns 0 if the cursor fits. Returns 1 if it
  * covers events that this node does not have, for example after a restore: then all events of their
- * authors are shown again, so that none is missed. INVALID (not a cursor), FOREIGN (of another
- * cluster or a newer version), OBSERVER, IO, DAMAGED, NOMEM.
+ * authors are shown again, so that none is missed. Also returns 1, with GOSSIP_NOTICE_PRUNED, if
+ * events that it does not cover are pruned. INVALID (not a cursor), FOREIGN (of another cluster or
+ * a newer version), OBSERVER, IO, DAMAGED, NOMEM.
  */
 int gossip_resume(struct gossip *gossip, const char *cursor);
 
@@ -112,7 +113,8 @@ int gossip_values_open(struct gossip *gossip, const struct gossip_query *query,
 
 /* Shows the next value. Returns 1, or 0 at the end. Keys ascend byte by byte; of one key the newest
  * value comes first, in the same order at every node. INVALID (the size in *ret_value), INDEXING,
- * IO, DAMAGED, NOMEM; then the next call tries the same value again. */
+ * IO, DAMAGED, NOMEM; then the next call tries the same value again. PRUNED: the floor has passed
+ * the moment of opening; open the values again. */
 int gossip_values_next(struct gossip_values *values, struct gossip_value *ret_value);
 
 /* The context of a key: a short text that names all its values and deletes. A key without any has

@@ -35,7 +35,7 @@ enum gossip_relation {
     GOSSIP_BEFORE,
     GOSSIP_AFTER,
     GOSSIP_CONCURRENT,
-    GOSSIP_PRUNED,    /* One of the two is no longer held here: there is no exact answer. */
+    GOSSIP_PRUNED,    /* The two are no longer held here: there is no exact answer. */
     GOSSIP_CONTESTED, /* One of the two lies behind a cut: there is no exact answer. */
 };
 

@@ -24,6 +24,8 @@ struct sqlite_store {
     bool created;             /* This call has made the file: remove it if the rest fails. */
     bool is_loaded;           /* Somebody has looked at the records that are loaded at a start. */
     bool is_used;             /* Events were read, or something was saved: it was not refused. */
+    bool is_pruned;           /* Somebody has asked to remove events. */
+    bool was_full; /* A save has found no room, and make_room() has not succeeded since. */
     char *side_path;
     char *marker_path;
     struct sqlite_backup *backup; /* The backup in progress, or NULL. */
@@ -68,6 +70,31 @@ static int sqlite_load(struct gossip_store *base, gossip_record_visit *visit, vo
     return sqlite_rows_load(store->rows, show, &(struct shown){visit, context});
 }
 
+/* Pruning makes room inside the database, but each save needs room in the log. So when room is
+ * scarce, empty the log before it grows into the room that is needed to empty it. */
+static int make_room(struct sqlite_store *store)
+{
+    int error = sqlite_database_copy_log(&store->database);
+
+    store->was_full = error < 0;
+    return error;
+}
+
+static int save_rows(struct sqlite_store *store, const struct gossip_commit *commit)
+{
+    int error;
+
+    store->is_pruned = store->is_pruned || commit->removal_count > 0;
+    if (!store->is_pruned || !store->was_full) {
+        error = sqlite_rows_save(store->rows, commit);
+        store->was_full = store->was_full || error == GOSSIP_ERR_FULL;
+        if (error != GOSSIP_ERR_FULL || !store->is_pruned)
+            return error;
+    }
+    error = make_room(store);
+    return error < 0 ? error : sqlite_rows_save(store->rows, commit);
+}
+
 static int save(struct sqlite_store *store, const struct gossip_commit *commit)
 {
     int error;
@@ -82,7 +109,7 @@ static int save(struct sqlite_store *store, const struct gossip_commit *commit)
     error = sqlite_file_renew(&store->database);
     if (error < 0 || commit->record_count + commit->entry_count + commit->removal_count == 0)
         return error;
-    error = sqlite_rows_save(store->rows, commit);
+    error = save_rows(store, commit);
     return error < 0 ? error : sqlite_database_checkpoint(&store->database);
 }
 

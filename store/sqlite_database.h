@@ -53,6 +53,10 @@ int sqlite_database_connect(struct sqlite_database *database, const char *path);
 int sqlite_database_use_log(struct sqlite_database *database);
 void sqlite_database_count_log(struct sqlite_database *database);
 
+/* Copies the log into the database now, so that the next save uses the log's room again. FULL,
+ * DAMAGED, IO, NOMEM. */
+int sqlite_database_copy_log(struct sqlite_database *database);
+
 /* Copies the log into the database when it has grown long. Lack of room or memory is no error: the
  * log grows on, and the next try comes when it has grown by as much again. DAMAGED, IO. */
 int sqlite_database_checkpoint(struct sqlite_database *database);

@@ -1338,6 +1338,83 @@ static void test_child_saves_nothing(void **state)
     assert_int_equal(metas, 1);
 }
 
+/* ---- A commit of the table. ---- */
+
+static store_table_finder *find_table;
+
+static bool can_commit(struct gossip_store *store)
+{
+    const struct gossip_table *table = find_table(store);
+
+    return can(store, GOSSIP_STORE_EVENTS) && table != NULL &&
+           table->ops->size > offsetof(struct gossip_table_ops, commit) &&
+           table->ops->commit != NULL;
+}
+
+static int commit(struct gossip_store *store, struct gossip_commit changes)
+{
+    return find_table(store)->ops->commit(find_table(store), &changes);
+}
+
+static int first_byte(void *context, const struct gossip_entry *entry)
+{
+    (void)context;
+    return entry->value[0];
+}
+
+/* 0: there is no entry. */
+static int first_value(struct gossip_store *store)
+{
+    return find_table(store)->ops->scan(find_table(store), 1, zeroes, 0, first_byte, NULL);
+}
+
+static const struct gossip_entry some_entry = {1, (const uint8_t *)"k", 1, (const uint8_t *)"v", 1};
+
+static void test_commit(void **state)
+{
+    static const char once[] = "sixteen letters.";
+    const struct gossip_removal removals[] = {{0, 1}, {0, 2}, {1, 0}, {2, UINT64_MAX}, {9, 5}};
+    struct fixture *fixture = *state;
+    struct gossip_record before[] = {
+        author(0, 1),   with_once(event(1, 0, 1), once), with_context(event(2, 1, 1), "stays", 5),
+        event(3, 0, 2), with_once(event(4, 0, 3), once), with_context(event(5, 2, 1), "goes", 4)};
+    struct gossip_record after[] = {author(0, 3), before[2], before[4], event(6, 2, 2)};
+
+    assert_int_equal(save(fixture->store, before, COUNT(before)), GOSSIP_OK);
+    assert_int_equal(commit(fixture->store, (struct gossip_commit){0}), GOSSIP_OK);
+    assert_int_equal(commit(fixture->store, (struct gossip_commit){after, 1, &some_entry, 1,
+                                                                   removals, COUNT(removals)}),
+                     GOSSIP_OK);
+    for (int round = 0; round < 2; round++) {
+        assert_holds(fixture->store, after, 3);
+        assert_int_equal(fixture->store->ops->read(fixture->store, 0, 1, 2, never, NULL), 0);
+        assert_int_equal(first_value(fixture->store), 'v');
+        if (can(fixture->store, GOSSIP_STORE_ONCE))
+            assert_found(fixture->store, once, "4 ");
+        if (fixture->factory->reopen != NULL)
+            reopen(fixture);
+    }
+    assert_int_equal(save_one(fixture->store, after[3]), GOSSIP_OK);
+    assert_holds(fixture->store, after, COUNT(after));
+}
+
+static void test_commit_is_all_or_nothing(void **state)
+{
+    struct gossip_store *store = ((struct fixture *)*state)->store;
+    struct gossip_record before[] = {author(0, 1), event(1, 0, 1)};
+    struct gossip_record refused[] = {author(0, 2), meta_number("", 1)};
+    struct gossip_removal removal = {0, 1};
+
+    assert_int_equal(save(store, before, COUNT(before)), GOSSIP_OK);
+    assert_int_equal(commit(store, (struct gossip_commit){refused, 2, &some_entry, 1, &removal, 1}),
+                     GOSSIP_ERR_INVALID);
+    assert_holds(store, before, COUNT(before));
+    assert_int_equal(first_value(store), 0);
+    assert_int_equal(
+        commit(store, (struct gossip_commit){.removals = &removal, .removal_count = 1}), GOSSIP_OK);
+    assert_holds(store, before, 1);
+}
+
 /* ---- What is run: by what a store can do. ---- */
 
 #define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
@@ -1369,6 +1446,8 @@ static const struct CMUnitTest durable_tests[] = {TEST(test_what_is_saved_outliv
 static const struct CMUnitTest side_tests[] = {TEST(test_side)};
 static const struct CMUnitTest marker_tests[] = {TEST(test_marker)};
 static const struct CMUnitTest identity_tests[] = {TEST(test_fingerprint_stays)};
+static const struct CMUnitTest commit_tests[] = {TEST(test_commit),
+                                                 TEST(test_commit_is_all_or_nothing)};
 
 enum { TESTS_MAX = 64 };
 
@@ -1385,13 +1464,15 @@ static void add_tests(struct selection *selection, const struct CMUnitTest *test
 }
 
 /* Makes a store to ask it. */
-static int ask_abilities(const struct store_factory *factory, unsigned *ret_abilities)
+static int ask_abilities(const struct store_factory *factory, unsigned *ret_abilities,
+                         bool *ret_commits)
 {
     struct gossip_store *store;
     int error = factory->create(factory->context, &store);
 
     if (error < 0)
         return error;
+    *ret_commits = can_commit(store);
     *ret_abilities = store->ops->abilities;
     store->ops->close(store);
     if (factory->discard != NULL)
@@ -1401,14 +1482,21 @@ static int ask_abilities(const struct store_factory *factory, unsigned *ret_abil
 
 int store_contract_run(const struct store_factory *factory)
 {
+    return store_contract_run_with(factory, gossip_store_table);
+}
+
+int store_contract_run_with(const struct store_factory *factory, store_table_finder *table_of)
+{
     struct selection selection = {.count = 0};
     unsigned abilities;
+    bool commits;
     union {
         const struct store_factory *factory;
         void *state;
     } initial = {factory};
 
-    if (ask_abilities(factory, &abilities) < 0) {
+    find_table = table_of;
+    if (ask_abilities(factory, &abilities, &commits) < 0) {
         print_error("no %s store can be made\n", factory->name);
         return 1;
     }
@@ -1425,6 +1513,8 @@ int store_contract_run(const struct store_factory *factory)
         add_tests(&selection, marker_tests, COUNT(marker_tests));
     if (abilities & GOSSIP_STORE_IDENTITY)
         add_tests(&selection, identity_tests, COUNT(identity_tests));
+    if (commits)
+        add_tests(&selection, commit_tests, COUNT(commit_tests));
     for (size_t i = 0; i < selection.count; i++)
         selection.tests[i].initial_state = initial.state;
     return _cmocka_run_group_tests(factory->name, selection.tests, selection.count, NULL, NULL);

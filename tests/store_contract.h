@@ -24,4 +24,8 @@ struct store_factory {
 /* Runs all tests; returns how many have failed. */
 int store_contract_run(const struct store_factory *factory);
 
+/* The same for a store with a table of its own, which table_of finds. */
+typedef struct gossip_table *store_table_finder(struct gossip_store *store);
+int store_contract_run_with(const struct store_factory *factory, store_table_finder *table_of);
+
 #endif

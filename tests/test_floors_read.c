@@ -304,8 +304,11 @@ static void litter(struct story *story)
 {
     struct world *world = begin(story, 3);
     struct gossip *gossip = world_gossip(world, 2);
+    struct gossip_publication once = story_put_of("V", NULL);
 
-    story_puts(world, 2, "V");
+    once.once = "job";
+    once.once_size = 3;
+    assert_int_equal(world_tell_with(world, 2, &once), GOSSIP_OK);
     compare_cursors(gossip, ask(world, 0));
     world_isolate(world, 2);
     story_puts(world, 1, "W");
@@ -318,6 +321,8 @@ static void litter(struct story *story)
     assert_int_equal(is_sound(gossip), 0);
     assert_string_equal(story_log(world, 2), "");
     compare_cursors(gossip, world_gossip(world, 0));
+    assert_int_equal(world_tell_with(world, 2, &once), GOSSIP_OK);
+    assert_int_equal(world_last_result(world, 2).dot.seq, 2); /* The key went with its event. */
     gossip->node->floor.marks.is_littered = 0;
     is_faulty(gossip, "n3:1: is stored, but lies below the floor");
     story_end(story);
