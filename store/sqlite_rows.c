@@ -663,12 +663,13 @@ int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_commit *commi
     code = run_statement(rows, BEGIN);
     if (code != SQLITE_OK)
         error = sqlite_database_failed(rows->database, PHASE_SAVING, code);
+    /* Removals come first, so that the rest uses their pages and the file does not grow. */
+    for (size_t i = 0; i < commit->removal_count && error == GOSSIP_OK; i++)
+        error = sqlite_entries_remove_events(&rows->entries, &commit->removals[i]);
     for (size_t i = 0; i < commit->record_count && error == GOSSIP_OK; i++)
         error = put_record(rows, &commit->records[i], &last_delivery);
     for (size_t i = 0; i < commit->entry_count && error == GOSSIP_OK; i++)
         error = sqlite_entries_put(&rows->entries, &commit->entries[i]);
-    for (size_t i = 0; i < commit->removal_count && error == GOSSIP_OK; i++)
-        error = sqlite_entries_remove_events(&rows->entries, &commit->removals[i]);
     if (error == GOSSIP_OK) {
         code = run_statement(rows, COMMIT);
         if (code != SQLITE_OK)
