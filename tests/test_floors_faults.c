@@ -24,8 +24,10 @@ enum fault { CRASH, WRITE, SYNC, FULL, MEMORY };
 static struct gossip *starved;
 static size_t allocations_left;
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker gives these names. */
 int __real_gossip_run(struct gossip *gossip);
 int __wrap_gossip_run(struct gossip *gossip);
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 static void starve(void)
 {
