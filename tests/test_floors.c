@@ -306,7 +306,7 @@ static void floor_leaves_value_out(struct story *story)
     end_with(story, "V");
 }
 
-static void present_members_ignore_floors(struct story *story)
+static void offers_empty_floor(struct story *story, uint64_t away_ms)
 {
     struct world *world = begin(story, 3);
 
@@ -314,17 +314,44 @@ static void present_members_ignore_floors(struct story *story)
     settle(world);
     world_isolate(world, 0);
     story_tells(world, 0, "never sent");
-    world_run(world, STORY_SECOND_MS);
+    world_run(world, away_ms);
     prunes_wrongly(world, 0);
     drops_kept_value(world, 0);
     world_rejoin(world, 0);
-    settle(world);
+    world_run(world, ABSENT);
     assert_int_equal(floor_of(world, 1).gap, GOSSIP_GAP_IGNORED);
     assert_int_equal(floor_of(world, 1).member, index_of(world, 1, 0));
     assert_int_equal(floor_of(world, 1).taken, 0);
     assert_true(world_evict_by(world, 0, 1));
     settle(world);
     end_with(story, "V");
+}
+
+static void present_members_ignore_floors(struct story *story)
+{
+    offers_empty_floor(story, STORY_SECOND_MS);
+}
+
+static void one_member_returns_with_a_floor(struct story *story)
+{
+    offers_empty_floor(story, ABSENT);
+}
+
+/* The node never gets as far as its peer, so only a receipt can confirm its events. */
+static void peer_is_ahead(struct story *story)
+{
+    struct world *world = story_begin_with(
+        story, 2, &(struct world_options){.unchecked = true, .budgets[GOSSIP_BUDGET_EVENTS] = 1});
+
+    world_isolate(world, 0);
+    for (unsigned i = 0; i < 2000; i++)
+        assert_true(world_publish(world, 1, "x", 1));
+    world_run(world, 20 * STORY_SECOND_MS);
+    world_rejoin(world, 0);
+    story_await(world, 0, 1, 1);
+    assert_true(prune(world, 0).events > 0);
+    assert_true(story_have(world, 0, 1) < 2000);
+    story_end(story);
 }
 
 static void claims_too_much(struct story *story)
@@ -511,6 +538,8 @@ LONG_STORY(both_sides_prune, SEEDS)
 STORY_OF_DISKS(set_back_unnoticed)
 LONG_STORY(floor_leaves_value_out, SEEDS)
 LONG_STORY(present_members_ignore_floors, SEEDS)
+LONG_STORY(one_member_returns_with_a_floor, SEEDS)
+LONG_STORY(peer_is_ahead, 1)
 LONG_STORY(claims_too_much, SEEDS)
 LONG_STORY(lagging_member_evicts, SEEDS)
 LONG_STORY(many_values, SEEDS)
@@ -528,6 +557,8 @@ int main(void)
         STORY_TEST(set_back_unnoticed),
         STORY_TEST(floor_leaves_value_out),
         STORY_TEST(present_members_ignore_floors),
+        STORY_TEST(one_member_returns_with_a_floor),
+        STORY_TEST(peer_is_ahead),
         STORY_TEST(claims_too_much),
         STORY_TEST(lagging_member_evicts),
         STORY_TEST(many_values),

@@ -23,10 +23,6 @@ int holdings_note(struct gossip_node *node, struct peer *peer, const uint8_t *ex
     uint8_t hash[GOSSIP_HASH_SIZE];
     int found;
 
-    /* A node on a full disk cannot catch up to compare hashes, and must still be able to prune. */
-    if (author != NULL && node->read_only && entry->have > author_have(author) &&
-        memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) != 0)
-        return gossip_vclock_raise(&peer->holdings.clock, number, author_have(author));
     if (author == NULL || entry->have > author_have(author) ||
         entry->have <= gossip_vclock_get(&peer->holdings.clock, number))
         return GOSSIP_OK;

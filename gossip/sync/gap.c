@@ -8,6 +8,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
 #include "gossip/sync/pages.h"
+#include "gossip/members/holdings.h"
 
 enum {
     /* For so many periods, other peers may bring the events. */
@@ -136,6 +137,25 @@ static bool may_have_pruned(const struct gossip_node *node, const struct peer *p
     return absence_was_long(node, peer) || (is_unknown && !peer->absence.was_in_step);
 }
 
+/* Whether only one peer has pruned, while we are in step with another that has not. A member prunes
+ * only what a second one has, and must not make all others drop their values by staying away. */
+static bool is_one_against_two(const struct gossip_node *node)
+{
+    bool has_companion = false;
+    size_t pruners = 0;
+
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        if (gap_state(node, peer) != GOSSIP_GAP_NONE)
+            pruners++;
+        else if (peer->absence.was_in_step && !absence_was_long(node, peer) &&
+                 holdings_takes_part(peer) && holdings_keeps_events(node, peer))
+            has_companion = true;
+    }
+    return has_companion && pruners < 2;
+}
+
 /* Returns 1 or 0. The peer may have its floor from the member whose events we would skip. */
 static int may_take(struct gossip_node *node, const struct peer *peer, const struct take *take)
 {
@@ -144,15 +164,18 @@ static int may_take(struct gossip_node *node, const struct peer *peer, const str
 
     if (is_unknown < 0)
         return is_unknown;
-    may_skip_any = !node_keeps_events(node) || may_have_pruned(node, peer, is_unknown) ||
-                   node->now_ms - peer->holdings.gap_ms >= node->absent_ms / 2;
+    may_skip_any = !node_keeps_events(node) || (is_unknown && !peer->absence.was_in_step) ||
+                   (!is_one_against_two(node) &&
+                    (absence_was_long(node, peer) ||
+                     node->now_ms - peer->holdings.gap_ms >= node->absent_ms / 2));
     for (size_t i = 0; i < take->count; i++) {
         const struct page_author *author = &take->authors[i];
         uint32_t member = peers_find_key(&node->peers, author->key);
 
         if (take_skips(node, author) &&
             (may_skip_any || member == NO_PEER ||
-             may_have_pruned(node, node->peers.items[member], is_unknown)))
+             (member != peer->number &&
+              may_have_pruned(node, node->peers.items[member], is_unknown))))
             return 1;
     }
     return 0;

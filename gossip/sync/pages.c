@@ -7,6 +7,7 @@
 #include "gossip/floors/give.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/serve.h"
+#include "gossip/members/holdings.h"
 
 enum {
     WINDOW_MAX = 64, /* The bits of a request. */
@@ -208,7 +209,7 @@ static int write_page(struct gossip_node *node, const struct query *query,
         page->size = 0;
         return error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_INDEXING ? GOSSIP_OK : error;
     }
-    if (is_of_floor)
+    if (is_of_floor && holdings_hold(node, node->peers.items[offered->peer]) != GOSSIP_HOLD_NONE)
         node->floor.still_ms = node->now_ms + STILL_PERIODS * (uint64_t)node->period_ms;
     node->crypto->hash(offered->hash, &(struct gossip_piece){page->data, page->size}, 1);
     return GOSSIP_OK;

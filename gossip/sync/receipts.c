@@ -1,15 +1,20 @@
 #include "gossip/sync/receipts.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "gossip/members/absence.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
+#include "gossip/history/branch.h"
+#include "gossip/sync/serve.h"
 
 enum {
     AUTHORS_MAX = 24, /* Their entries fit a datagram. */
+    ASKED_SIZE = GOSSIP_ID_SIZE + 8,
+    HASH_COST = 4096, /* Bytes that it takes to read the hash of an event. */
     FIRST_PAUSE_MS = 4,
     /* A peer that sends digests but has left so many requests unanswered does not know them. */
     UNANSWERED_MAX = 12,
@@ -29,14 +34,16 @@ void receipts_want(struct gossip_node *node)
 static int ask(struct gossip_node *node, uint32_t number)
 {
     struct holdings *holdings = &node->peers.items[number]->holdings;
-    uint8_t bytes[AUTHORS_MAX * GOSSIP_ID_SIZE];
+    uint8_t bytes[AUTHORS_MAX * ASKED_SIZE];
     struct writer ids = {bytes, sizeof(bytes), 0, false};
 
     for (; holdings->place < node->authors.count && ids.size < ids.capacity; holdings->place++) {
         const struct author *author = node->authors.items[node->authors.by_id[holdings->place]];
 
-        if (gossip_vclock_get(&holdings->clock, author->stored.number) < author_have(author))
-            write_bytes(&ids, author->stored.id, GOSSIP_ID_SIZE);
+        if (gossip_vclock_get(&holdings->clock, author->stored.number) >= author_have(author))
+            continue;
+        write_bytes(&ids, author->stored.id, GOSSIP_ID_SIZE);
+        write_fixed(&ids, author_have(author), 8);
     }
     if (holdings->place >= node->authors.count)
         holdings->place = 0;
@@ -84,26 +91,51 @@ static unsigned own_flags(const struct gossip_node *node)
            (node->keys == NULL ? 0 : RECEIPT_SHOWS_VALUES);
 }
 
+/* Tells of an author's events up to seq: the peer can compare no later hash. */
+static int add_entry(struct gossip_node *node, uint32_t number, uint64_t seq,
+                     struct writer *receipt)
+{
+    const struct author *author = node->authors.items[number];
+    uint8_t head[GOSSIP_SHORT_HASH_SIZE];
+    uint8_t hash[GOSSIP_HASH_SIZE];
+    int found = seq < author_have(author) ? branch_hash(node, number, seq, hash) : 0;
+
+    if (found == 0) {
+        seq = author_have(author);
+        memcpy(hash, author_head(author), sizeof(hash));
+    }
+    if (found < 0 || seq == 0)
+        return found < 0 ? found : GOSSIP_OK;
+    digest_head_of(node->crypto, receipt->data, author->stored.id, seq, hash, head);
+    write_bytes(receipt, author->stored.id, GOSSIP_ID_SIZE);
+    write_varint(receipt, 2 * seq);
+    write_bytes(receipt, head, sizeof(head));
+    return GOSSIP_OK;
+}
+
 enum gossip_verdict receipts_answer(struct gossip_node *node, uint32_t peer, struct reader message,
                                     int *ret_error)
 {
     uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
     struct writer receipt = {bytes, sizeof(bytes), GOSSIP_NONCE_SIZE, false};
 
-    if (message.size % GOSSIP_ID_SIZE != 0 || message.size > AUTHORS_MAX * GOSSIP_ID_SIZE)
+    if (message.size % ASKED_SIZE != 0 || message.size > AUTHORS_MAX * ASKED_SIZE)
         return GOSSIP_DATAGRAM_MALFORMED;
+    if (!serve_may_read(node, peer))
+        return GOSSIP_DATAGRAM_LIMITED;
+    serve_note_read(node, peer, message.size / ASKED_SIZE * HASH_COST);
     random_bytes(&node->random, bytes, GOSSIP_NONCE_SIZE);
     write_varint(&receipt, own_flags(node));
     write_varint(&receipt, node->floor.marks.taken + node->floor.marks.found);
     write_fixed(&receipt, cuts_sum(node), 8);
     while (message.offset < message.size) {
         uint32_t number = authors_find(&node->authors, read_bytes(&message, GOSSIP_ID_SIZE));
-        uint8_t entry[DIGEST_ENTRY_MAX];
+        uint64_t seq = read_fixed(&message, 8);
 
-        if (number != NO_AUTHOR && digest_shows(node->authors.items[number]))
-            write_bytes(
-                &receipt, entry,
-                digest_entry_write(node->crypto, bytes, node->authors.items[number], entry));
+        if (number != NO_AUTHOR)
+            *ret_error = add_entry(node, number, seq, &receipt);
+        if (*ret_error < 0)
+            return GOSSIP_DATAGRAM_NO_ROOM;
     }
     assert(!receipt.failed);
     *ret_error = node_send(node, peer, MESSAGE_RECEIPT, bytes, receipt.size);

@@ -101,6 +101,7 @@ static int stream_read(struct gossip_node *node, const struct slice *slice,
         return GOSSIP_ERR_NOMEM;
     if (!join_kept(slice, &stream)) {
         stream.size = 0;
+        memcpy(stream.previous, slice->previous, GOSSIP_HASH_SIZE); /* It may be pruned. */
         error = events_read(&node->contexts, slice->author, from, slice->last, join_event, &stream);
     }
     if (error >= 0 && stream.size != slice->size)
