@@ -110,7 +110,8 @@ static int save(struct sqlite_store *store, const struct gossip_commit *commit)
     if (error < 0 || commit->record_count + commit->entry_count + commit->removal_count == 0)
         return error;
     error = save_rows(store, commit);
-    return error < 0 ? error : sqlite_database_checkpoint(&store->database);
+    return error < 0 ? error
+                     : sqlite_database_checkpoint(&store->database, commit->removal_count > 0);
 }
 
 static int sqlite_save(struct gossip_store *base, const struct gossip_record *records, size_t count)
