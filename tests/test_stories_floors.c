@@ -284,6 +284,25 @@ static void fork_below_floor(struct story *story)
     end_with(story, "second");
 }
 
+/* n2 and n3 prune before they meet n1, which has pruned too. They are still new. */
+static void joiners_have_floors(struct story *story)
+{
+    struct world *world = story_begin_with(story, 3, &(struct world_options){0});
+
+    world_split(world, 1);
+    story_puts(world, 0, "V");
+    story_tells(world, 1, "elsewhere");
+    for (unsigned i = 0; i < 3; i++)
+        prunes_all(world, i);
+    restart(world, 1);
+    restart(world, 2);
+    world_run(world, 10 * STORY_SECOND_MS);
+    world_heal(world);
+    settle(world);
+    end_with(story, "V");
+}
+
+LONG_STORY(joiners_have_floors, 1)
 LONG_STORY(leaves, 1)
 LONG_STORY(leaves_and_is_evicted, 8)
 LONG_STORY(evicted_below_floors, 1)
@@ -299,11 +318,9 @@ static void test_fork_below_floor(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(leaves),
-        STORY_TEST(leaves_and_is_evicted),
-        STORY_TEST(evicted_below_floors),
-        STORY_TEST(cut_above_floor),
-        STORY_TEST(value_arrives_after_its_delete),
+        STORY_TEST(joiners_have_floors),   STORY_TEST(leaves),
+        STORY_TEST(leaves_and_is_evicted), STORY_TEST(evicted_below_floors),
+        STORY_TEST(cut_above_floor),       STORY_TEST(value_arrives_after_its_delete),
         STORY_TEST(fork_below_floor),
     };
 

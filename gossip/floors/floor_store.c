@@ -137,6 +137,27 @@ int floor_load(struct gossip_node *node)
     return error;
 }
 
+static int take_time(void *context, const struct gossip_record *record)
+{
+    struct frame frame;
+
+    if (!frame_read(record->as.event.body, record->as.event.body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    *(uint64_t *)context = frame_time_ms(&frame);
+    return 1;
+}
+
+int floor_began(struct gossip_node *node, uint64_t *ret_wall_ms)
+{
+    uint64_t wall_ms = node->floor.exists ? node->floor.marks.began_ms : node->wall_ms;
+    int found = node->floor.exists ? 0 : events_follow(&node->contexts, 0, take_time, &wall_ms);
+
+    if (found < 0)
+        return found;
+    *ret_wall_ms = wall_ms;
+    return GOSSIP_OK;
+}
+
 void floor_commit_begin(const struct gossip_node *node, struct kept side,
                         struct floor_commit *commit)
 {
@@ -238,6 +259,8 @@ int floor_commit_save(struct gossip_node *node, struct floor_commit *commit)
     if (commit->changes.kept.side == commit->marks.side)
         commit->marks.kept += (uint64_t)commit->changes.growth;
     error = kept_finish(&commit->changes);
+    if (error >= 0)
+        error = floor_began(node, &commit->marks.began_ms);
     if (error >= 0)
         error = add_marks(commit);
     if (error >= 0)

@@ -20,6 +20,9 @@ int floor_read_base(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE]
 int floor_read_last(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
                     struct writer *blob, struct excerpt *ret_last);
 
+/* Finds when the first event that was delivered here was written; now, if there was none. */
+int floor_began(struct gossip_node *node, uint64_t *ret_wall_ms);
+
 /* What one commit changes. */
 struct floor_commit {
     struct floor_marks marks;

@@ -8,6 +8,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
 #include "gossip/sync/pages.h"
+#include "gossip/members/holdings.h"
 
 enum {
     /* For so many periods, other peers may bring the events. */
@@ -105,28 +106,17 @@ static bool have_all_pruned(const struct gossip_node *node)
     return true;
 }
 
-static int is_recent(void *context, const struct gossip_record *record)
-{
-    const struct gossip_node *node = context;
-    struct frame frame;
-
-    if (!frame_read(record->as.event.body, record->as.event.body_size, &frame))
-        return GOSSIP_ERR_DAMAGED;
-    return frame_time_ms(&frame) + node->absent_ms / 2 > node->wall_ms ? 1 : 2;
-}
-
 /* Whether members may not know what this store lacks: 1 or 0. If all peers have pruned, that shows
  * a store that was set back without any other sign. */
 static int is_new_or_old(struct gossip_node *node)
 {
-    int result;
+    uint64_t began_ms;
+    int error;
 
     if (node->was_away || node->amnesia.was_set_back || have_all_pruned(node))
         return 1;
-    if (node->floor.exists)
-        return 0;
-    result = events_follow(&node->contexts, 0, is_recent, node);
-    return result < 0 ? result : result != 2;
+    error = floor_began(node, &began_ms);
+    return error < 0 ? error : began_ms + node->absent_ms / 2 > node->wall_ms;
 }
 
 /* A member that we have been in step with knows what we have, and keeps the rest for us. */
@@ -134,6 +124,25 @@ static bool may_have_pruned(const struct gossip_node *node, const struct peer *p
                             bool is_unknown)
 {
     return absence_was_long(node, peer) || (is_unknown && !peer->absence.was_in_step);
+}
+
+/* Whether only one peer has pruned, while we are in step with another that has not. A member prunes
+ * only what a second one has, and must not make all others drop their values by staying away. */
+static bool is_one_against_two(const struct gossip_node *node)
+{
+    bool has_companion = false;
+    size_t pruners = 0;
+
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        if (gap_state(node, peer) != GOSSIP_GAP_NONE)
+            pruners++;
+        else if (peer->absence.was_in_step && !absence_was_long(node, peer) &&
+                 holdings_takes_part(peer) && holdings_keeps_events(node, peer))
+            has_companion = true;
+    }
+    return has_companion && pruners < 2;
 }
 
 /* Returns 1 or 0. The peer may have its floor from the member whose events we would skip. */
@@ -144,15 +153,18 @@ static int may_take(struct gossip_node *node, const struct peer *peer, const str
 
     if (is_unknown < 0)
         return is_unknown;
-    may_skip_any = !node_keeps_events(node) || may_have_pruned(node, peer, is_unknown) ||
-                   node->now_ms - peer->holdings.gap_ms >= node->absent_ms / 2;
+    may_skip_any = !node_keeps_events(node) || (is_unknown && !peer->absence.was_in_step) ||
+                   (!is_one_against_two(node) &&
+                    (absence_was_long(node, peer) ||
+                     node->now_ms - peer->holdings.gap_ms >= node->absent_ms / 2));
     for (size_t i = 0; i < take->count; i++) {
         const struct page_author *author = &take->authors[i];
         uint32_t member = peers_find_key(&node->peers, author->key);
 
         if (take_skips(node, author) &&
             (may_skip_any || member == NO_PEER ||
-             may_have_pruned(node, node->peers.items[member], is_unknown)))
+             (member != peer->number &&
+              may_have_pruned(node, node->peers.items[member], is_unknown))))
             return 1;
     }
     return 0;
