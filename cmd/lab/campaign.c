@@ -40,6 +40,7 @@ struct campaign {
     struct campaign_coverage coverage;
     uint8_t *payload;
     size_t payload_capacity;
+    bool is_apart; /* The nodes will never agree, and the checker excuses that. */
 };
 
 /* Payloads differ, and some look like something else. */
@@ -354,10 +355,14 @@ static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
 
     narrate_floors(world, nodes, count);
     checker_disagreement(world_checker(world), nodes, count, lines, sizeof(lines));
-    checker_report(world_checker(world), INVARIANT_AGREEMENT,
-                   "%" PRIu64 " s after the last fault %zu nodes are not in step%s",
-                   waited_ms / 1000, count,
-                   lines[0] != '\0' ? lines : "\n  all hold all events, and do not know it");
+    campaign->is_apart = checker_excuse_apart(world_checker(world), nodes, count);
+    if (campaign->is_apart)
+        world_narrate(world, "nodes stay apart%s", lines);
+    else
+        checker_report(world_checker(world), INVARIANT_AGREEMENT,
+                       "%" PRIu64 " s after the last fault %zu nodes are not in step%s",
+                       waited_ms / 1000, count,
+                       lines[0] != '\0' ? lines : "\n  all hold all events, and do not know it");
     free(nodes);
 }
 
@@ -661,13 +666,13 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
     require_agreement(&campaign);
     retire_all_left(&campaign);
     calm_wrongs(&campaign, 0);
-    if (world_is_sound(world))
+    if (world_is_sound(world) && !campaign.is_apart)
         require_quiet(&campaign);
-    if (world_is_sound(world))
+    if (world_is_sound(world) && !campaign.is_apart)
         require_reissues(&campaign);
-    if (world_is_sound(world) && plan->late_joiner)
+    if (world_is_sound(world) && !campaign.is_apart && plan->late_joiner)
         add_late_joiner(&campaign);
-    if (plan->retention.size > 0)
+    if (plan->retention.size > 0 && !campaign.is_apart)
         require_same_values(&campaign);
     if (world_is_sound(world) && options.keys > 0)
         world_read_all(world);

@@ -57,6 +57,7 @@ enum checker_excuse {
     EXCUSE_FORKED_VALUE, /* A value is missing that follows a pruned fork of its author. */
     EXCUSE_WITHHELD,     /* A value is missing that the rogue has left out of a floor. */
     EXCUSE_NO_COPY,      /* An event that follows a pruned fork is not written again. */
+    EXCUSE_APART,        /* Nodes stay apart, with two branches of a fork that nobody can prove. */
     EXCUSES,
 };
 
@@ -265,6 +266,9 @@ bool checker_agree(const struct checker *checker, const unsigned *nodes, size_t 
 
 void checker_floor_text(const struct checker *checker, unsigned node,
                         char ret_text[HISTORY_TEXT_MAX]);
+
+/* Whether EXCUSE_APART explains that these nodes do not agree. Counts it. */
+bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count);
 
 /* Tells which node lacks what, one line each. */
 void checker_disagreement(const struct checker *checker, const unsigned *nodes, size_t count,

@@ -323,6 +323,30 @@ bool checker_is_fork_buried(const struct checker *checker, uint32_t author)
     return false;
 }
 
+/* Whether a has pruned where its chain of author parts from that of b, and b cannot take the floor
+ * of a, because its own branch is not shorter. */
+static bool is_apart(const struct node_record *a, const struct node_record *b, uint32_t author)
+{
+    uint64_t floor = checker_counted(counts_get(&a->floors, author), counts_get(&a->cuts, author));
+
+    return checker_have(b, author) >= floor &&
+           checker_held_event(a, author, floor) != checker_held_event(b, author, floor);
+}
+
+bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count)
+{
+    for (uint32_t author = 0; author < checker->history.author_count; author++) {
+        for (size_t i = 0; i < count * count; i++) {
+            if (!is_apart(&checker->nodes[nodes[i / count]], &checker->nodes[nodes[i % count]],
+                          author))
+                continue;
+            checker->stats.excuses[EXCUSE_APART]++;
+            return true;
+        }
+    }
+    return false;
+}
+
 int checker_is_kept(const struct checker *checker, unsigned number,
                     const struct history_event *value)
 {
@@ -342,6 +366,7 @@ const char *checker_excuse_name(enum checker_excuse excuse)
         [EXCUSE_FORKED_VALUE] = "value of a pruned fork",
         [EXCUSE_WITHHELD] = "value left out of a floor",
         [EXCUSE_NO_COPY] = "pruned fork, no copy",
+        [EXCUSE_APART] = "pruned fork, nodes apart",
     };
 
     return names[excuse];

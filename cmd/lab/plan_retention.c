@@ -98,6 +98,46 @@ static void draw_joiner(struct plan *plan, struct splitmix *lots)
     add_later(plan, action, ACTION_START, 12 * SECOND_MS);
 }
 
+/* Moves action on by up to ms, and adds it as this kind. */
+static void add_next(struct plan *plan, struct splitmix *lots, struct action *action,
+                     enum action_kind kind, uint64_t ms)
+{
+    action->kind = kind;
+    action->at_ms += splitmix_between(lots, ms / 4, ms);
+    action->number = splitmix_between(lots, 1, 8);
+    plan_add(plan, action);
+    if (plan->wild_ms < action->at_ms)
+        plan->wild_ms = action->at_ms;
+}
+
+/* A machine is set back unnoticed and writes on, when others may have pruned what it forgot. */
+static void draw_late_fork(struct plan *plan, struct splitmix *lots)
+{
+    struct action action = draw_action(plan, lots, ACTION_BACKUP);
+
+    plan_add(plan, &action);
+    add_next(plan, lots, &action, ACTION_PUBLISH, 4 * SECOND_MS);
+    add_next(plan, lots, &action, ACTION_ISOLATE, 20 * SECOND_MS);
+    add_next(plan, lots, &action, ACTION_RESTORE, SECOND_MS);
+    add_next(plan, lots, &action, ACTION_START, 0);
+    add_next(plan, lots, &action, ACTION_PUBLISH, SECOND_MS);
+    add_next(plan, lots, &action, ACTION_REJOIN, 30 * SECOND_MS);
+}
+
+/* A node that is cut off evicts a member whose newer events the others may prune. */
+static void draw_lagging_eviction(struct plan *plan, struct splitmix *lots)
+{
+    struct action action = draw_action(plan, lots, ACTION_ISOLATE);
+
+    plan_add(plan, &action);
+    action.other = action.node;
+    action.node = (unsigned)splitmix_below(lots, plan->options.nodes);
+    add_next(plan, lots, &action, ACTION_PUBLISH, SECOND_MS);
+    add_next(plan, lots, &action, ACTION_EVICT, 4 * plan->options.absent_ms);
+    action.node = action.other;
+    add_next(plan, lots, &action, ACTION_REJOIN, SECOND_MS);
+}
+
 void plan_draw_retention(struct plan *plan, uint64_t seed)
 {
     struct splitmix lots = {seed ^ UINT64_C(0x7072756e)};
@@ -121,4 +161,8 @@ void plan_draw_retention(struct plan *plan, uint64_t seed)
         plan_add(plan, &action);
         add_later(plan, action, ACTION_RETIRE, splitmix_below(&lots, 20 * SECOND_MS));
     }
+    if (one_in(&lots, 10))
+        draw_late_fork(plan, &lots);
+    if (plan->options.absent_ms > 0 && one_in(&lots, 6))
+        draw_lagging_eviction(plan, &lots);
 }
