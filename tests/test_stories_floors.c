@@ -302,6 +302,33 @@ static void joiners_have_floors(struct story *story)
     end_with(story, "V");
 }
 
+/* n3 writes more than it forgot, and all others have pruned that. It stays apart and keeps its
+ * events. The others agree once it is evicted. */
+static void fork_without_proof(struct story *story)
+{
+    static const unsigned nodes[] = {0, 1, 2};
+    struct world *world = begin(story, 3, 0);
+
+    story_back_up(world, 2);
+    story_puts(world, 2, "V");
+    story_tells(world, 2, "forgotten");
+    prunes_all(world, 0);
+    prunes_all(world, 1);
+    story_set_back(world, 2);
+    story_puts(world, 2, "W");
+    assert_false(checker_excuse_apart(world_checker(world), nodes, 3));
+    story_puts(world, 2, "X");
+    story_puts(world, 2, "Y");
+    world_heal(world);
+    settle(world);
+    assert_true(checker_excuse_apart(world_checker(world), nodes, 3));
+    assert_int_equal(prune(world, 2), GOSSIP_KEPT_MEMBER);
+    assert_string_equal(story_log(world, 2), "W X Y");
+    assert_true(world_evict_by(world, 2, 0));
+    settle(world);
+    end_with(story, "V");
+}
+
 LONG_STORY(joiners_have_floors, 1)
 LONG_STORY(leaves, 1)
 LONG_STORY(leaves_and_is_evicted, 8)
@@ -315,13 +342,19 @@ static void test_fork_below_floor(void **state)
     story_tell_over(fork_below_floor, WORLD_SQLITE, 3);
 }
 
+static void test_fork_without_proof(void **state)
+{
+    (void)state;
+    story_tell_over(fork_without_proof, WORLD_SQLITE, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         STORY_TEST(joiners_have_floors),   STORY_TEST(leaves),
         STORY_TEST(leaves_and_is_evicted), STORY_TEST(evicted_below_floors),
         STORY_TEST(cut_above_floor),       STORY_TEST(value_arrives_after_its_delete),
-        STORY_TEST(fork_below_floor),
+        STORY_TEST(fork_below_floor),      STORY_TEST(fork_without_proof),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
