@@ -74,6 +74,54 @@ struct gossip_floor {
 /* Shows the floor. INVALID (size), and the error that has stopped the node. */
 int gossip_floor(const struct gossip *gossip, struct gossip_floor *ret_floor);
 
+/* The floor in an archive of a pruned store, and what an import has done with it. */
+struct gossip_archive_floor {
+    size_t size;      /* sizeof(struct gossip_archive_floor) */
+    uint64_t events;  /* Pruned before the export. The archive's events follow these. */
+    uint64_t kept;    /* Of those, how many it carries. An archive of one author carries none. */
+    uint64_t skipped; /* Import: pruned events that were never here. 0: the floor was not taken. */
+    uint64_t removed; /* Import: events that were here, and are below the floor now. */
+    uint64_t dropped; /* Import: values of this node that the floor covers and does not have. */
+};
+
+/* gossip_archive_check(), which also shows the floor. INVALID (size) too. */
+int gossip_archive_check_floor(gossip_archive_read *read, void *context,
+                               struct gossip_archive *ret_archive,
+                               struct gossip_archive_floor *ret_floor);
+
+/* gossip_import(), which also shows the floor. Both take a floor only if events below it are
+ * missing here. Nothing proves that a floor has all values, so only may_drop lets it drop values of
+ * this node. Further errors: PRUNED (it would, and ret_floor->dropped says how many; or the store
+ * cannot have a floor), EXISTS (this node has other events under its dots), LIMIT, INVALID (size).
+ */
+int gossip_import_floor(struct gossip *gossip, gossip_archive_read *read, void *context,
+                        bool may_drop, struct gossip_archive *ret_archive,
+                        struct gossip_imported *ret_imported,
+                        struct gossip_archive_floor *ret_floor);
+
+/* The floor in a recovery. The caller sets the first four fields; the pointers may be NULL. */
+struct gossip_floor_recovery {
+    size_t size;                /* sizeof(struct gossip_floor_recovery) */
+    struct gossip_table *table; /* Of the old store. Not needed with gossip_sqlite_salvage(). */
+    void (*tell_lost)(void *context, const char *key); /* A lost value. The key is not verified. */
+    void *context;
+    uint64_t events;       /* Events below the new store's floor. */
+    uint64_t kept;         /* Of those, how many stay: values, and copies written after forks. */
+    uint64_t lost;         /* At least so many more had stayed in the old store. */
+    uint64_t lost_authors; /* Authors whose part of the floor is lost. */
+};
+
+/* gossip_recover(), which reports the floor apart from the events above it. Peers bring what is
+ * lost, if they have it. INVALID (size), PRUNED (the new store cannot have a floor).
+ *
+ * gossip_recover() itself counts kept and lost values as found, and kept ones as taken in. It
+ * returns PRUNED if a part of the floor is lost and these numbers would not show a loss of values.
+ */
+int gossip_recover_floor(struct gossip *gossip, gossip_salvage_source *source, void *context,
+                         gossip_archive_write *write, void *write_context,
+                         struct gossip_recovered *ret_recovered,
+                         struct gossip_floor_recovery *floor);
+
 #ifdef __cplusplus
 }
 #endif

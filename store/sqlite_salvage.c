@@ -9,10 +9,14 @@
 
 #include <sqlite3.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "gossip/base/bytes.h"
+#include "gossip/format/salvaged.h"
 #include "gossip/gossip.h"
+#include "gossip/values/segment.h"
+#include "store/checksum.h"
 #include "store/record.h"
 #include "store/schema.h"
 #include "store/sqlite.h"
@@ -30,8 +34,11 @@ struct salvage {
     gossip_record_visit *visit;
     void *context;
     struct gossip_salvaged told;
-    uint64_t rows; /* Of this table, if none before was unreadable. */
-    bool is_whole; /* No row of this table was unreadable. */
+    uint64_t rows;  /* Of this table, if none before was unreadable. */
+    bool is_whole;  /* No row of this table was unreadable. */
+    bool is_pruned; /* An author has a floor. */
+    bool is_index;  /* The rows are those of the index of entries. */
+    struct writer entry;
 };
 
 /* A flipped bit turns a blob into a text of the same bytes. */
@@ -86,6 +93,7 @@ static bool salvage_author(const struct tree_row *row, char unused[TEXT_MAX],
     struct gossip_author_record *author = &record->as.author;
     const uint8_t *key = fixed(&row->columns[2], GOSSIP_KEY_SIZE);
     const uint8_t *epoch = fixed(&row->columns[3], GOSSIP_EPOCH_SIZE);
+    uint64_t have;
 
     (void)unused;
     if (key == NULL || epoch == NULL || row->number < 0 || row->number > UINT32_MAX)
@@ -93,6 +101,9 @@ static bool salvage_author(const struct tree_row *row, char unused[TEXT_MAX],
     author->number = (uint32_t)row->number;
     memcpy(author->key, key, GOSSIP_KEY_SIZE);
     memcpy(author->epoch, epoch, GOSSIP_EPOCH_SIZE);
+    if (!number(&row->columns[4], INT64_MAX, &have) ||
+        !number(&row->columns[5], have, &author->floor))
+        author->floor = 0;
     return true;
 }
 
@@ -159,7 +170,7 @@ static const struct {
     {GOSSIP_RECORD_PEER, "peers", salvage_peer},
     {GOSSIP_RECORD_EVENT, "events", salvage_event},
 };
-enum { TABLES = sizeof(tables) / sizeof(tables[0]) };
+enum { TABLES = sizeof(tables) / sizeof(tables[0]), ENTRIES = TABLES, ENTRIES_INDEX, ROOTS };
 
 /* ---- Where the tables begin. ---- */
 
@@ -176,10 +187,16 @@ static bool resembles(const struct tree_column *column, const char *word, bool i
     return wrong <= 1;
 }
 
+static bool is_entries_index(const struct tree_row *row)
+{
+    return resembles(&row->columns[1], "sqlite_autoindex_entries_1", true);
+}
+
 static bool is_schema(void *context, const struct tree_row *row)
 {
     (void)context;
-    return row->columns[3].type == TREE_NUMBER && has_bytes(&row->columns[4]);
+    return row->columns[3].type == TREE_NUMBER &&
+           (has_bytes(&row->columns[4]) || is_entries_index(row));
 }
 
 /* Notes the first page of a table. The schema names the table three times; an index has the name of
@@ -189,10 +206,13 @@ static int take_root(void *context, const struct tree_row *row)
     uint32_t *roots = context;
     char start[32];
 
-    for (size_t i = 0; row != NULL && i < TABLES; i++) {
-        snprintf(start, sizeof(start), "CREATE TABLE %s ", tables[i].name);
-        if (resembles(&row->columns[1], tables[i].name, true) +
-                resembles(&row->columns[2], tables[i].name, true) +
+    if (row != NULL && is_entries_index(row))
+        roots[ENTRIES_INDEX] = (uint32_t)row->columns[3].number;
+    for (size_t i = 0; row != NULL && i <= ENTRIES; i++) {
+        const char *name = i == ENTRIES ? "entries" : tables[i].name;
+
+        snprintf(start, sizeof(start), "CREATE TABLE %s ", name);
+        if (resembles(&row->columns[1], name, true) + resembles(&row->columns[2], name, true) +
                 resembles(&row->columns[4], start, false) >=
             2)
             roots[i] = (uint32_t)row->columns[3].number;
@@ -227,6 +247,8 @@ static int show(void *context, const struct tree_row *row)
      */
     if (record.kind == GOSSIP_RECORD_AUTHOR && salvage->is_whole)
         record.as.author.number = (uint32_t)salvage->rows;
+    if (record.kind == GOSSIP_RECORD_AUTHOR && record.as.author.floor > 0)
+        salvage->is_pruned = true;
     salvage->rows++;
     salvage->told.records++;
     salvage->told.events += record.kind == GOSSIP_RECORD_EVENT;
@@ -234,13 +256,71 @@ static int show(void *context, const struct tree_row *row)
     return result < 0 ? result : 0;
 }
 
+/* The table has space, key, value and checksum; its index has space, key and row number. */
+static bool fits_entries(void *context, const struct tree_row *row)
+{
+    const struct salvage *salvage = context;
+    const struct tree_column *columns = row->columns;
+    uint64_t space;
+
+    if (!number(&columns[0], UINT32_MAX, &space) || !has_bytes(&columns[1]) ||
+        columns[1].size > SALVAGED_KEY_MAX || columns[4].type != TREE_NULL)
+        return false;
+    return salvage->is_index ? columns[2].type == TREE_NUMBER : has_bytes(&columns[2]);
+}
+
+static int show_entry(void *context, const struct tree_row *row)
+{
+    struct salvage *salvage = context;
+    enum salvaged_kind kind = SALVAGED_LISTED;
+    struct gossip_record record;
+    struct gossip_entry entry;
+    int result;
+
+    if (row == NULL) {
+        salvage->told.unreadable += salvage->is_pruned && !salvage->is_index;
+        return 0;
+    }
+    entry = (struct gossip_entry){(uint32_t)row->columns[0].number, row->columns[1].bytes,
+                                  row->columns[1].size, (const uint8_t *)"", 0};
+    if (entry.space < SPACE_MARKS) /* The index of keys follows from the events. */
+        return 0;
+    if (!salvage->is_index) {
+        entry.value = row->columns[2].bytes;
+        entry.value_size = row->columns[2].size;
+        kind = row->columns[3].number == checksum_entry(&entry) ? SALVAGED_SOUND : SALVAGED_DAMAGED;
+    }
+    if (!salvaged_write(kind, &entry, &salvage->entry, &record))
+        return GOSSIP_ERR_NOMEM;
+    result = salvage->visit(salvage->context, &record);
+    return result < 0 ? result : 0;
+}
+
+static int show_entries(struct salvage *salvage, struct tree *tree, const uint32_t roots[ROOTS])
+{
+    int result = 0;
+
+    if (roots[ENTRIES] == 0 && !salvage->is_pruned) /* Older stores have no such table. */
+        return 0;
+    for (size_t i = ENTRIES; i < ROOTS && result == 0; i++) {
+        salvage->is_index = i == ENTRIES_INDEX;
+        result =
+            tree_walk(tree, roots[i], &(struct tree_visitor){fits_entries, show_entry, salvage});
+    }
+    return result;
+}
+
 static int show_tables(struct salvage *salvage, struct tree *tree)
 {
-    uint32_t roots[TABLES] = {0};
+    uint32_t roots[ROOTS] = {0};
     int result =
         tree_walk(tree, TREE_SCHEMA_ROOT, &(struct tree_visitor){is_schema, take_root, roots});
 
     for (size_t i = 0; i < TABLES && result == 0; i++) {
+        if (tables[i].kind == GOSSIP_RECORD_EVENT)
+            result = show_entries(salvage, tree, roots);
+        if (result != 0)
+            break;
         salvage->kind = tables[i].kind;
         salvage->read = tables[i].read;
         salvage->rows = 0;
@@ -376,6 +456,7 @@ int sqlite_store_salvage(struct file_system *files, const char *path, gossip_rec
         else if (error != GOSSIP_ERR_NOMEM)
             error = GOSSIP_OK; /* Nothing is left that has a form. */
         tree_close(tree);
+        free(salvage.entry.data);
         if (start.is_mended) /* So that nobody takes the copy for a sound store. */
             file->pMethods->xWrite(file, start.bytes, START_SIZE, 0);
     }

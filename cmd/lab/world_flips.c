@@ -14,6 +14,7 @@
 #include "gossip/format/fingerprint.h"
 #include "gossip/format/identity.h"
 #include "gossip/format/wire.h"
+#include "gossip/retention.h"
 
 enum { EXPLANATION_MAX = 256 };
 
@@ -197,7 +198,9 @@ static void rebuild(struct world_node *node)
                                                    .crypto = world->crypto},
                           &gossip);
     if (error >= 0) {
-        error = gossip_recover(gossip, show_salvage, old, NULL, NULL, &recovered);
+        struct gossip_floor_recovery floor = {.size = sizeof(floor)};
+
+        error = gossip_recover_floor(gossip, show_salvage, old, NULL, NULL, &recovered, &floor);
         gossip_destroy(gossip);
     }
     store->ops->close(store);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "gossip/base/array.h"
+#include "gossip/floors/anchor.h"
 #include "gossip/floors/proving.h"
 #include "gossip/history/branch.h"
 #include "gossip/history/departure.h"
@@ -19,18 +20,18 @@ enum {
 
 static const struct blob_key marks_key = {SPACE_MARKS, (const uint8_t *)"floor", 5};
 
-static int load_marks(struct gossip_node *node)
+int floor_read_marks(struct gossip_table *table, uint32_t space, struct floor_marks *ret_marks)
 {
     struct writer blob = {0};
-    int found = blob_get(node->floor.table, marks_key, &blob);
+    int found = blob_get(table, (struct blob_key){space, marks_key.bytes, marks_key.size}, &blob);
     struct reader reader = {blob.data, blob.size, 0, false};
     uint64_t marks[MARKS] = {0};
 
     for (size_t i = 0; i < MARKS && found > 0; i++)
         marks[i] = read_varint(&reader);
     free(blob.data);
-    memcpy(&node->floor.marks, marks, sizeof(marks));
-    return found == 0 || reader.failed || node->floor.marks.side > 1 ? GOSSIP_ERR_DAMAGED : found;
+    memcpy(ret_marks, marks, sizeof(marks));
+    return found == 0 || reader.failed || ret_marks->side > 1 ? GOSSIP_ERR_DAMAGED : found;
 }
 
 static int add_marks(struct floor_commit *commit)
@@ -96,10 +97,14 @@ int floor_read_last(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE]
                     struct writer *blob, struct excerpt *ret_last)
 {
     int found = blob_get(table, (struct blob_key){SPACE_LASTS, id, GOSSIP_ID_SIZE}, blob);
+    struct anchor anchor;
 
     if (found < 0)
         return found;
-    return found && excerpt_read(blob->data, blob->size, ret_last) ? GOSSIP_OK : GOSSIP_ERR_DAMAGED;
+    if (!found || !anchor_read(blob->data, blob->size, &anchor))
+        return GOSSIP_ERR_DAMAGED;
+    *ret_last = anchor.shown.last;
+    return GOSSIP_OK;
 }
 
 static int load_base(struct gossip_node *node, struct author *author)
@@ -132,7 +137,7 @@ int floor_load(struct gossip_node *node)
             error = load_base(node, node->authors.items[i]);
     }
     if (error >= 0 && node->floor.exists)
-        error = load_marks(node);
+        error = floor_read_marks(node->floor.table, SPACE_MARKS, &node->floor.marks);
     node->delivery = node->floor.marks.last_gone;
     return error;
 }
@@ -151,9 +156,12 @@ void floor_commit_clear(struct floor_commit *commit)
     *commit = (struct floor_commit){0};
 }
 
-static int add_entries(struct gossip_table *table, struct table_changes *changes,
-                       const struct base *base, const struct excerpt *last)
+static int add_entries(const struct gossip_node *node, struct floor_commit *commit,
+                       const struct author *author, const struct base *base,
+                       const struct excerpt *last, const uint8_t *mentions)
 {
+    struct table_changes *changes = &commit->changes.table;
+    struct gossip_table *table = node->floor.table;
     struct writer blob = {0};
     int error;
 
@@ -161,7 +169,11 @@ static int add_entries(struct gossip_table *table, struct table_changes *changes
     error = blob_replace(table, changes,
                          (struct blob_key){SPACE_BASES, last->author, GOSSIP_ID_SIZE}, &blob);
     blob.size = 0;
-    excerpt_write(last, &blob);
+    anchor_write(node, &commit->marks, author, base, last, mentions, &blob);
+    if (error >= 0)
+        error =
+            blob_replace(table, changes,
+                         (struct blob_key){SPACE_LASTS_AGAIN, last->author, GOSSIP_ID_SIZE}, &blob);
     if (error >= 0)
         error = blob_replace(table, changes,
                              (struct blob_key){SPACE_LASTS, last->author, GOSSIP_ID_SIZE}, &blob);
@@ -171,7 +183,7 @@ static int add_entries(struct gossip_table *table, struct table_changes *changes
 
 int floor_commit_base(struct gossip_node *node, struct floor_commit *commit,
                       const struct gossip_author_record *record, const struct base *base,
-                      const struct excerpt *last)
+                      const struct excerpt *last, const uint8_t *mentions)
 {
     const struct author *author = node->authors.items[record->number];
     struct gossip_record saved = {.kind = GOSSIP_RECORD_AUTHOR, .as.author = *record};
@@ -185,7 +197,7 @@ int floor_commit_base(struct gossip_node *node, struct floor_commit *commit,
     if (error < 0)
         return error;
     if (node_keeps_events(node))
-        return add_entries(node->floor.table, &commit->changes.table, base, last);
+        return add_entries(node, commit, author, base, last, mentions);
     error = first_epoch_record(author, base->is_first_epoch, &commit->records.arena, &saved);
     return error < 0 ? error : batch_save(&commit->records, &saved);
 }
@@ -209,7 +221,7 @@ int floor_commit_raise(struct gossip_node *node, struct floor_commit *commit, st
     if (error >= 0)
         error = gossip_vclock_copy(&base.context, context);
     if (error >= 0)
-        error = floor_commit_base(node, commit, &record, &base, &last);
+        error = floor_commit_base(node, commit, &record, &base, &last, NULL);
     gossip_vclock_clear(&base.context);
     free(blob.data);
     return error;
@@ -235,8 +247,10 @@ int floor_commit_save(struct gossip_node *node, struct floor_commit *commit)
 
     if (table == NULL)
         return node->store->ops->save(node->store, records->records, records->record_count);
-    if (commit->changes.kept.side == commit->marks.side)
+    if (commit->changes.kept.side == commit->marks.side) {
         commit->marks.kept += (uint64_t)commit->changes.growth;
+        commit->marks.sum += commit->changes.sum;
+    }
     error = kept_finish(&commit->changes);
     if (error >= 0)
         error = add_marks(commit);

@@ -12,6 +12,9 @@
 /* Loads the marks and the bases, after the authors. */
 int floor_load(struct gossip_node *node);
 
+/* Reads the marks from a space. Only a recovery has them in another than SPACE_MARKS. */
+int floor_read_marks(struct gossip_table *table, uint32_t space, struct floor_marks *ret_marks);
+
 /* Reads the base that the store has for an author. base is all zero, or an earlier one. */
 int floor_read_base(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
                     size_t author_count, struct base *base);
@@ -35,10 +38,11 @@ void floor_commit_begin(const struct gossip_node *node, struct kept side,
                         struct floor_commit *commit);
 void floor_commit_clear(struct floor_commit *commit);
 
-/* Adds an author's new record and base. last is its event at the floor. */
+/* Adds an author's new record and base. last is its event at the floor; mentions are as for
+ * anchor_write(). */
 int floor_commit_base(struct gossip_node *node, struct floor_commit *commit,
                       const struct gossip_author_record *record, const struct base *base,
-                      const struct excerpt *last);
+                      const struct excerpt *last, const uint8_t *mentions);
 
 /* The same for a floor at a stored event. NOT_FOUND as in proving_write(). */
 int floor_commit_raise(struct gossip_node *node, struct floor_commit *commit,

@@ -127,6 +127,43 @@ bool take_skips(const struct gossip_node *node, const struct page_author *author
     return author_missing(known, author->last.seq) > 0;
 }
 
+static int find_id(const void *id, const void *shown)
+{
+    return memcmp(id, ((const struct page_author *)shown)->last.author, GOSSIP_ID_SIZE);
+}
+
+static bool has_context(const struct gossip_node *node, const struct take *take,
+                        const struct page_author *shown)
+{
+    for (size_t i = 0; i < shown->mention_count; i++) {
+        const uint8_t *id = shown->mentions + i * PAGE_MENTION_SIZE;
+        const struct page_author *other =
+            bsearch(id, take->authors, take->count, sizeof(*other), find_id);
+        const struct author *known = author_of(node, id);
+        uint64_t seq = get_fixed(id + GOSSIP_ID_SIZE, 8);
+
+        if ((known == NULL ? seq : counting(known, seq)) > (other == NULL ? 0 : other->last.seq))
+            return false;
+    }
+    return true;
+}
+
+void take_narrow(const struct gossip_node *node, struct take *take)
+{
+    size_t count;
+
+    do {
+        count = take->count;
+        for (size_t i = count; i-- > 0;) {
+            struct page_author *shown = &take->authors[i];
+
+            if (!has_context(node, take, shown) ||
+                (shown->last.seal == NULL && !is_proven(node, shown)))
+                memmove(shown, shown + 1, (--take->count - i) * sizeof(*shown));
+        }
+    } while (take->count < count);
+}
+
 /* Reads the context of an author's last event. No entry of it may lie above the floor. */
 static int read_context(const struct gossip_node *node, const struct take *take,
                         const struct page_author *shown, struct gossip_vclock *context)
@@ -304,6 +341,7 @@ static int save_kept(struct gossip_node *node, struct take *take)
     int error;
 
     take->kept += (uint64_t)take->commit.changes.growth;
+    take->sum += take->commit.changes.sum;
     take->commit.marks = node->floor.marks;
     take->commit.marks.is_littered = 1;
     error = floor_commit_save(node, &take->commit);
@@ -371,7 +409,8 @@ static int replace_chain(struct gossip_node *node, struct take *take, const stru
                                                    .as.mention = {record.number, i + 1, other}});
     }
     if (error >= 0)
-        error = floor_commit_base(node, &take->commit, &record, &base, &shown->last);
+        error =
+            floor_commit_base(node, &take->commit, &record, &base, &shown->last, shown->mentions);
     gossip_vclock_clear(&base.context);
     take->skipped += counting(author, record.have) -
                      (author->diverged != 0 ? author->diverged - 1 : author->stored.have);
@@ -407,6 +446,7 @@ static int turn(struct gossip_node *node, struct take *take)
     *marks = node->floor.marks;
     marks->side = kept_spare(node).side;
     marks->kept = take->kept;
+    marks->sum = take->sum;
     marks->taken++;
     marks->measured = marks->passed;
     marks->bytes = 0;

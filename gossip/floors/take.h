@@ -40,6 +40,7 @@ struct take {
     struct floor_commit commit;
     struct place place; /* Of the last kept event that was looked at. */
     uint64_t kept;      /* Events on the spare side. */
+    uint64_t sum;       /* Their floor_marks.sum. */
     uint64_t skipped;   /* When done: events that were never delivered here. */
 };
 
@@ -51,6 +52,9 @@ int take_author(struct gossip_node *node, struct take *take, const struct page_i
 
 /* Whether the floor covers events of this author that count and are not here. */
 bool take_skips(const struct gossip_node *node, const struct page_author *author);
+
+/* For a floor that may lack authors: leaves out all that depend on missing ones. */
+void take_narrow(const struct gossip_node *node, struct take *take);
 
 /* Adds the authors to the node. Returns 1 if the floor shows that this node has lost events of its
  * present epoch: the caller must note that as evidence. */

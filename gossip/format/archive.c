@@ -10,6 +10,8 @@
 #include "gossip/format/certificate.h"
 
 static const uint8_t magic[ARCHIVE_MAGIC_SIZE] = {'g', 's', 'p', 'a', 'r', 'c', 'h', '1'};
+/* Version 0.1.0 refuses this one before it imports anything. */
+static const uint8_t pruned_magic[ARCHIVE_MAGIC_SIZE] = {'g', 's', 'p', 'a', 'r', 'c', 'h', '2'};
 
 /* The checksum of each block covers that of the block before. So no block can be left out, moved or
  * added. */
@@ -71,8 +73,8 @@ static void end_block(struct archive_writer *writer, struct writer *bytes)
     writer->size = bytes->size;
 }
 
-int archive_write_header(struct archive_writer *writer, const struct gossip_crypto *crypto,
-                         const uint8_t cluster[GOSSIP_KEY_SIZE])
+static int write_header(struct archive_writer *writer, const uint8_t *start,
+                        const struct gossip_crypto *crypto, const uint8_t cluster[GOSSIP_KEY_SIZE])
 {
     struct writer bytes;
     int error;
@@ -81,10 +83,36 @@ int archive_write_header(struct archive_writer *writer, const struct gossip_cryp
     error = begin_bytes(writer, ARCHIVE_HEADER_SIZE, &bytes);
     if (error < 0)
         return error;
-    write_bytes(&bytes, magic, sizeof(magic));
+    write_bytes(&bytes, start, ARCHIVE_MAGIC_SIZE);
     write_bytes(&bytes, cluster, GOSSIP_KEY_SIZE);
     hash_next(crypto, writer->hash, writer->bytes, bytes.size);
     writer->size = bytes.size;
+    return GOSSIP_OK;
+}
+
+int archive_write_header(struct archive_writer *writer, const struct gossip_crypto *crypto,
+                         const uint8_t cluster[GOSSIP_KEY_SIZE])
+{
+    return write_header(writer, magic, crypto, cluster);
+}
+
+int archive_write_pruned_header(struct archive_writer *writer, const struct gossip_crypto *crypto,
+                                const uint8_t cluster[GOSSIP_KEY_SIZE])
+{
+    return write_header(writer, pruned_magic, crypto, cluster);
+}
+
+int archive_write_item(struct archive_writer *writer, enum archive_kind kind,
+                       const struct page_item *item)
+{
+    struct writer bytes;
+    int error = begin_block(writer, kind, 1 + item->size, &bytes);
+
+    if (error < 0)
+        return error;
+    write_fixed(&bytes, item->kind, 1);
+    write_bytes(&bytes, item->bytes, item->size);
+    end_block(writer, &bytes);
     return GOSSIP_OK;
 }
 
@@ -199,6 +227,17 @@ static int read_all(struct archive_reader *reader, uint8_t *bytes, size_t size)
     return GOSSIP_OK;
 }
 
+static int make_room(struct archive_reader *reader, size_t size)
+{
+    uint8_t *payload = realloc(reader->payload, ARCHIVE_BLOCK_HEAD + size + GOSSIP_HASH_SIZE);
+
+    if (payload == NULL)
+        return GOSSIP_ERR_NOMEM;
+    reader->payload = payload;
+    reader->payload_max = size;
+    return GOSSIP_OK;
+}
+
 int archive_open(struct archive_reader *reader, const struct gossip_crypto *crypto,
                  gossip_archive_read *read, void *context, struct gossip_archive *told)
 {
@@ -211,12 +250,12 @@ int archive_open(struct archive_reader *reader, const struct gossip_crypto *cryp
     error = read_all(reader, header, sizeof(header));
     if (error < 0)
         return error;
-    if (memcmp(header, magic, sizeof(magic)) != 0)
+    reader->is_pruned = memcmp(header, pruned_magic, sizeof(pruned_magic)) == 0;
+    if (!reader->is_pruned && memcmp(header, magic, sizeof(magic)) != 0)
         return archive_fault(reader, "it is no archive of events, or of a later version");
     memcpy(told->cluster, header + ARCHIVE_MAGIC_SIZE, GOSSIP_KEY_SIZE);
     hash_next(crypto, reader->hash, header, sizeof(header));
-    reader->payload = malloc(ARCHIVE_BLOCK_HEAD + ARCHIVE_PAYLOAD_MAX + GOSSIP_HASH_SIZE);
-    return reader->payload == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+    return make_room(reader, ARCHIVE_PAYLOAD_MAX);
 }
 
 static struct wire_bytes read_witness(struct reader *bytes)
@@ -280,6 +319,17 @@ static int decode_block(struct archive_reader *reader, size_t size, struct archi
         block.run.epoch = bytes.data + GOSSIP_KEY_SIZE;
         *ret_block = block;
         return 1;
+    case ARCHIVE_FLOOR:
+    case ARCHIVE_START:
+        if (!reader->is_pruned || size == 0)
+            break;
+        block.item = (struct page_item){bytes.data[0], bytes.data + 1, size - 1};
+        if (block.item.kind != PAGE_AUTHOR &&
+            (block.kind == ARCHIVE_START ||
+             (block.item.kind != PAGE_VALUE && block.item.kind != PAGE_COPY)))
+            break;
+        *ret_block = block;
+        return 1;
     case ARCHIVE_END:
         if (size != 8 || read_fixed(&bytes, 8) != reader->events)
             break;
@@ -290,6 +340,20 @@ static int decode_block(struct archive_reader *reader, size_t size, struct archi
         return 0;
     }
     return archive_fault(reader, "the block is not of a form that is known");
+}
+
+/* Records, the floor's authors, its kept events, the rest. Returns 1. */
+static int check_order(struct archive_reader *reader, const struct archive_block *block)
+{
+    unsigned stage = block->kind == ARCHIVE_RECORD     ? 0
+                     : block->kind != ARCHIVE_FLOOR    ? 3
+                     : block->item.kind == PAGE_AUTHOR ? 1
+                                                       : 2;
+
+    if (stage < reader->stage)
+        return archive_fault(reader, "the block is out of order");
+    reader->stage = stage;
+    return 1;
 }
 
 int archive_next(struct archive_reader *reader, struct archive_block *ret_block)
@@ -306,8 +370,11 @@ int archive_next(struct archive_reader *reader, struct archive_block *ret_block)
     if (error < 0)
         return error;
     size = (size_t)get_fixed(bytes + 1, 4);
-    if (size > ARCHIVE_PAYLOAD_MAX)
+    if (size > (reader->is_pruned ? PAGE_MAX : ARCHIVE_PAYLOAD_MAX))
         return archive_fault(reader, "the block is larger than any may be");
+    if (size > reader->payload_max && make_room(reader, size) < 0)
+        return GOSSIP_ERR_NOMEM;
+    bytes = reader->payload;
     error = read_all(reader, bytes + ARCHIVE_BLOCK_HEAD, size + GOSSIP_HASH_SIZE);
     if (error < 0)
         return error;
@@ -316,7 +383,8 @@ int archive_next(struct archive_reader *reader, struct archive_block *ret_block)
     if (memcmp(hash, bytes + ARCHIVE_BLOCK_HEAD + size, sizeof(hash)) != 0)
         return archive_fault(reader, "the block's checksum does not fit");
     memcpy(reader->hash, hash, sizeof(hash));
-    return decode_block(reader, size, ret_block);
+    error = decode_block(reader, size, ret_block);
+    return error == 1 && reader->is_pruned ? check_order(reader, ret_block) : error;
 }
 
 void archive_close(struct archive_reader *reader)

@@ -9,6 +9,7 @@
 
 #include "gossip/format/event.h"
 #include "gossip/gossip.h"
+#include "gossip/format/page.h"
 #include "gossip/format/proof.h"
 #include "gossip/format/wire.h"
 
@@ -17,6 +18,9 @@ enum archive_kind {
     ARCHIVE_RUN = 2,
     ARCHIVE_AUTHOR = 3, /* An author without events that count. Others may have seen its events. */
     ARCHIVE_END = 4,
+    /* Only in an archive of a pruned store. Each is one item of a page. */
+    ARCHIVE_FLOOR = 5, /* A part of the whole floor: PAGE_AUTHOR, PAGE_VALUE or PAGE_COPY. */
+    ARCHIVE_START = 6, /* Without the floor: the PAGE_AUTHOR that an author's runs follow. */
 };
 
 enum {
@@ -56,6 +60,7 @@ struct archive_block {
     enum archive_kind kind;
     struct wire_bytes record; /* For ARCHIVE_RECORD. */
     struct archive_run run;   /* For ARCHIVE_RUN. For ARCHIVE_AUTHOR only key and epoch. */
+    struct page_item item;    /* For ARCHIVE_FLOOR and ARCHIVE_START. */
 };
 
 /* ---- Writing: each function produces the next bytes of the archive. ---- */
@@ -77,6 +82,10 @@ unsigned archive_pass(const struct gossip_crypto *crypto, const uint8_t *record,
 /* All of these return NOMEM. */
 int archive_write_header(struct archive_writer *writer, const struct gossip_crypto *crypto,
                          const uint8_t cluster[GOSSIP_KEY_SIZE]);
+int archive_write_pruned_header(struct archive_writer *writer, const struct gossip_crypto *crypto,
+                                const uint8_t cluster[GOSSIP_KEY_SIZE]);
+int archive_write_item(struct archive_writer *writer, enum archive_kind kind,
+                       const struct page_item *item);
 int archive_write_record(struct archive_writer *writer, const uint8_t *bytes, size_t size);
 int archive_write_run(struct archive_writer *writer, const struct archive_run *run);
 int archive_write_author(struct archive_writer *writer, const uint8_t key[GOSSIP_KEY_SIZE],
@@ -95,6 +104,9 @@ struct archive_reader {
     uint64_t position;
     uint64_t events; /* Events shown so far. */
     uint8_t *payload;
+    size_t payload_max;
+    bool is_pruned; /* The header says so. */
+    unsigned stage; /* Of the last block: such an archive has its blocks in a fixed order. */
     bool ended;
 };
 
@@ -102,7 +114,8 @@ struct archive_reader {
 int archive_open(struct archive_reader *reader, const struct gossip_crypto *crypto,
                  gossip_archive_read *read, void *context, struct gossip_archive *told);
 
-/* Shows the next block, lent until the next call. Returns 1, or 0 at the end. DAMAGED, IO. */
+/* Shows the next block, lent until the next call. Returns 1, or 0 at the end. DAMAGED, IO, NOMEM.
+ */
 int archive_next(struct archive_reader *reader, struct archive_block *ret_block);
 void archive_close(struct archive_reader *reader);
 

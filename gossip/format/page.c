@@ -148,3 +148,14 @@ bool page_read_author(const struct page_item *item, struct page_author *ret_auth
     return !reader.failed && excerpt_read(reader.data + reader.offset, reader.size - reader.offset,
                                           &ret_author->last);
 }
+
+struct chain page_author_chain(const struct page_author *author)
+{
+    struct chain chain = {.seq = author->last.seq,
+                          .mentions = author->mention_count,
+                          .unsealed_size = author->unsealed_size};
+
+    memcpy(chain.hash, author->last.hash, GOSSIP_HASH_SIZE);
+    memcpy(chain.mentions_hash, author->last.mentions_hash, GOSSIP_HASH_SIZE);
+    return chain;
+}

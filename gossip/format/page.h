@@ -90,4 +90,7 @@ struct page_author {
 void page_add_author(struct writer *page, const struct page_author *author);
 bool page_read_author(const struct page_item *item, struct page_author *ret_author);
 
+/* The state of the author's chain at the floor, which must be above 0. */
+struct chain page_author_chain(const struct page_author *author);
+
 #endif

@@ -1,6 +1,7 @@
 /*
- * Writes archives: first the records; then the runs of events, in the order in which this node
- * delivered the last event of each run; then the authors without events that count.
+ * Writes archives: first the records; then the floor, if there is one; then the runs of events, in
+ * the order in which this node delivered the last event of each run; then the authors without
+ * events that count.
  */
 #include "gossip/library/service.h"
 
@@ -10,15 +11,20 @@
 #include "gossip/base/arena.h"
 #include "gossip/format/archive.h"
 #include "gossip/base/bytes.h"
+#include "gossip/floors/give.h"
 #include "gossip/history/witness.h"
 #include "gossip/state/outbox.h"
 #include "gossip/members/cuts.h"
+
+/* An export that is not read for so long no longer holds pruning back. */
+enum { HOLD_MS = 60000 };
 
 /* What to write of one author. */
 struct exported {
     uint64_t from; /* The first event not written yet. */
     uint64_t last; /* The last event to write; 0: none. */
     uint64_t unsealed_size;
+    bool is_in_floor; /* Its part of the floor is written. */
     bool closes; /* The last event has no seal; the cut's record or a witness vouches for it. */
     bool links;  /* The record can do so only with this link. */
     uint8_t link[WIRE_LINK_SIZE];
@@ -44,6 +50,12 @@ struct gossip_export {
     unsigned pass; /* The present pass over the records: see archive_pass(). */
     bool ended;
     int failed; /* The error that ended the export. */
+
+    uint64_t floor_version; /* When the export was opened. */
+    bool is_pruned;         /* An exported author has a floor. */
+    struct query query;     /* For the next page of the floor. Kind 0: there is none. */
+    struct writer page;
+    struct reader items; /* The rest of the page. */
 
     struct event_copy event;
     uint8_t *stream;
@@ -92,8 +104,16 @@ static int find_last(struct gossip_export *archive, uint32_t number)
     int result;
 
     exported->from = author->stored.floor + 1;
-    if (have == 0)
+    exported->is_in_floor = author->base != NULL || (archive->all && author->stored.cut != 0);
+    if (author->base != NULL) {
+        exported->unsealed_size = author->base->chain.unsealed_size;
+        archive->is_pruned = true;
+        archive->query.kind = QUERY_AUTHORS;
+    }
+    if (have <= author->stored.floor)
         return GOSSIP_OK;
+    if (start < author->stored.floor)
+        start = sealed = author->stored.floor;
     result = events_read(&node->contexts, number, start + 1, have, note_sealed, &sealed);
     if (result < 0)
         return result;
@@ -137,6 +157,16 @@ static int copy_records(struct gossip_export *archive)
     return GOSSIP_OK;
 }
 
+/* Grows whenever the floor moves. */
+static uint64_t floor_version(const struct gossip_node *node)
+{
+    uint64_t version = node->floor.marks.taken;
+
+    for (size_t i = 0; node->floor.exists && i < node->authors.count; i++)
+        version += node->authors.items[i]->stored.floor;
+    return version;
+}
+
 /* authors is NULL: all authors. */
 static int open_archive(struct gossip *gossip, const uint32_t *authors, size_t count,
                         struct gossip_export **ret_export)
@@ -168,6 +198,9 @@ static int open_archive(struct gossip *gossip, const uint32_t *authors, size_t c
         gossip_export_close(archive);
         return error;
     }
+    archive->floor_version = floor_version(gossip->node);
+    gossip->exports = gossip->exports_end_ms > gossip->node->now_ms ? gossip->exports + 1 : 1;
+    gossip->exports_end_ms = gossip->node->now_ms + HOLD_MS;
     *ret_export = archive;
     return GOSSIP_OK;
 }
@@ -196,6 +229,7 @@ void gossip_export_close(struct gossip_export *archive)
         free(archive->authors[i].witness);
     arena_clear(&archive->records);
     free(archive->authors);
+    free(archive->page.data);
     free(archive->stream);
     free(archive);
 }
@@ -214,6 +248,48 @@ static int next_record(struct gossip_export *archive)
         }
     }
     return 0;
+}
+
+/* Leaves out proofs, which are among the records, and authors that were cut since the start. */
+static bool is_exported(const struct gossip_export *archive, const struct page_item *item)
+{
+    const struct gossip_node *node = archive->gossip->node;
+    struct page_author shown;
+    uint8_t id[GOSSIP_ID_SIZE];
+    uint32_t number;
+
+    if (item->kind != PAGE_AUTHOR || !page_read_author(item, &shown))
+        return item->kind == PAGE_VALUE || item->kind == PAGE_COPY;
+    author_id(node->crypto, shown.key, shown.epoch, id);
+    number = authors_find(&node->authors, id);
+    return number < archive->author_count && archive->authors[number].is_in_floor;
+}
+
+/* Writes the next item of the floor. Nobody can take the floor of only some authors, so their
+ * archive has no values: it only shows where their chains begin. */
+static int next_item(struct gossip_export *archive)
+{
+    struct page_item item;
+    int error = GOSSIP_OK;
+
+    while (error >= 0) {
+        if (!page_next(&archive->items, &item)) {
+            if (archive->query.kind == 0 || (archive->query.kind == QUERY_KEPT && !archive->all))
+                return 0;
+            archive->page.size = 0;
+            error = give_page(archive->gossip->node, &archive->query, &archive->page);
+            archive->items = (struct reader){archive->page.data, archive->page.size, 0, false};
+            archive->query = (struct query){0};
+        } else if (item.kind == PAGE_NEXT) {
+            error =
+                query_read(item.bytes, item.size, &archive->query) ? GOSSIP_OK : GOSSIP_ERR_DAMAGED;
+        } else if (is_exported(archive, &item)) {
+            error = archive_write_item(&archive->writer,
+                                       archive->all ? ARCHIVE_FLOOR : ARCHIVE_START, &item);
+            return error < 0 ? error : 1;
+        }
+    }
+    return error;
 }
 
 static int join_event(void *context, const struct gossip_record *record)
@@ -263,7 +339,9 @@ static int write_run(struct gossip_export *archive, uint32_t number, uint64_t fi
 
     memset(archive->previous, 0, sizeof(archive->previous));
     archive->stream_size = 0;
-    if (first > 1)
+    if (author->base != NULL && first - 1 == author->stored.floor)
+        memcpy(archive->previous, author->base->chain.hash, GOSSIP_HASH_SIZE);
+    else if (first > 1)
         result = events_read(&node->contexts, number, first - 1, first - 1, take_hash,
                              archive->previous);
     if (result <= 0)
@@ -308,7 +386,7 @@ static int next_run(struct gossip_export *archive)
         if (event->author >= archive->author_count)
             continue;
         exported = &archive->authors[event->author];
-        if (event->seq > exported->last)
+        if (event->seq < exported->from || event->seq > exported->last)
             continue;
         exported->unsealed_size += event->body_size;
         if (event->seq % GOSSIP_SEAL_EVERY != 0 && exported->unsealed_size < GOSSIP_SEAL_BYTES &&
@@ -350,10 +428,13 @@ static int make_next(struct gossip_export *archive)
         const struct gossip_node *node = archive->gossip->node;
 
         archive->has_begun = true;
-        result = archive_write_header(&archive->writer, node->crypto, node->identity->cluster);
+        result = (archive->is_pruned ? archive_write_pruned_header : archive_write_header)(
+            &archive->writer, node->crypto, node->identity->cluster);
         return result < 0 ? result : 1;
     }
     result = next_record(archive);
+    if (result == 0)
+        result = next_item(archive);
     if (result == 0)
         result = next_run(archive);
     if (result == 0)
@@ -367,7 +448,8 @@ static int make_next(struct gossip_export *archive)
 
 int gossip_export_next(struct gossip_export *archive, const uint8_t **ret_bytes, size_t *ret_size)
 {
-    int result = check_readable(archive->gossip);
+    struct gossip *gossip = archive->gossip;
+    int result = check_readable(gossip);
 
     if (result < 0)
         return result;
@@ -375,7 +457,11 @@ int gossip_export_next(struct gossip_export *archive, const uint8_t **ret_bytes,
         return archive->failed; /* Going on would leave out a part. */
     if (archive->ended)
         return 0;
-    result = make_next(archive);
+    result = archive->floor_version == floor_version(gossip->node) ? make_next(archive)
+                                                                   : GOSSIP_ERR_PRUNED;
+    gossip->exports_end_ms = gossip->node->now_ms + HOLD_MS;
+    if ((result <= 0 || archive->ended) && gossip->exports > 0)
+        gossip->exports--;
     if (result <= 0) {
         archive->failed = result;
         return result;

@@ -1,7 +1,8 @@
 /*
  * Rebuilds a store from what is left of another. Each author's chain is verified from its first
- * event, as far as it is valid. A new node takes in these events as if they came from a peer. If
- * the node cannot deliver events because their context is missing, they go to an archive.
+ * event or its floor, as far as it is valid. A new node takes in these events as if they came from
+ * a peer. If the node cannot deliver events because their context is missing, they go to an
+ * archive.
  */
 #include "gossip/library/service.h"
 
@@ -12,13 +13,18 @@
 #include "gossip/format/archive.h"
 #include "gossip/base/bytes.h"
 #include "gossip/library/consumer.h"
+#include "gossip/library/recover_floor.h"
+#include "gossip/state/outbox.h"
 #include "gossip/members/cuts.h"
+#include "gossip/members/members.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/history/witness.h"
 
 enum {
     NUMBERS_MAX = 1 << 20, /* Limit for author numbers; a greater one is damaged. */
     PEERS_KEPT_MAX = 1024,
+    /* The struct of the first version ends here. */
+    REPORT_LEAST = offsetof(struct gossip_floor_recovery, lost_authors) + sizeof(uint64_t),
 };
 
 /* The events of an old store from the cut on, without their bodies. */
@@ -31,10 +37,12 @@ struct left_branch {
 /* One author of the old store, and the run that is being collected. */
 struct left_author {
     bool known;
-    bool ended;        /* The rest of the chain is not valid. */
-    bool refused;      /* The node has refused a run. */
-    bool waits;        /* Some accepted events are not delivered. */
-    uint64_t accepted; /* The last event that the node has accepted. */
+    bool was_pruned;             /* Its row says so. */
+    const struct anchor *anchor; /* Where its chain begins; NULL: at the first event. */
+    bool ended;                  /* The rest of the chain is not valid. */
+    bool refused;                /* The node has refused a run. */
+    bool waits;                  /* Some accepted events are not delivered. */
+    uint64_t accepted;           /* The last event that the node has accepted. */
     uint8_t key[GOSSIP_KEY_SIZE];
     uint8_t epoch[GOSSIP_EPOCH_SIZE];
     uint8_t id[GOSSIP_ID_SIZE];
@@ -59,6 +67,8 @@ struct left_link {
 
 struct recovery {
     struct gossip *gossip;
+    struct left_floor floor;
+    uint64_t before;              /* The last delivery number before the first recovered event. */
     struct proof_half *witnesses; /* Witnesses that the old store kept. */
     size_t witness_count;
     struct left_link *links;
@@ -99,7 +109,11 @@ static int take_witness(struct recovery *recovery, const struct gossip_meta_reco
 static int take_meta(struct recovery *recovery, const struct gossip_meta_record *meta)
 {
     struct left_link *links;
+    enum salvaged_kind kind;
+    struct gossip_entry entry;
 
+    if (salvaged_read(meta, &kind, &entry))
+        return recovery->records_taken ? GOSSIP_OK : left_floor_add(&recovery->floor, kind, &entry);
     if (witness_is_in(meta))
         return take_witness(recovery, meta);
     if (meta->bytes != NULL && meta->size == CUT_LINK_VALUE_SIZE &&
@@ -120,7 +134,7 @@ static int take_meta(struct recovery *recovery, const struct gossip_meta_record 
     return GOSSIP_OK;
 }
 
-static int take_author(struct recovery *recovery, const struct gossip_author_record *record)
+static int note_author(struct recovery *recovery, const struct gossip_author_record *record)
 {
     struct left_author *author;
 
@@ -138,6 +152,9 @@ static int take_author(struct recovery *recovery, const struct gossip_author_rec
         recovery->author_count = count;
     }
     author = &recovery->authors[record->number];
+    if (author->anchor != NULL)
+        return GOSSIP_OK;
+    author->was_pruned = record->floor > 0;
     if (!author->known)
         author->first = 1;
     author->known = true;
@@ -159,12 +176,8 @@ static int take_signed(struct recovery *recovery, const struct gossip_signed_rec
     return records_add(&recovery->records, crypto, record->bytes, record->size, &kept);
 }
 
-/* Imports the records, before the first event. */
 static int import_records(struct recovery *recovery)
 {
-    if (recovery->records_taken)
-        return GOSSIP_OK;
-    recovery->records_taken = true;
     for (unsigned pass = 0; pass < 3; pass++) {
         for (size_t i = 0; i < recovery->records.count; i++) {
             const struct signed_record *record = recovery->records.items[i];
@@ -179,6 +192,103 @@ static int import_records(struct recovery *recovery)
         }
     }
     return GOSSIP_OK;
+}
+
+/* ---- The floor. ---- */
+
+static uint64_t floor_of(const struct left_author *author)
+{
+    return author->anchor == NULL ? 0 : author->anchor->shown.last.seq;
+}
+
+/* The author's entry in the new clock. */
+static uint64_t have_of(const struct recovery *recovery, const struct left_author *author)
+{
+    const struct authors *authors = &recovery->gossip->node->authors;
+    uint32_t number = author->known ? authors_find(authors, author->id) : NO_AUTHOR;
+
+    return number == NO_AUTHOR ? 0 : authors->items[number]->stored.have;
+}
+
+static void start_chain(struct left_author *author)
+{
+    author->chain =
+        author->anchor == NULL ? (struct chain){0} : page_author_chain(&author->anchor->shown);
+    author->first = author->chain.seq + 1;
+    memcpy(author->previous, author->chain.hash, GOSSIP_HASH_SIZE);
+}
+
+/* An anchor has a checksum, so it overrules the author's row. */
+static int take_anchor(struct recovery *recovery, const struct anchor *anchor)
+{
+    struct gossip_author_record record = {.number = (uint32_t)anchor->number,
+                                          .floor = anchor->shown.last.seq};
+    int error;
+
+    memcpy(record.key, anchor->shown.key, GOSSIP_KEY_SIZE);
+    memcpy(record.epoch, anchor->shown.epoch, GOSSIP_EPOCH_SIZE);
+    error = note_author(recovery, &record);
+    if (error < 0 || anchor->certificate.size == 0)
+        return error;
+    return take_signed(recovery, &(struct gossip_signed_record){.bytes = anchor->certificate.data,
+                                                                .size = anchor->certificate.size});
+}
+
+/* Contexts at the floor may name events that an eviction has taken away. */
+static int add_evicted(struct recovery *recovery)
+{
+    struct gossip_node *node = recovery->gossip->node;
+    int error = intake_step(recovery->gossip);
+
+    for (size_t i = 0; i < recovery->author_count && error >= 0; i++) {
+        const struct left_author *author = &recovery->authors[i];
+        uint32_t number = authors_find(&node->authors, author->id);
+
+        if (author->known && number == NO_AUTHOR && cuts_key_is_evicted(node, author->key) &&
+            members_certificate(node, author->key) != NULL)
+            error = cuts_add_author(node, author->key, author->epoch, &number);
+    }
+    return error;
+}
+
+/* Imports the records and the floor, before the first event. */
+static int prepare(struct recovery *recovery)
+{
+    struct left_floor *floor = &recovery->floor;
+    size_t pruned = 0;
+    int error;
+
+    if (recovery->records_taken)
+        return GOSSIP_OK;
+    recovery->records_taken = true;
+    error = left_floor_read(floor);
+    for (size_t i = 0; i < floor->count && error >= 0; i++)
+        error = take_anchor(recovery, &floor->anchors[i]);
+    for (size_t i = 0; i < recovery->author_count; i++)
+        pruned += recovery->authors[i].was_pruned;
+    if (error >= 0)
+        error = import_records(recovery);
+    if (error >= 0 && floor->count > 0)
+        error = add_evicted(recovery);
+    if (error >= 0)
+        error = left_floor_take(floor, pruned);
+    for (size_t i = 0; i < floor->count && error >= 0; i++) {
+        const struct anchor *anchor = &floor->anchors[i];
+
+        if (anchor->number < recovery->author_count) {
+            recovery->authors[anchor->number].anchor = anchor;
+            start_chain(&recovery->authors[anchor->number]);
+        }
+    }
+    recovery->before = recovery->gossip->node->delivery;
+    return error < 0 ? error : GOSSIP_OK;
+}
+
+/* After a floor was taken, rows below it stay for a while. */
+static bool is_below_floor(const struct recovery *recovery, const struct gossip_event_record *event)
+{
+    return event->author < recovery->author_count && event->seq > 0 &&
+           event->seq <= floor_of(&recovery->authors[event->author]);
 }
 
 /* ---- Runs: taken in, or written. ---- */
@@ -208,7 +318,10 @@ static int hand_over(struct recovery *recovery, struct left_author *author,
 
     if (recovery->is_writing)
         return write_run(recovery, author, &block->run);
-    error = import_block(recovery->gossip, block, &recovery->refused);
+    /* If the floor under the run is lost, the run waits. */
+    error = have_of(recovery, author) < floor_of(author)
+                ? GOSSIP_OK
+                : import_block(recovery->gossip, block, &recovery->refused);
     author->refused = author->refused || recovery->refused > refused;
     if (!author->refused)
         author->accepted = block->run.last;
@@ -391,10 +504,11 @@ static int take_event(struct recovery *recovery, const struct gossip_event_recor
     bool requires_seal;
     bool sealed;
     uint64_t cut;
-    int error = import_records(recovery);
+    int error = prepare(recovery);
 
     if (error < 0)
         return error;
+    recovery->found += !is_below_floor(recovery, event);
     if (event->author >= recovery->author_count || !recovery->authors[event->author].known)
         return GOSSIP_OK;
     author = &recovery->authors[event->author];
@@ -437,11 +551,10 @@ static int take(void *context, const struct gossip_record *record)
     case GOSSIP_RECORD_META:
         return take_meta(recovery, &record->as.meta);
     case GOSSIP_RECORD_AUTHOR:
-        return take_author(recovery, &record->as.author);
+        return note_author(recovery, &record->as.author);
     case GOSSIP_RECORD_SIGNED:
         return take_signed(recovery, &record->as.signed_record);
     case GOSSIP_RECORD_EVENT:
-        recovery->found++;
         return take_event(recovery, &record->as.event);
     case GOSSIP_RECORD_PEER:
         if (recovery->peer_count < PEERS_KEPT_MAX)
@@ -471,12 +584,10 @@ static void rewind_authors(struct recovery *recovery)
             author->accepted = 0;
         }
         author->size = 0;
-        author->first = 1;
         author->sealed = 0;
         free(author->branch);
         author->branch = NULL;
-        memset(&author->chain, 0, sizeof(author->chain));
-        memset(author->previous, 0, sizeof(author->previous));
+        start_chain(author);
     }
 }
 
@@ -500,7 +611,7 @@ static int go_over(struct recovery *recovery, gossip_salvage_source *source, voi
     rewind_authors(recovery);
     error = source(context, take, recovery);
     if (error >= 0)
-        error = import_records(recovery);
+        error = prepare(recovery);
     for (size_t i = 0; i < recovery->author_count && error >= 0; i++)
         error = import_closing(recovery, &recovery->authors[i],
                                cut_of(recovery, &recovery->authors[i]));
@@ -521,14 +632,16 @@ static int import_all(struct recovery *recovery, gossip_salvage_source *source, 
 /* Finds events that are valid but wait for others, which were damaged. */
 static void find_waiting(struct recovery *recovery)
 {
-    const struct gossip_node *node = recovery->gossip->node;
-
     recovery->waiting = 0;
     for (size_t i = 0; i < recovery->author_count; i++) {
         struct left_author *author = &recovery->authors[i];
-        uint32_t number = author->known ? authors_find(&node->authors, author->id) : NO_AUTHOR;
-        uint64_t have = number == NO_AUTHOR ? 0 : node->authors.items[number]->stored.have;
+        uint64_t have = have_of(recovery, author);
 
+        if (author->was_pruned && have == 0 && node_keeps_events(recovery->gossip->node) &&
+            (author->anchor != NULL || author->chain.seq == 0))
+            recovery->floor.report->lost_authors++;
+        if (have < floor_of(author))
+            have = floor_of(author);
         author->waits = author->known && author->accepted > have;
         if (author->waits)
             recovery->waiting += author->accepted - have;
@@ -555,17 +668,27 @@ static int write_records(struct recovery *recovery)
     return error;
 }
 
-/* Writes an archive of the authors whose events wait, from the first event of each. */
+/* Writes an archive of the authors whose events wait, from the first event or the floor of each. */
 static int write_waiting(struct recovery *recovery, gossip_salvage_source *source, void *context)
 {
-    int error = archive_write_header(&recovery->writer, recovery->gossip->options.crypto,
-                                     recovery->gossip->node->identity->cluster);
+    int error = (recovery->floor.count > 0 ? archive_write_pruned_header : archive_write_header)(
+        &recovery->writer, recovery->gossip->options.crypto,
+        recovery->gossip->node->identity->cluster);
 
     recovery->is_writing = true;
     if (error >= 0)
         error = write_out(recovery);
     if (error >= 0)
         error = write_records(recovery);
+    for (size_t i = 0; i < recovery->author_count && error >= 0; i++) {
+        const struct left_author *author = &recovery->authors[i];
+
+        if (!author->waits || author->anchor == NULL)
+            continue;
+        error = archive_write_item(&recovery->writer, ARCHIVE_START, &author->anchor->item);
+        if (error >= 0)
+            error = write_out(recovery);
+    }
     if (error >= 0)
         error = go_over(recovery, source, context);
     if (error >= 0)
@@ -607,6 +730,7 @@ static int keep_peers(struct recovery *recovery)
 }
 
 struct comparing {
+    const struct recovery *recovery;
     struct gossip_store *store;
     uint64_t next; /* The next delivery number to compare. All before it are the same. */
 };
@@ -625,8 +749,13 @@ static int compare_number(void *context, const struct gossip_record *record)
     uint8_t hash[GOSSIP_HASH_SIZE];
     int found;
 
-    if (record->kind != GOSSIP_RECORD_EVENT)
+    if (record->kind != GOSSIP_RECORD_EVENT || is_below_floor(comparing->recovery, event))
         return 0;
+    if (event->delivery > 0 && event->delivery <= comparing->recovery->before &&
+        event->delivery < comparing->next) {
+        comparing->next = event->delivery;
+        return 1;
+    }
     if (event->delivery != comparing->next)
         return 1;
     found =
@@ -641,7 +770,8 @@ static int compare_number(void *context, const struct gossip_record *record)
  * own number. */
 static int keep_numbers(struct recovery *recovery, gossip_salvage_source *source, void *context)
 {
-    struct comparing comparing = {recovery->gossip->options.store, 1};
+    struct comparing comparing = {recovery, recovery->gossip->options.store,
+                                  recovery->gossip->node->floor.marks.last_gone + 1};
     int error = source(context, compare_number, &comparing);
 
     return error < 0 ? error : consumer_save(recovery->gossip, comparing.next);
@@ -666,12 +796,11 @@ static int mark(struct recovery *recovery)
     return error < 0 ? error : keep_peers(recovery);
 }
 
-int gossip_recover(struct gossip *gossip, gossip_salvage_source *source, void *context,
+static int recover(struct gossip *gossip, gossip_salvage_source *source, void *context,
                    gossip_archive_write *write, void *write_context,
-                   struct gossip_recovered *ret_recovered)
+                   struct gossip_recovered *ret_recovered, struct gossip_floor_recovery *report)
 {
     struct recovery *recovery = calloc(1, sizeof(*recovery));
-    uint64_t before = gossip->node->delivery;
     uint64_t delivered;
     int error = recovery == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 
@@ -679,13 +808,16 @@ int gossip_recover(struct gossip *gossip, gossip_salvage_source *source, void *c
     if (error < 0)
         return error;
     recovery->gossip = gossip;
+    recovery->floor = (struct left_floor){.gossip = gossip, .report = report};
     recovery->write = write;
     recovery->write_context = write_context;
+    error = left_floor_scan(&recovery->floor);
     do {
         delivered = gossip->node->delivery;
-        error = import_all(recovery, source, context);
+        if (error >= 0)
+            error = import_all(recovery, source, context);
     } while (error >= 0 && gossip->node->delivery > delivered &&
-             gossip->node->delivery - before < recovery->found);
+             gossip->node->delivery - recovery->before < recovery->found);
     find_waiting(recovery);
     if (error >= 0 && recovery->waiting > 0 && write != NULL)
         error = write_waiting(recovery, source, context);
@@ -694,18 +826,49 @@ int gossip_recover(struct gossip *gossip, gossip_salvage_source *source, void *c
     if (error >= 0)
         error = mark(recovery);
     if (error >= 0)
-        *ret_recovered = (struct gossip_recovered){.found = recovery->found,
-                                                   .events = gossip->node->delivery - before,
-                                                   .waiting = recovery->waiting};
+        *ret_recovered =
+            (struct gossip_recovered){.found = recovery->found,
+                                      .events = gossip->node->delivery - recovery->before,
+                                      .waiting = recovery->waiting};
     for (size_t i = 0; i < recovery->author_count; i++) {
         free(recovery->authors[i].stream);
         free(recovery->authors[i].branch);
     }
     free(recovery->authors);
+    left_floor_clear(&recovery->floor);
     free(recovery->links);
     free(recovery->witnesses);
     records_clear(&recovery->records);
     free(recovery);
     gossip->failed = error < 0 ? error : gossip->failed;
     return error;
+}
+
+int gossip_recover_floor(struct gossip *gossip, gossip_salvage_source *source, void *context,
+                         gossip_archive_write *write, void *write_context,
+                         struct gossip_recovered *ret_recovered,
+                         struct gossip_floor_recovery *floor)
+{
+    if (floor->size < REPORT_LEAST)
+        return GOSSIP_ERR_INVALID;
+    floor->events = floor->kept = floor->lost = floor->lost_authors = 0;
+    return recover(gossip, source, context, write, write_context, ret_recovered, floor);
+}
+
+int gossip_recover(struct gossip *gossip, gossip_salvage_source *source, void *context,
+                   gossip_archive_write *write, void *write_context,
+                   struct gossip_recovered *ret_recovered)
+{
+    struct gossip_floor_recovery floor = {.size = sizeof(floor)};
+    struct gossip_recovered recovered;
+    int error = recover(gossip, source, context, write, write_context, &recovered, &floor);
+
+    if (error < 0)
+        return error;
+    if (floor.lost_authors > 0 && floor.lost == 0)
+        return GOSSIP_ERR_PRUNED;
+    recovered.found += floor.kept + floor.lost;
+    recovered.events += floor.kept;
+    *ret_recovered = recovered;
+    return GOSSIP_OK;
 }

@@ -78,8 +78,10 @@ int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
         retention.keep_from = gossip->after + 1;
     if (!node->receipts.are_wanted)
         gossip_members_ask(gossip);
+    if (gossip->exports > 0 && gossip->exports_end_ms > node->now_ms)
+        pruned.kept = GOSSIP_KEPT_BUSY;
     /* After gossip_evict() the node is ahead of its store until the next run. */
-    if (node->taken || node->batch.record_count == 0)
+    else if (node->taken || node->batch.record_count == 0)
         error = prune_slice(node, &retention, time->ops->wall_ms(time), &pruned);
     if (error < 0 && error != GOSSIP_ERR_FULL)
         service_survive(gossip, error);

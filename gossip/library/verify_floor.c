@@ -88,6 +88,21 @@ static const char *judge_base(const struct gossip_node *node, const struct autho
     return NULL;
 }
 
+/* Only a recovery reads the copy of an anchor. */
+static int check_copy(const struct check *check, const struct author *author,
+                      const struct writer *anchor)
+{
+    struct blob_key key = {SPACE_LASTS_AGAIN, author->stored.id, GOSSIP_ID_SIZE};
+    struct writer copy = {0};
+    int found = blob_get(check->node->floor.table, key, &copy);
+
+    if (found >= 0 &&
+        (copy.size != anchor->size || memcmp(copy.data, anchor->data, copy.size) != 0))
+        found = GOSSIP_ERR_DAMAGED;
+    free(copy.data);
+    return found;
+}
+
 static int check_base(const struct check *check, const struct author *author)
 {
     const struct gossip_node *node = check->node;
@@ -103,6 +118,11 @@ static int check_base(const struct check *check, const struct author *author)
         text = judge_base(node, author, &base, &last);
     else if (error == GOSSIP_ERR_DAMAGED)
         text = "the state at the floor is missing or cannot be read";
+    if (error >= 0 && text == NULL) {
+        error = check_copy(check, author, &blob);
+        if (error == GOSSIP_ERR_DAMAGED)
+            text = "the copy of the event at the floor is missing or differs";
+    }
     if (text != NULL)
         check->report(check->context, author, author->stored.floor, text);
     gossip_vclock_clear(&base.context);

@@ -21,6 +21,7 @@ struct floor_marks {
     uint64_t measured;    /* The events after passed, up to this delivery number, */
     uint64_t bytes;       /* take this much room. */
     uint64_t is_littered; /* 1: events below the floor, or the other side, are still stored. */
+    uint64_t sum;         /* Of kept_summand() over the kept events. */
 };
 
 struct floor {

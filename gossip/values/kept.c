@@ -172,6 +172,13 @@ static int use_links(struct kept_changes *changes, const struct excerpt *excerpt
     return GOSSIP_OK;
 }
 
+uint64_t kept_summand(const struct place *place)
+{
+    static const uint8_t key[GOSSIP_SHORT_KEY_SIZE];
+
+    return gossip_short_hash(key, place->bytes, place->size);
+}
+
 int kept_add(struct kept_changes *changes, const struct place *place, const struct excerpt *excerpt)
 {
     struct excerpt stored = *excerpt;
@@ -184,6 +191,7 @@ int kept_add(struct kept_changes *changes, const struct place *place, const stru
     error = blob_put(&changes->table, key_of(changes->kept, place), &blob, 0);
     free(blob.data);
     changes->growth++;
+    changes->sum += kept_summand(place);
     return error < 0 || !shares_links(excerpt) ? error : use_links(changes, excerpt);
 }
 
@@ -194,6 +202,7 @@ int kept_remove(struct kept_changes *changes, const struct kept_event *event)
         blob_remove(&changes->table, key_of(changes->kept, &event->place), event->bytes.size);
 
     changes->growth--;
+    changes->sum -= kept_summand(&event->place);
     if (error < 0 || !shares_links(&event->excerpt))
         return error;
     error = find_links(changes, &event->excerpt, &blob);

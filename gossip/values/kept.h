@@ -49,6 +49,9 @@ int kept_next(struct kept kept, const char *key, struct kept_event *event);
 /* Reads the links of an event that was read. */
 int kept_get_links(struct kept kept, struct kept_event *event);
 
+/* A hash of a place. The sum of these tells a recovery whether it has found the right rows. */
+uint64_t kept_summand(const struct place *place);
+
 struct shared_links;
 
 /* Changes of one side, to be saved together. Set kept, and leave the rest zero. */
@@ -56,6 +59,7 @@ struct kept_changes {
     struct kept kept;
     struct table_changes table;
     int64_t growth; /* Of the number of events. */
+    uint64_t sum;   /* The growth of floor_marks.sum. */
     struct shared_links *links;
     size_t link_count;
     size_t link_capacity;

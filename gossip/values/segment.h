@@ -21,12 +21,14 @@ enum {
 enum {
     SPACE_MANIFEST = 1,
     SPACE_BLOCKS = 2,
-    SPACE_MARKS = 3,  /* struct floor_marks */
-    SPACE_BASES = 4,  /* By author: struct base. */
-    SPACE_LASTS = 5,  /* By author: the excerpt of its event at the floor. */
-    SPACE_AUDITS = 6, /* By member: the state in which we last compared values. */
-    SPACE_KEPT = 8,   /* And 9. By place: excerpts. */
-    SPACE_LINKS = 10, /* And 11. By author and seal: the links that these excerpts share. */
+    SPACE_MARKS = 3,       /* struct floor_marks */
+    SPACE_BASES = 4,       /* By author: struct base. */
+    SPACE_LASTS = 5,       /* By author: its event at the floor, in a struct anchor. */
+    SPACE_AUDITS = 6,      /* By member: the state in which we last compared values. */
+    SPACE_LASTS_AGAIN = 7, /* A copy of SPACE_LASTS, for a recovery. */
+    SPACE_KEPT = 8,        /* And 9. By place: excerpts. */
+    SPACE_LINKS = 10,      /* And 11. By author and seal: the links that these excerpts share. */
+    SPACE_RECOVERY = 32,   /* Up to 63. Empty, except during a recovery. */
 };
 
 struct item {

@@ -1,0 +1,456 @@
+/*
+ * Checks an archive, and uses nothing but the archive. It follows each author's chain from its
+ * first event, or from its event at the floor.
+ */
+#include "gossip/library/archive_floor.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/format/eviction.h"
+
+struct checking {
+    struct archive_reader reader;
+    const struct gossip_crypto *crypto;
+    const uint8_t *cluster;
+    struct records records; /* The records read so far. */
+    struct authors authors; /* The tail of each is where its chain stands. */
+    struct wire_arena arena;
+    struct gossip_archive_floor floor;
+    struct writer contexts; /* Of the floor's authors, until all of these are known. */
+    struct place place;     /* Of the last kept event. */
+};
+
+/* Finds a certificate of key. If rights is not 0, the cluster's key must have signed the
+ * certificate, and it must give all these rights. */
+static bool find_certificate(struct checking *checking, const uint8_t *key, uint32_t rights,
+                             struct certificate *ret_certificate)
+{
+    for (size_t i = 0; i < checking->records.count; i++) {
+        const struct signed_record *record = checking->records.items[i];
+
+        if (record->type == GOSSIP_SIGNED_CERTIFICATE &&
+            certificate_read(checking->crypto, &checking->arena, record->bytes, record->size,
+                             ret_certificate) &&
+            memcmp(ret_certificate->key, key, GOSSIP_KEY_SIZE) == 0 &&
+            (rights == 0 ||
+             (!ret_certificate->has_issuer && (ret_certificate->rights & rights) == rights)))
+            return true;
+    }
+    return false;
+}
+
+static bool certificate_fits(struct checking *checking, const struct wire_bytes *bytes)
+{
+    struct certificate certificate;
+    struct certificate issuer;
+    bool has_issuer = false;
+
+    if (!certificate_read(checking->crypto, &checking->arena, bytes->data, bytes->size,
+                          &certificate))
+        return false;
+    if (certificate.has_issuer)
+        has_issuer = find_certificate(checking, certificate.issuer, GOSSIP_RIGHT_ADMIT, &issuer);
+    return certificate_verify(checking->crypto, checking->cluster, &certificate,
+                              has_issuer ? &issuer : NULL);
+}
+
+static bool eviction_fits(struct checking *checking, const struct wire_bytes *bytes)
+{
+    struct eviction eviction;
+    struct certificate issuer;
+    bool has_issuer = false;
+
+    if (!eviction_read(checking->crypto, &checking->arena, bytes->data, bytes->size, &eviction))
+        return false;
+    if (eviction.has_issuer)
+        has_issuer = find_certificate(checking, eviction.issuer, GOSSIP_RIGHT_EVICT, &issuer);
+    return eviction_verify(checking->crypto, checking->cluster, &eviction,
+                           has_issuer ? &issuer : NULL);
+}
+
+static bool proof_fits(struct checking *checking, const struct wire_bytes *bytes)
+{
+    struct proof proof;
+    uint64_t cut;
+
+    return proof_read(checking->crypto, &checking->arena, bytes->data, bytes->size, &proof) &&
+           proof_verify(checking->crypto, checking->cluster, &proof, &cut);
+}
+
+static int check_record(struct checking *checking, const struct wire_bytes *bytes)
+{
+    const struct signed_record *record;
+    uint8_t id[GOSSIP_HASH_SIZE];
+    bool fits = false;
+
+    switch (bytes->data[0]) {
+    case GOSSIP_SIGNED_CERTIFICATE:
+        fits = certificate_fits(checking, bytes);
+        break;
+    case GOSSIP_SIGNED_EVICTION:
+        fits = eviction_fits(checking, bytes);
+        break;
+    case GOSSIP_SIGNED_PROOF:
+        fits = proof_fits(checking, bytes);
+        break;
+    default:
+        return archive_fault(&checking->reader, "the record is of a type that is not known");
+    }
+    if (!fits)
+        return archive_fault(&checking->reader, "the record's signature does not fit");
+    record_id(checking->crypto, bytes->data, bytes->size, id);
+    if (records_find(&checking->records, id) != NULL)
+        return archive_fault(&checking->reader, "the record is there twice");
+    checking->reader.told->records++;
+    return records_add(&checking->records, checking->crypto, bytes->data, bytes->size, &record);
+}
+
+static bool proof_vouches(struct checking *checking, const struct signed_record *record,
+                          const struct chain_owner *owner, const struct chain *chain,
+                          const uint8_t *link)
+{
+    uint8_t next[GOSSIP_HASH_SIZE];
+    const uint8_t *hash = chain->hash;
+    struct proof proof;
+    uint64_t cut;
+
+    if (!proof_read(checking->crypto, &checking->arena, record->bytes, record->size, &proof) ||
+        !proof_verify(checking->crypto, checking->cluster, &proof, &cut) ||
+        memcmp(proof.key, owner->key, GOSSIP_KEY_SIZE) != 0 ||
+        memcmp(proof.epoch, owner->epoch, GOSSIP_EPOCH_SIZE) != 0 || cut != chain->seq + 1)
+        return false;
+    if (link != NULL) {
+        event_hash(checking->crypto, owner, cut, chain->hash, (uint32_t)get_fixed(link, 4),
+                   link + 4, next);
+        hash = next;
+    }
+    return (cut == proof.seq) == (link == NULL) &&
+           (memcmp(proof.a.previous, hash, GOSSIP_HASH_SIZE) == 0 ||
+            memcmp(proof.b.previous, hash, GOSSIP_HASH_SIZE) == 0);
+}
+
+static bool eviction_vouches(struct checking *checking, const struct signed_record *record,
+                             const struct chain_owner *owner, const struct chain *chain)
+{
+    struct eviction eviction;
+
+    if (!eviction_read(checking->crypto, &checking->arena, record->bytes, record->size,
+                       &eviction) ||
+        memcmp(eviction.key, owner->key, GOSSIP_KEY_SIZE) != 0)
+        return false;
+    for (size_t i = 0; i < eviction.last_count; i++)
+        if (memcmp(eviction.last[i].epoch, owner->epoch, GOSSIP_EPOCH_SIZE) == 0)
+            return eviction.last[i].seq == chain->seq &&
+                   memcmp(eviction.last[i].hash, chain->hash, GOSSIP_HASH_SIZE) == 0;
+    return false;
+}
+
+/* Whether a record vouches for the last event before a cut. Then this event needs no seal. */
+static bool cut_vouches(struct checking *checking, const struct chain_owner *owner,
+                        const struct chain *chain, const uint8_t *link)
+{
+    for (size_t i = 0; i < checking->records.count; i++) {
+        const struct signed_record *record = checking->records.items[i];
+
+        if (record->type == GOSSIP_SIGNED_PROOF &&
+            proof_vouches(checking, record, owner, chain, link))
+            return true;
+        if (record->type == GOSSIP_SIGNED_EVICTION && link == NULL &&
+            eviction_vouches(checking, record, owner, chain))
+            return true;
+    }
+    return false;
+}
+
+/* Whether a witness shows how the chain goes on to a seal. Then the event at chain needs none. */
+static bool witness_vouches(struct checking *checking, const struct chain_owner *owner,
+                            const struct chain *chain, const struct wire_bytes *witness)
+{
+    struct proof_half half;
+    uint8_t hash[GOSSIP_HASH_SIZE];
+
+    return proof_half_read(checking->crypto, &checking->arena, witness->data, witness->size,
+                           &half) &&
+           proof_half_verify(checking->crypto, checking->cluster, &half, hash) &&
+           proof_half_follows(&half, owner, chain);
+}
+
+/* An author may have no events only if an eviction cuts it at its first event. */
+static int check_author(struct checking *checking, const struct archive_run *author)
+{
+    for (size_t i = 0; i < checking->records.count; i++) {
+        const struct signed_record *record = checking->records.items[i];
+        struct eviction eviction;
+
+        if (record->type == GOSSIP_SIGNED_EVICTION &&
+            eviction_read(checking->crypto, &checking->arena, record->bytes, record->size,
+                          &eviction) &&
+            memcmp(eviction.key, author->key, GOSSIP_KEY_SIZE) == 0 &&
+            eviction_cut(&eviction, author->epoch) == 1)
+            return GOSSIP_OK;
+    }
+    return archive_fault(&checking->reader, "an author has no events, and no eviction says so");
+}
+
+/* Finds the author of a run. Adds a new author if the archive has shown a certificate of its
+ * key. */
+static int find_author(struct checking *checking, const struct archive_run *run,
+                       struct author **ret_author)
+{
+    struct gossip_author_record record = {.number = (uint32_t)checking->authors.count};
+    struct certificate certificate;
+    uint32_t number;
+    int error;
+
+    *ret_author = NULL;
+    author_id(checking->crypto, run->key, run->epoch, record.id);
+    number = authors_find(&checking->authors, record.id);
+    if (number == NO_AUTHOR) {
+        if (!find_certificate(checking, run->key, 0, &certificate))
+            return archive_fault(&checking->reader, "its author's certificate is not there");
+        memcpy(record.key, run->key, GOSSIP_KEY_SIZE);
+        memcpy(record.epoch, run->epoch, GOSSIP_EPOCH_SIZE);
+        error = authors_add(&checking->authors, &record);
+        if (error < 0)
+            return error;
+        number = record.number;
+        checking->reader.told->authors++;
+    }
+    *ret_author = checking->authors.items[number];
+    return GOSSIP_OK;
+}
+
+static int check_run(struct checking *checking, const struct archive_run *run)
+{
+    struct reader stream = {run->stream.data, run->stream.size, 0, false};
+    struct chain_owner owner = {checking->cluster, run->key, run->epoch};
+    struct author *author;
+    struct chain *chain;
+    bool vouched;
+    int error = find_author(checking, run, &author);
+
+    if (author == NULL)
+        return error;
+    chain = &author->tail;
+    if (run->first != chain->seq + 1)
+        return archive_fault(&checking->reader, "events %llu to %llu come after %llu",
+                             (unsigned long long)run->first, (unsigned long long)run->last,
+                             (unsigned long long)chain->seq);
+    if (memcmp(run->previous, chain->hash, GOSSIP_HASH_SIZE) != 0)
+        return archive_fault(&checking->reader, "event %llu does not follow the one before",
+                             (unsigned long long)run->first);
+    for (uint64_t seq = run->first; seq <= run->last; seq++) {
+        uint64_t size = read_varint(&stream);
+        const uint8_t *body =
+            stream.failed || size > GOSSIP_BODY_MAX ? NULL : read_bytes(&stream, (size_t)size);
+        struct frame frame;
+
+        if (body == NULL || !frame_read(body, (size_t)size, &frame))
+            return archive_fault(&checking->reader, "event %llu is none", (unsigned long long)seq);
+        if (chain_advance(chain, checking->crypto, &owner, body, (size_t)size, &frame) &&
+            seq != run->last)
+            return archive_fault(&checking->reader, "event %llu must bear a seal and does not",
+                                 (unsigned long long)seq);
+    }
+    if (stream.offset != stream.size)
+        return archive_fault(&checking->reader, "there is more than events %llu to %llu",
+                             (unsigned long long)run->first, (unsigned long long)run->last);
+    if (run->seal != NULL)
+        vouched = seal_verify(checking->crypto, chain->hash, run->key, run->seal);
+    else if (run->witness.data != NULL)
+        vouched = witness_vouches(checking, &owner, chain, &run->witness);
+    else
+        vouched = cut_vouches(checking, &owner, chain, run->link);
+    if (!vouched)
+        return archive_fault(&checking->reader, "the seal of event %llu does not fit",
+                             (unsigned long long)run->last);
+    checking->reader.told->events += run->last - run->first + 1;
+    return GOSSIP_OK;
+}
+
+/* Where the records cut an author; 0: nowhere. */
+static uint64_t find_cut(struct checking *checking, const struct gossip_author_record *author)
+{
+    uint64_t least = 0;
+
+    for (size_t i = 0; i < checking->records.count; i++) {
+        const struct signed_record *record = checking->records.items[i];
+        struct eviction eviction;
+        struct proof proof;
+        uint64_t cut = 0;
+
+        if (record->type == GOSSIP_SIGNED_EVICTION &&
+            eviction_read(checking->crypto, &checking->arena, record->bytes, record->size,
+                          &eviction) &&
+            memcmp(eviction.key, author->key, GOSSIP_KEY_SIZE) == 0)
+            cut = eviction_cut(&eviction, author->epoch);
+        else if (record->type != GOSSIP_SIGNED_PROOF ||
+                 !proof_read(checking->crypto, &checking->arena, record->bytes, record->size,
+                             &proof) ||
+                 memcmp(proof.key, author->key, GOSSIP_KEY_SIZE) != 0 ||
+                 memcmp(proof.epoch, author->epoch, GOSSIP_EPOCH_SIZE) != 0 ||
+                 !proof_verify(checking->crypto, checking->cluster, &proof, &cut))
+            continue;
+        if (least == 0 || cut < least)
+            least = cut;
+    }
+    return least;
+}
+
+/* An event behind a cut may have nothing left that proves it. It does not count either. */
+static bool excerpt_fits(struct checking *checking, const struct author *author,
+                         const struct excerpt *excerpt)
+{
+    struct chain_owner owner = {checking->cluster, author->stored.key, author->stored.epoch};
+    struct chain end = {.seq = author->stored.cut - 1};
+    uint64_t count = end.seq - excerpt->seq;
+
+    if (excerpt->seal != NULL)
+        return excerpt_follow(checking->crypto, &owner, excerpt, excerpt->link_count, end.hash) &&
+               seal_verify(checking->crypto, end.hash, owner.key, excerpt->seal);
+    if (author_is_contested(author, excerpt->seq))
+        return true;
+    return author->stored.cut != 0 &&
+           excerpt_follow(checking->crypto, &owner, excerpt, count, end.hash) &&
+           (cut_vouches(checking, &owner, &end, NULL) ||
+            (count < excerpt->link_count &&
+             cut_vouches(checking, &owner, &end, excerpt->links + count * PROOF_LINK_SIZE)));
+}
+
+static bool start_fits(struct checking *checking, const struct author *author,
+                       const struct page_author *shown)
+{
+    uint8_t hash[GOSSIP_HASH_SIZE] = {0};
+
+    if (shown->last.seq == 0)
+        return author->stored.cut != 0;
+    for (size_t i = 0; i < shown->mention_count; i++)
+        mentions_hash_add(checking->crypto, hash, shown->mentions + i * PAGE_MENTION_SIZE);
+    return memcmp(hash, shown->last.mentions_hash, sizeof(hash)) == 0 &&
+           memcmp(author->stored.id, shown->last.author, GOSSIP_ID_SIZE) == 0 &&
+           excerpt_fits(checking, author, &shown->last);
+}
+
+static int check_start(struct checking *checking, const struct archive_block *block)
+{
+    size_t count = checking->authors.count;
+    struct page_author shown;
+    struct author *author;
+    int error;
+
+    if (!page_read_author(&block->item, &shown))
+        return archive_fault(&checking->reader, "the author at the floor cannot be read");
+    error = find_author(checking, &(struct archive_run){.key = shown.key, .epoch = shown.epoch},
+                        &author);
+    if (author == NULL)
+        return error;
+    if (author->stored.number != count ||
+        (block->kind == ARCHIVE_FLOOR && checking->authors.by_id[count] != count))
+        return archive_fault(&checking->reader, "the author at the floor is out of order");
+    author->stored.cut = find_cut(checking, &author->stored);
+    if (!start_fits(checking, author, &shown))
+        return archive_fault(&checking->reader, "nothing proves the author's event at the floor");
+    if (shown.last.seq == 0)
+        return GOSSIP_OK;
+    author->tail = page_author_chain(&shown);
+    checking->floor.events += shown.last.seq;
+    if (block->kind == ARCHIVE_FLOOR && shown.mention_count > 0) {
+        writer_reserve(&checking->contexts, shown.mention_count * PAGE_MENTION_SIZE);
+        write_bytes(&checking->contexts, shown.mentions, shown.mention_count * PAGE_MENTION_SIZE);
+    }
+    return checking->contexts.failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+}
+
+/* NULL: the archive has not shown it. */
+static const struct author *author_of(const struct checking *checking, const uint8_t *id)
+{
+    uint32_t number = authors_find(&checking->authors, id);
+
+    return number == NO_AUTHOR ? NULL : checking->authors.items[number];
+}
+
+static int check_contexts(struct checking *checking)
+{
+    for (size_t at = 0; at < checking->contexts.size; at += PAGE_MENTION_SIZE) {
+        const struct author *author = author_of(checking, checking->contexts.data + at);
+        uint64_t seq = get_fixed(checking->contexts.data + at + GOSSIP_ID_SIZE, 8);
+
+        if (author == NULL || seq == 0 || seq > GOSSIP_COUNTER_MAX ||
+            (author_is_contested(author, seq) ? author->stored.cut - 1 : seq) > author->tail.seq)
+            return archive_fault(&checking->reader, "the floor depends on events above it");
+    }
+    checking->contexts.size = 0;
+    return GOSSIP_OK;
+}
+
+static int check_kept(struct checking *checking, const struct page_item *item)
+{
+    const struct author *author;
+    struct excerpt excerpt;
+    struct place place;
+
+    if (!page_read_kept(item, &excerpt, &place) || place_compare(&place, &checking->place) <= 0)
+        return archive_fault(&checking->reader, "the value cannot be read, or is out of order");
+    checking->place = place;
+    author = author_of(checking, excerpt.author);
+    if (author == NULL ||
+        (excerpt.seq > author->tail.seq && !author_is_contested(author, excerpt.seq)))
+        return archive_fault(&checking->reader, "the value is not below the floor");
+    if (!excerpt_fits(checking, author, &excerpt))
+        return archive_fault(&checking->reader, "the seal of the value does not fit");
+    checking->floor.kept++;
+    return GOSSIP_OK;
+}
+
+static int check_block(struct checking *checking, const struct archive_block *block)
+{
+    if (block->kind == ARCHIVE_RECORD)
+        return check_record(checking, &block->record);
+    if (block->kind == ARCHIVE_FLOOR)
+        return block->item.kind == PAGE_AUTHOR ? check_start(checking, block)
+                                               : check_kept(checking, &block->item);
+    if (check_contexts(checking) < 0)
+        return GOSSIP_ERR_DAMAGED;
+    if (block->kind == ARCHIVE_START)
+        return check_start(checking, block);
+    return block->kind == ARCHIVE_AUTHOR ? check_author(checking, &block->run)
+                                         : check_run(checking, &block->run);
+}
+
+int gossip_archive_check(gossip_archive_read *read, void *context,
+                         struct gossip_archive *ret_archive)
+{
+    struct gossip_archive_floor floor = {.size = sizeof(floor)};
+
+    return gossip_archive_check_floor(read, context, ret_archive, &floor);
+}
+
+int gossip_archive_check_floor(gossip_archive_read *read, void *context,
+                               struct gossip_archive *ret_archive,
+                               struct gossip_archive_floor *ret_floor)
+{
+    struct checking *checking;
+    struct archive_block block;
+    int result;
+
+    if (ret_floor->size < ARCHIVE_FLOOR_LEAST)
+        return GOSSIP_ERR_INVALID;
+    checking = calloc(1, sizeof(*checking));
+    if (checking == NULL)
+        return GOSSIP_ERR_NOMEM;
+    checking->crypto = gossip_crypto_sodium();
+    checking->cluster = ret_archive->cluster;
+    result = archive_open(&checking->reader, checking->crypto, read, context, ret_archive);
+    while (result >= 0 && (result = archive_next(&checking->reader, &block)) == 1)
+        result = check_block(checking, &block);
+    if (result >= 0)
+        result = check_contexts(checking);
+    archive_floor_show(checking->floor, ret_floor);
+    free(checking->contexts.data);
+    archive_close(&checking->reader);
+    records_clear(&checking->records);
+    authors_clear(&checking->authors);
+    free(checking);
+    return result;
+}

@@ -1,0 +1,153 @@
+#include "gossip/library/archive_floor.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/floors/give.h"
+#include "gossip/state/outbox.h"
+
+void archive_floor_show(struct gossip_archive_floor floor, struct gossip_archive_floor *ret_floor)
+{
+    floor.size = ret_floor->size;
+    memcpy(ret_floor, &floor, floor.size < sizeof(floor) ? floor.size : sizeof(floor));
+}
+
+static int read_author(struct floor_import *import, const struct archive_block *block)
+{
+    struct gossip_node *node = import->gossip->node;
+    struct page_author shown;
+    int error = GOSSIP_OK;
+
+    if (!page_read_author(&block->item, &shown))
+        return archive_fault(import->reader, "the author at the floor cannot be read");
+    import->told.events += shown.last.seq;
+    if (block->kind == ARCHIVE_START)
+        return GOSSIP_OK;
+    import->is_needed = import->is_needed || (shown.last.seq > 0 && take_skips(node, &shown));
+    if (import->take == NULL)
+        error = take_begin(&import->take);
+    if (error >= 0)
+        error = take_author(node, import->take, &block->item);
+    if (error != GOSSIP_ERR_NOT_FOUND)
+        return error;
+    import->is_unsound = true; /* That matters only if the floor is needed. */
+    return GOSSIP_OK;
+}
+
+static int accept_once(struct floor_import *import)
+{
+    if (import->is_accepted)
+        return GOSSIP_OK;
+    if (import->is_unsound)
+        return GOSSIP_ERR_NOT_FOUND;
+    import->is_accepted = true;
+    return intake_accept(import->gossip, import->take);
+}
+
+int floor_import_block(struct floor_import *import, const struct archive_block *block)
+{
+    int error;
+
+    if (block->item.kind == PAGE_AUTHOR)
+        return read_author(import, block);
+    import->told.kept++;
+    if (!import->is_needed || !node_keeps_events(import->gossip->node))
+        return GOSSIP_OK;
+    error = accept_once(import);
+    return error < 0 ? error : intake_kept(import->gossip, import->take, &block->item);
+}
+
+static int count_if_dropped(struct floor_import *import, const struct place *place)
+{
+    const struct gossip_node *node = import->gossip->node;
+    uint32_t author = authors_find(&node->authors, place_author(place));
+    int stays = gossip_vclock_covers_dot(&import->take->floors, author, place_seq(place))
+                    ? kept_has(kept_spare(node), place)
+                    : 1;
+
+    import->told.dropped += stays == 0;
+    return stays;
+}
+
+/* Goes through the present values. Those of the floor are on the spare side. */
+static int count_dropped(struct floor_import *import)
+{
+    struct query query = {.kind = QUERY_PLACES};
+    struct writer page = {0};
+    int error = GOSSIP_OK;
+
+    for (bool has_more = true; has_more && error >= 0;) {
+        struct page_item item;
+        struct reader items;
+        struct place place;
+
+        page.size = 0;
+        error = give_page(import->gossip->node, &query, &page);
+        if (error == GOSSIP_ERR_INDEXING) {
+            page.size = 0;
+            error = service_complete_index(import->gossip);
+            if (error >= 0)
+                error = give_page(import->gossip->node, &query, &page);
+        }
+        items = (struct reader){page.data, page.size, 0, false};
+        has_more = false;
+        while (error >= 0 && page_next(&items, &item)) {
+            if (item.kind == PAGE_NEXT)
+                has_more = query_read(item.bytes, item.size, &query);
+            else if (item.kind == PAGE_PLACE && place_read(item.bytes, item.size, &place))
+                error = count_if_dropped(import, &place);
+        }
+    }
+    free(page.data);
+    return error;
+}
+
+static uint64_t count_stored(const struct gossip_node *node)
+{
+    uint64_t count = 0;
+
+    for (size_t i = 0; i < node->authors.count; i++)
+        count += node->authors.items[i]->stored.have - node->authors.items[i]->stored.floor;
+    return count;
+}
+
+static int complete(struct floor_import *import)
+{
+    int error = accept_once(import);
+
+    if (error >= 0)
+        error = intake_save(import->gossip, import->take);
+    if (error >= 0 && node_keeps_events(import->gossip->node))
+        error = count_dropped(import);
+    if (error < 0)
+        return error;
+    if (import->told.dropped > 0 && !import->may_drop)
+        return GOSSIP_ERR_PRUNED;
+    take_end(import->gossip->node, import->take);
+    error = intake_save(import->gossip, import->take);
+    if (error >= 0)
+        import->told.skipped = import->take->skipped;
+    return error;
+}
+
+int floor_import_end(struct floor_import *import, int error)
+{
+    struct gossip *gossip = import->gossip;
+    uint64_t stored;
+
+    if (import->take == NULL)
+        return error;
+    stored = count_stored(gossip->node);
+    if (error >= 0 && import->is_needed)
+        error = complete(import);
+    if (import->is_accepted)
+        error = intake_close(gossip, import->take, error);
+    else
+        take_destroy(gossip->node, import->take);
+    import->take = NULL;
+    if (error >= 0 && stored > count_stored(gossip->node))
+        import->told.removed = stored - count_stored(gossip->node);
+    if (error == GOSSIP_ERR_FORGED || error == GOSSIP_ERR_NOT_FOUND)
+        return archive_fault(import->reader, "this node cannot verify the floor");
+    return error;
+}

@@ -1,0 +1,64 @@
+#include "gossip/library/intake.h"
+
+#include "gossip/state/outbox.h"
+
+enum { SAVED_ENTRIES = 256 };
+
+int intake_save(struct gossip *gossip, struct take *take)
+{
+    int error = GOSSIP_OK;
+
+    while (error >= 0 && take_has_work(gossip->node, take))
+        error = take_work(gossip->node, take);
+    return error;
+}
+
+int intake_step(struct gossip *gossip)
+{
+    struct gossip_node *node = gossip->node;
+    struct gossip_input input = {
+        .kind = GOSSIP_INPUT_TIME, .now_ms = node->now_ms, .wall_ms = node->wall_ms};
+
+    return gossip_node_step(node, &input);
+}
+
+int intake_accept(struct gossip *gossip, struct take *take)
+{
+    struct gossip_node *node = gossip->node;
+    int result;
+
+    if (node_keeps_events(node) && node->floor.table == NULL)
+        return GOSSIP_ERR_PRUNED;
+    result = import_commit(gossip);
+    if (result >= 0)
+        result = intake_step(gossip);
+    if (result >= 0)
+        result = take_accept(node, take);
+    /* The floor would bury own events. Only a running node writes them again. */
+    if (result >= 0 && node->reissue.has_diverged)
+        return GOSSIP_ERR_EXISTS;
+    if (result > 0)
+        result = amnesia_found(node, GOSSIP_EVIDENCE_EVENTS);
+    if (result >= 0)
+        result = import_commit(gossip);
+    return result < 0 ? result : intake_save(gossip, take);
+}
+
+int intake_kept(struct gossip *gossip, struct take *take, const struct page_item *item)
+{
+    int error = take_kept(gossip->node, take, item);
+
+    if (error < 0 || take->commit.changes.table.count < SAVED_ENTRIES)
+        return error;
+    return intake_save(gossip, take);
+}
+
+int intake_close(struct gossip *gossip, struct take *take, int error)
+{
+    take_destroy(gossip->node, take);
+    if (gossip->failed == GOSSIP_OK)
+        gossip->failed = service_make_again(gossip);
+    /* The events above the floor come next. They may be the copies that seem to be due now. */
+    gossip->node->reissue.is_due = false;
+    return error < 0 ? error : gossip->failed;
+}

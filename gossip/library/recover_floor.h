@@ -1,0 +1,46 @@
+/*
+ * Recovers the floor of a damaged store. Its entries come in no order and may not fit into memory,
+ * so they wait in spare spaces of the new store's table. Then the new node takes what can be
+ * verified, as it takes the floor of a peer.
+ *
+ * Errors: FULL, IO, DAMAGED, NOMEM; PRUNED if the new store cannot have a floor.
+ */
+#ifndef GOSSIP_RECOVER_FLOOR_H
+#define GOSSIP_RECOVER_FLOOR_H
+
+#include "gossip/floors/anchor.h"
+#include "gossip/format/salvaged.h"
+#include "gossip/library/intake.h"
+
+/* Set the first two, and leave the rest zero. */
+struct left_floor {
+    struct gossip *gossip;
+    struct gossip_floor_recovery *report;
+    bool has_entries;
+    struct table_changes waiting; /* Not saved yet. */
+    struct arena arena;
+    struct anchor *anchors; /* Ascending by id. After left_floor_take(), only verified ones. */
+    size_t count;
+    size_t capacity;
+    struct floor_marks marks;
+    bool has_marks;  /* Else marks is what the newest anchor says. */
+    bool is_mixed;   /* The marks are older than an anchor: so may any row be. */
+    bool has_pieces; /* The link of each kept event is noted. */
+};
+
+int left_floor_add(struct left_floor *floor, enum salvaged_kind kind,
+                   const struct gossip_entry *entry);
+
+/* Adds the entries of report->table, if there is one. */
+int left_floor_scan(struct left_floor *floor);
+
+/* Finds the anchors and the marks, after the last entry. */
+int left_floor_read(struct left_floor *floor);
+
+/* Gives the floor to the node, which must have the signed records. The node is made again.
+ * expected: how many of the old store's authors say that they have a floor. */
+int left_floor_take(struct left_floor *floor, size_t expected);
+
+void left_floor_clear(struct left_floor *floor);
+
+#endif
