@@ -16,10 +16,13 @@ extern const struct command command_init;
 extern const struct command command_key;
 extern const struct command command_keys;
 extern const struct command command_lab;
+extern const struct command command_leave;
 extern const struct command command_log;
+extern const struct command command_members;
 extern const struct command command_node;
 extern const struct command command_peers;
 extern const struct command command_proof;
+extern const struct command command_prune;
 extern const struct command command_publish;
 extern const struct command command_put;
 extern const struct command command_recover;
@@ -33,12 +36,13 @@ extern const struct command command_wait;
 extern const struct command command_watch;
 
 const struct command *const commands[] = {
-    &command_init,   &command_node,      &command_stop,    &command_dev,      &command_publish,
-    &command_log,    &command_watch,     &command_clock,   &command_relation, &command_put,
-    &command_get,    &command_delete,    &command_keys,    &command_resolve,  &command_peers,
-    &command_status, &command_evict,     &command_wait,    &command_key,      &command_verify,
-    &command_backup, &command_recover,   &command_export,  &command_import,   &command_proof,
-    &command_lab,    &command_help_verb, &command_version,
+    &command_init,    &command_node,   &command_stop,   &command_dev,      &command_publish,
+    &command_log,     &command_watch,  &command_clock,  &command_relation, &command_put,
+    &command_get,     &command_delete, &command_keys,   &command_resolve,  &command_peers,
+    &command_members, &command_status, &command_leave,  &command_evict,    &command_wait,
+    &command_key,     &command_verify, &command_backup, &command_prune,    &command_recover,
+    &command_export,  &command_import, &command_proof,  &command_lab,      &command_help_verb,
+    &command_version,
 };
 
 const size_t command_count = sizeof(commands) / sizeof(commands[0]);

@@ -189,3 +189,19 @@ void json_values_clear(struct json_values *values)
     free(values->context);
     *values = (struct json_values){0};
 }
+
+bool json_read_error(const char *data, size_t size, struct text *ret_text)
+{
+    json_t *object = json_loadb(data, size, 0, NULL);
+    const char *error = json_string_value(json_object_get(object, "error"));
+    const char *hint = json_string_value(json_object_get(object, "hint"));
+
+    if (error)
+        text_add_escaped(ret_text, error, strlen(error), TEXT_ESCAPE_ASCII);
+    if (error && hint) {
+        text_add(ret_text, "; ");
+        text_add_escaped(ret_text, hint, strlen(hint), TEXT_ESCAPE_ASCII);
+    }
+    json_decref(object);
+    return error != NULL;
+}

@@ -9,6 +9,7 @@
 #include "cmd/node/joins.h"
 #include "cmd/members.h"
 #include "cmd/full_disk.h"
+#include "cmd/plain_retention.h"
 
 enum {
     TIME_WIDTH = 24, /* 2026-01-02T03:04:05.678Z */
@@ -166,7 +167,7 @@ static void add_duration(struct text *text, uint64_t ms)
         text_print(text, "%" PRIu64 " h ago", ms / 3600000);
 }
 
-enum { PEER_COLUMNS = 8 };
+enum { PEER_COLUMNS = 9 };
 
 /* A cell in the table of peers. */
 struct cell {
@@ -177,7 +178,7 @@ struct cell {
 static void add_row(const struct cell cells[PEER_COLUMNS], size_t name_width, bool colour,
                     struct text *ret_text)
 {
-    const size_t widths[PEER_COLUMNS] = {name_width, 16, 22, 9, 8, 7, 12, 0};
+    const size_t widths[PEER_COLUMNS] = {name_width, 16, 22, 9, 8, 7, 12, 14, 0};
 
     for (int i = 0; i < PEER_COLUMNS; i++) {
         colour_add(ret_text, colour, cells[i].colour, cells[i].word, widths[i]);
@@ -188,10 +189,8 @@ static void add_row(const struct cell cells[PEER_COLUMNS], size_t name_width, bo
 static enum colour state_colour(enum view_state state)
 {
     static const enum colour colours[VIEW_STATES] = {
-        [VIEW_UNREACHED] = COLOUR_NONE,
-        [VIEW_ALIVE] = COLOUR_GOOD,
-        [VIEW_SILENT] = COLOUR_UNSURE,
-        [VIEW_INDIRECT] = COLOUR_UNSURE,
+        [VIEW_UNREACHED] = COLOUR_NONE,  [VIEW_ALIVE] = COLOUR_GOOD, [VIEW_SILENT] = COLOUR_UNSURE,
+        [VIEW_INDIRECT] = COLOUR_UNSURE, [VIEW_LEFT] = COLOUR_NONE,
     };
 
     return colours[state];
@@ -208,8 +207,8 @@ static const char *peer_name(const struct view *view, const struct gossip_peer *
     return peer->name ? peer->name : "?";
 }
 
-static void add_peer(const struct view *view, size_t index, const struct gossip_peer *peer,
-                     size_t name_width, struct text *ret_text)
+static int add_peer(const struct view *view, size_t index, const struct gossip_peer *peer,
+                    size_t name_width, struct text *ret_text)
 {
     enum view_state state = view_peer_state(view, index, peer);
     const char *standing = view_standing(view, peer->key);
@@ -217,27 +216,33 @@ static void add_peer(const struct view *view, size_t index, const struct gossip_
     struct text key = {0};
     struct text heard = {0};
     struct text answered = {0};
+    struct text lack = {0};
+    bool is_sound = state == VIEW_LEFT || strcmp(standing, "member") == 0;
+    int error = plain_lack(view, index, &lack);
 
     if (peer->address.port != 0)
         gossip_address_to_text(&peer->address, address);
     text_add_hex(&key, peer->key, KEY_DIGITS);
     add_duration(&heard, peer->heard_ms);
     text_print(&answered, "%" PRIu64 " of %" PRIu64, peer->answered, peer->exchanges);
-    if (key.failed || heard.failed || answered.failed)
+    if (error < 0 || key.failed || heard.failed || answered.failed || lack.failed)
         ret_text->failed = true;
     else
         add_row((struct cell[]){{peer_name(view, peer), COLOUR_NONE},
                                 {key.data, COLOUR_NONE},
                                 {address, COLOUR_NONE},
                                 {view_state_name(state), state_colour(state)},
-                                {standing, strcmp(standing, "member") ? COLOUR_BAD : COLOUR_NONE},
+                                {standing, is_sound ? COLOUR_NONE : COLOUR_BAD},
                                 {peer->in_step ? "yes" : "no", COLOUR_NONE},
                                 {heard.data, COLOUR_NONE},
-                                {answered.data, COLOUR_NONE}},
+                                {answered.data, COLOUR_NONE},
+                                {lack.data, COLOUR_NONE}},
                 name_width, view->colour, ret_text);
     text_clear(&key);
     text_clear(&heard);
     text_clear(&answered);
+    text_clear(&lack);
+    return error;
 }
 
 /* Addresses to join where no node has answered. */
@@ -254,31 +259,33 @@ static void add_joins(const struct view *view, struct text *ret_text)
     }
 }
 
-void plain_peers(const struct view *view, struct text *ret_text)
+int plain_peers(const struct view *view, struct text *ret_text)
 {
     static const struct cell headings[PEER_COLUMNS] = {
         {"NAME", COLOUR_HEADING},  {"KEY", COLOUR_HEADING},      {"ADDRESS", COLOUR_HEADING},
         {"STATE", COLOUR_HEADING}, {"STANDING", COLOUR_HEADING}, {"IN STEP", COLOUR_HEADING},
-        {"HEARD", COLOUR_HEADING}, {"ANSWERED", COLOUR_HEADING},
+        {"HEARD", COLOUR_HEADING}, {"ANSWERED", COLOUR_HEADING}, {"LACKS", COLOUR_HEADING},
     };
     size_t count = gossip_peer_count(view->gossip);
     size_t name_width = strlen("NAME");
     struct gossip_peer peer;
+    int error = GOSSIP_OK;
 
     if (count == 0) {
         text_add(ret_text, "no peers are known\n");
         add_joins(view, ret_text);
-        return;
+        return GOSSIP_OK;
     }
     for (size_t i = 0; i < count; i++)
         if (gossip_peer(view->gossip, i, &peer) == GOSSIP_OK &&
             strlen(peer_name(view, &peer)) > name_width)
             name_width = strlen(peer_name(view, &peer));
     add_row(headings, name_width, view->colour, ret_text);
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count && error >= 0; i++)
         if (gossip_peer(view->gossip, i, &peer) == GOSSIP_OK)
-            add_peer(view, i, &peer, name_width, ret_text);
+            error = add_peer(view, i, &peer, name_width, ret_text);
     add_joins(view, ret_text);
+    return error;
 }
 
 static void add_line(struct text *text, bool colour, const char *label, const uint8_t *data,
@@ -415,15 +422,16 @@ static void add_epochs(const struct view *view, struct text *ret_text)
 
 static void add_peers(const struct view *view, struct text *ret_text)
 {
-    size_t count = gossip_peer_count(view->gossip);
+    size_t count = 0;
     size_t alive = 0;
     size_t in_step = 0;
 
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < gossip_peer_count(view->gossip); i++) {
         struct gossip_peer peer;
 
-        if (gossip_peer(view->gossip, i, &peer) < 0)
+        if (gossip_peer(view->gossip, i, &peer) < 0 || view_peer_state(view, i, &peer) == VIEW_LEFT)
             continue;
+        count++;
         alive += peer.state == GOSSIP_PEER_ALIVE;
         in_step += peer.in_step;
     }
@@ -548,6 +556,9 @@ static void add_writing(const struct view *view, const struct gossip_author *sel
                    strcmp(view_standing(view, self->key), "evicted") == 0
                        ? "this node's key"
                        : "whoever had admitted this node");
+    } else if (view_has_left(view)) {
+        colour_add(ret_text, view->colour, COLOUR_BAD, "no", 0);
+        text_add(ret_text, ": this node has left the cluster");
     } else if (stats->read_only) {
         colour_add(ret_text, view->colour, COLOUR_BAD, "no", 0);
         text_add(ret_text, ": " FULL_DISK "; " FULL_DISK_REMEDY);
@@ -627,6 +638,7 @@ void plain_status(const struct view *view, struct text *ret_text)
     add_cuts(view, ret_text);
     add_held(view, &stats, ret_text);
     add_peers(view, ret_text);
+    plain_retention(view, ret_text);
     add_datagrams(view, &stats, ret_text);
     add_budgets(view, ret_text);
     colour_add_label(ret_text, view->colour, "counters");

@@ -25,7 +25,8 @@ void plain_clock(const struct names *names, const struct gossip_vclock *clock,
                  struct text *ret_text);
 void plain_relation(const struct view *view, const struct relation_view *relation,
                     struct text *ret_text);
-void plain_peers(const struct view *view, struct text *ret_text);
+/* Errors as view_lack(). */
+int plain_peers(const struct view *view, struct text *ret_text);
 /* The result of an eviction. */
 void plain_evicted(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE],
                    struct text *ret_text);

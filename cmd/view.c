@@ -2,9 +2,40 @@
 
 #include <string.h>
 
+bool view_member(const struct view *view, size_t index, struct gossip_member *ret_member)
+{
+    ret_member->size = sizeof(*ret_member);
+    return gossip_member_get(view->gossip, index, ret_member) == GOSSIP_OK;
+}
+
+static bool has_left(const struct view *view, size_t index)
+{
+    struct gossip_member member;
+
+    return view_member(view, index, &member) && member.state == GOSSIP_MEMBER_LEFT;
+}
+
+bool view_has_left(const struct view *view)
+{
+    return has_left(view, gossip_member_count(view->gossip) - 1);
+}
+
+static bool has_key_left(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    struct gossip_peer peer;
+
+    for (size_t i = 0; gossip_peer(view->gossip, i, &peer) == GOSSIP_OK; i++)
+        if (memcmp(peer.key, key, GOSSIP_KEY_SIZE) == 0)
+            return has_left(view, i);
+    return view_has_left(view) &&
+           memcmp(gossip_identity_key(view->identity), key, GOSSIP_KEY_SIZE) == 0;
+}
+
 enum view_state view_peer_state(const struct view *view, size_t index,
                                 const struct gossip_peer *peer)
 {
+    if (has_left(view, index))
+        return VIEW_LEFT;
     switch (peer->state) {
     case GOSSIP_PEER_UNREACHED:
         break;
@@ -19,10 +50,8 @@ enum view_state view_peer_state(const struct view *view, size_t index,
 const char *view_state_name(enum view_state state)
 {
     static const char *const names[VIEW_STATES] = {
-        [VIEW_UNREACHED] = "unreached",
-        [VIEW_ALIVE] = "alive",
-        [VIEW_SILENT] = "silent",
-        [VIEW_INDIRECT] = "indirect",
+        [VIEW_UNREACHED] = "unreached", [VIEW_ALIVE] = "alive", [VIEW_SILENT] = "silent",
+        [VIEW_INDIRECT] = "indirect",   [VIEW_LEFT] = "left",
     };
 
     return names[state];
@@ -46,6 +75,8 @@ const char *view_standing(const struct view *view, const uint8_t key[GOSSIP_KEY_
     case GOSSIP_STANDING_MEMBER:
         break;
     }
+    if (has_key_left(view, key))
+        return "left";
     for (uint32_t i = 0; gossip_author(view->gossip, i, &author) == GOSSIP_OK; i++) {
         if (author.cut != 0 && memcmp(author.key, key, GOSSIP_KEY_SIZE) == 0)
             return "forked";
@@ -104,6 +135,8 @@ const char *view_event_kind(uint64_t kind)
         return "context";
     case GOSSIP_EVENT_EPOCH_OPEN:
         return "epoch-open";
+    case GOSSIP_EVENT_LEAVE:
+        return "leave";
     default:
         return NULL;
     }
@@ -177,4 +210,83 @@ const char *view_evidence(size_t index)
     static const char *const names[] = {"backup", "moved", "side", "events", "boot"};
 
     return index < sizeof(names) / sizeof(names[0]) ? names[index] : NULL;
+}
+
+int view_lack(const struct view *view, size_t index, struct lack_view *ret_lack)
+{
+    struct lack_view lack = {.member.size = sizeof(lack.member)};
+    int result = gossip_member_get(view->gossip, index, &lack.member);
+
+    lack.is_known = lack.member.state == GOSSIP_MEMBER_ACTIVE && lack.member.has;
+    if (lack.is_known && lack.member.lacks > 0)
+        result = gossip_member_lacks_since(view->gossip, index, &lack.since_ms);
+    if (result < 0)
+        return result;
+    lack.has_since = result > 0;
+    *ret_lack = lack;
+    return GOSSIP_OK;
+}
+
+uint64_t view_events_kept(const struct view *view)
+{
+    struct gossip_author author;
+    uint64_t count = 0;
+
+    for (uint32_t i = 0; gossip_author(view->gossip, i, &author) == GOSSIP_OK; i++) {
+        uint64_t have = gossip_vclock_get(gossip_clock(view->gossip), i);
+
+        count += have > author.floor ? have - author.floor : 0;
+    }
+    return count;
+}
+
+const char *view_member_state(enum gossip_member_state state)
+{
+    static const char *const names[] = {
+        [GOSSIP_MEMBER_ACTIVE] = "active",
+        [GOSSIP_MEMBER_LEFT] = "left",
+        [GOSSIP_MEMBER_EVICTED] = "evicted",
+    };
+
+    return names[state];
+}
+
+const char *view_hold(enum gossip_hold hold)
+{
+    static const char *const names[] = {
+        [GOSSIP_HOLD_NONE] = "none",
+        [GOSSIP_HOLD_LACKS] = "lacks",
+        [GOSSIP_HOLD_UNKNOWN] = "unknown",
+        [GOSSIP_HOLD_OLD] = "old",
+    };
+
+    return names[hold];
+}
+
+const char *view_kept(enum gossip_kept kept)
+{
+    static const char *const names[] = {
+        [GOSSIP_KEPT_NOTHING] = "nothing",   [GOSSIP_KEPT_FOR_NOW] = "for-now",
+        [GOSSIP_KEPT_RETAINED] = "retained", [GOSSIP_KEPT_UNREAD] = "unread",
+        [GOSSIP_KEPT_MEMBER] = "member",     [GOSSIP_KEPT_ONLY_COPY] = "only-copy",
+        [GOSSIP_KEPT_BUSY] = "busy",         [GOSSIP_KEPT_UNSEALED] = "unsealed",
+    };
+
+    return names[kept];
+}
+
+const char *view_gap(enum gossip_gap gap)
+{
+    static const char *const names[] = {
+        [GOSSIP_GAP_NONE] = "none",     [GOSSIP_GAP_WAITING] = "waiting",
+        [GOSSIP_GAP_TAKING] = "taking", [GOSSIP_GAP_IGNORED] = "ignored",
+        [GOSSIP_GAP_FORKED] = "forked", [GOSSIP_GAP_UNABLE] = "unable",
+    };
+
+    return names[gap];
+}
+
+bool view_gap_lasts(enum gossip_gap gap)
+{
+    return gap == GOSSIP_GAP_IGNORED || gap == GOSSIP_GAP_FORKED || gap == GOSSIP_GAP_UNABLE;
 }

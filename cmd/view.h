@@ -6,16 +6,28 @@
 
 #include "cmd/names.h"
 #include "gossip/gossip.h"
+#include "gossip/membership.h"
+#include "gossip/retention.h"
 
 struct joins;
+
+/* Rules for pruning, and what they have done so far. */
+struct pruning_view {
+    struct gossip_retention rules;
+    uint64_t events;
+    uint64_t bytes;
+    enum gossip_kept kept; /* After the last slice. */
+    int error;             /* Of the last slice. */
+};
 
 struct view {
     struct gossip *gossip;
     const struct gossip_identity *identity;
     struct gossip_transport *transport; /* NULL: the node is not running. */
     const struct names *names;
-    const struct joins *joins; /* The nodes to join; NULL: the node is not running. */
-    bool colour;               /* Use colours in text for people. */
+    const struct joins *joins;          /* The nodes to join; NULL: the node is not running. */
+    const struct pruning_view *pruning; /* By --keep; or NULL. */
+    bool colour;                        /* Use colours in text for people. */
 };
 
 /* How two events relate, and why. */
@@ -43,22 +55,23 @@ int view_proof(const struct view *view, const struct gossip_signed *record,
 enum { VIEW_HELD_MAX = 256 };
 
 /* The state of a peer: as in gossip_peer(), but "indirect" if it is silent here and
- * other nodes hear it. */
+ * other nodes hear it, and "left" once it has left. */
 enum view_state {
     VIEW_UNREACHED,
     VIEW_ALIVE,
     VIEW_SILENT,
     VIEW_INDIRECT,
+    VIEW_LEFT,
     VIEW_STATES,
 };
 enum view_state view_peer_state(const struct view *view, size_t index,
                                 const struct gossip_peer *peer);
 
-/* "unreached", "alive", "silent" or "indirect". */
+/* "unreached", "alive", "silent", "indirect" or "left". */
 const char *view_state_name(enum view_state state);
 
-/* The standing of a key in the cluster: "member", "forked" (in one of its epochs), "evicted", or
- * "orphaned" (the member that admitted it was evicted). */
+/* The standing of a key in the cluster: "member", "forked" (in one of its epochs), "left",
+ * "evicted", or "orphaned" (the member that admitted it was evicted). */
 const char *view_standing(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE]);
 
 /* Whether the key is out of the cluster: evicted or orphaned. */
@@ -68,10 +81,39 @@ bool view_is_out(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE]);
  * has one author for each epoch. */
 const char *view_author_of(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE]);
 
+/* Shows a member by its number. Returns false past the last one. */
+bool view_member(const struct view *view, size_t index, struct gossip_member *ret_member);
+
+/* Whether this node has left its cluster. */
+bool view_has_left(const struct view *view);
+
+/* What a member has not confirmed. */
+struct lack_view {
+    struct gossip_member member;
+    bool is_known; /* It takes part, and has told what it has. */
+    bool has_since;
+    uint64_t since_ms; /* When the oldest such event was written. */
+};
+
+/* Reads the store. NOT_FOUND, DAMAGED, IO, NOMEM. */
+int view_lack(const struct view *view, size_t index, struct lack_view *ret_lack);
+
+/* How many events that count are above the floor. */
+uint64_t view_events_kept(const struct view *view);
+
+/* The words of JSON and metrics: docs/retention.md. */
+const char *view_member_state(enum gossip_member_state state);
+const char *view_hold(enum gossip_hold hold);
+const char *view_kept(enum gossip_kept kept);
+const char *view_gap(enum gossip_gap gap);
+
+/* Whether somebody must act to close the gap. */
+bool view_gap_lasts(enum gossip_gap gap);
+
 /* What has cut an author: "fork" or "eviction". */
 const char *view_cut_cause(const struct gossip_author *author);
 
-/* "application", "context" or "epoch-open"; NULL for a kind of a later version. */
+/* "application", "context", "epoch-open" or "leave"; NULL for a kind of a later version. */
 const char *view_event_kind(uint64_t kind);
 
 /* "ready", "asking" or "fetching". */

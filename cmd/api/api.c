@@ -16,7 +16,9 @@ int api_create(const struct api_options *options, struct api **ret_api)
 
     if (!api)
         return GOSSIP_ERR_NOMEM;
-    *api = (struct api){.options = *options, .start_ms = time->ops->wall_ms(time)};
+    *api = (struct api){.options = *options,
+                        .keeping = {.rules = options->keep, .kept = GOSSIP_KEPT_FOR_NOW},
+                        .start_ms = time->ops->wall_ms(time)};
     *ret_api = api;
     return GOSSIP_OK;
 }
@@ -25,7 +27,7 @@ void api_destroy(struct api *api)
 {
     if (!api)
         return;
-    assert(api->streams == 0);
+    assert(!api->streams);
     if (api->backup.running)
         api->options.store->ops->backup_end(api->options.store);
     api_forget_backup(&api->backup);
@@ -104,6 +106,10 @@ void api_answer_failure(struct api_response *response, int error)
     case GOSSIP_ERR_INDEXING:
         api_answer_error(response, 503, EXIT_TIMED_OUT, "the node is still indexing its keys",
                          "try again in a moment");
+        break;
+    case GOSSIP_ERR_PRUNED:
+        api_answer_error(response, 410, EXIT_NO, "the answer needs events that are pruned here",
+                         "ask a node that keeps more of them");
         break;
     case GOSSIP_ERR_OBSERVER:
         api_answer_error(response, 501, EXIT_NO,
@@ -190,6 +196,7 @@ static const struct {
     {"GET", "/v1/clock", api_handle_clock},
     {"GET", "/v1/relation", api_handle_relation},
     {"GET", "/v1/peers", api_handle_peers},
+    {"GET", "/v1/members", api_handle_members},
     {"GET", "/v1/status", api_handle_status},
     {"GET", "/v1/start", api_handle_start},
     {"GET", "/v1/problems", api_handle_problems},
@@ -200,6 +207,8 @@ static const struct {
     {"POST", "/v1/backup", api_handle_backup_begin},
     {"GET", "/v1/backup", api_handle_backup},
     {"POST", "/v1/evict", api_handle_evict},
+    {"POST", "/v1/leave", api_handle_leave},
+    {"POST", "/v1/prune", api_handle_prune},
     {"POST", "/v1/stop", api_handle_stop},
     {"POST", "/v1/faults", api_handle_faults},
 };
@@ -288,6 +297,7 @@ static void handle_view(struct api *api, api_view_handler *handle,
                           .identity = api->options.identity,
                           .transport = api->options.transport,
                           .names = names,
+                          .pruning = api_keeping(api),
                           .colour = request->plain && api_is_set(request, "colour")},
            request, response);
     names_destroy(names);

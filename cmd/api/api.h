@@ -8,6 +8,7 @@
 #include "cmd/exit.h"
 #include "cmd/text.h"
 #include "gossip/gossip.h"
+#include "gossip/retention.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -36,6 +37,8 @@ struct api_options {
     const struct joins *joins; /* The nodes to join; may be NULL. */
     /* A transport made by faults_open(). NULL: requests for faults are refused. */
     struct gossip_transport *faults;
+    struct gossip_retention keep; /* The rules of --keep. All 0: prune only on request. */
+    uint32_t period_ms;           /* How often to apply them. */
 };
 
 /* Copies options. What they point to must live as long as the api. NOMEM. */
@@ -115,6 +118,9 @@ enum { API_STREAM_AGAIN = -1000 };
 /* api_stream_read() has nothing to show now. Read again when api_stream_is_ready(). */
 enum { API_STREAM_WAITS = -1001 };
 
+/* The last line of a watch begins like this if the node has taken a floor over unread events. */
+#define API_OVERTAKEN "{\"error\":\"pruned\""
+
 /* Writes the next bytes of a stream to buffer. Returns their number, 0 at the end,
  * API_STREAM_AGAIN, API_STREAM_WAITS, or an error of enum gossip_error. After an error, every
  * further read returns the same error. */
@@ -131,6 +137,11 @@ void api_response_clear(struct api_response *response);
  * each call copies a part. */
 bool api_backs_up(const struct api *api);
 void api_back_up(struct api *api);
+
+/* Prunes one slice, if one is due. Call it before gossip_run(), which reports a failed store, and
+ * again after api_prune_timeout_ms() at the latest; -1: no limit. */
+void api_prune(struct api *api);
+int api_prune_timeout_ms(const struct api *api);
 
 /* Whether a request has asked the node to stop. */
 bool api_stop_asked(const struct api *api);

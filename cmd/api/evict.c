@@ -104,8 +104,8 @@ static void answer_checked(const struct view *view, bool plain, struct api_respo
     size_t alive = 0;
 
     for (size_t i = 0; i < gossip_peer_count(view->gossip); i++)
-        alive +=
-            gossip_peer(view->gossip, i, &peer) == GOSSIP_OK && peer.state == GOSSIP_PEER_ALIVE;
+        alive += gossip_peer(view->gossip, i, &peer) == GOSSIP_OK &&
+                 view_peer_state(view, i, &peer) == VIEW_ALIVE;
     text_print(&response->body, plain ? "%zu\n" : "{\"alive\":%zu}", alive);
     api_answer(response, plain);
 }

@@ -76,11 +76,8 @@ static bool read_anchor(const struct view *view, const char *text, struct log_an
     if (!api_read_dot(view, text, &dot, response))
         return false;
     error = log_anchor_set(view->gossip, dot, anchor);
-    if (error == GOSSIP_ERR_NOT_FOUND)
+    if (error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_PRUNED)
         api_answer_absent(view, dot, response);
-    else if (error == GOSSIP_ERR_PRUNED)
-        api_answer_error(response, 404, EXIT_NO, "the event is no longer held here",
-                         "name one that `gossip log` shows");
     else if (error == GOSSIP_ERR_INVALID)
         api_answer_error(response, 409, EXIT_NO,
                          "the event no longer counts, so it has no relation to others",

@@ -33,6 +33,8 @@ static enum problem_kind find_obstacle(const struct api *api)
     struct gossip_stats stats;
 
     gossip_stats(view.gossip, &stats);
+    if (view_has_left(&view))
+        return PROBLEM_LEFT;
     if (stats.read_only)
         return PROBLEM_READ_ONLY;
     return view_is_out(&view, gossip_identity_key(view.identity)) ? PROBLEM_EVICTED : PROBLEMS;

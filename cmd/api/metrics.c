@@ -229,7 +229,7 @@ static void add_peers(const struct view *view, struct text *text)
             continue;
         }
         counts[view_peer_state(view, i, &peer)]++;
-        in_step += peer.state == GOSSIP_PEER_ALIVE && peer.still_in_step;
+        in_step += view_peer_state(view, i, &peer) == VIEW_ALIVE && peer.still_in_step;
     }
     exposition_begin(text, "gossip_peers", EXPOSITION_GAUGE,
                      "Other members known, by their state.");
@@ -239,6 +239,66 @@ static void add_peers(const struct view *view, struct text *text)
     add_gauge(text, "gossip_peers_in_step", in_step,
               "Alive nodes that have the same events as this one.");
     add_gauge(text, "gossip_peers_out", out, "Other nodes that are out of the cluster.");
+}
+
+/* ---- Pruning. ---- */
+
+static void add_floor(const struct view *view, struct text *text)
+{
+    struct gossip_floor floor = {.size = sizeof(floor)};
+
+    if (gossip_floor(view->gossip, &floor) < 0)
+        text->failed = true;
+    add_gauge(text, "gossip_floor_events", floor.events, "Events that are pruned here.");
+    add_gauge(text, "gossip_floor_kept_events", floor.kept,
+              "Of those, kept for values or after forks.");
+    add_counter(text, "gossip_floors_taken_total", floor.taken,
+                "Floors that this store has taken from peers.");
+    exposition_begin(text, "gossip_gap", EXPOSITION_GAUGE,
+                     "1 for what the node does about events that it lacks and a peer has pruned.");
+    for (enum gossip_gap gap = GOSSIP_GAP_NONE; gap <= GOSSIP_GAP_UNABLE; gap++)
+        exposition_add(text, "gossip_gap", LABEL("state", view_gap(gap)), floor.gap == gap);
+}
+
+/* Names only the member that holds back most, so that a large cluster has no more series. */
+static void add_holders(const struct view *view, struct text *text)
+{
+    uint64_t counts[GOSSIP_HOLD_OLD + 1] = {0};
+    struct gossip_member worst = {.name = ""};
+    struct gossip_member member;
+    uint64_t absent = 0;
+
+    for (size_t i = 0; view_member(view, i, &member); i++) {
+        counts[member.hold]++;
+        absent += member.is_absent;
+        if (member.hold > worst.hold || (member.hold != GOSSIP_HOLD_NONE &&
+                                         member.hold == worst.hold && member.lacks > worst.lacks))
+            worst = member;
+    }
+    add_gauge(text, "gossip_members_absent", absent,
+              "Members for which no events are kept, because they were not heard for too long.");
+    exposition_begin(text, "gossip_pruning_holders", EXPOSITION_GAUGE,
+                     "Members that hold pruning back, by reason.");
+    for (enum gossip_hold hold = GOSSIP_HOLD_LACKS; hold <= GOSSIP_HOLD_OLD; hold++)
+        exposition_add(text, "gossip_pruning_holders", LABEL("why", view_hold(hold)), counts[hold]);
+    exposition_begin(
+        text, "gossip_pruning_holder_lacks_events", EXPOSITION_GAUGE,
+        "The member that holds pruning back most, and the events that it has not confirmed.");
+    exposition_add(text, "gossip_pruning_holder_lacks_events",
+                   (const struct exposition_label[]){
+                       {"member", worst.name}, {"why", view_hold(worst.hold)}, {NULL, NULL}},
+                   worst.lacks);
+}
+
+static void add_keeping(const struct pruning_view *keeping, struct text *text)
+{
+    exposition_begin(text, "gossip_pruning_state", EXPOSITION_GAUGE,
+                     "With --keep, 1 for the reason why the oldest event stays.");
+    for (enum gossip_kept kept = GOSSIP_KEPT_NOTHING; kept <= GOSSIP_KEPT_UNSEALED; kept++)
+        exposition_add(text, "gossip_pruning_state", LABEL("why", view_kept(kept)),
+                       keeping && keeping->error == GOSSIP_OK && keeping->kept == kept);
+    exposition_add(text, "gossip_pruning_state", LABEL("why", "failed"),
+                   keeping && keeping->error < 0);
 }
 
 /* ---- The store. ---- */
@@ -345,6 +405,9 @@ void api_handle_metrics(struct api *api, struct api_response *response)
         add_transport(view.transport, text);
     add_clock(&view, text);
     add_peers(&view, text);
+    add_floor(&view, text);
+    add_holders(&view, text);
+    add_keeping(api_keeping(api), text);
     if (api->options.counted)
         add_calls(api->options.counted, text);
     if (api->options.directory)

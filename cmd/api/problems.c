@@ -16,6 +16,9 @@ struct judged {
     size_t in_step;
     uint64_t ahead_ms;
     bool is_evicted;
+    bool has_left;
+    bool has_gap;
+    size_t left; /* Peers that have left. */
 };
 
 static void judge(const struct view *view, struct judged *ret_judged)
@@ -23,12 +26,17 @@ static void judge(const struct view *view, struct judged *ret_judged)
     struct judged judged = {0};
     struct gossip_peer peer;
     struct join_view join;
+    struct gossip_floor floor = {.size = sizeof(floor)};
 
     gossip_stats(view->gossip, &judged.stats);
     gossip_start_state(view->gossip, &judged.start);
     for (size_t i = 0; i < gossip_peer_count(view->gossip); i++) {
         if (gossip_peer(view->gossip, i, &peer) < 0 || view_is_out(view, peer.key))
             continue;
+        if (view_peer_state(view, i, &peer) == VIEW_LEFT) {
+            judged.left++;
+            continue;
+        }
         judged.peers++;
         judged.alive += peer.state == GOSSIP_PEER_ALIVE;
         judged.in_step += peer.state == GOSSIP_PEER_ALIVE && peer.in_step;
@@ -37,6 +45,8 @@ static void judge(const struct view *view, struct judged *ret_judged)
         judged.unanswered += join.trouble != NULL;
     judged.ahead_ms = gossip_stamps_ahead_ms(view->gossip);
     judged.is_evicted = view_is_out(view, gossip_identity_key(view->identity));
+    judged.has_left = view_has_left(view);
+    judged.has_gap = gossip_floor(view->gossip, &floor) == GOSSIP_OK && view_gap_lasts(floor.gap);
     *ret_judged = judged;
 }
 
@@ -60,9 +70,21 @@ static bool is_evicted(const struct judged *judged)
     return judged->is_evicted;
 }
 
+static bool has_left(const struct judged *judged)
+{
+    return judged->has_left;
+}
+
+static bool has_gap(const struct judged *judged)
+{
+    return judged->has_gap;
+}
+
+/* Each member that has left explains one address to join that does not answer. */
 static bool is_alone(const struct judged *judged)
 {
-    return !judged->is_evicted && judged->peers + judged->unanswered > 0 && judged->alive == 0;
+    return !judged->is_evicted && !judged->has_left &&
+           (judged->peers > 0 || judged->unanswered > judged->left) && judged->alive == 0;
 }
 
 /* Events can wait for others that are still on their way. It is a problem only if every live peer
@@ -111,6 +133,14 @@ static const struct {
                               "the clock was ahead and was set back, so this node's events come "
                               "last in the log; look at `gossip status`",
                               is_stamped_ahead},
+    [PROBLEM_LEFT] =
+        {"left",
+         "this node has left the cluster; `gossip leave` stops it once another member knows",
+         has_left},
+    [PROBLEM_GAP] = {"gap",
+                     "a peer has pruned events that this node lacks, and this node does not take "
+                     "its floor; look at `gossip status`",
+                     has_gap},
 };
 
 void problem_text(enum problem_kind kind, struct text *ret_text)

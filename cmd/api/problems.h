@@ -21,6 +21,8 @@ enum problem_kind {
     PROBLEM_HELD,
     PROBLEM_POISONOUS,
     PROBLEM_STAMPS_AHEAD,
+    PROBLEM_LEFT,
+    PROBLEM_GAP,
     PROBLEMS,
 };
 

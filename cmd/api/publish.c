@@ -32,6 +32,10 @@ struct api_fault api_publish_fault(int error)
         return (struct api_fault){403, EXIT_PERMISSION,
                                   "the cluster has evicted this node; the event was not written",
                                   "ask whoever looks after the cluster"};
+    case GOSSIP_ERR_LEFT:
+        return (struct api_fault){
+            409, EXIT_NO, "this node has left the cluster; the event was not written",
+            "write at another node, or make a new one with `gossip init --cluster`"};
     case GOSSIP_ERR_LIMIT:
         return (struct api_fault){507, EXIT_NO,
                                   "a limit of the protocol was reached; the event was not written",
@@ -169,12 +173,31 @@ static struct api_fault misfit_of(const struct api_request *request,
     return (struct api_fault){0};
 }
 
+/* Lets the response wait for the ticket, unless the library has refused with error. */
+static void await_result(const struct api_request *request, int error, uint64_t ticket,
+                         struct api_response *response)
+{
+    if (error == GOSSIP_ERR_LIMIT) {
+        api_answer_error(response, 503, EXIT_NO, "too many events wait to be written",
+                         "try again in a moment");
+        return;
+    }
+    if (error < 0) {
+        api_answer_failure(response, error);
+        return;
+    }
+    response->pending = true;
+    response->full = api_is_set(request, "full");
+    response->ticket = ticket;
+    response->ticket_count = 1;
+}
+
 static void publish(struct api *api, const struct api_request *request,
                     const struct gossip_publication *publication, struct api_response *response)
 {
     struct api_fault misfit = misfit_of(request, publication);
     char message[96];
-    uint64_t ticket;
+    uint64_t ticket = 0;
     int error;
 
     if (misfit.status != 0) {
@@ -190,19 +213,21 @@ static void publish(struct api *api, const struct api_request *request,
         return;
     }
     error = gossip_publish_with(api->options.gossip, publication, &ticket);
-    if (error == GOSSIP_ERR_LIMIT) {
-        api_answer_error(response, 503, EXIT_NO, "too many events wait to be written",
-                         "try again in a moment");
+    await_result(request, error, ticket, response);
+}
+
+void api_handle_leave(struct api *api, const struct view *view, const struct api_request *request,
+                      struct api_response *response)
+{
+    uint64_t ticket = 0;
+    int error;
+
+    if (api->refuses_publications) {
+        answer_fault(response, stopping);
         return;
     }
-    if (error < 0) {
-        api_answer_failure(response, error);
-        return;
-    }
-    response->pending = true;
-    response->full = api_is_set(request, "full");
-    response->ticket = ticket;
-    response->ticket_count = 1;
+    error = gossip_leave(view->gossip, &ticket);
+    await_result(request, error, ticket, response);
 }
 
 void api_handle_publish(struct api *api, const struct api_request *request,

@@ -51,8 +51,17 @@ void api_answer_absent(const struct view *view, struct gossip_dot dot,
                        struct api_response *response)
 {
     const char *name = names_get(view->names, dot.author);
+    struct gossip_author author;
     char message[256];
 
+    if (gossip_author(view->gossip, dot.author, &author) == GOSSIP_OK && dot.seq <= author.floor) {
+        snprintf(message, sizeof(message),
+                 "%s:%" PRIu64 " is pruned: the events of %s up to %" PRIu64
+                 " are no longer held here",
+                 name, dot.seq, name, author.floor);
+        api_answer_error(response, 404, EXIT_NO, message, "name one that `gossip log` shows");
+        return;
+    }
     snprintf(message, sizeof(message), "%s:%" PRIu64 " is not here: of %s this node has %" PRIu64,
              name, dot.seq, name, gossip_vclock_get(gossip_clock(view->gossip), dot.author));
     api_answer_error(response, 404, EXIT_NO, message, "ask again when it has arrived");

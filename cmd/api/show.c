@@ -1,9 +1,11 @@
-/* Requests with one short answer: clock, relation, peers, status, problems, start and stop. */
+/* Requests with one short answer: clock, relation, peers, members, status, problems, start and
+ * stop. */
 #include "cmd/api/state.h"
 
 #include "cmd/json.h"
 #include "cmd/names.h"
 #include "cmd/plain.h"
+#include "cmd/plain_retention.h"
 #include "cmd/api/problems.h"
 #include "cmd/token.h"
 
@@ -85,6 +87,10 @@ void api_handle_relation(struct api *api, const struct view *view,
         if (error == GOSSIP_OK)
             relation.seen =
                 gossip_vclock_get(event.clock, before ? relation.a.author : relation.b.author);
+        if (error == GOSSIP_ERR_PRUNED) {
+            relation.seen = before ? relation.a.seq : relation.b.seq;
+            error = GOSSIP_OK;
+        }
     }
     if (error < 0) {
         api_answer_failure(response, error);
@@ -97,25 +103,45 @@ void api_handle_relation(struct api *api, const struct view *view,
     api_answer(response, request->plain);
 }
 
+/* Completes an answer in which each line has its newline already. */
+static void answer_lines(struct api_response *response, bool plain)
+{
+    api_answer(response, true);
+    if (!plain && response->status == 200)
+        response->type = "application/x-ndjson";
+}
+
 void api_handle_peers(struct api *api, const struct view *view, const struct api_request *request,
                       struct api_response *response)
 {
     struct gossip_peer peer;
+    int error = request->plain ? plain_peers(view, &response->body) : GOSSIP_OK;
 
-    if (request->plain) {
-        plain_peers(view, &response->body);
-        api_answer(response, true);
-        return;
-    }
-    for (size_t i = 0; i < gossip_peer_count(api->options.gossip); i++) {
-        if (gossip_peer(api->options.gossip, i, &peer) < 0)
-            continue;
-        json_peer(view, i, &peer, &response->body);
+    for (size_t i = 0;
+         !request->plain && error >= 0 && gossip_peer(api->options.gossip, i, &peer) == GOSSIP_OK;
+         i++) {
+        error = json_peer(view, i, &peer, &response->body);
         text_add(&response->body, "\n");
     }
-    api_answer(response, true); /* True: each line has its newline already. */
-    if (response->status == 200)
-        response->type = "application/x-ndjson";
+    if (error < 0)
+        api_answer_failure(response, error);
+    else
+        answer_lines(response, request->plain);
+}
+
+void api_handle_members(struct api *api, const struct view *view, const struct api_request *request,
+                        struct api_response *response)
+{
+    struct gossip_member member;
+
+    (void)api;
+    if (request->plain)
+        plain_members(view, &response->body);
+    for (size_t i = 0; !request->plain && view_member(view, i, &member); i++) {
+        json_member(view, &member, &response->body);
+        text_add(&response->body, "\n");
+    }
+    answer_lines(response, request->plain);
 }
 
 void api_handle_status(struct api *api, const struct view *view, const struct api_request *request,

@@ -18,12 +18,25 @@ struct backup {
     struct text explanation;
 };
 
+/* A request to prune. There is at most one at a time. */
+struct prune_request {
+    bool is_open;    /* Its client waits for the answer. */
+    bool is_running; /* More slices follow. */
+    struct pruning_view pruning;
+    uint64_t end;         /* Events from this delivery number on came later, and stay. */
+    uint64_t moved_ms;    /* When it last got on. */
+    uint32_t patience_ms; /* It ends if it is held back for so long. */
+};
+
 enum { WATCHERS_MAX = 128 };
 
 struct api {
     struct api_options options;
     struct backup backup;
-    size_t streams;  /* Open streams: logs, watches and exports. */
+    struct prune_request prune;
+    struct pruning_view keeping; /* By --keep. */
+    uint64_t prune_due_ms;
+    struct api_stream *streams; /* The list of open logs, keys, watches and exports. */
     size_t watchers; /* Requests without an end: watches and waits. At most WATCHERS_MAX. */
     bool ends;       /* The node ends; see api_end_streams(). */
     int failed;      /* The error that has stopped the node. */
@@ -31,6 +44,12 @@ struct api {
     bool refuses_publications;
     uint64_t start_ms; /* About when the process started, by the wall clock. */
 };
+
+/* What --keep does; NULL without it. */
+const struct pruning_view *api_keeping(const struct api *api);
+
+/* The first delivery number that an open stream needs; UINT64_MAX: none. */
+uint64_t api_first_unread(const struct api *api);
 
 /* ---- Answers. ---- */
 
@@ -106,6 +125,9 @@ api_view_handler api_handle_status;
 api_view_handler api_handle_start;
 api_view_handler api_handle_problems;
 api_view_handler api_handle_evict;
+api_view_handler api_handle_leave;
+api_view_handler api_handle_members;
+api_view_handler api_handle_prune;
 api_view_handler api_handle_stop;
 api_view_handler api_handle_faults;
 api_view_handler api_handle_backup_begin;

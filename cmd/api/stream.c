@@ -3,6 +3,7 @@
 #include "cmd/api/state.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,6 +18,9 @@
 
 struct api_stream {
     struct api *api;
+    struct api_stream *next; /* In api.streams. */
+    uint64_t needs_from; /* Unless it is a watch: events from this delivery number on must stay. */
+    uint64_t floors_taken;     /* By the node, when the stream was opened. */
     struct log_search *search; /* Only one of search, archive, watch and keys is set. */
     struct gossip_export *archive;
     struct api_watch *watch;
@@ -29,6 +33,76 @@ struct api_stream {
     int error; /* Why the stream ended; GOSSIP_OK if it is complete. */
     bool ended;
 };
+
+/* All zero if the node has failed. The stream's next read reports that. */
+static struct gossip_floor floor_of(const struct api *api)
+{
+    struct gossip_floor floor = {.size = sizeof(floor)};
+
+    return gossip_floor(api->options.gossip, &floor) < 0 ? (struct gossip_floor){0} : floor;
+}
+
+static void enlist(struct api_stream *stream)
+{
+    struct api *api = stream->api;
+
+    /* Keys are shown as of now, and pruning keeps the values as of the floor. */
+    stream->needs_from = stream->keys ? gossip_last_delivery(api->options.gossip) + 1 : 1;
+    stream->floors_taken = floor_of(api).taken;
+    stream->next = api->streams;
+    api->streams = stream;
+}
+
+static void delist(struct api_stream *stream)
+{
+    struct api_stream **link = &stream->api->streams;
+
+    while (*link != stream)
+        link = &(*link)->next;
+    *link = stream->next;
+}
+
+uint64_t api_first_unread(const struct api *api)
+{
+    uint64_t first = UINT64_MAX;
+
+    for (const struct api_stream *stream = api->streams; stream; stream = stream->next) {
+        uint64_t needs = stream->watch ? api_watch_unread(stream->watch) : stream->needs_from;
+
+        if (!stream->ended && needs < first)
+            first = needs;
+    }
+    return first;
+}
+
+/* The node's own pruning waits for streams. Taking a peer's floor does not. */
+static bool is_overtaken(const struct api_stream *stream)
+{
+    return floor_of(stream->api).taken > stream->floors_taken;
+}
+
+/* Says that events are pruned, unless the request asks only for newer ones. */
+static int note_floor(const struct api *api, const struct view *view,
+                      const struct log_filter *filter, size_t limit, struct text *ret_notice)
+{
+    uint64_t pruned = floor_of(api).events;
+    struct gossip_event oldest;
+
+    if (pruned == 0 || filter->after.dot.seq != 0 ||
+        (limit > 0 && !log_filter_is_narrow(filter) && limit <= view_events_kept(view)))
+        return GOSSIP_OK;
+    if (filter->since_ms > 0) {
+        int found = gossip_event_after(view->gossip, 0, &oldest);
+
+        if (found < 0)
+            return found;
+        if (found > 0 && oldest.time_ms < filter->since_ms)
+            return GOSSIP_OK;
+    }
+    text_print(ret_notice, "%" PRIu64 " older event%s pruned, and not shown", pruned,
+               pruned == 1 ? " is" : "s are");
+    return ret_notice->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+}
 
 static int open_log(struct api *api, const struct view *view, const struct api_request *request,
                     struct log_filter *filter, size_t limit, struct api_stream **ret_stream)
@@ -51,7 +125,7 @@ static int open_log(struct api *api, const struct view *view, const struct api_r
         free(stream);
         return error;
     }
-    api->streams++;
+    enlist(stream);
     *ret_stream = stream;
     return GOSSIP_OK;
 }
@@ -65,7 +139,11 @@ void api_handle_log(struct api *api, const struct view *view, const struct api_r
 
     if (!api_read_filter(view, request, &filter, &limit, response))
         return;
-    error = open_log(api, view, request, &filter, limit, &response->stream);
+    error = api_is_set(request, "contested")
+                ? GOSSIP_OK
+                : note_floor(api, view, &filter, limit, &response->notice);
+    if (error == GOSSIP_OK)
+        error = open_log(api, view, request, &filter, limit, &response->stream);
     if (error < 0) {
         log_filter_clear(&filter);
         api_answer_failure(response, error);
@@ -114,10 +192,12 @@ static int next_line(struct api_stream *stream)
 }
 
 /* Replaces stream->line with the next part of the answer. */
-static int next_part(struct api_stream *stream)
+static int next_part(struct api_stream *stream, bool was_overtaken)
 {
     stream->offset = 0;
     stream->line.size = 0;
+    if (was_overtaken)
+        return stream->watch ? api_watch_overtake(stream->watch, &stream->line) : GOSSIP_ERR_PRUNED;
     if (stream->watch)
         return api_watch_next(stream->watch, &stream->line);
     if (stream->keys)
@@ -127,6 +207,7 @@ static int next_part(struct api_stream *stream)
 
 int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity)
 {
+    bool was_overtaken = is_overtaken(stream);
     char *out = buffer;
     size_t size = 0;
 
@@ -135,7 +216,7 @@ int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity)
         size_t part = left < capacity - size ? left : capacity - size;
 
         if (left == 0) {
-            int result = stream->ended ? stream->error : next_part(stream);
+            int result = stream->ended ? stream->error : next_part(stream, was_overtaken);
 
             if (result == API_STREAM_AGAIN || result == API_STREAM_WAITS)
                 return size > 0 ? (int)size : result;
@@ -159,14 +240,14 @@ int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity)
 bool api_stream_is_ready(const struct api_stream *stream)
 {
     return !stream->watch || stream->ended || stream->offset < stream->line.size ||
-           api_watch_is_ready(stream->watch);
+           api_watch_is_ready(stream->watch) || is_overtaken(stream);
 }
 
 void api_stream_close(struct api_stream *stream)
 {
     if (!stream)
         return;
-    stream->api->streams--;
+    delist(stream);
     log_search_close(stream->search);
     gossip_export_close(stream->archive);
     api_watch_close(stream->watch);
@@ -202,7 +283,7 @@ void api_handle_export(struct api *api, const struct view *view, const struct ap
         api_answer_failure(response, error);
         return;
     }
-    api->streams++;
+    enlist(stream);
     response->stream = stream;
     response->status = 200;
     response->exit_code = EXIT_OK;
@@ -231,7 +312,7 @@ void api_handle_watch(struct api *api, const struct view *view, const struct api
         return;
     }
     *stream = (struct api_stream){.api = api, .watch = watch};
-    api->streams++;
+    enlist(stream);
     response->stream = stream;
     response->notice = notice;
     response->status = 200;
@@ -254,7 +335,7 @@ void api_handle_keys(struct api *api, const struct view *view, const struct api_
         return;
     }
     *response->stream = (struct api_stream){.api = api, .keys = keys};
-    api->streams++;
+    enlist(response->stream);
     response->status = 200;
     response->exit_code = EXIT_OK;
     response->type = request->plain ? "text/plain; charset=utf-8" : "application/x-ndjson";

@@ -12,22 +12,16 @@
 
 enum {
     DEFAULT_MS = 60000,
-    LAST_MS = 24 * 3600 * 1000,
     /* An error names at most so many missing nodes or authors. */
     NAMED_MAX = 3,
-};
-
-struct api_wait {
-    struct api *api;
-    bool for_clock; /* Wait until the clock covers token; else until in step. */
-    struct token token;
-    bool plain;
 };
 
 void api_wait_close(struct api_wait *wait)
 {
     if (!wait)
         return;
+    if (wait->condition && wait->condition->end)
+        wait->condition->end(wait->api);
     wait->api->watchers--;
     token_clear(&wait->token);
     free(wait);
@@ -35,27 +29,31 @@ void api_wait_close(struct api_wait *wait)
 
 /* ---- In step. ---- */
 
-static void count_peers(const struct gossip *gossip, size_t *ret_alive, size_t *ret_in_step)
+static void count_peers(const struct view *view, size_t *ret_alive, size_t *ret_in_step)
 {
+    const struct gossip *gossip = view->gossip;
     struct gossip_peer peer;
 
     *ret_alive = *ret_in_step = 0;
     for (size_t i = 0; i < gossip_peer_count(gossip); i++) {
-        if (gossip_peer(gossip, i, &peer) < 0 || peer.state != GOSSIP_PEER_ALIVE)
+        if (gossip_peer(gossip, i, &peer) < 0 || view_peer_state(view, i, &peer) != VIEW_ALIVE)
             continue;
         (*ret_alive)++;
         *ret_in_step += peer.still_in_step;
     }
 }
 
-static void explain_step(const struct gossip *gossip, struct text *ret_text)
+static void explain_step(const struct view *view, const struct api_wait *wait,
+                         struct text *ret_text)
 {
+    const struct gossip *gossip = view->gossip;
     struct gossip_peer peer;
     size_t alive;
     size_t in_step;
     size_t named = 0;
 
-    count_peers(gossip, &alive, &in_step);
+    (void)wait;
+    count_peers(view, &alive, &in_step);
     if (alive == 0) {
         text_add(ret_text, "not in step: no other node answers");
         return;
@@ -65,7 +63,7 @@ static void explain_step(const struct gossip *gossip, struct text *ret_text)
                alive, alive == 1 ? "" : "s", alive == 1 ? "s" : "", alive - in_step,
                alive - in_step == 1 ? "is" : "are");
     for (size_t i = 0; i < gossip_peer_count(gossip) && named < NAMED_MAX; i++) {
-        if (gossip_peer(gossip, i, &peer) < 0 || peer.state != GOSSIP_PEER_ALIVE ||
+        if (gossip_peer(gossip, i, &peer) < 0 || view_peer_state(view, i, &peer) != VIEW_ALIVE ||
             peer.still_in_step)
             continue;
         text_print(ret_text, "%s %s", named > 0 ? "," : "", peer.name ? peer.name : "?");
@@ -74,6 +72,33 @@ static void explain_step(const struct gossip *gossip, struct text *ret_text)
     if (named < alive - in_step)
         text_add(ret_text, " ...");
 }
+
+static bool is_in_step(const struct view *view, const struct api_wait *wait)
+{
+    size_t alive;
+    size_t in_step;
+
+    (void)wait;
+    count_peers(view, &alive, &in_step);
+    return alive > 0 && in_step == alive;
+}
+
+static void answer_step(const struct view *view, const struct api_wait *wait,
+                        struct api_response *response)
+{
+    size_t alive;
+    size_t in_step;
+
+    count_peers(view, &alive, &in_step);
+    if (wait->plain)
+        text_print(&response->body, "in step with %zu node%s\n", alive, alive == 1 ? "" : "s");
+    else
+        text_print(&response->body, "{\"in_step\":%zu}", alive);
+    api_answer(response, wait->plain);
+}
+
+static const struct api_condition step_reached = {
+    .is_met = is_in_step, .answer = answer_step, .explain = explain_step};
 
 /* ---- The clock. ---- */
 
@@ -98,9 +123,12 @@ static size_t count_covered(const struct gossip *gossip, const struct token *tok
     return count;
 }
 
-static void explain_clock(const struct gossip *gossip, const struct names *names,
-                          const struct token *token, struct text *ret_text)
+static void explain_clock(const struct view *view, const struct api_wait *wait,
+                          struct text *ret_text)
 {
+    const struct gossip *gossip = view->gossip;
+    const struct names *names = view->names;
+    const struct token *token = &wait->token;
     struct gossip_author author;
     size_t known = 0;
     size_t named = 0;
@@ -123,54 +151,43 @@ static void explain_clock(const struct gossip *gossip, const struct names *names
                    token->count - known, token->count - known == 1 ? "" : "s");
 }
 
-/* ---- Requests. ---- */
-
-static bool is_over(const struct api *api, const struct api_wait *wait)
+static bool has_clock(const struct view *view, const struct api_wait *wait)
 {
-    size_t alive;
-    size_t in_step;
-
-    if (wait->for_clock)
-        return count_covered(api->options.gossip, &wait->token) == wait->token.count;
-    count_peers(api->options.gossip, &alive, &in_step);
-    return alive > 0 && in_step == alive;
+    return count_covered(view->gossip, &wait->token) == wait->token.count;
 }
 
-static void answer(struct api *api, const struct view *view, const struct api_wait *wait,
-                   struct api_response *response)
+static void answer_clock(const struct view *view, const struct api_wait *wait,
+                         struct api_response *response)
 {
-    size_t alive;
-    size_t in_step;
-
-    count_peers(api->options.gossip, &alive, &in_step);
-    if (wait->for_clock && wait->plain) {
+    if (wait->plain) {
         plain_clock(view->names, gossip_clock(view->gossip), &response->body);
         text_add(&response->body, "\n");
-    } else if (wait->for_clock) {
-        json_clock(view, NULL, &response->body);
-    } else if (wait->plain) {
-        text_print(&response->body, "in step with %zu node%s\n", alive, alive == 1 ? "" : "s");
     } else {
-        text_print(&response->body, "{\"in_step\":%zu}", alive);
+        json_clock(view, NULL, &response->body);
     }
     api_answer(response, wait->plain);
 }
 
-static void answer_late(struct api *api, const struct view *view, const struct api_wait *wait,
+static const struct api_condition clock_reached = {
+    .is_met = has_clock, .answer = answer_clock, .explain = explain_clock};
+
+/* ---- Requests. ---- */
+
+static void answer_late(const struct view *view, const struct api_wait *wait,
                         struct api_response *response)
 {
+    const char *hint = wait->condition->hint;
     struct text explanation = {0};
 
-    if (wait->for_clock)
-        explain_clock(api->options.gossip, view->names, &wait->token, &explanation);
-    else
-        explain_step(api->options.gossip, &explanation);
+    wait->condition->explain(view, wait, &explanation);
     if (explanation.failed)
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
     else
-        api_answer_error(response, 504, EXIT_TIMED_OUT, explanation.data,
-                         "`gossip peers` shows which nodes answer; wait again, or with a longer "
-                         "--timeout");
+        api_answer_error(
+            response, 504, EXIT_TIMED_OUT, explanation.data,
+            hint ? hint
+                 : "`gossip peers` shows which nodes answer; wait again, or with a longer "
+                   "--timeout");
     text_clear(&explanation);
 }
 
@@ -183,7 +200,7 @@ bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
                         .identity = api->options.identity,
                         .transport = api->options.transport};
     struct names *names;
-    bool done = api->failed == GOSSIP_OK && is_over(api, wait);
+    bool done = api->failed == GOSSIP_OK && wait->condition->is_met(&view, wait);
     int error = api->failed;
 
     if (!done && !is_late && error == GOSSIP_OK)
@@ -195,9 +212,9 @@ bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
     } else {
         view.names = names;
         if (done)
-            answer(api, &view, wait, &response);
+            wait->condition->answer(&view, wait, &response);
         else
-            answer_late(api, &view, wait, &response);
+            answer_late(&view, wait, &response);
         names_destroy(names);
     }
     *ret_response = response;
@@ -211,19 +228,19 @@ void api_wait_give_up(struct api_response *ret_response)
                      "start it again and wait then");
 }
 
-static bool read_timeout(const struct api_request *request, uint32_t *ret_ms,
-                         struct api_response *response)
+bool api_read_timeout(const struct api_request *request, uint32_t *ms,
+                      struct api_response *response)
 {
     const char *text = api_argument(request, "timeout_ms");
     char *end;
-    unsigned long long ms;
+    unsigned long long number;
 
-    *ret_ms = DEFAULT_MS;
     if (!text)
         return true;
-    ms = strtoull(text, &end, 10);
-    if (text[0] >= '0' && text[0] <= '9' && !*end && strlen(text) <= 10 && ms <= LAST_MS) {
-        *ret_ms = (uint32_t)ms;
+    number = strtoull(text, &end, 10);
+    if (text[0] >= '0' && text[0] <= '9' && !*end && strlen(text) <= 10 &&
+        number <= API_WAIT_LAST_MS) {
+        *ms = (uint32_t)number;
         return true;
     }
     api_answer_error(response, 400, EXIT_USAGE, "timeout_ms is not a number from 0 to 86400000",
@@ -240,18 +257,26 @@ static bool read_condition(const struct view *view, const struct api_request *re
     struct text explanation = {0};
     int error;
 
-    if (step && strcmp(step, "in-step") == 0 && !api_argument(request, "clock"))
-        return true;
+    if (step && !api_argument(request, "clock")) {
+        if (strcmp(step, "received") == 0)
+            return api_await_received(view, request, wait, response);
+        if (strcmp(step, "left") == 0)
+            return api_await_left(view, wait, response);
+        wait->condition = &step_reached;
+        if (strcmp(step, "in-step") == 0)
+            return true;
+    }
     if (!step && !api_read_token(request, "clock", &clock, response)) {
         text_clear(&clock);
         return false;
     }
     if (step || (clock.size == 0 && !api_argument(request, "clock"))) {
-        api_answer_error(response, 400, EXIT_USAGE, "the request does not say what to wait for",
-                         "ask as /v1/wait?for=in-step or /v1/wait?clock=TOKEN");
+        api_answer_error(
+            response, 400, EXIT_USAGE, "the request does not say what to wait for",
+            "ask as /v1/wait?for=in-step, /v1/wait?for=received&dot=DOT or /v1/wait?clock=TOKEN");
         return false;
     }
-    wait->for_clock = true;
+    wait->condition = &clock_reached;
     error = token_read(gossip_identity_cluster(view->identity), clock.size > 0 ? clock.data : "",
                        &wait->token, &explanation);
     text_clear(&clock);
@@ -264,31 +289,31 @@ static bool read_condition(const struct view *view, const struct api_request *re
     return error == GOSSIP_OK;
 }
 
-void api_handle_wait(struct api *api, const struct view *view, const struct api_request *request,
-                     struct api_response *response)
+struct api_wait *api_wait_open(struct api *api, const struct api_request *request,
+                               struct api_response *response)
 {
     struct api_wait *wait;
-    uint32_t timeout_ms;
 
     if (!api_has_room(api, response))
-        return;
+        return NULL;
     wait = calloc(1, sizeof(*wait));
     if (!wait) {
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
-        return;
+        return NULL;
     }
     wait->api = api;
     wait->plain = request->plain;
     api->watchers++;
-    if (!read_timeout(request, &timeout_ms, response) ||
-        !read_condition(view, request, wait, response)) {
+    return wait;
+}
+
+void api_wait_begin(struct api_wait *wait, const struct view *view, uint32_t timeout_ms,
+                    struct api_response *response)
+{
+    if (wait->condition->is_met(view, wait)) {
+        wait->condition->answer(view, wait, response);
         api_wait_close(wait);
-        return;
-    }
-    if (is_over(api, wait)) {
-        answer(api, view, wait, response);
-        api_wait_close(wait);
-    } else if (api->ends) {
+    } else if (wait->api->ends) {
         api_wait_give_up(response);
         api_wait_close(wait);
     } else {
@@ -296,4 +321,17 @@ void api_handle_wait(struct api *api, const struct view *view, const struct api_
         response->wait = wait;
         response->timeout_ms = timeout_ms;
     }
+}
+
+void api_handle_wait(struct api *api, const struct view *view, const struct api_request *request,
+                     struct api_response *response)
+{
+    struct api_wait *wait = api_wait_open(api, request, response);
+    uint32_t timeout_ms = DEFAULT_MS;
+
+    if (wait && api_read_timeout(request, &timeout_ms, response) &&
+        read_condition(view, request, wait, response))
+        api_wait_begin(wait, view, timeout_ms, response);
+    else
+        api_wait_close(wait);
 }

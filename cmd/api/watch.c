@@ -117,7 +117,7 @@ static void tell_misfit(void *context, enum misfit misfit, struct gossip_dot dot
         break;
     case MISFIT_PRUNED:
         text_print(notice->text,
-                   "events of %s up to %" PRIu64 " are no longer held here, and not shown",
+                   "events of %s up to %" PRIu64 " are pruned: no longer held here, and not shown",
                    names_get(notice->names, dot.author), dot.seq);
         break;
     }
@@ -251,6 +251,22 @@ static int add_line(struct api_watch *watch, const struct gossip_event *event, c
     }
     free(cursor);
     return ret_line->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+}
+
+uint64_t api_watch_unread(const struct api_watch *watch)
+{
+    return watch->after + 1;
+}
+
+int api_watch_overtake(struct api_watch *watch, struct text *ret_line)
+{
+    if (watch->left == 0)
+        return 0;
+    watch->left = 0;
+    text_add(ret_line,
+             API_OVERTAKEN ",\"hint\":\"the node has skipped events that its peers have pruned; "
+                           "read your values again, and watch again from your cursor\"}\n");
+    return ret_line->failed ? GOSSIP_ERR_NOMEM : 1;
 }
 
 bool api_watch_is_ready(const struct api_watch *watch)

@@ -22,6 +22,13 @@ void api_watch_close(struct api_watch *watch); /* NULL is allowed. */
  * API_STREAM_AGAIN, or an error. */
 int api_watch_next(struct api_watch *watch, struct text *ret_line);
 
+/* The delivery number of the next event that the watch will look at. */
+uint64_t api_watch_unread(const struct api_watch *watch);
+
+/* Ends a watch over which the node has taken a floor: adds a last line that says so. Returns as
+ * api_watch_next(). */
+int api_watch_overtake(struct api_watch *watch, struct text *ret_line);
+
 /* False if api_watch_next() would return API_STREAM_WAITS. */
 bool api_watch_is_ready(const struct api_watch *watch);
 

@@ -137,7 +137,8 @@ static enum exit_code complain_of_silence(const struct ask *ask, const struct cl
         complain("the node on %s does not answer; %s", path, next);
         return EXIT_TIMED_OUT;
     }
-    complain("the node on %s ended in the middle of its answer; %s", path, next);
+    complain("the node on %s ended in the middle of its answer%s; %s", path,
+             ask->files && begun ? ", or has taken a floor that pruned the rest" : "", next);
     return EXIT_INPUT_OUTPUT;
 }
 
@@ -301,6 +302,8 @@ static enum exit_code ask_node(const struct ask *ask, struct client *client,
         return EXIT_TIMED_OUT;
     if (head.status != 200 && !ask->whole)
         return read_error(ask, client, directory->path, &head);
+    if (*head.notice)
+        complain("%s", head.notice);
     code = copy_answer(ask, client, directory->path);
     if (code == EXIT_OK && head.status != 200)
         code = head.exit_code > 0 ? (enum exit_code)head.exit_code : EXIT_NO;
@@ -322,6 +325,8 @@ static enum exit_code write_response(const struct ask *ask, const struct api_res
                            response->status);
         return response->exit_code;
     }
+    if (response->notice.size > 0)
+        complain("%s", response->notice.data);
     if (ask->out)
         code = output_create(ask->out, &output);
     if (!response->stream) {

@@ -135,8 +135,8 @@ static const struct command_option log_options[] = {
     {.name = "limit", .id = 'N', .value = "N", .text = "the last N of these, 1 to 1000000"},
     {.name = "all",
      .id = 'L',
-     .text =
-         "also events that nobody published: nodes write some to carry context or begin an epoch"},
+     .text = "also events that nobody published: nodes write some to carry context, begin an epoch "
+             "or leave"},
     {.name = "contested",
      .id = 'C',
      .text = "instead, events that no longer count: their author has forked or was evicted"},

@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cmd/amount.h"
 #include "cmd/api/api.h"
 #include "cmd/client.h"
 #include "cmd/directory.h"
@@ -53,6 +54,8 @@ struct node_options {
     uint32_t fanout;
     uint32_t payload_max;
     uint32_t alone_after_ms;
+    uint64_t absent_ms; /* 0: use the default. */
+    struct gossip_retention keep;
     enum gossip_peer_choice choice;
     bool has_http;
     struct gossip_address http; /* The address for /healthz, /readyz and /metrics. */
@@ -190,6 +193,14 @@ static void read_option(struct command_line *line, int option, struct node_optio
     case 'A':
         command_line_read_duration(line, "--alone-after", ALONE_AFTER_MIN_MS, ALONE_AFTER_LAST_MS,
                                    &options->alone_after_ms);
+        break;
+    case 'K':
+        amount_read_keep(line, &options->keep);
+        break;
+    case 'S':
+        if (amount_read_time(line, "--absent-after", &options->absent_ms) &&
+            options->absent_ms == 0)
+            command_line_refuse(line, "--absent-after is a time above 0, such as 30d");
         break;
     case 'H':
         read_http(line, options);
@@ -396,6 +407,7 @@ static enum exit_code open_gossip(struct node *node, const struct node_options *
                                       .payload_max = options->payload_max,
                                       .fanout = options->fanout,
                                       .alone_after_ms = options->alone_after_ms,
+                                      .absent_ms = options->absent_ms,
                                       .choice = options->choice};
     int error;
 
@@ -422,6 +434,8 @@ static enum exit_code open_api(struct node *node, const struct node_options *opt
                                   .directory = &node->directory,
                                   .payload_max = options->payload_max,
                                   .joins = node->joins,
+                                  .keep = options->keep,
+                                  .period_ms = options->period_ms,
                                   .faults = node->allows_faults ? node->transport : NULL},
             &node->api);
     if (error == GOSSIP_OK)
@@ -620,8 +634,9 @@ static int run_node(struct node *node)
             {.fd = node->signals, .events = POLLIN},
             [JOINS] = {.fd = joins_poll_fd(node->joins), .events = POLLIN},
         };
-        int timeout_ms = earlier(earlier(gossip_timeout_ms(node->gossip), http_timeouts_ms(node)),
-                                 joins_timeout_ms(node->joins));
+        int timeout_ms =
+            earlier(earlier(gossip_timeout_ms(node->gossip), http_timeouts_ms(node)),
+                    earlier(joins_timeout_ms(node->joins), api_prune_timeout_ms(node->api)));
 
         if (poll(waits, sizeof(waits) / sizeof(waits[0]),
                  api_backs_up(node->api) ? 0 : timeout_ms) < 0 &&
@@ -631,8 +646,10 @@ static int run_node(struct node *node)
         error = http_run(node->http);
         if (error == GOSSIP_OK)
             error = http_tcp_run(node->http_tcp);
-        if (error == GOSSIP_OK)
+        if (error == GOSSIP_OK) {
+            api_prune(node->api);
             error = run_gossip(node);
+        }
         if (error == GOSSIP_OK)
             error = joins_run(node->joins, waits[JOINS].revents != 0, node->gossip, node->transport,
                               node->log);
@@ -752,6 +769,16 @@ static const struct command_option node_options[] = {
      .value = "TIME",
      .text = "how long the first event after a start waits for answers of other nodes, 1ms to 1h "
              "(10s)"},
+    {.name = "keep",
+     .id = 'K',
+     .value = "AMOUNT",
+     .text = "prune all but the newest events: keep a time (30d), a size (10GB) or a number (1e6); "
+             "with several rules, an event stays if any of them keeps it (keep all)"},
+    {.name = "absent-after",
+     .id = 'S',
+     .value = "TIME",
+     .text = "keep no events for a member that was not heard for this long; use the same at all "
+             "nodes (30d)"},
     {.name = "budget",
      .id = 'B',
      .value = "NAME=N",
@@ -786,6 +813,7 @@ const struct command command_node = {
     .usage = "--dir D --listen ADDR:PORT [--join ADDR:PORT]... [--period MS] [--fanout N]\n"
              "                   [--payload-max BYTES] [--choice HOW] [--alone-after TIME]\n"
              "                   [--budget NAME=N]... [--log-format FORMAT] [--http ADDR:PORT]\n"
+             "                   [--keep AMOUNT]... [--absent-after TIME]\n"
              "                   [--allow-faults] [--faults FILE]",
     .text =
         "Runs the node of the directory D until SIGTERM, SIGINT, SIGHUP or `gossip stop`. Its log\n"

@@ -20,9 +20,10 @@ const struct command command_peers = {
     .summary = "show the other nodes",
     .usage = "[--dir D] [--json]",
     .text = "Shows each known node: its address, whether it answers, and whether it had the same\n"
-            "events at the last exchange. Needs a running node.\n",
+            "events at the last exchange. LACKS counts the events that it has not confirmed, and\n"
+            "tells when the oldest of them was written. Needs a running node.\n",
     .json = "one object a line: name, key, address, state, standing, in_step, "
-            "heard_ms, exchanges, answered",
+            "heard_ms, exchanges, answered, author, lacks, lacks_since",
     .examples = "  gossip peers --dir n1\n"
                 "  gossip peers --dir n1 --json | jq -r 'select(.state==\"silent\").name'\n",
     .run = run_peers,

@@ -27,7 +27,7 @@ const struct command command_relation = {
     .text =
         "Tells how the first event relates to the second: before (it could have caused it),\n"
         "after, equal, or concurrent. An event's name is its author and number, n1:3. Works on a\n"
-        "running and on a stopped node.\n",
+        "running and on a stopped node. If pruning has removed what would tell, it says pruned.\n",
     .json = "{\"a\":\"n1:1\",\"b\":\"n2:1\",\"relation\":\"concurrent\"}",
     .examples = "  gossip relation --dir n1 n1:1 n2:3\n"
                 "  gossip relation --dir n1 --json n1#ab12:1 n2:3\n",

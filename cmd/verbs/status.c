@@ -44,7 +44,7 @@ static const struct command_option status_options[] = {
     {.name = "exit-code",
      .id = 'E',
      .text = "exit with 1 if something is wrong, and name it on standard error: read-only, "
-             "waiting, set-back, evicted, alone, held, poisonous or stamps-ahead"},
+             "waiting, set-back, evicted, alone, held, poisonous, stamps-ahead, left or gap"},
     {.name = NULL},
 };
 
@@ -56,7 +56,7 @@ const struct command command_status = {
     .options = status_options,
     .text =
         "Shows who the node is, its clock, whether it can write, which events wait for others,\n"
-        "and counters since its start. Needs a running node.\n",
+        "who holds pruning back, and counters since its start. Needs a running node.\n",
     .json = "one object",
     .examples = "  gossip status --dir n1\n"
                 "  gossip status --dir n1 --exit-code > /dev/null || echo look after n1\n"

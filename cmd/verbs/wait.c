@@ -151,6 +151,22 @@ static enum exit_code wait_node(const struct command_line *line, const char *nam
     return ask(&question, line->directory);
 }
 
+static enum exit_code wait_received(const struct command_line *line, const char *dot,
+                                    const char *by, uint32_t timeout_ms)
+{
+    char timeout[16];
+
+    snprintf(timeout, sizeof(timeout), "%" PRIu32, timeout_ms);
+    return ask(
+        &(struct ask){
+            .method = "GET",
+            .path = "/v1/wait",
+            .arguments = {{"for", "received"}, {"dot", dot}, {"by", by}, {"timeout_ms", timeout}},
+            .plain = !line->json,
+            .patience_ms = (int)timeout_ms + GRACE_MS},
+        line->directory);
+}
+
 static enum exit_code run(const struct command *command, int argc, char **argv)
 {
     struct command_line line;
@@ -159,18 +175,31 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     bool in_step;
     bool clock;
     bool up;
+    const char *by = NULL;
+    uint64_t count;
+    int option;
 
     command_line_start(&line, command, argc, argv);
-    while (command_line_next(&line) != -1)
-        if (!command_line_read_duration(&line, "--timeout", 0, LAST_MS, &timeout_ms))
-            break;
+    while (!line.ended && (option = command_line_next(&line)) != -1) {
+        if (option == 'T')
+            command_line_read_duration(&line, "--timeout", 0, LAST_MS, &timeout_ms);
+        else if (command_line_read_count(&line, "--by", &count))
+            by = optarg;
+    }
     if (!command_line_check(&line, 1, 2))
         return line.code;
+    if (strcmp(argv[optind], "received") == 0 && argc - optind == 2)
+        return wait_received(&line, argv[optind + 1], by ? by : "1", timeout_ms);
+    if (by) {
+        command_line_refuse(&line, "--by goes with received EVENT");
+        return line.code;
+    }
     in_step = strcmp(argv[optind], "in-step") == 0 && argc - optind == 1;
     clock = strcmp(argv[optind], "clock") == 0 && argc - optind == 2;
     up = strcmp(argv[optind], "up") == 0 && argc - optind == 1;
     if (!in_step && !clock && !up) {
-        command_line_refuse(&line, "say what to wait for: up, in-step, or clock TOKEN");
+        command_line_refuse(&line,
+                            "say what to wait for: up, in-step, or clock TOKEN; or received EVENT");
         return line.code;
     }
     if (up)
@@ -189,6 +218,7 @@ static const struct command_option wait_options[] = {
      .id = 'T',
      .value = "TIME",
      .text = "how long at most: 500ms, 10s, 2m or 1h; 0 only looks (60s)"},
+    {.name = "by", .id = 'B', .value = "K", .text = "for received: how many other members (1)"},
     {.name = NULL},
 };
 
@@ -196,9 +226,10 @@ const struct command command_wait = {
     .name = "wait",
     .group = GROUP_STATE,
     .offers = OFFER_WORDS,
-    .words = "up in-step clock",
+    .words = "up in-step clock received",
     .summary = "wait until a node is up, in step, or has certain events",
-    .usage = "[--dir D] [--timeout TIME] [--json] up | in-step | clock TOKEN",
+    .usage = "[--dir D] [--timeout TIME] [--json]\n"
+             "                   up | in-step | clock TOKEN | received EVENT [--by K]",
     .text =
         "up: waits until a node runs on the directory and answers. The directory need not exist\n"
         "yet.\n"
@@ -207,12 +238,15 @@ const struct command command_wait = {
         "one.\n"
         "\n"
         "clock TOKEN: waits until the node has all events of a token of `gossip clock --token`,\n"
-        "from this node or another one. If TOKEN is -, it is read from standard input.\n",
+        "from this node or another one. If TOKEN is -, it is read from standard input.\n"
+        "\n"
+        "received EVENT: waits until K other members have confirmed that they saved the event.\n",
     .notes = "After the timeout it exits with 4 and says what is missing.\n",
-    .json = "{\"up\":true}, {\"in_step\":2}, or as clock",
+    .json = "{\"up\":true}, {\"in_step\":2}, as clock, or {\"dot\":\"n1:7\",\"received_by\":2}",
     .options = wait_options,
     .examples = "  gossip node --dir n1 --listen :7001 & gossip wait --dir n1 up\n"
                 "  gossip wait --dir n1 in-step\n"
+                "  gossip wait --dir n1 received $(gossip publish --dir n1 paid) --by 2\n"
                 "  gossip wait --dir n2 clock $(gossip clock --dir n1 --token) --timeout 10s\n",
     .run = run,
 };

@@ -12,6 +12,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "cmd/api/api.h"
 #include "cmd/verbs/ask.h"
 #include "cmd/verbs/keyed.h"
 #include "cmd/client.h"
@@ -64,7 +65,8 @@ struct watch {
 
     bool is_unsaved;
     uint64_t saved_ms;
-    bool has_shown; /* Since the last connection ended. */
+    bool has_shown;    /* Since the last connection ended. */
+    bool is_overtaken; /* The node has taken a floor. The next connection says what is missing. */
 
     bool signalled;
     bool ended; /* By a signal, the reader or an error. */
@@ -387,6 +389,17 @@ static uint64_t print_json(struct watch *watch, const char *data, size_t size)
     return count;
 }
 
+/* Returns the size of these whole lines without a last one that says "pruned". */
+static size_t take_last_line(struct watch *watch, size_t size)
+{
+    const char *newline = memrchr(watch->line.data, '\n', size - 1);
+    size_t start = newline ? (size_t)(newline + 1 - watch->line.data) : 0;
+
+    watch->is_overtaken =
+        strncmp(watch->line.data + start, API_OVERTAKEN, strlen(API_OVERTAKEN)) == 0;
+    return watch->is_overtaken ? start : size;
+}
+
 /* Shows the complete lines. A line that the node could not finish is dropped; it comes
  * again after a reconnect. */
 static void take_block(struct watch *watch, const char *block, size_t size)
@@ -400,6 +413,8 @@ static void take_block(struct watch *watch, const char *block, size_t size)
         end_without_memory(watch);
         return;
     }
+    if (whole > 0)
+        whole = take_last_line(watch, whole);
     if (whole == 0)
         return;
     count = watch->json ? print_json(watch, watch->line.data, whole)
@@ -573,6 +588,10 @@ static enum exit_code run_watch(struct watch *watch)
             return code;
         if (watch->ended || watch->left == 0)
             break;
+        if (watch->is_overtaken) {
+            watch->is_overtaken = false;
+            continue;
+        }
         if (code == EXIT_OK) {
             if (!met || watch->has_shown)
                 complain_of_end(watch);
@@ -740,6 +759,9 @@ const struct command command_watch = {
         "writes a line to the standard input of this command for each event that it has\n"
         "processed, in order. Events that are not confirmed are shown again the next time. The\n"
         "reader may be up to 1000 events behind.\n"
+        "\n"
+        "The node prunes no event that it has yet to send to a connected watch. If events were\n"
+        "pruned before, watch names them on standard error and goes on after them.\n"
         "\n"
         "If the node ends, watch exits with 3.\n",
     .json = "one object a line: as log, and delivery and cursor",

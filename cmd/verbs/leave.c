@@ -1,0 +1,78 @@
+#include "cmd/command.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "cmd/verbs/ask.h"
+
+enum { DEFAULT_MS = 60000, LAST_MS = 24 * 3600 * 1000, GRACE_MS = 30000 };
+
+static enum exit_code leave(const struct command_line *line, uint32_t timeout_ms)
+{
+    struct text unshown = {0};
+    char timeout[16];
+    enum exit_code code = ask(&(struct ask){.method = "POST",
+                                            .path = "/v1/leave",
+                                            .answer = &unshown,
+                                            .quiet = true,
+                                            .writes = true,
+                                            .unsure = "it may have left: repeat the command"},
+                              line->directory);
+
+    snprintf(timeout, sizeof(timeout), "%" PRIu32, timeout_ms);
+    /* The files of a stopped node tell whether it has left before. */
+    if (code == EXIT_OK || code == EXIT_NO_NODE)
+        code = ask(&(struct ask){.method = "GET",
+                                 .path = "/v1/wait",
+                                 .arguments = {{"for", "left"}, {"timeout_ms", timeout}},
+                                 .plain = !line->json,
+                                 .files = code == EXIT_NO_NODE,
+                                 .unsure = "start it again, and repeat the command",
+                                 .patience_ms = (int)timeout_ms + GRACE_MS},
+                   line->directory);
+    if (code == EXIT_OK)
+        code = ask(&(struct ask){.method = "POST",
+                                 .path = "/v1/stop",
+                                 .answer = &unshown,
+                                 .unsure = "it may have stopped: look with `gossip status`",
+                                 .ends = true},
+                   line->directory);
+    text_clear(&unshown);
+    return code;
+}
+
+static enum exit_code run(const struct command *command, int argc, char **argv)
+{
+    struct command_line line;
+    uint32_t timeout_ms = DEFAULT_MS;
+
+    command_line_start(&line, command, argc, argv);
+    while (!line.ended && command_line_next(&line) != -1)
+        command_line_read_duration(&line, "--timeout", 0, LAST_MS, &timeout_ms);
+    return command_line_check(&line, 0, 0) ? leave(&line, timeout_ms) : line.code;
+}
+
+static const struct command_option options[] = {
+    {.name = "timeout",
+     .id = 'T',
+     .value = "TIME",
+     .text = "how long to wait for another member: 500ms, 10s, 2m or 1h (60s)"},
+    {.name = NULL},
+};
+
+const struct command command_leave = {
+    .name = "leave",
+    .group = GROUP_RUN,
+    .summary = "take this node out of the cluster, for ever",
+    .usage = "[--dir D] [--timeout TIME] [--json]",
+    .text = "Writes the running node's last event, waits until another member has it, and stops\n"
+            "the node. Its events and values still count, and nobody keeps events for it any\n"
+            "more. You cannot undo this. The machine can come back as a new node.\n",
+    .notes =
+        "After the timeout it exits with 4, and the node runs on to pass the event on. Repeat\n"
+        "the command: it writes no second event.\n",
+    .json = "{\"dot\":\"n2:6\",\"received_by\":1}",
+    .options = options,
+    .examples = "  gossip leave --dir n2\n",
+    .run = run,
+};
