@@ -31,7 +31,7 @@ enum gossip_kept {
     GOSSIP_KEPT_UNREAD,    /* keep_from, or gossip_event_pop(). */
     GOSSIP_KEPT_MEMBER,    /* A member holds it back: see gossip_member.hold. */
     GOSSIP_KEPT_ONLY_COPY, /* No other member is known to have it. */
-    GOSSIP_KEPT_BUSY,      /* The node starts, or gives or takes a floor. Try again later. */
+    GOSSIP_KEPT_BUSY,      /* The node starts, exports, or gives or takes a floor. */
     GOSSIP_KEPT_UNSEALED,  /* The seal that would prove it to others has not arrived. */
 };
 

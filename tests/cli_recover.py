@@ -412,6 +412,62 @@ class RecoverTest(CommandFixture):
         self.check(result, OK)
         self.bring_back(directory, second, json.loads(result.out)["archive"], 2)
 
+    # ---- Pruned stores. ----
+
+    def test_pruned_store(self):
+        """Values that only the floor has go through export, import, backup and recover."""
+        first = self.init("n1")
+        second = self.init("n2", cluster=os.path.join(first, "cluster.key"))
+        early, late, backup = self.path("early"), self.path("late"), self.path("backup.db")
+        odd = "b\x1b[2J"
+        node = self.start(first)
+        self.check(gossip("put", "--dir", first, "a", "old"), OK)
+        self.check(gossip("export", "--dir", first, early), OK)
+        for key in "a", odd:
+            self.check(gossip("put", "--dir", first, key, "new"), OK)
+        self.check(gossip("prune", "--dir", first, "--older-than", "0s"), OK)
+        result = gossip("export", "--dir", first, late)
+        self.assertEqual(result.code, OK, result)
+        self.assertIn("3 older events are pruned; the archive carries the floor, with 2", result.err)
+        self.check(gossip("backup", "--dir", first, backup), OK)
+        node.end()
+        self.assertIn(b"3 older events are pruned; 2 kept", gossip("verify", "--dir", first).out)
+        self.check(gossip("recover", "--dir", first), NO, err="no fault")
+
+        told = json.loads(gossip("import", "--check", late, "--json").out)
+        self.assertEqual((told["events"], told["pruned"], told["values"]), (0, 3, 2))
+        self.check(gossip("import", "--dir", second, early), OK)
+        self.check(gossip("import", "--dir", second, late), NO, err=["lacks 1", "--drop-values"])
+        self.assertEqual(gossip("get", "--dir", second, "a").out.strip(), b"old")
+        self.assertIn(b"2 events skipped, 1 pruned here, 1 values dropped",
+                      gossip("import", "--dir", second, late, "--drop-values").out)
+        self.assertEqual(gossip("get", "--dir", second, "a").out.strip(), b"new")
+        self.assertIn(b"nothing was pruned here", gossip("import", "--dir", second, late).out)
+
+        with contextlib.closing(sqlite3.connect(os.path.join(first, "store.db"))) as store:
+            store.execute("UPDATE entries SET value = x'00' WHERE space = 8 AND key > x'62'")
+            store.commit()
+        self.check(gossip("verify", "--dir", first), DAMAGED)
+        result = gossip("recover", "--dir", first)
+        self.check(result, OK)
+        self.assertIn(b"1 of 2 values", result.out)
+        self.assertIn(b"lost a value: b\\x1b[2J\n", result.out)
+        self.check(gossip("verify", "--dir", first), OK)
+        self.assertEqual(gossip("get", "--dir", first, odd).code, NO)
+        node = self.start(first, "--join", self.start(second).address)
+        wait_until(lambda: gossip("get", "--dir", first, odd).out.strip() == b"new", "n2 brings it")
+        node.end()
+
+        for name in os.listdir(first):
+            if name.startswith("store.db"):
+                os.remove(os.path.join(first, name))
+        shutil.copy(backup, os.path.join(first, "store.db"))
+        self.check(gossip("verify", "--dir", first), OK)
+        self.assertEqual(gossip("get", "--dir", first, odd).out.strip(), b"new")
+        told = json.loads(gossip("recover", "--dir", first, "--json", "--new-key", "--name", "n7",
+                                 "--cluster", os.path.join(first, "cluster.key")).out)
+        self.assertEqual((told["pruned"], told["values"], told["lost_values"]), (3, 2, 0))
+
     # ---- Whose store it is. ----
 
     def test_store_of_another_node(self):

@@ -3,7 +3,7 @@
  * runs, some of them altered, blocks of any bytes, each with a checksum that fits (no mutation
  * would find one), and an end; or the bytes of a whole archive as they are. It is checked with
  * nothing at hand, and taken in by a node. What is sound is taken in; whatever it is, what the
- * store holds then fits.
+ * store holds then fits. A program that begins with 'p' makes the archive of a pruned store.
  */
 #include <assert.h>
 #include <stdbool.h>
@@ -23,7 +23,7 @@ enum {
     EVENTS =
         6, /* Of the first member; the second says the same up to the fourth, then other things. */
     BRANCHES = 2,
-    BODY_SIZE = 12,
+    BODY_SIZE = 17,
     BLOCKS_MAX = 60,
     ARCHIVE_SIZE_MAX = 65536,
 };
@@ -36,6 +36,9 @@ enum operation {
     BLOCK,   /* Kind (1), size (2), bytes. */
     END,     /* Whether it goes on (1). */
     OPERATIONS,
+    /* Only for a pruned store. Branch (1), seq (1), form (1), where (2) and how (1) it is altered.
+     */
+    ITEM = OPERATIONS,
 };
 
 static struct gossip_cluster *cluster;
@@ -85,14 +88,15 @@ static void prepare(void)
         struct chain chain = {0};
 
         for (unsigned i = 0; i < EVENTS; i++) {
-            /* Stamp, kind, no entries, and a field of one byte. */
+            /* Stamp, kind, no entries, a key, and a value of one byte. */
             uint8_t *body = bodies[branch][i];
             struct frame frame;
             bool is_frame;
 
             body[7] = (uint8_t)i;
             body[8] = GOSSIP_EVENT_APPLICATION;
-            body[11] = i < 4 ? 0 : (uint8_t)branch;
+            key_field_write(body + 11, (char[]){(char)('a' + i % 3), '\0'});
+            payload_field_write(body + 14, &(uint8_t){i < 4 ? 0 : (uint8_t)branch}, 1);
             is_frame = frame_read(body, BODY_SIZE, &frame);
             assert(is_frame);
             chain_advance(&chain, crypto, &owner, body, BODY_SIZE, &frame);
@@ -112,6 +116,7 @@ static void prepare(void)
 
 struct work {
     struct reader program;
+    bool is_pruned;
     uint8_t bytes[ARCHIVE_SIZE_MAX];
     size_t size;
     size_t offset; /* Read so far. */
@@ -220,9 +225,60 @@ static void fill_run(struct work *work)
     work->events += last - first + 1;
 }
 
+/* Returns the kind of the block. */
+static uint8_t fill_item(struct work *work)
+{
+    enum { IS_VALUE = 1, IS_START = 2, IS_UNSEALED = 4, FORMS = 8 };
+    unsigned branch = (unsigned)read_choice(work, BRANCHES);
+    unsigned seq = 2 + (unsigned)read_choice(work, EVENTS - 1);
+    uint64_t form = read_choice(work, FORMS);
+    const struct chain *chain = &chains[branch][seq - 1];
+    uint8_t links[EVENTS][PROOF_LINK_SIZE];
+    uint8_t id[GOSSIP_ID_SIZE];
+    struct proof_branch shown;
+    struct excerpt excerpt = {.author = id,
+                              .seq = seq,
+                              .hash = chain->hash,
+                              .previous = shown.previous,
+                              .mentions_hash = chain->mentions_hash,
+                              .seal = form & IS_UNSEALED ? NULL : shown.seal,
+                              .link_count = EVENTS - seq,
+                              .links = (const uint8_t *)links,
+                              .body = bodies[branch][seq - 1],
+                              .body_size = BODY_SIZE};
+    struct writer page = {0};
+    struct page_item item;
+    bool is_item;
+
+    author_id(gossip_crypto_sodium(), members[0]->key, epoch, id);
+    show_from(branch, seq, &shown);
+    for (size_t i = 0; i < excerpt.link_count; i++) {
+        put_fixed(links[i], BODY_SIZE, 4);
+        memcpy(links[i] + 4, shown.links[i + 1].inner, GOSSIP_HASH_SIZE);
+    }
+    if (form & IS_VALUE) {
+        size_t start = page_begin(&page, PAGE_VALUE);
+
+        excerpt_write(&excerpt, &page);
+        page_end(&page, start);
+    } else {
+        page_add_author(&page, &(struct page_author){.key = members[0]->key,
+                                                     .epoch = epoch,
+                                                     .last = excerpt,
+                                                     .unsealed_size = chain->unsealed_size});
+    }
+    is_item = page_next(&(struct reader){page.data, page.size, 0, false}, &item);
+    assert(is_item);
+    work->payload[0] = item.kind;
+    memcpy(work->payload + 1, item.bytes, item.size);
+    work->payload_size = 1 + item.size;
+    free(page.data);
+    return form & IS_START ? ARCHIVE_START : ARCHIVE_FLOOR;
+}
+
 static void run(struct work *work)
 {
-    uint64_t operation = read_choice(work, OPERATIONS);
+    uint64_t operation = read_choice(work, OPERATIONS + work->is_pruned);
     bool is_altered = operation == ALTERED;
     size_t place = 0;
     uint8_t change = 0;
@@ -248,6 +304,12 @@ static void run(struct work *work)
         memcpy(work->payload + GOSSIP_KEY_SIZE, epoch, sizeof(epoch));
         work->payload_size = GOSSIP_KEY_SIZE + sizeof(epoch);
         kind = ARCHIVE_AUTHOR;
+        break;
+    case ITEM:
+        kind = fill_item(work);
+        is_altered = true;
+        place = (size_t)read_fixed(&work->program, 2);
+        change = (uint8_t)read_fixed(&work->program, 1);
         break;
     case BLOCK: {
         size_t left = work->program.size - work->program.offset;
@@ -278,6 +340,7 @@ static void make_archive(struct work *work)
 {
     uint8_t header[ARCHIVE_HEADER_SIZE] = "gsparch1";
 
+    header[ARCHIVE_MAGIC_SIZE - 1] = work->is_pruned ? '2' : '1';
     memcpy(header + ARCHIVE_MAGIC_SIZE, cluster->key, GOSSIP_KEY_SIZE);
     append(work, header, sizeof(header));
     seal_bytes(work, header, sizeof(header));
@@ -342,7 +405,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size > 0 && data[0] == 'g' && size <= sizeof(work.bytes)) {
         append(&work, data, size); /* As it is: "gsparch1" and what follows. */
     } else {
-        work.program = (struct reader){data, size, 0, false};
+        work.is_pruned = size > 0 && data[0] == 'p';
+        work.program = (struct reader){data, size, work.is_pruned, false};
         make_archive(&work);
     }
     checked = gossip_archive_check(read_archive, &work, &archive);

@@ -419,6 +419,42 @@ static void test_replaced_values_stay_away(void **state)
     assert_string_equal(recover_with(salvage, THREE), ALL);
 }
 
+/* A flipped bit anywhere costs at most one value, and that is reported. */
+static void test_flipped_bits(void **state)
+{
+    enum { STRIDE = 211 };
+    static uint8_t bytes[1 << 18];
+    size_t count = 0;
+    size_t size;
+    FILE *stream;
+
+    (void)state;
+    write_history();
+    assert_int_equal(prune(ONE, 8), GOSSIP_KEPT_RETAINED);
+    assert_int_equal(prune(ONE, 0), GOSSIP_KEPT_NOTHING);
+    stop(ONE);
+    stream = fopen(paths[ONE], "r+");
+    assert_non_null(stream);
+    size = fread(bytes, 1, sizeof(bytes), stream);
+    for (size_t at = 0; at < size; at++) {
+        const char *values;
+
+        /* The header of a page speaks for many rows. */
+        if (bytes[at] == 0 || at % 4096 < 8 || ++count % STRIDE != 0)
+            continue;
+        bytes[at] ^= (uint8_t)(1 << count % 8);
+        assert_int_equal(pwrite(fileno(stream), bytes, size, 0), size);
+        bytes[at] ^= (uint8_t)(1 << count % 8);
+        values = recover_with(salvage, ONE);
+        if (report.kept < 5 || report.kept + report.lost != 6 ||
+            strlen(values) != 4 * report.kept || strstr(values, "a=1") != NULL ||
+            strchr(values, 'x') != NULL)
+            fail_msg("byte %zu: %s", at, values);
+    }
+    assert_int_equal(pwrite(fileno(stream), bytes, size, 0), size);
+    fclose(stream);
+}
+
 static void test_import(void **state)
 {
     (void)state;
@@ -627,6 +663,7 @@ int main(void)
         cmocka_unit_test(test_lost_author),
         cmocka_unit_test(test_source_without_entries),
         cmocka_unit_test(test_replaced_values_stay_away),
+        cmocka_unit_test(test_flipped_bits),
         cmocka_unit_test(test_import),
         cmocka_unit_test(test_whole_archive_into_pruned_store),
         cmocka_unit_test(test_export_of_one_author),

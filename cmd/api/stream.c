@@ -257,6 +257,21 @@ void api_stream_close(struct api_stream *stream)
     free(stream);
 }
 
+static void note_export(const struct api *api, bool is_whole, struct text *ret_notice)
+{
+    struct gossip_floor floor = floor_of(api);
+
+    if (floor.events == 0)
+        return;
+    text_print(ret_notice, "%" PRIu64 " older event%s pruned; ", floor.events,
+               floor.events == 1 ? " is" : "s are");
+    if (is_whole)
+        text_print(ret_notice, "the archive carries the floor, with %" PRIu64 " kept as values",
+                   floor.kept);
+    else
+        text_add(ret_notice, "an archive of one author has no values from below the floor");
+}
+
 void api_handle_export(struct api *api, const struct view *view, const struct api_request *request,
                        struct api_response *response)
 {
@@ -288,6 +303,7 @@ void api_handle_export(struct api *api, const struct view *view, const struct ap
     response->status = 200;
     response->exit_code = EXIT_OK;
     response->type = "application/octet-stream";
+    note_export(api, name == NULL, &response->notice);
 }
 
 void api_handle_watch(struct api *api, const struct view *view, const struct api_request *request,

@@ -45,6 +45,8 @@ const struct command command_export = {
         "Writes the node's events to FILE, which must not exist, or to standard output, with all\n"
         "signatures: anybody can verify the file with the cluster's public key alone. Events that\n"
         "no longer count are left out. Works on a running and on a stopped node.\n",
+    .notes = "If events are pruned, the file carries the floor with its values; with --author it\n"
+             "has only the events that are left.\n",
     .options = export_options,
     .examples = "  gossip export --dir n1 all.events\n"
                 "  gossip export --dir n1 --author n2 | ssh elsewhere 'cat > n2.events'\n",

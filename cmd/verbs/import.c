@@ -20,7 +20,9 @@
 struct source {
     const char *path;
     int file;
-    int error; /* The errno of a failed read; 0: none. */
+    int error;     /* The errno of a failed read; 0: none. */
+    bool may_drop; /* Its floor may drop values of the node. */
+    struct gossip_archive_floor floor;
 };
 
 static int read_source(void *context, void *buffer, size_t size)
@@ -53,7 +55,8 @@ static enum exit_code open_source(const char *path, struct source *ret_source)
         close(file);
         return EXIT_CONFIGURATION;
     }
-    *ret_source = (struct source){.path = path, .file = file};
+    *ret_source =
+        (struct source){.path = path, .file = file, .floor.size = sizeof(ret_source->floor)};
     return EXIT_OK;
 }
 
@@ -77,7 +80,7 @@ static enum exit_code complain_of_archive(const struct source *source,
 /* Checks the whole archive before we import any of it. */
 static enum exit_code check(struct source *source, struct gossip_archive *ret_archive)
 {
-    int error = gossip_archive_check(read_source, source, ret_archive);
+    int error = gossip_archive_check_floor(read_source, source, ret_archive, &source->floor);
 
     if (error < 0)
         return complain_of_archive(source, ret_archive, error);
@@ -118,7 +121,39 @@ static enum exit_code complain_of_waiting(const struct source *source, struct go
     return EXIT_NO;
 }
 
-static enum exit_code tell(const struct gossip_archive *archive,
+static enum exit_code complain_of_floor(const struct source *source, int error)
+{
+    if (error == GOSSIP_ERR_PRUNED)
+        complain(
+            "%s is of a pruned store, and its floor lacks %" PRIu64
+            " of this node's values, so no event was imported; pruned events may have replaced "
+            "them, but the file cannot prove that: if you trust it, add --drop-values",
+            source->path, source->floor.dropped);
+    else
+        complain("%s is of a pruned store, and this node holds other events under the same names, "
+                 "so no event was imported; start the node and let it meet its peers",
+                 source->path);
+    return EXIT_NO;
+}
+
+static void tell_of_floor(const struct gossip_archive_floor *floor, bool is_import,
+                          struct text *text)
+{
+    if (floor->events == 0)
+        return;
+    text_print(text,
+               "\n%" PRIu64 " older events were pruned; the file has %" PRIu64 " of them as values",
+               floor->events, floor->kept);
+    if (floor->skipped > 0)
+        text_print(text,
+                   "\nthe floor was taken: %" PRIu64 " events skipped, %" PRIu64
+                   " pruned here, %" PRIu64 " values dropped",
+                   floor->skipped, floor->removed, floor->dropped);
+    else if (is_import)
+        text_add(text, "\nnothing was pruned here");
+}
+
+static enum exit_code tell(const struct source *source, const struct gossip_archive *archive,
                            const struct gossip_imported *imported, bool json)
 {
     struct output output = {0};
@@ -126,7 +161,7 @@ static enum exit_code tell(const struct gossip_archive *archive,
     enum exit_code code;
 
     if (json) {
-        json_archive(archive, imported, &text);
+        json_archive(archive, imported, &source->floor, &text);
     } else {
         text_print(&text, "%" PRIu64 " events of %" PRIu64 " authors and %" PRIu64 " records, ",
                    archive->events, archive->authors, archive->records);
@@ -136,6 +171,7 @@ static enum exit_code tell(const struct gossip_archive *archive,
             text_add(&text, "all valid; of the cluster ");
         if (!imported)
             text_add_hex(&text, archive->cluster, GOSSIP_KEY_SIZE);
+        tell_of_floor(&source->floor, imported != NULL, &text);
     }
     text_add(&text, "\n");
     if (text.failed) {
@@ -158,8 +194,12 @@ static int take_in(struct source *source, struct gossip *gossip, struct gossip_a
     struct gossip_imported pass = {.waiting = 1};
 
     do {
-        int error = gossip_import(gossip, read_source, source, &again, &pass);
+        struct gossip_archive_floor floor = {.size = sizeof(floor)};
+        int error = gossip_import_floor(gossip, read_source, source, source->may_drop, &again,
+                                        &pass, &floor);
 
+        if (source->floor.skipped == 0)
+            source->floor = floor;
         if (error < 0) {
             *archive = again;
             return error;
@@ -188,12 +228,14 @@ static enum exit_code import(struct source *source, struct files *files, bool js
     error = take_in(source, files->gossip, &archive, &imported);
     if (error == GOSSIP_ERR_DAMAGED || source->error != 0)
         return complain_of_archive(source, &archive, error);
+    if (error == GOSSIP_ERR_PRUNED || error == GOSSIP_ERR_EXISTS)
+        return complain_of_floor(source, error);
     if (error < 0) {
         complain("import: %s: %s; what was committed before that stays", gossip_strerror(error),
                  files->store->ops->explain(files->store));
         return exit_for(error);
     }
-    code = tell(&archive, &imported, json);
+    code = tell(source, &archive, &imported, json);
     if (code == EXIT_OK && imported.waiting > 0)
         return complain_of_waiting(source, files->gossip, imported.waiting);
     return code;
@@ -227,6 +269,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     uint8_t cluster[GOSSIP_KEY_SIZE];
     const char *cluster_text = NULL;
     bool only_check = false;
+    bool may_drop = false;
     enum exit_code code;
     int option;
 
@@ -234,6 +277,8 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     while ((option = command_line_next(&line)) != -1) {
         if (option == 'K')
             only_check = true;
+        else if (option == 'V')
+            may_drop = true;
         else
             cluster_text = optarg;
     }
@@ -244,6 +289,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     code = open_source(argv[optind], &source);
     if (code != EXIT_OK)
         return code;
+    source.may_drop = may_drop;
     if (!only_check) {
         code = run_import(&line, &source);
     } else {
@@ -251,13 +297,16 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
         if (code == EXIT_OK && cluster_text)
             code = compare_cluster(&source, &archive, cluster);
         if (code == EXIT_OK)
-            code = tell(&archive, NULL, line.json);
+            code = tell(&source, &archive, NULL, line.json);
     }
     close(source.file);
     return code;
 }
 
 static const struct command_option import_options[] = {
+    {.name = "drop-values",
+     .id = 'V',
+     .text = "take the file's floor even if it lacks values that this node has"},
     {.name = "check", .id = 'K', .text = "only verify the file; no node is needed"},
     {.name = "cluster",
      .id = 'C',
@@ -271,12 +320,14 @@ const struct command command_import = {
     .group = GROUP_FILES,
     .offers = OFFER_FILE,
     .summary = "add events from an exported file, or check the file",
-    .usage = "[--dir D] [--json] FILE | --check FILE [--cluster KEY]",
+    .usage = "[--dir D] [--drop-values] [--json] FILE | --check FILE [--cluster KEY]",
     .text =
         "Adds the events of a file that `gossip export` has written. It first verifies the whole\n"
         "file, and refuses it if it was cut short or altered (exit code 65). Events that are here\n"
         "already are skipped. Works on a stopped node.\n",
-    .notes = "Exits with 1 if events were left out because their causes are not here.\n",
+    .notes = "Exits with 1 if events were left out because their causes are not here.\n"
+             "If the file is of a pruned store and this node lacks pruned events, it takes the\n"
+             "file's floor with its values, and so prunes the same events.\n",
     .json = "{\"cluster\":...,\"authors\":2,\"events\":12,\"records\":3,\"new\":12, "
             "\"waiting\":0,\"refused\":0}, the last three not of --check",
     .options = import_options,

@@ -20,7 +20,7 @@
 #include "store/lock.h"
 #include "store/sqlite.h"
 
-enum { EXPLANATION_SIZE = 1024 };
+enum { EXPLANATION_SIZE = 1024, LOST_KEYS_SIZE = 2000 };
 
 #define RESUMED                                                                                    \
     "An interrupted recovery was completed; the old files are kept beside the new ones, with its " \
@@ -47,6 +47,8 @@ struct recovering {
     bool has_double; /* The node does not know yet whether it is the original or the copy. */
     struct gossip_salvaged salvaged;
     struct gossip_recovered recovered;
+    struct gossip_floor_recovery floor;
+    char lost_keys[LOST_KEYS_SIZE]; /* Keys of lost values, as many as fit. */
     char stamp[ASIDE_STAMP_SIZE];
     /* Some valid events wait for missing ones. They go to the file ASIDE_WAITING. */
     bool has_waiting;
@@ -161,6 +163,15 @@ static int open_node(const struct recovering *recovering, struct gossip_store *s
                          ret_gossip);
 }
 
+static void note_lost(void *context, const char *key)
+{
+    char *keys = context;
+    size_t size = strlen(keys);
+
+    if (size + strlen(key) + sizeof(", ") <= LOST_KEYS_SIZE)
+        snprintf(keys + size, LOST_KEYS_SIZE - size, "%s%s", size > 0 ? ", " : "", key);
+}
+
 static enum exit_code fill_store(struct recovering *recovering, struct gossip_store *store)
 {
     /* A new key has no events that could be lost, and no other process uses it. */
@@ -174,8 +185,11 @@ static enum exit_code fill_store(struct recovering *recovering, struct gossip_st
 
     if (error < 0)
         return files_complain_of_start(&recovering->directory, store, error);
-    error = gossip_recover(gossip, show_salvage, recovering, write_waiting, recovering,
-                           &recovering->recovered);
+    recovering->floor = (struct gossip_floor_recovery){.size = sizeof(recovering->floor),
+                                                       .tell_lost = note_lost,
+                                                       .context = recovering->lost_keys};
+    error = gossip_recover_floor(gossip, show_salvage, recovering, write_waiting, recovering,
+                                 &recovering->recovered, &recovering->floor);
     error = close_waiting(recovering, error);
     code = error == GOSSIP_OK ? check_owner(recovering, gossip) : EXIT_OK;
     gossip_destroy(gossip);
@@ -220,7 +234,9 @@ static enum exit_code build_store(struct recovering *recovering)
 static bool is_all_lost(const struct recovering *recovering)
 {
     return recovering->had_store && recovering->recovered.events == 0 && !recovering->has_waiting &&
-           (recovering->recovered.found > 0 || recovering->salvaged.unreadable > 0 ||
+           recovering->floor.events == 0 &&
+           (recovering->floor.lost + recovering->floor.lost_authors > 0 ||
+            recovering->recovered.found > 0 || recovering->salvaged.unreadable > 0 ||
             recovering->salvaged.records == 0);
 }
 
@@ -439,7 +455,8 @@ static enum exit_code tell(const struct recovering *recovering, const char *stat
     enum exit_code code;
 
     if (json) {
-        json_recovered(path, &recovering->recovered, recovering->salvaged.unreadable,
+        json_recovered(path, &recovering->recovered, &recovering->floor,
+                       recovering->salvaged.unreadable,
                        recovering->stamp[0] ? recovering->stamp : NULL, recovering->has_double,
                        recovering->archive, &text);
         text_add(&text, "\n");
@@ -462,6 +479,29 @@ static enum exit_code tell(const struct recovering *recovering, const char *stat
     return code;
 }
 
+static void tell_of_floor(const struct recovering *recovering, struct text *text)
+{
+    const struct gossip_floor_recovery *floor = &recovering->floor;
+    const char *keys = recovering->lost_keys;
+
+    if (floor->events + floor->lost + floor->lost_authors == 0)
+        return;
+    text_print(text,
+               "The store was pruned: %" PRIu64 " of %" PRIu64
+               " values below its floor are verified and kept.\n",
+               floor->kept, floor->kept + floor->lost);
+    if (keys[0] != '\0') {
+        text_add(text, "Among the keys that have lost a value: ");
+        text_add_escaped(text, keys, strlen(keys), TEXT_ESCAPE_TERMINAL);
+        text_add(text, "\n");
+    }
+    if (floor->lost_authors > 0)
+        text_print(text, "The floor of %" PRIu64 " author%s is lost, with all values below it.\n",
+                   floor->lost_authors, floor->lost_authors == 1 ? "" : "s");
+    if (floor->lost + floor->lost_authors > 0)
+        text_add(text, "Peers bring lost values back. If there is no peer, restore a backup.\n");
+}
+
 static enum exit_code tell_recovered(const struct recovering *recovering, bool json)
 {
     const struct gossip_recovered *recovered = &recovering->recovered;
@@ -477,6 +517,7 @@ static enum exit_code tell_recovered(const struct recovering *recovering, bool j
                    " events that could be read are verified and kept%s.\n",
                    recovering->has_resumed ? RESUMED : "", recovered->events, recovered->found,
                    recovering->salvaged.unreadable > 0 ? "; others could not be read" : "");
+    tell_of_floor(recovering, &state);
     code = tell(recovering, state.data && !state.failed ? state.data : "", json);
     text_clear(&state);
     return code;
@@ -822,7 +863,7 @@ const struct command command_recover = {
     .usage = "[--dir D] [--empty | --force] [--json]\n"
              "                      | --new-key --name N --cluster KEYFILE | --keep-key",
     .text =
-        "Builds a new store from all events that can be verified, even if parts of the old file\n"
+        "Builds a new store from all events and values that verify, even if parts of the old file\n"
         "cannot be read. The old files are kept, with a date in their names. At its next start\n"
         "the node fetches the rest from other nodes, and goes on in a new epoch, so it uses no\n"
         "event's name twice.\n"

@@ -245,6 +245,21 @@ static int note_double(struct report *report, struct gossip_store *store)
     return error;
 }
 
+static int note_floor(struct report *report, const struct gossip *gossip)
+{
+    struct gossip_floor floor = {.size = sizeof(floor)};
+    char note[128];
+    int error = gossip_floor(gossip, &floor);
+
+    if (error < 0 || floor.events == 0)
+        return error;
+    snprintf(note, sizeof(note),
+             "%" PRIu64 " older event%s pruned; %" PRIu64 " kept as values, and checked",
+             floor.events, floor.events == 1 ? " is" : "s are", floor.kept);
+    report_note(report, note);
+    return GOSSIP_OK;
+}
+
 /* Continues after damage that was reported. If a check stopped without a report, reports the
  * store's explanation. */
 static int pass_damage(struct report *report, struct gossip_store *store, uint64_t faults_before,
@@ -315,6 +330,8 @@ static enum exit_code verify(struct report *report, struct files *files)
     if (error == GOSSIP_OK)
         error =
             pass_damage(report, files->store, report->faults, note_double(report, files->store));
+    if (error == GOSSIP_OK)
+        error = note_floor(report, files->gossip);
     if (error == GOSSIP_OK)
         error = note_evidence(report, files);
     if (error == GOSSIP_OK)

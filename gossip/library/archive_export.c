@@ -185,6 +185,7 @@ static int open_archive(struct gossip *gossip, const uint32_t *authors, size_t c
     if (archive == NULL)
         return GOSSIP_ERR_NOMEM;
     archive->gossip = gossip;
+    gossip->exports++;
     archive->all = authors == NULL;
     archive->author_count = gossip->node->authors.count;
     archive->until = gossip->node->delivery;
@@ -199,7 +200,6 @@ static int open_archive(struct gossip *gossip, const uint32_t *authors, size_t c
         return error;
     }
     archive->floor_version = floor_version(gossip->node);
-    gossip->exports = gossip->exports_end_ms > gossip->node->now_ms ? gossip->exports + 1 : 1;
     gossip->exports_end_ms = gossip->node->now_ms + HOLD_MS;
     *ret_export = archive;
     return GOSSIP_OK;
@@ -223,6 +223,7 @@ void gossip_export_close(struct gossip_export *archive)
 {
     if (archive == NULL)
         return;
+    archive->gossip->exports--;
     archive_writer_clear(&archive->writer);
     event_copy_clear(&archive->event);
     for (size_t i = 0; archive->authors != NULL && i < archive->author_count; i++)
@@ -460,8 +461,6 @@ int gossip_export_next(struct gossip_export *archive, const uint8_t **ret_bytes,
     result = archive->floor_version == floor_version(gossip->node) ? make_next(archive)
                                                                    : GOSSIP_ERR_PRUNED;
     gossip->exports_end_ms = gossip->node->now_ms + HOLD_MS;
-    if ((result <= 0 || archive->ended) && gossip->exports > 0)
-        gossip->exports--;
     if (result <= 0) {
         archive->failed = result;
         return result;

@@ -637,7 +637,8 @@ static void find_waiting(struct recovery *recovery)
         struct left_author *author = &recovery->authors[i];
         uint64_t have = have_of(recovery, author);
 
-        if (author->was_pruned && have == 0 && node_keeps_events(recovery->gossip->node) &&
+        if (author->was_pruned && have == 0 && cut_of(recovery, author) != 1 &&
+            node_keeps_events(recovery->gossip->node) &&
             (author->anchor != NULL || author->chain.seq == 0))
             recovery->floor.report->lost_authors++;
         if (have < floor_of(author))

@@ -68,7 +68,7 @@ struct gossip {
     uint64_t index_retry_ms; /* The index of keys had no room: do not save it before then. */
     uint64_t sweep_retry_ms; /* The same for removing what a taken floor has left. */
 
-    size_t exports;          /* Exports that have not ended. Nothing is pruned meanwhile, */
+    size_t exports;          /* Open exports. Nothing is pruned meanwhile, */
     uint64_t exports_end_ms; /* unless none of them is read until then. */
 
     struct gossip_marker suspect; /* The event that ended the last process; zero: none. */
