@@ -627,6 +627,28 @@ static void test_backup_while_pruning(void **state)
     assert_int_equal(result, GOSSIP_ERR_DAMAGED);
 }
 
+/* NEW is ONE, set back unnoticed. It has used a dot again that lies below the floor. */
+static void test_import_buries_no_own_event(void **state)
+{
+    int result;
+
+    (void)state;
+    write_history();
+    OK(stores[ONE]->ops->backup_begin(stores[ONE], paths[NEW]));
+    do
+        result = stores[ONE]->ops->backup_step(stores[ONE]);
+    while (result == 0);
+    put(ONE, "gh", "1");
+    assert_int_equal(prune(ONE, 0), GOSSIP_KEPT_NOTHING);
+    start(NEW);
+    nodes[NEW]->node->amnesia.evidence = 0;
+    nodes[NEW]->node->hlc = nodes[ONE]->node->hlc;
+    put(NEW, "z", "4");
+    export_of(ONE, GOSSIP_ALL_AUTHORS);
+    assert_int_equal(import_at(NEW, true), GOSSIP_ERR_EXISTS);
+    assert_string_equal(values_of(NEW), ALL "z=4 ");
+}
+
 static int set_up(void **state)
 {
     (void)state;
@@ -664,6 +686,7 @@ int main(void)
         cmocka_unit_test(test_source_without_entries),
         cmocka_unit_test(test_replaced_values_stay_away),
         cmocka_unit_test(test_flipped_bits),
+        cmocka_unit_test(test_import_buries_no_own_event),
         cmocka_unit_test(test_import),
         cmocka_unit_test(test_whole_archive_into_pruned_store),
         cmocka_unit_test(test_export_of_one_author),

@@ -342,13 +342,21 @@ static int decode_block(struct archive_reader *reader, size_t size, struct archi
     return archive_fault(reader, "the block is not of a form that is known");
 }
 
-/* Records, the floor's authors, its kept events, the rest. Returns 1. */
+enum stage { STAGE_CERTIFICATES, STAGE_CUTS, STAGE_AUTHORS, STAGE_KEPT, STAGE_REST };
+
+static enum stage stage_of(const struct archive_block *block)
+{
+    if (block->kind == ARCHIVE_RECORD)
+        return block->record.data[0] == GOSSIP_SIGNED_CERTIFICATE ? STAGE_CERTIFICATES : STAGE_CUTS;
+    if (block->kind == ARCHIVE_FLOOR)
+        return block->item.kind == PAGE_AUTHOR ? STAGE_AUTHORS : STAGE_KEPT;
+    return STAGE_REST;
+}
+
+/* A node can verify a floor only in the order of the stages. Returns 1. */
 static int check_order(struct archive_reader *reader, const struct archive_block *block)
 {
-    unsigned stage = block->kind == ARCHIVE_RECORD     ? 0
-                     : block->kind != ARCHIVE_FLOOR    ? 3
-                     : block->item.kind == PAGE_AUTHOR ? 1
-                                                       : 2;
+    enum stage stage = stage_of(block);
 
     if (stage < reader->stage)
         return archive_fault(reader, "the block is out of order");
