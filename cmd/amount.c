@@ -78,12 +78,7 @@ static const char *read_amount(const char *text, enum measure *ret_measure, uint
 static bool refuse(struct command_line *line, const char *option, const char *fault,
                    const char *next)
 {
-    struct text shown = {0};
-
-    text_add_escaped(&shown, optarg, strlen(optarg), TEXT_ESCAPE_TERMINAL);
-    command_line_refuse(line, "%s \"%s\" %s; %s", option,
-                        shown.data && !shown.failed ? shown.data : "", fault, next);
-    text_clear(&shown);
+    command_line_refuse(line, "%s \"%s\" %s; %s", option, optarg, fault, next);
     return false;
 }
 

@@ -50,6 +50,8 @@ ROWS = {
                  INPUT_OUTPUT),
     "evict":    (NO_NODE, CONFIGURATION, NO_NODE, NO_NODE, PERMISSION, NO_NODE, NO, NO,
                  INPUT_OUTPUT),
+    "leave":    (CONFIGURATION, CONFIGURATION, CONFIGURATION, CONFIGURATION, PERMISSION, NO_NODE, OK,
+                 INPUT_OUTPUT, INPUT_OUTPUT),
     "key":      (CONFIGURATION, CONFIGURATION, CONFIGURATION, OK, PERMISSION, OK, OK, INPUT_OUTPUT,
                  OK),
     "verify":   (CONFIGURATION, CONFIGURATION, CONFIGURATION, CONFIGURATION, PERMISSION, OK, LOCKED,
@@ -75,8 +77,8 @@ ROWS = {
     "help":     (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
     "version":  (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
 }
-ROWS.update(dict.fromkeys(["put", "delete", "resolve"], ROWS["publish"]))
-ROWS.update(dict.fromkeys(["get", "keys"], ROWS["log"]))
+ROWS.update(dict.fromkeys(["put", "delete", "resolve", "prune"], ROWS["publish"]))
+ROWS.update(dict.fromkeys(["get", "keys", "members"], ROWS["log"]))
 
 # What follows the verb and its --dir. FILE is a file that is not there, ARCHIVE one of an export.
 ARGUMENTS = {
@@ -88,6 +90,7 @@ ARGUMENTS = {
     "delete": ["other"],
     "resolve": ["k", "--with", "cat"],
     "evict": ["nobody"],
+    "prune": ["--older-than", "30d"],
     "relation": ["n1:1", "n1:2"],
     "backup": ["FILE"],
     "import": ["ARCHIVE"],

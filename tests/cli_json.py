@@ -39,9 +39,13 @@ RUNNING = [
     ("delete", "k", ["dot"]),
     ("log", "--limit 2", [EVENT.replace("data", "key data"), EVENT.replace("data", "key deleted data")]),
     ("publish", "x", ["dot"]),
-    ("peers", "", ["name key address state standing in_step heard_ms exchanges answered author"]),
+    ("peers", "", ["name key address state standing in_step heard_ms exchanges answered author "
+                   "lacks lacks_since"]),
+    ("members", "", ["name key state self absent"] * 2),
+    ("wait", "received n1:1", ["dot received_by"]),
+    ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor"]),
     ("status", "", ["node version cluster key author author_id epoch address boot clock read_only start "
-                    "standing epochs cuts held peers datagrams counters budgets transport joins"]),
+                    "standing epochs cuts held peers datagrams counters budgets floor pruning transport joins"]),
     ("key", "", ["node key cluster rights issuer certificate"]),
     ("wait", "--timeout 10s in-step", ["in_step"]),
     ("backup", "COPY", ["backup done"]),
@@ -115,6 +119,7 @@ class JsonTest(CommandFixture):
         self.check(gossip("export", "--dir", first, self.path("archive")), OK)
         tried |= self.run_all(STOPPED, first)
         two.end()
+        tried |= self.run_all([("leave", "", ["dot received_by"])], self.start(self.init("n3")).directory)
         # The verbs that have --json and are tried elsewhere: what runs on, and what needs a fork.
         with_json = {verb for verb in re.findall(r"(?m)^## ([a-z]+)$", (TREE / "docs/cli.md").read_text(
             encoding="utf-8")) if "--json" in section_of_usage(verb)}

@@ -43,10 +43,10 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 	All events, each after its causes, streamed. *since*, *author*, *before*, *after*, *concurrent-with*, *limit*, *all* and *contested* work as the options of *gossip log*.
 
 *GET /v1/watch*
-	Events as they are delivered, streamed. *after*: a cursor or an event; *count*: how many; *key*: only puts and deletes of keys that begin with this.
+	Events as they are delivered, streamed. *after*: a cursor or an event; *count*: how many; *key*: only puts and deletes of keys that begin with this. If the node takes a floor, the last line is the error "pruned".
 
 *GET /v1/wait*
-	Waits *for=in-step* or for *clock=TOKEN*; answers 504 after *timeout\_ms*. A long token may be the body.
+	Waits *for=in-step*, *for=received* (the event *dot*, *by* so many other members), *for=left*, or for *clock=TOKEN*; answers 504 after *timeout\_ms*. A long token may be the body.
 
 *GET /v1/clock*
 	The node's clock. *token=1*: also as a token, for wait and watch.
@@ -56,6 +56,9 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 
 *GET /v1/peers*
 	The other nodes that this one knows, a line each.
+
+*GET /v1/members*
+	Who takes part, has left or was evicted, a line each.
 
 *GET /v1/status*
 	Who the node is, and its counters.
@@ -98,6 +101,12 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 
 *POST /v1/evict*
 	Removes the member *name* from the cluster. The body is the cluster's secret key, or empty if the node has the right to evict.
+
+*POST /v1/prune*
+	Removes old events, except those that *keep\_ms*, *keep\_bytes* or *keep\_events* keep; *all=1*: there is no such rule. Waits up to *timeout\_ms* while it is held back.
+
+*POST /v1/leave*
+	Writes the node's last event. Then wait *for=left*, and stop the node.
 
 *POST /v1/stop*
 	Ends the node.

@@ -270,6 +270,36 @@ class ValuesTest(TogetherFixture):
         old.run("verify")
 
 
+class RetentionTest(TogetherFixture):
+    def test_nothing_is_pruned(self):
+        """A release cannot take a floor, so all events stay until it is upgraded."""
+        a = self.member("a", GOSSIP, options=["--period", "50"])
+        old = self.member("old", RELEASE, a, options=["--period", "50"])
+        a.publish_many(10)
+        self.assert_agree([a, old], {"a": 10})
+        wait_until(lambda: "old: a node of the first version takes part, so nothing is pruned"
+                   in a.run("status"), "status names the old node")
+        wait_until(lambda: a.lines("peers")[0]["lacks"] == 0, "a knows that old has all")
+        (answer,) = a.lines("prune", "--keep", "1", "--timeout", "0")
+        self.assertEqual((answer["pruned"], answer["why"], answer["waits_for"][0]["why"]),
+                         (0, "member", "old"))
+        old.stop()
+        old.command = GOSSIP
+        old.start(a)
+        self.assertEqual(a.lines("prune", "--keep", "1", "--timeout", "50s")[0]["pruned"], 9)
+
+    def test_leave_passes_through(self):
+        old = self.member("old", RELEASE)
+        old.publish("shows that it keeps events")
+        a = self.member("a", GOSSIP, old)
+        self.assert_agree([a, old], {"old": 1})
+        self.assertEqual(a.lines("leave"), [{"dot": "a:1", "received_by": 1}])
+        c = self.member("c", GOSSIP, old)
+        self.assert_agree([old, c], {"a": 1, "old": 1})
+        self.assertEqual({member["name"]: member["state"] for member in c.lines("members")},
+                         {"a": "left", "old": "active", "c": "active"})
+
+
 class UpgradeTest(TogetherFixture):
     def test_upgrade(self):
         """One node after the other goes on with this version, after a kill too, among those that
