@@ -2,6 +2,7 @@
 #include "cmd/json.h"
 
 #include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -88,10 +89,11 @@ bool json_read_event(const char *data, size_t size, json_clock_entry *visit, voi
     const json_t *kind = json_object_get(object, "kind");
     bool is_whole;
 
-    *ret_event = (struct json_event){.has_supersedes = supersedes != NULL,
-                                     .is_payload = kind == NULL,
-                                     .is_context = json_is_string(kind) &&
-                                                   strcmp(json_string_value(kind), "context") == 0};
+    *ret_event = (struct json_event){
+        .has_supersedes = supersedes != NULL,
+        .is_payload = kind == NULL,
+        .is_context = json_is_string(kind) && strcmp(json_string_value(kind), "context") == 0,
+        .is_leave = json_is_string(kind) && strcmp(json_string_value(kind), "leave") == 0};
     is_whole = author && cursor && strlen(author) < sizeof(ret_event->author) &&
                read_hex(json_object_get(object, "hash"), ret_event->hash, GOSSIP_HASH_SIZE) &&
                (!supersedes || read_hex(supersedes, ret_event->supersedes, GOSSIP_HASH_SIZE)) &&
@@ -121,6 +123,55 @@ bool json_read_clock(const char *data, size_t size, json_clock_entry *visit, voi
 
     json_decref(object);
     return is_clock;
+}
+
+bool json_read_floor(const char *data, size_t size, json_clock_entry *visit, void *context,
+                     bool *ret_is_taken)
+{
+    json_t *object = json_loadb(data, size, 0, NULL);
+    const json_t *floor = json_object_get(object, "floor");
+    bool is_there = read_clock(json_object_get(floor, "clock"), visit, context);
+
+    if (is_there)
+        *ret_is_taken = json_integer_value(json_object_get(floor, "taken")) > 0;
+    json_decref(object);
+    return is_there;
+}
+
+bool json_read_pruned(const char *data, size_t size, uint64_t *ret_events, char *ret_why,
+                      size_t capacity)
+{
+    json_t *object = json_loadb(data, size, 0, NULL);
+    json_int_t events;
+    const char *why;
+    bool is_there = json_unpack(object, "{sI ss}", "pruned", &events, "why", &why) == 0;
+
+    if (is_there) {
+        *ret_events = (uint64_t)events;
+        snprintf(ret_why, capacity, "%s", why);
+    }
+    json_decref(object);
+    return is_there;
+}
+
+void json_read_member(const char *data, size_t size, const char *name, char *ret_state,
+                      size_t capacity)
+{
+    const char *end;
+
+    ret_state[0] = '\0';
+    while (size > 0 && !ret_state[0] && (end = memchr(data, '\n', size)) != NULL) {
+        json_t *object = json_loadb(data, (size_t)(end - data), 0, NULL);
+        const char *found;
+        const char *state;
+
+        if (json_unpack(object, "{ss ss}", "name", &found, "state", &state) == 0 &&
+            strcmp(found, name) == 0)
+            snprintf(ret_state, capacity, "%s", state);
+        json_decref(object);
+        size -= (size_t)(end + 1 - data);
+        data = end + 1;
+    }
 }
 
 bool json_read_traffic(const char *data, size_t size, uint64_t *ret_datagrams, uint64_t *ret_bytes)

@@ -227,7 +227,7 @@ class RetentionTest(CommandFixture):
         self.assertIn("count=9", b.wait_line("event=floor node=a"))
         self.assertEqual(self.do("b", "get", "key"), "value")
         self.assertEqual(self.one("b", "status")["floor"],
-                         {"events": 9, "kept": 1, "taken": 1, "gap": "none", "gap_peer": None})
+                         {"events": 9, "clock": {"a": 9}, "kept": 1, "taken": 1, "gap": "none", "gap_peer": None})
 
     def test_gap(self):
         """a gives b up long before b expects it, so b does not trust the floor."""

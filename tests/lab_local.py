@@ -5,6 +5,7 @@ usage: lab_local.py GOSSIP EXAMPLES [NAME]...    EXAMPLES is the directory of sc
                                                  tests
 """
 
+import json
 import os
 
 import labs
@@ -28,6 +29,51 @@ class LocalTest(LabTest):
         for place in "sim", "local":
             with self.subTest(place=place):
                 self.assert_values(place)
+
+    def test_members_and_floors(self):
+        """A floor or an eviction excuses only the events that it covers."""
+        script = self.write("""nodes a b c down b c
+            period 100ms
+            absent-after 1h
+            put a "k" "v"
+            publish a 4
+            prune a older-than 1h
+            expect pruned a 0
+            prune a keep 1
+            start b c
+            expect converged within 60s
+            expect pruned * 4
+            expect values * "k" "v" within 60s
+            expect no-loss within 60s
+            expect events b c 1
+            partition c | *
+            publish c "void"
+            evict c by a
+            expect member c evicted within 60s
+            partition a | b | c
+            publish a "missing"
+            expect no-loss
+            expect pruned b 5
+            leave b
+            expect member b left
+            expect member b left on b within 60s
+            partition c | *
+            expect member b left within 60s
+            stop b
+            publish *
+            prune a
+            expect pruned * 8
+            expect causal
+            expect monotonic
+            expect no-duplicates
+            """)
+        for place in "sim", "local":
+            with self.subTest(place=place):
+                out, _ = self.lab("run", script, "--on", place, "--json", code=labs.NO)
+                failed = {check.get("line"): "\n".join(check["witness"])
+                          for check in json.loads(out)["checks"] if not check["passed"]}
+                self.assertRegex(failed.pop(21), r'\Aa:6 "missing", .* is not at b; it is at a\Z')
+                self.assertEqual(failed, {22: "b has 4 events below its floor", 24: "a shows b as active"})
 
     def test_processes(self):
         """What can be done to a process is done, and told."""

@@ -60,6 +60,18 @@ static const struct {
      "2: found \"b\", expected the end of the line"},
     {BYTES("nodes 2\nexpect same-values \"k\"\n"),
      "2: found \"k\", expected within, a node, or the end of the line"},
+    {BYTES("nodes 2\nprune n1 5\n"),
+     "2: found 5, expected another node, keep, older-than, or the end of the line"},
+    {BYTES("nodes 2\nevict n1 by n1\n"),
+     "2: found a node that evicts itself, expected another one, or leave"},
+    {BYTES("nodes 2\nstop n2\nevict n1 by n2\n"),
+     "3: found n2, which does not run, expected one that runs: start or resume it first"},
+    {BYTES("nodes 2\nevery 1s until 2s leave n1\n"),
+     "2: found every before leave, expected it once"},
+    {BYTES("nodes 2\nleave n1\nabsent-after 1s\n"),
+     "3: found absent-after, expected it before all that happens"},
+    {BYTES("nodes 2\nexpect member n1 gone\n"),
+     "2: found gone, expected active, left, evicted or unknown"},
     {BYTES("nodes 3\nload 5/s until +0s\n"),
      "2: found 0s, expected until when, a time such as 500ms, 10s, 2m or 1h, at most 24h, and not "
      "0"},
@@ -72,7 +84,7 @@ static const struct {
     {BYTES("frobnicate\n"),
      "1: found frobnicate, expected a statement: nodes, period, link, publish, load, partition, "
      "cut, heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk, put, "
-     "delete, get or expect"},
+     "delete, get, prune, leave, evict, absent-after or expect"},
     {BYTES("nodes\n"), "1: found the end of the line, expected a name for a node: a letter, then "
                        "letters, digits and . _ -, at most 32, and no word of the language"},
     {BYTES("nodes 0\n"), "1: found 0, expected how many nodes, a number from 1 to 64"},
@@ -163,7 +175,7 @@ static const struct {
     {BYTES("nodes 3\nevery 1s until 5s\n"),
      "2: found the end of the line, expected a statement: nodes, period, link, publish, load, "
      "partition, cut, heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk, "
-     "put, delete, get or expect"},
+     "put, delete, get, prune, leave, evict, absent-after or expect"},
     {BYTES("nodes 3\nevery 1s until 5s nodes 3\n"),
      "2: found nodes again, expected it once, as the first statement"},
     {BYTES("nodes 3\nevery 1ms until 24h kill n1\n"),
@@ -256,10 +268,11 @@ static const struct {
     {BYTES("nodes 3\ndisk n1 fail rename\n"), "2: found rename, expected the end of the line"},
     {BYTES("nodes 3\nexpect\n"),
      "2: found the end of the line, expected converged, no-loss, no-duplicates, causal, monotonic, "
-     "clock, relation, events, deliveries, concurrent, values, same-values or exit"},
+     "clock, relation, events, deliveries, concurrent, values, same-values, pruned, member or "
+     "exit"},
     {BYTES("nodes 3\nexpect happiness\n"),
      "2: found happiness, expected converged, no-loss, no-duplicates, causal, monotonic, clock, "
-     "relation, events, deliveries, concurrent, values, same-values or exit"},
+     "relation, events, deliveries, concurrent, values, same-values, pruned, member or exit"},
     {BYTES("nodes 3\nexpect converged in 5s\n"),
      "2: found in, expected within, a node, or the end of the line"},
     {BYTES("nodes 3\nexpect converged within\n"),
@@ -316,13 +329,13 @@ static const struct {
     {BYTES("\357\273\277nodes 3\n"),
      "1: found \\xef\\xbb\\xbfnodes, expected a statement: nodes, period, link, publish, load, "
      "partition, cut, heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk, "
-     "put, delete, get or expect"},
+     "put, delete, get, prune, leave, evict, absent-after or expect"},
     {BYTES("nodes 3\nkill n1\015\015\n"), "2: found the byte 0x0d, expected text"},
     {BYTES("nodes 3\nkill n1 \303\251\n"), "2: found \\xc3\\xa9, expected the end of the line"},
-    {BYTES("{ \"nodes\": 3 }\n"),
-     "1: found { \"nodes\": 3 }, expected a statement: nodes, period, "
-     "link, publish, load, partition, cut, heal, kill, stop, start, "
-     "pause, resume, backup, restore, clone, skew, disk, put, delete, get or expect"},
+    {BYTES("{ \"nodes\": 3 }\n"), "1: found { \"nodes\": 3 }, expected a statement: nodes, period, "
+                                  "link, publish, load, partition, cut, heal, kill, stop, start, "
+                                  "pause, resume, backup, restore, clone, skew, disk, put, delete, "
+                                  "get, prune, leave, evict, absent-after or expect"},
 };
 
 static void test_bad(void **state)

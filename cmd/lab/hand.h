@@ -13,9 +13,10 @@
 #define HAND_OUT "gossip-lab" /* The default of --out. */
 
 /* Starts the nodes at wish's place, and shows what can be typed next. nodes is what a script has
- * after the word nodes; period may be NULL for the default. After SIGINT, SIGTERM or SIGHUP before
- * that, nothing is left. */
-enum exit_code hand_up(const struct run_wish *wish, const char *nodes, const char *period);
+ * after the word nodes; period and absent may be NULL for the default. After SIGINT, SIGTERM or
+ * SIGHUP before that, nothing is left. */
+enum exit_code hand_up(const struct run_wish *wish, const char *nodes, const char *period,
+                       const char *absent);
 
 /* Sends a line to the experiment in wish->out, and shows the answer. The line is a statement,
  * `status` or `down`. */

@@ -20,7 +20,7 @@
 enum { END_MS = 10000 };
 
 static enum exit_code make_script(const struct run_wish *wish, const char *nodes,
-                                  const char *period, struct script *ret_script)
+                                  const char *period, const char *absent, struct script *ret_script)
 {
     const struct stage_ops *ops = wish->place->ops;
     char error[SCRIPT_ERROR_MAX] = "";
@@ -34,6 +34,8 @@ static enum exit_code make_script(const struct run_wish *wish, const char *nodes
     text_print(&text, " on.\nnodes %s\n", nodes);
     if (period)
         text_print(&text, "period %s\n", period);
+    if (absent)
+        text_print(&text, "absent-after %s\n", absent);
     if (text.failed)
         abort(); /* No memory. */
     is_read = script_read(ret_script, NULL, text.data, text.size, error);
@@ -148,11 +150,12 @@ static enum exit_code start(const struct run_wish *wish, struct script *script,
     return code;
 }
 
-enum exit_code hand_up(const struct run_wish *wish, const char *nodes, const char *period)
+enum exit_code hand_up(const struct run_wish *wish, const char *nodes, const char *period,
+                       const char *absent)
 {
     struct script script = {0};
     struct hand_home home;
-    enum exit_code code = make_script(wish, nodes, period, &script);
+    enum exit_code code = make_script(wish, nodes, period, absent, &script);
     sigset_t signals;
     sigset_t before;
 

@@ -43,6 +43,8 @@ void journal_clear(struct journal *journal)
         counts_clear(&node->seen);
         counts_clear(&node->kept_seen);
         counts_clear(&node->clock);
+        counts_clear(&node->counted);
+        counts_clear(&node->skipped);
     }
     journal_forget_readings(journal);
     free(journal->readings);
@@ -217,12 +219,51 @@ static uint32_t add_event(struct journal *journal, uint64_t time_ms,
     return (uint32_t)journal->event_count++;
 }
 
+/* How many of the first seq events of author count. */
+static uint64_t counted(const struct journal *journal, uint32_t author, uint64_t seq)
+{
+    const struct journal_node *node = &journal->nodes[journal->authors[author].node];
+    uint64_t last = node->is_evicted ? counts_get(&node->counted, author) : seq;
+
+    return seq < last ? seq : last;
+}
+
+bool journal_is_cut(const struct journal *journal, uint32_t author, uint64_t seq)
+{
+    return counted(journal, author, seq) < seq;
+}
+
+bool journal_has_passed(const struct journal *journal, unsigned node, const struct counts *clock)
+{
+    for (uint32_t i = 0; i < journal->author_count; i++)
+        if (counts_get(&journal->nodes[node].seen, i) < counts_get(clock, i) &&
+            counts_get(&journal->nodes[node].skipped, i) < counts_get(clock, i))
+            return false;
+    return true;
+}
+
+/* Counts skipped events as seen once an event depends on them. An own event that is shown late may
+ * be older than the floor. */
+static void pass_skipped(const struct journal *journal, struct journal_node *node,
+                         const struct journal_event *event)
+{
+    for (uint32_t i = 0; i < journal->author_count; i++) {
+        uint64_t needed = counts_get(&event->clock, i);
+        uint64_t skipped = counts_get(&node->skipped, i);
+        uint64_t seq = needed < skipped ? needed : skipped;
+
+        if (seq > counts_get(&node->seen, i))
+            counts_set(&node->seen, i, seq);
+    }
+}
+
 /* Whether a covers b. Authors that have forked are ignored: a cut ends what clocks count of
  * them. */
 static bool covers(const struct journal *journal, const struct counts *a, const struct counts *b)
 {
     for (uint32_t i = 0; i < journal->author_count; i++)
-        if (!journal->authors[i].is_forked && counts_get(a, i) < counts_get(b, i))
+        if (!journal->authors[i].is_forked &&
+            counts_get(a, i) < counted(journal, i, counts_get(b, i)))
             return false;
     return true;
 }
@@ -256,6 +297,7 @@ void journal_shown(struct journal *journal, uint64_t time_ms, unsigned number,
     if (index == JOURNAL_NONE)
         index = add_event(journal, time_ms, shown);
     event = &journal->events[index];
+    pass_skipped(journal, node, event);
     is_new = shown->is_own && !event->is_published;
     if (is_new) {
         event->is_published = true;
@@ -334,6 +376,7 @@ void journal_restored(struct journal *journal, uint64_t time_ms, unsigned line, 
     event_set_copy(&node->ever, &node->kept);
     counts_copy(&node->seen, &node->kept_seen);
     counts_clear(&node->clock);
+    counts_clear(&node->skipped);
     node->has_clock = false;
     journal->version++;
 }
@@ -351,6 +394,20 @@ void journal_clock(struct journal *journal, uint64_t time_ms, unsigned number,
     counts_copy(&entry->clock, clock);
     counts_copy(&node->clock, clock);
     node->has_clock = true;
+    journal->version++;
+}
+
+void journal_floor(struct journal *journal, unsigned number, const struct counts *floor,
+                   bool is_taken)
+{
+    struct journal_node *node = &journal->nodes[number];
+
+    node->pruned = 0;
+    for (uint32_t i = 0; i < journal->author_count; i++)
+        node->pruned += counts_get(floor, i);
+    if (!is_taken || counts_equal(&node->skipped, floor))
+        return;
+    counts_copy(&node->skipped, floor);
     journal->version++;
 }
 
@@ -403,15 +460,22 @@ uint64_t journal_count_shown(const struct journal *journal, unsigned node)
     return count;
 }
 
+static bool has_itself(const struct journal *journal, unsigned node, uint32_t index)
+{
+    const struct journal_event *event = &journal->events[index];
+
+    return event_set_has(&journal->nodes[node].shown, index) ||
+           event->seq <= counts_get(&journal->nodes[node].skipped, event->author);
+}
+
 bool journal_has(const struct journal *journal, unsigned node, uint32_t index)
 {
-    const struct event_set *shown = &journal->nodes[node].shown;
     uint32_t original = journal_original(journal, index);
 
-    if (event_set_has(shown, index))
+    if (has_itself(journal, node, index))
         return true;
     for (uint32_t i = 0; i < journal->event_count; i++)
-        if (event_set_has(shown, i) && journal_original(journal, i) == original)
+        if (has_itself(journal, node, i) && journal_original(journal, i) == original)
             return true;
     return false;
 }

@@ -90,6 +90,13 @@ struct journal_node {
     bool has_backup;
     struct counts clock; /* As last read. */
     bool has_clock;      /* clock was read since the last start. */
+
+    bool is_out; /* The script has made it leave, or has evicted it. */
+    bool is_evicted;
+    struct counts counted; /* Then its events count up to here. */
+    struct counts skipped; /* Its floor, if it has taken one: it need not show these events. */
+    uint64_t pruned;       /* Events below its floor, as last read. */
+    enum script_member members[SCRIPT_NODES_MAX]; /* What it knows of each node, as last read. */
 };
 
 /* An event that a node shows. */
@@ -125,6 +132,7 @@ struct journal {
     struct reading **readings; /* For the present expectation; those of one key stand together. */
     size_t reading_count;
     size_t reading_capacity;
+    bool may_have_floors; /* Some node was told to prune. */
 };
 
 void journal_start(struct journal *journal, unsigned node_count);
@@ -165,6 +173,9 @@ void journal_cloned(struct journal *journal, unsigned node, unsigned copy);
 void journal_restored(struct journal *journal, uint64_t time_ms, unsigned line, unsigned node);
 void journal_clock(struct journal *journal, uint64_t time_ms, unsigned node,
                    const struct counts *clock);
+/* is_taken: the node has taken a floor from a peer. */
+void journal_floor(struct journal *journal, unsigned node, const struct counts *floor,
+                   bool is_taken);
 void journal_traffic(struct journal *journal, uint64_t time_ms, uint64_t datagrams, uint64_t bytes);
 void journal_notice(struct journal *journal, uint64_t time_ms, unsigned node, const char *text);
 /* is_telling: a user wants to know when it was judged. */
@@ -178,10 +189,17 @@ void journal_read(struct journal *journal, uint64_t time_ms, unsigned line,
 void journal_add_reading(struct journal *journal, struct reading *reading);
 void journal_forget_readings(struct journal *journal);
 
+/* Whether an eviction has made this event of author void. */
+bool journal_is_cut(const struct journal *journal, uint32_t author, uint64_t seq);
+
+/* Whether node has shown or skipped all events of clock. */
+bool journal_has_passed(const struct journal *journal, unsigned node, const struct counts *clock);
+
 /* How many events of the application node has shown. */
 uint64_t journal_count_shown(const struct journal *journal, unsigned node);
 
-/* Whether node has event, or the same content under another name. */
+/* Whether node has event, or the same content under another name: shown, or below a floor
+ * that it has taken. */
 bool journal_has(const struct journal *journal, unsigned node, uint32_t event);
 
 /* Writes "n3:17" or "n3'2:17"; and "{n1:2 n3'2:17}", sorted by node. */

@@ -104,7 +104,8 @@ static bool is_asked(const struct bench *bench, unsigned node)
 {
     const struct journal_node *seen = &bench->journal->nodes[node];
 
-    return seen->is_up && !seen->is_paused && (bench->statement->is_all || is_meant(bench, node));
+    return seen->is_up && !seen->is_paused &&
+           (bench->statement->is_all ? !seen->is_out : is_meant(bench, node));
 }
 
 /* A node that the script names has to run. */
@@ -191,7 +192,8 @@ static void judge_no_loss(struct bench *bench)
         uint64_t lacks = 0;
         uint64_t holds = 0;
 
-        if (!journal->events[i].is_payload)
+        if (!journal->events[i].is_payload ||
+            journal_is_cut(journal, journal->events[i].author, journal->events[i].seq))
             continue;
         for (unsigned j = 0; j < journal->node_count; j++) {
             if (!is_asked(bench, j))
@@ -264,6 +266,29 @@ static void judge_deliveries(struct bench *bench)
         script_names(bench->script, missing, names, sizeof(names));
         if (missing != 0 && bench->journal->events[i].is_payload)
             tell(bench, "%s, was not shown at %s", event_text(bench, i).text, names);
+    }
+}
+
+static void judge_pruned(struct bench *bench)
+{
+    require_up(bench);
+    for (unsigned i = 0; i < bench->journal->node_count; i++)
+        if (is_asked(bench, i) && !compare(bench->statement, bench->journal->nodes[i].pruned))
+            tell(bench, "%s has %" PRIu64 " events below its floor", name_of(bench, i),
+                 bench->journal->nodes[i].pruned);
+}
+
+static void judge_member(struct bench *bench)
+{
+    unsigned member = (unsigned)__builtin_ctzll(bench->statement->others);
+
+    require_up(bench);
+    for (unsigned i = 0; i < bench->journal->node_count; i++) {
+        enum script_member state = bench->journal->nodes[i].members[member];
+
+        if (is_asked(bench, i) && state != bench->statement->member)
+            tell(bench, "%s shows %s as %s", name_of(bench, i), name_of(bench, member),
+                 member_word(state));
     }
 }
 
@@ -360,7 +385,8 @@ static void judge_clocks(struct bench *bench)
             uint64_t past = j == event->author ? event->seq : counts_get(&event->past, j);
             uint64_t said = counts_get(&event->clock, j);
 
-            if (journal->authors[j].is_forked || said == past)
+            if (journal->authors[j].is_forked || said == past ||
+                journal_is_cut(journal, j, said > past ? said : past))
                 continue;
             is_exact = is_exact && j != event->author && said > past &&
                        !has_shown_any(journal, j, past, said);
@@ -597,6 +623,12 @@ bool judge(const struct journal *journal, const struct script *script,
         break;
     case EXPECT_SAME_VALUES:
         judge_same_values(&bench);
+        break;
+    case EXPECT_PRUNED:
+        judge_pruned(&bench);
+        break;
+    case EXPECT_MEMBER:
+        judge_member(&bench);
         break;
     case EXPECTATIONS:
         break;

@@ -76,7 +76,7 @@ bool local_look(struct local *local, uint64_t ms)
 
     for (unsigned i = 0; i < local->count && is_good; i++)
         if (local->nodes[i].pid != 0)
-            is_good = local_post(local, i);
+            is_good = local_renew_watch(local, i) && local_post(local, i);
     waits[0] = (struct pollfd){.fd = local->signals, .events = POLLIN};
     for (unsigned i = 0; i < local->count; i++) {
         struct local_node *node = &local->nodes[i];

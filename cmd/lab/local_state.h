@@ -36,8 +36,8 @@ extern const struct local_network local_namespaces; /* Each node in its own name
 
 struct publication {
     struct publication *next;
-    struct text target; /* The request for a put or a delete; empty for any other event. */
-    bool deletes;
+    struct text target; /* The request for a put, a delete or leaving; empty for any other event. */
+    const char *method; /* Of that request. */
     struct text body;
 };
 
@@ -58,6 +58,7 @@ struct local_node {
 
     int watch; /* The stream of events that it delivers; -1: none. */
     bool has_head;
+    bool is_overtaken; /* By a floor: open the stream again. */
     struct text input; /* Of the stream: an incomplete line, or head. */
     struct text cursor;
     struct text kept_cursor;
@@ -93,6 +94,8 @@ struct local {
     bool is_cut[SCRIPT_NODES_MAX][SCRIPT_NODES_MAX];
 };
 
+struct local *local_of(const struct stage *stage);
+
 /* Milliseconds since the stage was opened. */
 uint64_t local_now(const struct stage *stage);
 
@@ -122,6 +125,9 @@ void local_see_entry(void *context, const char *author, uint64_t count);
 /* Asks for the stream of events that a node delivers, and takes over client's socket. */
 bool local_open_watch(struct local *local, unsigned number, struct client *client);
 
+/* Opens the stream again if a floor has ended it. */
+bool local_renew_watch(struct local *local, unsigned number);
+
 /* Reads what has arrived on the stream, without waiting. Closes the stream at its end. */
 bool local_read_watch(struct local *local, unsigned number);
 
@@ -135,9 +141,21 @@ bool local_get(struct local *local, struct reading *reading);
 /* Publications: local_queue() adds one, local_post() sends those that wait, local_read_post() reads
  * the answer, and local_drop_publications() drops them all. */
 void local_queue(struct local_node *node, const struct gossip_publication *given);
+void local_queue_leave(struct local_node *node);
 bool local_post(struct local *local, unsigned number);
 void local_read_post(struct local *local, unsigned number);
 void local_drop_publications(struct local_node *node);
+
+/* ---- Members and floors (local_members.c). ---- */
+
+/* As in stage_ops. */
+bool local_prune(struct stage *stage, unsigned number, const struct gossip_retention *rules,
+                 uint32_t patience_ms, struct stage_pruned *pruned);
+bool local_evict(struct stage *stage, unsigned number, unsigned by);
+bool local_read_members(struct stage *stage, unsigned number);
+
+/* Writes the floor of a running node to the journal. */
+bool local_read_floor(struct local *local, unsigned number);
 
 /* ---- Processes and links (local_process.c). ---- */
 

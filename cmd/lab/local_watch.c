@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cmd/api/api.h"
 #include "cmd/json.h"
 #include "cmd/lab/allocate.h"
 
@@ -81,7 +82,7 @@ static bool see_event(struct local *local, unsigned number, const char *line, si
                  node->certified[end - event.author] == '\0';
         text_clear(&node->cursor);
         text_add(&node->cursor, event.cursor);
-        node->shown += is_own && event.is_payload && !event.has_supersedes;
+        node->shown += is_own && (event.is_payload || event.is_leave) && !event.has_supersedes;
         if (!event.is_context)
             journal_shown(journal, local_now(&local->base), number,
                           &(struct journal_shown){
@@ -101,6 +102,15 @@ static bool see_event(struct local *local, unsigned number, const char *line, si
     counts_clear(&clock.counts);
     return is_whole ||
            local_fail(local, "%s shows what is no event: %.200s", local_name(local, number), line);
+}
+
+/* Drops the rest of the stream. The next one begins at the cursor. */
+static bool postpone(struct local_node *node)
+{
+    close(node->watch);
+    node->watch = -1;
+    node->is_overtaken = true;
+    return true;
 }
 
 /* Reads the lines that are complete. */
@@ -125,12 +135,18 @@ static bool see_lines(struct local *local, unsigned number)
                    local_fail(local, "%s does not show its events: %.200s",
                               local_name(local, number), node->input.data);
         }
+        /* The journal must know a floor before the events that follow it. */
+        if (local->base.journal->may_have_floors &&
+            (node->pid == 0 || node->is_paused || !local_read_floor(local, number)))
+            return postpone(node);
         node->has_head = true;
         used = (size_t)(end + 4 - node->input.data);
     }
     while (used < node->input.size &&
            (stop = memchr(node->input.data + used, '\n', node->input.size - used)) != NULL) {
         *stop = '\0';
+        if (strncmp(node->input.data + used, API_OVERTAKEN, strlen(API_OVERTAKEN)) == 0)
+            return postpone(node);
         if (!see_event(local, number, node->input.data + used,
                        (size_t)(stop - node->input.data) - used))
             return false;
@@ -179,7 +195,7 @@ bool local_open_watch(struct local *local, unsigned number, struct client *clien
     bool is_sent;
 
     text_clear(&node->input);
-    node->has_head = false;
+    node->has_head = node->is_overtaken = false;
     node->watch = client->socket;
     client->socket = -1;
     /* HTTP/1.0, because then the stream is not sent in chunks. */
@@ -192,6 +208,20 @@ bool local_open_watch(struct local *local, unsigned number, struct client *clien
               send(node->watch, request.data, request.size, MSG_NOSIGNAL) == (ssize_t)request.size;
     text_clear(&request);
     return is_sent || local_fail(local, "%s takes no request", local_name(local, number));
+}
+
+bool local_renew_watch(struct local *local, unsigned number)
+{
+    struct local_node *node = &local->nodes[number];
+    struct client client;
+    bool is_good;
+
+    if (!node->is_overtaken || node->is_paused || client_connect(&node->home, &client) != EXIT_OK)
+        return true;
+    is_good = local_open_watch(local, number, &client);
+    if (client.process >= 0)
+        close(client.process);
+    return is_good || local_has_ended(local, number);
 }
 
 /* ---- Requests. ---- */
@@ -265,7 +295,7 @@ void local_queue(struct local_node *node, const struct gossip_publication *given
 {
     struct publication *publication = room_new(sizeof(*publication));
 
-    publication->deletes = given->deletes;
+    publication->method = given->deletes ? "DELETE" : "PUT";
     if (given->key)
         start_value_target(given->key, &publication->target);
     if (given->context) { /* It can be too long for an argument. */
@@ -282,6 +312,15 @@ void local_queue(struct local_node *node, const struct gossip_publication *given
         node->first = publication;
     node->last = publication;
     node->queued++;
+}
+
+void local_queue_leave(struct local_node *node)
+{
+    local_queue(node, &(struct gossip_publication){0});
+    node->last->method = "POST";
+    text_add(&node->last->target, "/v1/leave");
+    if (node->last->target.failed)
+        abort(); /* No memory. */
 }
 
 static void drop_first(struct local_node *node)
@@ -336,10 +375,9 @@ static bool send_one(struct local_node *node)
 {
     const struct publication *first = node->first;
     const char *target = first->target.data;
-    const char *method = first->deletes ? "DELETE" : "PUT";
     bool is_sent =
-        client_send(&node->post, target ? method : "POST", target ? target : "/v1/events", false,
-                    first->body.data ? first->body.data : "", first->body.size);
+        client_send(&node->post, target ? first->method : "POST", target ? target : "/v1/events",
+                    false, first->body.data ? first->body.data : "", first->body.size);
 
     drop_first(node);
     node->asked++;
@@ -387,7 +425,7 @@ void local_read_post(struct local *local, unsigned number)
         size_t length = strcspn(line, "\n");
 
         if (strncmp(line, "{\"dot\":", 7) == 0)
-            node->answered++;
+            node->answered += !memmem(line, length, "\"repeated\"", 10);
         else if (!fault.data && json_read_error(line, length, &fault))
             see_refusal(local, number, fault.data);
         line += length + (line[length] == '\n');

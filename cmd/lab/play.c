@@ -9,6 +9,7 @@
 #include "cmd/exit.h"
 #include "cmd/lab/judge.h"
 #include "cmd/lab/allocate.h"
+#include "cmd/lab/play_members.h"
 
 enum {
     SAMPLE_MS = 1000,
@@ -165,6 +166,13 @@ static bool runs(const struct play *play, unsigned node)
     return play->stage->journal->nodes[node].is_up && !play->stage->journal->nodes[node].is_paused;
 }
 
+/* Whether a statement writes or reads at node. A star leaves out nodes that are no members now. */
+static bool is_at(const struct play *play, const struct statement *statement, unsigned node)
+{
+    return has(statement->nodes, node) && runs(play, node) &&
+           !(statement->is_all && play->stage->journal->nodes[node].is_out);
+}
+
 /* Whether a statement about a node's files must be left out for now, because the node runs. */
 static bool is_left_out(struct play *play, const struct statement *statement, unsigned node)
 {
@@ -230,6 +238,11 @@ static void do_to_node(struct play *play, const struct statement *statement, uns
                 journal_restored(stage->journal, now(play), line, node);
         }
         break;
+    case STATEMENT_PRUNE:
+    case STATEMENT_LEAVE:
+    case STATEMENT_EVICT:
+        is_done = play_member(stage, play->script, statement, node);
+        break;
     case STATEMENT_SKEW:
         is_done = ops->skew(stage, node,
                             statement->is_negative ? -(int64_t)statement->time_ms
@@ -263,7 +276,7 @@ static void publish(struct play *play, const struct statement *statement, unsign
         .context = statement->read > 0 ? play_reading(play, statement->read)->context : NULL,
     };
 
-    if (!runs(play, node))
+    if (!is_at(play, statement, node))
         return; /* Part of *, or script_check() could not know that it does not run. */
     for (uint64_t i = 0; i < count && !play->failed; i++) {
         size_t size = statement->size;
@@ -297,12 +310,12 @@ static void publish_in_turn(struct play *play, const struct repeated *repeated)
     unsigned able = 0;
 
     for (unsigned i = 0; i < count; i++)
-        able += has(statement->nodes, i) && runs(play, i);
+        able += is_at(play, statement, i);
     if (able == 0)
         return;
     wanted = (unsigned)(repeated->count % able);
     for (unsigned i = 0; i < count; i++) {
-        if (!has(statement->nodes, i) || !runs(play, i))
+        if (!is_at(play, statement, i))
             continue;
         if (wanted-- == 0) {
             publish(play, statement, i);
@@ -346,6 +359,7 @@ static void perform(struct play *play, const struct statement *statement)
     switch (statement->kind) {
     case STATEMENT_NODES:
     case STATEMENT_PERIOD:
+    case STATEMENT_ABSENT_AFTER:
     case STATEMENT_LOAD:
     case STATEMENT_GET:
     case STATEMENT_EXPECT:
@@ -448,6 +462,15 @@ static void wait_until(struct play *play, uint64_t until_ms)
         pass(play, until_ms);
 }
 
+/* Waits until published events are on disk. */
+static void settle(struct play *play)
+{
+    uint64_t end_ms = now(play) + ANSWER_MS;
+
+    while (!play->failed && now(play) < end_ms && play->stage->ops->waiting(play->stage, true) > 0)
+        pass(play, now(play) + LOOK_MS);
+}
+
 /* ---- Values. ---- */
 
 /* The reading is the caller's. */
@@ -473,7 +496,7 @@ static void read_key(struct play *play, const struct statement *statement, const
         if (strcmp(journal->readings[i]->key, key) == 0)
             return;
     for (unsigned i = 0; i < play->script->node_count; i++)
-        if (has(statement->nodes, i) && runs(play, i))
+        if (is_at(play, statement, i))
             journal_add_reading(journal, read_at(play, statement->line, i, key));
 }
 
@@ -536,6 +559,10 @@ static bool judge_now(struct play *play, const struct statement *statement, stru
          * count that event, so let the journal catch up. */
         require(play, statement->line, play->stage->ops->read_clocks(play->stage));
         return !play->failed;
+    }
+    if (statement->expectation == EXPECT_PRUNED || statement->expectation == EXPECT_MEMBER) {
+        require(play, statement->line, play_read_members(play->stage, statement->nodes));
+        play->asked.is_unanswered = true; /* No event shows a change. */
     }
     if (needs_clocks(statement))
         require(play, statement->line, play->stage->ops->read_clocks(play->stage));
@@ -625,7 +652,7 @@ static bool is_early(const struct statement *statement)
     return !statement->is_at && statement->every_ms == 0 &&
            (statement->kind == STATEMENT_LINK || statement->kind == STATEMENT_PARTITION ||
             statement->kind == STATEMENT_CUT || statement->kind == STATEMENT_SKEW ||
-            statement->kind == STATEMENT_NODES || statement->kind == STATEMENT_PERIOD ||
+            statement_is_setting(statement) ||
             (statement->kind == STATEMENT_DISK && statement->disk == DISK_SLOW));
 }
 
@@ -696,6 +723,8 @@ void play_statement(struct play *play, size_t index)
 {
     const struct statement *statement = &play->script->statements[index];
 
+    if (statement_settles(statement) && statement->every_ms == 0)
+        settle(play);
     play->is_refused = false;
     if (play->failed && statement->kind == STATEMENT_EXPECT)
         add_check(play, statement->line)->was_not_reached = true;

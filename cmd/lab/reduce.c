@@ -108,7 +108,7 @@ static void settle_times(struct script *script)
     for (size_t i = 0; i < script->count; i++) {
         struct statement *statement = &script->statements[i];
 
-        if (statement->kind == STATEMENT_NODES || statement->kind == STATEMENT_PERIOD)
+        if (statement_is_setting(statement))
             continue;
         if (statement->is_at && !statement->is_relative) {
             now_ms = statement->at_ms;

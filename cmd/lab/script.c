@@ -18,17 +18,32 @@ enum {
 };
 
 const char *const statement_names[STATEMENTS] = {
-    [STATEMENT_NODES] = "nodes",     [STATEMENT_PERIOD] = "period",
-    [STATEMENT_LINK] = "link",       [STATEMENT_PUBLISH] = "publish",
-    [STATEMENT_LOAD] = "load",       [STATEMENT_PARTITION] = "partition",
-    [STATEMENT_CUT] = "cut",         [STATEMENT_HEAL] = "heal",
-    [STATEMENT_KILL] = "kill",       [STATEMENT_STOP] = "stop",
-    [STATEMENT_START] = "start",     [STATEMENT_PAUSE] = "pause",
-    [STATEMENT_RESUME] = "resume",   [STATEMENT_BACKUP] = "backup",
-    [STATEMENT_RESTORE] = "restore", [STATEMENT_CLONE] = "clone",
-    [STATEMENT_SKEW] = "skew",       [STATEMENT_DISK] = "disk",
-    [STATEMENT_EXPECT] = "expect",   [STATEMENT_PUT] = "put",
-    [STATEMENT_DELETE] = "delete",   [STATEMENT_GET] = "get",
+    [STATEMENT_NODES] = "nodes",
+    [STATEMENT_PERIOD] = "period",
+    [STATEMENT_LINK] = "link",
+    [STATEMENT_PUBLISH] = "publish",
+    [STATEMENT_LOAD] = "load",
+    [STATEMENT_PARTITION] = "partition",
+    [STATEMENT_CUT] = "cut",
+    [STATEMENT_HEAL] = "heal",
+    [STATEMENT_KILL] = "kill",
+    [STATEMENT_STOP] = "stop",
+    [STATEMENT_START] = "start",
+    [STATEMENT_PAUSE] = "pause",
+    [STATEMENT_RESUME] = "resume",
+    [STATEMENT_BACKUP] = "backup",
+    [STATEMENT_RESTORE] = "restore",
+    [STATEMENT_CLONE] = "clone",
+    [STATEMENT_SKEW] = "skew",
+    [STATEMENT_DISK] = "disk",
+    [STATEMENT_EXPECT] = "expect",
+    [STATEMENT_PUT] = "put",
+    [STATEMENT_DELETE] = "delete",
+    [STATEMENT_GET] = "get",
+    [STATEMENT_ABSENT_AFTER] = "absent-after",
+    [STATEMENT_PRUNE] = "prune",
+    [STATEMENT_LEAVE] = "leave",
+    [STATEMENT_EVICT] = "evict",
 };
 
 const char *const expectation_names[EXPECTATIONS] = {
@@ -45,6 +60,8 @@ const char *const expectation_names[EXPECTATIONS] = {
     [EXPECT_EXIT] = "exit",
     [EXPECT_VALUES] = "values",
     [EXPECT_SAME_VALUES] = "same-values",
+    [EXPECT_PRUNED] = "pruned",
+    [EXPECT_MEMBER] = "member",
 };
 
 const char *const relation_words[RELATIONS] = {
@@ -52,6 +69,13 @@ const char *const relation_words[RELATIONS] = {
     [RELATION_AFTER] = "after",
     [RELATION_EQUAL] = "equal",
     [RELATION_CONCURRENT] = "concurrent",
+};
+
+const char *const member_words[MEMBER_STATES] = {
+    [MEMBER_UNKNOWN] = "unknown",
+    [MEMBER_ACTIVE] = "active",
+    [MEMBER_LEFT] = "left",
+    [MEMBER_EVICTED] = "evicted",
 };
 
 const char *statement_name(enum statement_kind kind)
@@ -67,6 +91,31 @@ const char *expectation_name(enum expectation expectation)
 const char *relation_word(enum script_relation relation)
 {
     return relation_words[relation];
+}
+
+const char *member_word(enum script_member member)
+{
+    return member_words[member];
+}
+
+enum script_member member_of_word(const char *word)
+{
+    for (enum script_member member = MEMBER_ACTIVE; member < MEMBER_STATES; member++)
+        if (strcmp(word, member_words[member]) == 0)
+            return member;
+    return MEMBER_UNKNOWN;
+}
+
+bool statement_is_setting(const struct statement *statement)
+{
+    return statement->kind == STATEMENT_NODES || statement->kind == STATEMENT_PERIOD ||
+           statement->kind == STATEMENT_ABSENT_AFTER;
+}
+
+bool statement_settles(const struct statement *statement)
+{
+    return statement->kind == STATEMENT_PRUNE || statement->kind == STATEMENT_LEAVE ||
+           statement->kind == STATEMENT_EVICT;
 }
 
 bool statement_writes_key(const struct statement *statement)
@@ -146,7 +195,8 @@ static void read_line(struct reader *reader, struct statement *time)
         reader_refuse(
             reader, token,
             "a statement: nodes, period, link, publish, load, partition, cut, heal, kill, stop, "
-            "start, pause, resume, backup, restore, clone, skew, disk, put, delete, get or expect");
+            "start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, "
+            "leave, evict, absent-after or expect");
         return;
     }
     reader_take(reader);
@@ -243,6 +293,7 @@ bool script_add(struct script *script, const char *line, char ret_error[SCRIPT_E
     size_t count = script->count;
     unsigned node_count = script->node_count;
     uint32_t period_ms = script->period_ms;
+    uint64_t absent_ms = script->absent_ms;
     uint64_t end_ms = script->end_ms;
     bool failed;
 
@@ -275,6 +326,7 @@ bool script_add(struct script *script, const char *line, char ret_error[SCRIPT_E
         return true;
     shorten(script, size, count, node_count);
     script->period_ms = period_ms;
+    script->absent_ms = absent_ms;
     script->end_ms = end_ms;
     return false;
 }

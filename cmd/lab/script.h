@@ -28,6 +28,7 @@ enum {
 enum statement_kind {
     STATEMENT_NODES,
     STATEMENT_PERIOD,
+    STATEMENT_ABSENT_AFTER,
     STATEMENT_LINK,
     STATEMENT_PUBLISH,
     STATEMENT_PUT,
@@ -47,6 +48,9 @@ enum statement_kind {
     STATEMENT_CLONE,
     STATEMENT_SKEW,
     STATEMENT_DISK,
+    STATEMENT_PRUNE,
+    STATEMENT_LEAVE,
+    STATEMENT_EVICT,
     STATEMENT_EXPECT,
     STATEMENTS,
 };
@@ -82,7 +86,18 @@ enum expectation {
     EXPECT_EXIT,          /* The last process of each node has ended with `number`. */
     EXPECT_VALUES,        /* Each of the nodes shows these values of key. */
     EXPECT_SAME_VALUES,   /* They show the same values of every key that was written. */
+    EXPECT_PRUNED,        /* Each of the nodes has `number` events below its floor. */
+    EXPECT_MEMBER,        /* Each of them knows the node in others in this state. */
     EXPECTATIONS,
+};
+
+/* What one node knows of another. */
+enum script_member {
+    MEMBER_UNKNOWN,
+    MEMBER_ACTIVE,
+    MEMBER_LEFT,
+    MEMBER_EVICTED,
+    MEMBER_STATES,
 };
 
 enum script_comparison {
@@ -130,7 +145,7 @@ struct statement {
 
     uint64_t nodes;  /* Bits: the nodes that the statement is about. */
     bool is_all;     /* The script says *: of nodes, those for which the statement makes sense. */
-    uint64_t others; /* The nodes after the arrow, as bits. */
+    uint64_t others; /* The nodes after the arrow or `by`, as bits. */
     bool has_arrow;
     bool is_both_ways;
     uint64_t *parts; /* Of a partition: the nodes of each part, as bits. */
@@ -141,7 +156,7 @@ struct statement {
     char *text;  /* To publish or put, size bytes. NULL: publish number made-up events. */
     size_t size; /* Of text, or of each made-up event (0: as short as possible); room on a disk. */
     uint64_t number;  /* Of events, also expected ones; for a load, of events per time_ms. */
-    uint64_t time_ms; /* Of a load, a period, a skew or a slow disk. */
+    uint64_t time_ms; /* Of a load, a setting, a prune, a skew or a slow disk. */
     bool is_negative; /* The skew sets the clock back. */
     bool is_machine;  /* Restore the whole machine, so that the node cannot notice. */
     enum script_disk disk;
@@ -161,6 +176,7 @@ struct statement {
     size_t clock_count;
     enum script_comparison comparison;
     enum script_relation relation;
+    enum script_member member;
 };
 
 struct script_node {
@@ -176,6 +192,7 @@ struct script {
     struct script_node nodes[SCRIPT_NODES_MAX];
     unsigned node_count;
     uint32_t period_ms; /* Between a node's exchanges. */
+    uint64_t absent_ms; /* As in gossip_options. */
     struct statement *statements;
     size_t count;
     size_t capacity;
@@ -187,6 +204,14 @@ struct script {
 const char *statement_name(enum statement_kind kind);
 const char *expectation_name(enum expectation expectation);
 const char *relation_word(enum script_relation relation);
+const char *member_word(enum script_member member);
+enum script_member member_of_word(const char *word); /* Any other word: MEMBER_UNKNOWN. */
+
+/* Whether it is nodes, period or absent-after. These stand before all that happens. */
+bool statement_is_setting(const struct statement *statement);
+
+/* Whether it is prune, leave or evict. These first wait until published events are on disk. */
+bool statement_settles(const struct statement *statement);
 
 /* Whether it is a put or a delete. */
 bool statement_writes_key(const struct statement *statement);

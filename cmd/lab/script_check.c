@@ -137,6 +137,8 @@ static bool fits(enum statement_kind kind, enum process process)
     case STATEMENT_PUT:
     case STATEMENT_DELETE:
     case STATEMENT_GET:
+    case STATEMENT_PRUNE:
+    case STATEMENT_LEAVE:
     case STATEMENT_STOP:
     case STATEMENT_PAUSE:
         return process == PROCESS_UP;
@@ -232,6 +234,9 @@ static bool check_processes(struct check *check, const struct statement *stateme
         enum process process = check->processes[i];
         char since[48] = "";
 
+        if (statement->kind == STATEMENT_EVICT && (statement->others >> i & 1) != 0 &&
+            process != PROCESS_UP && process != PROCESS_UNKNOWN)
+            return fail_process(check, statement, i, process, "");
         if ((statement->nodes >> i & 1) == 0)
             continue;
         if (check->changed[i] > 0)
@@ -279,6 +284,9 @@ static bool check_repeat(const struct check *check, const struct statement *stat
     switch (statement->kind) {
     case STATEMENT_NODES:
     case STATEMENT_PERIOD:
+    case STATEMENT_ABSENT_AFTER:
+    case STATEMENT_LEAVE:
+    case STATEMENT_EVICT:
     case STATEMENT_LOAD:
     case STATEMENT_CLONE:
     case STATEMENT_GET:
@@ -290,11 +298,11 @@ static bool check_repeat(const struct check *check, const struct statement *stat
     }
 }
 
-/* nodes and period must come before all other statements, and without a time. */
+/* Settings must come before all other statements, and without a time. */
 static bool check_shape(const struct check *check, const struct statement *statement,
                         bool has_begun)
 {
-    if (statement->kind != STATEMENT_NODES && statement->kind != STATEMENT_PERIOD)
+    if (!statement_is_setting(statement))
         return true;
     if (statement->is_at)
         return fail(check, statement->line, "found %s at a time, expected it without one",
@@ -334,8 +342,7 @@ bool script_check(struct script *script, char ret_error[SCRIPT_ERROR_MAX])
             !check_time(&check, statement) || !check_amount(&check, statement) ||
             !check_processes(&check, statement) || !check_read(&check, statement))
             return false;
-        has_begun = has_begun ||
-                    (statement->kind != STATEMENT_NODES && statement->kind != STATEMENT_PERIOD);
+        has_begun = has_begun || !statement_is_setting(statement);
     }
     script->end_ms = check.end_ms;
     return true;

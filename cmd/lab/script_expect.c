@@ -12,6 +12,27 @@ static void read_comparison(struct reader *reader, struct statement *statement, 
     statement->number = reader_need_number(reader, what, 0, 1000000000);
 }
 
+static void read_member(struct reader *reader, struct statement *statement)
+{
+    const struct token *token;
+    int found;
+
+    statement->others = UINT64_C(1) << reader_need_node(reader);
+    if (reader->failed)
+        return;
+    token = reader_take(reader);
+    found = token_find_word(token, member_words, MEMBER_STATES);
+    if (found < 0) {
+        reader_refuse(reader, token, "active, left, evicted or unknown");
+        return;
+    }
+    statement->member = (enum script_member)found;
+    if (reader_take_word(reader, "on")) {
+        statement->is_all = false;
+        statement->nodes = reader_need_nodes(reader, &statement->is_all);
+    }
+}
+
 void reader_read_expectation(struct reader *reader, struct statement *statement)
 {
     const struct token *token = reader_take(reader);
@@ -27,7 +48,7 @@ void reader_read_expectation(struct reader *reader, struct statement *statement)
         reader_refuse(
             reader, token,
             "converged, no-loss, no-duplicates, causal, monotonic, clock, relation, events, "
-            "deliveries, concurrent, values, same-values or exit");
+            "deliveries, concurrent, values, same-values, pruned, member or exit");
         return;
     }
     statement->expectation = (enum expectation)found;
@@ -66,6 +87,10 @@ void reader_read_expectation(struct reader *reader, struct statement *statement)
             reader_refuse(reader, token, "before, after, equal or concurrent");
         statement->relation = (enum script_relation)found;
         break;
+    case EXPECT_MEMBER:
+        read_member(reader, statement);
+        break;
+    case EXPECT_PRUNED:
     case EXPECT_EVENTS:
     case EXPECT_DELIVERIES:
         statement->is_all = false;

@@ -122,6 +122,7 @@ void reader_need_clock(struct reader *reader, struct statement *statement);
 extern const char *const statement_names[STATEMENTS];
 extern const char *const expectation_names[EXPECTATIONS];
 extern const char *const relation_words[RELATIONS];
+extern const char *const member_words[MEMBER_STATES];
 
 /* Reads what follows the name of a statement; kind is set already. */
 void reader_read_statement(struct reader *reader, struct statement *statement);

@@ -283,6 +283,31 @@ static void read_skew(struct reader *reader, struct statement *statement)
         reader_need_time(reader, "another node, or how far its clock is off", 0, SCRIPT_TIME_MAX);
 }
 
+static void read_prune(struct reader *reader, struct statement *statement)
+{
+    statement->nodes = reader_need_nodes(reader, &statement->is_all);
+    if (reader->failed || reader_peek(reader)->kind == TOKEN_END)
+        return;
+    if (reader_take_word(reader, "keep"))
+        statement->number = reader_need_number(reader, "how many events", 1, SCRIPT_EVENTS_MAX);
+    else if (reader_take_word(reader, "older-than"))
+        statement->time_ms = reader_need_time(reader, "how old", 0, SCRIPT_TIME_MAX);
+    else
+        reader_refuse(reader, reader_peek(reader),
+                      "another node, keep, older-than, or the end of the line");
+}
+
+static void read_evict(struct reader *reader, struct statement *statement)
+{
+    statement->nodes = UINT64_C(1) << reader_need_node(reader);
+    if (!reader->failed)
+        reader_need_word(reader, "by");
+    if (!reader->failed)
+        statement->others = UINT64_C(1) << reader_need_node(reader);
+    if (!reader->failed && statement->others == statement->nodes)
+        reader_fail(reader, "found a node that evicts itself, expected another one, or leave");
+}
+
 void reader_read_statement(struct reader *reader, struct statement *statement)
 {
     switch (statement->kind) {
@@ -293,6 +318,16 @@ void reader_read_statement(struct reader *reader, struct statement *statement)
         statement->time_ms =
             reader_need_time(reader, "the time between exchanges", PERIOD_MIN_MS, PERIOD_MAX_MS);
         reader->script->period_ms = (uint32_t)statement->time_ms;
+        break;
+    case STATEMENT_ABSENT_AFTER:
+        statement->time_ms = reader_need_time(reader, "the limit of absence", 1, SCRIPT_TIME_MAX);
+        reader->script->absent_ms = statement->time_ms;
+        break;
+    case STATEMENT_PRUNE:
+        read_prune(reader, statement);
+        break;
+    case STATEMENT_EVICT:
+        read_evict(reader, statement);
         break;
     case STATEMENT_LINK:
         read_link(reader, statement);
@@ -330,6 +365,7 @@ void reader_read_statement(struct reader *reader, struct statement *statement)
     case STATEMENT_PAUSE:
     case STATEMENT_RESUME:
     case STATEMENT_BACKUP:
+    case STATEMENT_LEAVE:
         statement->nodes = reader_need_nodes(reader, &statement->is_all);
         break;
     case STATEMENT_RESTORE:

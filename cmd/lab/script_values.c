@@ -141,7 +141,9 @@ static const char *const other_words[] = {
     "read",    "write",  "sync",  "before", "after",   "equal", "duplicate"};
 
 /* Scripts that are older than these words may use them as names. */
-static const char *const free_words[] = {"put", "delete", "get", "values", "same-values"};
+static const char *const free_words[] = {"put",         "delete",       "get",   "values",
+                                         "same-values", "absent-after", "prune", "pruned",
+                                         "leave",       "evict",        "member"};
 
 static bool is_reserved(const struct token *token)
 {

@@ -11,6 +11,7 @@
 #include "cmd/lab/script.h"
 #include "cmd/lab/script_check.h"
 #include "cmd/text.h"
+#include "gossip/retention.h"
 #include "gossip/transport.h"
 #include "gossip/values.h"
 
@@ -30,6 +31,11 @@ struct stage_node {
     char address[GOSSIP_ADDRESS_TEXT_MAX]; /* Where the node listens. */
     const char *directory;                 /* Lent by the stage. */
     long process;                          /* 0: it does not run. */
+};
+
+struct stage_pruned {
+    uint64_t events;
+    char why[16]; /* The rest stays: a word of view_kept(). */
 };
 
 /* Functions that return bool return false if the place cannot do it, and then set explanation. The
@@ -75,6 +81,16 @@ struct stage_ops {
 
     bool (*skew)(struct stage *stage, unsigned node, int64_t ms);
     bool (*disk)(struct stage *stage, unsigned node, enum script_disk disk, uint64_t number);
+
+    /* The node that acts must run. prune() has one rule at most, waits up to patience_ms while it
+     * is held back, and leaves *pruned alone if the node fails. leave() asks like publish(). */
+    bool (*prune)(struct stage *stage, unsigned node, const struct gossip_retention *rules,
+                  uint32_t patience_ms, struct stage_pruned *pruned);
+    bool (*leave)(struct stage *stage, unsigned node);
+    bool (*evict)(struct stage *stage, unsigned node, unsigned by);
+
+    /* Writes the floor of a running node to the journal, and what it knows of the others. */
+    bool (*read_members)(struct stage *stage, unsigned node);
 
     /* Writes the clocks of all running nodes to the journal. */
     bool (*read_clocks)(struct stage *stage);

@@ -32,7 +32,7 @@ enum {
     JOINS = 2,
 };
 
-static struct local *local_of(const struct stage *stage)
+struct local *local_of(const struct stage *stage)
 {
     /* base is the first member of struct local, and stages are never const themselves. */
     union {
@@ -155,9 +155,15 @@ static bool spawn(struct local *local, unsigned number)
         "--period", NULL,   "--allow-faults", "--faults", node->faults};
     size_t count = 11;
     char period[16];
+    char absent[24];
 
     snprintf(period, sizeof(period), "%" PRIu32, local->script->period_ms);
     arguments[7] = period;
+    if (local->script->absent_ms > 0) {
+        snprintf(absent, sizeof(absent), "%" PRIu64 "ms", local->script->absent_ms);
+        arguments[count++] = "--absent-after";
+        arguments[count++] = absent;
+    }
     /* Each node but the first is told the first two addresses, and hears of the others from
      * them. */
     for (unsigned i = 0; i < JOINS && i < local->count && number > 0; i++) {
@@ -207,6 +213,7 @@ static bool local_start(struct stage *stage, unsigned line, unsigned number)
         !spawn(local, number))
         return false;
     node->answered = node->shown = 0;
+    node->is_overtaken = false;
     journal_started(stage->journal, local_now(stage), number);
     for (;;) {
         enum exit_code code = client_connect(&node->home, &client);
@@ -326,6 +333,14 @@ static bool local_publish(struct stage *stage, unsigned number,
     return local_tell_links(local) && local_post(local, number);
 }
 
+static bool local_leave(struct stage *stage, unsigned number)
+{
+    struct local *local = local_of(stage);
+
+    local_queue_leave(&local->nodes[number]);
+    return local_tell_links(local) && local_post(local, number);
+}
+
 static bool local_read_values(struct stage *stage, struct reading *reading)
 {
     struct local *local = local_of(stage);
@@ -430,7 +445,7 @@ static bool catch_up(struct local *local, unsigned number, const struct counts *
     bool is_good = true;
 
     while (is_good && local->nodes[number].pid != 0 && local_now(&local->base) < end_ms &&
-           !counts_cover(&local->base.journal->nodes[number].seen, clock))
+           !journal_has_passed(local->base.journal, number, clock))
         is_good = local_look(local, LOOK_MS);
     return is_good;
 }
@@ -717,7 +732,8 @@ static struct stage *open_stage(const struct stage_ops *ops, const struct local_
     .restore = local_restore, .clone = local_clone, .skew = local_skew, .disk = local_disk,        \
     .read_clocks = local_read_clocks, .count_traffic = local_count_traffic,                        \
     .verdict = local_verdict, .read_log = local_read_log, .locate = local_locate,                  \
-    .read_values = local_read_values, .close = local_close
+    .read_values = local_read_values, .prune = local_prune, .leave = local_leave,                  \
+    .evict = local_evict, .read_members = local_read_members, .close = local_close
 
 static const struct stage_ops local_ops = {.name = "local", PROCESSES, .add = local_add};
 static const struct stage_ops netns_ops = {.name = "netns", PROCESSES};

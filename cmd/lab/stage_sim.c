@@ -11,6 +11,7 @@
 #include "cmd/exit.h"
 #include "cmd/lab/allocate.h"
 #include "cmd/lab/world.h"
+#include "cmd/view.h"
 
 enum {
     KILLED = 128 + 9,
@@ -78,6 +79,25 @@ static void copy_clock(struct sim *sim, struct gossip *gossip, const struct goss
     }
 }
 
+static void see_floor(struct sim *sim, unsigned number)
+{
+    struct gossip *gossip = world_gossip(sim->world, number);
+    struct gossip_floor floor = {.size = sizeof(floor)};
+    struct gossip_author author;
+    struct counts counts = {0};
+
+    if (!sim->base.journal->may_have_floors || gossip_floor(gossip, &floor) < 0)
+        return; /* After an error the node ends. */
+    for (uint32_t i = 0; gossip_author(gossip, i, &author) == GOSSIP_OK; i++) {
+        uint64_t seq = author.floor;
+
+        if (seq > 0)
+            counts_set(&counts, journal_number(sim, gossip, i, &author), seq);
+    }
+    journal_floor(sim->base.journal, sim->nodes[number], &counts, floor.taken > 0);
+    counts_clear(&counts);
+}
+
 static void see_event(struct sim *sim, unsigned number, const struct gossip_event *event)
 {
     struct gossip *gossip = world_gossip(sim->world, number);
@@ -85,6 +105,7 @@ static void see_event(struct sim *sim, unsigned number, const struct gossip_even
     struct counts clock = {0};
     uint32_t written_by = journal_number(sim, gossip, event->dot.author, &author);
 
+    see_floor(sim, number);
     copy_clock(sim, gossip, event->clock, &clock);
     journal_shown(sim->base.journal, world_now(sim->world), sim->nodes[number],
                   &(struct journal_shown){
@@ -429,6 +450,76 @@ static bool sim_disk(struct stage *stage, unsigned node, enum script_disk disk, 
     return goes_on(sim);
 }
 
+static bool sim_prune(struct stage *stage, unsigned node, const struct gossip_retention *rules,
+                      uint32_t patience_ms, struct stage_pruned *pruned)
+{
+    struct sim *sim = sim_of(stage);
+    uint64_t end_ms = world_now(sim->world) + patience_ms;
+    struct gossip_pruned done = {.size = sizeof(done)};
+
+    world_ask_members(sim->world, sim->numbers[node]);
+    while (world_prune(sim->world, sim->numbers[node], rules, &done) == GOSSIP_OK) {
+        pruned->events += done.events;
+        if (done.kept == GOSSIP_KEPT_NOTHING || done.kept == GOSSIP_KEPT_RETAINED ||
+            world_now(sim->world) >= end_ms) {
+            snprintf(pruned->why, sizeof(pruned->why), "%s", view_kept(done.kept));
+            break;
+        }
+        world_run(sim->world, STEP_MS);
+    }
+    see_ends(sim, 0);
+    return goes_on(sim);
+}
+
+static bool sim_leave(struct stage *stage, unsigned node)
+{
+    struct sim *sim = sim_of(stage);
+
+    if (world_leave(sim->world, sim->numbers[node]))
+        return true;
+    snprintf(stage->explanation, sizeof(stage->explanation), "too much waits to be published");
+    return false;
+}
+
+/* What the running node by knows of node. */
+static enum script_member state_at(struct sim *sim, unsigned node, unsigned by)
+{
+    const struct view view = {.gossip = world_gossip(sim->world, sim->numbers[by])};
+    struct gossip_member member;
+
+    for (size_t i = 0; sim->numbers[node] != UINT_MAX && view_member(&view, i, &member); i++)
+        if (memcmp(member.key, gossip_identity_key(world_identity(sim->world, sim->numbers[node])),
+                   GOSSIP_KEY_SIZE) == 0)
+            return member_of_word(view_member_state(member.state));
+    return MEMBER_UNKNOWN;
+}
+
+static bool sim_evict(struct stage *stage, unsigned node, unsigned by)
+{
+    struct sim *sim = sim_of(stage);
+    bool is_known = state_at(sim, node, by) != MEMBER_UNKNOWN;
+
+    if (is_known && (world_evict_by(sim->world, sim->numbers[node], sim->numbers[by]) ||
+                     state_at(sim, node, by) == MEMBER_EVICTED)) {
+        world_run(sim->world, 1); /* The node saves the eviction. */
+        see_ends(sim, 0);
+        return goes_on(sim);
+    }
+    snprintf(stage->explanation, sizeof(stage->explanation), "the evicting node %s",
+             is_known ? "cannot write to its disk now" : "does not know that member yet");
+    return false;
+}
+
+static bool sim_read_members(struct stage *stage, unsigned node)
+{
+    struct sim *sim = sim_of(stage);
+
+    see_floor(sim, sim->numbers[node]);
+    for (unsigned i = 0; i < sim->node_count; i++)
+        stage->journal->nodes[node].members[i] = state_at(sim, i, node);
+    return true;
+}
+
 static bool sim_read_clocks(struct stage *stage)
 {
     struct sim *sim = sim_of(stage);
@@ -442,6 +533,7 @@ static bool sim_read_clocks(struct stage *stage)
             virtual_network_is_held(world_network(sim->world), sim->numbers[i]))
             continue;
         gossip = world_gossip(sim->world, sim->numbers[i]);
+        see_floor(sim, sim->numbers[i]);
         copy_clock(sim, gossip, gossip_clock(gossip), &clock);
         journal_clock(stage->journal, world_now(sim->world), i, &clock);
         counts_clear(&clock);
@@ -505,6 +597,10 @@ static const struct stage_ops sim_ops = {
     .clone = sim_clone,
     .skew = sim_skew,
     .disk = sim_disk,
+    .prune = sim_prune,
+    .leave = sim_leave,
+    .evict = sim_evict,
+    .read_members = sim_read_members,
     .read_clocks = sim_read_clocks,
     .count_traffic = sim_count_traffic,
     .verdict = sim_verdict,
@@ -521,6 +617,7 @@ static struct stage *open_sim(const struct script *script, uint64_t seed, struct
         .store = WORLD_SQLITE,
         .crypto = seed % REAL_EVERY == 0 ? WORLD_SODIUM : WORLD_STANDIN,
         .period_ms = script->period_ms,
+        .absent_ms = script->absent_ms,
         .stopped = true,
         .goes_on = true,
     };

@@ -18,6 +18,7 @@ struct lab {
     struct run_wish wish;
     bool is_many;
     const char *period; /* The time between a node's exchanges; NULL: the default. */
+    const char *absent; /* The limit of absence; NULL: the default. */
     unsigned given;     /* The options that were given: bit 0 is 'A'. */
 };
 
@@ -165,6 +166,9 @@ static void read_option(struct lab *lab, int option)
         if (!*optarg)
             command_line_refuse(&lab->line, "the name of the directory is empty");
         break;
+    case 'B':
+        lab->absent = optarg;
+        break;
     case 'E':
         lab->period = optarg;
         break;
@@ -202,7 +206,7 @@ static enum exit_code run_up(struct lab *lab, char **arguments, int count)
     if (lab->wish.place == &stage_sim)
         lab->wish.place = &stage_local;
     nodes = join(arguments, count);
-    code = hand_up(&lab->wish, nodes, lab->period);
+    code = hand_up(&lab->wish, nodes, lab->period, lab->absent);
     free(nodes);
     return code;
 }
@@ -269,7 +273,7 @@ static const struct {
     [FORM_NEW] = {"new", 1, 2, 0, "the name of a ready script, and a file"},
     [FORM_LIST] = {"list", 0, 0, 0, "no argument"},
     [FORM_CHECK] = {"check", 1, 1, OPTION('P'), "the file of a script, or the name of a ready one"},
-    [FORM_UP] = {"up", 1, INT_MAX, OPTION('P') | OPTION('O') | OPTION('E'),
+    [FORM_UP] = {"up", 1, INT_MAX, OPTION('P') | OPTION('O') | OPTION('E') | OPTION('B'),
                  "how many nodes, or their names"},
     [FORM_WAIT] = {"wait", 0, 1, OPTION('O'), "a time such as 10s"},
     [FORM_STATUS] = {"status", 0, 0, OPTION('O'), "no argument"},
@@ -289,9 +293,10 @@ static void spare_arrows(int argc, char **argv)
 
 static void check_form(struct lab *lab, enum form form, int count)
 {
-    static const char *const names[] = {['P' - 'A'] = "--on",    ['S' - 'A'] = "--seed",
-                                        ['R' - 'A'] = "--seeds", ['L' - 'A'] = "--shrink",
-                                        ['O' - 'A'] = "--out",   ['E' - 'A'] = "--period"};
+    static const char *const names[] = {['P' - 'A'] = "--on",          ['S' - 'A'] = "--seed",
+                                        ['R' - 'A'] = "--seeds",       ['L' - 'A'] = "--shrink",
+                                        ['O' - 'A'] = "--out",         ['E' - 'A'] = "--period",
+                                        ['B' - 'A'] = "--absent-after"};
     unsigned odd = lab->given & ~forms[form].options;
 
     if (count < forms[form].minimum || count > forms[form].maximum)
@@ -374,6 +379,11 @@ static const struct command_option lab_options[] = {
      .offers = OFFER_FILE,
      .text = "where results and experiments by hand are kept (default gossip-lab); latest points "
              "to the newest"},
+    {.name = "absent-after",
+     .id = 'B',
+     .value = "TIME",
+     .text =
+         "for up: keep no events for a node that was not heard for this long (default 30 days)"},
     {.name = "period",
      .id = 'E',
      .value = "TIME",
@@ -386,16 +396,17 @@ const struct command command_lab = {
     .group = GROUP_LAB,
     .offers = OFFER_WORDS_AND_FILES,
     .words = "run new list check up status wait down publish load link partition cut heal kill "
-             "stop start pause resume backup restore clone put delete get expect every",
+             "stop start pause resume backup restore clone put delete get prune leave evict expect "
+             "every",
     .summary = "run experiments: crashes, partitions, bad links",
-    .usage =
-        "run FILE|NAME [--on sim|local|netns] [--seed N | --seeds A..B] [--shrink]\n"
-        "                      [--out DIR] [--json]\n"
-        "       gossip lab new NAME [FILE]\n"
-        "       gossip lab list [--json]\n"
-        "       gossip lab check FILE|NAME [--on sim|local|netns]\n"
-        "       gossip lab up N|NAME... [--on local|netns] [--period TIME] [--out DIR] [--json]\n"
-        "       gossip lab STATEMENT | wait [TIME] | status | down [--out DIR] [--json]",
+    .usage = "run FILE|NAME [--on sim|local|netns] [--seed N | --seeds A..B] [--shrink]\n"
+             "                      [--out DIR] [--json]\n"
+             "       gossip lab new NAME [FILE]\n"
+             "       gossip lab list [--json]\n"
+             "       gossip lab check FILE|NAME [--on sim|local|netns]\n"
+             "       gossip lab up N|NAME... [--on local|netns] [--period TIME]\n"
+             "                     [--absent-after TIME] [--out DIR] [--json]\n"
+             "       gossip lab STATEMENT | wait [TIME] | status | down [--out DIR] [--json]",
     .text =
         "Plays a script of what happens to some nodes, and checks what you expect of them. If an\n"
         "expectation fails, it shows what was seen instead and exits with 1.\n"
