@@ -69,7 +69,7 @@ class LocalTest(LabTest):
             """)
         for place in "sim", "local":
             with self.subTest(place=place):
-                out, _ = self.lab("run", script, "--on", place, "--json", code=labs.NO)
+                out, _ = self.lab("run", script, "--on", place, "--json", code=NO)
                 failed = {check.get("line"): "\n".join(check["witness"])
                           for check in json.loads(out)["checks"] if not check["passed"]}
                 self.assertRegex(failed.pop(21), r'\Aa:6 "missing", .* is not at b; it is at a\Z')
