@@ -23,6 +23,7 @@ struct overheard {
     unsigned to;
     size_t size;
     const char *kind;
+    bool may_show_less; /* A receipt confirms no more than it was asked about. */
 };
 
 static const char *where(const struct overheard *overheard, char text[128])
@@ -117,7 +118,7 @@ static void check_digest_entry(struct overheard *overheard, const uint8_t *excha
                        where(overheard, text));
         return;
     }
-    if (!check_forward(overheard, author, entry))
+    if (!overheard->may_show_less && !check_forward(overheard, author, entry))
         return;
     if (!check_shown(overheard, author, entry->have))
         return;
@@ -179,6 +180,7 @@ static void hear_receipt(struct overheard *overheard, const uint8_t *data, size_
     char text[128];
 
     overheard->kind = "receipt";
+    overheard->may_show_less = true;
     read_varint(&reader); /* Flags, revision and cuts. */
     read_varint(&reader);
     read_fixed(&reader, 8);
@@ -449,7 +451,7 @@ static void hear_greeting(struct overheard *overheard, enum datagram_kind kind,
 void checker_sent(struct checker *checker, unsigned from, unsigned to,
                   const struct gossip_datagram *datagram)
 {
-    struct overheard overheard = {checker, from, to, datagram->size, "box"};
+    struct overheard overheard = {checker, from, to, datagram->size, "box", false};
     enum datagram_kind kind;
     char text[128];
 
