@@ -560,7 +560,7 @@ static bool sim_verdict(struct stage *stage, char *ret_title, size_t title_size,
     violation = world_violation(sim->world);
     checker_stats(world_checker(sim->world), &stats);
     *ret_passed = violation->invariant == INVARIANT_NONE;
-    snprintf(ret_title, title_size, "invariants I1 to I10, %" PRIu64 " comparisons", stats.checks);
+    snprintf(ret_title, title_size, "invariants I1 to I11, %" PRIu64 " comparisons", stats.checks);
     if (!*ret_passed)
         snprintf(ret_witness, witness_size, "%s, %s, at %" PRIu64 ".%03" PRIu64 " s: %s",
                  invariant_letter(violation->invariant), invariant_name(violation->invariant),

@@ -16,7 +16,7 @@ from pathlib import Path
 
 PATIENCE = 100
 ENDS = "no node ended by itself"
-INVARIANTS = "invariants I1 to I10"
+INVARIANTS = "invariants I1 to I11"
 
 # Of each exhibit: the script (of tests/museum/lab, or else one that comes with the command), a check
 # that fails, what its witness says, and the invariant that fails on the simulator beside it, if one
