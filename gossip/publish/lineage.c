@@ -155,7 +155,8 @@ struct keyed_original *keyed_original_create(struct lineage *lineage, const stru
     assert(has_key);
     beside_field_find(frame, &original->beside);
     original->place = lineage->is_pruned ? 0 : lineage->count - 1;
-    original->context_count = lineage->is_pruned ? 0 : lineage->context_count;
+    /* The context of a pruned event is gone, but it had seen its author's events before the cut. */
+    original->context_count = lineage->is_pruned ? 1 : lineage->context_count;
     memcpy(original->context, lineage->context, lineage->context_count * sizeof(struct mention));
     original->lineage = lineage;
     lineage->references++;
