@@ -366,6 +366,21 @@ static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
     free(nodes);
 }
 
+/* Nodes in step do not take the floor of a single member. A new node does, and then there are two.
+ */
+static void help_one_pruner(struct campaign *campaign, uint64_t bound_ms)
+{
+    struct world *world = campaign->world;
+    unsigned *nodes = room_new(world_nodes(world) * sizeof(*nodes));
+
+    if (campaign->plan->options.absent_ms > 0 &&
+        checker_excuse_one_pruner(world_checker(world), nodes, nodes_up(world, nodes))) {
+        set_retention(campaign, world_add(world));
+        world_run_until(world, is_settled, bound_ms);
+    }
+    free(nodes);
+}
+
 /* All nodes must agree within the plan's time and one second more for every 16 KiB of events,
  * because a node may have to fetch them all over bad links. */
 static void require_agreement(struct campaign *campaign)
@@ -384,6 +399,7 @@ static void require_agreement(struct campaign *campaign)
         if (world_now(campaign->world) > end)
             break;
     }
+    help_one_pruner(campaign, bound_ms);
     if (world_is_sound(campaign->world) &&
         (!world_is_all_up(campaign->world) || !world_in_step(campaign->world))) {
         report_disagreement(campaign, bound_ms);

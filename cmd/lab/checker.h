@@ -56,8 +56,12 @@ enum checker_excuse {
                        */
     EXCUSE_FORKED_VALUE, /* A value is missing that follows a pruned fork of its author. */
     EXCUSE_WITHHELD,     /* A value is missing that the rogue has left out of a floor. */
+    EXCUSE_DAMAGED,      /* A value is missing that a recovery has reported as lost. */
+    EXCUSE_COPY_SPARES,  /* The copy of a pruned put spares a value of another author. */
     EXCUSE_NO_COPY,      /* An event that follows a pruned fork is not written again. */
     EXCUSE_APART,        /* Nodes stay apart, with two branches of a fork that nobody can prove. */
+    EXCUSE_ONE_PRUNER, /* Nodes ignore a floor that only one member still has, until another joins.
+                        */
     EXCUSES,
 };
 
@@ -173,6 +177,10 @@ void checker_ended(struct checker *checker, unsigned node);
 /* The store of node has its events in another order from now on, and so has each backup of it. */
 void checker_rebuilt(struct checker *checker, unsigned node);
 
+/* A recovery has made this store, and reports lost values. Notes which these are. Returns the
+ * store's error. */
+int checker_lost_values(struct checker *checker, struct gossip_store *store);
+
 /* Call this before each save: what the node's wall clock shows. */
 void checker_set_wall(struct checker *checker, unsigned node, uint64_t wall_ms);
 
@@ -267,7 +275,9 @@ bool checker_agree(const struct checker *checker, const unsigned *nodes, size_t 
 void checker_floor_text(const struct checker *checker, unsigned node,
                         char ret_text[HISTORY_TEXT_MAX]);
 
-/* Whether EXCUSE_APART explains that these nodes do not agree. Counts it. */
+/* Whether EXCUSE_ONE_PRUNER or EXCUSE_APART explains that these nodes do not agree. They count it.
+ */
+bool checker_excuse_one_pruner(struct checker *checker, const unsigned *nodes, size_t count);
 bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count);
 
 /* Tells which node lacks what, one line each. */

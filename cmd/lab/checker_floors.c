@@ -298,6 +298,8 @@ enum checker_excuse checker_may_lack(const struct checker *checker, unsigned num
         return EXCUSES;
     if (value->is_withheld)
         return EXCUSE_WITHHELD;
+    if (value->is_damaged)
+        return EXCUSE_DAMAGED;
     if (checker_is_fork_buried(checker, value->author) &&
         history_is_contested(history, value->author, value->seq))
         return EXCUSE_FORKED_VALUE;
@@ -347,16 +349,51 @@ bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t
     return false;
 }
 
-int checker_is_kept(const struct checker *checker, unsigned number,
+bool checker_excuse_one_pruner(struct checker *checker, const unsigned *nodes, size_t count)
+{
+    for (uint32_t author = 0; author < checker->history.author_count && count > 2; author++) {
+        for (size_t i = 0; i < count; i++) {
+            const struct node_record *pruner = &checker->nodes[nodes[i]];
+            uint64_t floor = checker_counted(counts_get(&pruner->floors, author),
+                                             counts_get(&pruner->cuts, author));
+            size_t lacking = 0;
+
+            for (size_t j = 0; j < count; j++)
+                lacking += checker_have(&checker->nodes[nodes[j]], author) < floor;
+            if (lacking + 1 == count) {
+                checker->stats.excuses[EXCUSE_ONE_PRUNER]++;
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+int checker_is_kept(const struct checker *checker, struct gossip_table *table,
                     const struct history_event *value)
 {
-    struct gossip_table *table = checker->nodes[number].table;
     struct floor_marks marks;
     struct place place;
     int error = checker_read_marks(table, &marks);
 
     place_make(value->key, checker->history.authors[value->author].id, value->seq, &place);
     return error < 0 ? error : kept_has((struct kept){table, (uint32_t)marks.side}, &place);
+}
+
+int checker_lost_values(struct checker *checker, struct gossip_store *store)
+{
+    for (size_t i = 0; i < checker->history.event_count; i++) {
+        struct history_event *event = &checker->history.events[i];
+        int is_kept;
+
+        if (!event->is_pruned || event->key == NULL)
+            continue;
+        is_kept = checker_is_kept(checker, gossip_store_table(store), event);
+        if (is_kept < 0)
+            return is_kept;
+        event->is_damaged = event->is_damaged || !is_kept;
+    }
+    return GOSSIP_OK;
 }
 
 const char *checker_excuse_name(enum checker_excuse excuse)
@@ -367,6 +404,9 @@ const char *checker_excuse_name(enum checker_excuse excuse)
         [EXCUSE_WITHHELD] = "value left out of a floor",
         [EXCUSE_NO_COPY] = "pruned fork, no copy",
         [EXCUSE_APART] = "pruned fork, nodes apart",
+        [EXCUSE_DAMAGED] = "value lost to bad bits",
+        [EXCUSE_COPY_SPARES] = "pruned fork, copy spares",
+        [EXCUSE_ONE_PRUNER] = "one pruner is left",
     };
 
     return names[excuse];

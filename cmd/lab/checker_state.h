@@ -239,8 +239,8 @@ int checker_read_marks(struct gossip_table *table, struct floor_marks *ret_marks
 enum checker_excuse checker_may_lack(const struct checker *checker, unsigned number,
                                      const struct history_event *value);
 
-/* Whether the store of node has a value below its floor: 1, 0 or an error. */
-int checker_is_kept(const struct checker *checker, unsigned number,
+/* Whether a table has a value below its floor: 1, 0 or an error. */
+int checker_is_kept(const struct checker *checker, struct gossip_table *table,
                     const struct history_event *value);
 
 /* Whether node may have forgotten the write at place, so that its events cannot spare it. */

@@ -151,7 +151,8 @@ static int remove_pruned(struct checker *checker, unsigned number, struct event_
         if (event->payload == NULL && checker_is_below(&checker->nodes[number], event))
             continue;
         excuse = checker_may_lack(checker, number, event);
-        stays = excuse == EXCUSES ? 1 : checker_is_kept(checker, number, event);
+        stays =
+            excuse == EXCUSES ? 1 : checker_is_kept(checker, checker->nodes[number].table, event);
         if (stays < 0)
             return stays;
         if (stays)
@@ -279,6 +280,16 @@ static bool replace_an_issue(const struct history *history, const struct event_l
     return count > 0;
 }
 
+/* Whether one of issues was pruned, so that nothing tells any more that it had seen other. */
+static bool has_lost_context(const struct event_list *issues, const struct history_event *other)
+{
+    for (size_t i = 0; i < issues->count; i++) {
+        if (issues->events[i]->is_pruned && issues->events[i]->author != other->author)
+            return true;
+    }
+    return false;
+}
+
 /* issues are the original and its earlier copies. The node may have copied any of them. */
 static void check_replaced(struct checker *checker, unsigned number,
                            const struct history_event *copy, const struct event_list *issues)
@@ -291,7 +302,9 @@ static void check_replaced(struct checker *checker, unsigned number,
 
         checker->stats.checks++;
         if (!history_replaces(copy, other)) {
-            if (replacing == issues->count)
+            if (replacing == issues->count && has_lost_context(issues, other))
+                checker->stats.excuses[EXCUSE_COPY_SPARES]++;
+            else if (replacing == issues->count)
                 checker_report_pair(
                     checker, number,
                     "writes a copy that spares the second, which its original replaced", copy,

@@ -103,6 +103,7 @@ struct history_event {
     bool is_shown;      /* Somebody outside its node has seen it: it can never be another. */
     bool is_pruned;     /* Some node has pruned it. */
     bool is_withheld;   /* A floor has left it out. */
+    bool is_damaged;    /* A recovery has lost it. */
     bool is_void;       /* Nobody saw it and its node has forgotten it. */
 };
 

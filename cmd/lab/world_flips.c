@@ -201,6 +201,8 @@ static void rebuild(struct world_node *node)
         struct gossip_floor_recovery floor = {.size = sizeof(floor)};
 
         error = gossip_recover_floor(gossip, show_salvage, old, NULL, NULL, &recovered, &floor);
+        if (error >= 0 && floor.lost > 0 && world->checker != NULL)
+            error = checker_lost_values(world->checker, store);
         gossip_destroy(gossip);
     }
     store->ops->close(store);
