@@ -278,7 +278,7 @@ class ConditionsTest(CommandFixture):
         directory = self.made("archived")
         self.start(directory)
         for verb in verbs():
-            if ROWS[verb][COLUMNS.index("full")] != INPUT_OUTPUT or verb == "stop":
+            if ROWS[verb][COLUMNS.index("full")] != INPUT_OUTPUT or verb in ("stop", "leave"):
                 continue
             with self.subTest(verb=verb):
                 code, lines = self.call(verb, directory, stdout=None,

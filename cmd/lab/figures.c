@@ -15,6 +15,7 @@ struct view {
     unsigned part[SCRIPT_NODES_MAX];
     uint64_t *reached; /* By event: nodes that its writer could reach, as bits; 0: not seen. */
     bool is_up[SCRIPT_NODES_MAX];
+    uint64_t out; /* Nodes that have left or were evicted, as bits. They miss nothing. */
     uint64_t started_ms[SCRIPT_NODES_MAX];
     struct event_set given[SCRIPT_NODES_MAX]; /* Events already counted as delivered there. */
     struct event_set shown[SCRIPT_NODES_MAX];
@@ -127,17 +128,21 @@ static void end_gap(struct view *view, unsigned node, uint64_t time_ms)
     figures->gap_node = node;
 }
 
+static bool is_behind(const struct view *view, unsigned node)
+{
+    return view->is_up[node] && !has(view->out, node) && view->shown_count[node] < view->all_count;
+}
+
 static void look(struct view *view, unsigned node, uint64_t time_ms)
 {
-    if (view->is_up[node] && view->shown_count[node] < view->all_count &&
-        view->behind_since[node] == UINT64_MAX)
+    if (is_behind(view, node) && view->behind_since[node] == UINT64_MAX)
         view->behind_since[node] = time_ms;
 }
 
 static bool agree(const struct view *view)
 {
     for (unsigned i = 0; i < view->script->node_count; i++)
-        if (view->is_up[i] && view->shown_count[i] < view->all_count)
+        if (is_behind(view, i))
             return false;
     return true;
 }
@@ -171,21 +176,15 @@ static void see_delivery(struct view *view, const struct journal_entry *entry)
     add_latency(view, has(view->reached[entry->event], node) ? LATENCY_SAME : LATENCY_OTHER, ms);
 }
 
-static void see_shown(struct view *view, const struct journal_entry *entry)
+/* The node of entry has shown or skipped an event. */
+static void see_passed(struct view *view, const struct journal_entry *entry, uint32_t index)
 {
-    const struct journal_event *event = &view->journal->events[entry->event];
-    uint32_t original = journal_original(view->journal, entry->event);
+    const struct journal_event *event = &view->journal->events[index];
+    uint32_t original = journal_original(view->journal, index);
     unsigned node = entry->node;
 
-    if (!event->is_payload)
+    if (journal_is_cut(view->journal, event->author, event->seq))
         return;
-    /* With real processes, the writer's own entry may come after a delivery. */
-    if (view->reached[entry->event] == 0)
-        view->reached[entry->event] = reach(view, event->node);
-    if (entry->kind == JOURNAL_PUBLISHED)
-        view->figures->published++;
-    else if (event->node != node && !event_set_has(&view->given[node], entry->event))
-        see_delivery(view, entry);
     end_gap(view, node, entry->time_ms);
     if (!event_set_has(&view->shown[node], original)) {
         event_set_add(&view->shown[node], original);
@@ -200,6 +199,32 @@ static void see_shown(struct view *view, const struct journal_entry *entry)
     look(view, node, entry->time_ms);
 }
 
+static void see_shown(struct view *view, const struct journal_entry *entry)
+{
+    const struct journal_event *event = &view->journal->events[entry->event];
+    unsigned node = entry->node;
+
+    if (!event->is_payload)
+        return;
+    /* With real processes, the writer's own entry may come after a delivery. */
+    if (view->reached[entry->event] == 0)
+        view->reached[entry->event] = reach(view, event->node);
+    if (entry->kind == JOURNAL_PUBLISHED)
+        view->figures->published++;
+    else if (event->node != node && !event_set_has(&view->given[node], entry->event))
+        see_delivery(view, entry);
+    see_passed(view, entry, entry->event);
+}
+
+static void see_floor(struct view *view, const struct journal_entry *entry)
+{
+    const struct journal_event *events = view->journal->events;
+
+    for (uint32_t i = 0; i < view->journal->event_count; i++)
+        if (events[i].is_payload && events[i].seq <= counts_get(&entry->clock, events[i].author))
+            see_passed(view, entry, i);
+}
+
 static void see_done(struct view *view, const struct journal_entry *entry)
 {
     const struct statement *statement = statement_of(view->script, entry->line);
@@ -210,6 +235,12 @@ static void see_done(struct view *view, const struct journal_entry *entry)
     if (statement->kind == STATEMENT_PARTITION || statement->kind == STATEMENT_CUT ||
         statement->kind == STATEMENT_HEAL)
         change_network(view, statement);
+    if (statement->kind == STATEMENT_LEAVE || statement->kind == STATEMENT_EVICT) {
+        view->out |= statement->nodes;
+        for (unsigned i = 0; i < view->script->node_count; i++)
+            if (has(view->out, i))
+                end_gap(view, i, entry->time_ms);
+    }
     if (statement->kind == STATEMENT_CLONE)
         add_clone(view, statement);
     if (statement->kind == STATEMENT_PARTITION || statement->kind == STATEMENT_CUT)
@@ -232,6 +263,10 @@ static void see(struct view *view, const struct journal_entry *entry)
     case JOURNAL_PUBLISHED:
     case JOURNAL_DELIVERED:
         see_shown(view, entry);
+        break;
+    case JOURNAL_NOTICE:
+        if (!counts_equal(&entry->clock, &(struct counts){0}))
+            see_floor(view, entry);
         break;
     case JOURNAL_DONE:
         see_done(view, entry);

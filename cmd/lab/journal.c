@@ -397,16 +397,18 @@ void journal_clock(struct journal *journal, uint64_t time_ms, unsigned number,
     journal->version++;
 }
 
-void journal_floor(struct journal *journal, unsigned number, const struct counts *floor,
-                   bool is_taken)
+void journal_floor(struct journal *journal, uint64_t time_ms, unsigned number,
+                   const struct counts *floor, bool is_taken)
 {
     struct journal_node *node = &journal->nodes[number];
 
     node->pruned = 0;
     for (uint32_t i = 0; i < journal->author_count; i++)
         node->pruned += counts_get(floor, i);
-    if (!is_taken || counts_equal(&node->skipped, floor))
+    if (!is_taken || journal_has_passed(journal, number, floor))
         return;
+    journal_notice(journal, time_ms, number, "it skips the events below its floor");
+    counts_copy(&journal->entries[journal->entry_count - 1].clock, floor);
     counts_copy(&node->skipped, floor);
     journal->version++;
 }

@@ -24,7 +24,7 @@ enum journal_kind {
     JOURNAL_RESTORED,  /* The files of node were replaced by its backup. */
     JOURNAL_CLOCK,     /* The clock of node was read: clock. */
     JOURNAL_TRAFFIC,   /* How many datagrams and bytes were sent since the start. */
-    JOURNAL_NOTICE,    /* Something that a user wants to know: text. */
+    JOURNAL_NOTICE,    /* Something that a user wants to know: text. Of a floor also: clock. */
     JOURNAL_CHECKED,   /* An expectation was judged: line, text. */
     JOURNAL_READ,      /* node has answered a get: line, reading. */
     JOURNAL_KINDS,
@@ -174,8 +174,8 @@ void journal_restored(struct journal *journal, uint64_t time_ms, unsigned line, 
 void journal_clock(struct journal *journal, uint64_t time_ms, unsigned node,
                    const struct counts *clock);
 /* is_taken: the node has taken a floor from a peer. */
-void journal_floor(struct journal *journal, unsigned node, const struct counts *floor,
-                   bool is_taken);
+void journal_floor(struct journal *journal, uint64_t time_ms, unsigned node,
+                   const struct counts *floor, bool is_taken);
 void journal_traffic(struct journal *journal, uint64_t time_ms, uint64_t datagrams, uint64_t bytes);
 void journal_notice(struct journal *journal, uint64_t time_ms, unsigned node, const char *text);
 /* is_telling: a user wants to know when it was judged. */

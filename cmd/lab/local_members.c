@@ -72,7 +72,8 @@ bool local_read_floor(struct local *local, unsigned number)
          local_fail(local, "%s has a floor that cannot be read", local_name(local, number)));
 
     if (is_good)
-        journal_floor(local->base.journal, number, &floor.counts, is_taken);
+        journal_floor(local->base.journal, local_now(&local->base), number, &floor.counts,
+                      is_taken);
     counts_clear(&floor.counts);
     text_clear(&answer);
     return is_good;

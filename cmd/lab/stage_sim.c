@@ -94,7 +94,8 @@ static void see_floor(struct sim *sim, unsigned number)
         if (seq > 0)
             counts_set(&counts, journal_number(sim, gossip, i, &author), seq);
     }
-    journal_floor(sim->base.journal, sim->nodes[number], &counts, floor.taken > 0);
+    journal_floor(sim->base.journal, world_now(sim->world), sim->nodes[number], &counts,
+                  floor.taken > 0);
     counts_clear(&counts);
 }
 
