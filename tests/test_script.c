@@ -123,7 +123,8 @@ static const struct {
     {BYTES("nodes 3\nat 1s period 1s\n"), "2: found period at a time, expected it without one"},
     {BYTES("nodes 3\nKILL n1\n"),
      "2: found KILL, expected a statement: nodes, period, link, publish, load, partition, cut, "
-     "heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, leave, evict, absent-after or expect"},
+     "heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk, put, delete, "
+     "get, prune, leave, evict, absent-after or expect"},
     {BYTES("nodes 3\nkill\n"), "2: found the end of the line, expected a node: n1 n2 n3"},
     {BYTES("nodes 3\nkill n4\n"), "2: found n4, expected a node: n1 n2 n3"},
     {BYTES("nodes 3\nkill n1 n1\n"), "2: found n1, expected each node once"},
@@ -142,7 +143,8 @@ static const struct {
      "2: found -5s, expected when, a time such as 500ms, 10s, 2m or 1h, at most 24h"},
     {BYTES("nodes 3\nat 5 s kill n1\n"),
      "2: found s, expected a statement: nodes, period, link, publish, load, partition, cut, heal, "
-     "kill, stop, start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, leave, evict, absent-after or expect"},
+     "kill, stop, start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, "
+     "prune, leave, evict, absent-after or expect"},
     {BYTES("nodes 3\nat 5d kill n1\n"),
      "2: found 5d, expected when, a time such as 500ms, 10s, 2m or 1h, at most 24h"},
     {BYTES("nodes 3\nat 1.5s kill n1\n"),
