@@ -200,7 +200,7 @@ static void test_fields_and_levels(void **state)
 /* What the library has to tell is called the same in the log, and has a row of its own. */
 static void test_notices(void **state)
 {
-    uint32_t taken = 0;
+    uint64_t taken = 0;
     enum gossip_notice_kind kind = 0;
 
     (void)state;
@@ -209,7 +209,7 @@ static void test_notices(void **state)
 
         assert_string_equal(message_row(message)->name, gossip_notice_name(kind));
         assert_false(taken >> message & 1);
-        taken |= UINT32_C(1) << message;
+        taken |= UINT64_C(1) << message;
     }
     assert_int_equal(kind, GOSSIP_NOTICE_PRUNED + 1);
 }
