@@ -30,6 +30,9 @@ class LocalTest(LabTest):
             with self.subTest(place=place):
                 self.assert_values(place)
 
+    def test_figures_leave_out_who_is_out(self):
+        self.assertIn("all had everything after", self.lab("run", "leavers")[0])
+
     def test_members_and_floors(self):
         """A floor or an eviction excuses only the events that it covers."""
         script = self.write("""nodes a b c down b c
