@@ -131,6 +131,8 @@ static int judge(struct gossip_node *node, uint32_t number)
         peer->verdict_ms = peer->vouched_ms + HEARD_BY_OTHERS_MS;
         return GOSSIP_OK;
     }
+    if (peer->has_left)
+        return GOSSIP_OK;
     return node_notice(node, GOSSIP_NOTICE_PEER_SILENT, number, (struct gossip_dot){0},
                        peer_key_digits(&peer->certificate));
 }
