@@ -8,6 +8,7 @@
 
 #include "cmd/lab/allocate.h"
 #include "cmd/lab/campaign_writers.h"
+#include "cmd/lab/world_state.h"
 #include "gossip/base/splitmix.h"
 
 enum {
@@ -39,6 +40,7 @@ struct campaign {
     struct campaign_coverage coverage;
     uint8_t *payload;
     size_t payload_capacity;
+    bool is_apart; /* The nodes will never agree, and the checker excuses that. */
 };
 
 /* Payloads differ, and some look like something else. */
@@ -331,6 +333,19 @@ static void require_up(struct world *world)
     }
 }
 
+/* Tells the narrator each node's floor, and why it takes no other. */
+static void narrate_floors(struct world *world, const unsigned *nodes, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        struct gossip_floor floor = {.size = sizeof(floor)};
+        char text[HISTORY_TEXT_MAX];
+
+        checker_floor_text(world_checker(world), nodes[i], text);
+        if (gossip_floor(world_gossip(world, nodes[i]), &floor) == GOSSIP_OK)
+            world_narrate(world, "n%u has gap %d and floor %s", nodes[i] + 1, (int)floor.gap, text);
+    }
+}
+
 static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
 {
     struct world *world = campaign->world;
@@ -338,11 +353,16 @@ static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
     size_t count = nodes_up(world, nodes);
     char lines[4096];
 
+    narrate_floors(world, nodes, count);
     checker_disagreement(world_checker(world), nodes, count, lines, sizeof(lines));
-    checker_report(world_checker(world), INVARIANT_AGREEMENT,
-                   "%" PRIu64 " s after the last fault %zu nodes are not in step%s",
-                   waited_ms / 1000, count,
-                   lines[0] != '\0' ? lines : "\n  all hold all events, and do not know it");
+    campaign->is_apart = checker_excuse_apart(world_checker(world), nodes, count);
+    if (campaign->is_apart)
+        world_narrate(world, "nodes stay apart%s", lines);
+    else
+        checker_report(world_checker(world), INVARIANT_AGREEMENT,
+                       "%" PRIu64 " s after the last fault %zu nodes are not in step%s",
+                       waited_ms / 1000, count,
+                       lines[0] != '\0' ? lines : "\n  all hold all events, and do not know it");
     free(nodes);
 }
 
@@ -646,13 +666,13 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
     require_agreement(&campaign);
     retire_all_left(&campaign);
     calm_wrongs(&campaign, 0);
-    if (world_is_sound(world))
+    if (world_is_sound(world) && !campaign.is_apart)
         require_quiet(&campaign);
-    if (world_is_sound(world))
+    if (world_is_sound(world) && !campaign.is_apart)
         require_reissues(&campaign);
-    if (world_is_sound(world) && plan->late_joiner)
+    if (world_is_sound(world) && !campaign.is_apart && plan->late_joiner)
         add_late_joiner(&campaign);
-    if (plan->retention.size > 0)
+    if (plan->retention.size > 0 && !campaign.is_apart)
         require_same_values(&campaign);
     if (world_is_sound(world) && options.keys > 0)
         world_read_all(world);

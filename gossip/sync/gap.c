@@ -106,28 +106,17 @@ static bool have_all_pruned(const struct gossip_node *node)
     return true;
 }
 
-static int is_recent(void *context, const struct gossip_record *record)
-{
-    const struct gossip_node *node = context;
-    struct frame frame;
-
-    if (!frame_read(record->as.event.body, record->as.event.body_size, &frame))
-        return GOSSIP_ERR_DAMAGED;
-    return frame_time_ms(&frame) + node->absent_ms / 2 > node->wall_ms ? 1 : 2;
-}
-
 /* Whether members may not know what this store lacks: 1 or 0. If all peers have pruned, that shows
  * a store that was set back without any other sign. */
 static int is_new_or_old(struct gossip_node *node)
 {
-    int result;
+    uint64_t began_ms;
+    int error;
 
     if (node->was_away || node->amnesia.was_set_back || have_all_pruned(node))
         return 1;
-    if (node->floor.exists)
-        return 0;
-    result = events_follow(&node->contexts, 0, is_recent, node);
-    return result < 0 ? result : result != 2;
+    error = floor_began(node, &began_ms);
+    return error < 0 ? error : began_ms + node->absent_ms / 2 > node->wall_ms;
 }
 
 /* A member that we have been in step with knows what we have, and keeps the rest for us. */
