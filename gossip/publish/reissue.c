@@ -224,8 +224,10 @@ static int find_original(void *context, const struct gossip_record *record)
     return note_original(branch->node, branch->lineage, event->hash, &frame);
 }
 
-/* Notes the values of an author below the floor that its cut has taken away. */
-static int find_kept(struct gossip_node *node, const struct author *author, struct lineage *lineage)
+/* Notes the kept values of an author that its cut has taken away: those below our floor, or else
+ * those above it, which came with a peer's floor. */
+static int find_kept(struct gossip_node *node, const struct author *author, bool are_below,
+                     struct lineage *lineage)
 {
     struct kept_event kept = {0};
     int result = GOSSIP_OK;
@@ -233,12 +235,26 @@ static int find_kept(struct gossip_node *node, const struct author *author, stru
     lineage_set_pruned(lineage, true);
     while (result >= 0 && (result = kept_next(kept_of(node), NULL, &kept)) > 0) {
         if (place_key(&kept.place)[0] != '\0' && author_is_contested(author, kept.excerpt.seq) &&
+            (kept.excerpt.seq <= author->stored.floor) == are_below &&
             memcmp(kept.excerpt.author, author->stored.id, GOSSIP_ID_SIZE) == 0)
             result = note_original(node, lineage, kept.excerpt.hash, &kept.excerpt.frame);
     }
     lineage_set_pruned(lineage, false);
     kept_event_clear(&kept);
     return result;
+}
+
+/* Values from a peer's floor may be of another branch than our stored events, which have then not
+ * seen them. So they get a lineage of their own. */
+static int find_taken(struct gossip_node *node, const struct author *author, uint64_t last)
+{
+    struct lineage *lineage = NULL;
+    int error = lineage_begin(node, author->stored.number, last, &lineage);
+
+    if (error >= 0)
+        error = find_kept(node, author, false, lineage);
+    lineage_release(lineage);
+    return error;
 }
 
 /* Notes the events behind cuts that this node has stored. */
@@ -250,18 +266,20 @@ static int find_held(struct gossip_node *node)
         uint64_t first = is_forked_own(node, author) && author->diverged == 0 ? author->stored.cut
                                                                               : author->diverged;
         bool is_pruned = first <= author->stored.floor;
+        uint64_t last = is_pruned ? author->stored.floor : first - 1;
         int error;
 
         if (first == 0 || author->stored.have + 1 < first)
             continue;
-        error =
-            lineage_begin(node, i, is_pruned ? author->stored.floor : first - 1, &branch.lineage);
-        if (error >= 0 && (is_pruned || node->floor.marks.taken > 0))
-            error = find_kept(node, author, branch.lineage);
+        error = lineage_begin(node, i, last, &branch.lineage);
+        if (error >= 0 && is_pruned)
+            error = find_kept(node, author, true, branch.lineage);
         if (error >= 0)
             error =
                 events_read(&node->contexts, i, first, author->stored.have, find_original, &branch);
         lineage_release(branch.lineage);
+        if (error >= 0 && node->floor.marks.taken > 0)
+            error = find_taken(node, author, last);
         if (error < 0)
             return error;
     }
