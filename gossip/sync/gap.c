@@ -321,8 +321,8 @@ int gap_time(struct gossip_node *node)
 
     if (gap == NULL)
         return GOSSIP_OK;
-    if (gap->take == NULL && gap->due_ms <= node->now_ms)
-        error = begin(node);
+    if (gap->take == NULL)
+        error = gap->due_ms <= node->now_ms ? begin(node) : GOSSIP_OK;
     else if (gap->fetch.state == FETCH_WHOLE && !gap_has_work(node))
         error = settle(node, read_page(node, gap));
     if (error >= 0)
