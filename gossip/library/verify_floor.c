@@ -227,6 +227,14 @@ static int check_marks(const struct check *check)
     return found;
 }
 
+/* The store checks each entry that it shows. */
+static int pass_entry(void *context, const struct gossip_entry *entry)
+{
+    (void)context;
+    (void)entry;
+    return 0;
+}
+
 int verify_floor(struct gossip_node *node, verify_floor_report *report, void *context)
 {
     struct check check = {.node = node, .report = report, .context = context};
@@ -238,6 +246,9 @@ int verify_floor(struct gossip_node *node, verify_floor_report *report, void *co
     }
     if (error >= 0)
         error = check_kept(&check);
+    if (error >= 0)
+        error = node->floor.table->ops->scan(node->floor.table, SPACE_AUDITS, (const uint8_t *)"",
+                                             0, pass_entry, NULL);
     if (error >= 0)
         error = check_marks(&check);
     if (error != GOSSIP_ERR_DAMAGED)
