@@ -13,6 +13,8 @@ enum {
     WINDOW_MAX = 64, /* The bits of a request. */
     WINDOW_MIN = 8,
     ATTEMPTS_MAX = 20,
+    /* For the first page of a floor. Nothing is lost yet, and another peer may answer. */
+    FIRST_ATTEMPTS_MAX = 4,
     OFFERED_MAX = 4,
     /* A floor does not move for so many periods after a page of it was asked for. */
     STILL_PERIODS = 10,
@@ -96,13 +98,15 @@ static int ask(struct gossip_node *node, struct fetch *fetch)
 
 int fetch_time(struct gossip_node *node, struct fetch *fetch)
 {
+    bool is_first =
+        fetch->query.kind == QUERY_AUTHORS && fetch->query.after.size == 0 && fetch->bytes == NULL;
     const struct peer *peer;
 
     if (fetch_deadline(fetch) > node->now_ms)
         return GOSSIP_OK;
     peer = node->peers.items[fetch->peer];
     if (peer->state == GOSSIP_PEER_ALIVE && peer->boot_id == fetch->boot_id &&
-        fetch->attempts < ATTEMPTS_MAX)
+        fetch->attempts < (is_first ? FIRST_ATTEMPTS_MAX : ATTEMPTS_MAX))
         return ask(node, fetch);
     fetch->state = FETCH_FAILED;
     return GOSSIP_OK;
