@@ -215,7 +215,8 @@ static void note_evidence(struct checker *checker, unsigned number, uint64_t evi
 {
     struct node_record *node = &checker->nodes[number];
 
-    if (node->reasons == 0)
+    /* A clone can have had boots that this disk never had. */
+    if (node->reasons == 0 && !(evidence == GOSSIP_EVIDENCE_BOOT && node->has_forgotten_boots))
         checker_report(checker, INVARIANT_MONOTONIC,
                        "n%u finds evidence %" PRIu64 ", and its disk was never set back",
                        number + 1, evidence);
