@@ -47,7 +47,7 @@ struct holdings {
     struct gossip_vclock clock;
     bool has_receipt; /* The next three are known. */
     unsigned flags;
-    uint64_t revision;   /* Grows when it gets values without their events. */
+    uint64_t revision;   /* Changes when it may have got values without their events. */
     uint64_t cuts;       /* A sum over the cuts that it knows. */
     unsigned unanswered; /* Requests for a receipt. */
     bool seems_old;      /* Its version knows no receipts. */

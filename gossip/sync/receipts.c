@@ -83,6 +83,16 @@ int receipts_review(struct gossip_node *node, uint32_t number, bool is_old)
     return is_due ? ask(node, number) : audit_review(node, number);
 }
 
+/* A store that was copied or restored may hold other values with the same counts. So the revision
+ * includes the part of the fingerprint that tells files apart. */
+static uint64_t own_revision(const struct gossip_node *node)
+{
+    const uint8_t *file = node->amnesia.fingerprint;
+
+    return node->floor.marks.taken + node->floor.marks.found +
+           (get_fixed(file, 4) ^ get_fixed(file + 4, 4));
+}
+
 static unsigned own_flags(const struct gossip_node *node)
 {
     if (!node_keeps_events(node))
@@ -126,7 +136,7 @@ enum gossip_verdict receipts_answer(struct gossip_node *node, uint32_t peer, str
     serve_note_read(node, peer, message.size / ASKED_SIZE * HASH_COST);
     random_bytes(&node->random, bytes, GOSSIP_NONCE_SIZE);
     write_varint(&receipt, own_flags(node));
-    write_varint(&receipt, node->floor.marks.taken + node->floor.marks.found);
+    write_varint(&receipt, own_revision(node));
     write_fixed(&receipt, cuts_sum(node), 8);
     while (message.offset < message.size) {
         uint32_t number = authors_find(&node->authors, read_bytes(&message, GOSSIP_ID_SIZE));
