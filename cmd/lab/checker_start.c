@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { PRUNED_MAX = 1 << 24 }; /* No world has so many deliveries at one node. */
+
 /* A pass over all that a store holds. */
 struct walk {
     struct checker *checker;
@@ -72,6 +74,11 @@ static void pass_pruned(struct walk *walk, uint64_t delivery)
 {
     struct node_record *node = &walk->checker->nodes[walk->number];
 
+    if (walk->is_anew && node->had_floor && delivery > node->delivered_before + PRUNED_MAX) {
+        checker_report(walk->checker, INVARIANT_BOUNDS, "n%u leaps to delivery number %" PRIu64,
+                       walk->number + 1, delivery);
+        return;
+    }
     while (walk->is_anew && node->had_floor &&
            node->delivered_before + node->delivery_count < delivery)
         checker_deliver(walk->checker, node, HISTORY_NONE);
@@ -156,7 +163,8 @@ static int walk_store(struct walk *walk, struct gossip_store *store)
 
     if (error >= 0 && checker->violation.invariant == INVARIANT_NONE)
         error = checker_load_floors(checker, walk->number, &walk->floors, walk->is_anew);
-    if (error >= 0 && walk->is_anew && checker->nodes[walk->number].had_floor)
+    /* A recovery that loses the floor leaves its marks, and the node ignores them. */
+    if (error >= 0 && walk->is_anew && !counts_equal(&walk->floors, &(struct counts){0}))
         error = checker_read_marks(checker->nodes[walk->number].table, &marks);
     counts_copy(&walk->have, &walk->floors);
     if (error >= 0 && checker->violation.invariant == INVARIANT_NONE)
