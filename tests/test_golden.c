@@ -597,6 +597,10 @@ static int write_block(struct archive_writer *writer, const struct archive_block
         return archive_write_run(writer, &block->run);
     case ARCHIVE_AUTHOR:
         return archive_write_author(writer, block->run.key, block->run.epoch);
+    case ARCHIVE_FLOOR:
+    case ARCHIVE_START:
+        fail_msg("the golden archives have no floor");
+        break;
     case ARCHIVE_END:
         break;
     }

@@ -19,7 +19,7 @@
 #include "gossip/library/newest.h"
 #include "gossip/library/service.h"
 
-struct place {
+struct site {
     struct gossip_cluster *cluster;
     struct gossip_identity *identity;
     struct gossip_store *store;
@@ -28,7 +28,7 @@ struct place {
 
 static int begin(void **state)
 {
-    struct place *place = calloc(1, sizeof(*place));
+    struct site *place = calloc(1, sizeof(*place));
     struct gossip_options options = {.size = sizeof(options), .time = gossip_system_time()};
 
     assert_non_null(place);
@@ -46,7 +46,7 @@ static int begin(void **state)
 
 static int end(void **state)
 {
-    struct place *place = *state;
+    struct site *place = *state;
 
     gossip_destroy(place->gossip);
     place->store->ops->close(place->store);
@@ -60,7 +60,7 @@ static int end(void **state)
 static void test_log_of_a_node_made_again(void **state)
 {
     enum { EVENTS = 300 };
-    const struct place *place = *state;
+    const struct site *place = *state;
     struct newest *newest;
     struct gossip_event event;
     uint64_t ticket;
@@ -87,7 +87,7 @@ static void test_log_of_a_node_made_again(void **state)
 }
 
 /* Members number first to last of the cluster become known. */
-static void meet(const struct place *place, unsigned first, unsigned last)
+static void meet(const struct site *place, unsigned first, unsigned last)
 {
     const struct gossip_crypto *crypto = remembering_crypto();
 
@@ -132,7 +132,7 @@ static int read_bytes_of(void *context, void *buffer, size_t size)
 static void test_archive_of_a_growing_cluster(void **state)
 {
     enum { AT_FIRST = 300, MORE = 2 };
-    const struct place *place = *state;
+    const struct site *place = *state;
     struct gossip_export *export;
     struct gossip_archive archive;
     struct bytes bytes = {0};

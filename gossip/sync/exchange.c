@@ -13,6 +13,7 @@
 #include "gossip/sync/pull.h"
 #include "gossip/members/holdings.h"
 #include "gossip/sync/receipts.h"
+#include "gossip/state/museum.h"
 
 enum {
     STEP_OPEN = 1,
@@ -159,7 +160,7 @@ static int note_step(struct gossip_node *node, struct peer *peer, bool in_step)
     peer->in_step_ms = node->now_ms;
     peer->check_ms = 0; /* If the peer lacks events, they are on their way. */
     peer->in_step_number = node->delivery;
-    return in_step ? holdings_note_all(node, peer) : GOSSIP_OK;
+    return in_step && !MUSEUM(NO_HEADS) ? holdings_note_all(node, peer) : GOSSIP_OK;
 }
 
 static bool is_whole(const struct wire_list *list)
