@@ -48,6 +48,17 @@ static int begin(struct sqlite_entries *entries, enum entry_statement which, uin
     return code;
 }
 
+/* Runs a statement that changes rows. code is the result of preparing and binding it. */
+static int run(struct sqlite_entries *entries, sqlite3_stmt *statement, int code)
+{
+    if (code == SQLITE_OK)
+        code = sqlite3_step(statement);
+    sqlite3_reset(statement);
+    if (code != SQLITE_DONE)
+        return sqlite_database_failed(entries->database, PHASE_SAVING, code);
+    return GOSSIP_OK;
+}
+
 int sqlite_entries_put(struct sqlite_entries *entries, const struct gossip_entry *entry)
 {
     enum entry_statement which = entry->value == NULL ? ENTRY_REMOVE : ENTRY_PUT;
@@ -58,20 +69,16 @@ int sqlite_entries_put(struct sqlite_entries *entries, const struct gossip_entry
         code = sqlite3_bind_blob64(statement, 3, entry->value, entry->value_size, SQLITE_STATIC);
     if (code == SQLITE_OK && which == ENTRY_PUT)
         code = sqlite3_bind_int64(statement, 4, checksum_entry(entry));
-    if (code == SQLITE_OK)
-        code = sqlite3_step(statement);
-    sqlite3_reset(statement);
-    if (code != SQLITE_DONE)
-        return sqlite_database_failed(entries->database, PHASE_SAVING, code);
-    return GOSSIP_OK;
+    return run(entries, statement, code);
 }
 
 int sqlite_entries_remove_events(struct sqlite_entries *entries,
                                  const struct gossip_removal *removal)
 {
     int64_t last = removal->last < INT64_MAX ? (int64_t)removal->last : INT64_MAX;
+    int error = GOSSIP_OK;
 
-    for (int which = ENTRY_REMOVE_CONTEXTS; which <= ENTRY_REMOVE_EVENTS; which++) {
+    for (int which = ENTRY_REMOVE_CONTEXTS; which <= ENTRY_REMOVE_EVENTS && error >= 0; which++) {
         int code = prepare(entries, which);
         sqlite3_stmt *statement = entries->statements[which];
 
@@ -79,13 +86,9 @@ int sqlite_entries_remove_events(struct sqlite_entries *entries,
             code = sqlite3_bind_int64(statement, 1, removal->author);
         if (code == SQLITE_OK)
             code = sqlite3_bind_int64(statement, 2, last);
-        if (code == SQLITE_OK)
-            code = sqlite3_step(statement);
-        sqlite3_reset(statement);
-        if (code != SQLITE_DONE)
-            return sqlite_database_failed(entries->database, PHASE_SAVING, code);
+        error = run(entries, statement, code);
     }
-    return GOSSIP_OK;
+    return error;
 }
 
 /* SQLite shows NULL for an empty blob. */

@@ -19,3 +19,12 @@ bool options_read(void *ret_options, size_t known, size_t least, const void *giv
     memcpy(ret_options, given, size < known ? size : known);
     return true;
 }
+
+void options_write(void *ret_given, const void *result, size_t known)
+{
+    size_t size;
+
+    memcpy(&size, ret_given, sizeof(size));
+    memcpy(ret_given, result, size < known ? size : known);
+    memcpy(ret_given, &size, sizeof(size));
+}

@@ -13,4 +13,7 @@
  * given is shorter than that, or if it sets a field that this version does not know. */
 bool options_read(void *ret_options, size_t known, size_t least, const void *given);
 
+/* Copies a result of known bytes to the user's struct, as far as that reaches. Keeps its size. */
+void options_write(void *ret_given, const void *result, size_t known);
+
 #endif

@@ -93,8 +93,8 @@ int floor_read_base(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE]
     return error;
 }
 
-int floor_read_last(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
-                    struct writer *blob, struct excerpt *ret_last)
+int floor_read_author(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
+                      struct writer *blob, struct page_author *ret_author)
 {
     int found = blob_get(table, (struct blob_key){SPACE_LASTS, id, GOSSIP_ID_SIZE}, blob);
     struct anchor anchor;
@@ -103,7 +103,7 @@ int floor_read_last(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE]
         return found;
     if (!found || !anchor_read(blob->data, blob->size, &anchor))
         return GOSSIP_ERR_DAMAGED;
-    *ret_last = anchor.shown.last;
+    *ret_author = anchor.shown;
     return GOSSIP_OK;
 }
 

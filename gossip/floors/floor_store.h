@@ -19,9 +19,9 @@ int floor_read_marks(struct gossip_table *table, uint32_t space, struct floor_ma
 int floor_read_base(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
                     size_t author_count, struct base *base);
 
-/* Reads the excerpt of an author's event at the floor. It is lent from blob. */
-int floor_read_last(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
-                    struct writer *blob, struct excerpt *ret_last);
+/* Reads an author's event at the floor, with its context. It is lent from blob. */
+int floor_read_author(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
+                      struct writer *blob, struct page_author *ret_author);
 
 /* Finds when the first event that was delivered here was written; now, if there was none. */
 int floor_began(struct gossip_node *node, uint64_t *ret_wall_ms);

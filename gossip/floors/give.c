@@ -23,32 +23,16 @@ static void add_next(struct writer *page, enum query_kind kind, const struct pla
 static int add_author(struct gossip_node *node, const struct author *author, struct writer *page)
 {
     struct page_author shown = {.key = author->stored.key, .epoch = author->stored.epoch};
-    const struct base *base = author->base;
-    struct writer mentions = {0};
-    struct writer last = {0};
+    struct writer blob = {0};
     int error = GOSSIP_OK;
 
     if (author->proof != NULL)
         page_add(page, PAGE_PROOF, author->proof->bytes, author->proof->size);
-    if (base != NULL) {
-        writer_reserve(&mentions, base->context.count * PAGE_MENTION_SIZE);
-        for (size_t i = 0; i < base->context.count; i++) {
-            write_bytes(&mentions, node->authors.items[author->mentioned[i]]->stored.id,
-                        GOSSIP_ID_SIZE);
-            write_fixed(&mentions, gossip_vclock_get(&base->context, author->mentioned[i]), 8);
-        }
-        shown.is_first_epoch = base->is_first_epoch;
-        shown.unsealed_size = base->chain.unsealed_size;
-        shown.mention_count = base->context.count;
-        shown.mentions = mentions.data;
-        error = mentions.failed
-                    ? GOSSIP_ERR_NOMEM
-                    : floor_read_last(node->floor.table, author->stored.id, &last, &shown.last);
-    }
+    if (author->base != NULL)
+        error = floor_read_author(node->floor.table, author->stored.id, &blob, &shown);
     if (error >= 0)
         page_add_author(page, &shown);
-    free(mentions.data);
-    free(last.data);
+    free(blob.data);
     return error;
 }
 

@@ -5,11 +5,11 @@
 
 #include "gossip/floors/give.h"
 #include "gossip/state/outbox.h"
+#include "gossip/base/options.h"
 
 void archive_floor_show(struct gossip_archive_floor floor, struct gossip_archive_floor *ret_floor)
 {
-    floor.size = ret_floor->size;
-    memcpy(ret_floor, &floor, floor.size < sizeof(floor) ? floor.size : sizeof(floor));
+    options_write(ret_floor, &floor, sizeof(floor));
 }
 
 static int read_author(struct floor_import *import, const struct archive_block *block)

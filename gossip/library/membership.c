@@ -6,6 +6,7 @@
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/sync/receipts.h"
+#include "gossip/base/options.h"
 
 /* The struct of the first version ends here. */
 enum { MEMBER_LEAST = offsetof(struct gossip_member, away_ms) + sizeof(uint64_t) };
@@ -49,7 +50,7 @@ int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_m
     }
     member.name = certificate->name;
     memcpy(member.key, certificate->key, GOSSIP_KEY_SIZE);
-    memcpy(ret_member, &member, member.size < sizeof(member) ? member.size : sizeof(member));
+    options_write(ret_member, &member, sizeof(member));
     return GOSSIP_OK;
 }
 

@@ -86,7 +86,7 @@ int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
     if (error < 0 && error != GOSSIP_ERR_FULL)
         service_survive(gossip, error);
     if (error >= 0)
-        memcpy(ret_pruned, &pruned, pruned.size < sizeof(pruned) ? pruned.size : sizeof(pruned));
+        options_write(ret_pruned, &pruned, sizeof(pruned));
     return error;
 }
 
@@ -109,6 +109,6 @@ int gossip_floor(const struct gossip *gossip, struct gossip_floor *ret_floor)
             floor.member = i;
         }
     }
-    memcpy(ret_floor, &floor, floor.size < sizeof(floor) ? floor.size : sizeof(floor));
+    options_write(ret_floor, &floor, sizeof(floor));
     return GOSSIP_OK;
 }

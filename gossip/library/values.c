@@ -198,7 +198,7 @@ static int show(struct gossip_values *values, const struct keyed_event *event,
         return error;
     value.time_ms = frame_time_ms(&frame);
     payload_find(&frame, &value.data, &value.data_size);
-    memcpy(ret_value, &value, value.size < sizeof(value) ? value.size : sizeof(value));
+    options_write(ret_value, &value, sizeof(value));
     values->next++;
     values->shown++;
     return 1;

@@ -109,13 +109,13 @@ static int check_base(const struct check *check, const struct author *author)
     const char *text = NULL;
     struct writer blob = {0};
     struct base base = {0};
-    struct excerpt last;
+    struct page_author shown;
     int error = floor_read_base(node->floor.table, author->stored.id, node->authors.count, &base);
 
     if (error >= 0)
-        error = floor_read_last(node->floor.table, author->stored.id, &blob, &last);
+        error = floor_read_author(node->floor.table, author->stored.id, &blob, &shown);
     if (error >= 0)
-        text = judge_base(node, author, &base, &last);
+        text = judge_base(node, author, &base, &shown.last);
     else if (error == GOSSIP_ERR_DAMAGED)
         text = "the state at the floor is missing or cannot be read";
     if (error >= 0 && text == NULL) {
