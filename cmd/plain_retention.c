@@ -75,7 +75,7 @@ static void add_hold(const struct gossip_member *member, struct text *text)
         break;
     case GOSSIP_HOLD_OLD:
         text_add(text, ": a node of the first version takes part, so nothing is pruned; upgrade it "
-                       "(or its own store, if that cannot take a floor)");
+                       "(or its custom store)");
         break;
     }
 }
@@ -113,7 +113,8 @@ static const char *obstacle(enum gossip_kept kept)
         return "an open watch, log, keys or export still needs the oldest event; let it read on, "
                "or end it";
     case GOSSIP_KEPT_MEMBER:
-        return "a member may still need the oldest event; evict it only if it is gone for good";
+        return "a member may still need the oldest event; evict that member only if it will not "
+               "return";
     case GOSSIP_KEPT_ONLY_COPY:
         return "no other member is known to have the oldest event; look at `gossip peers`";
     case GOSSIP_KEPT_BUSY:
@@ -134,7 +135,8 @@ static const char *gap_sentence(enum gossip_gap gap)
     case GOSSIP_GAP_TAKING:
         return "this node is taking its floor, with the values: wait";
     case GOSSIP_GAP_IGNORED:
-        return "it had to keep them, so its floor is not trusted: start a node that has them, and "
+        return "that peer pruned them too early, so this node ignores its floor: start a node that "
+               "has them, and "
                "use the same --absent-after everywhere";
     case GOSSIP_GAP_FORKED:
         return "this node has other events under the same names: save them with `gossip export`, "

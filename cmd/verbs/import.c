@@ -326,7 +326,7 @@ const struct command command_import = {
         "file, and refuses it if it was cut short or altered (exit code 65). Events that are here\n"
         "already are skipped. Works on a stopped node.\n",
     .notes = "Exits with 1 if events were left out because their causes are not here.\n"
-             "If the file is of a pruned store and this node lacks pruned events, it takes the\n"
+             "If this node lacks events that were pruned before the export, it takes the\n"
              "file's floor with its values, and so prunes the same events.\n",
     .json = "{\"cluster\":...,\"authors\":2,\"events\":12,\"records\":3,\"new\":12, "
             "\"waiting\":0,\"refused\":0}, the last three not of --check",

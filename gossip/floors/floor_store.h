@@ -36,7 +36,7 @@ struct floor_commit {
     size_t removal_capacity;
 };
 
-/* Begins one that changes the events kept on this side. */
+/* Begins a commit that changes the events kept on this side. */
 void floor_commit_begin(const struct gossip_node *node, struct kept side,
                         struct floor_commit *commit);
 void floor_commit_clear(struct floor_commit *commit);
@@ -54,13 +54,13 @@ int floor_commit_raise(struct gossip_node *node, struct floor_commit *commit,
 /* Adds the removal of an author's events up to this one. */
 int floor_commit_remove(struct floor_commit *commit, struct gossip_dot dot);
 
-/* Saves it, and gives the node the new marks. */
+/* Saves the commit, and gives the node the new marks. */
 int floor_commit_save(struct gossip_node *node, struct floor_commit *commit);
 
 /* Gives the node the floors of a saved commit that has only raised them. */
 int floor_commit_apply(struct gossip_node *node, const struct floor_commit *commit);
 
-/* Removes a slice of what marks.is_littered tells of. */
+/* Removes some leftovers: events below the floor, and entries of the spare side. */
 int floor_sweep(struct gossip_node *node);
 
 #endif

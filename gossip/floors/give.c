@@ -105,7 +105,7 @@ static int add_value(struct gossip_node *node, const struct place *place,
             page_add(page, PAGE_VALUE, event.bytes.data, event.bytes.size);
     }
     kept_event_clear(&event);
-    return result == GOSSIP_ERR_NOT_FOUND ? GOSSIP_OK : result; /* Nobody would believe it. */
+    return result == GOSSIP_ERR_NOT_FOUND ? GOSSIP_OK : result; /* Skip a value without a proof. */
 }
 
 static int by_place(const void *a, const void *b)

@@ -108,7 +108,7 @@ static int is_old_enough(struct slice *slice, uint64_t delivery, uint64_t time_m
 static int ask_members(struct slice *slice, struct gossip_dot dot)
 {
     const struct gossip_node *node = slice->node;
-    /* A node that has not met the cluster that it is to join is not alone. */
+    /* A node with an address to join is not alone, even before it knows a member. */
     bool is_alone =
         node->peers.count > 0 || (node->peers.target_count == 0 && !node->amnesia.awaits_joins);
     uint64_t least = GOSSIP_COUNTER_MAX;
@@ -234,7 +234,8 @@ static int run(struct slice *slice)
     return error == GOSSIP_ERR_NOT_FOUND ? GOSSIP_KEPT_UNSEALED : error;
 }
 
-/* A store that was set back has old times of absence, and a fork may be about to show. */
+/* Nothing is pruned while a floor is given or taken, or while the node checks whether its store was
+ * set back. */
 static bool is_busy(const struct gossip_node *node)
 {
     return node->floor.is_taking || node->floor.still_ms > node->now_ms ||

@@ -159,7 +159,7 @@ int raise_save(struct gossip_node *node, struct raise *raise)
         if (error >= 0)
             error = floor_commit_remove(&raise->commit, dot);
     }
-    /* A start without a floor reads no marks, so it did not know what a taken floor had left. */
+    /* A crash while taking a floor may have left entries. Without a floor, no mark shows that. */
     if (!node->floor.exists)
         raise->commit.marks.is_littered = 1;
     if (error >= 0)

@@ -8,7 +8,7 @@
  *     take_begin(), take_author() for each item, take_accept(),
  *     take_kept() for each item, take_end().
  *
- * These belong into a step. After take_accept(), after each page and after take_end(), the driver
+ * Call these during a step. After take_accept(), after each page and after take_end(), the driver
  * saves the batch and calls take_work() while take_has_work().
  *
  * Errors: FORGED (the floor is not sound), NOT_FOUND (a certificate, a cut or a seal is not here
@@ -25,7 +25,7 @@ enum take_state {
     TAKE_SWEEPING, /* It empties the spare side. */
     TAKE_KEPT,     /* It gathers the other node's kept events. */
     TAKE_MERGING,  /* It adds our own. */
-    TAKE_TURNING,  /* It waits until own events that the floor would bury are written again. */
+    TAKE_TURNING,  /* It waits until our own forked events are written again. */
     TAKE_DONE,     /* The store has the floor. The node must be made again. */
 };
 

@@ -15,7 +15,7 @@ bool absence_was_long(const struct gossip_node *node, const struct peer *peer);
 /* Call this when peer was heard. */
 void absence_end(struct gossip_node *node, struct peer *peer);
 
-/* A 720th of the limit of absence, which is an hour by default; at least a period. */
+/* The limit of absence divided by 720: an hour by default, and at least a period. */
 uint64_t absence_hour_ms(const struct gossip_node *node);
 
 /* Saves the times once in that hour, while a member is away and not yet given up. NOMEM. */

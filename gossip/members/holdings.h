@@ -20,7 +20,7 @@ uint64_t holdings_lacks(const struct gossip_node *node, const struct peer *peer)
 /* Whether a member has neither left nor been evicted. */
 bool holdings_takes_part(const struct peer *peer);
 
-/* Whether it is known to be no observer. */
+/* Whether we know that it stores events. An observer does not. */
 bool holdings_keeps_events(const struct gossip_node *node, const struct peer *peer);
 
 /* Whether we keep events for it: it takes part, and is not absent. */

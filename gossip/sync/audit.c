@@ -107,7 +107,7 @@ int audit_review(struct gossip_node *node, uint32_t number)
     return GOSSIP_OK;
 }
 
-/* Returns 1 or 0. */
+/* Whether this value lies below our floor and we lack it: 1 or 0. */
 static int is_missing(struct gossip_node *node, const struct place *place)
 {
     uint32_t number = authors_find(&node->authors, place_author(place));

@@ -13,7 +13,7 @@
 enum {
     /* For so many periods, other peers may bring the events. */
     GRACE_PERIODS = 3,
-    /* While a peer that may have them has not said that it has pruned them too. */
+    /* The same, if some peer may still have the events. */
     LONG_GRACE_PERIODS = 8,
     RETRY_PERIODS_MAX = 300,
     /* After a page of an author that has used up its budget. */
@@ -145,7 +145,8 @@ static bool is_one_against_two(const struct gossip_node *node)
     return has_companion && pruners < 2;
 }
 
-/* Returns 1 or 0. The peer may have its floor from the member whose events we would skip. */
+/* Whether we may take this floor: 1 or 0. The peer may have its floor from the member whose events
+ * we would skip. */
 static int may_take(struct gossip_node *node, const struct peer *peer, const struct take *take)
 {
     int is_unknown = node_keeps_events(node) ? is_new_or_old(node) : 1;
@@ -172,7 +173,7 @@ static int may_take(struct gossip_node *node, const struct peer *peer, const str
 
 /* ---- Taking it. ---- */
 
-/* Ends the attempt. The next one comes the later, the longer the gap has lasted. */
+/* Ends the attempt. The pause before the next one grows with the age of the gap. */
 static void give_up(struct gossip_node *node, enum gossip_gap why)
 {
     struct gap *gap = node->gap;

@@ -1,8 +1,7 @@
 /*
  * A gap: this node lacks events that a peer has pruned. If no other peer brings them, the node
- * takes that peer's floor. But a floor cannot prove that it has all values. So only a node takes
- * one for which an honest peer may have kept nothing: one that is new, was set back, or was away
- * for long.
+ * takes that peer's floor. But a floor cannot prove that it has all values. So a node takes one
+ * only if it is new, was set back, or was away for long.
  */
 #ifndef GOSSIP_GAP_H
 #define GOSSIP_GAP_H
@@ -20,7 +19,7 @@ enum gossip_verdict gap_receive(struct gossip_node *node, uint32_t peer, struct 
 enum gossip_verdict gap_receive_page(struct gossip_node *node, uint32_t peer, struct reader message,
                                      int *ret_error);
 
-/* How this node stands to the floor of peer. */
+/* Whether we lack events that peer has pruned, and what we do about it. */
 enum gossip_gap gap_state(const struct gossip_node *node, const struct peer *peer);
 
 int gap_time(struct gossip_node *node);
