@@ -9,6 +9,9 @@
 
 /* ---- Contents. ---- */
 
+/* A file that outgrows SMALL_FILE is a database or its log, and soon has SMALL_STORE bytes. */
+enum { SMALL_FILE = 2048, SMALL_STORE = 96 * 1024 };
+
 /* Makes room for both contents, so that neither sync nor crash needs memory. */
 static bool reserve(struct virtual_file *file, uint64_t size)
 {
@@ -20,6 +23,8 @@ static bool reserve(struct virtual_file *file, uint64_t size)
         return true;
     if (capacity < size)
         capacity = size;
+    if (capacity > SMALL_FILE && capacity < SMALL_STORE)
+        capacity = SMALL_STORE;
     shown = realloc(file->shown.bytes, capacity);
     if (shown == NULL)
         return false;

@@ -269,10 +269,19 @@ static int tell_ms(sqlite3_vfs *base, sqlite3_int64 *ret_ms)
     return SQLITE_OK;
 }
 
+/* Worlds open thousands of small databases. They need no count of SQLite's memory, and no pages in
+ * advance. SQLite refuses both settings once it is initialised, which costs only time. */
+static int initialise_sqlite(void)
+{
+    sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+    sqlite3_config(SQLITE_CONFIG_PAGECACHE, NULL, 0, 0);
+    return sqlite3_initialize();
+}
+
 void virtual_disk_install(uint64_t seed)
 {
     static sqlite3_vfs drawing;
-    int code = sqlite3_initialize();
+    int code = initialise_sqlite();
 
     assert(code == SQLITE_OK);
     if (drawing.zName == NULL) {
@@ -312,7 +321,7 @@ struct virtual_vfs *virtual_vfs_create(struct virtual_disk *disk)
         .xGetLastError = vfs_last_error,
         .xCurrentTimeInt64 = tell_ms,
     };
-    if (sqlite3_initialize() != SQLITE_OK || sqlite3_vfs_register(&vfs->base, 0) != SQLITE_OK) {
+    if (initialise_sqlite() != SQLITE_OK || sqlite3_vfs_register(&vfs->base, 0) != SQLITE_OK) {
         free(vfs);
         return NULL;
     }

@@ -537,6 +537,8 @@ int main(void)
     snprintf(to_version_3, sizeof(to_version_3), "%s", migration_from(2)->sql);
     snprintf(to_version_4, sizeof(to_version_4), "%s", migration_from(3)->sql);
     snprintf(to_version_5, sizeof(to_version_5), "%s", migration_from(4)->sql);
+    sqlite3_initialize(); /* Before the virtual disk does it: test_memory() needs SQLite's counts.
+                           */
     virtual_disk_install(1);
     return cmocka_run_group_tests_name("migration", tests, NULL, NULL);
 }

@@ -251,6 +251,8 @@ static bool read_claims(struct history *history, const struct frame *frame,
             return false;
         }
         counts_set(&event->claimed, named, entry.seq);
+        if (entry.seq > history->authors[named].named)
+            history->authors[named].named = entry.seq;
     }
     return true;
 }
@@ -441,10 +443,10 @@ bool history_claims_before(const struct history *history, uint32_t a, uint32_t b
 
 /* An older event cannot have been caused by a newer one, and its clock was read when it was
  * written; but a clock may name what did not exist yet, so both directions are asked. */
-static bool pair_fits(const struct history *history, uint32_t a, uint32_t b)
+static bool pair_fits(const struct history *history, uint32_t a, uint32_t b, bool may_be_named)
 {
     return history_before(history, a, b) == history_claims_before(history, a, b) &&
-           !history_claims_before(history, b, a);
+           !(may_be_named && history_claims_before(history, b, a));
 }
 
 /* Whether the order of an event to others is a question with an answer. */
@@ -457,6 +459,11 @@ static bool is_judged(const struct history *history, uint32_t event)
 
 uint32_t history_check(struct history *history, uint32_t event, struct splitmix *lots)
 {
+    const struct history_event *newer = &history->events[event];
+    const struct history_author *author = &history->authors[newer->author];
+    /* As a rule no clock names it yet, and then the clocks of older events need not be read. */
+    bool may_be_named = author->named >= newer->seq || author->count > newer->seq;
+
     if (!is_judged(history, event))
         return HISTORY_NONE;
     if (event < HISTORY_EXACT) {
@@ -465,7 +472,7 @@ uint32_t history_check(struct history *history, uint32_t event, struct splitmix 
                 continue;
             history->pairs++;
             history->pairs_exact++;
-            if (!pair_fits(history, i, event))
+            if (!pair_fits(history, i, event, may_be_named))
                 return i;
         }
         return HISTORY_NONE;
@@ -476,7 +483,7 @@ uint32_t history_check(struct history *history, uint32_t event, struct splitmix 
         if (!is_judged(history, other))
             continue;
         history->pairs++;
-        if (!pair_fits(history, other, event))
+        if (!pair_fits(history, other, event, may_be_named))
             return other;
     }
     return HISTORY_NONE;

@@ -70,6 +70,7 @@ struct history_author {
     size_t capacity;
     uint64_t fork;    /* The least seq that has two contents; 0: there is none. */
     uint64_t evicted; /* From which seq on an eviction ends it; 0: none does. */
+    uint64_t named;   /* The greatest seq that the clock of any event names as a cause. */
     bool is_opened;   /* Its node wrote as another author before: its first event opens it. */
     bool is_lossy;    /* A disk of its node was set back, or is away: of its events some may be with
                        * nobody. */
@@ -77,6 +78,7 @@ struct history_author {
 
 struct history_event {
     uint32_t author;
+    bool is_void; /* Nobody saw it and its node has forgotten it. */
     uint64_t seq;
     uint32_t before; /* The event it follows in its chain; HISTORY_NONE for the first. */
     uint32_t other;  /* Another content of its dot; HISTORY_NONE at the end. */
@@ -104,7 +106,6 @@ struct history_event {
     bool is_pruned;     /* Some node has pruned it. */
     bool is_withheld;   /* A floor has left it out. */
     bool is_damaged;    /* A recovery has lost it. */
-    bool is_void;       /* Nobody saw it and its node has forgotten it. */
 };
 
 struct history {
