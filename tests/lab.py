@@ -345,7 +345,7 @@ class LabTest(unittest.TestCase):
 
     def test_interrupted(self):
         """Ctrl-C leaves nothing behind."""
-        with subprocess.Popen([GOSSIP, "lab", "run", "scale", "--seeds", "1..100", "--json"],
+        with subprocess.Popen([GOSSIP, "lab", "run", "split-crash", "--seeds", "1..10000", "--json"],
                               cwd=self.place, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                               start_new_session=True) as process:
             process.stdout.read(1) # One seed is done.

@@ -16,7 +16,7 @@ from pathlib import Path
 
 NEEDED = ["libsodium", "libprotobuf-c", "sqlite3"]
 
-MESON = """project('parent', 'c', default_options: ['b_ndebug=true', 'werror=true', 'buildtype=release'])
+MESON = """project('parent', 'c', default_options: ['b_ndebug=true', 'werror=true', 'buildtype=plain'])
 gossip = dependency('gossip', fallback: 'gossip')
 program = executable('program', 'program.c', dependencies: gossip)
 test('program', program)

@@ -425,7 +425,7 @@ static void test_records_are_copied(void **state)
 {
     struct gossip_store *store = ((struct fixture *)*state)->store;
     char name[] = "name";
-    uint8_t bytes[100];
+    uint8_t bytes[100] = {0};
     struct gossip_record records[] = {
         meta_bytes(name, bytes, sizeof(bytes)),
         with_context(with_body(sealed(event(1, 2, 3), bytes), bytes, 70), bytes, 30),

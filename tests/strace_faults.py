@@ -58,6 +58,9 @@ def gossip(*arguments, stdin=b""):
 def strace(trace, inject):
     """The tracer is a grandchild, so that what we start is the command itself."""
     injections = [part for text in inject for part in ("-e", "inject=" + text)]
+    # A filter in the kernel saves the stops at other calls, but strace then injects no signals.
+    if not any("signal=" in text for text in inject):
+        injections.append("--seccomp-bpf")
     return ["strace", "-D", "-f", "-qq", "-y", "-s", "160", "-o", trace,
             "-e", "trace=" + ",".join(TRACED), "-e", "signal=none", *injections]
 

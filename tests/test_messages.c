@@ -124,7 +124,7 @@ static void test_messages_are_in_the_page(void **state)
     for (enum message i = 0; i < MESSAGES; i++) {
         const struct message_row *row = message_row(i);
         const struct message_budget *budget = row->budget;
-        char heading[64];
+        char heading[80];
         char rate[64] = "all";
         const char *line;
 

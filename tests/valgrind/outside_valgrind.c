@@ -1,5 +1,5 @@
 /* The program that computes. See outside_valgrind.h. */
-#include "tests/outside_valgrind.h"
+#include "tests/valgrind/outside_valgrind.h"
 
 #include <err.h>
 #include <sodium.h>

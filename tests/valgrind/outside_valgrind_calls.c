@@ -1,5 +1,5 @@
 /* The library that is preloaded. See outside_valgrind.h. */
-#include "tests/outside_valgrind.h"
+#include "tests/valgrind/outside_valgrind.h"
 
 #include <dlfcn.h>
 #include <err.h>
