@@ -1,0 +1,381 @@
+#include "cmd/picture/export/chart.h"
+
+#include <assert.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "cmd/lab/allocate.h"
+#include "cmd/picture/export/svg.h"
+
+enum { WIDTH = 640, MARGIN = 14, LEFT = 76, RIGHT = WIDTH - MARGIN, PLOT_HEIGHT = 280, INSET = 36 };
+
+/* A point and the place of its column. */
+struct sample {
+    struct chart_point point;
+    double x;
+};
+
+/* The samples of one series in one column. */
+struct group {
+    const struct sample *samples; /* By value. */
+    size_t count;
+    double x;
+};
+
+struct plot {
+    const struct chart *chart;
+    struct text *text;
+    double *places; /* Of each column. */
+    double gap;     /* The smallest between two columns. */
+    bool joined;
+    bool logarithmic;
+    double top;
+    double low, high, step; /* The vertical axis. */
+};
+
+static const char *colour_of(size_t series)
+{
+    static const char *const colours[] = {"#0b62c4", "#c2500a", "#1a7f37", "#8e3ccb",
+                                          "#b0186b", "#0a7f8c", "#646d77"};
+
+    return colours[series % (sizeof(colours) / sizeof(colours[0]))];
+}
+
+/* Dashes tell series apart in grey print. */
+static void begin_series_line(struct text *text, size_t series)
+{
+    static const char *const dashes[] = {"none", "7 3", "2 2", "8 2 2 2", "12 4"};
+
+    text_print(text,
+               "<path fill=\"none\" stroke=\"%s\" stroke-width=\"2\" stroke-linejoin=\"round\" "
+               "stroke-dasharray=\"%s\" d=\"",
+               colour_of(series), dashes[series % (sizeof(dashes) / sizeof(dashes[0]))]);
+}
+
+enum scale { SCALE_EVEN, SCALE_LINEAR, SCALE_LOGARITHMIC };
+
+/* Returns the smallest gap between two columns, or 0 if the scale does not fit them. */
+static double place_on(struct plot *plot, enum scale scale)
+{
+    size_t count = plot->chart->column_count;
+    double inset = plot->joined ? INSET : (RIGHT - LEFT) / 2.0 / fmax(1, (double)count);
+    double low = INFINITY;
+    double high = -INFINITY;
+
+    for (size_t i = 0; i < count; i++) {
+        double number = plot->chart->columns[i].number;
+
+        plot->places[i] = scale == SCALE_EVEN     ? (double)i
+                          : scale == SCALE_LINEAR ? number
+                                                  : log(number);
+        if (!isfinite(plot->places[i]))
+            return 0;
+        low = fmin(low, plot->places[i]);
+        high = fmax(high, plot->places[i]);
+    }
+    plot->gap = RIGHT - LEFT;
+    for (size_t i = 0; i < count; i++) {
+        double share = high > low ? (plot->places[i] - low) / (high - low) : 0.5;
+
+        plot->places[i] = LEFT + inset + share * (RIGHT - LEFT - 2 * inset);
+        for (size_t j = 0; j < i; j++)
+            plot->gap = fmin(plot->gap, fabs(plot->places[i] - plot->places[j]));
+    }
+    return plot->gap;
+}
+
+static void place_columns(struct plot *plot)
+{
+    double linear_gap;
+
+    plot->joined = true;
+    linear_gap = place_on(plot, SCALE_LINEAR);
+    plot->joined = linear_gap > 0 && plot->chart->column_count > 1;
+    plot->logarithmic =
+        plot->joined && linear_gap < 24 && place_on(plot, SCALE_LOGARITHMIC) > 2 * linear_gap;
+    if (!plot->logarithmic)
+        place_on(plot, plot->joined ? SCALE_LINEAR : SCALE_EVEN);
+}
+
+/* The axis always includes zero. */
+static void scale_values(struct plot *plot)
+{
+    for (size_t i = 0; i < plot->chart->point_count; i++) {
+        double value = plot->chart->points[i].value;
+
+        if (isfinite(value)) {
+            plot->low = fmin(plot->low, value);
+            plot->high = fmax(plot->high, value);
+        }
+    }
+    if (plot->high <= plot->low)
+        plot->high = 1;
+    plot->step = svg_round_step((plot->high - plot->low) / 7);
+    plot->low = floor(plot->low / plot->step) * plot->step;
+    plot->high = ceil(plot->high / plot->step) * plot->step;
+}
+
+static double y_of(const struct plot *plot, double value)
+{
+    return plot->top + PLOT_HEIGHT * (plot->high - value) / (plot->high - plot->low);
+}
+
+/* Draws title and legend, and returns where they end. */
+static double draw_head(const struct chart *chart, struct text *text)
+{
+    struct svg_font title = {16, SVG_INK, .bold = true, .width_max = RIGHT - MARGIN};
+    struct svg_font subtitle = {12, SVG_SOFT, .width_max = RIGHT - MARGIN};
+    struct svg_font name = {12, SVG_INK, .width_max = RIGHT - LEFT - 32};
+    double x = RIGHT;
+    double y = 4;
+
+    if (chart->title)
+        svg_label(text, MARGIN, y += 22, title, chart->title);
+    if (chart->subtitle)
+        svg_label(text, MARGIN, y += 18, subtitle, chart->subtitle);
+    for (size_t i = 0; i < chart->series_count; i++) {
+        double width = 32 + svg_label_width(name, chart->series[i]);
+
+        if (x + width > RIGHT) {
+            x = LEFT;
+            y += i == 0 ? 24 : 18;
+        }
+        begin_series_line(text, i);
+        text_print(text, "M%.1f %.1fh26\"/>\n", x, y - 4);
+        svg_label(text, x + 32, y, name, chart->series[i]);
+        x += width + 18;
+    }
+    return y;
+}
+
+static void draw_axis_name(struct text *text, double length, const char *name, const char *unit,
+                           bool logarithmic)
+{
+    struct text label = {0};
+
+    text_add(&label, name ? name : "");
+    if (unit && *unit)
+        text_print(&label, " (%s)", unit);
+    if (logarithmic)
+        text_add(&label, ", logarithmic");
+    text->failed |= label.failed;
+    if (!label.failed)
+        svg_label(text, 0, 0, (struct svg_font){13, SVG_INK, SVG_MIDDLE, .width_max = length},
+                  label.data);
+    text_clear(&label);
+}
+
+static void draw_y_axis(const struct plot *plot)
+{
+    for (long i = lround(plot->low / plot->step); i <= lround(plot->high / plot->step); i++) {
+        double value = (double)i * plot->step;
+        double y = y_of(plot, value);
+        bool millions = plot->high >= 1e6 && i != 0;
+        char label[32];
+
+        snprintf(label, sizeof(label), "%g%s", millions ? value / 1e6 : value,
+                 millions ? " M" : "");
+        svg_line(plot->text, LEFT, y, RIGHT, y, i == 0 ? SVG_SOFT : SVG_GRID, 1);
+        svg_label(plot->text, LEFT - 7, y + 4, (struct svg_font){12, SVG_SOFT, SVG_END}, label);
+    }
+    text_print(plot->text, "<g transform=\"translate(22 %.1f) rotate(-90)\">\n",
+               plot->top + PLOT_HEIGHT / 2.0);
+    draw_axis_name(plot->text, PLOT_HEIGHT + 30, plot->chart->y_name, plot->chart->y_unit, false);
+    text_add(plot->text, "</g>\n");
+}
+
+static void draw_x_axis(const struct plot *plot)
+{
+    const struct chart *chart = plot->chart;
+    struct svg_font font = {12, SVG_SOFT, SVG_MIDDLE, .width_max = fmax(60, plot->gap - 8)};
+    double *widths = room_new((chart->column_count + 1) * sizeof(*widths)); /* 0: not drawn. */
+    double y = plot->top + PLOT_HEIGHT;
+
+    for (size_t i = 0; i < chart->column_count; i++) {
+        double x = plot->places[i];
+
+        widths[i] = svg_label_width(font, chart->columns[i].label) + 6;
+        for (size_t j = 0; j < i; j++)
+            if (widths[j] > 0 && fabs(x - plot->places[j]) < (widths[i] + widths[j]) / 2)
+                widths[i] = 0;
+        svg_line(plot->text, x, y, x, y + 5, SVG_SOFT, 1);
+        if (widths[i] > 0)
+            svg_label(plot->text, x, y + 19, font, chart->columns[i].label);
+    }
+    free(widths);
+    text_print(plot->text, "<g transform=\"translate(%d %.1f)\">\n", (LEFT + RIGHT) / 2, y + 39);
+    draw_axis_name(plot->text, RIGHT - LEFT, chart->x_name, chart->x_unit, plot->logarithmic);
+    text_add(plot->text, "</g>\n");
+}
+
+/* Interpolates between neighbours, as R and NumPy do. */
+static double quantile_y(const struct plot *plot, const struct group *group, double share)
+{
+    double rank = share * (double)(group->count - 1);
+    double below = group->samples[(size_t)floor(rank)].point.value;
+    double above = group->samples[(size_t)ceil(rank)].point.value;
+
+    return y_of(plot, below + (above - below) * (rank - floor(rank)));
+}
+
+/* How much room one series has in a column. */
+static double slot_width(const struct plot *plot)
+{
+    double series = fmax(1, (double)plot->chart->series_count);
+
+    if (plot->joined)
+        return fmin(14, fmin(plot->gap * 0.6, INSET) / series);
+    return fmin(48, plot->gap * 0.75 / series);
+}
+
+static void draw_spread(const struct plot *plot, const struct group *groups, size_t count)
+{
+    size_t series = groups->samples->point.series;
+    double half = count == 1 ? slot_width(plot) * 0.45 : 0;
+
+    text_print(plot->text, "<path class=\"spread\" fill=\"%s\" fill-opacity=\".14\" d=\"M",
+               colour_of(series));
+    for (size_t i = 0; i < count; i++)
+        text_print(plot->text, "%.1f %.1fh%.1fL", groups[i].x - half,
+                   quantile_y(plot, &groups[i], 0.75), 2 * half);
+    for (size_t i = count; i-- > 0;)
+        text_print(plot->text, "%.1f %.1fh%.1f%s", groups[i].x + half,
+                   quantile_y(plot, &groups[i], 0.25), -2 * half, i > 0 ? "L" : "z\"/>\n");
+    begin_series_line(plot->text, series);
+    for (size_t i = 0; i < count; i++)
+        text_print(plot->text, "%c%.1f %.1f", i > 0 ? 'L' : 'M', groups[i].x - half,
+                   quantile_y(plot, &groups[i], 0.5));
+    text_print(plot->text, "h%.1f\" class=\"median\"/>\n", 2 * half);
+}
+
+static void draw_points(const struct plot *plot, const struct group *group)
+{
+    for (size_t i = 0; i < group->count; i++) {
+        const struct chart_point *point = &group->samples[i].point;
+        /* Steps of the golden ratio keep neighbours in value apart. */
+        double x = group->x + (fmod(0.5 + (double)i * 0.618034, 1) - 0.5) * slot_width(plot) * 0.7;
+        double y = y_of(plot, point->value);
+
+        if (point->failed)
+            text_print(plot->text,
+                       "<path class=\"failed\" d=\"M%.1f %.1fm-3-3l6 6m0-6l-6 6\" "
+                       "stroke=\"%s\" stroke-width=\"1.4\"/>\n",
+                       x, y, plot->chart->series_count > 1 ? colour_of(point->series) : SVG_FAILED);
+        else
+            text_print(plot->text,
+                       "<circle class=\"run\" cx=\"%.1f\" cy=\"%.1f\" r=\"2.3\" fill=\"%s\" "
+                       "fill-opacity=\".5\"/>\n",
+                       x, y, colour_of(point->series));
+    }
+}
+
+static int compare_samples(const void *left, const void *right)
+{
+    const struct sample *a = left;
+    const struct sample *b = right;
+
+    if (a->point.series != b->point.series)
+        return a->point.series < b->point.series ? -1 : 1;
+    if (a->point.column != b->point.column)
+        return a->x < b->x ? -1 : 1;
+    if (a->point.value != b->point.value)
+        return a->point.value < b->point.value ? -1 : 1;
+    return a->point.failed - b->point.failed;
+}
+
+/* Sorts the points that have a value into samples and groups. Returns the number of groups. */
+static size_t gather(const struct plot *plot, struct sample *samples, struct group *groups)
+{
+    const struct chart *chart = plot->chart;
+    double middle = (fmax(1, (double)chart->series_count) - 1) / 2;
+    size_t sample_count = 0;
+    size_t count = 0;
+
+    for (size_t i = 0; i < chart->point_count; i++) {
+        assert(chart->points[i].column < chart->column_count);
+        if (isfinite(chart->points[i].value))
+            samples[sample_count++] =
+                (struct sample){chart->points[i], plot->places[chart->points[i].column]};
+    }
+    qsort(samples, sample_count, sizeof(*samples), compare_samples);
+    for (size_t i = 0; i < sample_count; i++) {
+        const struct chart_point *point = &samples[i].point;
+
+        if (i == 0 || point->series != samples[i - 1].point.series ||
+            point->column != samples[i - 1].point.column)
+            groups[count++] = (struct group){
+                &samples[i], 0, samples[i].x + ((double)point->series - middle) * slot_width(plot)};
+        groups[count - 1].count++;
+    }
+    return count;
+}
+
+static void draw_series(const struct plot *plot)
+{
+    struct sample *samples = room_new((plot->chart->point_count + 1) * sizeof(*samples));
+    struct group *groups = room_new((plot->chart->point_count + 1) * sizeof(*groups));
+    size_t count = gather(plot, samples, groups);
+
+    for (size_t first = 0, end = 1; first < count; first = end++) {
+        while (plot->joined && end < count &&
+               groups[end].samples->point.series == groups[first].samples->point.series)
+            end++;
+        draw_spread(plot, &groups[first], end - first);
+    }
+    for (size_t i = 0; i < count; i++)
+        draw_points(plot, &groups[i]);
+    free(groups);
+    free(samples);
+}
+
+/* A median without the runs that never finished looks too good, so the chart counts them. */
+static void draw_notes(const struct plot *plot)
+{
+    const struct chart *chart = plot->chart;
+    size_t *missing = room_new((chart->column_count + 1) * sizeof(*missing));
+    bool any_missing = false;
+    bool any_failed = false;
+    char note[160];
+
+    for (size_t i = 0; i < chart->point_count; i++) {
+        if (isfinite(chart->points[i].value))
+            any_failed |= chart->points[i].failed;
+        else
+            missing[chart->points[i].column]++;
+    }
+    for (size_t i = 0; i < chart->column_count; i++) {
+        if (missing[i] == 0)
+            continue;
+        any_missing = true;
+        snprintf(note, sizeof(note), "(%zu)", missing[i]);
+        svg_label(plot->text, plot->places[i], plot->top - 7,
+                  (struct svg_font){11, SVG_FAILED, SVG_MIDDLE}, note);
+    }
+    free(missing);
+    snprintf(note, sizeof(note), "Point: one run. Line: median. Band: first to third quartile.%s%s",
+             any_failed ? " Cross: a check failed." : "",
+             any_missing ? " (N): runs without a value." : "");
+    svg_label(plot->text, MARGIN, plot->top + PLOT_HEIGHT + 62, (struct svg_font){11, SVG_SOFT},
+              note);
+}
+
+void chart_write(const struct chart *chart, struct text *text)
+{
+    struct text head = {0};
+    struct plot plot = {.chart = chart, .text = text, .top = draw_head(chart, &head) + 24};
+
+    plot.places = room_new((chart->column_count + 1) * sizeof(*plot.places));
+    place_columns(&plot);
+    scale_values(&plot);
+    svg_begin(text, WIDTH, plot.top + PLOT_HEIGHT + 74, chart->title ? chart->title : "chart");
+    text_add_bytes(text, head.data, head.size);
+    text->failed |= head.failed;
+    draw_y_axis(&plot);
+    draw_x_axis(&plot);
+    draw_series(&plot);
+    draw_notes(&plot);
+    svg_end(text);
+    text_clear(&head);
+    free(plot.places);
+}
