@@ -70,11 +70,6 @@ pid_t child_start(const char *const *arguments, const char *log, int death)
     return start(NULL, arguments, -1, log, death);
 }
 
-pid_t child_start_in(int space, const char *const *arguments, const char *log, int death)
-{
-    return start(NULL, arguments, space, log, death);
-}
-
 pid_t child_start_program(const char *program, const char *const *arguments, int space,
                           const char *log)
 {
@@ -122,6 +117,12 @@ enum exit_code child_complain(const char *verb, const char *what, const char *lo
 enum exit_code child_init(const char *verb, const char *directory, const char *name,
                           const char *cluster, const char *log)
 {
+    return child_init_with(NULL, verb, directory, name, cluster, log);
+}
+
+enum exit_code child_init_with(const char *program, const char *verb, const char *directory,
+                               const char *name, const char *cluster, const char *log)
+{
     const char *arguments[] = {"gossip", "init", "--dir", directory, "--name",
                                name,     NULL,   NULL,    NULL};
     pid_t pid;
@@ -130,7 +131,7 @@ enum exit_code child_init(const char *verb, const char *directory, const char *n
         arguments[6] = "--cluster";
         arguments[7] = cluster;
     }
-    pid = child_start(arguments, log, SIGTERM);
+    pid = start(program, arguments, -1, log, SIGTERM);
     if (pid < 0)
         return complain_of_system("cannot start", "a process", "end others, and try again");
     if (child_wait(pid) == EXIT_OK)

@@ -21,10 +21,8 @@ void child_signals(sigset_t *ret_signals);
  * Returns -1 on failure, see errno. */
 pid_t child_start(const char *const *arguments, const char *log, int death);
 
-/* The same in a network namespace; space is its descriptor. -1: the namespace of this process. */
-pid_t child_start_in(int space, const char *const *arguments, const char *log, int death);
-
-/* Starts another program, found in PATH or in /usr/sbin. */
+/* Starts a program by its path, or one in PATH or /usr/sbin; NULL: this one. space is the
+ * descriptor of its network namespace; -1: that of this process. */
 pid_t child_start_program(const char *program, const char *const *arguments, int space,
                           const char *log);
 
@@ -41,6 +39,10 @@ enum exit_code child_complain(const char *verb, const char *what, const char *lo
  * NULL: make a new cluster. */
 enum exit_code child_init(const char *verb, const char *directory, const char *name,
                           const char *cluster, const char *log);
+
+/* The same by another gossip program; NULL: this one. */
+enum exit_code child_init_with(const char *program, const char *verb, const char *directory,
+                               const char *name, const char *cluster, const char *log);
 
 /* Makes a directory in $TMPDIR or /tmp; its name starts with prefix. Pass *ret_path to
  * child_remove_place(), which removes the directory with all its files and frees the path. */

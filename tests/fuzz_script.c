@@ -7,7 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
+#include "cmd/lab/parameters.h"
 #include "cmd/lab/reduce.h"
 #include "cmd/lab/script.h"
 #include "cmd/lab/script_check.h"
@@ -16,9 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void check_bounds(const struct script *script)
 {
-    uint64_t everybody = script->node_count == SCRIPT_NODES_MAX
-                             ? UINT64_MAX
-                             : (UINT64_C(1) << script->node_count) - 1;
+    struct node_set everybody = node_set_below(script->node_count);
 
     assert(script->node_count >= 1 && script->node_count <= SCRIPT_NODES_MAX);
     assert(script->end_ms <= SCRIPT_TIME_MAX);
@@ -26,11 +26,12 @@ static void check_bounds(const struct script *script)
         const struct statement *statement = &script->statements[i];
         char line[SCRIPT_LINE_MAX + 1];
 
-        assert((statement->nodes & ~everybody) == 0 && (statement->others & ~everybody) == 0);
+        assert(node_set_is_empty(
+            node_set_without(node_set_union(statement->nodes, statement->others), everybody)));
         assert(statement->line >= 1);
         script_words(script, statement, line, sizeof(line));
-        assert(strncmp(line, statement_name(statement->kind),
-                       strlen(statement_name(statement->kind))) == 0);
+        assert(strncasecmp(line, statement_name(statement->kind),
+                           strlen(statement_name(statement->kind))) == 0);
         for (size_t j = 0; j < statement->clock_count; j++)
             assert(statement->clock[j].node < script->node_count);
     }
@@ -59,11 +60,27 @@ static void write_again(const struct script *script)
         assert(again.count == script->count && again.end_ms == script->end_ms);
         for (size_t i = 0; i < script->count; i++) {
             assert(again.statements[i].kind == script->statements[i].kind);
-            assert(again.statements[i].nodes == script->statements[i].nodes);
+            assert(memcmp(&again.statements[i].nodes, &script->statements[i].nodes,
+                          sizeof(struct node_set)) == 0);
             assert(again.statements[i].number == script->statements[i].number);
         }
         script_clear(&again);
     }
+    text_clear(&text);
+}
+
+static void expand(const uint8_t *data, size_t size)
+{
+    char error[SCRIPT_ERROR_MAX];
+    struct parameters none = {0};
+    struct text source = {0};
+    struct text text = {0};
+
+    if (size > 0)
+        text_add_bytes(&source, data, size);
+    if (!parameters_expand(&none, &source, &text, error))
+        assert(strstr(error, ": found "));
+    text_clear(&source);
     text_clear(&text);
 }
 
@@ -73,6 +90,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct script script;
     unsigned line;
 
+    expand(data, size);
     if (script_read(&script, "x", (const char *)data, size, error)) {
         check_bounds(&script);
         (void)script_check_place(&script, "here", 1, error);

@@ -105,7 +105,7 @@ class LabTest(unittest.TestCase):
         names = self.names()
         self.assertEqual(sorted(name + ".lab" for name in names), sorted(os.listdir(EXAMPLES)))
         for name in names:
-            for seed in ("1",) if name == "scale" else ("1", "2", "10"):
+            for seed in ("1",) if name in ("scale", "broadcast") else ("1", "2", "10"):
                 with self.subTest(name=name, seed=seed):
                     self.lab("run", name, "--seed", seed)
 
@@ -170,8 +170,8 @@ class LabTest(unittest.TestCase):
         self.lab("run", "split-crash", "--seed", "10")
         self.lab("run", "split-crash", "--seed", "3")
         out = self.lab("run", "carts", "--out", "there")
-        self.assertIn("\nresults: there/carts-1\nagain:   gossip lab run carts --on sim --seed 1\n",
-                      out)
+        self.assertIn("\nresults: there/carts-1\nagain:   gossip lab run "
+                      "there/carts-1/script.lab --on sim --seed 1\n", out)
         self.assertEqual(os.readlink(os.path.join(self.place, "gossip-lab/latest")), "split-crash-2")
         self.assertEqual(sorted(os.listdir(os.path.join(self.place, "gossip-lab/latest"))),
                          ["events.jsonl", "samples.jsonl", "script.lab", "summary.txt",
@@ -263,7 +263,7 @@ class LabTest(unittest.TestCase):
         self.assertEqual(len(self.read("gossip-lab/latest/seeds.jsonl").splitlines()), 5)
         out = self.lab("run", self.write(self.LOSSY), "--seeds", "7..8", code=NO)
         self.assertIn("seeds 7 to 8: 0 passed, 2 failed\n  seed 7        expect no-loss, line 12\n", out)
-        self.assertIn("again:   gossip lab run x.lab --on sim --seed 7\n", out)
+        self.assertIn("again:   gossip lab run gossip-lab/x-1/script.lab --on sim --seed 7\n", out)
         self.assertEqual(json.loads(self.read("gossip-lab/latest/verdict.json"))["seed"], 7)
         lines = self.lab("run", "x.lab", "--seeds", "7..8", "--json", code=NO).splitlines()
         self.assertEqual([json.loads(line).get("seed") for line in lines], [7, 8, None])

@@ -127,7 +127,7 @@ class LocalTest(LabTest):
         self.assertIn("n1:1 \"lost\", published by n1", out)
         self.assertIn("is not at n2 n3; it is at n1", out)
         self.assertIn("  ok      expect events n2 0", out)
-        self.assertIn("again:   gossip lab run x.lab --on local\n", out)
+        self.assertIn("again:   gossip lab run gossip-lab/x-1/script.lab --on local\n", out)
         with open(os.path.join(self.place, "gossip-lab/latest/n3.log"), encoding="utf-8") as file:
             log = file.read()
         self.assertEqual(log.count(" event=ready "), 2)

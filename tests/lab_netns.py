@@ -69,7 +69,7 @@ class NetnsTest(LabTest):
             "nodes 2\nperiod 100ms\npartition n1 | n2\npublish n1 \"lost\"\n"
             "at 2s expect no-loss\n"), "--on", "netns", code=NO)
         self.assertIn("n1:1 \"lost\", published by n1", out)
-        self.assertIn("again:   gossip lab run x.lab --on netns\n", out)
+        self.assertIn("again:   gossip lab run gossip-lab/x-1/script.lab --on netns\n", out)
 
     def test_without_root(self):
         """Who is not root has the same, and the files are theirs."""

@@ -80,6 +80,10 @@ class LabTest(unittest.TestCase):
             file.write(text)
         return name
 
+    def read(self, name, directory="gossip-lab/latest"):
+        with open(os.path.join(self.place, directory, name), encoding="utf-8") as file:
+            return file.read()
+
     def last_clocks(self, out):
         """Of each node that has one, as the last sample has it."""
         path = os.path.join(self.place, out, "latest", "samples.jsonl")

@@ -17,6 +17,10 @@
 #include <cmocka.h>
 
 #define BYTES(text) text, sizeof(text) - 1
+#define A_STATEMENT                                                                                \
+    "a statement: nodes, period, link, publish, load, partition, cut, heal, kill, stop, start, "   \
+    "pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, leave, evict, "   \
+    "topology, power-loss, drift, absent-after or expect"
 
 static const struct {
     const char *text;
@@ -81,16 +85,13 @@ static const struct {
     {BYTES("\n\n# nothing\n"),
      "3: found the end of the file, expected nodes as the first statement"},
     {BYTES("at 1s publish n1\n"), "1: found at, expected nodes as the first statement"},
-    {BYTES("frobnicate\n"),
-     "1: found frobnicate, expected a statement: nodes, period, link, publish, load, partition, "
-     "cut, heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk, put, "
-     "delete, get, prune, leave, evict, absent-after or expect"},
+    {BYTES("frobnicate\n"), "1: found frobnicate, expected " A_STATEMENT},
     {BYTES("nodes\n"), "1: found the end of the line, expected a name for a node: a letter, then "
                        "letters, digits and . _ -, at most 32, and no word of the language"},
-    {BYTES("nodes 0\n"), "1: found 0, expected how many nodes, a number from 1 to 64"},
-    {BYTES("nodes 65\n"), "1: found 65, expected how many nodes, a number from 1 to 64"},
+    {BYTES("nodes 0\n"), "1: found 0, expected how many nodes, a number from 1 to 300"},
+    {BYTES("nodes 301\n"), "1: found 301, expected how many nodes, a number from 1 to 300"},
     {BYTES("nodes 99999999999999999999\n"),
-     "1: found 99999999999999999999, expected how many nodes, a number from 1 to 64"},
+     "1: found 99999999999999999999, expected how many nodes, a number from 1 to 300"},
     {BYTES("nodes n1 n1\n"), "1: found n1, expected a name that no other node has"},
     {BYTES("nodes n1 n2,n3\n"),
      "1: found n2,n3, expected a name for a node: a letter, then letters, digits and . _ -, at "
@@ -101,7 +102,7 @@ static const struct {
     {BYTES("nodes a web1..web3\n"),
      "1: found web1..web3, expected how many nodes (5 makes n1 to n5), "
      "or the name of each: n1 n2 n3"},
-    {BYTES("nodes 1x\n"), "1: found 1x, expected how many nodes, a number from 1 to 64"},
+    {BYTES("nodes 1x\n"), "1: found 1x, expected how many nodes, a number from 1 to 300"},
     {BYTES("nodes kill\n"), "1: found kill, expected a name for a node: a letter, then letters, "
                             "digits and . _ -, at most 32, and no word of the language"},
     {BYTES("nodes n1 until\n"),
@@ -121,10 +122,7 @@ static const struct {
     {BYTES("nodes 3\nkill n1\nperiod 1s\n"),
      "3: found period, expected it before all that happens"},
     {BYTES("nodes 3\nat 1s period 1s\n"), "2: found period at a time, expected it without one"},
-    {BYTES("nodes 3\nKILL n1\n"),
-     "2: found KILL, expected a statement: nodes, period, link, publish, load, partition, cut, "
-     "heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk, put, delete, "
-     "get, prune, leave, evict, absent-after or expect"},
+    {BYTES("nodes 3\nKILLS n1\n"), "2: found KILLS, expected " A_STATEMENT},
     {BYTES("nodes 3\nkill\n"), "2: found the end of the line, expected a node: n1 n2 n3"},
     {BYTES("nodes 3\nkill n4\n"), "2: found n4, expected a node: n1 n2 n3"},
     {BYTES("nodes 3\nkill n1 n1\n"), "2: found n1, expected each node once"},
@@ -141,14 +139,11 @@ static const struct {
      "3: found at 3s, expected a time from 5s on, where the lines before may end"},
     {BYTES("nodes 3\nat -5s kill n1\n"),
      "2: found -5s, expected when, a time such as 500ms, 10s, 2m or 1h, at most 24h"},
-    {BYTES("nodes 3\nat 5 s kill n1\n"),
-     "2: found s, expected a statement: nodes, period, link, publish, load, partition, cut, heal, "
-     "kill, stop, start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, "
-     "prune, leave, evict, absent-after or expect"},
+    {BYTES("nodes 3\nat 5 s s kill n1\n"), "2: found s, expected " A_STATEMENT},
     {BYTES("nodes 3\nat 5d kill n1\n"),
      "2: found 5d, expected when, a time such as 500ms, 10s, 2m or 1h, at most 24h"},
-    {BYTES("nodes 3\nat 1.5s kill n1\n"),
-     "2: found 1.5s, expected when, a time such as 500ms, 10s, 2m or 1h, at most 24h"},
+    {BYTES("nodes 3\nat 1.5ms kill n1\n"),
+     "2: found 1.5ms, expected when, a time such as 500ms, 10s, 2m or 1h, at most 24h"},
     {BYTES("nodes 3\nat 99999999999999999999s kill n1\n"),
      "2: found 99999999999999999999s, expected when, a time such as 500ms, 10s, 2m or 1h, at most "
      "24h"},
@@ -172,10 +167,7 @@ static const struct {
      "2: found until 3s, expected a time from 5s on, where it begins"},
     {BYTES("nodes 3\nevery 1s until 5s expect converged\n"),
      "2: found every before expect, expected it once"},
-    {BYTES("nodes 3\nevery 1s until 5s\n"),
-     "2: found the end of the line, expected a statement: nodes, period, link, publish, load, "
-     "partition, cut, heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk, "
-     "put, delete, get, prune, leave, evict, absent-after or expect"},
+    {BYTES("nodes 3\nevery 1s until 5s\n"), "2: found the end of the line, expected " A_STATEMENT},
     {BYTES("nodes 3\nevery 1s until 5s nodes 3\n"),
      "2: found nodes again, expected it once, as the first statement"},
     {BYTES("nodes 3\nevery 1ms until 24h kill n1\n"),
@@ -228,7 +220,7 @@ static const struct {
     {BYTES("nodes 3\ncut n1 -->n2\n"), "2: found -, expected -> or <->"},
     {BYTES("nodes 3\nheal n1\n"), "2: found the end of the line, expected -> or <->"},
     {BYTES("nodes 3\nlink\n"), "2: found the end of the line, expected two sides such as * -> *, "
-                               "or latency, jitter, loss or duplicate"},
+                               "or latency, jitter, loss, duplicate, reorder or bandwidth"},
     {BYTES("nodes 3\nlink loss 5\n"),
      "2: found 5, expected a share from 0% to 100%, such as 5% or 0.5%"},
     {BYTES("nodes 3\nlink loss 101%\n"),
@@ -236,12 +228,12 @@ static const struct {
     {BYTES("nodes 3\nlink loss -1%\n"),
      "2: found -1%, expected a share from 0% to 100%, such as 5% or 0.5%"},
     {BYTES("nodes 3\nlink loss 5% loss 6%\n"),
-     "2: found loss, expected latency, jitter, loss or duplicate, each once"},
+     "2: found loss, expected latency, jitter, loss, duplicate, reorder or bandwidth, each once"},
     {BYTES("nodes 3\nlink latency 2m\n"),
      "2: found 2m, expected latency, a time from 0ms to 60000ms"},
     {BYTES("nodes 3\nlink speed 5\n"), "2: found speed, expected a node: n1 n2 n3"},
-    {BYTES("nodes 3\nlink n1 -> n2\n"),
-     "2: found the end of the line, expected latency, jitter, loss or duplicate, each once"},
+    {BYTES("nodes 3\nlink n1 -> n2\n"), "2: found the end of the line, expected latency, jitter, "
+                                        "loss, duplicate, reorder or bandwidth, each once"},
     {BYTES("nodes 3\nlink n1 latency 5ms\n"), "2: found latency, expected another node, -> or <->"},
     {BYTES("nodes 3\nbackup n1\n"),
      "2: found n1, which runs, expected one that does not run: stop or kill it first"},
@@ -268,11 +260,12 @@ static const struct {
     {BYTES("nodes 3\ndisk n1 fail rename\n"), "2: found rename, expected the end of the line"},
     {BYTES("nodes 3\nexpect\n"),
      "2: found the end of the line, expected converged, no-loss, no-duplicates, causal, monotonic, "
-     "clock, relation, events, deliveries, concurrent, values, same-values, pruned, member or "
-     "exit"},
+     "clock, relation, events, deliveries, concurrent, values, same-values, pruned, member, "
+     "latency, datagrams or exit"},
     {BYTES("nodes 3\nexpect happiness\n"),
      "2: found happiness, expected converged, no-loss, no-duplicates, causal, monotonic, clock, "
-     "relation, events, deliveries, concurrent, values, same-values, pruned, member or exit"},
+     "relation, events, deliveries, concurrent, values, same-values, pruned, member, latency, "
+     "datagrams or exit"},
     {BYTES("nodes 3\nexpect converged in 5s\n"),
      "2: found in, expected within, a node, or the end of the line"},
     {BYTES("nodes 3\nexpect converged within\n"),
@@ -327,15 +320,10 @@ static const struct {
     {BYTES("nodes 3\npublish n1 \"\377\"\n"), "2: found bytes that are not UTF-8, expected text"},
     {BYTES("\177ELF\002\001\001\n"), "1: found the byte 0x02, expected text"},
     {BYTES("\357\273\277nodes 3\n"),
-     "1: found \\xef\\xbb\\xbfnodes, expected a statement: nodes, period, link, publish, load, "
-     "partition, cut, heal, kill, stop, start, pause, resume, backup, restore, clone, skew, disk, "
-     "put, delete, get, prune, leave, evict, absent-after or expect"},
+     "1: found U+FEFF (byte-order mark), expected nothing: remove it"},
     {BYTES("nodes 3\nkill n1\015\015\n"), "2: found the byte 0x0d, expected text"},
     {BYTES("nodes 3\nkill n1 \303\251\n"), "2: found \\xc3\\xa9, expected the end of the line"},
-    {BYTES("{ \"nodes\": 3 }\n"), "1: found { \"nodes\": 3 }, expected a statement: nodes, period, "
-                                  "link, publish, load, partition, cut, heal, kill, stop, start, "
-                                  "pause, resume, backup, restore, clone, skew, disk, put, delete, "
-                                  "get, prune, leave, evict, absent-after or expect"},
+    {BYTES("{ \"nodes\": 3 }\n"), "1: found { \"nodes\": 3 }, expected " A_STATEMENT},
 };
 
 static void test_bad(void **state)
@@ -437,7 +425,7 @@ static void test_nodes(void **state)
     script_clear(&script);
     read_good("nodes cart inventory-2 x.y_z\nperiod 50ms\nstop cart\nclone cart as cart-2\n",
               &script);
-    script_names(&script, 0x9, names, sizeof(names));
+    script_names(&script, (struct node_set){{0x9}}, names, sizeof(names));
     assert_string_equal(names, "cart cart-2");
     assert_true(script.nodes[3].is_copy);
     assert_int_equal(script.period_ms, 50);
@@ -633,8 +621,8 @@ static void test_what(void **state)
               &script);
     at = &script.statements[1];
     assert_int_equal(at->kind, STATEMENT_LINK);
-    assert_int_equal(at->nodes, 7);
-    assert_int_equal(at->others, 2);
+    assert_int_equal(at->nodes.words[0], 7);
+    assert_int_equal(at->others.words[0], 2);
     assert_int_equal(at->link.latency_ms, 20);
     assert_int_equal(at->link.jitter_ms, 1000);
     assert_int_equal(at->link.loss_ppm, 2500);
@@ -643,17 +631,17 @@ static void test_what(void **state)
     assert_int_equal(at->size, 12);
     assert_string_equal(at->text, "a # \"b\" \303\251z\n");
     at++;
-    assert_int_equal(at->nodes, 5);
+    assert_int_equal(at->nodes.words[0], 5);
     assert_int_equal(at->number, 7);
     assert_int_equal(at->size, 4096);
     at++;
     assert_int_equal(at->number, 90);
     assert_int_equal(at->time_ms, 60000);
-    assert_int_equal(at->nodes, 1);
+    assert_int_equal(at->nodes.words[0], 1);
     at++;
     assert_true(at->is_both_ways);
-    assert_int_equal(at->nodes, 3);
-    assert_int_equal(at->others, 4);
+    assert_int_equal(at->nodes.words[0], 3);
+    assert_int_equal(at->others.words[0], 4);
     at++;
     assert_true(at->is_negative);
     assert_int_equal(at->time_ms, 300);
@@ -675,8 +663,8 @@ static void test_what(void **state)
     assert_true(at->is_within);
     at++;
     assert_int_equal(at->part_count, 2);
-    assert_int_equal(at->parts[0], 2);
-    assert_int_equal(at->parts[1], 5);
+    assert_int_equal(at->parts[0].words[0], 2);
+    assert_int_equal(at->parts[1].words[0], 5);
     script_clear(&script);
 }
 

@@ -4,18 +4,17 @@
 #include <string.h>
 
 #include "cmd/lab/allocate.h"
+#include "cmd/lab/wiring.h"
 
 /* The network and the nodes at one point of the journal. */
 struct view {
     const struct journal *journal;
     const struct script *script;
     struct figures *figures;
-    bool passes[SCRIPT_NODES_MAX][SCRIPT_NODES_MAX];
-    bool is_cut[SCRIPT_NODES_MAX][SCRIPT_NODES_MAX];
-    unsigned part[SCRIPT_NODES_MAX];
-    uint64_t *reached; /* By event: nodes that its writer could reach, as bits; 0: not seen. */
+    struct wiring *wiring;
+    struct node_set *reached; /* By event: nodes that its writer could reach; empty: not seen. */
     bool is_up[SCRIPT_NODES_MAX];
-    uint64_t out; /* Nodes that have left or were evicted, as bits. They miss nothing. */
+    struct node_set out; /* Nodes that have left or were evicted. They miss nothing. */
     uint64_t started_ms[SCRIPT_NODES_MAX];
     struct event_set given[SCRIPT_NODES_MAX]; /* Events already counted as delivered there. */
     struct event_set shown[SCRIPT_NODES_MAX];
@@ -25,82 +24,29 @@ struct view {
     /* Since when it lacks events and is shown none; UINT64_MAX: it lacks none, or is down. */
     uint64_t behind_since[SCRIPT_NODES_MAX];
     bool is_healing;
+    uint64_t stirred_ms; /* Of the last publication or heal. */
     uint64_t *latencies[LATENCY_GROUPS];
     size_t latency_counts[LATENCY_GROUPS];
     size_t latency_capacities[LATENCY_GROUPS];
 };
 
-static bool has(uint64_t nodes, unsigned node)
-{
-    return (nodes >> node & 1) != 0;
-}
-
-static const struct statement *statement_of(const struct script *script, unsigned line)
-{
-    for (size_t i = 0; i < script->count; i++)
-        if (script->statements[i].line == line)
-            return &script->statements[i];
-    return NULL;
-}
-
-static void change_network(struct view *view, const struct statement *statement)
-{
-    unsigned count = view->script->node_count;
-    bool is_whole = statement->kind == STATEMENT_HEAL && !statement->has_arrow;
-
-    for (unsigned i = 0; i < count && statement->kind == STATEMENT_PARTITION; i++)
-        for (size_t j = 0; j < statement->part_count; j++)
-            if (has(statement->parts[j], i))
-                view->part[i] = (unsigned)j + 1;
-    for (unsigned i = 0; i < count && is_whole; i++)
-        view->part[i] = 0;
-    for (unsigned i = 0; i < count; i++) {
-        for (unsigned j = 0; j < count; j++) {
-            bool is_about =
-                (has(statement->nodes, i) && has(statement->others, j)) ||
-                (statement->is_both_ways && has(statement->nodes, j) && has(statement->others, i));
-
-            if (is_about && statement->kind == STATEMENT_CUT)
-                view->is_cut[i][j] = true;
-            if (is_about && statement->kind == STATEMENT_HEAL)
-                view->is_cut[i][j] = false;
-            view->passes[i][j] = !view->is_cut[i][j] && view->part[i] == view->part[j];
-        }
-    }
-}
-
-/* A clone has the part and the links of its original. */
-static void add_clone(struct view *view, const struct statement *statement)
-{
-    unsigned node = (unsigned)__builtin_ctzll(statement->nodes);
-    unsigned copy = statement->copy;
-
-    view->part[copy] = view->part[node];
-    for (unsigned i = 0; i < view->script->node_count; i++) {
-        view->is_cut[i][copy] = view->is_cut[i][node];
-        view->is_cut[copy][i] = view->is_cut[node][i];
-        view->passes[i][copy] = view->passes[i][node];
-        view->passes[copy][i] = view->passes[node][i];
-    }
-    view->passes[node][copy] = view->passes[copy][node] = true;
-}
-
 /* All nodes that node can reach, also through others. */
-static uint64_t reach(const struct view *view, unsigned node)
+static struct node_set reach(const struct view *view, unsigned node)
 {
-    uint64_t reached = UINT64_C(1) << node;
-    uint64_t before;
+    struct node_set reached = node_set_of(node);
+    unsigned queue[SCRIPT_NODES_MAX] = {node};
+    unsigned count = 1;
 
-    do {
-        before = reached;
-        for (unsigned i = 0; i < view->script->node_count; i++) {
-            if (!has(before, i) || (!view->is_up[i] && i != node))
+    for (unsigned i = 0; i < count && count < view->script->node_count; i++) {
+        if (i > 0 && !view->is_up[queue[i]])
+            continue;
+        for (unsigned j = 0; j < view->script->node_count; j++) {
+            if (node_set_has(&reached, j) || !wiring_passes(view->wiring, queue[i], j))
                 continue;
-            for (unsigned j = 0; j < view->script->node_count; j++)
-                if (view->passes[i][j])
-                    reached |= UINT64_C(1) << j;
+            node_set_add(&reached, j);
+            queue[count++] = j;
         }
-    } while (reached != before);
+    }
     return reached;
 }
 
@@ -130,7 +76,8 @@ static void end_gap(struct view *view, unsigned node, uint64_t time_ms)
 
 static bool is_behind(const struct view *view, unsigned node)
 {
-    return view->is_up[node] && !has(view->out, node) && view->shown_count[node] < view->all_count;
+    return view->is_up[node] && !node_set_has(&view->out, node) &&
+           view->shown_count[node] < view->all_count;
 }
 
 static void look(struct view *view, unsigned node, uint64_t time_ms)
@@ -145,6 +92,22 @@ static bool agree(const struct view *view)
         if (is_behind(view, i))
             return false;
     return true;
+}
+
+/* The time to convergence counts from here. */
+static void stir(struct view *view, uint64_t time_ms)
+{
+    view->stirred_ms = time_ms;
+    view->figures->has_converged = false;
+}
+
+static void settle_convergence(struct view *view, uint64_t time_ms)
+{
+    bool has_converged = view->all_count > 0 && agree(view);
+
+    if (has_converged && !view->figures->has_converged)
+        view->figures->convergence_ms = time_ms - view->stirred_ms;
+    view->figures->has_converged = has_converged;
 }
 
 static void settle_heal(struct view *view, uint64_t time_ms)
@@ -173,7 +136,8 @@ static void see_delivery(struct view *view, const struct journal_entry *entry)
     event_set_add(&view->given[node], entry->event);
     view->figures->deliveries++;
     add_latency(view, LATENCY_ALL, ms);
-    add_latency(view, has(view->reached[entry->event], node) ? LATENCY_SAME : LATENCY_OTHER, ms);
+    add_latency(
+        view, node_set_has(&view->reached[entry->event], node) ? LATENCY_SAME : LATENCY_OTHER, ms);
 }
 
 /* The node of entry has shown or skipped an event. */
@@ -193,6 +157,7 @@ static void see_passed(struct view *view, const struct journal_entry *entry, uin
     if (!event_set_has(&view->all, original)) {
         event_set_add(&view->all, original);
         view->all_count++;
+        stir(view, entry->time_ms);
         for (unsigned i = 0; i < view->script->node_count; i++)
             look(view, i, entry->time_ms);
     }
@@ -207,7 +172,7 @@ static void see_shown(struct view *view, const struct journal_entry *entry)
     if (!event->is_payload)
         return;
     /* With real processes, the writer's own entry may come after a delivery. */
-    if (view->reached[entry->event] == 0)
+    if (node_set_is_empty(view->reached[entry->event]))
         view->reached[entry->event] = reach(view, event->node);
     if (entry->kind == JOURNAL_PUBLISHED)
         view->figures->published++;
@@ -227,26 +192,28 @@ static void see_floor(struct view *view, const struct journal_entry *entry)
 
 static void see_done(struct view *view, const struct journal_entry *entry)
 {
-    const struct statement *statement = statement_of(view->script, entry->line);
+    const struct statement *statement;
     struct figures *figures = view->figures;
+    struct deed deed;
+    bool separates;
 
-    if (!statement)
+    if (!journal_deed(entry, view->script, &deed))
         return;
-    if (statement->kind == STATEMENT_PARTITION || statement->kind == STATEMENT_CUT ||
-        statement->kind == STATEMENT_HEAL)
-        change_network(view, statement);
+    statement = &view->script->statements[deed.index];
+    if (statement_is_about_links(statement) || statement->kind == STATEMENT_CLONE)
+        wiring_change(view->wiring, &deed);
     if (statement->kind == STATEMENT_LEAVE || statement->kind == STATEMENT_EVICT) {
-        view->out |= statement->nodes;
+        view->out = node_set_union(view->out, statement->nodes);
         for (unsigned i = 0; i < view->script->node_count; i++)
-            if (has(view->out, i))
+            if (node_set_has(&view->out, i))
                 end_gap(view, i, entry->time_ms);
     }
-    if (statement->kind == STATEMENT_CLONE)
-        add_clone(view, statement);
-    if (statement->kind == STATEMENT_PARTITION || statement->kind == STATEMENT_CUT)
+    separates = statement->kind == STATEMENT_PARTITION || statement->kind == STATEMENT_CUT;
+    if (separates)
         view->is_healing = false;
-    if (statement->kind != STATEMENT_HEAL)
+    if (statement->kind != STATEMENT_HEAL && !(separates && deed.is_ending))
         return;
+    stir(view, entry->time_ms);
     if (figures->heal_count == FIGURES_HEALS_MAX) {
         memmove(figures->heals, figures->heals + 1,
                 (FIGURES_HEALS_MAX - 1) * sizeof(figures->heals[0]));
@@ -288,6 +255,7 @@ static void see(struct view *view, const struct journal_entry *entry)
         break;
     }
     settle_heal(view, entry->time_ms);
+    settle_convergence(view, entry->time_ms);
 }
 
 /* ---- Sums. ---- */
@@ -320,21 +288,21 @@ static void sum_up(struct view *view, enum latency_group group)
     latency->max_ms = view->latencies[group][count - 1];
 }
 
-void figures_take(const struct journal *journal, const struct script *script, uint64_t end_ms,
-                  struct figures *ret_figures)
+/* Returns the sorted latencies of all deliveries, the caller's to free. */
+static uint64_t *take(const struct journal *journal, const struct script *script, uint64_t end_ms,
+                      struct figures *ret_figures)
 {
     struct view *view = room_new(sizeof(*view));
+    uint64_t *sorted;
 
     *ret_figures = (struct figures){0};
     view->journal = journal;
     view->script = script;
     view->figures = ret_figures;
     view->reached = room_new((journal->event_count + 1) * sizeof(*view->reached));
-    for (unsigned i = 0; i < SCRIPT_NODES_MAX; i++) {
+    view->wiring = wiring_create(script);
+    for (unsigned i = 0; i < script->node_count; i++)
         view->behind_since[i] = UINT64_MAX;
-        for (unsigned j = 0; j < SCRIPT_NODES_MAX; j++)
-            view->passes[i][j] = true;
-    }
     for (size_t i = 0; i < journal->entry_count; i++)
         see(view, &journal->entries[i]);
     for (unsigned i = 0; i < script->node_count; i++) {
@@ -342,11 +310,33 @@ void figures_take(const struct journal *journal, const struct script *script, ui
         event_set_clear(&view->shown[i]);
         event_set_clear(&view->given[i]);
     }
-    for (enum latency_group i = 0; i < LATENCY_GROUPS; i++) {
+    for (enum latency_group i = 0; i < LATENCY_GROUPS; i++)
         sum_up(view, i);
-        free(view->latencies[i]);
-    }
+    sorted = view->latencies[LATENCY_ALL];
+    free(view->latencies[LATENCY_SAME]);
+    free(view->latencies[LATENCY_OTHER]);
+    wiring_destroy(view->wiring);
     event_set_clear(&view->all);
     free(view->reached);
     free(view);
+    return sorted;
+}
+
+void figures_take(const struct journal *journal, const struct script *script, uint64_t end_ms,
+                  struct figures *ret_figures)
+{
+    free(take(journal, script, end_ms, ret_figures));
+}
+
+bool figures_latency(const struct journal *journal, const struct script *script, unsigned percent,
+                     uint64_t *ret_ms)
+{
+    struct figures figures;
+    uint64_t *sorted = take(journal, script, UINT64_MAX, &figures);
+
+    if (!sorted)
+        return false;
+    *ret_ms = percentile(sorted, figures.deliveries, percent);
+    free(sorted);
+    return true;
 }

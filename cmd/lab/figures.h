@@ -39,13 +39,19 @@ struct figures {
     uint64_t gap_from_ms; /* When that time began. */
     unsigned gap_node;
     bool has_gap;
-    uint64_t published;  /* Events of the application. */
-    uint64_t deliveries; /* How often another node has shown one of them. */
+    bool has_converged;      /* There are events, and in the end all running nodes have them. */
+    uint64_t convergence_ms; /* From the last publication or heal until then. */
+    uint64_t published;      /* Events of the application. */
+    uint64_t deliveries;     /* How often another node has shown one of them. */
     uint64_t datagrams;
     uint64_t bytes;
 };
 
 void figures_take(const struct journal *journal, const struct script *script, uint64_t end_ms,
                   struct figures *ret_figures);
+
+/* The time that percent of all deliveries so far did not exceed. False if there was none. */
+bool figures_latency(const struct journal *journal, const struct script *script, unsigned percent,
+                     uint64_t *ret_ms);
 
 #endif

@@ -93,7 +93,7 @@ static bool check_now(const struct hand *hand, char ret_error[SCRIPT_ERROR_MAX])
                                : node->is_paused ? PROCESS_PAUSED
                                                  : PROCESS_UP;
 
-        if ((statement->nodes >> i & 1) != 0 && !statement->is_all && statement->every_ms == 0 &&
+        if (node_set_has(&statement->nodes, i) && !statement->is_all && statement->every_ms == 0 &&
             !script_check_process(hand->script, statement, i, process, ret_error))
             return false;
     }
@@ -179,6 +179,18 @@ static void tell_check(const struct hand *hand, const struct guest *guest, struc
     what->code = check->passed ? EXIT_OK : EXIT_NO;
 }
 
+static void add_chosen_json(const struct hand *hand, struct text *text)
+{
+    struct node_set chosen = play_chosen(hand->play);
+    unsigned count = 0;
+
+    text_add(text, ",\"chosen\":[");
+    for (unsigned i = 0; i < hand->script->node_count; i++)
+        if (node_set_has(&chosen, i))
+            text_print(text, "%s\"%s\"", count++ > 0 ? "," : "", hand->script->nodes[i].name);
+    text_add(text, "]");
+}
+
 static void tell_done(const struct hand *hand, const struct guest *guest, uint64_t time_ms,
                       struct hand_answer *what)
 {
@@ -193,6 +205,8 @@ static void tell_done(const struct hand *hand, const struct guest *guest, uint64
                    statement->line);
         text_add_json(&what->out, words, strlen(words), SIZE_MAX);
         text_add(&what->out, "\"");
+        if (statement->is_random)
+            add_chosen_json(hand, &what->out);
         if (reading)
             lines_reading(reading, &what->out);
         text_add(&what->out, "}\n");
@@ -200,6 +214,8 @@ static void tell_done(const struct hand *hand, const struct guest *guest, uint64
     }
     text_print(&what->out, "%" PRIu64 ".%03" PRIu64 " s  ", time_ms / 1000, time_ms % 1000);
     text_add_escaped(&what->out, words, strlen(words), TEXT_ESCAPE_SCRIPT);
+    if (statement->is_random)
+        script_print_chosen(hand->script, statement, play_chosen(hand->play), &what->out);
     if (reading) {
         text_add(&what->out, ": ");
         reading_print(reading, &what->out);

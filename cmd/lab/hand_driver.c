@@ -102,7 +102,7 @@ static bool start(struct hand *hand)
     struct text witness = {0};
     bool is_up;
 
-    hand->play = play_begin(hand->script, hand->stage, &hand->run.outcome);
+    hand->play = play_begin(hand->script, hand->wish->seed, hand->stage, &hand->run.outcome);
     play_start(hand->play);
     if (hand->stage->signal != 0)
         return false;

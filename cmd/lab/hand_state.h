@@ -116,7 +116,7 @@ struct hand {
     int waiting;      /* The socket of the guest whose expectation is waited for; -1: none. */
     size_t first;     /* How many statements there were before the first typed one. */
     uint64_t last_ms; /* When the last statement was carried out. */
-    bool was_up[SCRIPT_NODES_MAX];
+    bool was_up[SCRIPT_PROCESSES_MAX];
     bool is_over;
 };
 

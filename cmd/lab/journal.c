@@ -27,6 +27,7 @@ void journal_clear(struct journal *journal)
     for (size_t i = 0; i < journal->entry_count; i++) {
         free(journal->entries[i].text);
         reading_destroy(journal->entries[i].reading);
+        free(journal->entries[i].deed);
         counts_clear(&journal->entries[i].clock);
     }
     for (size_t i = 0; i < journal->event_count; i++) {
@@ -451,6 +452,24 @@ void journal_forget_readings(struct journal *journal)
 {
     while (journal->reading_count > 0)
         reading_destroy(journal->readings[--journal->reading_count]);
+}
+
+bool journal_deed(const struct journal_entry *entry, const struct script *script,
+                  struct deed *ret_deed)
+{
+    if (entry->kind != JOURNAL_DONE || entry->line == 0)
+        return false;
+    if (entry->deed) {
+        *ret_deed = *entry->deed;
+        return true;
+    }
+    for (size_t i = 0; i < script->count; i++) {
+        if (script->statements[i].line == entry->line) {
+            *ret_deed = (struct deed){.index = i, .nodes = script->statements[i].nodes};
+            return true;
+        }
+    }
+    return false;
 }
 
 uint64_t journal_count_shown(const struct journal *journal, unsigned node)

@@ -47,6 +47,7 @@ struct journal_entry {
     struct counts clock;     /* By author. If an event is_early, what the node had shown. */
     char *text;              /* NULL: none. */
     struct reading *reading; /* NULL: none. */
+    struct deed *deed;       /* DONE: see journal_deed(). */
 };
 
 struct journal_author {
@@ -188,6 +189,11 @@ void journal_read(struct journal *journal, uint64_t time_ms, unsigned line,
                   struct reading *reading);
 void journal_add_reading(struct journal *journal, struct reading *reading);
 void journal_forget_readings(struct journal *journal);
+
+/* Whether entry tells of a statement of script that was carried out, and how. An entry without a
+ * deed of its own means the statement as it is written. */
+bool journal_deed(const struct journal_entry *entry, const struct script *script,
+                  struct deed *ret_deed);
 
 /* Whether an eviction has made this event of author void. */
 bool journal_is_cut(const struct journal *journal, uint32_t author, uint64_t seq);

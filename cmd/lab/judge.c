@@ -8,6 +8,7 @@
 
 #include "cmd/exit.h"
 #include "cmd/lab/allocate.h"
+#include "cmd/lab/figures.h"
 #include "gossip/gossip.h"
 
 enum {
@@ -97,7 +98,7 @@ static struct line clock_text(const struct bench *bench, const struct counts *cl
 
 static bool is_meant(const struct bench *bench, unsigned node)
 {
-    return (bench->statement->nodes >> node & 1) != 0;
+    return node_set_has(&bench->statement->nodes, node);
 }
 
 static bool is_asked(const struct bench *bench, unsigned node)
@@ -125,13 +126,13 @@ static void require_up(struct bench *bench)
 /* ---- Nodes. ---- */
 
 /* Those asked nodes that have shown event. */
-static uint64_t holders(const struct bench *bench, uint32_t event)
+static struct node_set holders(const struct bench *bench, uint32_t event)
 {
-    uint64_t nodes = 0;
+    struct node_set nodes = {0};
 
     for (unsigned i = 0; i < bench->journal->node_count; i++)
         if (is_asked(bench, i) && event_set_has(&bench->journal->nodes[i].shown, event))
-            nodes |= UINT64_C(1) << i;
+            node_set_add(&nodes, i);
     return nodes;
 }
 
@@ -143,12 +144,13 @@ static void judge_contents(struct bench *bench, const struct counts *clock)
 
     for (uint32_t i = 0; i < journal->event_count; i++) {
         uint32_t first = journal_first_of(journal, i);
-        uint64_t others = holders(bench, i);
-        uint64_t nodes = holders(bench, first);
+        struct node_set others = holders(bench, i);
+        struct node_set nodes = holders(bench, first);
         char names[256];
         char other_names[256];
 
-        if (first == i || (others & ~nodes) == 0 || (nodes & ~others) == 0 ||
+        if (first == i || node_set_is_empty(node_set_without(others, nodes)) ||
+            node_set_is_empty(node_set_without(nodes, others)) ||
             counts_get(clock, journal->events[i].author) < journal->events[i].seq)
             continue;
         script_names(bench->script, nodes, names, sizeof(names));
@@ -189,8 +191,8 @@ static void judge_no_loss(struct bench *bench)
     for (uint32_t i = 0; i < journal->event_count; i++) {
         char missing[256] = "";
         char holding[256] = "";
-        uint64_t lacks = 0;
-        uint64_t holds = 0;
+        struct node_set lacks = {0};
+        struct node_set holds = {0};
 
         if (!journal->events[i].is_payload ||
             journal_is_cut(journal, journal->events[i].author, journal->events[i].seq))
@@ -199,16 +201,16 @@ static void judge_no_loss(struct bench *bench)
             if (!is_asked(bench, j))
                 continue;
             if (journal_has(journal, j, i))
-                holds |= UINT64_C(1) << j;
+                node_set_add(&holds, j);
             else
-                lacks |= UINT64_C(1) << j;
+                node_set_add(&lacks, j);
         }
-        if (lacks == 0)
+        if (node_set_is_empty(lacks))
             continue;
         script_names(bench->script, lacks, missing, sizeof(missing));
         script_names(bench->script, holds, holding, sizeof(holding));
         tell(bench, "%s, is not at %s; it is at %s", event_text(bench, i).text, missing,
-             holds ? holding : "no node that runs");
+             node_set_is_empty(holds) ? "no node that runs" : holding);
     }
 }
 
@@ -257,16 +259,55 @@ static void judge_deliveries(struct bench *bench)
         return;
     tell(bench, "there were %" PRIu64 " deliveries", sum);
     for (uint32_t i = 0; i < bench->journal->event_count; i++) {
-        uint64_t missing = 0;
+        struct node_set missing = {0};
         char names[256];
 
         for (unsigned j = 0; j < bench->journal->node_count; j++)
             if (is_meant(bench, j) && !event_set_has(&bench->journal->nodes[j].shown, i))
-                missing |= UINT64_C(1) << j;
+                node_set_add(&missing, j);
         script_names(bench->script, missing, names, sizeof(names));
-        if (missing != 0 && bench->journal->events[i].is_payload)
+        if (!node_set_is_empty(missing) && bench->journal->events[i].is_payload)
             tell(bench, "%s, was not shown at %s", event_text(bench, i).text, names);
     }
+}
+
+static void judge_latency(struct bench *bench)
+{
+    unsigned percent = bench->statement->percentile;
+    uint64_t ms;
+
+    if (!figures_latency(bench->journal, bench->script, percent, &ms))
+        tell(bench, "no event was delivered yet");
+    else if (!compare(bench->statement, ms))
+        tell(bench, "deliveries took up to %s at p%u", time_text(ms).text, percent);
+}
+
+static void judge_datagrams(struct bench *bench)
+{
+    const struct statement *statement = bench->statement;
+    const char *what = statement->per == PER_EVENT ? "events" : "deliveries";
+    struct figures figures;
+    uint64_t count = 1;
+    uint64_t share; /* In thousandths, rounded against the expectation. */
+
+    figures_take(bench->journal, bench->script, UINT64_MAX, &figures);
+    if (statement->per != PER_RUN)
+        count = statement->per == PER_EVENT ? figures.published : figures.deliveries;
+    if (count == 0) {
+        tell(bench, "no %s to divide by yet", what);
+        return;
+    }
+    share =
+        (figures.datagrams * 1000 + (statement->comparison == COMPARE_AT_MOST ? count - 1 : 0)) /
+        count;
+    if (compare(statement, share))
+        return;
+    if (statement->per == PER_RUN)
+        tell(bench, "there were %" PRIu64 " datagrams", figures.datagrams);
+    else
+        tell(bench,
+             "there were %" PRIu64 " datagrams for %" PRIu64 " %s: %" PRIu64 ".%03" PRIu64 " each",
+             figures.datagrams, count, what, share / 1000, share % 1000);
 }
 
 static void judge_pruned(struct bench *bench)
@@ -280,7 +321,7 @@ static void judge_pruned(struct bench *bench)
 
 static void judge_member(struct bench *bench)
 {
-    unsigned member = (unsigned)__builtin_ctzll(bench->statement->others);
+    unsigned member = node_set_first(&bench->statement->others);
 
     require_up(bench);
     for (unsigned i = 0; i < bench->journal->node_count; i++) {
@@ -630,6 +671,12 @@ bool judge(const struct journal *journal, const struct script *script,
     case EXPECT_MEMBER:
         judge_member(&bench);
         break;
+    case EXPECT_LATENCY:
+        judge_latency(&bench);
+        break;
+    case EXPECT_DATAGRAMS:
+        judge_datagrams(&bench);
+        break;
     case EXPECTATIONS:
         break;
     }
@@ -643,18 +690,10 @@ static bool is_expected(const struct script *script, unsigned node)
         const struct statement *statement = &script->statements[i];
 
         if (!statement->is_dropped && statement->kind == STATEMENT_EXPECT &&
-            statement->expectation == EXPECT_EXIT && (statement->nodes >> node & 1) != 0)
+            statement->expectation == EXPECT_EXIT && node_set_has(&statement->nodes, node))
             return true;
     }
     return false;
-}
-
-static const struct statement *statement_of(const struct script *script, unsigned line)
-{
-    for (size_t i = 0; i < script->count; i++)
-        if (script->statements[i].line == line)
-            return &script->statements[i];
-    return NULL;
 }
 
 /* Whether a bad disk explains the end in entry index: the disk fails at that time, or it is full
@@ -663,25 +702,30 @@ static bool is_disk_to_blame(const struct journal *journal, const struct script 
                              size_t index)
 {
     const struct journal_entry *end = &journal->entries[index];
-    bool fails = false;
-    bool is_full = false;
+    uint64_t mended = 0; /* The number of the last `disk ok`. */
+    int failures = 0;
+    int fillings = 0;
 
     for (size_t i = 0; i < index; i++) {
-        const struct statement *statement = journal->entries[i].kind == JOURNAL_DONE
-                                                ? statement_of(script, journal->entries[i].line)
-                                                : NULL;
+        const struct statement *statement;
+        struct deed deed;
 
-        if (!statement || statement->kind != STATEMENT_DISK ||
-            (statement->nodes >> end->node & 1) == 0)
+        if (!journal_deed(&journal->entries[i], script, &deed))
             continue;
-        if (statement->disk == DISK_OK)
-            fails = is_full = false;
-        else if (statement->disk == DISK_FULL)
-            is_full = true;
-        else if (statement->disk != DISK_SLOW)
-            fails = true;
+        statement = &script->statements[deed.index];
+        if (statement->kind != STATEMENT_DISK || !node_set_has(&deed.nodes, end->node) ||
+            deed.number < mended)
+            continue;
+        if (statement->disk == DISK_OK) {
+            failures = fillings = 0;
+            mended = deed.number;
+        } else if (statement->disk == DISK_FULL) {
+            fillings += deed.is_ending ? -1 : 1;
+        } else if (statement->disk != DISK_SLOW) {
+            failures += deed.is_ending ? -1 : 1;
+        }
     }
-    return fails || (is_full && end->code == (int)exit_for(GOSSIP_ERR_FULL));
+    return failures > 0 || (fillings > 0 && end->code == (int)exit_for(GOSSIP_ERR_FULL));
 }
 
 bool judge_ends(const struct journal *journal, const struct script *script,

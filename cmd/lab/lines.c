@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/utsname.h>
 
+#include "cmd/lab/commit.h"
 #include "gossip/gossip.h"
 #include "gossip/base/utf8.h"
 
@@ -260,10 +261,26 @@ static void add_figures(const struct report *report, struct text *text)
         add_name(text, "node", report->script->nodes[figures->gap_node].name);
         text_add(text, "}");
     }
+    if (figures->has_converged)
+        add_number(text, "convergence_ms", figures->convergence_ms);
     add_number(text, "events", figures->published);
     add_number(text, "deliveries", figures->deliveries);
     add_number(text, "datagrams", figures->datagrams);
     add_number(text, "bytes", figures->bytes);
+}
+
+static void add_parameters(const struct parameters *parameters, struct text *text)
+{
+    if (!parameters || parameters->count == 0)
+        return;
+    text_add(text, ",\"set\":{");
+    for (size_t i = 0; i < parameters->count; i++) {
+        const char *value = parameter_value(&parameters->items[i]);
+
+        text_print(text, "%s\"%s\":", i > 0 ? "," : "", parameters->items[i].name);
+        add_string(text, value, strlen(value));
+    }
+    text_add(text, "}");
 }
 
 void lines_verdict(const struct report *report, struct text *ret_text)
@@ -272,6 +289,7 @@ void lines_verdict(const struct report *report, struct text *ret_text)
     add_name(ret_text, "script", report->script->name);
     add_name(ret_text, "on", report->place);
     add_number(ret_text, "seed", report->seed);
+    add_parameters(report->parameters, ret_text);
     add_number(ret_text, "end_ms", report->outcome->end_ms);
     add_checks(report->outcome, ret_text);
     add_figures(report, ret_text);
@@ -287,6 +305,12 @@ void lines_versions(const struct report *report, struct text *ret_text)
     struct utsname system;
 
     text_print(ret_text, "{\"gossip\":\"%s\"", gossip_version());
+    if (commit_id != NULL && commit_id[0] != '\0') {
+        add_name(ret_text, "commit", commit_id);
+        add_bool(ret_text, "modified", commit_is_modified);
+    } else {
+        text_add(ret_text, ",\"commit\":null");
+    }
     add_name(ret_text, "on", report->place);
     add_number(ret_text, "seed", report->seed);
     if (uname(&system) == 0) {

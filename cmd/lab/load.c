@@ -18,8 +18,7 @@ const struct ready_script *ready_find(const char *name)
     return NULL;
 }
 
-/* Reads the file of this name. If there is none, takes the script that comes with the command. */
-static enum exit_code read_script(const char *name, struct text *ret_text)
+enum exit_code run_read(const char *name, struct text *ret_text)
 {
     const struct ready_script *ready = ready_find(name);
 
@@ -40,18 +39,43 @@ static enum exit_code read_script(const char *name, struct text *ret_text)
     return text_file_read(name, SCRIPT_SIZE_MAX, "name the file of a script", ret_text);
 }
 
-enum exit_code run_load(const struct run_wish *wish, struct script *ret_script)
+/* A value that the script does not use is a typing error. */
+static enum exit_code check_used(const struct parameters *parameters, const struct script *script)
 {
+    for (size_t i = 0; i < parameters->count; i++) {
+        const char *name = parameters->items[i].name;
+
+        if (parameters->items[i].is_used)
+            continue;
+        complain("lab: --set %s: %s has no $%s outside texts and comments; check the name", name,
+                 script->name, name);
+        return EXIT_USAGE;
+    }
+    return EXIT_OK;
+}
+
+enum exit_code run_load(const struct run_wish *wish, const struct text *source,
+                        struct script *ret_script)
+{
+    const struct stage_ops *ops = wish->place->ops;
     char error[SCRIPT_ERROR_MAX];
     struct text text = {0};
-    const struct stage_ops *ops = wish->place->ops;
-    enum exit_code code = read_script(wish->name, &text);
+    struct text problem = {0};
+    enum exit_code code = EXIT_DAMAGED;
 
-    if (code == EXIT_OK && (!script_read(ret_script, wish->name, text.data, text.size, error) ||
-                            !script_check_place(ret_script, ops->name, ops->abilities, error))) {
-        complain("lab: %s", error);
-        code = EXIT_DAMAGED;
+    if (!parameters_expand(wish->parameters, source, &text, error)) {
+        text_add_escaped(&problem, wish->name, strlen(wish->name), TEXT_ESCAPE_TERMINAL);
+        text_print(&problem, ":%s", error);
+    } else if (!script_read(ret_script, wish->name, text.data, text.size, error) ||
+               !script_check_place(ret_script, ops->name, ops->abilities, error)) {
+        text_print(&problem, "%s%s", error, wish->parameters->count > 0 ? "; with" : "");
+        parameters_print(wish->parameters, false, &problem);
+    } else {
+        code = check_used(wish->parameters, ret_script);
     }
+    if (code == EXIT_DAMAGED)
+        complain("lab: %s", problem.failed ? error : problem.data);
+    text_clear(&problem);
     text_clear(&text);
     return code;
 }

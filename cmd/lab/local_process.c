@@ -71,7 +71,7 @@ void local_read_signals(struct local *local)
 /* Waits up to ms until something happens, and reads everything that has arrived. */
 bool local_look(struct local *local, uint64_t ms)
 {
-    struct pollfd waits[2 + 2 * SCRIPT_NODES_MAX];
+    struct pollfd waits[2 + 2 * SCRIPT_PROCESSES_MAX];
     bool is_good = true;
 
     for (unsigned i = 0; i < local->count && is_good; i++)

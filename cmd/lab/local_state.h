@@ -42,10 +42,11 @@ struct publication {
 };
 
 struct local_node {
-    char *path;   /* Its directory. */
-    char *log;    /* What it prints. */
-    char *faults; /* The faults of its links at its start. */
-    char *kept;   /* The backup of its files. */
+    char *path;    /* Its directory. */
+    char *log;     /* What it prints. */
+    char *faults;  /* The faults of its links at its start. */
+    char *kept;    /* The backup of its files. */
+    char *program; /* The path of its program; NULL: this program. */
     char address[GOSSIP_ADDRESS_TEXT_MAX];
     char certified[SCRIPT_NAME_MAX + 1]; /* In its certificate; a clone has its original's. */
     pid_t pid;                           /* 0: it does not run. */
@@ -89,9 +90,9 @@ struct local {
     bool is_awake;
     sigset_t signals_before;
     struct timespec began;
-    struct local_node nodes[SCRIPT_NODES_MAX];
-    struct script_link links[SCRIPT_NODES_MAX][SCRIPT_NODES_MAX];
-    bool is_cut[SCRIPT_NODES_MAX][SCRIPT_NODES_MAX];
+    struct local_node nodes[SCRIPT_PROCESSES_MAX];
+    struct script_link links[SCRIPT_PROCESSES_MAX][SCRIPT_PROCESSES_MAX];
+    bool is_cut[SCRIPT_PROCESSES_MAX][SCRIPT_PROCESSES_MAX];
 };
 
 struct local *local_of(const struct stage *stage);

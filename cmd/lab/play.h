@@ -28,12 +28,13 @@ struct outcome {
     uint64_t end_ms;
 };
 
-/* Plays the whole script, and adds the stage's own check. */
-void play(const struct script *script, struct stage *stage, struct outcome *ret_outcome);
+/* Plays the whole script, and adds the stage's own check. seed decides `any` and `random`. */
+void play(const struct script *script, uint64_t seed, struct stage *stage,
+          struct outcome *ret_outcome);
 
 /* Plays a script in parts. All arguments are lent until play_end(). Statements and nodes may be
  * added to script meanwhile. */
-struct play *play_begin(const struct script *script, struct stage *stage,
+struct play *play_begin(const struct script *script, uint64_t seed, struct stage *stage,
                         struct outcome *ret_outcome);
 
 /* Starts the nodes, except those that the script has down at first. Only the first call does
@@ -56,6 +57,9 @@ void play_give_up(struct play *play);
 
 /* What the get with this index has shown, lent by the journal. It must have been carried out. */
 const struct reading *play_reading(const struct play *play, size_t index);
+
+/* The nodes that the seed has chosen for the last statement. */
+struct node_set play_chosen(const struct play *play);
 
 /* Why the run cannot go on; NULL: it can. */
 const char *play_failure(const struct play *play);

@@ -55,7 +55,7 @@ bool play_member(struct stage *stage, const struct script *script,
                  const struct statement *statement, unsigned node)
 {
     if (statement->kind == STATEMENT_EVICT)
-        return evict(stage, script, node, (unsigned)__builtin_ctzll(statement->others));
+        return evict(stage, script, node, node_set_first(&statement->others));
     if (!runs(stage, node))
         return true;
     if (statement->kind == STATEMENT_PRUNE)
@@ -64,10 +64,10 @@ bool play_member(struct stage *stage, const struct script *script,
     return stage->ops->leave(stage, node);
 }
 
-bool play_read_members(struct stage *stage, uint64_t nodes)
+bool play_read_members(struct stage *stage, struct node_set nodes)
 {
     for (unsigned i = 0; i < stage->journal->node_count; i++)
-        if ((nodes >> i & 1) != 0 && runs(stage, i) && !stage->ops->read_members(stage, i))
+        if (node_set_has(&nodes, i) && runs(stage, i) && !stage->ops->read_members(stage, i))
             return false;
     return true;
 }

@@ -11,6 +11,6 @@ bool play_member(struct stage *stage, const struct script *script,
                  const struct statement *statement, unsigned node);
 
 /* Writes to the journal what those of nodes (bits) that run know of members and floors. */
-bool play_read_members(struct stage *stage, uint64_t nodes);
+bool play_read_members(struct stage *stage, struct node_set nodes);
 
 #endif

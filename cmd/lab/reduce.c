@@ -15,11 +15,11 @@ struct way {
     char key[256]; /* The part of title and witness that is the same in every run. */
 };
 
-static bool expects_values(const struct script *script, unsigned line)
+static bool expects(const struct script *script, unsigned line, enum expectation expectation)
 {
     for (size_t i = 0; i < script->count; i++)
         if (script->statements[i].line == line)
-            return script->statements[i].expectation == EXPECT_VALUES;
+            return script->statements[i].expectation == expectation;
     return false;
 }
 
@@ -32,8 +32,12 @@ static void way_of(const struct script *script, const struct check *check, struc
     if (check->line == 0)
         snprintf(ret_way->key, sizeof(ret_way->key), "%.8s %.*s", check->title,
                  (int)strcspn(witness, " ,\n"), witness);
+    /* The limit must still be missed. Otherwise a script without any event would do. */
+    if (expects(script, check->line, EXPECT_LATENCY) ||
+        expects(script, check->line, EXPECT_DATAGRAMS))
+        snprintf(ret_way->key, sizeof(ret_way->key), "%.*s", (int)strcspn(witness, " "), witness);
     /* The same wrong values must be seen. Otherwise a script without any put would do. */
-    if (expects_values(script, check->line))
+    if (expects(script, check->line, EXPECT_VALUES))
         snprintf(ret_way->key, sizeof(ret_way->key), "%.*s", (int)strcspn(witness, "\n"), witness);
 }
 
@@ -46,7 +50,7 @@ static void play_once(const struct script *script, uint64_t seed, struct way *re
 
     journal_start(&journal, script->node_count);
     stage = stage_sim.open(script, seed, &journal);
-    play(script, stage, &outcome);
+    play(script, seed, stage, &outcome);
     stage->ops->close(stage);
     *ret_count = 0;
     for (size_t i = 0; i < outcome.count && *ret_count < capacity; i++)
@@ -57,6 +61,27 @@ static void play_once(const struct script *script, uint64_t seed, struct way *re
 }
 
 enum { WAYS_MAX = 64 };
+
+/* Plays what is left of script as it will be saved: a dropped clone then leaves no node behind.
+ * Returns how many ways it fails in; none if it cannot be read. */
+static size_t play_saved(const struct script *script, uint64_t seed, struct way ret_ways[WAYS_MAX])
+{
+    char error[SCRIPT_ERROR_MAX];
+    struct text text = {0};
+    struct script saved;
+    size_t count = 0;
+
+    reduce_print(script, &text);
+    if (script_read(&saved, script->name, text.data, text.size, error)) {
+        for (size_t i = 0, kept = 0; i < script->count && kept < saved.count; i++)
+            if (!script->statements[i].is_dropped)
+                saved.statements[kept++].line = script->statements[i].line;
+        play_once(&saved, seed, ret_ways, WAYS_MAX, &count);
+    }
+    script_clear(&saved);
+    text_clear(&text);
+    return count;
+}
 
 /* Plays script in another process. 1: it fails in this way; 0: it does not; -1: there can be no
  * process. */
@@ -73,11 +98,8 @@ static int fails(const struct script *script, uint64_t seed, const struct way *w
     fflush(NULL);
     pid = fork();
     if (pid == 0) {
-        size_t count;
-
         close(ends[0]);
-        play_once(script, seed, ways, WAYS_MAX, &count);
-        size = count * sizeof(ways[0]);
+        size = play_saved(script, seed, ways) * sizeof(ways[0]);
         _exit(write(ends[1], ways, size) == (ssize_t)size ? 0 : 1);
     }
     close(ends[1]);

@@ -233,7 +233,8 @@ static void add_end(const struct report *report, struct text *text)
 void report_print(const struct report *report, struct text *ret_text)
 {
     text_print(ret_text, "%s on %s", report->script->name, report->place);
-    if (strcmp(report->place, "sim") == 0) /* Elsewhere the seed decides nothing. */
+    if (strcmp(report->place, "sim") == 0 ||
+        (script_is_random(report->script) && !report->script->by_hand))
         text_print(ret_text, ", seed %" PRIu64, report->seed);
     text_print(ret_text, ": %u nodes, ", report->script->node_count);
     add_seconds(ret_text, report->outcome->end_ms);

@@ -6,6 +6,7 @@
 
 #include "cmd/lab/figures.h"
 #include "cmd/lab/journal.h"
+#include "cmd/lab/parameters.h"
 #include "cmd/lab/play.h"
 #include "cmd/lab/script.h"
 #include "cmd/text.h"
@@ -14,6 +15,7 @@ struct report {
     const struct script *script;
     const char *place;
     uint64_t seed;
+    const struct parameters *parameters; /* Those of --set; may be NULL. */
     const struct journal *journal;
     const struct outcome *outcome;
     const struct figures *figures;

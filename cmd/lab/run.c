@@ -3,11 +3,11 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cmd/lab/lines.h"
-#include "cmd/lab/reduce.h"
 #include "cmd/output.h"
 
 enum exit_code run_show(struct text *text)
@@ -49,6 +49,55 @@ void run_end_by(int signal)
     pause(); /* The signal is on its way. */
 }
 
+void run_print_command(const struct run_wish *wish, const char *directory, const char *file,
+                       struct text *ret_text)
+{
+    struct text path = {0};
+
+    if (*(directory ? directory : file) == '-')
+        text_add(&path, "./");
+    if (directory)
+        text_print(&path, "%s/", directory);
+    text_add(&path, file);
+    if (path.failed)
+        abort(); /* No memory. */
+    text_add(ret_text, "gossip lab run ");
+    text_add_quoted(ret_text, path.data);
+    text_print(ret_text, " --on %s", wish->place->ops->name);
+    text_clear(&path);
+}
+
+void run_add_field(struct text *text, const char *name, const char *value)
+{
+    if (text->failed || !value) {
+        text->failed = true;
+        return;
+    }
+    text->size -= strlen("}\n");
+    text_print(text, ",\"%s\":\"", name);
+    text_add_json(text, value, strlen(value), SIZE_MAX);
+    text_add(text, "\"}\n");
+}
+
+/* By hand the default seed chooses. */
+static void add_options(const struct run_wish *wish, const struct report *report,
+                        bool with_parameters, struct text *text)
+{
+    if (wish->place == &stage_sim || (script_is_random(report->script) && !report->script->by_hand))
+        text_print(text, " --seed %" PRIu64, report->seed);
+    if (with_parameters)
+        parameters_print(wish->parameters, false, text);
+}
+
+/* directory has the saved script, with the values put in; NULL: the script is not saved. */
+static void set_repeat(const struct run_wish *wish, const char *directory, struct run *run)
+{
+    text_clear(&run->repeat);
+    run_print_command(wish, directory, directory ? "script.lab" : wish->name, &run->repeat);
+    add_options(wish, &run->report, !directory, &run->repeat);
+    run->report.repeat = run->repeat.data;
+}
+
 void run_open(struct run *run, const struct script *script)
 {
     *run = (struct run){0};
@@ -60,7 +109,6 @@ void run_close(const struct run_wish *wish, const struct script *script, uint64_
 {
     const char *place = wish->place->ops->name;
     int signal = stage->signal;
-    char name[400];
 
     for (unsigned i = 0; i < script->node_count && stage->ops->read_log; i++)
         stage->ops->read_log(stage, i, &run->logs[i]);
@@ -68,18 +116,14 @@ void run_close(const struct run_wish *wish, const struct script *script, uint64_
     if (signal != 0)
         run_end_by(signal);
     figures_take(&run->journal, script, run->outcome.end_ms, &run->figures);
-    run_quote(wish->name, name, sizeof(name));
-    snprintf(run->repeat, sizeof(run->repeat), "gossip lab run %s --on %s", name, place);
-    if (wish->place == &stage_sim)
-        snprintf(run->repeat + strlen(run->repeat), sizeof(run->repeat) - strlen(run->repeat),
-                 " --seed %" PRIu64, seed);
     run->report = (struct report){.script = script,
                                   .place = place,
                                   .seed = seed,
                                   .journal = &run->journal,
                                   .outcome = &run->outcome,
                                   .figures = &run->figures,
-                                  .repeat = run->repeat};
+                                  .parameters = wish->parameters};
+    set_repeat(wish, NULL, run);
 }
 
 bool run_play(const struct run_wish *wish, const struct script *script, uint64_t seed,
@@ -91,7 +135,7 @@ bool run_play(const struct run_wish *wish, const struct script *script, uint64_t
     stage = wish->place->open(script, seed, &ret_run->journal);
     if (!stage)
         return false;
-    play(script, stage, &ret_run->outcome);
+    play(script, seed, stage, &ret_run->outcome);
     run_close(wish, script, seed, stage, ret_run);
     return true;
 }
@@ -100,15 +144,15 @@ void run_clear(struct run *run)
 {
     for (size_t i = 0; i < SCRIPT_NODES_MAX; i++)
         text_clear(&run->logs[i]);
+    text_clear(&run->repeat);
     outcome_clear(&run->outcome);
     journal_clear(&run->journal);
 }
 
 /* ---- Results. ---- */
 
-/* Writes one file. Returns the first error: that of an earlier file in code, or of this one. */
-static enum exit_code write_file(const struct results *results, enum exit_code code,
-                                 const char *name, struct text *text)
+enum exit_code run_write_file(const struct results *results, enum exit_code code, const char *name,
+                              struct text *text)
 {
     enum exit_code written = results_write(results, name, text);
 
@@ -123,13 +167,13 @@ static enum exit_code write_report(const struct results *results, enum exit_code
     struct text text = {0};
 
     lines_verdict(report, &text);
-    code = write_file(results, code, "verdict.json", &text);
+    code = run_write_file(results, code, "verdict.json", &text);
     report_print(report, &text);
-    code = write_file(results, code, "summary.txt", &text);
+    code = run_write_file(results, code, "summary.txt", &text);
     lines_samples(report, &text);
-    code = write_file(results, code, "samples.jsonl", &text);
+    code = run_write_file(results, code, "samples.jsonl", &text);
     lines_events(report, &text);
-    return write_file(results, code, "events.jsonl", &text);
+    return run_write_file(results, code, "events.jsonl", &text);
 }
 
 static enum exit_code write_logs(const struct results *results, enum exit_code code,
@@ -141,7 +185,7 @@ static enum exit_code write_logs(const struct results *results, enum exit_code c
         if (run->logs[i].size == 0 && !run->logs[i].failed)
             continue;
         snprintf(name, sizeof(name), "%s.log", script->nodes[i].name);
-        code = write_file(results, code, name, &run->logs[i]);
+        code = run_write_file(results, code, name, &run->logs[i]);
     }
     return code;
 }
@@ -170,8 +214,10 @@ enum exit_code run_write_files(const struct run_wish *wish, const struct script 
     enum exit_code code = EXIT_OK;
     struct text text = {0};
 
+    if (run && !script->by_hand)
+        report.seed = run->report.seed;
     lines_versions(&report, &text);
-    code = write_file(results, code, "versions.json", &text);
+    code = run_write_file(results, code, "versions.json", &text);
     if (!run)
         return code;
     run->report.directory = results->directory;
@@ -179,74 +225,94 @@ enum exit_code run_write_files(const struct run_wish *wish, const struct script 
     return write_logs(results, code, script, run);
 }
 
-enum exit_code run_write(const struct run_wish *wish, const struct script *script, struct run *run,
-                         struct text *seeds, struct results *ret_results)
+enum exit_code run_add_verdict(const struct run_wish *wish, const struct run *run,
+                               bool with_parameters, struct verdicts *verdicts)
 {
-    struct text text = {0};
+    struct report report = run->report;
+    struct text line = {0};
+
+    report.repeat = NULL;
+    lines_verdict(&report, &verdicts->lines);
+    add_options(wish, &report, with_parameters, &verdicts->lines);
+    text_add(&verdicts->lines, "\n");
+    if (wish->is_json)
+        lines_verdict(&run->report, &line);
+    return run_show(&line);
+}
+
+enum exit_code run_write_verdicts(const struct run_wish *wish, const struct results *results,
+                                  enum exit_code code, const struct verdicts *verdicts)
+{
+    struct text text = {.failed = verdicts->lines.failed};
+
+    for (const char *at = verdicts->lines.data; at && *at && !text.failed;) {
+        const char *options = at + strcspn(at, "\n") + 1;
+        size_t length = strcspn(options, "\n");
+        struct text again = {0};
+
+        run_print_command(wish, results->directory, "script.lab", &again);
+        text_add_bytes(&again, options, length);
+        text_add_bytes(&text, at, (size_t)(options - at));
+        run_add_field(&text, "again", again.data);
+        text_clear(&again);
+        at = options + length + 1;
+    }
+    return run_write_file(results, code, "seeds.jsonl", &text);
+}
+
+enum exit_code run_begin_results(const struct run_wish *wish, const struct text *script,
+                                 sigset_t *ret_signals, struct results *ret_results)
+{
     enum exit_code code;
-    enum exit_code written;
     sigset_t signals;
-    sigset_t before;
     char name[128];
 
     sigemptyset(&signals);
     sigaddset(&signals, SIGINT);
     sigaddset(&signals, SIGTERM);
     sigaddset(&signals, SIGHUP);
-    sigprocmask(SIG_BLOCK, &signals, &before);
+    sigprocmask(SIG_BLOCK, &signals, ret_signals);
     base_name(wish->name, name, sizeof(name));
     code = results_make(wish->out, name, ret_results);
-    if (code == EXIT_OK) {
-        text_add_bytes(&text, script->text, script->size);
-        code = write_file(ret_results, code, "script.lab", &text);
-        written = run_write_files(wish, script, run, ret_results);
-        if (code == EXIT_OK)
-            code = written;
-        if (seeds)
-            code = write_file(ret_results, code, "seeds.jsonl", seeds);
-        code = results_finish(ret_results, code);
-        if (run)
-            run->report.directory = ret_results->directory;
-    }
-    sigprocmask(SIG_SETMASK, &before, NULL);
+    return code == EXIT_OK ? results_write(ret_results, "script.lab", script) : code;
+}
+
+enum exit_code run_end_results(struct results *results, enum exit_code code,
+                               const sigset_t *signals)
+{
+    if (results->directory)
+        code = results_finish(results, code);
+    sigprocmask(SIG_SETMASK, signals, NULL);
     return code;
 }
 
-/* ---- Less of a script. ---- */
-
-static void tell_progress(void *context, const char *line)
+enum exit_code run_write(const struct run_wish *wish, const struct script *script, struct run *run,
+                         const struct verdicts *seeds, struct results *ret_results)
 {
-    (void)context;
-    if (isatty(STDERR_FILENO))
-        fprintf(stderr, "\r%-60s", line);
+    const struct text text = {.data = script->text, .size = script->size};
+    sigset_t signals;
+    enum exit_code code = run_begin_results(wish, &text, &signals, ret_results);
+
+    if (code == EXIT_OK && run)
+        set_repeat(wish, ret_results->directory, run);
+    if (ret_results->directory) {
+        enum exit_code written = run_write_files(wish, script, run, ret_results);
+
+        if (code == EXIT_OK)
+            code = written;
+        if (seeds)
+            code = run_write_verdicts(wish, ret_results, code, seeds);
+    }
+    code = run_end_results(ret_results, code, &signals);
+    if (run)
+        run->report.directory = ret_results->directory;
+    return code;
 }
 
 void run_end_progress(void)
 {
     if (isatty(STDERR_FILENO))
         fprintf(stderr, "\r%60s\r", "");
-}
-
-enum exit_code run_shrink(const struct run_wish *wish, const struct run *run)
-{
-    const struct check *failure = outcome_failure(&run->outcome);
-    struct script script = {0};
-    struct text text = {0};
-    enum exit_code code = run_load(wish, &script);
-    unsigned tries = 0;
-
-    if (code == EXIT_OK) {
-        tries = reduce(&script, run->report.seed, failure, tell_progress, NULL);
-        run_end_progress();
-        text_print(&text,
-                   "\n# The least of it that still fails with --seed %" PRIu64
-                   ", found in %u runs:\n",
-                   run->report.seed, tries);
-        reduce_print(&script, &text);
-        code = run_show(&text);
-    }
-    script_clear(&script);
-    return code;
 }
 
 enum exit_code run_once(const struct run_wish *wish, const struct script *script)
@@ -266,9 +332,7 @@ enum exit_code run_once(const struct run_wish *wish, const struct script *script
         lines_verdict(&run.report, &text);
     else
         report_print(&run.report, &text);
-    code = run_show(&text);
-    if (code == EXIT_OK && !run.outcome.passed)
-        code = wish->is_shrinking ? run_shrink(wish, &run) : EXIT_OK;
+    code = run_conclude(wish, &run, &results, &text);
     if (code == EXIT_OK)
         code = written;
     if (code == EXIT_OK && !run.outcome.passed)

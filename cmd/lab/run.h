@@ -7,6 +7,8 @@
 #ifndef GOSSIP_LAB_RUN_H
 #define GOSSIP_LAB_RUN_H
 
+#include <signal.h>
+
 #include "cmd/exit.h"
 #include "cmd/lab/figures.h"
 #include "cmd/lab/journal.h"
@@ -26,15 +28,24 @@ struct run_wish {
     uint64_t last;    /* The last seed. */
     bool is_shrinking;
     bool is_json;
+    bool is_csv;
+    struct parameters *parameters; /* Of --set. */
+    const char *plot;              /* The column that a sweep draws; NULL: the first. */
 };
 
 struct run {
     struct journal journal;
     struct outcome outcome;
     struct figures figures;
-    char repeat[512]; /* The command that repeats the run. */
+    struct text repeat; /* The command that repeats the run. */
     struct report report;
     struct text logs[SCRIPT_NODES_MAX]; /* Of each node; empty: it has none. */
+};
+
+/* The verdicts of many runs, until their script is saved. Two lines for each run: its JSON without
+ * `again`, and the options that repeat it. */
+struct verdicts {
+    struct text lines;
 };
 
 /* ---- Scripts (load.c). ---- */
@@ -42,9 +53,13 @@ struct run {
 /* NULL: no script of this name comes with the command. */
 const struct ready_script *ready_find(const char *name);
 
-/* Reads and checks the script that wish names: a file, or one that comes with the command. An error
- * in it is reported with file and line. Clear script in either case. */
-enum exit_code run_load(const struct run_wish *wish, struct script *ret_script);
+/* Reads the file of this name. If there is none, takes the script that comes with the command. */
+enum exit_code run_read(const char *name, struct text *ret_text);
+
+/* Reads and checks source, with the present values of the parameters. An error in it is reported
+ * with file and line. Clear script in either case. */
+enum exit_code run_load(const struct run_wish *wish, const struct text *source,
+                        struct script *ret_script);
 
 /* ---- One run (run.c). ---- */
 
@@ -64,15 +79,18 @@ bool run_play(const struct run_wish *wish, const struct script *script, uint64_t
  * NULL. On an error writes what there is room for; ret_results says where, if anywhere. Signals are
  * blocked meanwhile. */
 enum exit_code run_write(const struct run_wish *wish, const struct script *script, struct run *run,
-                         struct text *seeds, struct results *ret_results);
+                         const struct verdicts *seeds, struct results *ret_results);
 
 /* Writes the files that are made at the end of a run, to a directory that exists. On an error goes
  * on with the other files. */
 enum exit_code run_write_files(const struct run_wish *wish, const struct script *script,
                                struct run *run, const struct results *results);
 
-/* Removes statements that run's failure does not need, and shows the rest. */
-enum exit_code run_shrink(const struct run_wish *wish, const struct run *run);
+/* Shows and clears summary. If wish asks for it and run, which may be NULL, has failed, also
+ * removes the statements that the failure does not need, saves the rest in results, and shows it:
+ * after a text, or inside a JSON object (run_shrink.c). */
+enum exit_code run_conclude(const struct run_wish *wish, const struct run *run,
+                            const struct results *results, struct text *summary);
 void run_end_progress(void);
 
 /* Plays the script with one seed, and shows the results. */
@@ -81,7 +99,35 @@ enum exit_code run_once(const struct run_wish *wish, const struct script *script
 /* Plays the script with every seed (run_many.c). */
 enum exit_code run_many(const struct run_wish *wish, const struct script *script);
 
+/* Plays source with every case of the parameters and every seed (run_sweep.c). */
+enum exit_code run_sweep(const struct run_wish *wish, const struct text *source);
+
 /* ---- What they share. ---- */
+
+/* Makes a directory of results with script.lab in it. Signals are blocked until run_end_results(),
+ * which must follow in either case, and returns code or its own error. */
+enum exit_code run_begin_results(const struct run_wish *wish, const struct text *script,
+                                 sigset_t *ret_signals, struct results *ret_results);
+enum exit_code run_end_results(struct results *results, enum exit_code code,
+                               const sigset_t *signals);
+
+/* Writes one file, and clears text. Returns the first error: code, or that of this file. */
+enum exit_code run_write_file(const struct results *results, enum exit_code code, const char *name,
+                              struct text *text);
+
+/* Adds the verdict of run, and shows it if wish asks for JSON. with_parameters: the saved script
+ * will still have them. */
+enum exit_code run_add_verdict(const struct run_wish *wish, const struct run *run,
+                               bool with_parameters, struct verdicts *verdicts);
+enum exit_code run_write_verdicts(const struct run_wish *wish, const struct results *results,
+                                  enum exit_code code, const struct verdicts *verdicts);
+
+/* Adds "gossip lab run DIRECTORY/FILE --on PLACE". directory may be NULL. */
+void run_print_command(const struct run_wish *wish, const char *directory, const char *file,
+                       struct text *ret_text);
+
+/* Adds a string to the JSON object in the last line of text. */
+void run_add_field(struct text *text, const char *name, const char *value);
 
 /* Writes text to standard output, and clears it. */
 enum exit_code run_show(struct text *text);

@@ -7,8 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/lab/lines.h"
-
 enum {
     FAILED_SHOWN_MAX = 20, /* Failed seeds to list. */
     BAR_WIDTH = 30,
@@ -19,8 +17,8 @@ struct many {
     uint64_t passed;
     uint64_t failed;
     struct text failures; /* One line for each failed seed. */
-    struct text seeds;    /* The verdict of each seed, as JSON. */
-    uint64_t healed_ms;   /* The longest way to agreement after a heal. */
+    struct verdicts seeds;
+    uint64_t healed_ms; /* The longest way to agreement after a heal. */
     uint64_t healed_seed;
     bool has_healed;
     uint64_t delivery_ms;
@@ -79,7 +77,6 @@ static enum exit_code add_seed(const struct run_wish *wish, const struct script 
                                uint64_t seed, struct many *many)
 {
     enum exit_code code = EXIT_OK;
-    struct text line = {0};
     struct run *run = malloc(sizeof(*run));
 
     if (!run) {
@@ -91,11 +88,7 @@ static enum exit_code add_seed(const struct run_wish *wish, const struct script 
         free(run);
         return EXIT_NO;
     }
-    lines_verdict(&run->report, &line);
-    text_add_bytes(&many->seeds, line.data, line.size);
-    if (wish->is_json)
-        code = run_show(&line);
-    text_clear(&line);
+    code = run_add_verdict(wish, run, false, &many->seeds);
     note_figures(many, run);
     if (run->outcome.passed) {
         many->passed++;
@@ -109,7 +102,6 @@ static enum exit_code add_seed(const struct run_wish *wish, const struct script 
         many->first.report.journal = &many->first.journal;
         many->first.report.outcome = &many->first.outcome;
         many->first.report.figures = &many->first.figures;
-        many->first.report.repeat = many->first.repeat;
     } else {
         run_clear(run);
     }
@@ -144,7 +136,7 @@ static void print_many(const struct run_wish *wish, const struct script *script,
     if (results->directory)
         text_print(text, "results: %s\n", results->directory);
     if (many->failed > 0)
-        text_print(text, "again:   %s\n", many->first.repeat);
+        text_print(text, "again:   %s\n", many->first.report.repeat);
 }
 
 static void print_many_json(const struct run_wish *wish, const struct many *many, struct text *text)
@@ -179,10 +171,8 @@ enum exit_code run_many(const struct run_wish *wish, const struct script *script
             print_many_json(wish, many, &text);
         else
             print_many(wish, script, many, &results, &text);
-        code = run_show(&text);
+        code = run_conclude(wish, many->failed > 0 ? &many->first : NULL, &results, &text);
     }
-    if (code == EXIT_OK && many->failed > 0 && wish->is_shrinking)
-        code = run_shrink(wish, &many->first);
     if (code == EXIT_OK)
         code = written;
     if (code == EXIT_OK && many->failed > 0)
@@ -191,7 +181,7 @@ enum exit_code run_many(const struct run_wish *wish, const struct script *script
         run_clear(&many->first);
     if (many) {
         text_clear(&many->failures);
-        text_clear(&many->seeds);
+        text_clear(&many->seeds.lines);
     }
     results_clear(&results);
     free(many);

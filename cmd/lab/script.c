@@ -44,6 +44,9 @@ const char *const statement_names[STATEMENTS] = {
     [STATEMENT_PRUNE] = "prune",
     [STATEMENT_LEAVE] = "leave",
     [STATEMENT_EVICT] = "evict",
+    [STATEMENT_TOPOLOGY] = "topology",
+    [STATEMENT_POWER_LOSS] = "power-loss",
+    [STATEMENT_DRIFT] = "drift",
 };
 
 const char *const expectation_names[EXPECTATIONS] = {
@@ -62,6 +65,8 @@ const char *const expectation_names[EXPECTATIONS] = {
     [EXPECT_SAME_VALUES] = "same-values",
     [EXPECT_PRUNED] = "pruned",
     [EXPECT_MEMBER] = "member",
+    [EXPECT_LATENCY] = "latency",
+    [EXPECT_DATAGRAMS] = "datagrams",
 };
 
 const char *const relation_words[RELATIONS] = {
@@ -118,6 +123,28 @@ bool statement_settles(const struct statement *statement)
            statement->kind == STATEMENT_EVICT;
 }
 
+bool statement_is_about_links(const struct statement *statement)
+{
+    return statement->kind == STATEMENT_LINK || statement->kind == STATEMENT_PARTITION ||
+           statement->kind == STATEMENT_CUT || statement->kind == STATEMENT_HEAL ||
+           statement->kind == STATEMENT_TOPOLOGY;
+}
+
+bool statement_is_about_processes(const struct statement *statement)
+{
+    return statement->kind == STATEMENT_KILL || statement->kind == STATEMENT_POWER_LOSS ||
+           statement->kind == STATEMENT_STOP || statement->kind == STATEMENT_START ||
+           statement->kind == STATEMENT_PAUSE || statement->kind == STATEMENT_RESUME;
+}
+
+bool script_is_random(const struct script *script)
+{
+    for (size_t i = 0; i < script->count; i++)
+        if (script->statements[i].is_random)
+            return true;
+    return false;
+}
+
 bool statement_writes_key(const struct statement *statement)
 {
     return statement->kind == STATEMENT_PUT || statement->kind == STATEMENT_DELETE;
@@ -138,8 +165,6 @@ static void read_when(struct reader *reader, struct statement *statement)
     if (!reader->failed && reader_take_word(reader, "every")) {
         statement->every_ms = reader_need_time(reader, "how often", 1, SCRIPT_TIME_MAX);
         if (!reader->failed)
-            reader_need_word(reader, "until");
-        if (!reader->failed)
             reader_need_until(reader, statement);
     }
 }
@@ -151,6 +176,7 @@ static void clear_statement(struct statement *statement)
     free(statement->clock);
     free(statement->key);
     free(statement->name);
+    free(statement->program);
     for (size_t i = 0; i < statement->value_count; i++)
         free(statement->values[i].data);
     free(statement->values);
@@ -196,13 +222,14 @@ static void read_line(struct reader *reader, struct statement *time)
             reader, token,
             "a statement: nodes, period, link, publish, load, partition, cut, heal, kill, stop, "
             "start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, "
-            "leave, evict, absent-after or expect");
+            "leave, evict, topology, power-loss, drift, absent-after or expect");
         return;
     }
     reader_take(reader);
     statement.kind = (enum statement_kind)kind;
     statement.words = (size_t)(token->start - script->text);
     reader_read_statement(reader, &statement);
+    reader_read_for(reader, &statement);
     if (!reader->failed && reader_peek(reader)->kind != TOKEN_END)
         reader_refuse(reader, reader_peek(reader), "the end of the line");
     if (!reader->failed && script->count == SCRIPT_STATEMENTS_MAX)
@@ -415,4 +442,15 @@ void script_words(const struct script *script, const struct statement *statement
             length--; /* Do not cut a character in two. */
     }
     snprintf(ret_text, size, "%.*s", (int)length, at);
+}
+
+void script_print_chosen(const struct script *script, const struct statement *statement,
+                         struct node_set chosen, struct text *ret_text)
+{
+    text_add(ret_text, node_set_is_empty(chosen) ? ": no node" : ":");
+    for (unsigned i = 0; i < script->node_count; i++)
+        if (node_set_has(&chosen, i))
+            text_print(ret_text, " %s", script->nodes[i].name);
+    if (statement->kind == STATEMENT_PARTITION)
+        text_add(ret_text, " | *");
 }

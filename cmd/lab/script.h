@@ -12,9 +12,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cmd/lab/node_set.h"
+#include "cmd/text.h"
+
 enum {
-    SCRIPT_NODES_MAX = 64, /* A set of nodes is the bits of a uint64_t. */
-    SCRIPT_NAME_MAX = 32,  /* The same limit as in certificates. */
+    SCRIPT_NODES_MAX = NODE_SET_MAX,
+    SCRIPT_PROCESSES_MAX = 64, /* The most nodes that are real processes. */
+    SCRIPT_NAME_MAX = 32,      /* The same limit as in certificates. */
     SCRIPT_LINE_MAX = 4096,
     SCRIPT_SIZE_MAX = 1 << 20,
     SCRIPT_STATEMENTS_MAX = 10000,
@@ -51,6 +55,9 @@ enum statement_kind {
     STATEMENT_PRUNE,
     STATEMENT_LEAVE,
     STATEMENT_EVICT,
+    STATEMENT_TOPOLOGY,
+    STATEMENT_POWER_LOSS,
+    STATEMENT_DRIFT,
     STATEMENT_EXPECT,
     STATEMENTS,
 };
@@ -61,6 +68,32 @@ struct script_link {
     uint32_t jitter_ms; /* Longest random delay on top of latency_ms. */
     uint32_t loss_ppm;
     uint32_t duplicate_ppm;
+    uint32_t reorder_ppm; /* This share is late by up to reorder_ms more. */
+    uint32_t reorder_ms;
+    uint32_t bandwidth; /* Bytes a second; 0: no limit. */
+};
+
+enum script_topology {
+    TOPOLOGY_FULL,
+    TOPOLOGY_RING,
+    TOPOLOGY_LINE,
+    TOPOLOGY_GRID,
+    TOPOLOGY_TREE, /* Each node has up to `number` children. */
+};
+
+/* What happens to writes that are not synced when a node dies. */
+enum script_damage {
+    DAMAGE_NONE,
+    DAMAGE_LOST,
+    DAMAGE_TORN,
+    DAMAGE_SHUFFLED,
+};
+
+/* What a number of datagrams is divided by. */
+enum script_per {
+    PER_RUN,
+    PER_EVENT,
+    PER_DELIVERY,
 };
 
 enum script_disk {
@@ -88,6 +121,8 @@ enum expectation {
     EXPECT_SAME_VALUES,   /* They show the same values of every key that was written. */
     EXPECT_PRUNED,        /* Each of the nodes has `number` events below its floor. */
     EXPECT_MEMBER,        /* Each of them knows the node in others in this state. */
+    EXPECT_LATENCY,       /* This percentile of all deliveries took `number` ms. */
+    EXPECT_DATAGRAMS,     /* `number` thousandths of a datagram were sent. */
     EXPECTATIONS,
 };
 
@@ -142,13 +177,16 @@ struct statement {
     uint64_t every_ms; /* 0: it happens once. */
     uint64_t until_ms; /* End of a repetition or of a load. */
     bool is_lasting;   /* until_ms counts from where it begins. */
+    uint64_t for_ms;   /* The fault ends after this time; 0: it stays. */
 
-    uint64_t nodes;  /* Bits: the nodes that the statement is about. */
-    bool is_all;     /* The script says *: of nodes, those for which the statement makes sense. */
-    uint64_t others; /* The nodes after the arrow or `by`, as bits. */
+    struct node_set nodes; /* The nodes that the statement is about. */
+    bool is_all; /* The script says *: of nodes, those for which the statement makes sense. */
+    struct node_set others; /* The nodes after the arrow or `by`. */
+    bool is_random;         /* The seed chooses `any` of nodes; of a partition, the first part. */
+    unsigned any;           /* 0: the seed also chooses how many. */
     bool has_arrow;
     bool is_both_ways;
-    uint64_t *parts; /* Of a partition: the nodes of each part, as bits. */
+    struct node_set *parts; /* Of a partition: the nodes of each part. */
     size_t part_count;
     unsigned copy; /* The node that a clone makes. */
     struct script_link link;
@@ -157,9 +195,13 @@ struct statement {
     size_t size; /* Of text, or of each made-up event (0: as short as possible); room on a disk. */
     uint64_t number;  /* Of events, also expected ones; for a load, of events per time_ms. */
     uint64_t time_ms; /* Of a load, a setting, a prune, a skew or a slow disk. */
-    bool is_negative; /* The skew sets the clock back. */
+    bool is_negative; /* The skew sets the clock back, or the drift slows it. */
     bool is_machine;  /* Restore the whole machine, so that the node cannot notice. */
     enum script_disk disk;
+    enum script_topology topology;
+    enum script_damage damage;
+    uint32_t drift_ppm;
+    char *program; /* The path after `with`; "": this program; NULL: the same as before. */
 
     char *key;   /* NULL: the statement is not about one key. */
     char *name;  /* Of a get; NULL: none. */
@@ -177,6 +219,16 @@ struct statement {
     enum script_comparison comparison;
     enum script_relation relation;
     enum script_member member;
+    unsigned percentile;
+    enum script_per per;
+};
+
+/* One turn of a statement as it was carried out, or the end of its `for`. */
+struct deed {
+    size_t index;          /* Of the statement. */
+    uint64_t number;       /* From 1. An ending has the number of the deed that it ends. */
+    struct node_set nodes; /* In place of the statement's: those that were chosen. */
+    bool is_ending;
 };
 
 struct script_node {
@@ -213,6 +265,15 @@ bool statement_is_setting(const struct statement *statement);
 /* Whether it is prune, leave or evict. These first wait until published events are on disk. */
 bool statement_settles(const struct statement *statement);
 
+/* Whether it is link, partition, cut, heal or topology. */
+bool statement_is_about_links(const struct statement *statement);
+
+/* Whether it ends, starts, pauses or resumes processes. */
+bool statement_is_about_processes(const struct statement *statement);
+
+/* Whether the seed chooses nodes for any statement. */
+bool script_is_random(const struct script *script);
+
 /* Whether it is a put or a delete. */
 bool statement_writes_key(const struct statement *statement);
 
@@ -248,6 +309,10 @@ void script_words(const struct script *script, const struct statement *statement
                   size_t size);
 
 /* "n1 n2 n5" */
-void script_names(const struct script *script, uint64_t nodes, char *ret_text, size_t size);
+void script_names(const struct script *script, struct node_set nodes, char *ret_text, size_t size);
+
+/* Adds the nodes that the seed has chosen for statement: ": n1 n4". */
+void script_print_chosen(const struct script *script, const struct statement *statement,
+                         struct node_set chosen, struct text *ret_text);
 
 #endif

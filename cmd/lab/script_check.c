@@ -1,9 +1,16 @@
 #include "cmd/lab/script_check.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cmd/text.h"
+
+enum { OVERLAPS_MAX = 100 }; /* Turns of one repeated fault that last at the same time. */
 
 struct check {
     const struct script *script;
@@ -44,10 +51,12 @@ static void time_text(uint64_t ms, char ret_text[24])
 
 /* ---- Time. ---- */
 
-/* When a repetition or a load ends that begins at begin_ms; 0: it is neither. */
+/* When a statement that begins at begin_ms is over, with its repetitions and its `for`. */
 static uint64_t end_of(const struct statement *statement, uint64_t begin_ms)
 {
-    return statement->is_lasting ? begin_ms + statement->until_ms : statement->until_ms;
+    bool is_fixed = statement->until_ms > 0 && !statement->is_lasting;
+
+    return (is_fixed ? 0 : begin_ms) + statement->until_ms + statement->for_ms;
 }
 
 /* Whether the statement can be over within a day. Earlier expectations count as true at once:
@@ -109,7 +118,7 @@ static uint64_t times(const struct check *check, const struct statement *stateme
 
 static bool check_amount(struct check *check, const struct statement *statement)
 {
-    uint64_t nodes = (uint64_t)__builtin_popcountll(statement->nodes);
+    uint64_t nodes = statement->is_random ? statement->any : node_set_count(statement->nodes);
 
     if (statement->every_ms > 0 && times(check, statement) > SCRIPT_EVENTS_MAX)
         return fail(check, statement->line,
@@ -130,7 +139,7 @@ static bool check_amount(struct check *check, const struct statement *statement)
 
 /* ---- Processes. ---- */
 
-static bool fits(enum statement_kind kind, enum process process)
+bool statement_fits(enum statement_kind kind, enum process process)
 {
     switch (kind) {
     case STATEMENT_PUBLISH:
@@ -143,6 +152,7 @@ static bool fits(enum statement_kind kind, enum process process)
     case STATEMENT_PAUSE:
         return process == PROCESS_UP;
     case STATEMENT_KILL:
+    case STATEMENT_POWER_LOSS:
         return process == PROCESS_UP || process == PROCESS_PAUSED;
     case STATEMENT_RESUME:
         return process == PROCESS_PAUSED;
@@ -156,19 +166,15 @@ static bool fits(enum statement_kind kind, enum process process)
     }
 }
 
-static bool is_about_processes(enum statement_kind kind)
-{
-    return kind == STATEMENT_KILL || kind == STATEMENT_STOP || kind == STATEMENT_START ||
-           kind == STATEMENT_PAUSE || kind == STATEMENT_RESUME;
-}
-
 /* The state of a node's process after the statement. */
 static enum process after(const struct statement *statement, enum process process)
 {
-    if (is_about_processes(statement->kind) && statement->every_ms > 0)
+    if (statement_is_about_processes(statement) &&
+        (statement->every_ms > 0 || statement->for_ms > 0 || statement->is_random))
         return PROCESS_UNKNOWN;
     switch (statement->kind) {
     case STATEMENT_KILL:
+    case STATEMENT_POWER_LOSS:
     case STATEMENT_STOP:
         return PROCESS_DOWN;
     case STATEMENT_START:
@@ -205,6 +211,7 @@ static const char *needed_text(enum statement_kind kind)
 {
     switch (kind) {
     case STATEMENT_KILL:
+    case STATEMENT_POWER_LOSS:
         return "one that runs or is paused";
     case STATEMENT_RESUME:
         return "one that is paused";
@@ -234,22 +241,23 @@ static bool check_processes(struct check *check, const struct statement *stateme
         enum process process = check->processes[i];
         char since[48] = "";
 
-        if (statement->kind == STATEMENT_EVICT && (statement->others >> i & 1) != 0 &&
+        if (statement->kind == STATEMENT_EVICT && node_set_has(&statement->others, i) &&
             process != PROCESS_UP && process != PROCESS_UNKNOWN)
             return fail_process(check, statement, i, process, "");
-        if ((statement->nodes >> i & 1) == 0)
+        if (!node_set_has(&statement->nodes, i))
             continue;
         if (check->changed[i] > 0)
             snprintf(since, sizeof(since), " since line %u", check->changed[i]);
         if (!statement->is_all && process != PROCESS_UNKNOWN && statement->every_ms == 0 &&
-            !fits(statement->kind, process))
+            !statement_fits(statement->kind, process))
             return fail_process(check, statement, i, process, since);
         if (statement->kind == STATEMENT_RESTORE && !check->has_backup[i] && !statement->is_all)
             return fail(check, statement->line,
                         "found %s, of which there is no backup, expected "
                         "one that a line before backs up",
                         script->nodes[i].name);
-        if (process == PROCESS_ABSENT || (statement->is_all && !fits(statement->kind, process)))
+        if (process == PROCESS_ABSENT ||
+            (statement->is_all && !statement_fits(statement->kind, process)))
             continue;
         if (after(statement, process) != process) {
             check->processes[i] = after(statement, process);
@@ -274,13 +282,18 @@ bool script_check_process(const struct script *script, const struct statement *s
 {
     const struct check check = {.script = script, .error = ret_error};
 
-    return fits(statement->kind, process) || fail_process(&check, statement, node, process, "");
+    return statement_fits(statement->kind, process) ||
+           fail_process(&check, statement, node, process, "");
 }
 
 static bool check_repeat(const struct check *check, const struct statement *statement)
 {
     if (statement->every_ms == 0)
         return true;
+    if (statement->for_ms > OVERLAPS_MAX * statement->every_ms)
+        return fail(check, statement->line,
+                    "found a fault that lasts more than %d of its turns, expected a shorter one",
+                    OVERLAPS_MAX);
     switch (statement->kind) {
     case STATEMENT_NODES:
     case STATEMENT_PERIOD:
@@ -357,6 +370,10 @@ static const char *const ability_names[ABILITIES] = {
     [ABILITY_MACHINE] = "machines set back as a whole",
     [ABILITY_CLOCKS] = "clocks that are wrong",
     [ABILITY_DISKS] = "disks that are full, slow or fail",
+    [ABILITY_POWER] = "machines that lose power",
+    [ABILITY_QUEUES] = "links with reorder or bandwidth",
+    [ABILITY_MANY] = "more than 64 nodes",
+    [ABILITY_PROGRAMS] = "real processes for the program after with",
 };
 
 const char *ability_name(enum ability ability)
@@ -367,7 +384,17 @@ const char *ability_name(enum ability ability)
 enum ability statement_ability(const struct statement *statement)
 {
     switch (statement->kind) {
+    case STATEMENT_NODES:
+        return node_set_count(statement->nodes) > SCRIPT_PROCESSES_MAX ? ABILITY_MANY
+                                                                       : ABILITY_PROCESSES;
+    case STATEMENT_START:
+        return statement->program && *statement->program ? ABILITY_PROGRAMS : ABILITY_PROCESSES;
+    case STATEMENT_POWER_LOSS:
+        return ABILITY_POWER;
     case STATEMENT_LINK:
+        return statement->link.reorder_ppm > 0 || statement->link.bandwidth > 0 ? ABILITY_QUEUES
+                                                                                : ABILITY_LINKS;
+    case STATEMENT_TOPOLOGY:
     case STATEMENT_PARTITION:
     case STATEMENT_CUT:
     case STATEMENT_HEAL:
@@ -376,7 +403,8 @@ enum ability statement_ability(const struct statement *statement)
         return statement->is_machine ? ABILITY_MACHINE : ABILITY_FILES;
     case STATEMENT_BACKUP:
     case STATEMENT_CLONE:
-        return ABILITY_FILES;
+        return statement->copy >= SCRIPT_PROCESSES_MAX ? ABILITY_MANY : ABILITY_FILES;
+    case STATEMENT_DRIFT:
     case STATEMENT_SKEW:
         return ABILITY_CLOCKS;
     case STATEMENT_DISK:
@@ -386,23 +414,44 @@ enum ability statement_ability(const struct statement *statement)
     }
 }
 
+static bool check_program(const struct check *check, const struct statement *statement)
+{
+    const char *problem = "not a file";
+    struct text path = {0};
+    struct stat file;
+
+    if (stat(statement->program, &file) < 0 || access(statement->program, X_OK) < 0)
+        problem = strerror(errno);
+    else if (S_ISREG(file.st_mode))
+        return true;
+    text_add_quoted(&path, statement->program);
+    fail(check, statement->line, "found %.400s (%s), expected the path of a gossip program",
+         path.data ? path.data : "", problem);
+    text_clear(&path);
+    return false;
+}
+
 bool script_check_place(const struct script *script, const char *place, unsigned abilities,
                         char ret_error[SCRIPT_ERROR_MAX])
 {
+    const struct check check = {.script = script, .error = ret_error};
+
     for (size_t i = 0; i < script->count; i++) {
         const struct statement *statement = &script->statements[i];
         enum ability ability = statement_ability(statement);
-        int length;
+        const char *hint =
+            ability == ABILITY_PROGRAMS ? ": play it with --on local" : ": play it with --on sim";
+        bool is_done = script->by_hand && i + 1 < script->count;
 
-        if (statement->is_dropped || (abilities >> ability & 1) != 0)
+        if (statement->is_dropped)
             continue;
-        length = script_fault(script, statement->line, ret_error);
-        if (length >= 0 && length < SCRIPT_ERROR_MAX)
-            snprintf(ret_error + length, SCRIPT_ERROR_MAX - (size_t)length,
-                     "found %s, which needs %s, expected what --on %s can do%s",
-                     statement_name(statement->kind), ability_name(ability), place,
-                     script->by_hand ? "" : ": play it with --on sim");
-        return false;
+        if ((abilities >> ability & 1) == 0)
+            return fail(&check, statement->line,
+                        "found %s, which needs %s, expected what --on %s can do%s",
+                        statement_name(statement->kind), ability_name(ability), place,
+                        script->by_hand ? "" : hint);
+        if (ability == ABILITY_PROGRAMS && !is_done && !check_program(&check, statement))
+            return false;
     }
     return true;
 }

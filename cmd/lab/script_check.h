@@ -24,6 +24,10 @@ enum ability {
     ABILITY_MACHINE,   /* Set back a whole machine. */
     ABILITY_CLOCKS,    /* Set wall clocks wrong. */
     ABILITY_DISKS,     /* Make disks full or slow, or let them fail. */
+    ABILITY_POWER,     /* Lose writes that are not synced. */
+    ABILITY_QUEUES,    /* Reorder datagrams, and limit bandwidth. */
+    ABILITY_MANY,      /* Run more than SCRIPT_PROCESSES_MAX nodes. */
+    ABILITY_PROGRAMS,  /* Run another program as a node. */
     ABILITIES,
 };
 
@@ -31,6 +35,9 @@ enum ability {
 const char *ability_name(enum ability ability);
 
 enum ability statement_ability(const struct statement *statement);
+
+/* Whether a statement of this kind makes sense for a process in this state. */
+bool statement_fits(enum statement_kind kind, enum process process);
 
 /* Checks the script without its dropped statements, and sets script->end_ms. On an error returns
  * false and sets ret_error. */
@@ -41,7 +48,8 @@ bool script_check(struct script *script, char ret_error[SCRIPT_ERROR_MAX]);
 bool script_check_process(const struct script *script, const struct statement *statement,
                           unsigned node, enum process process, char ret_error[SCRIPT_ERROR_MAX]);
 
-/* Whether place, which has these abilities (bits), can play the script. If not, sets ret_error. */
+/* Whether place, which has these abilities (bits), can play the script, and the programs that the
+ * script names can be run. If not, sets ret_error. */
 bool script_check_place(const struct script *script, const char *place, unsigned abilities,
                         char ret_error[SCRIPT_ERROR_MAX]);
 

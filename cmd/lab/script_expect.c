@@ -1,6 +1,8 @@
 /* Reads what follows the word expect. */
 #include "cmd/lab/script_reader.h"
 
+#include <ctype.h>
+
 static void read_comparison(struct reader *reader, struct statement *statement, const char *what)
 {
     if (reader_take_word(reader, ">="))
@@ -12,12 +14,66 @@ static void read_comparison(struct reader *reader, struct statement *statement, 
     statement->number = reader_need_number(reader, what, 0, 1000000000);
 }
 
+static void read_bound(struct reader *reader, struct statement *statement)
+{
+    if (reader_take_word(reader, ">="))
+        statement->comparison = COMPARE_AT_LEAST;
+    else if (reader_take_word(reader, "<="))
+        statement->comparison = COMPARE_AT_MOST;
+    else
+        reader_refuse(reader, reader_peek(reader), "<= or >=");
+}
+
+static void read_latency(struct reader *reader, struct statement *statement)
+{
+    static const struct unit plain = {"", 1};
+    const struct token *token = reader_take(reader);
+    uint64_t percentile = 0;
+
+    if (token_is_word(token, "max"))
+        percentile = 100;
+    else if (token_is_word(token, "median"))
+        percentile = 50;
+    else if (token->kind != TOKEN_WORD || (token->start[0] != 'p' && token->start[0] != 'P') ||
+             !read_number_in_units(token->start + 1, token->length - 1, &plain, 1, 100,
+                                   &percentile) ||
+             percentile == 0)
+        reader_refuse(reader, token, "a percentile from p1 to p100, median or max");
+    statement->percentile = (unsigned)percentile;
+    read_bound(reader, statement);
+    /* Elsewhere a bare 400 means seconds. Here that would pass unnoticed. */
+    token = reader_peek(reader);
+    if (token->kind == TOKEN_WORD && isdigit((unsigned char)token->start[token->length - 1]))
+        reader_refuse(reader, token, "a time with its unit, such as 400ms");
+    statement->number = reader_need_time(reader, "the limit", 0, SCRIPT_TIME_MAX);
+}
+
+static void read_datagrams(struct reader *reader, struct statement *statement)
+{
+    static const struct unit thousandths = {"", 1000};
+    const struct token *token;
+
+    read_bound(reader, statement);
+    token = reader_take(reader);
+    if (!read_number_in_units(token->start, token->length, &thousandths, 1, UINT64_MAX,
+                              &statement->number))
+        reader_refuse(reader, token, "how many datagrams, such as 40 or 1.5");
+    if (!reader_take_word(reader, "per"))
+        return;
+    if (reader_take_word(reader, "event"))
+        statement->per = PER_EVENT;
+    else if (reader_take_word(reader, "delivery"))
+        statement->per = PER_DELIVERY;
+    else
+        reader_refuse(reader, reader_peek(reader), "event or delivery");
+}
+
 static void read_member(struct reader *reader, struct statement *statement)
 {
     const struct token *token;
     int found;
 
-    statement->others = UINT64_C(1) << reader_need_node(reader);
+    statement->others = node_set_of(reader_need_node(reader));
     if (reader->failed)
         return;
     token = reader_take(reader);
@@ -48,7 +104,8 @@ void reader_read_expectation(struct reader *reader, struct statement *statement)
         reader_refuse(
             reader, token,
             "converged, no-loss, no-duplicates, causal, monotonic, clock, relation, events, "
-            "deliveries, concurrent, values, same-values, pruned, member or exit");
+            "deliveries, concurrent, values, same-values, pruned, member, latency, datagrams or "
+            "exit");
         return;
     }
     statement->expectation = (enum expectation)found;
@@ -87,6 +144,12 @@ void reader_read_expectation(struct reader *reader, struct statement *statement)
             reader_refuse(reader, token, "before, after, equal or concurrent");
         statement->relation = (enum script_relation)found;
         break;
+    case EXPECT_LATENCY:
+        read_latency(reader, statement);
+        break;
+    case EXPECT_DATAGRAMS:
+        read_datagrams(reader, statement);
+        break;
     case EXPECT_MEMBER:
         read_member(reader, statement);
         break;
@@ -119,7 +182,8 @@ void reader_read_expectation(struct reader *reader, struct statement *statement)
     if (reader->failed || !token_is_word(reader_peek(reader), "within"))
         return;
     if (statement->expectation == EXPECT_NO_DUPLICATES || statement->expectation == EXPECT_CAUSAL ||
-        statement->expectation == EXPECT_MONOTONIC) {
+        statement->expectation == EXPECT_MONOTONIC || statement->expectation == EXPECT_LATENCY ||
+        statement->expectation == EXPECT_DATAGRAMS) {
         reader_refuse(reader, reader_peek(reader),
                       "the end of the line: what was seen once does not go away");
         return;

@@ -42,7 +42,7 @@ static void need_read(struct reader *reader, struct statement *statement)
     for (size_t i = reader->script->count; i-- > 0;) {
         const struct statement *get = &reader->script->statements[i];
 
-        if (!get->name || !token_is_word(token, get->name))
+        if (!get->name || !token_is_exactly(token, get->name))
             continue;
         if (strcmp(get->key, statement->key) != 0)
             reader_fail(reader, "found %s, a read of another key, expected a read of this key",
@@ -67,7 +67,7 @@ static bool goes_on_with(struct reader *reader, const char *word)
 
 void reader_read_write(struct reader *reader, struct statement *statement)
 {
-    statement->nodes = reader_need_nodes(reader, &statement->is_all);
+    reader_need_choice(reader, statement);
     statement->number = 1;
     need_key(reader, statement);
     if (statement->kind == STATEMENT_PUT) {
@@ -84,7 +84,7 @@ void reader_read_get(struct reader *reader, struct statement *statement)
 {
     const struct token *token;
 
-    statement->nodes = UINT64_C(1) << reader_need_node(reader);
+    statement->nodes = node_set_of(reader_need_node(reader));
     need_key(reader, statement);
     if (!goes_on_with(reader, "as"))
         return;

@@ -31,6 +31,7 @@ struct token {
     size_t length;
     char *string; /* Of a string; the reader frees it. */
     size_t size;
+    bool is_node; /* It is exactly the name of a node, so its capitals count. */
 };
 
 struct reader {
@@ -62,10 +63,22 @@ const struct token *reader_take(struct reader *reader);
 bool reader_take_word(struct reader *reader, const char *word);
 void reader_need_word(struct reader *reader, const char *word);
 
+/* Whether the statement is over, except for a `for`. */
+bool reader_is_at_end(const struct reader *reader);
+
+/* Words of the language may have capitals; names must be exact. */
 bool token_is_word(const struct token *token, const char *word);
+bool token_is_exactly(const struct token *token, const char *word);
 
 /* The index of token in words; -1: it is none of them. */
 int token_find_word(const struct token *token, const char *const *words, size_t count);
+
+/* ---- Typographic characters (script_characters.c). ---- */
+
+/* Reports the first character from at to end that looks like a sign of the language, with its name
+ * and what to type. With only_quotes, it looks for quotation marks alone. */
+void reader_refuse_lookalike(struct reader *reader, const char *at, const char *end,
+                             bool only_quotes);
 
 /* ---- Values (script_values.c). ---- */
 
@@ -78,6 +91,15 @@ struct unit {
 bool read_number_in_units(const char *text, size_t length, const struct unit *units, size_t count,
                           uint64_t maximum, uint64_t *ret_number);
 
+/* Whether token is a unit, which belongs to a number before it. */
+bool token_is_unit(const struct token *token);
+
+/* Reads a size a second, such as 64KiB/s; returns bytes. */
+uint32_t reader_need_bandwidth(struct reader *reader);
+
+/* Removes a + or - at the start of the next word; returns whether it was a -. */
+bool reader_take_sign(struct reader *reader);
+
 /* what names the value in an error. */
 uint64_t reader_need_time(struct reader *reader, const char *what, uint64_t minimum_ms,
                           uint64_t maximum_ms);
@@ -88,14 +110,14 @@ size_t reader_need_size(struct reader *reader, uint64_t minimum, uint64_t maximu
 /* Removes a + at the start of the next word; returns whether there was one. */
 bool reader_take_plus(struct reader *reader);
 
-/* Reads what follows `until`: a time, or + and a duration. */
+/* Reads `until TIME`, `until +TIME`, or `for TIME`, which means the same as the second. */
 void reader_need_until(struct reader *reader, struct statement *statement);
 
 /* Reads a share such as 5% or 0.25%; returns it in millionths. */
 uint32_t reader_need_percent(struct reader *reader);
 
 /* All nodes that the script has so far. */
-uint64_t script_everybody(const struct script *script);
+struct node_set script_everybody(const struct script *script);
 
 /* Whether token can be a name. what is for the error: "a node". */
 bool reader_check_name(struct reader *reader, const struct token *token, const char *what);
@@ -103,12 +125,21 @@ bool reader_check_name(struct reader *reader, const struct token *token, const c
 /* Adds a node with this name; returns its number. */
 unsigned reader_add_node(struct reader *reader, const struct token *token);
 
+/* The node with exactly this name; -1: there is none. */
+int script_find_node(const struct script *script, const char *name, size_t length);
+
+/* Takes word, unless a node has this name. */
+bool reader_take_free_word(struct reader *reader, const char *word);
+
 bool reader_names_node(const struct reader *reader, const struct token *token);
 void reader_refuse_node(struct reader *reader, const struct token *token);
 unsigned reader_need_node(struct reader *reader);
 
 /* Reads one or more nodes, or *. Sets *ret_is_all for *, unless it is NULL. */
-uint64_t reader_need_nodes(struct reader *reader, bool *ret_is_all);
+struct node_set reader_need_nodes(struct reader *reader, bool *ret_is_all);
+
+/* Reads the nodes of statement: as above, or `any COUNT [of NODES]`. */
+void reader_need_choice(struct reader *reader, struct statement *statement);
 
 /* Reads NODES -> NODES. is_needed: an error asks only for the arrow, not for another node. */
 void reader_need_arrow(struct reader *reader, struct statement *statement, bool is_needed);
@@ -126,6 +157,7 @@ extern const char *const member_words[MEMBER_STATES];
 
 /* Reads what follows the name of a statement; kind is set already. */
 void reader_read_statement(struct reader *reader, struct statement *statement);
+void reader_read_for(struct reader *reader, struct statement *statement);
 void reader_read_expectation(struct reader *reader, struct statement *statement);
 void reader_read_write(struct reader *reader, struct statement *statement); /* put, delete */
 void reader_read_get(struct reader *reader, struct statement *statement);

@@ -11,6 +11,8 @@ enum {
     PERIOD_MIN_MS = 10,
     PERIOD_MAX_MS = 60000,
     LATENCY_MAX_MS = 60000,
+    REORDER_DEFAULT_MS = 100,
+    DRIFT_MAX_PPM = 900000,
 };
 
 /* Whether token is a range such as n1-n5 or n1..n5. Its writer means five nodes, but it would be
@@ -65,22 +67,50 @@ static void read_nodes(struct reader *reader, struct statement *statement)
         do
             add_named(reader, reader_take(reader));
         while (!reader->failed && reader_peek(reader)->kind != TOKEN_END &&
-               !token_is_word(reader_peek(reader), "down"));
+               !token_is_exactly(reader_peek(reader), "down"));
     }
     statement->nodes = script_everybody(script);
     if (!reader->failed && reader_take_word(reader, "down")) {
-        uint64_t down = reader_need_nodes(reader, NULL);
+        struct node_set down = reader_need_nodes(reader, NULL);
 
         for (unsigned i = 0; i < script->node_count; i++)
-            script->nodes[i].is_down = (down >> i & 1) != 0;
+            script->nodes[i].is_down = node_set_has(&down, i);
+    }
+}
+
+enum quality { LATENCY, JITTER, LOSS, DUPLICATE, REORDER, BANDWIDTH };
+
+static void read_quality(struct reader *reader, enum quality quality, struct script_link *link)
+{
+    switch (quality) {
+    case LATENCY:
+        link->latency_ms = (uint32_t)reader_need_time(reader, "latency", 0, LATENCY_MAX_MS);
+        break;
+    case JITTER:
+        link->jitter_ms = (uint32_t)reader_need_time(reader, "jitter", 0, LATENCY_MAX_MS);
+        break;
+    case LOSS:
+        link->loss_ppm = reader_need_percent(reader);
+        break;
+    case DUPLICATE:
+        link->duplicate_ppm = reader_need_percent(reader);
+        break;
+    case REORDER:
+        link->reorder_ppm = reader_need_percent(reader);
+        link->reorder_ms = REORDER_DEFAULT_MS;
+        if (reader_take_word(reader, "by"))
+            link->reorder_ms = (uint32_t)reader_need_time(reader, "how late", 1, LATENCY_MAX_MS);
+        break;
+    case BANDWIDTH:
+        link->bandwidth = reader_need_bandwidth(reader);
+        break;
     }
 }
 
 static void read_link(struct reader *reader, struct statement *statement)
 {
-    static const char *const words[] = {"latency", "jitter", "loss", "duplicate"};
-    uint32_t *values[] = {&statement->link.latency_ms, &statement->link.jitter_ms,
-                          &statement->link.loss_ppm, &statement->link.duplicate_ppm};
+    static const char *const words[] = {"latency",   "jitter",  "loss",
+                                        "duplicate", "reorder", "bandwidth"};
     bool is_said[COUNT_OF(words)] = {false};
 
     statement->nodes = statement->others = script_everybody(reader->script);
@@ -89,12 +119,13 @@ static void read_link(struct reader *reader, struct statement *statement)
         reader_refuse_node(reader, reader_peek(reader));
         return;
     }
-    if (token_find_word(reader_peek(reader), words, COUNT_OF(words)) < 0) {
+    if (reader_peek(reader)->is_node ||
+        token_find_word(reader_peek(reader), words, COUNT_OF(words)) < 0) {
         statement->is_all = false;
         if (reader_peek(reader)->kind == TOKEN_END) {
             reader_refuse(reader, reader_peek(reader),
-                          "two sides such as * -> *, or latency, jitter, loss or "
-                          "duplicate");
+                          "two sides such as * -> *, or latency, jitter, loss, duplicate, reorder "
+                          "or bandwidth");
             return;
         }
         reader_need_arrow(reader, statement, false);
@@ -106,21 +137,20 @@ static void read_link(struct reader *reader, struct statement *statement)
         if (reader->failed)
             return;
         if (word < 0 || is_said[word]) {
-            reader_refuse(reader, token, "latency, jitter, loss or duplicate, each once");
+            reader_refuse(reader, token,
+                          "latency, jitter, loss, duplicate, reorder or bandwidth, each once");
             return;
         }
         is_said[word] = true;
-        *values[word] = word < 2
-                            ? (uint32_t)reader_need_time(reader, words[word], 0, LATENCY_MAX_MS)
-                            : reader_need_percent(reader);
-    } while (!reader->failed && reader_peek(reader)->kind != TOKEN_END);
+        read_quality(reader, (enum quality)word, &statement->link);
+    } while (!reader->failed && !reader_is_at_end(reader));
 }
 
 static void read_publish(struct reader *reader, struct statement *statement)
 {
     const struct token *token;
 
-    statement->nodes = reader_need_nodes(reader, &statement->is_all);
+    reader_need_choice(reader, statement);
     statement->number = 1;
     token = reader_peek(reader);
     if (reader->failed || token->kind == TOKEN_END)
@@ -175,42 +205,62 @@ static void read_load(struct reader *reader, struct statement *statement)
         statement->nodes = reader_need_nodes(reader, &statement->is_all);
     }
     if (!reader->failed)
-        reader_need_word(reader, "until");
-    if (!reader->failed)
         reader_need_until(reader, statement);
+}
+
+/* Reads `random` or `any COUNT | *`. False if the partition names its parts. */
+static bool read_random_partition(struct reader *reader, struct statement *statement)
+{
+    const struct token *token = reader_peek(reader);
+
+    if (reader_take_free_word(reader, "random")) {
+        statement->is_random = statement->is_all = true;
+        statement->nodes = script_everybody(reader->script);
+    } else if (token_is_word(token, "any") && !reader_names_node(reader, token)) {
+        reader_need_choice(reader, statement);
+        token = reader_take(reader);
+        if (token->kind != TOKEN_BAR)
+            reader_refuse(reader, token, "| *");
+        reader_need_word(reader, "*");
+    } else {
+        return false;
+    }
+    if (reader->script->node_count < 2 || statement->any == reader->script->node_count)
+        reader_fail(reader, "found too few nodes, expected enough for two parts");
+    return true;
 }
 
 static void read_partition(struct reader *reader, struct statement *statement)
 {
-    uint64_t seen = 0;
+    struct node_set seen = {0};
     size_t capacity = 0;
     char names[256];
 
     do {
         const struct token *token = reader_peek(reader);
         bool is_rest = false;
-        uint64_t part = reader_need_nodes(reader, &is_rest);
+        struct node_set part = reader_need_nodes(reader, &is_rest);
 
         if (reader->failed)
             return;
         if (is_rest)
-            part &= ~seen; /* In a partition, * means all nodes that no other part has. */
-        if ((part & seen) != 0) {
-            script_names(reader->script, part & seen, names, sizeof(names));
+            part = node_set_without(part, seen); /* Here * means all others. */
+        if (!node_set_is_empty(node_set_common(part, seen))) {
+            script_names(reader->script, node_set_common(part, seen), names, sizeof(names));
             reader_fail(reader, "found %s in two parts, expected each node in one", names);
             return;
         }
-        if (part == 0) {
+        if (node_set_is_empty(part)) {
             reader_refuse(reader, token, "a part with a node in it: all are in another");
             return;
         }
-        seen |= part;
+        seen = node_set_union(seen, part);
         statement->parts = room_for(statement->parts, &capacity, statement->part_count + 1,
                                     sizeof(*statement->parts));
         statement->parts[statement->part_count++] = part;
-        token = reader_take(reader);
-        if (token->kind == TOKEN_END)
+        if (reader_is_at_end(reader))
             break;
+        token = reader_take(reader);
         if (token->kind != TOKEN_BAR) {
             reader_refuse(reader, token, is_rest ? "|, or the end of the line" : "a node, or |");
             return;
@@ -218,9 +268,9 @@ static void read_partition(struct reader *reader, struct statement *statement)
     } while (!reader->failed);
     if (statement->part_count < 2) {
         reader_fail(reader, "found one part, expected two or more with | between them");
-    } else if (seen != script_everybody(reader->script)) {
-        script_names(reader->script, script_everybody(reader->script) & ~seen, names,
-                     sizeof(names));
+    } else if (node_set_count(seen) != reader->script->node_count) {
+        script_names(reader->script, node_set_without(script_everybody(reader->script), seen),
+                     names, sizeof(names));
         reader_fail(reader,
                     "found no part for %s, expected every node in one: write * for all others",
                     names);
@@ -235,7 +285,7 @@ static void read_disk(struct reader *reader, struct statement *statement)
     const struct token *token;
     int operation;
 
-    statement->nodes = reader_need_nodes(reader, &statement->is_all);
+    reader_need_choice(reader, statement);
     token = reader_take(reader);
     if (reader->failed)
         return;
@@ -245,7 +295,7 @@ static void read_disk(struct reader *reader, struct statement *statement)
         break;
     case 1:
         statement->disk = DISK_FULL;
-        if (reader_peek(reader)->kind != TOKEN_END)
+        if (!reader_is_at_end(reader))
             statement->size = reader_need_size(reader, 0, 1 << 30);
         break;
     case 2:
@@ -267,25 +317,15 @@ static void read_disk(struct reader *reader, struct statement *statement)
 
 static void read_skew(struct reader *reader, struct statement *statement)
 {
-    struct token *token;
-
-    statement->nodes = reader_need_nodes(reader, &statement->is_all);
-    if (reader->failed)
-        return;
-    token = &reader->tokens[reader->next];
-    if (token->kind == TOKEN_WORD && token->length > 1 &&
-        (token->start[0] == '-' || token->start[0] == '+')) {
-        statement->is_negative = token->start[0] == '-';
-        token->start++;
-        token->length--;
-    }
+    reader_need_choice(reader, statement);
+    statement->is_negative = reader_take_sign(reader);
     statement->time_ms =
         reader_need_time(reader, "another node, or how far its clock is off", 0, SCRIPT_TIME_MAX);
 }
 
 static void read_prune(struct reader *reader, struct statement *statement)
 {
-    statement->nodes = reader_need_nodes(reader, &statement->is_all);
+    reader_need_choice(reader, statement);
     if (reader->failed || reader_peek(reader)->kind == TOKEN_END)
         return;
     if (reader_take_word(reader, "keep"))
@@ -299,13 +339,108 @@ static void read_prune(struct reader *reader, struct statement *statement)
 
 static void read_evict(struct reader *reader, struct statement *statement)
 {
-    statement->nodes = UINT64_C(1) << reader_need_node(reader);
+    statement->nodes = node_set_of(reader_need_node(reader));
     if (!reader->failed)
         reader_need_word(reader, "by");
     if (!reader->failed)
-        statement->others = UINT64_C(1) << reader_need_node(reader);
-    if (!reader->failed && statement->others == statement->nodes)
+        statement->others = node_set_of(reader_need_node(reader));
+    if (!reader->failed && node_set_first(&statement->others) == node_set_first(&statement->nodes))
         reader_fail(reader, "found a node that evicts itself, expected another one, or leave");
+}
+
+static void read_drift(struct reader *reader, struct statement *statement)
+{
+    static const struct unit units[] = {{"%", 10000}, {"ppm", 1}};
+    const struct token *token;
+    uint64_t ppm = 0;
+
+    reader_need_choice(reader, statement);
+    statement->is_negative = reader_take_sign(reader);
+    token = reader_take(reader);
+    if (!read_number_in_units(token->start, token->length, units, COUNT_OF(units), DRIFT_MAX_PPM,
+                              &ppm))
+        reader_refuse(reader, token,
+                      "another node, or a drift such as +1%% or -200ppm, at most 90%%");
+    statement->drift_ppm = (uint32_t)ppm;
+}
+
+static void read_topology(struct reader *reader, struct statement *statement)
+{
+    static const char *const words[] = {"full", "ring", "line", "grid", "tree"};
+    const struct token *token = reader_take(reader);
+    int found = token_find_word(token, words, COUNT_OF(words));
+
+    if (reader->script->node_count == 0)
+        reader_refuse_node(reader, token);
+    else if (found < 0)
+        reader_refuse(reader, token, "ring, line, grid, tree or full");
+    else
+        statement->topology = (enum script_topology)found;
+    if (statement->topology == TOPOLOGY_TREE)
+        statement->number =
+            reader_need_number(reader, "how many children a node has", 1, SCRIPT_NODES_MAX);
+}
+
+static void read_power_loss(struct reader *reader, struct statement *statement)
+{
+    reader_need_choice(reader, statement);
+    statement->damage = DAMAGE_LOST;
+    if (reader_take_word(reader, "torn"))
+        statement->damage = DAMAGE_TORN;
+    else if (reader_take_word(reader, "shuffled"))
+        statement->damage = DAMAGE_SHUFFLED;
+    else if (!reader_is_at_end(reader))
+        reader_refuse(reader, reader_peek(reader),
+                      "another node, torn, shuffled, for, or the end of the line");
+}
+
+static void read_start(struct reader *reader, struct statement *statement)
+{
+    const struct token *token;
+
+    reader_need_choice(reader, statement);
+    if (!reader_take_word(reader, "with"))
+        return;
+    token = reader_take(reader);
+    if (token->kind == TOKEN_WORD)
+        statement->program =
+            room_copy(token->start, token_is_word(token, "this") ? 0 : token->length);
+    else if (token->kind == TOKEN_STRING && token->size > 0 && strlen(token->string) == token->size)
+        statement->program = room_copy(token->string, token->size);
+    else
+        reader_refuse(reader, token, "the path of a gossip program, or this");
+}
+
+static bool can_end(const struct statement *statement)
+{
+    switch (statement->kind) {
+    case STATEMENT_LINK:
+    case STATEMENT_PARTITION:
+    case STATEMENT_CUT:
+    case STATEMENT_TOPOLOGY:
+    case STATEMENT_KILL:
+    case STATEMENT_POWER_LOSS:
+    case STATEMENT_STOP:
+    case STATEMENT_PAUSE:
+    case STATEMENT_SKEW:
+    case STATEMENT_DRIFT:
+        return true;
+    case STATEMENT_DISK:
+        return statement->disk != DISK_OK;
+    default:
+        return false;
+    }
+}
+
+void reader_read_for(struct reader *reader, struct statement *statement)
+{
+    if (reader->failed || !reader_take_word(reader, "for"))
+        return;
+    if (can_end(statement))
+        statement->for_ms = reader_need_time(reader, "for how long", 1, SCRIPT_TIME_MAX);
+    else
+        reader_fail(reader,
+                    "found for, expected it only after a fault, such as kill, partition or link");
 }
 
 void reader_read_statement(struct reader *reader, struct statement *statement)
@@ -346,7 +481,20 @@ void reader_read_statement(struct reader *reader, struct statement *statement)
         read_load(reader, statement);
         break;
     case STATEMENT_PARTITION:
-        read_partition(reader, statement);
+        if (!read_random_partition(reader, statement))
+            read_partition(reader, statement);
+        break;
+    case STATEMENT_TOPOLOGY:
+        read_topology(reader, statement);
+        break;
+    case STATEMENT_POWER_LOSS:
+        read_power_loss(reader, statement);
+        break;
+    case STATEMENT_DRIFT:
+        read_drift(reader, statement);
+        break;
+    case STATEMENT_START:
+        read_start(reader, statement);
         break;
     case STATEMENT_CUT:
         reader_need_arrow(reader, statement, true);
@@ -361,9 +509,10 @@ void reader_read_statement(struct reader *reader, struct statement *statement)
         break;
     case STATEMENT_KILL:
     case STATEMENT_STOP:
-    case STATEMENT_START:
     case STATEMENT_PAUSE:
     case STATEMENT_RESUME:
+        reader_need_choice(reader, statement);
+        break;
     case STATEMENT_BACKUP:
     case STATEMENT_LEAVE:
         statement->nodes = reader_need_nodes(reader, &statement->is_all);
@@ -373,7 +522,7 @@ void reader_read_statement(struct reader *reader, struct statement *statement)
         statement->is_machine = !reader->failed && reader_take_word(reader, "machine");
         break;
     case STATEMENT_CLONE:
-        statement->nodes = UINT64_C(1) << reader_need_node(reader);
+        statement->nodes = node_set_of(reader_need_node(reader));
         if (!reader->failed)
             reader_need_word(reader, "as");
         if (!reader->failed)

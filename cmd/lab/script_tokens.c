@@ -1,10 +1,12 @@
 /* Splits lines of a script into words, texts, clocks and signs, and reports errors. */
 #include "cmd/lab/script_reader.h"
 
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "cmd/lab/allocate.h"
 #include "cmd/text.h"
@@ -105,6 +107,7 @@ static const char *read_string(struct reader *reader, const char *at, const char
         at += length;
     }
     if (at == end) {
+        reader_refuse_lookalike(reader, token->start, end, true);
         reader_fail(reader, "found the end of the line in a text, expected \" behind it");
         return NULL;
     }
@@ -120,7 +123,8 @@ static bool starts(const char *at, const char *end, const char *word)
 
 static bool ends_word(const char *at, const char *end)
 {
-    return strchr(" \t#|\"{}", *at) != NULL || starts(at, end, "->") || starts(at, end, "<->");
+    return strchr(" \t#|\"{}", *at) != NULL || starts(at, end, "->") || starts(at, end, "<->") ||
+           starts(at, end, "<=") || starts(at, end, ">=");
 }
 
 /* Reads one token; returns the place after it, NULL on an error. */
@@ -158,10 +162,36 @@ static const char *read_token(struct reader *reader, const char *at, const char 
         return NULL;
     }
     token->kind = TOKEN_WORD;
+    if (starts(at, end, "<=") || starts(at, end, ">=")) {
+        token->length = 2;
+        return at + 2;
+    }
     while (at < end && !ends_word(at, end))
         at++;
     token->length = (size_t)(at - token->start);
     return at;
+}
+
+static bool is_bare_number(const struct token *token)
+{
+    return token->kind == TOKEN_WORD && strspn(token->start, "+-.0123456789") == token->length &&
+           isdigit((unsigned char)token->start[token->length - 1]);
+}
+
+/* Checks the last token. A unit becomes one token with the number before it: `10 s`. */
+static void finish_token(struct reader *reader)
+{
+    struct token *token = &reader->tokens[reader->token_count - 1];
+
+    if (reader->failed || token->kind == TOKEN_STRING)
+        return;
+    reader_refuse_lookalike(reader, token->start, token->start + token->length, false);
+    if (reader->token_count > 1 && is_bare_number(token - 1) && token_is_unit(token)) {
+        token[-1].length = (size_t)(token->start + token->length - token[-1].start);
+        reader->token_count--;
+    } else {
+        token->is_node = script_find_node(reader->script, token->start, token->length) >= 0;
+    }
 }
 
 /* Parts the line that at begins into tokens, and moves on to the next one. */
@@ -205,6 +235,7 @@ void reader_next_line(struct reader *reader)
             break;
         }
         at = read_token(reader, at, end, &reader->tokens[reader->token_count++]);
+        finish_token(reader);
     }
     reader->tokens[reader->token_count] = (struct token){.kind = TOKEN_END, .start = end};
 }
@@ -223,7 +254,20 @@ const struct token *reader_take(struct reader *reader)
     return token;
 }
 
+bool reader_is_at_end(const struct reader *reader)
+{
+    return reader_peek(reader)->kind == TOKEN_END || token_is_word(reader_peek(reader), "for");
+}
+
 bool token_is_word(const struct token *token, const char *word)
+{
+    if (token->is_node)
+        return token_is_exactly(token, word);
+    return token->kind == TOKEN_WORD && token->length == strlen(word) &&
+           strncasecmp(token->start, word, token->length) == 0;
+}
+
+bool token_is_exactly(const struct token *token, const char *word)
 {
     return token->kind == TOKEN_WORD && token->length == strlen(word) &&
            memcmp(token->start, word, token->length) == 0;

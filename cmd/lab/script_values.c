@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "cmd/lab/allocate.h"
 
@@ -12,32 +13,92 @@ enum { CHANCE_CERTAIN = 1000000 };
 
 /* ---- Numbers with units. ---- */
 
-/* Reads digits, and a unit behind them; false where text[length] is neither, or too large. */
+static const struct unit *find_unit(const char *text, size_t length, const struct unit *units,
+                                    size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (length == strlen(units[i].word) && strncasecmp(text, units[i].word, length) == 0)
+            return &units[i];
+    return NULL;
+}
+
+/* Reads digits with at most one point between them; the value is *ret_digits / *ret_scale. Returns
+ * their length; 0 if there are none, or too many. */
+static size_t read_decimal(const char *text, size_t length, uint64_t *ret_digits,
+                           uint64_t *ret_scale)
+{
+    bool has_point = false;
+    size_t i = 0;
+
+    *ret_digits = 0;
+    *ret_scale = 1;
+    for (; i < length; i++) {
+        if (text[i] == '.' && i > 0 && !has_point) {
+            has_point = true;
+            continue;
+        }
+        if (!isdigit((unsigned char)text[i]))
+            break;
+        *ret_digits = *ret_digits * 10 + (uint64_t)(text[i] - '0');
+        *ret_scale *= has_point ? 10 : 1;
+        if (*ret_digits > UINT32_MAX || *ret_scale > UINT32_MAX)
+            return 0;
+    }
+    return has_point && *ret_scale == 1 ? 0 : i;
+}
+
+/* A fraction must come out even. The smallest unit takes none: 1.000 events may mean a thousand. */
 bool read_number_in_units(const char *text, size_t length, const struct unit *units, size_t count,
                           uint64_t maximum, uint64_t *ret_number)
 {
-    uint64_t number = 0;
-    size_t digits = 0;
+    uint64_t digits;
+    uint64_t scale;
+    size_t used = read_decimal(text, length, &digits, &scale);
+    const struct unit *unit;
 
-    for (; digits < length && isdigit((unsigned char)text[digits]); digits++) {
-        number = number * 10 + (uint64_t)(text[digits] - '0');
-        if (number > UINT32_MAX)
-            return false;
-    }
-    for (size_t i = 0; i < count && digits > 0; i++) {
-        if (length - digits == strlen(units[i].word) &&
-            memcmp(text + digits, units[i].word, length - digits) == 0) {
-            *ret_number = number * units[i].size;
-            return *ret_number <= maximum;
-        }
-    }
-    return false;
+    if (used == 0)
+        return false;
+    while (used < length && isblank((unsigned char)text[used]))
+        used++;
+    unit = find_unit(text + used, length - used, units, count);
+    if (!unit || (scale > 1 && unit->size == 1) || digits * unit->size % scale != 0)
+        return false;
+    *ret_number = digits * unit->size / scale;
+    return *ret_number <= maximum;
 }
 
 static const struct unit time_units[] = {
-    {"ms", 1}, {"s", 1000}, {"", 1000}, {"m", 60000}, {"h", 3600000}};
+    {"ms", 1},         {"s", 1000},       {"", 1000},        {"sec", 1000},     {"second", 1000},
+    {"seconds", 1000}, {"m", 60000},      {"min", 60000},    {"minute", 60000}, {"minutes", 60000},
+    {"h", 3600000},    {"hour", 3600000}, {"hours", 3600000}};
+static const struct unit bandwidth_units[] = {
+    {"B/s", 1}, {"KiB/s", 1024}, {"MiB/s", 1 << 20}, {"kbit/s", 125}, {"Mbit/s", 125000}};
 static const struct unit size_units[] = {{"B", 1}, {"", 1}, {"KiB", 1024}, {"MiB", 1024 * 1024}};
 static const struct unit no_units[] = {{"", 1}};
+
+bool token_is_unit(const struct token *token)
+{
+    /* The last three are refused, but together with their number. */
+    static const char *const others[] = {"%", "ppm", "/s", "/m", "/h", "kB", "MB", "d"};
+
+    return find_unit(token->start, token->length, time_units, COUNT_OF(time_units)) ||
+           find_unit(token->start, token->length, size_units, COUNT_OF(size_units)) ||
+           find_unit(token->start, token->length, bandwidth_units, COUNT_OF(bandwidth_units)) ||
+           token_find_word(token, others, COUNT_OF(others)) >= 0;
+}
+
+uint32_t reader_need_bandwidth(struct reader *reader)
+{
+    const struct token *token = reader_take(reader);
+    uint64_t bytes = 0;
+
+    if (!read_number_in_units(token->start, token->length, bandwidth_units,
+                              COUNT_OF(bandwidth_units), 1 << 30, &bytes) ||
+        bytes == 0)
+        reader_refuse(reader, token,
+                      "a bandwidth such as 64KiB/s or 2Mbit/s, from 1B/s to 1024MiB/s");
+    return (uint32_t)bytes;
+}
 
 uint64_t reader_need_time(struct reader *reader, const char *what, uint64_t minimum_ms,
                           uint64_t maximum_ms)
@@ -70,8 +131,26 @@ bool reader_take_plus(struct reader *reader)
     return true;
 }
 
+bool reader_take_sign(struct reader *reader)
+{
+    struct token *token = &reader->tokens[reader->next];
+
+    if (reader_take_plus(reader) || token->kind != TOKEN_WORD || token->length < 2 ||
+        token->start[0] != '-')
+        return false;
+    token->start++;
+    token->length--;
+    return true;
+}
+
 void reader_need_until(struct reader *reader, struct statement *statement)
 {
+    if (reader_take_word(reader, "for")) {
+        statement->is_lasting = true;
+        statement->until_ms = reader_need_time(reader, "for how long", 1, SCRIPT_TIME_MAX);
+        return;
+    }
+    reader_need_word(reader, "until");
     statement->is_lasting = reader_take_plus(reader);
     statement->until_ms = reader_need_time(reader, "until when", 1, SCRIPT_TIME_MAX);
 }
@@ -125,6 +204,8 @@ uint32_t reader_need_percent(struct reader *reader)
             ppm += (uint64_t)(token->start[i] - '0') * unit;
         }
     }
+    while (fits && isblank((unsigned char)token->start[i]))
+        i++;
     if (!fits || i != token->length - 1 || ppm > CHANCE_CERTAIN) {
         reader_refuse(reader, token, "a share from 0%% to 100%%, such as 5%% or 0.5%%");
         return 0;
@@ -141,13 +222,22 @@ static const char *const other_words[] = {
     "read",    "write",  "sync",  "before", "after",   "equal", "duplicate"};
 
 /* Scripts that are older than these words may use them as names. */
-static const char *const free_words[] = {"put",         "delete",       "get",   "values",
-                                         "same-values", "absent-after", "prune", "pruned",
-                                         "leave",       "evict",        "member"};
+static const char *const free_words[] = {
+    "put",   "delete", "get",    "values",   "same-values", "absent-after", "prune",    "pruned",
+    "leave", "evict",  "member", "topology", "power-loss",  "drift",        "datagrams"};
+
+static bool has_capitals(const char *text, size_t length)
+{
+    for (size_t i = 0; i < length; i++)
+        if (isupper((unsigned char)text[i]))
+            return true;
+    return false;
+}
 
 static bool is_reserved(const struct token *token)
 {
-    if (token_find_word(token, free_words, COUNT_OF(free_words)) >= 0)
+    if (has_capitals(token->start, token->length) ||
+        token_find_word(token, free_words, COUNT_OF(free_words)) >= 0)
         return false;
     return token_find_word(token, statement_names, STATEMENTS) >= 0 ||
            token_find_word(token, expectation_names, EXPECTATIONS) >= 0 ||
@@ -179,7 +269,7 @@ bool reader_check_name(struct reader *reader, const struct token *token, const c
     return false;
 }
 
-static int find_node(const struct script *script, const char *name, size_t length)
+int script_find_node(const struct script *script, const char *name, size_t length)
 {
     for (unsigned i = 0; i < script->node_count; i++)
         if (strlen(script->nodes[i].name) == length &&
@@ -188,13 +278,26 @@ static int find_node(const struct script *script, const char *name, size_t lengt
     return -1;
 }
 
-void script_names(const struct script *script, uint64_t nodes, char *ret_text, size_t size)
+/* N1 also finds n1. A word without capitals must be exact: it may be a word of the language. */
+static int find_node(const struct script *script, const char *name, size_t length)
+{
+    char lower[SCRIPT_NAME_MAX];
+    int node = script_find_node(script, name, length);
+
+    if (node >= 0 || length > sizeof(lower) || !has_capitals(name, length))
+        return node;
+    for (size_t i = 0; i < length; i++)
+        lower[i] = (char)tolower((unsigned char)name[i]);
+    return script_find_node(script, lower, length);
+}
+
+void script_names(const struct script *script, struct node_set nodes, char *ret_text, size_t size)
 {
     size_t used = 0;
 
     ret_text[0] = '\0';
     for (unsigned i = 0; i < script->node_count && used < size; i++) {
-        if ((nodes >> i & 1) != 0)
+        if (node_set_has(&nodes, i))
             used += (size_t)snprintf(ret_text + used, size - used, "%s%s", used > 0 ? " " : "",
                                      script->nodes[i].name);
     }
@@ -203,6 +306,11 @@ void script_names(const struct script *script, uint64_t nodes, char *ret_text, s
 bool reader_names_node(const struct reader *reader, const struct token *token)
 {
     return token->kind == TOKEN_WORD && find_node(reader->script, token->start, token->length) >= 0;
+}
+
+bool reader_take_free_word(struct reader *reader, const char *word)
+{
+    return !reader_names_node(reader, reader_peek(reader)) && reader_take_word(reader, word);
 }
 
 void reader_refuse_node(struct reader *reader, const struct token *token)
@@ -214,7 +322,7 @@ void reader_refuse_node(struct reader *reader, const struct token *token)
         reader_refuse(reader, &reader->tokens[0], "nodes as the first statement");
         return;
     }
-    script_names(script, UINT64_MAX, names, 120);
+    script_names(script, script_everybody(script), names, 120);
     reader_refuse(reader, token, "a node: %s%s", names, strlen(names) >= 119 ? "..." : "");
 }
 
@@ -235,7 +343,7 @@ unsigned reader_add_node(struct reader *reader, const struct token *token)
 
     if (!reader_check_name(reader, token, "a node"))
         return 0;
-    if (find_node(script, token->start, token->length) >= 0) {
+    if (script_find_node(script, token->start, token->length) >= 0) {
         reader_refuse(reader, token, "a name that no other node has");
         return 0;
     }
@@ -248,20 +356,19 @@ unsigned reader_add_node(struct reader *reader, const struct token *token)
 }
 
 /* All that have come to be so far. */
-uint64_t script_everybody(const struct script *script)
+struct node_set script_everybody(const struct script *script)
 {
-    return script->node_count == SCRIPT_NODES_MAX ? UINT64_MAX
-                                                  : (UINT64_C(1) << script->node_count) - 1;
+    return node_set_below(script->node_count);
 }
 
 /* One or more nodes, or *. */
-uint64_t reader_need_nodes(struct reader *reader, bool *ret_is_all)
+struct node_set reader_need_nodes(struct reader *reader, bool *ret_is_all)
 {
-    uint64_t nodes = 0;
+    struct node_set nodes = {0};
 
     if (reader->script->node_count == 0) {
         reader_refuse_node(reader, reader_peek(reader));
-        return 0;
+        return nodes;
     }
     if (reader_take_word(reader, "*")) {
         if (ret_is_all)
@@ -270,13 +377,36 @@ uint64_t reader_need_nodes(struct reader *reader, bool *ret_is_all)
     }
     do {
         const struct token *token = reader_peek(reader);
-        uint64_t bit = UINT64_C(1) << reader_need_node(reader);
+        unsigned node = reader_need_node(reader);
 
-        if (!reader->failed && (nodes & bit) != 0)
+        if (!reader->failed && node_set_has(&nodes, node))
             reader_refuse(reader, token, "each node once");
-        nodes |= bit;
+        node_set_add(&nodes, node);
     } while (!reader->failed && reader_names_node(reader, reader_peek(reader)));
     return nodes;
+}
+
+void reader_need_choice(struct reader *reader, struct statement *statement)
+{
+    const struct token *token;
+
+    if (reader->script->node_count == 0 || !reader_take_free_word(reader, "any")) {
+        statement->nodes = reader_need_nodes(reader, &statement->is_all);
+        return;
+    }
+    statement->is_random = statement->is_all = true;
+    statement->nodes = script_everybody(reader->script);
+    statement->any =
+        (unsigned)reader_need_number(reader, "how many nodes", 1, reader->script->node_count);
+    token = reader_peek(reader);
+    /* In `publish any 2 of 4KiB` a size follows. */
+    if (!token_is_word(token, "of") || isdigit((unsigned char)token[1].start[0]))
+        return;
+    reader_take(reader);
+    statement->nodes = reader_need_nodes(reader, NULL);
+    if (statement->any > node_set_count(statement->nodes))
+        reader_fail(reader, "found any %u, expected at most the %u after of", statement->any,
+                    node_set_count(statement->nodes));
 }
 
 /* is_needed is false where the script could also name another node. */

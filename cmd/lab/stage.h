@@ -57,6 +57,13 @@ struct stage_ops {
     bool (*pause)(struct stage *stage, unsigned node);
     bool (*resume)(struct stage *stage, unsigned node);
 
+    /* Each of these three is NULL if the place lacks its ability. install() sets the program for
+     * all later starts of node; "" is this one. */
+    bool (*lose_power)(struct stage *stage, unsigned line, unsigned node,
+                       enum script_damage damage);
+    bool (*drift)(struct stage *stage, unsigned node, int32_t ppm);
+    void (*install)(struct stage *stage, unsigned node, const char *program);
+
     /* Asks for an event, a put or a delete; once and seen are not set. If the node refuses a put or
      * a delete, the journal gets a notice. */
     bool (*publish)(struct stage *stage, unsigned node,

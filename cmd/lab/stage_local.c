@@ -23,6 +23,7 @@
 #include "cmd/child.h"
 #include "cmd/json.h"
 #include "cmd/lab/allocate.h"
+#include "cmd/lab/topology.h"
 
 enum {
     START_MS = 20000,  /* A node must answer within this time after its start. */
@@ -150,10 +151,12 @@ static bool write_faults(struct local *local, unsigned number)
 static bool spawn(struct local *local, unsigned number)
 {
     struct local_node *node = &local->nodes[number];
-    const char *arguments[16 + 2 * JOINS] = {
+    const char *arguments[16 + 2 * (JOINS + TOPOLOGY_JOINS_MAX)] = {
         "gossip",   "node", "--dir",          node->path, "--listen",  node->address,
         "--period", NULL,   "--allow-faults", "--faults", node->faults};
     size_t count = 11;
+    unsigned neighbours[TOPOLOGY_JOINS_MAX];
+    unsigned neighbour_count = topology_joins(local->script, number, neighbours);
     char period[16];
     char absent[24];
 
@@ -172,9 +175,13 @@ static bool spawn(struct local *local, unsigned number)
         arguments[count++] = "--join";
         arguments[count++] = local->nodes[i].address;
     }
+    for (unsigned i = 0; i < neighbour_count; i++) {
+        arguments[count++] = "--join";
+        arguments[count++] = local->nodes[neighbours[i]].address;
+    }
     if (!write_faults(local, number))
         return false;
-    node->pid = child_start_in(node->space, arguments, node->log, SIGKILL);
+    node->pid = child_start_program(node->program, arguments, node->space, node->log);
     if (node->pid >= 0)
         return true;
     node->pid = 0;
@@ -191,13 +198,24 @@ static bool tell_which(struct local *local, unsigned number)
 
     if (!node->is_double)
         return true;
-    pid = child_start(arguments, node->log, SIGKILL);
+    pid = child_start_program(node->program, arguments, -1, node->log);
     if (pid < 0)
         return local_refuse(local, "cannot start a process: %s", strerror(errno));
     node->is_double = false;
     return child_wait(pid) == EXIT_OK ||
            local_fail(local, "%s cannot be told that it is the original",
                       local_name(local, number));
+}
+
+static void local_install(struct stage *stage, unsigned number, const char *program)
+{
+    struct local_node *node = &local_of(stage)->nodes[number];
+
+    free(node->program);
+    node->program = NULL;
+    /* A name without a slash would be looked for in PATH. */
+    if (*program && asprintf(&node->program, "%s%s", strchr(program, '/') ? "" : "./", program) < 0)
+        abort(); /* No memory. */
 }
 
 static bool local_start(struct stage *stage, unsigned line, unsigned number)
@@ -417,6 +435,7 @@ static bool local_clone(struct stage *stage, unsigned number, unsigned copy)
         return false;
     copy_text(&local->nodes[copy].cursor, &node->cursor);
     memcpy(local->nodes[copy].certified, node->certified, sizeof(node->certified));
+    local_install(stage, copy, node->program ? node->program : "");
     journal_cloned(stage->journal, number, copy);
     return true;
 }
@@ -547,7 +566,7 @@ static bool verify(struct local *local, unsigned number, struct text *witness)
     const struct local_node *node = &local->nodes[number];
     char *path = path_of(local, number, ".verify");
     const char *arguments[] = {"gossip", "verify", "--dir", node->path, NULL};
-    pid_t pid = child_start(arguments, path, SIGKILL);
+    pid_t pid = child_start_program(node->program, arguments, -1, path);
     int code = pid < 0 ? EXIT_INPUT_OUTPUT : child_wait(pid);
 
     if (code != EXIT_OK) {
@@ -655,6 +674,7 @@ static void local_close(struct stage *stage)
         text_clear(&node->input);
         text_clear(&node->cursor);
         text_clear(&node->kept_cursor);
+        free(node->program);
         forget_names(node);
     }
     local_remove_place(local->place, local->place_lock);
@@ -662,6 +682,18 @@ static void local_close(struct stage *stage)
         close(local->signals);
     sigprocmask(SIG_SETMASK, &local->signals_before, NULL);
     free(local);
+}
+
+/* The program that first runs node. It makes the node's files: it may not read newer ones. */
+static const char *first_program(const struct script *script, unsigned node)
+{
+    for (size_t i = 0; i < script->count && script->nodes[node].is_down; i++) {
+        const struct statement *statement = &script->statements[i];
+
+        if (statement->kind == STATEMENT_START && node_set_has(&statement->nodes, node))
+            return statement->program ? statement->program : "";
+    }
+    return "";
 }
 
 static enum exit_code make_nodes(struct local *local)
@@ -676,7 +708,10 @@ static enum exit_code make_nodes(struct local *local)
         name_node(local, i);
         if (local->script->nodes[i].is_copy)
             continue;
-        code = child_init("lab", node->path, local_name(local, i), cluster, node->log);
+        local_install(&local->base, i, first_program(local->script, i));
+        code = child_init_with(node->program, "lab", node->path, local_name(local, i), cluster,
+                               node->log);
+        local_install(&local->base, i, "");
         if (code == EXIT_OK && !open_home(local, i))
             code = EXIT_CONFIGURATION;
         if (!cluster) {
@@ -725,12 +760,13 @@ static struct stage *open_stage(const struct stage_ops *ops, const struct local_
 /* Both places run the same processes and differ only in the network. The seed decides nothing. */
 
 #define PROCESSES                                                                                  \
-    .abilities = 1U << ABILITY_PROCESSES | 1U << ABILITY_LINKS | 1U << ABILITY_FILES,              \
-    .now_ms = local_now, .advance = local_advance, .start = local_start, .stop = local_stop,       \
-    .kill = local_kill, .pause = local_pause, .resume = local_resume, .publish = local_publish,    \
-    .waiting = local_waiting, .set_link = local_set_link, .backup = local_backup,                  \
-    .restore = local_restore, .clone = local_clone, .skew = local_skew, .disk = local_disk,        \
-    .read_clocks = local_read_clocks, .count_traffic = local_count_traffic,                        \
+    .abilities = 1U << ABILITY_PROCESSES | 1U << ABILITY_LINKS | 1U << ABILITY_FILES |             \
+                 1U << ABILITY_PROGRAMS,                                                           \
+    .install = local_install, .now_ms = local_now, .advance = local_advance, .start = local_start, \
+    .stop = local_stop, .kill = local_kill, .pause = local_pause, .resume = local_resume,          \
+    .publish = local_publish, .waiting = local_waiting, .set_link = local_set_link,                \
+    .backup = local_backup, .restore = local_restore, .clone = local_clone, .skew = local_skew,    \
+    .disk = local_disk, .read_clocks = local_read_clocks, .count_traffic = local_count_traffic,    \
     .verdict = local_verdict, .read_log = local_read_log, .locate = local_locate,                  \
     .read_values = local_read_values, .prune = local_prune, .leave = local_leave,                  \
     .evict = local_evict, .read_members = local_read_members, .close = local_close

@@ -278,6 +278,9 @@ bool world_is_retired(const struct world *world, unsigned node); /* Or a clone t
 /* Whether all other nodes are up. */
 bool world_is_all_up(const struct world *world);
 
+/* From its next start on, node also joins other. At most 8 times for a node. */
+void world_introduce(struct world *world, unsigned node, unsigned other);
+
 /* Gives node another address. If node runs, it does not notice, as behind a router that forgets. */
 void world_move(struct world *world, unsigned node);
 

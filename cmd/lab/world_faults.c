@@ -205,7 +205,7 @@ unsigned world_clone(struct world *world, unsigned number)
 
 void world_tell_names(struct world *world)
 {
-    struct gossip_address joins[JOINS + 1];
+    struct gossip_address joins[JOINS + 1 + INTRODUCED_MAX];
     unsigned member = world_first_member(world);
 
     for (unsigned i = 1; i < world->count && !world->options.unconnected; i++) {
@@ -221,11 +221,21 @@ void world_tell_names(struct world *world)
                 joins[count++] = world->nodes[j].address;
         if (member >= JOINS && member != i)
             joins[count++] = world->nodes[member].address;
+        for (unsigned j = 0; j < node->introduced_count; j++)
+            joins[count++] = world->nodes[node->introduced[j]].address;
         error = gossip_joins_set(node->gossip, joins, count);
         if (error < 0 && error != GOSSIP_ERR_NOMEM)
             world_narrate(world, "n%u is not told: %s", i + 1, gossip_strerror(error));
         world_set_deadline(node);
     }
+}
+
+void world_introduce(struct world *world, unsigned number, unsigned other)
+{
+    struct world_node *node = &world->nodes[number];
+
+    assert(node->introduced_count < INTRODUCED_MAX);
+    node->introduced[node->introduced_count++] = other;
 }
 
 void world_move(struct world *world, unsigned number)

@@ -264,7 +264,7 @@ static size_t index_every(const struct world *world)
 void world_start(struct world *world, unsigned number)
 {
     struct world_node *node = &world->nodes[number];
-    struct gossip_address joins[JOINS + 1];
+    struct gossip_address joins[JOINS + 1 + INTRODUCED_MAX];
     struct gossip_options options = {
         .size = sizeof(options),
         .store = &node->watched.base,
@@ -340,6 +340,8 @@ void world_start(struct world *world, unsigned number)
     member = world_first_member(world);
     if (member >= JOINS && member != number && !world->options.unconnected)
         joins[options.join_count++] = world->nodes[member].address;
+    for (unsigned i = 0; i < node->introduced_count; i++)
+        joins[options.join_count++] = world->nodes[node->introduced[i]].address;
     if (world_stands_still(world))
         return;
     error = service_create(&options, index_every(world), &node->gossip);

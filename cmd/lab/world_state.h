@@ -17,6 +17,7 @@
 enum {
     NARRATION_MAX = 512,
     JOINS = 2, /* All nodes are told to join these first nodes. */
+    INTRODUCED_MAX = 8,
 };
 
 #define WORLD_STORE_NAME "node.db"
@@ -94,9 +95,11 @@ struct world_node {
         joined[JOINS];   /* Where it has met the nodes that it joins, as far as its store knows. */
     bool has_met[JOINS]; /* Whether this process has met them. */
     bool has_old_names;  /* While it was paused, nodes that it was told to join have moved. */
-    uint64_t cursor;     /* The last delivery that its program has processed. */
-    uint64_t saves;      /* How many it has tried, */
-    uint64_t compared;   /* and how many before the checker last read all that is stored. */
+    unsigned introduced[INTRODUCED_MAX]; /* Other nodes that it joins. */
+    unsigned introduced_count;
+    uint64_t cursor;   /* The last delivery that its program has processed. */
+    uint64_t saves;    /* How many it has tried, */
+    uint64_t compared; /* and how many before the checker last read all that is stored. */
     uint64_t busy_until_ms;
     uint64_t wake_ms;
     size_t heap_place;

@@ -7,15 +7,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "cmd/lab/hand.h"
 #include "cmd/lab/ready.h"
 #include "cmd/lab/run.h"
+#include "cmd/lab/sweep.h"
 #include "cmd/output.h"
 
 struct lab {
     struct command_line line;
     struct run_wish wish;
+    struct parameters parameters;
     bool is_many;
     const char *period; /* The time between a node's exchanges; NULL: the default. */
     const char *absent; /* The limit of absence; NULL: the default. */
@@ -24,32 +27,55 @@ struct lab {
 
 /* ---- Scripts. ---- */
 
-static enum exit_code run_run(struct lab *lab)
+/* Checks the script with every case of its parameters, and adds a line about each. */
+static enum exit_code check_cases(struct lab *lab, const struct text *source, struct text *text)
+{
+    enum exit_code code = EXIT_OK;
+
+    for (size_t i = 0; i < parameters_cases(&lab->parameters) && code == EXIT_OK; i++) {
+        struct script script = {0};
+
+        parameters_choose(&lab->parameters, i);
+        code = run_load(&lab->wish, source, &script);
+        if (code == EXIT_OK) {
+            text_add(text, script.name);
+            parameters_print(&lab->parameters, false, text);
+            text_print(text,
+                       ": %u nodes, %zu statements, over after %" PRIu64 ".%03" PRIu64
+                       " s at the latest\n",
+                       script.node_count, script.count, script.end_ms / 1000, script.end_ms % 1000);
+        }
+        script_clear(&script);
+    }
+    return code;
+}
+
+static enum exit_code play_source(struct lab *lab, const struct text *source)
 {
     struct script script = {0};
-    enum exit_code code = run_load(&lab->wish, &script);
+    enum exit_code code;
 
+    if (parameters_cases(&lab->parameters) > 1 || lab->wish.is_csv || lab->wish.plot)
+        return run_sweep(&lab->wish, source);
+    code = run_load(&lab->wish, source, &script);
     if (code == EXIT_OK)
         code = lab->is_many ? run_many(&lab->wish, &script) : run_once(&lab->wish, &script);
     script_clear(&script);
     return code;
 }
 
-static enum exit_code run_check(struct lab *lab)
+static enum exit_code run_script(struct lab *lab, bool only_checks)
 {
-    struct script script = {0};
+    struct text source = {0};
     struct text text = {0};
-    enum exit_code code = run_load(&lab->wish, &script);
+    enum exit_code code = run_read(lab->wish.name, &source);
 
-    if (code == EXIT_OK) {
-        text_print(&text,
-                   "%s: %u nodes, %zu statements, over after %" PRIu64 ".%03" PRIu64
-                   " s at the latest\n",
-                   script.name, script.node_count, script.count, script.end_ms / 1000,
-                   script.end_ms % 1000);
-        code = run_show(&text);
-    }
-    script_clear(&script);
+    if (code == EXIT_OK)
+        code = check_cases(lab, &source, &text);
+    if (code == EXIT_OK)
+        code = only_checks ? run_show(&text) : play_source(lab, &source);
+    text_clear(&source);
+    text_clear(&text);
     return code;
 }
 
@@ -143,6 +169,14 @@ static void read_seeds(struct lab *lab)
                             optarg);
 }
 
+static void read_set(struct lab *lab)
+{
+    const char *expected = parameters_add(&lab->parameters, optarg);
+
+    if (expected)
+        command_line_refuse(&lab->line, "--set takes %s, not \"%s\"", expected, optarg);
+}
+
 static void read_option(struct lab *lab, int option)
 {
     lab->given |= 1U << (option - 'A');
@@ -157,6 +191,18 @@ static void read_option(struct lab *lab, int option)
         break;
     case 'R':
         read_seeds(lab);
+        break;
+    case 'T':
+        read_set(lab);
+        break;
+    case 'C':
+        lab->wish.is_csv = true;
+        break;
+    case 'Y':
+        lab->wish.plot = optarg;
+        if (sweep_find_measure(optarg) < 0)
+            command_line_refuse(&lab->line, "--plot is one of " SWEEP_MEASURES ", not \"%s\"",
+                                optarg);
         break;
     case 'L':
         lab->wish.is_shrinking = true;
@@ -230,9 +276,9 @@ static bool is_statement(const char *argument)
 
     for (int kind = 0; kind < STATEMENTS; kind++)
         if (strlen(statement_name(kind)) == length &&
-            memcmp(statement_name(kind), argument, length) == 0)
+            strncasecmp(statement_name(kind), argument, length) == 0)
             return true;
-    return length == 5 && memcmp(argument, "every", 5) == 0;
+    return length == 5 && strncasecmp(argument, "every", 5) == 0;
 }
 
 /* Carries out a statement, status or down. */
@@ -268,11 +314,14 @@ static const struct {
     unsigned options;
     const char *takes;
 } forms[] = {
-    [FORM_RUN] = {"run", 1, 1, OPTION('P') | OPTION('S') | OPTION('R') | OPTION('L') | OPTION('O'),
+    [FORM_RUN] = {"run", 1, 1,
+                  OPTION('P') | OPTION('S') | OPTION('R') | OPTION('L') | OPTION('O') |
+                      OPTION('T') | OPTION('C') | OPTION('Y'),
                   "the file of a script, or the name of a ready one"},
     [FORM_NEW] = {"new", 1, 2, 0, "the name of a ready script, and a file"},
     [FORM_LIST] = {"list", 0, 0, 0, "no argument"},
-    [FORM_CHECK] = {"check", 1, 1, OPTION('P'), "the file of a script, or the name of a ready one"},
+    [FORM_CHECK] = {"check", 1, 1, OPTION('P') | OPTION('T'),
+                    "the file of a script, or the name of a ready one"},
     [FORM_UP] = {"up", 1, INT_MAX, OPTION('P') | OPTION('O') | OPTION('E') | OPTION('B'),
                  "how many nodes, or their names"},
     [FORM_WAIT] = {"wait", 0, 1, OPTION('O'), "a time such as 10s"},
@@ -293,10 +342,11 @@ static void spare_arrows(int argc, char **argv)
 
 static void check_form(struct lab *lab, enum form form, int count)
 {
-    static const char *const names[] = {['P' - 'A'] = "--on",          ['S' - 'A'] = "--seed",
-                                        ['R' - 'A'] = "--seeds",       ['L' - 'A'] = "--shrink",
-                                        ['O' - 'A'] = "--out",         ['E' - 'A'] = "--period",
-                                        ['B' - 'A'] = "--absent-after"};
+    static const char *const names[] = {['P' - 'A'] = "--on",           ['S' - 'A'] = "--seed",
+                                        ['R' - 'A'] = "--seeds",        ['L' - 'A'] = "--shrink",
+                                        ['O' - 'A'] = "--out",          ['E' - 'A'] = "--period",
+                                        ['B' - 'A'] = "--absent-after", ['T' - 'A'] = "--set",
+                                        ['C' - 'A'] = "--csv",          ['Y' - 'A'] = "--plot"};
     unsigned odd = lab->given & ~forms[form].options;
 
     if (count < forms[form].minimum || count > forms[form].maximum)
@@ -305,54 +355,67 @@ static void check_form(struct lab *lab, enum form form, int count)
              (lab->is_many || lab->wish.is_shrinking))
         command_line_refuse(&lab->line, "--seeds and --shrink are for --on sim, where a seed does "
                                         "the same again");
+    else if (form == FORM_RUN && lab->wish.is_csv && lab->line.json)
+        command_line_refuse(&lab->line, "take --csv or --json, not both");
     else if (odd != 0)
         command_line_refuse(&lab->line, "%s does not take %s", forms[form].word,
                             names[__builtin_ctz(odd)]);
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+static enum exit_code run_form(struct lab *lab, const struct command *command, int argc,
+                               char **argv)
 {
-    struct lab lab = {.wish = {.place = &stage_sim, .out = HAND_OUT, .seed = 1, .last = 1}};
     enum form form = FORM_RUN;
     int option;
     int count;
 
     spare_arrows(argc, argv);
-    command_line_start(&lab.line, command, argc, argv);
-    while ((option = command_line_next(&lab.line)) != -1)
-        read_option(&lab, option);
-    if (!command_line_check_arguments(&lab.line, 1, INT_MAX))
-        return lab.line.code;
+    command_line_start(&lab->line, command, argc, argv);
+    while ((option = command_line_next(&lab->line)) != -1)
+        read_option(lab, option);
+    if (!command_line_check_arguments(&lab->line, 1, INT_MAX))
+        return lab->line.code;
     while (form < FORM_STATEMENT && strcmp(argv[optind], forms[form].word) != 0)
         form++;
     count = argc - optind - 1;
     if (form == FORM_STATEMENT && !is_statement(argv[optind]))
-        command_line_refuse(&lab.line,
+        command_line_refuse(&lab->line,
                             "the first word is run, new, list, check, up, wait, status, down or "
                             "a statement such as kill, not \"%s\"",
                             argv[optind]);
     else
-        check_form(&lab, form, count);
-    if (lab.line.ended)
-        return lab.line.code;
-    lab.wish.is_json = lab.line.json;
-    lab.wish.name = argv[optind + 1];
+        check_form(lab, form, count);
+    if (lab->line.ended)
+        return lab->line.code;
+    lab->wish.is_json = lab->line.json;
+    lab->wish.name = argv[optind + 1];
     switch (form) {
     case FORM_RUN:
-        return run_run(&lab);
+        return run_script(lab, false);
     case FORM_NEW:
-        return run_new(&lab, argv[optind + 2]);
+        return run_new(lab, argv[optind + 2]);
     case FORM_LIST:
-        return run_list(&lab);
+        return run_list(lab);
     case FORM_CHECK:
-        return run_check(&lab);
+        return run_script(lab, true);
     case FORM_UP:
-        return run_up(&lab, argv + optind + 1, count);
+        return run_up(lab, argv + optind + 1, count);
     case FORM_WAIT:
-        return run_wait(&lab, argv + optind + 1, count);
+        return run_wait(lab, argv + optind + 1, count);
     default:
-        return run_line(&lab, argv + optind, count + 1);
+        return run_line(lab, argv + optind, count + 1);
     }
+}
+
+static enum exit_code run(const struct command *command, int argc, char **argv)
+{
+    struct lab lab = {.wish = {.place = &stage_sim, .out = HAND_OUT, .seed = 1, .last = 1}};
+    enum exit_code code;
+
+    lab.wish.parameters = &lab.parameters;
+    code = run_form(&lab, command, argc, argv);
+    parameters_clear(&lab.parameters);
+    return code;
 }
 
 static const struct command_option lab_options[] = {
@@ -365,14 +428,25 @@ static const struct command_option lab_options[] = {
     {.name = "seed",
      .id = 'S',
      .value = "N",
-     .text = "decides everything that is random on sim (default 1)"},
+     .text = "decides everything that is random on sim, elsewhere any and random (default 1)"},
     {.name = "seeds",
      .id = 'R',
      .value = "A..B",
      .text = "play it with each of these seeds, and sum up"},
+    {.name = "set",
+     .id = 'T',
+     .value = "NAME=A,B",
+     .text = "the value of $NAME in the script; with several, play each and draw a figure"},
+    {.name = "csv", .id = 'C', .text = "print CSV; of run, a row for each run"},
+    {.name = "plot",
+     .id = 'Y',
+     .value = "COLUMN",
+     .offers = OFFER_WORDS,
+     .words = SWEEP_MEASURES,
+     .text = "the column of the CSV that the figure shows (default convergence_ms)"},
     {.name = "shrink",
      .id = 'L',
-     .text = "after a failure, remove statements that are not needed for it, and show the rest"},
+     .text = "after a failure, remove statements that are not needed for it, and save the rest"},
     {.name = "out",
      .id = 'O',
      .value = "DIR",
@@ -397,16 +471,17 @@ const struct command command_lab = {
     .offers = OFFER_WORDS_AND_FILES,
     .words = "run new list check up status wait down publish load link partition cut heal kill "
              "stop start pause resume backup restore clone put delete get prune leave evict expect "
-             "every",
+             "topology every",
     .summary = "run experiments: crashes, partitions, bad links",
-    .usage = "run FILE|NAME [--on sim|local|netns] [--seed N | --seeds A..B] [--shrink]\n"
-             "                      [--out DIR] [--json]\n"
-             "       gossip lab new NAME [FILE]\n"
-             "       gossip lab list [--json]\n"
-             "       gossip lab check FILE|NAME [--on sim|local|netns]\n"
-             "       gossip lab up N|NAME... [--on local|netns] [--period TIME]\n"
-             "                     [--absent-after TIME] [--out DIR] [--json]\n"
-             "       gossip lab STATEMENT | wait [TIME] | status | down [--out DIR] [--json]",
+    .usage =
+        "run FILE|NAME [--on sim|local|netns] [--seed N | --seeds A..B] [--shrink]\n"
+        "                      [--set NAME=A,B]... [--plot COLUMN] [--out DIR] [--json | --csv]\n"
+        "       gossip lab new NAME [FILE]\n"
+        "       gossip lab list [--json]\n"
+        "       gossip lab check FILE|NAME [--on sim|local|netns] [--set NAME=A,B]...\n"
+        "       gossip lab up N|NAME... [--on local|netns] [--period TIME]\n"
+        "                     [--absent-after TIME] [--out DIR] [--json]\n"
+        "       gossip lab STATEMENT | wait [TIME] | status | down [--out DIR] [--json]",
     .text =
         "Plays a script of what happens to some nodes, and checks what you expect of them. If an\n"
         "expectation fails, it shows what was seen instead and exits with 1.\n"
@@ -425,13 +500,16 @@ const struct command command_lab = {
         "steps are written to a script that run can play again.\n",
     .nowhere = true,
     .options = lab_options,
-    .json = "run: one object a line for each seed: passed, script, on, seed, end_ms, checks, "
-            "latency, latency_same_part, latency_other_part, heals, longest_gap, events, "
-            "deliveries, datagrams, bytes, results, again; and after --seeds one of seeds, passed, "
-            "failed; down: the same. list: name, title. up, status: one object a line for each "
-            "node: node, state, code, address, dir, pid, events, part, cut_to, clock. A statement: "
-            "time_ms, line, text; get also key, values, context. expect, wait: passed, line, "
-            "check, time_ms, took_ms, reached, witness",
+    .json =
+        "run: one object a line for each seed: passed, script, on, seed, set, end_ms, checks, "
+        "latency, latency_same_part, latency_other_part, heals, longest_gap, convergence_ms, "
+        "events, "
+        "deliveries, datagrams, bytes, results, again; and after --seeds one of seeds, passed, "
+        "failed; with --shrink the last has shrunk, shrunk_again; down: the same. list: name, "
+        "title. up, status: one object a line for each "
+        "node: node, state, code, address, dir, pid, events, part, cut_to, clock. A statement: "
+        "time_ms, line, text, chosen; get also key, values, context. expect, wait: passed, line, "
+        "check, time_ms, took_ms, reached, witness",
     .notes =
         "`gossip help experiments` shows the language. Put statements with | -> * or \" in '...',\n"
         "because these are also the shell's. docs/lab.md explains expectations and results.\n",
@@ -439,6 +517,7 @@ const struct command command_lab = {
                 "  gossip lab run split-crash --on local\n"
                 "  gossip lab new split mine.lab\n"
                 "  gossip lab run mine.lab --seeds 1..100 --shrink\n"
+                "  gossip lab run convergence --set loss=0,10,20 --seeds 1..20\n"
                 "  gossip lab up 3\n"
                 "  gossip lab 'partition n1 | *'\n"
                 "  gossip lab 'publish n1 \"hello\"'\n"

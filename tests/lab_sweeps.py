@@ -1,0 +1,138 @@
+#!/usr/bin/env python3
+"""Parameters, figures, and what a run leaves for an artefact.
+
+usage: lab_sweeps.py GOSSIP EXAMPLES [NAME]...
+"""
+
+import csv
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+from xml.etree import ElementTree
+
+import labs
+from labs import DAMAGED, NO, OK, USAGE
+
+
+class SweepTest(labs.LabTest):
+    DELAYED = ("set delay=4 # ms\nnodes 2\nlink latency ${delay}ms\nat 5s publish n1\n"
+               "at 6s expect latency max <= 50ms\n")
+
+    def again(self, command, *options, code=OK):
+        return self.lab(*shlex.split(command)[2:], *options, code=code)[0]
+
+    def rows(self):
+        return list(csv.DictReader(self.read("runs.csv").splitlines()))
+
+    def labels(self):
+        return "\n".join(ElementTree.fromstring(self.read("figure.svg")).itertext())
+
+    def test_convergence_by_loss(self):
+        out, err = self.lab("run", "convergence", "--set", "loss=0,50", "--seeds", "1..2", "--csv")
+        self.assertEqual(out, self.read("runs.csv"))
+        self.assertEqual([(row["loss"], row["seed"], int(row["convergence_ms"]) <= 21)
+                          for row in self.rows()],
+                         [("0", "1", True), ("0", "2", True), ("50", "1", False), ("50", "2", False)])
+        self.assertIn("figure:  gossip-lab/convergence-1/figure.svg\n", err)
+        self.assertIn("Convergence time by loss", self.labels())
+        self.assertEqual(self.again(err.split("again:")[1]), out)
+
+    def test_combinations(self):
+        """Values stay text in the table, the figure and the commands."""
+        text = '"<b>,\'$x\' #"'
+        out, _ = self.lab("run", self.write(self.DELAYED + "publish n2 $what\n"), "--plot", "max_ms",
+                          "--set", "delay=9, 99", "--set", "what=1," + text, code=NO)
+        self.assertEqual([(row["what"], row["passed"], row["max_ms"]) for row in self.rows()],
+                         [("1", "true", "10"), (text, "true", "10"),
+                          ("1", "false", "100"), (text, "false", "100")])
+        self.assertRegex(out, r"100 +100 +100 +1 +delay=99 what=1\n")
+        self.assertIn("what=" + text, self.labels())
+        last = json.loads(self.read("seeds.jsonl").splitlines()[-1])
+        os.remove(os.path.join(self.place, "x.lab"))
+        self.assertEqual(json.loads(self.again(last["again"], "--json", code=NO))["set"],
+                         {"delay": "99", "what": text})
+        self.assertIn("link latency 99ms", self.again(re.search("alone:(.*)", out)[1], code=NO))
+
+    def test_no_value(self):
+        self.lab("run", self.write("nodes 2\nat 5s cut * -> *\npublish n1\nat 6s heal\n"), "--csv")
+        self.assertEqual([(row["convergence_ms"], row["p50_ms"]) for row in self.rows()], [("", "")])
+
+    def test_refused(self):
+        """Nothing is played if any case is wrong."""
+        many = ",".join(map(str, range(1001)))
+        self.write(self.DELAYED)
+        for value in "delay", "delay=", "delay=1,", "=1", "dely=1", "delay=1\nheal", "delay=" + many:
+            self.assertIn("--set", self.lab("run", "x.lab", "--set", value, code=USAGE)[1])
+        for options in ("--csv", "--json"), ("--plot", "x"), ("--set", "delay=1") * 2:
+            self.lab("run", "x.lab", *options, code=USAGE)
+        self.assertRegex(self.lab("run", "x.lab", "--set", "delay=1,x", code=DAMAGED)[1],
+                         "x.lab:3: found xms, .* --set delay=x\n")
+        for line, error in {"kill $a": "--set a=VALUE", "kill ${a": "such as $loss",
+                            "set a=1,2": "one value", "set a 1": "NAME=VALUE"}.items():
+            self.assertRegex(self.lab("run", self.write("nodes 1\n" + line), code=DAMAGED)[1],
+                             "x.lab:2: .*" + re.escape(error))
+        self.assertNotIn("gossip-lab", os.listdir(self.place))
+
+    def test_again(self):
+        """The saved script needs neither the original nor its parameters."""
+        for options, latency in ((), 5), (("--set", "delay=19"), 20):
+            out, _ = self.lab("run", self.write(self.DELAYED), "--out=-it's", "--json", *options)
+            self.write("")
+            verdict = json.loads(self.again(json.loads(out)["again"], "--json"))
+            self.assertEqual(verdict["latency"]["max_ms"], latency)
+
+    def test_shrunk(self):
+        """The saved script still misses the limit, rather than having nothing to measure."""
+        self.write("nodes 2\ntopology $shape\nat 5s partition random for 2s\npublish any 1\n"
+                   "at 20s kill any 1 for 1s\nexpect latency max <= 1s\n")
+        for options in ("shape=line",), ("shape=line", "--seeds", "2..3"), ("shape=line,ring",):
+            out, _ = self.lab("run", "x.lab", "--shrink", "--json", "--set", *options, code=NO)
+            last = [json.loads(line) for line in out.splitlines()][-1]
+            self.assertEqual(last["shrunk"].splitlines()[1:],
+                             ["nodes 2", "at 5s partition random for 2s", "at 5s publish any 1",
+                              "at 20s expect latency max <= 1s"])
+            self.assertIn("deliveries took up to", self.again(last["shrunk_again"], code=NO))
+            self.assertEqual(self.read("script.lab"), last["shrunk"])
+
+    def test_shrunk_clone(self):
+        """A clone stays while another line names it."""
+        self.lab("run", self.write("nodes 1\nstop n1\nclone n1 as c\nexpect events c 1\n"),
+                 "--shrink", code=NO)
+        self.lab("run", "gossip-lab/latest/shrunk.lab", code=NO)
+
+    def test_commit_is_written(self):
+        self.lab("run", self.write("nodes 1\n"))
+        built = re.search('= "(.*)"', self.read("lab/commit.c", os.path.dirname(labs.GOSSIP)))[1]
+        self.assertEqual(json.loads(self.read("versions.json"))["commit"], built or None)
+
+    def test_commit_is_our_own(self):
+        if not shutil.which("git"):
+            self.skipTest("there is no git")
+        inner = os.path.join(self.place, "inner")
+        os.mkdir(inner)
+        script = os.path.join(labs.EXAMPLES, "../../cmd/lab/commit.sh")
+
+        def run(*command):
+            return subprocess.check_output(command, cwd=self.place, text=True, env={
+                "PATH": os.environ["PATH"], "MESON_PROJECT_DIST_ROOT": inner})
+
+        def found(root):
+            return re.findall('= "?([^";]*)', run("sh", script, root))
+
+        run("git", "init", "-q")
+        run("git", "add", self.write("a"))
+        run("git", "-c", "user.name=t", "-c", "user.email=t@example.org", "commit", "-qm", "a")
+        commit = run("git", "rev-parse", "HEAD").strip()
+        self.assertEqual(found(self.place), [commit, "false"])
+        self.write("changed")
+        self.assertEqual(found(self.place), [commit, "true"])
+        self.assertEqual(found(inner), ["", "false"])
+        run("sh", script, self.place, "dist")
+        self.assertEqual(found(inner), [commit, "false"])
+
+
+if __name__ == "__main__":
+    labs.main()
