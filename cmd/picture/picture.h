@@ -67,6 +67,7 @@ enum picture_mark_kind {
     PICTURE_RESTORE,   /* node was set back to the events of clock. */
     PICTURE_FLOOR,     /* node will never show the events of clock that it lacks. */
     PICTURE_EVICTION,  /* The events of node count only up to clock. */
+    PICTURE_LEAVE,     /* node leaves the cluster. */
 };
 
 struct picture_mark {

@@ -1,0 +1,66 @@
+// Draws events: as named dots where there is room, else as one stroke a pixel.
+
+function dotRadius(view) {
+  const room = (view.right - view.left) * view.rows.length / Math.max(1, view.visible(view.picture.events).length);
+  return Math.min(5, room / 5, view.lane * 0.34, 2.6 + view.lane * 0.03);
+}
+
+function drawEvents(pen, view, chosen) {
+  const radius = dotRadius(view), lanes = view.rows.map(node => view.visible(node.written));
+  const colourOf = event => {
+    if (event === chosen) return 'ink';
+    if (chosen) return event.isBefore(chosen) ? 'past' : chosen.isBefore(event) ? 'future' : 'soft';
+    return event.twins.length > 1 ? 'bad' : view.isRoomy ? 'ink' : 'soft';
+  };
+  if (radius < 1.6) {
+    drawStrokes(pen, view, lanes, colourOf);
+    return;
+  }
+  for (const event of lanes.flat()) {
+    pen.disc(view.place(event), radius, colourOf(event));
+    if (event.voidAt < Infinity) pen.disc(view.place(event), radius * 0.6, 'ground');
+  }
+  if (view.lane >= 26) drawLabels(pen, view, lanes, colourOf);
+}
+
+// Groups the events of a lane that lie within width pixels: {x, events}.
+function clustersOf(view, events, width) {
+  const clusters = [];
+  for (const event of events) {
+    const x = view.x(event.time), last = clusters.at(-1);
+    if (last && x - last.x < width) last.events.push(event);
+    else clusters.push({x, events: [event]});
+  }
+  return clusters;
+}
+
+function drawStrokes(pen, view, lanes, colourOf) {
+  const strokes = {};
+  for (const {x, events} of lanes.flatMap(lane => clustersOf(view, lane, 1))) {
+    const half = clamp(Math.min(0.4, 0.12 + 0.06 * events.length) * view.lane, 1.5, 12);
+    (strokes[colourOf(events[0])] ??= []).push([Math.round(x), view.y(events[0].node) - half, 1, 2 * half]);
+  }
+  for (const [colour, boxes] of Object.entries(strokes)) pen.boxes(boxes, colour, 0.7);
+}
+
+function nameOfCluster(events) {
+  const first = events[0], last = events.at(-1);
+  return first === last ? first.name : `${first.name}…${first.author === last.author ? last.seq : last.name}`;
+}
+
+function drawLabels(pen, view, lanes, colourOf) {
+  pen.font(11.5, 600);
+  const labels = lanes.flatMap(lane => clustersOf(view, lane, 4).map(({x, events}, i, clusters) => {
+    const name = nameOfCluster(events), end = x + 7 + pen.widthOf(name);
+    return {events, name, x, end, room: (clusters[i + 1]?.x ?? view.width) - end - 7};
+  }));
+  const fitting = labels.filter(label => label.room >= 0);
+  if (fitting.length < labels.length / 2) return;  // A few names here and there say nothing.
+  for (const {events, name, x, end, room} of fitting) {
+    const y = view.y(events[0].node) - 10;
+    pen.font(11.5, 600);
+    pen.text(name, x + 7, y, colourOf(events[0]));
+    pen.font(11.5);
+    if (events.length === 1) pen.text(pen.fit(shorten(events[0].text ?? '', 60), room - 6), end + 6, y, 'soft');
+  }
+}

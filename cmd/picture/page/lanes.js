@@ -1,0 +1,89 @@
+// Draws the line of each node, with what it lacks and what was done to it.
+
+function drawPartitions(pen, view) {
+  for (const partition of view.picture.partitions) {
+    const from = view.x(partition.from), to = view.x(partition.to);
+    view.rows.forEach((node, row) => {
+      const side = partition.sides[node.index];
+      if (side > 0) pen.boxes([[from, view.top + row * view.lane, to - from, view.lane + 0.5]], `side-${(side - 1) % 3}`);
+    });
+    const walls = wallsOf(view.rows, partition).map(row => view.top + row * view.lane);
+    pen.lines(walls.map(y => [from, y, to, y]), 'wall', {width: view.isRoomy ? 1.5 : 1});
+  }
+}
+
+// Dashes stand beside the node that most of the cuts are about, on the side of the other node.
+function drawCuts(pen, view) {
+  const {cuts, nodes} = view.picture, involved = nodes.map(() => 0), dashes = new Map();
+  for (const {sender, receiver} of cuts) {
+    involved[sender.index]++;
+    involved[receiver.index]++;
+  }
+  for (const {from, to, sender, receiver} of cuts) {
+    const [near, far] = involved[receiver.index] > involved[sender.index] ? [receiver, sender] : [sender, receiver];
+    const y = Math.round(view.y(near) + Math.sign(view.y(far) - view.y(near)) * view.lane / 2) + 0.5;
+    dashes.set(`${from} ${to} ${y}`, [clamp(view.x(from), 0, view.width), y, clamp(view.x(to), 0, view.width), y]);
+  }
+  pen.lines(dashes.values(), 'wall', {dash: [5, 4], alpha: dashes.size > 8 ? 0.4 : 1});
+}
+
+function drawAxis(pen, view, tickText) {
+  pen.font(11);
+  for (const time of ticksOf(view, pen.widthOf(tickText(Math.floor(view.lastTime / 1000) * 1000 + 888)) + 10)) {
+    const x = view.x(time), text = tickText(time);
+    pen.lines([[x, view.top, x, view.bottom + 4], [x, view.curveTop, x, view.curveBottom]], 'grid');
+    pen.text(text, Math.min(x, view.width - pen.widthOf(text) / 2), view.bottom + 18, 'soft', 'center');
+  }
+}
+
+function drawNames(pen, view) {
+  const every = Math.ceil(8 / view.lane), size = clamp(view.lane * every * 0.9, 8, 12.5);
+  pen.font(size, 600);
+  for (const node of view.rows.filter((_, row) => row % every === 0)) {
+    pen.text(pen.fit(node.name, view.left - 12), view.left - 12, view.y(node) + size * 0.35, 'ink', 'right');
+  }
+}
+
+// lacked: how many events the node lacks in each pixel.
+function drawLane(pen, view, node, lacked) {
+  const y = view.y(node);
+  if (view.isRoomy) drawSwelling(pen, view, y, lacked);
+  else drawShading(pen, view, y, lacked);
+  pen.lines([[view.left, y, view.right, y]], 'lane', {width: view.isRoomy ? 1.5 : 0.7});
+  for (const down of node.downs) drawDown(pen, view, y, down);
+  for (const {time} of view.visible(node.notices)) {
+    const x = view.x(time), size = Math.min(5, view.lane / 2);
+    pen.area([[x, y + size], [x + size, y + 2.6 * size], [x - size, y + 2.6 * size]], 'notice');
+  }
+}
+
+function drawSwelling(pen, view, y, lacked) {
+  const most = view.picture.mostLacking, widest = Math.min(view.lane * 0.42, 17, 3 + 2 * most);
+  const edge = sign => Array.from(lacked, (events, pixel) =>
+    [view.left + pixel, y + sign * (events && Math.max(2.5, widest * events / most))]);
+  pen.area([...edge(-1), ...edge(1).reverse()], 'band');
+}
+
+function drawShading(pen, view, y, lacked) {
+  const shades = lacked.map(events => Math.round(24 * events / view.picture.mostLacking));
+  for (let from = 0, to = 0; from < shades.length; from = to) {
+    while (to < shades.length && shades[to] === shades[from]) to++;
+    const box = [view.left + from, y - view.lane / 2 + 0.5, to - from, view.lane - 1];
+    if (shades[from] > 0) pen.boxes([box], 'lack', 0.08 + 0.025 * shades[from]);
+  }
+}
+
+function drawDown(pen, view, y, down) {
+  const from = Math.max(view.x(down.from), view.left), to = Math.min(view.x(down.to), view.right);
+  if (to < from) return;
+  const height = Math.min(24, view.lane * 0.8), top = y - height / 2, hatching = [];
+  for (let x = from - height; x < to; x += 5) hatching.push([x, top + height, x + height, top]);
+  pen.within([from, top, to - from, height], () => pen.lines(hatching, 'down'));
+  const ends = [down.from, down.to].filter(time => time < view.picture.end).map(time => view.x(time));
+  pen.lines(ends.map(x => [x, top, x, top + height]), 'ink', {width: view.isRoomy ? 1.5 : 1});
+  pen.font(11);
+  const width = pen.widthOf(down.text) + 8;
+  if (width + 12 > to - from || !view.isRoomy) return;
+  pen.boxes([[from + 8, y - 8, width, 16]], 'ground');
+  pen.text(down.text, from + 12, y + 4, 'ink');
+}

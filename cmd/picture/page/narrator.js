@@ -1,0 +1,91 @@
+// Says in words what the diagram shows of events. Methods return lists of elements.
+
+class Narrator {
+  constructor(picture, timeText) {
+    this.picture = picture;
+    this.timeText = timeText;
+  }
+
+  choice(chosen, second) {
+    if (!chosen) return [];
+    if (!second) return [element('h2', '', 'Chosen'), ...this.event(chosen), ...this.#cone(chosen), ...this.#arrivals(chosen)];
+    return [element('h2', '', 'Chosen: two events'), ...this.relation(chosen, second),
+            ...this.event(chosen), element('hr'), ...this.event(second)];
+  }
+
+  // target is a delivery, perhaps the writer's own, or a notice.
+  pointed(target, chosen) {
+    const {event, node, time, from} = target;
+    if (!event) return [element('div', 'text', `${node.name} at ${this.timeText(time)}: ${target.text}`)];
+    const told = [...chosen && chosen !== event ? this.relation(chosen, event) : [], ...this.event(event)];
+    if (target === event.arrivals[event.node.index]) return told;
+    return [element('div', 'future', `shown to ${node.name} at ${this.timeText(time)}, after ${duration(time - event.time)}`,
+                    from ? `, from ${from.name}` : ''), ...told];
+  }
+
+  event(event) {
+    const entries = this.picture.authors.filter(author => event.clock[author.index] > 0)
+      .map(author => `${author.name}:${event.clock[author.index]}`);
+    const remarks = [
+      event.note,
+      event.twins.length > 1 && `A fork: ${event.twins.length} events have this name.`,
+      event.replaces && `It replaces ${event.replaces.name}.`,
+      event.replacedBy ? `It was replaced by ${event.replacedBy.name}.`
+        : event.voidAt < Infinity && `It does not count from ${this.timeText(event.voidAt)} on.`,
+    ];
+    return [
+      element('div', '', element('b', 'name', event.name), ` written at ${this.timeText(event.time)}`,
+              event.node === event.author.node ? '' : ` by ${event.node.name}`),
+      element('div', 'text', event.text ?? ''),
+      ...remarks.filter(Boolean).map(remark => element('div', 'remark', remark)),
+      element('div', 'clock', `{${entries.join(' ')}}`),
+    ];
+  }
+
+  relation(a, b) {
+    if (b.isBefore(a)) [a, b] = [b, a];
+    const [verdict, reason] = a.twins === b.twins ? ['Two events with one name', `${a.author.name} gave a number twice.`]
+      : a.isBefore(b) ? [`${a.name} before ${b.name}`, this.#whyBefore(a, b)]
+      : [`${a.name} and ${b.name} are concurrent`, `${this.#whyUnknown(a, b)} ${this.#whyUnknown(b, a)}`];
+    return [element('div', 'relation', element('b', '', verdict), `. ${reason}`)];
+  }
+
+  #whyBefore(a, b) {
+    const between = this.picture.events.filter(event => a.isBefore(event) && event.isBefore(b)).length;
+    const shown = a.shownAt(b.node), relays = a.routeTo(b.node).slice(0, -1).map(hop => hop.node.name);
+    const way = a.node === b.node ? `${a.node.name} wrote both, ${duration(b.time - a.time)} apart.`
+      : shown > b.time ? `The clock of ${b.name} counts ${a.name}.`
+      : `${b.node.name} was shown ${a.name} at ${this.timeText(shown)}${relays.length ? ` by way of ${relays.join(', ')}` : ''}, `
+        + `and wrote ${b.name} ${duration(b.time - shown)} later.`;
+    return `${way} ${between ? counted(between, 'event lies', 'events lie') : 'Nothing lies'} between them.`;
+  }
+
+  #whyUnknown(event, other) {
+    const late = event.shownAt(other.node) - other.time;
+    if (late === Infinity) return `${event.name} has not reached ${other.node.name}.`;
+    if (late < 0) return `The clock of ${other.name} does not count ${event.name}.`;
+    return `${event.name} reached ${other.node.name} ${duration(late)} after ${other.name} was written.`;
+  }
+
+  #cone(chosen) {
+    const {events} = this.picture;
+    const past = events.filter(event => event.isBefore(chosen)).length;
+    const future = events.filter(event => chosen.isBefore(event)).length;
+    return [element('p', 'sums', element('span', 'past', `${count(past)} before it`), ', ',
+                    element('span', 'future', `${count(future)} after it`),
+                    `, ${count(events.length - 1 - past - future)} concurrent`)];
+  }
+
+  #arrivals(event) {
+    const nodes = this.picture.nodes.filter(node => node !== event.node);
+    const rows = nodes.sort((a, b) => event.shownAt(a) - event.shownAt(b) || 0).map(node => {
+      const arrival = event.arrivals[node.index];
+      const isSkipped = node.floors.some(({clock}) => clock[event.author.index] >= event.seq);
+      const when = arrival ? `+${duration(arrival.time - event.time)}` : isSkipped ? 'skipped: pruned' : 'not shown';
+      return element('li', '', element('span', '', node.name, element('small', '', arrival?.from ? ` from ${arrival.from.name}` : '')),
+                     ' ', element('span', '', when));
+    });
+    if (rows.length > 14) rows.splice(4, rows.length - 12, element('li', '', `… ${rows.length - 12} more`));
+    return rows.length ? [element('h3', '', 'Shown to'), element('ul', 'arrivals', ...rows)] : [];
+  }
+}

@@ -1,0 +1,151 @@
+// What a diagram shows: nodes, events, deliveries and faults. Times are milliseconds.
+
+class PictureEvent {
+  // clock counts events by the index of their author. note is a remark of ours, text the payload.
+  constructor({author, seq, time, clock, text = '', note = '', node = author.node}) {
+    Object.assign(this, {author, seq, time, clock, text, note, node});
+    this.index = 0;
+    this.twins = [this];     // All events of this name: several after a fork.
+    this.arrivals = [];      // The first delivery to each node, by its index.
+    this.voidAt = Infinity;  // From then on no node needs the event.
+    this.replaces = null;
+    this.replacedBy = null;
+  }
+
+  get name() {
+    return `${this.author.name}:${this.seq}`;
+  }
+
+  shownAt(node) {
+    return this.arrivals[node.index]?.time ?? Infinity;
+  }
+
+  // A clock cannot tell twins apart. It means the one that its writer was shown last.
+  twinKnownTo(later) {
+    if (this.twins.length === 1) return this;
+    if (this.twins === later.twins) return later;
+    const shown = this.twins.filter(twin => twin.shownAt(later.node) <= later.time);
+    return closest(shown, twin => later.time - twin.shownAt(later.node));
+  }
+
+  isBefore(other) {
+    return this !== other && other.clock[this.author.index] >= this.seq && this.twinKnownTo(other) === this;
+  }
+
+  // The deliveries that brought the event to node, in their order.
+  routeTo(node) {
+    const route = [];
+    let hop = this.arrivals[node.index];
+    for (; hop && hop.node !== this.node && !route.includes(hop); hop = sourceOf(hop)) route.unshift(hop);
+    return route;
+  }
+}
+
+// Where the arrow of a delivery starts: where the sender got the event, or else at the writer.
+function sourceOf({event, from, time}) {
+  const sent = from && event.arrivals[from.index];
+  return sent && sent.time <= time ? sent : event.arrivals[event.node.index];
+}
+
+class Picture {
+  start = 0;
+  end = 0;
+  nodes = [];
+  authors = [];
+  events = [];
+  statements = [];  // {time, text}
+  checks = [];      // {time, passed}
+  partitions = [];  // {from, to, sides}: the side of each node, by its index
+  cuts = [];        // {from, to, sender, receiver}
+  traffic = [];     // {time, datagrams, bytes}, counted from the start
+  heals = [];       // {time, took}
+  mostLacking = 1;
+
+  addNode(name) {
+    this.nodes.push({
+      name,
+      index: this.nodes.length,
+      written: [],
+      deliveries: [],   // {event, node, time, from}, also of its own events
+      downs: [],        // {from, to, text}
+      notices: [],      // {time, text}
+      restores: [],     // {time, clock}: it keeps only these events
+      floors: [],       // {time, clock}: it goes on without these events
+      outAt: Infinity,  // It is no member from then on.
+      lacking: [],      // {time, count}
+      isLackingGiven: false,
+    });
+    return this.nodes.at(-1);
+  }
+
+  addAuthor(name, node) {
+    this.authors.push({name, node, index: this.authors.length, events: new Map()});
+    return this.authors.at(-1);
+  }
+
+  // Also adds the delivery to the writer.
+  addEvent(fields) {
+    const event = new PictureEvent(fields), twin = this.find(event.author, event.seq);
+    if (twin) {
+      event.twins = twin.twins;
+      event.twins.push(event);
+    } else {
+      event.author.events.set(event.seq, event);
+    }
+    this.events.push(event);
+    event.node.written.push(event);
+    this.addDelivery(event, event.node, event.time);
+    return event;
+  }
+
+  addDelivery(event, node, time, from) {
+    const delivery = {event, node, time, from};
+    node.deliveries.push(delivery);
+    event.arrivals[node.index] ??= delivery;
+    if (time > this.end) this.end = time;
+  }
+
+  // For a node whose deliveries are not all in the picture.
+  setLacking(node, time, count) {
+    if (!node.isLackingGiven) node.lacking = [];
+    node.isLackingGiven = true;
+    node.lacking.push({time, count});
+  }
+
+  find(author, seq) {
+    return author.events.get(seq);
+  }
+
+  // The first event of a name such as n1:7.
+  findNamed(name) {
+    const [, authorName, seq] = /^(.*):(\d+)$/.exec(name) ?? [];
+    return this.authors.find(author => author.name === authorName)?.events.get(Number(seq));
+  }
+
+  forgetBefore(time) {
+    const isKept = item => item.time >= time;
+    for (const event of this.events) if (!isKept(event)) event.author.events.delete(event.seq);
+    this.events = this.events.filter(isKept);
+    this.statements = this.statements.filter(isKept);
+    this.traffic = this.traffic.filter(isKept);
+    for (const node of this.nodes) {
+      node.written = node.written.filter(isKept);
+      node.deliveries = node.deliveries.filter(delivery => isKept(delivery.event));
+      node.notices = node.notices.filter(isKept);
+      node.downs = node.downs.filter(down => down.to >= time);
+      node.lacking = node.lacking.slice(Math.max(0, firstIndex(node.lacking, isKept) - 1));
+    }
+    this.start = Math.max(this.start, time);
+  }
+
+  // Sorts what was added, and works out what each node lacked.
+  settle() {
+    this.events.sort(byTime).forEach((event, index) => { event.index = index; });
+    for (const node of this.nodes) {
+      node.written.sort(byTime);
+      node.deliveries.sort(byTime);
+      if (!node.isLackingGiven) node.lacking = new Lacking(this.events, node).steps;
+    }
+    this.mostLacking = greatest(this.nodes, node => greatest(node.lacking, step => step.count)) || 1;
+  }
+}

@@ -1,0 +1,25 @@
+// The buttons below the diagram.
+
+class Toolbar {
+  constructor(diagram) {
+    const moving = change => () => diagram.move(change);
+    this.diagram = diagram;
+    this.curves = Object.keys(CURVES).map(name => button(name, () => diagram.showCurve(name)));
+    this.stretch = button('stretched time', moving(view => view.toggleStretch()));
+    this.note = element('span', 'undrawn');
+    const zoom = [button('−', moving(view => view.zoom(2)), 'zoom out'), button('+', moving(view => view.zoom(0.5)), 'zoom in'),
+                  button('all', moving(view => view.show(0, 1)))];
+    this.element = element('div', 'toolbar', element('span', '', ...this.curves), element('span', '', ...zoom, this.stretch), this.note);
+  }
+
+  update(undrawn) {
+    const {view, picture, curve} = this.diagram;
+    for (const choice of this.curves) {
+      choice.hidden = !CURVES[choice.textContent].isOffered(picture);
+      choice.setAttribute('aria-pressed', choice.textContent === curve);
+    }
+    this.stretch.hidden = view.moments === null;
+    this.stretch.setAttribute('aria-pressed', view.isStretched);
+    this.note.textContent = undrawn ? `${counted(undrawn, 'arrow is', 'arrows are')} left out: zoom in, or point at an event.` : '';
+  }
+}
