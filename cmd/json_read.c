@@ -85,6 +85,7 @@ bool json_read_event(const char *data, size_t size, json_clock_entry *visit, voi
     json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
     const char *author = json_string_value(json_object_get(object, "author"));
     const char *cursor = json_string_value(json_object_get(object, "cursor"));
+    const char *from = json_string_value(json_object_get(object, "from"));
     const json_t *supersedes = json_object_get(object, "supersedes");
     const json_t *kind = json_object_get(object, "kind");
     bool is_whole;
@@ -102,6 +103,7 @@ bool json_read_event(const char *data, size_t size, json_clock_entry *visit, voi
     if (is_whole) {
         memcpy(ret_event->author, author, strlen(author) + 1);
         ret_event->seq = (uint64_t)json_integer_value(json_object_get(object, "seq"));
+        snprintf(ret_event->from, sizeof(ret_event->from), "%s", from ? from : "");
         ret_event->cursor = strdup(cursor);
         is_whole = ret_event->cursor != NULL;
     }

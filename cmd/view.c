@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "gossip/library/service.h"
+
 bool view_member(const struct view *view, size_t index, struct gossip_member *ret_member)
 {
     ret_member->size = sizeof(*ret_member);
@@ -289,4 +291,9 @@ const char *view_gap(enum gossip_gap gap)
 bool view_gap_lasts(enum gossip_gap gap)
 {
     return gap == GOSSIP_GAP_IGNORED || gap == GOSSIP_GAP_FORKED || gap == GOSSIP_GAP_UNABLE;
+}
+
+const struct gossip_address *view_sender(const struct gossip *gossip, uint64_t delivery)
+{
+    return senders_find(&gossip->node->senders, &gossip->node->peers, delivery);
 }

@@ -126,4 +126,7 @@ const char *view_evidence(size_t index);
  * first digits of the id. */
 void view_add_author(const struct view *view, const uint8_t id[GOSSIP_ID_SIZE], struct text *text);
 
+/* The address of the peer that brought a recent delivery. NULL if that is not known. */
+const struct gossip_address *view_sender(const struct gossip *gossip, uint64_t delivery);
+
 #endif

@@ -70,6 +70,7 @@ OTHER_USERS = {
     "gossip/format/canonical.c": r"protobuf-c/.*",  # Goes through the descriptors of any message.
     # The owner is json.c, which writes the answers.
     "cmd/json_read.c": r"jansson\.h",  # Reads them.
+    "cmd/picture/folder.c": r"jansson\.h",  # Reads the results of experiments.
     # The owner is http.c, which speaks with the socket.
     "cmd/api/http_tcp.c": r"microhttpd\.h",  # Speaks with a TCP port, of less, and with less trust.
     # The owner is sqlite_database.c, which has the connection.

@@ -27,6 +27,7 @@ struct api_watch {
     bool all;        /* Also show events that nodes write for themselves. */
     bool full;       /* Show authors with all their digits. */
     bool cursors;    /* In text, begin each line with its cursor. */
+    bool senders;    /* In JSON, say which peer brought the event. */
     bool only_keyed; /* Show only puts and deletes whose key begins with prefix. */
     char prefix[GOSSIP_VALUE_KEY_MAX + 1];
     struct progress progress;
@@ -202,6 +203,7 @@ struct api_watch *api_watch_open(struct api *api, const struct view *view,
                                 .plain = request->plain,
                                 .all = api_is_set(request, "all"),
                                 .full = api_is_set(request, "full"),
+                                .senders = api_is_set(request, "senders"),
                                 .cursors = api_is_set(request, "cursors")};
     api->watchers++;
     plain_columns(view, &watch->columns);
@@ -246,7 +248,10 @@ static int add_line(struct api_watch *watch, const struct gossip_event *event, c
             text_print(ret_line, "%s ", cursor);
         plain_event(watch->names, event, key, &watch->columns, ret_line);
     } else {
-        json_watched(watch->names, event, key, cursor, ret_line);
+        const struct gossip_address *from =
+            watch->senders ? view_sender(watch->api->options.gossip, event->delivery) : NULL;
+
+        json_watched(watch->names, event, key, cursor, from, ret_line);
         text_add(ret_line, "\n");
     }
     free(cursor);

@@ -22,11 +22,21 @@ void journal_add_node(struct journal *journal)
     journal->nodes[journal->node_count++] = (struct journal_node){0};
 }
 
+static void destroy_network(struct journal_network *network)
+{
+    if (!network)
+        return;
+    counts_clear(&network->sides);
+    free(network->cuts);
+    free(network);
+}
+
 void journal_clear(struct journal *journal)
 {
     for (size_t i = 0; i < journal->entry_count; i++) {
         free(journal->entries[i].text);
         reading_destroy(journal->entries[i].reading);
+        destroy_network(journal->entries[i].network);
         counts_clear(&journal->entries[i].clock);
     }
     for (size_t i = 0; i < journal->event_count; i++) {
@@ -307,6 +317,7 @@ void journal_shown(struct journal *journal, uint64_t time_ms, unsigned number,
     }
     entry = add(journal, is_new ? JOURNAL_PUBLISHED : JOURNAL_DELIVERED, time_ms, 0, number);
     entry->event = index;
+    entry->sender = shown->sender;
     entry->is_again = event_set_has(&node->ever, index);
     entry->is_early = !has_causes(journal, &node->seen, event);
     if (entry->is_early)
@@ -343,8 +354,31 @@ void journal_ended(struct journal *journal, uint64_t time_ms, unsigned line, uns
     journal->version++;
 }
 
+/* The time of the last entry, for the effects of the statement that was just noted. */
+static uint64_t last_time(const struct journal *journal)
+{
+    return journal->entry_count > 0 ? journal->entries[journal->entry_count - 1].time_ms : 0;
+}
+
+void journal_network(struct journal *journal, uint64_t time_ms, struct journal_network *network)
+{
+    add(journal, JOURNAL_NETWORK, time_ms, 0, 0)->network = network;
+}
+
+void journal_out(struct journal *journal, uint64_t time_ms, unsigned number)
+{
+    const struct journal_node *node = &journal->nodes[number];
+    struct journal_entry *entry =
+        add(journal, node->is_evicted ? JOURNAL_EVICTED : JOURNAL_LEFT, time_ms, 0, number);
+
+    for (uint32_t i = 0; i < journal->author_count; i++)
+        if (journal->authors[i].node == number)
+            counts_set(&entry->clock, i, counts_get(&node->counted, i));
+}
+
 void journal_paused(struct journal *journal, unsigned node, bool is_paused)
 {
+    add(journal, is_paused ? JOURNAL_PAUSED : JOURNAL_RESUMED, last_time(journal), 0, node);
     journal->nodes[node].is_paused = is_paused;
     journal->version++;
 }
@@ -365,13 +399,14 @@ void journal_cloned(struct journal *journal, unsigned number, unsigned copy)
     event_set_copy(&journal->nodes[copy].shown, &node->shown);
     event_set_copy(&journal->nodes[copy].ever, &node->ever);
     counts_copy(&journal->nodes[copy].seen, &node->seen);
+    counts_copy(&add(journal, JOURNAL_CLONED, last_time(journal), 0, copy)->clock, &node->seen);
 }
 
 void journal_restored(struct journal *journal, uint64_t time_ms, unsigned line, unsigned number)
 {
     struct journal_node *node = &journal->nodes[number];
 
-    add(journal, JOURNAL_RESTORED, time_ms, line, number);
+    counts_copy(&add(journal, JOURNAL_RESTORED, time_ms, line, number)->clock, &node->kept_seen);
     event_set_copy(&node->shown, &node->kept);
     event_set_copy(&node->ever, &node->kept);
     counts_copy(&node->seen, &node->kept_seen);

@@ -21,16 +21,33 @@ enum journal_kind {
     JOURNAL_DELIVERED, /* node has shown another node's event, or one again. */
     JOURNAL_STARTED,   /* A process of node has started. */
     JOURNAL_ENDED,     /* A process of node has ended with code. line: what ended it; 0: itself. */
-    JOURNAL_RESTORED,  /* The files of node were replaced by its backup. */
+    JOURNAL_RESTORED,  /* The files of node were replaced by its backup, which has clock. */
     JOURNAL_CLOCK,     /* The clock of node was read: clock. */
     JOURNAL_TRAFFIC,   /* How many datagrams and bytes were sent since the start. */
     JOURNAL_NOTICE,    /* Something that a user wants to know: text. Of a floor also: clock. */
     JOURNAL_CHECKED,   /* An expectation was judged: line, text. */
     JOURNAL_READ,      /* node has answered a get: line, reading. */
+    JOURNAL_NETWORK,   /* A partition or a cut has begun or ended: network. */
+    JOURNAL_PAUSED,    /* node was paused. */
+    JOURNAL_RESUMED,   /* node goes on. */
+    JOURNAL_CLONED,    /* node is a copy, and does not show the events of clock. */
+    JOURNAL_LEFT,      /* node was told to leave. */
+    JOURNAL_EVICTED,   /* node was evicted; its events count up to clock. */
     JOURNAL_KINDS,
 };
 
 #define JOURNAL_NONE UINT32_MAX
+
+/* Who cannot reach whom. */
+struct journal_network {
+    struct counts sides; /* By node, from 1. All 0: there is no partition. */
+    struct journal_cut {
+        unsigned from;
+        unsigned to;
+    } * cuts; /* Sorted by from. */
+    size_t cut_count;
+    size_t cut_capacity;
+};
 
 struct journal_entry {
     enum journal_kind kind;
@@ -42,11 +59,13 @@ struct journal_entry {
     bool is_early;   /* Of an event: a cause was not shown yet. CLOCK: it has gone back. */
     bool is_telling; /* CHECKED: it failed, or had to be waited for. */
     int code;
+    unsigned sender; /* As in struct journal_shown. */
     uint64_t datagrams;
     uint64_t bytes;
-    struct counts clock;     /* By author. If an event is_early, what the node had shown. */
-    char *text;              /* NULL: none. */
-    struct reading *reading; /* NULL: none. */
+    struct counts clock;             /* By author. If an event is_early, what the node had shown. */
+    char *text;                      /* NULL: none. */
+    struct reading *reading;         /* NULL: none. */
+    struct journal_network *network; /* NULL: none. */
 };
 
 struct journal_author {
@@ -103,7 +122,8 @@ struct journal_node {
 struct journal_shown {
     const uint8_t *id; /* Of its author: GOSSIP_ID_SIZE bytes. */
     unsigned author_node;
-    bool is_own; /* Written with a key of the node that shows it. */
+    bool is_own;     /* Written with a key of the node that shows it. */
+    unsigned sender; /* The node that brought it, plus 1. 0: not known. */
     uint64_t seq;
     const uint8_t *hash;
     const uint8_t *supersedes; /* NULL: it reissues nothing. */
@@ -166,6 +186,10 @@ void journal_started(struct journal *journal, uint64_t time_ms, unsigned node);
 void journal_ended(struct journal *journal, uint64_t time_ms, unsigned line, unsigned node,
                    int code, const char *text);
 void journal_paused(struct journal *journal, unsigned node, bool is_paused);
+/* Takes over network, which is from room_new(). */
+void journal_network(struct journal *journal, uint64_t time_ms, struct journal_network *network);
+/* node has left or was evicted, as its struct journal_node says by now. */
+void journal_out(struct journal *journal, uint64_t time_ms, unsigned node);
 void journal_backed_up(struct journal *journal, unsigned node);
 /* copy is a new machine with the files of node, and shows only events that node had not shown. Do
  * not call this if it shows all of them again, as on the simulator. */

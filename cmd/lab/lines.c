@@ -14,6 +14,9 @@ static const char *const kind_names[JOURNAL_KINDS] = {
     [JOURNAL_RESTORED] = "restored",   [JOURNAL_CLOCK] = "clock",
     [JOURNAL_TRAFFIC] = "traffic",     [JOURNAL_NOTICE] = "notice",
     [JOURNAL_CHECKED] = "checked",     [JOURNAL_READ] = "read",
+    [JOURNAL_NETWORK] = "network",     [JOURNAL_PAUSED] = "paused",
+    [JOURNAL_RESUMED] = "resumed",     [JOURNAL_CLONED] = "cloned",
+    [JOURNAL_LEFT] = "left",           [JOURNAL_EVICTED] = "evicted",
 };
 
 /* Escapes everything but printable ASCII. */
@@ -104,6 +107,28 @@ static void start_line(const struct journal_entry *entry, struct text *text)
                kind_names[entry->kind]);
 }
 
+static void add_hash(struct text *text, const char *key, const uint8_t hash[GOSSIP_HASH_SIZE])
+{
+    text_print(text, ",\"%s\":\"", key);
+    text_add_hex(text, hash, GOSSIP_HASH_SIZE);
+    text_add(text, "\"");
+}
+
+static void add_content(const struct report *report, const struct journal_event *event,
+                        struct text *text)
+{
+    text_add(text, ",");
+    if (event->deletes)
+        text_add(text, "\"data\":null");
+    else
+        add_payload(event->text, event->size, text);
+    add_clock(report, &event->clock, text);
+    if (!event->is_payload)
+        text_add(text, ",\"internal\":true");
+    if (event->is_reissue)
+        add_hash(text, "replaces", event->supersedes);
+}
+
 static void add_event(const struct report *report, const struct journal_entry *entry,
                       struct text *text)
 {
@@ -115,21 +140,63 @@ static void add_event(const struct report *report, const struct journal_entry *e
     event = &report->journal->events[entry->event];
     journal_dot_text(report->journal, report->script, entry->event, dot, sizeof(dot));
     add_name(text, "event", dot);
-    if (entry->kind != JOURNAL_PUBLISHED)
-        return;
-    text_add(text, ",");
-    if (event->deletes)
-        text_add(text, "\"data\":null");
-    else
-        add_payload(event->text, event->size, text);
-    add_clock(report, &event->clock, text);
-    text_add(text, ",\"hash\":\"");
-    text_add_hex(text, event->hash, sizeof(event->hash));
-    text_add(text, "\"");
+    /* A writer can be killed after it has sent an event, and before it has shown it. */
+    if (entry->kind == JOURNAL_PUBLISHED || !event->is_published)
+        add_content(report, event, text);
+    add_hash(text, "hash", event->hash);
+    if (entry->sender > 0)
+        add_name(text, "from", report->script->nodes[entry->sender - 1].name);
+}
+
+/* Adds a list of the nodes that are on this side. */
+static void add_side(const struct script *script, const struct counts *sides, uint64_t side,
+                     struct text *text)
+{
+    const char *comma = "";
+
+    text_add(text, "[");
+    for (unsigned i = 0; i < script->node_count; i++) {
+        if (counts_get(sides, i) != side)
+            continue;
+        text_print(text, "%s\"%s\"", comma, script->nodes[i].name);
+        comma = ",";
+    }
+    text_add(text, "]");
+}
+
+static void add_network(const struct script *script, const struct journal_network *network,
+                        struct text *text)
+{
+    uint64_t last = 0;
+
+    for (unsigned i = 0; i < script->node_count; i++)
+        if (last < counts_get(&network->sides, i))
+            last = counts_get(&network->sides, i);
+    text_add(text, ",\"sides\":[");
+    for (uint64_t side = 1; side <= last; side++) {
+        text_add(text, side > 1 ? "," : "");
+        add_side(script, &network->sides, side, text);
+    }
+    text_add(text, "],\"cuts\":[");
+    for (size_t i = 0; i < network->cut_count; i++)
+        text_print(text, "%s[\"%s\",\"%s\"]", i > 0 ? "," : "",
+                   script->nodes[network->cuts[i].from].name,
+                   script->nodes[network->cuts[i].to].name);
+    text_add(text, "]");
+}
+
+static bool has_clock(const struct journal_entry *entry)
+{
+    return entry->kind == JOURNAL_RESTORED || entry->kind == JOURNAL_CLONED ||
+           entry->kind == JOURNAL_EVICTED ||
+           (entry->kind == JOURNAL_NOTICE && !counts_equal(&entry->clock, &(struct counts){0}));
 }
 
 void lines_events(const struct report *report, struct text *ret_text)
 {
+    text_add(ret_text, "{\"time_ms\":0,\"what\":\"nodes\",\"nodes\":");
+    add_side(report->script, &(struct counts){0}, 0, ret_text);
+    text_add(ret_text, "}\n");
     for (size_t i = 0; i < report->journal->entry_count; i++) {
         const struct journal_entry *entry = &report->journal->entries[i];
 
@@ -138,9 +205,13 @@ void lines_events(const struct report *report, struct text *ret_text)
         start_line(entry, ret_text);
         if (entry->line > 0)
             add_number(ret_text, "line", entry->line);
-        if (entry->kind != JOURNAL_DONE && entry->kind != JOURNAL_CHECKED)
+        if (entry->network)
+            add_network(report->script, entry->network, ret_text);
+        else if (entry->kind != JOURNAL_DONE && entry->kind != JOURNAL_CHECKED)
             add_name(ret_text, "node", report->script->nodes[entry->node].name);
         add_event(report, entry, ret_text);
+        if (has_clock(entry))
+            add_clock(report, &entry->clock, ret_text);
         if (entry->reading)
             lines_reading(entry->reading, ret_text);
         if (entry->kind == JOURNAL_ENDED)

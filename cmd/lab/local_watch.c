@@ -64,6 +64,15 @@ void local_see_entry(void *context, const char *name, uint64_t count)
         clock->failed = true;
 }
 
+/* As in struct journal_shown. */
+static unsigned find_sender(const struct local *local, const char *address)
+{
+    for (unsigned i = 0; i < local->count && *address; i++)
+        if (strcmp(local->nodes[i].address, address) == 0)
+            return i + 1;
+    return 0;
+}
+
 /* Notes the event in one line of the stream. */
 static bool see_event(struct local *local, unsigned number, const char *line, size_t size)
 {
@@ -89,6 +98,7 @@ static bool see_event(struct local *local, unsigned number, const char *line, si
                               .id = journal->authors[author].id,
                               .author_node = journal->authors[author].node,
                               .is_own = is_own,
+                              .sender = find_sender(local, event.from),
                               .seq = event.seq,
                               .hash = event.hash,
                               .supersedes = event.has_supersedes ? event.supersedes : NULL,
@@ -200,7 +210,7 @@ bool local_open_watch(struct local *local, unsigned number, struct client *clien
     client->socket = -1;
     /* HTTP/1.0, because then the stream is not sent in chunks. */
     /* all=1, because scripts also name the event that opens an epoch. */
-    text_add(&request, "GET /v1/watch?full=1&all=1");
+    text_add(&request, "GET /v1/watch?full=1&all=1&senders=1");
     if (node->cursor.size > 0)
         text_print(&request, "&after=%s", node->cursor.data);
     text_add(&request, " HTTP/1.0\r\nHost: gossip\r\n\r\n");

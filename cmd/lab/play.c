@@ -332,6 +332,23 @@ static void note(struct play *play, const struct statement *statement)
     journal_done(play->stage->journal, now(play), statement->line, line);
 }
 
+static void note_network(const struct play *play)
+{
+    struct journal_network *network = room_new(sizeof(*network));
+
+    for (unsigned from = 0; from < play->script->node_count; from++) {
+        counts_set(&network->sides, from, play_part(play, from));
+        for (unsigned to = 0; to < play->script->node_count; to++) {
+            if (from == to || !play_is_cut(play, from, to))
+                continue;
+            network->cuts = room_for(network->cuts, &network->cut_capacity, network->cut_count + 1,
+                                     sizeof(*network->cuts));
+            network->cuts[network->cut_count++] = (struct journal_cut){from, to};
+        }
+    }
+    journal_network(play->stage->journal, now(play), network);
+}
+
 /* A clone is a machine beside its original, in the same part and with the same links. */
 static void link_clone(struct play *play, const struct statement *statement)
 {
@@ -350,6 +367,7 @@ static void link_clone(struct play *play, const struct statement *statement)
         set_link(play, statement->line, i, copy);
         set_link(play, statement->line, copy, i);
     }
+    note_network(play);
 }
 
 static void perform(struct play *play, const struct statement *statement)
@@ -371,6 +389,8 @@ static void perform(struct play *play, const struct statement *statement)
     case STATEMENT_HEAL:
         note(play, statement);
         change_links(play, statement);
+        if (statement->kind != STATEMENT_LINK)
+            note_network(play);
         return;
     default:
         break;

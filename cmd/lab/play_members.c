@@ -48,6 +48,7 @@ static bool evict(struct stage *stage, const struct script *script, unsigned nod
         if (is_first || held < counts_get(&evicted->counted, i))
             counts_set(&evicted->counted, i, held);
     }
+    journal_out(stage->journal, stage->ops->now_ms(stage), node);
     return true;
 }
 
@@ -61,6 +62,7 @@ bool play_member(struct stage *stage, const struct script *script,
     if (statement->kind == STATEMENT_PRUNE)
         return prune(stage, statement, node);
     stage->journal->nodes[node].is_out = true;
+    journal_out(stage->journal, stage->ops->now_ms(stage), node);
     return stage->ops->leave(stage, node);
 }
 

@@ -12,6 +12,7 @@
 #include "cmd/lab/allocate.h"
 #include "cmd/lab/world.h"
 #include "cmd/view.h"
+#include "gossip/format/datagram.h"
 
 enum {
     KILLED = 128 + 9,
@@ -99,6 +100,18 @@ static void see_floor(struct sim *sim, unsigned number)
     counts_clear(&counts);
 }
 
+/* As in struct journal_shown. */
+static unsigned find_sender(const struct sim *sim, const struct gossip_address *from)
+{
+    for (unsigned i = 0; from && i < world_nodes(sim->world); i++) {
+        struct gossip_address address = world_address(sim->world, i);
+
+        if (address_equal(&address, from))
+            return sim->nodes[i] + 1;
+    }
+    return 0;
+}
+
 static void see_event(struct sim *sim, unsigned number, const struct gossip_event *event)
 {
     struct gossip *gossip = world_gossip(sim->world, number);
@@ -113,6 +126,7 @@ static void see_event(struct sim *sim, unsigned number, const struct gossip_even
                       .id = author.id,
                       .author_node = sim->base.journal->authors[written_by].node,
                       .is_own = author.is_own,
+                      .sender = find_sender(sim, view_sender(gossip, event->delivery)),
                       .seq = event->dot.seq,
                       .hash = event->hash,
                       .supersedes = event->supersedes,

@@ -23,6 +23,26 @@ diagram_scripts = files(
   'page/diagram.js',
 )
 
-picture_sources = files(
+report_scripts = files(
+  'report/unpack.js',
+  'report/verdict.js',
+  'report/overview.js',
+  'report/address.js',
+  'report/main.js',
+)
+report_template = custom_target('report-template.html', output: 'report-template.html',
+  input: ['report/assemble.py', 'report/report.html', diagram_style, 'report/report.css',
+          diagram_scripts, report_scripts],
+  command: [find_program('python3'), '@INPUT@'], capture: true)
+report_source = custom_target('report-template.c', output: 'report-template.c',
+  input: report_template, command: [embed_page, 'page_template', '@INPUT@'], capture: true)
+
+picture_sources = [report_source] + files(
+  'folder.c',
+  'old_statements.c',
+  'packing.c',
+  'page.c',
   'picture.c',
+  'sightings.c',
+  'spans.c',
 )

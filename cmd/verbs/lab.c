@@ -12,6 +12,7 @@
 #include "cmd/lab/ready.h"
 #include "cmd/lab/run.h"
 #include "cmd/output.h"
+#include "cmd/verbs/lab_report.h"
 
 struct lab {
     struct command_line line;
@@ -254,6 +255,7 @@ enum form {
     FORM_NEW,
     FORM_LIST,
     FORM_CHECK,
+    FORM_REPORT,
     FORM_UP,
     FORM_WAIT,
     FORM_STATUS,
@@ -273,6 +275,7 @@ static const struct {
     [FORM_NEW] = {"new", 1, 2, 0, "the name of a ready script, and a file"},
     [FORM_LIST] = {"list", 0, 0, 0, "no argument"},
     [FORM_CHECK] = {"check", 1, 1, OPTION('P'), "the file of a script, or the name of a ready one"},
+    [FORM_REPORT] = {"report", 0, 2, OPTION('O'), "a directory of results, and a file"},
     [FORM_UP] = {"up", 1, INT_MAX, OPTION('P') | OPTION('O') | OPTION('E') | OPTION('B'),
                  "how many nodes, or their names"},
     [FORM_WAIT] = {"wait", 0, 1, OPTION('O'), "a time such as 10s"},
@@ -328,8 +331,8 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     count = argc - optind - 1;
     if (form == FORM_STATEMENT && !is_statement(argv[optind]))
         command_line_refuse(&lab.line,
-                            "the first word is run, new, list, check, up, wait, status, down or "
-                            "a statement such as kill, not \"%s\"",
+                            "the first word is run, new, list, check, report, up, wait, status, "
+                            "down or a statement such as kill, not \"%s\"",
                             argv[optind]);
     else
         check_form(&lab, form, count);
@@ -346,6 +349,8 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
         return run_list(&lab);
     case FORM_CHECK:
         return run_check(&lab);
+    case FORM_REPORT:
+        return lab_report(&lab.wish, count > 1 ? argv[optind + 2] : NULL);
     case FORM_UP:
         return run_up(&lab, argv + optind + 1, count);
     case FORM_WAIT:
@@ -397,13 +402,14 @@ const struct command command_lab = {
     .offers = OFFER_WORDS_AND_FILES,
     .words = "run new list check up status wait down publish load link partition cut heal kill "
              "stop start pause resume backup restore clone put delete get prune leave evict expect "
-             "every",
+             "every report",
     .summary = "run experiments: crashes, partitions, bad links",
     .usage = "run FILE|NAME [--on sim|local|netns] [--seed N | --seeds A..B] [--shrink]\n"
              "                      [--out DIR] [--json]\n"
              "       gossip lab new NAME [FILE]\n"
              "       gossip lab list [--json]\n"
              "       gossip lab check FILE|NAME [--on sim|local|netns]\n"
+             "       gossip lab report [DIR [FILE]] [--out DIR] [--json]\n"
              "       gossip lab up N|NAME... [--on local|netns] [--period TIME]\n"
              "                     [--absent-after TIME] [--out DIR] [--json]\n"
              "       gossip lab STATEMENT | wait [TIME] | status | down [--out DIR] [--json]",
@@ -419,6 +425,9 @@ const struct command command_lab = {
         "new writes a ready script to a file (NAME.lab; - is standard output), to start from.\n"
         "list shows the ready scripts. check only reads a script.\n"
         "\n"
+        "report makes one HTML page of the results in DIR (the latest run), with a diagram of\n"
+        "who was shown what, and when. It writes FILE (DIR/report.html; - is standard output).\n"
+        "\n"
         "By hand: up starts N nodes and returns. Then each STATEMENT is carried out at once:\n"
         "partition, kill, publish, expect and so on. wait waits until all nodes have the same\n"
         "events (60s), status shows the nodes, and down ends them and shows the results. All\n"
@@ -431,12 +440,13 @@ const struct command command_lab = {
             "failed; down: the same. list: name, title. up, status: one object a line for each "
             "node: node, state, code, address, dir, pid, events, part, cut_to, clock. A statement: "
             "time_ms, line, text; get also key, values, context. expect, wait: passed, line, "
-            "check, time_ms, took_ms, reached, witness",
+            "check, time_ms, took_ms, reached, witness. report: file",
     .notes =
         "`gossip help experiments` shows the language. Put statements with | -> * or \" in '...',\n"
         "because these are also the shell's. docs/lab.md explains expectations and results.\n",
     .examples = "  gossip lab run split-crash\n"
                 "  gossip lab run split-crash --on local\n"
+                "  gossip lab report\n"
                 "  gossip lab new split mine.lab\n"
                 "  gossip lab run mine.lab --seeds 1..100 --shrink\n"
                 "  gossip lab up 3\n"

@@ -19,6 +19,7 @@
 #include "gossip/state/signed_records.h"
 #include "gossip/publish/reissue.h"
 #include "gossip/state/runs.h"
+#include "gossip/state/senders.h"
 #include "gossip/sync/suspicion.h"
 
 enum {
@@ -69,6 +70,7 @@ struct gossip_node {
     bool has_told;
     uint64_t delivery;                  /* Number of the last delivery. */
     uint32_t recent[RECENT_DELIVERIES]; /* The authors of the last deliveries, in a ring. */
+    struct senders senders;
     uint64_t hlc;
     uint64_t saved_hlc;
 

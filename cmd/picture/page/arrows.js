@@ -50,10 +50,10 @@ function drawArrows(pen, view) {
 function drawDelays(pen, view, bundles) {
   const taken = view.rows.map(() => 0);
   pen.font(10.5);
-  for (const {delivery: {event, node, time}, size} of bundles) {
+  for (const {delivery: {event, node, time, isBound}, size} of bundles) {
     const text = `+${duration(time - event.time)}${size > 1 ? ` ×${size}` : ''}`, width = pen.widthOf(text);
     const x = Math.min(view.x(time) + 7, view.right + 6 - width);
-    if (x < taken[node.index] || !view.shows(time)) continue;
+    if (isBound || x < taken[node.index] || !view.shows(time)) continue;
     pen.text(text, x, view.y(node) + 16, 'soft');
     taken[node.index] = x + width + 4;
   }

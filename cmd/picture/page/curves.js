@@ -69,7 +69,7 @@ function delaysOf(events) {
   const delays = [];
   for (const event of events) {
     for (const arrival of event.arrivals) {
-      if (arrival && arrival.node !== event.node) delays.push(Math.max(0, arrival.time - event.time));
+      if (arrival && !arrival.isBound && arrival.node !== event.node) delays.push(Math.max(0, arrival.time - event.time));
     }
   }
   return Float64Array.from(delays).sort();

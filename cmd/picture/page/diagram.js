@@ -17,7 +17,7 @@ class Diagram {
     this.picture = picture;
     this.tickText = tickText;
     this.view = new View(picture, live);
-    this.narrator = new Narrator(picture, timeText);
+    this.narrator = new Narrator(picture, timeText, live);
     this.#build();
     new Pointer(this);
     listenToKeys(this);
@@ -114,7 +114,7 @@ class Diagram {
 
   draw() {
     const {view, plot, pens} = this;
-    plot.style.minHeight = `${view.heightWith(Math.max(HEIGHTS.laneMin, 100 / view.rows.length), HEIGHTS.curveMin)}px`;
+    plot.style.minHeight = `${view.heightWith(Math.max(HEIGHTS.laneMin, 100 / (view.rows.length || 1)), HEIGHTS.curveMin)}px`;
     plot.style.maxHeight = `${view.heightWith(HEIGHTS.laneMax, HEIGHTS.curveMax)}px`;
     pens.lanes.font(12.5, 600);
     view.layOut(plot.clientWidth, plot.clientHeight, greatest(view.rows, node => pens.lanes.widthOf(node.name)));

@@ -1,9 +1,14 @@
 // Says in words what the diagram shows of events. Methods return lists of elements.
 
 class Narrator {
-  constructor(picture, timeText) {
+  constructor(picture, timeText, isLive) {
     this.picture = picture;
     this.timeText = timeText;
+    this.isLive = isLive;  // Then the picture does not have all deliveries.
+  }
+
+  #when({time, isBound}) {
+    return `${isBound ? 'by' : 'at'} ${this.timeText(time)}`;
   }
 
   choice(chosen, second) {
@@ -19,8 +24,8 @@ class Narrator {
     if (!event) return [element('div', 'text', `${node.name} at ${this.timeText(time)}: ${target.text}`)];
     const told = [...chosen && chosen !== event ? this.relation(chosen, event) : [], ...this.event(event)];
     if (target === event.arrivals[event.node.index]) return told;
-    return [element('div', 'future', `shown to ${node.name} at ${this.timeText(time)}, after ${duration(time - event.time)}`,
-                    from ? `, from ${from.name}` : ''), ...told];
+    return [element('div', 'future', `shown to ${node.name} ${this.#when(target)}`,
+                    target.isBound ? '' : `, after ${duration(time - event.time)}`, from ? `, from ${from.name}` : ''), ...told];
   }
 
   event(event) {
@@ -54,7 +59,7 @@ class Narrator {
     const between = this.picture.events.filter(event => a.isBefore(event) && event.isBefore(b)).length;
     const shown = a.shownAt(b.node), relays = a.routeTo(b.node).slice(0, -1).map(hop => hop.node.name);
     const way = a.node === b.node ? `${a.node.name} wrote both, ${duration(b.time - a.time)} apart.`
-      : shown > b.time ? `The clock of ${b.name} counts ${a.name}.`
+      : shown > b.time || a.arrivals[b.node.index].isBound ? `The clock of ${b.name} counts ${a.name}.`
       : `${b.node.name} was shown ${a.name} at ${this.timeText(shown)}${relays.length ? ` by way of ${relays.join(', ')}` : ''}, `
         + `and wrote ${b.name} ${duration(b.time - shown)} later.`;
     return `${way} ${between ? counted(between, 'event lies', 'events lie') : 'Nothing lies'} between them.`;
@@ -62,8 +67,8 @@ class Narrator {
 
   #whyUnknown(event, other) {
     const late = event.shownAt(other.node) - other.time;
-    if (late === Infinity) return `${event.name} has not reached ${other.node.name}.`;
-    if (late < 0) return `The clock of ${other.name} does not count ${event.name}.`;
+    if (late < 0 || this.isLive) return `The clock of ${other.name} does not count ${event.name}.`;
+    if (late === Infinity) return `${event.name} never reached ${other.node.name}.`;
     return `${event.name} reached ${other.node.name} ${duration(late)} after ${other.name} was written.`;
   }
 
@@ -77,11 +82,11 @@ class Narrator {
   }
 
   #arrivals(event) {
-    const nodes = this.picture.nodes.filter(node => node !== event.node);
+    const nodes = this.picture.nodes.filter(node => node !== event.node && (!this.isLive || event.arrivals[node.index]));
     const rows = nodes.sort((a, b) => event.shownAt(a) - event.shownAt(b) || 0).map(node => {
       const arrival = event.arrivals[node.index];
-      const isSkipped = node.floors.some(({clock}) => clock[event.author.index] >= event.seq);
-      const when = arrival ? `+${duration(arrival.time - event.time)}` : isSkipped ? 'skipped: pruned' : 'not shown';
+      const when = arrival?.isBound ? this.#when(arrival) : arrival ? `+${duration(arrival.time - event.time)}`
+        : event.skippedAt(node) < Infinity ? 'skipped' : 'never';
       return element('li', '', element('span', '', node.name, element('small', '', arrival?.from ? ` from ${arrival.from.name}` : '')),
                      ' ', element('span', '', when));
     });

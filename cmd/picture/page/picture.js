@@ -20,6 +20,10 @@ class PictureEvent {
     return this.arrivals[node.index]?.time ?? Infinity;
   }
 
+  skippedAt(node) {
+    return node.floors.find(({clock}) => clock[this.author.index] >= this.seq)?.time ?? Infinity;
+  }
+
   // A clock cannot tell twins apart. It means the one that its writer was shown last.
   twinKnownTo(later) {
     if (this.twins.length === 1) return this;
@@ -98,11 +102,13 @@ class Picture {
     return event;
   }
 
-  addDelivery(event, node, time, from) {
-    const delivery = {event, node, time, from};
+  // isBound: the node had the event by that time, and may have had it earlier.
+  addDelivery(event, node, time, from, isBound = false) {
+    const delivery = {event, node, time, from, isBound};
     node.deliveries.push(delivery);
     event.arrivals[node.index] ??= delivery;
     if (time > this.end) this.end = time;
+    return delivery;
   }
 
   // For a node whose deliveries are not all in the picture.

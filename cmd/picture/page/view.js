@@ -34,7 +34,7 @@ class View {
     this.left = clamp(namesWidth + 16, 54, Math.max(54, width / 4));
     this.right = Math.max(this.left + 1, width - 14);
     this.curveHeight = clamp(height * 0.17, HEIGHTS.curveMin, HEIGHTS.curveMax);
-    this.lane = clamp((height - this.heightWith(0, this.curveHeight)) / this.rows.length, 1, HEIGHTS.laneMax);
+    this.lane = clamp((height - this.heightWith(0, this.curveHeight)) / (this.rows.length || 1), 1, HEIGHTS.laneMax);
     this.bottom = this.top + this.lane * this.rows.length;
     this.curveTop = this.bottom + HEIGHTS.axis;
     this.curveBottom = this.curveTop + this.curveHeight;

@@ -1,0 +1,67 @@
+#include "cmd/verbs/lab_report.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/output.h"
+#include "cmd/picture/page.h"
+
+static enum exit_code announce(const struct run_wish *wish, const char *path)
+{
+    struct text text = {0};
+
+    if (wish->is_json) {
+        text_add(&text, "{\"file\":\"");
+        text_add_json(&text, path, strlen(path), SIZE_MAX);
+        text_add(&text, "\"}\n");
+    } else {
+        text_add_quoted(&text, path);
+        text_add(&text, " is written; open it in a browser\n");
+    }
+    return run_show(&text);
+}
+
+static enum exit_code save(const struct run_wish *wish, const char *path, const struct text *text)
+{
+    struct output output = {0};
+    enum exit_code code;
+
+    if (strcmp(path, "-") == 0)
+        return output_write(&output, text->data, text->size);
+    code = output_create(path, &output);
+    if (code == EXIT_OK)
+        code = output_finish(&output, output_write(&output, text->data, text->size));
+    return code == EXIT_OK ? announce(wish, path) : code;
+}
+
+static enum exit_code write_page(const struct run_wish *wish, const struct folder *folder,
+                                 const char *file)
+{
+    char *usual = folder_path(folder->directory, "report.html");
+    struct text page = {0};
+    enum exit_code code = EXIT_MEMORY;
+
+    page_write(folder, &page);
+    if (page.failed)
+        complain("lab: no memory for the page; free some and try again");
+    else if (!file && unlink(usual) < 0 && errno != ENOENT)
+        code = complain_of_system("cannot replace", usual, "name another file after the directory");
+    else
+        code = save(wish, file ? file : usual, &page);
+    text_clear(&page);
+    free(usual);
+    return code;
+}
+
+enum exit_code lab_report(const struct run_wish *wish, const char *file)
+{
+    struct folder folder;
+    enum exit_code code = folder_read(wish->name ? wish->name : wish->out, &folder);
+
+    if (code == EXIT_OK)
+        code = write_page(wish, &folder, file);
+    folder_clear(&folder);
+    return code;
+}

@@ -1,0 +1,13 @@
+/*
+ * `gossip lab report`.
+ */
+#ifndef CMD_VERBS_LAB_REPORT_H
+#define CMD_VERBS_LAB_REPORT_H
+
+#include "cmd/lab/run.h"
+
+/* Makes a page of the results in wish->name; NULL: of the latest run. file is a new file, or "-"
+ * for standard output; NULL: report.html beside the results, which is replaced. */
+enum exit_code lab_report(const struct run_wish *wish, const char *file);
+
+#endif

@@ -1,0 +1,29 @@
+#include "gossip/state/senders.h"
+
+void senders_note(struct senders *senders, uint64_t delivery, uint32_t peer)
+{
+    struct senders_run *run = &senders->runs[senders->newest];
+
+    if (run->peer == peer && run->first + run->count == delivery && run->count < UINT32_MAX) {
+        run->count++;
+        return;
+    }
+    senders->newest = (senders->newest + 1) % SENDERS_KEPT;
+    senders->runs[senders->newest] = (struct senders_run){delivery, 1, peer};
+}
+
+const struct gossip_address *senders_find(const struct senders *senders, const struct peers *peers,
+                                          uint64_t delivery)
+{
+    for (size_t age = 0; age < SENDERS_KEPT; age++) {
+        const struct senders_run *run =
+            &senders->runs[(senders->newest + SENDERS_KEPT - age) % SENDERS_KEPT];
+
+        if (run->first > delivery)
+            continue;
+        if (delivery - run->first >= run->count || run->peer == NO_PEER)
+            return NULL;
+        return &peers->items[run->peer]->address;
+    }
+    return NULL;
+}
