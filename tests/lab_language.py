@@ -37,6 +37,8 @@ class LanguageTest(labs.LabTest):
                 found = sorted((line["node"], (line["time_ms"] - 40000) // 100)
                                for line in self.lines("delivered"))
                 self.assertEqual("".join(str(count) for _, count in found), hops)
+                self.assertEqual([to for start, to in self.lines("network")[0]["cuts"]
+                                  if start == "n1"], [node for node, count in found if count > 1])
 
     def test_limits(self):
         """Each limit holds at its value, and fails just beside it."""
@@ -76,6 +78,8 @@ class LanguageTest(labs.LabTest):
                                 "expect no-loss within 1m\n")
             side = self.lines("done")[0]["text"].split(": ")[1].split()[:-2]
             self.assertIn(len(side), sizes)
+            self.assertEqual([(line["time_ms"], line["sides"][:1]) for line in self.lines("network")],
+                             [(5000, [side]), (8000, [])])
             for line in self.lines("delivered"):
                 self.assertEqual(line["time_ms"] < 8000,
                                  (line["node"] in side) == (line["event"][:2] in side))
@@ -91,6 +95,7 @@ class LanguageTest(labs.LabTest):
         self.assertEqual([(line["node"], line["time_ms"]) for line in self.lines("started")[4:]],
                          [("n3", 3500), ("n4", 3500), ("n4", 6000), ("n4", 7000)])
         self.assertEqual(verdict["end_ms"], 7000)
+        self.assertEqual([line["time_ms"] for line in self.lines("resumed")], [5000])
         self.assertIn("over after 7.000 s", self.lab("check", "x.lab")[0])
         self.assertIn("n3 notices: it writes nothing", self.read("summary.txt"))
 

@@ -64,6 +64,23 @@ static void note(struct play *play, const struct deed *deed)
     text_clear(&line);
 }
 
+static void note_network(const struct play *play)
+{
+    struct journal_network *network = room_new(sizeof(*network));
+
+    for (unsigned from = 0; from < play->script->node_count; from++) {
+        counts_set(&network->sides, from, play_part(play, from));
+        for (unsigned to = 0; to < play->script->node_count; to++) {
+            if (from == to || !play_is_cut(play, from, to))
+                continue;
+            network->cuts = room_for(network->cuts, &network->cut_capacity, network->cut_count + 1,
+                                     sizeof(*network->cuts));
+            network->cuts[network->cut_count++] = (struct journal_cut){from, to};
+        }
+    }
+    journal_network(play->stage->journal, play_now(play), network);
+}
+
 /* Setting a link resets it, so those that stay the same are left alone. */
 static void change_links(struct play *play, const struct deed *deed)
 {
@@ -83,6 +100,8 @@ static void change_links(struct play *play, const struct deed *deed)
                              play->stage->ops->set_link(play->stage, i, j, link));
         }
     }
+    if (statement->kind != STATEMENT_LINK)
+        note_network(play);
 }
 
 /* Whether the process is this statement's from now on, so that no earlier `for` brings it back. */
