@@ -108,12 +108,17 @@ class LanguageTest(labs.LabTest):
                   "at 10.5s expect events n1 0\nexpect events n1 1 within 5s\n")
 
     def test_power_loss(self):
-        """An event that waits for its sync survives the process, but not the machine."""
-        script = ("nodes 1\nat 5s disk n1 slow 5s for 2s\npublish n1\nat 6s %s for 2s\n"
-                  "at 30s expect events n1 %s\n")
-        for case in (("kill n1", "1"), ("power-loss n1", "0"), ("power-loss n1 torn", "<= 1"),
-                     ("power-loss any 1 shuffled", "<= 1")):
-            self.play(script % case)
+        """It strikes during saves: some events survive, and none that a node has shown is lost."""
+        script = ("nodes 2\nat 5s load 1/s on n1 for 29s\nevery 1s for 29s %s for 10ms\n"
+                  "at 40s expect no-loss within 1m\nexpect no-duplicates\n")
+        self.assertEqual(self.play(script % "kill n1")["events"], 0)
+        for damage in "", "torn", "shuffled":
+            self.assertIn(self.play(script % ("power-loss n1 " + damage))["events"], range(1, 30))
+
+    def test_timeline_has_its_end(self):
+        """Nodes that start together count as one line."""
+        out, _ = self.lab("run", self.write("nodes 30\n" + "heal\n" * 30 + "kill n30\n"))
+        self.assertIn("  kill n30\n", out)
 
     def test_reorder_and_bandwidth(self):
         script = "nodes 2\nat 5s link %s\nload 1/s of 500B for 9s\nat 20s expect no-loss\n"

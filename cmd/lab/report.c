@@ -40,6 +40,21 @@ static bool is_said(const struct journal *journal, size_t index)
     return false;
 }
 
+/* Whether the entry at index is a start that shares the line of the start before it. */
+static bool starts_too(const struct journal *journal, size_t index)
+{
+    const struct journal_entry *entry = &journal->entries[index];
+
+    return index > 0 && entry->kind == JOURNAL_STARTED && entry[-1].kind == JOURNAL_STARTED &&
+           entry[-1].time_ms == entry->time_ms;
+}
+
+static bool has_line(const struct journal *journal, size_t index)
+{
+    return is_shown(&journal->entries[index]) && !starts_too(journal, index) &&
+           !is_said(journal, index);
+}
+
 static void add_entry(const struct report *report, size_t *index, struct text *text)
 {
     const struct journal *journal = report->journal;
@@ -54,9 +69,7 @@ static void add_entry(const struct report *report, size_t *index, struct text *t
     case JOURNAL_STARTED:
         /* Nodes that start together share a line. */
         text_print(text, "%s", nodes[entry->node].name);
-        while (*index + 1 < journal->entry_count &&
-               journal->entries[*index + 1].kind == JOURNAL_STARTED &&
-               journal->entries[*index + 1].time_ms == entry->time_ms) {
+        while (*index + 1 < journal->entry_count && starts_too(journal, *index + 1)) {
             (*index)++;
             text_print(text, " %s", nodes[journal->entries[*index].node].name);
         }
@@ -88,10 +101,10 @@ static void add_timeline(const struct report *report, struct text *text)
     size_t number = 0;
 
     for (size_t i = 0; i < journal->entry_count; i++)
-        count += is_shown(&journal->entries[i]) && !is_said(journal, i);
+        count += has_line(journal, i);
     text_add(text, "What happened\n");
     for (size_t i = 0; i < journal->entry_count; i++) {
-        if (!is_shown(&journal->entries[i]) || is_said(journal, i))
+        if (!has_line(journal, i))
             continue;
         number++;
         if (count <= TIMELINE_MAX || number <= TIMELINE_MAX / 2 ||

@@ -13,13 +13,15 @@
 #include "cmd/lab/topology.h"
 #include "cmd/lab/world.h"
 #include "cmd/view.h"
+#include "gossip/base/splitmix.h"
 #include "gossip/format/datagram.h"
 
 enum {
     KILLED = 128 + 9,
     LATENCY_MS = 1, /* Of every link, besides what the script says. */
     STEP_MS = 10,
-    REAL_EVERY = 10, /* One seed in so many uses libsodium; the others use the stand-in. */
+    SAVE_OPERATIONS = 16, /* A few more file operations than the save of one event has. */
+    REAL_EVERY = 10,      /* One seed in so many uses libsodium; the others use the stand-in. */
 };
 
 struct sim {
@@ -33,7 +35,8 @@ struct sim {
     bool has_keys;                 /* A put or a delete was asked for. */
     uint64_t datagrams;
     uint64_t bytes;
-    bool has_told; /* The violated invariant is in the journal. */
+    struct splitmix lots; /* For the moments at which power is lost. */
+    bool has_told;        /* The violated invariant is in the journal. */
 };
 
 static struct sim *sim_of(const struct stage *stage)
@@ -296,7 +299,11 @@ static bool sim_lose_power(struct stage *stage, unsigned line, unsigned node,
                                                   [DAMAGE_SHUFFLED] = VIRTUAL_DAMAGE_SHUFFLED};
     struct sim *sim = sim_of(stage);
 
-    world_kill(sim->world, sim->numbers[node], damages[damage]);
+    if (damage == DAMAGE_NONE)
+        world_kill(sim->world, sim->numbers[node], damages[damage]);
+    else
+        world_kill_at_work(sim->world, sim->numbers[node],
+                           splitmix_between(&sim->lots, 1, SAVE_OPERATIONS), damages[damage]);
     sim->is_up[node] = false;
     journal_ended(stage->journal, world_now(sim->world), line, node, KILLED, NULL);
     return goes_on(sim);
@@ -673,6 +680,7 @@ static struct stage *open_sim(const struct script *script, uint64_t seed, struct
     };
 
     sim->base = (struct stage){.ops = &sim_ops, .journal = journal};
+    sim->lots.state = seed;
     sim->node_count = script->node_count;
     for (unsigned i = 0; i < script->node_count; i++) {
         sim->numbers[i] = UINT_MAX;

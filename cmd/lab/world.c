@@ -491,6 +491,18 @@ static void run_node(struct world_node *node)
         examine(world, false);
 }
 
+void world_kill_at_work(struct world *world, unsigned number, uint64_t operation,
+                        enum virtual_damage damage)
+{
+    struct world_node *node = &world->nodes[number];
+
+    if (node->state == WORLD_UP && node->wake_ms <= world->now_ms && !world_stands_still(world)) {
+        world_crash_at(world, number, operation, damage);
+        run_node(node);
+    }
+    world_kill(world, number, damage);
+}
+
 /* Delivers datagrams that have arrived, and runs the nodes that are due. */
 static void run_due(struct world *world)
 {

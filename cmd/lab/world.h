@@ -231,6 +231,11 @@ void world_resume(struct world *world, unsigned node);
 void world_crash_at(struct world *world, unsigned node, uint64_t operation,
                     enum virtual_damage damage);
 
+/* Like world_kill(), but a node that has work to do right now gets as far as this file operation.
+ */
+void world_kill_at_work(struct world *world, unsigned node, uint64_t operation,
+                        enum virtual_damage damage);
+
 /* Operations of this kind fail with an I/O error: count of them, from this number on, counted from
  * 1 with the next one. count 0: none fail any more. */
 void world_fail_disk(struct world *world, unsigned node, enum virtual_operation operation,
