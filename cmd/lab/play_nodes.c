@@ -127,6 +127,7 @@ static void publish(struct play *play, const struct statement *statement, unsign
     for (uint64_t i = 0; i < count && !play->failed; i++) {
         size_t size = statement->size;
         char text[32];
+        size_t digits;
         char *data;
 
         journal_asked(stage->journal, play_now(play), statement->line, node, statement->key);
@@ -134,12 +135,12 @@ static void publish(struct play *play, const struct statement *statement, unsign
             play_require(play, statement->line, stage->ops->publish(stage, node, &publication));
             continue;
         }
-        snprintf(text, sizeof(text), "%" PRIu64, ++play->published);
+        digits = (size_t)snprintf(text, sizeof(text), "%" PRIu64, ++play->published);
         if (size == 0)
-            size = strlen(text);
+            size = digits;
         data = room_new(size);
         memset(data, '.', size);
-        memcpy(data, text, size < strlen(text) ? size : strlen(text));
+        memcpy(data, text, size < digits ? size : digits);
         publication.data = data;
         publication.data_size = size;
         play_require(play, statement->line, stage->ops->publish(stage, node, &publication));

@@ -1,5 +1,6 @@
 #include "cmd/lab/sweep.h"
 
+#include <assert.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -237,6 +238,7 @@ static void write_chart(const struct sweep *sweep, size_t axis, struct chart cha
     struct chart_point *points = room_new((sweep->count + 1) * sizeof(*points));
     char **series = room_new(series_count * sizeof(*series));
 
+    assert(series_count > 0);
     for (size_t i = 0; i < series_count; i++)
         series[i] = case_name(sweep->parameters, i, axis + 1);
     for (size_t i = 0; i < sweep->count; i++) {
