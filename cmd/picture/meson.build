@@ -6,6 +6,7 @@ diagram_scripts = files(
   'page/words.js',
   'page/lists.js',
   'page/picture.js',
+  'page/departures.js',
   'page/lacking.js',
   'page/scale.js',
   'page/view.js',
@@ -26,6 +27,7 @@ diagram_scripts = files(
 report_scripts = files(
   'report/unpack.js',
   'report/verdict.js',
+  'report/checks.js',
   'report/overview.js',
   'report/address.js',
   'report/main.js',

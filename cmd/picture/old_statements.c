@@ -61,21 +61,8 @@ static void set_cuts(struct spans *spans, const char *words, bool is_cut)
     }
 }
 
-/* Skips "every 5s until 60s". */
-static const char *without_repetition(const char *text)
-{
-    while (after(text, "every") || after(text, "until") || after(text, "for")) {
-        for (int words = 0; words < 2; words++) {
-            text += strcspn(text, " \t");
-            text += strspn(text, " \t");
-        }
-    }
-    return text;
-}
-
 void old_statement_apply(struct spans *spans, const char *text)
 {
-    text = without_repetition(text);
     if (after(text, "partition")) {
         partition(spans, after(text, "partition"));
     } else if (after(text, "cut")) {
@@ -99,5 +86,5 @@ void old_statement_apply(struct spans *spans, const char *text)
 bool old_statement_backs_up(const struct spans *spans, const char *text, uint32_t node)
 {
     return spans_is_down(spans, node) &&
-           is_named(spans, after(without_repetition(text), "backup"), node, 0);
+           is_named(spans, after(text, "backup"), node, 0);
 }

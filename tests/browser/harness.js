@@ -1,4 +1,4 @@
-// Runs tests in the system's Chromium, and reports them as TAP.
+// Runs tests in the system's Chromium. Exits with 77 if there is none.
 //
 //     node FILE.js GOSSIP [PART OF A TEST'S NAME]
 //
@@ -62,8 +62,8 @@ async function runOne(browser, {name, body}) {
 
 async function run() {
   if (obstacle()) {
-    console.log(`1..1\nok 1 - browser # SKIP ${obstacle()}`);
-    return;
+    console.log(`skipped: ${obstacle()}`);
+    process.exit(77);
   }
   const browser = await launch();
   console.log(`1..${tests.length}`);

@@ -1,4 +1,4 @@
 # Pages in a real browser.
 with_node = find_program('with-node')
 test('browser_report', with_node, args: [files('report.js'), gossip_command],
-  protocol: 'tap', suite: 'browser', timeout: 600)
+  suite: 'browser', timeout: 600)

@@ -2,7 +2,7 @@
 
 const ARROWS = {labelled: 60, headed: 300, most: 2000};
 
-const lineOf = (view, delivery) => [...view.place(sourceOf(delivery)), ...view.place(delivery)];
+const lineOf = (view, delivery) => [view.x(delivery.departure), view.y(sourceOf(delivery).node), ...view.place(delivery)];
 
 // The deliveries whose arrows cross the view.
 function deliveriesInView(view) {
@@ -10,7 +10,7 @@ function deliveriesInView(view) {
   for (const node of view.rows) {
     for (const delivery of during(node.deliveries, firstTime, Infinity)) {
       if (delivery.event.node === node && !delivery.from) continue;
-      if (delivery.time <= lastTime || sourceOf(delivery).time <= lastTime) found.push(delivery);
+      if (delivery.departure <= lastTime) found.push(delivery);
     }
   }
   return found;
@@ -20,9 +20,9 @@ function deliveriesInView(view) {
 function bundle(view, deliveries, limit, isWanted) {
   const bundles = new Map();
   for (const delivery of deliveries) {
-    const source = sourceOf(delivery), from = view.x(source.time), to = view.x(delivery.time);
+    const from = view.x(delivery.departure), to = view.x(delivery.time);
     if (!isWanted(from, to)) continue;
-    const key = `${from >> 1} ${to >> 1} ${source.node.index} ${delivery.node.index}`;
+    const key = `${from >> 1} ${to >> 1} ${sourceOf(delivery).node.index} ${delivery.node.index}`;
     if (!bundles.has(key)) bundles.set(key, {delivery, line: lineOf(view, delivery), size: 0});
     bundles.get(key).size++;
     if (bundles.size > limit) return null;
@@ -54,7 +54,7 @@ function drawDelays(pen, view, bundles) {
     const text = `+${duration(time - event.time)}${size > 1 ? ` ×${size}` : ''}`, width = pen.widthOf(text);
     const x = Math.min(view.x(time) + 7, view.right + 6 - width);
     if (isBound || x < taken[node.index] || !view.shows(time)) continue;
-    pen.text(text, x, view.y(node) + 16, 'soft');
+    pen.text(text, x, view.y(node) + (view.lane >= 60 && node.notices.length + node.downs.length > 0 ? 25 : 16), 'soft');
     taken[node.index] = x + width + 4;
   }
 }

@@ -20,7 +20,11 @@ function drawSpread(pen, view, event) {
 }
 
 function drawRoute(pen, view, event, node, colour, style) {
-  for (const hop of event.routeTo(node)) pen.arrow(lineOf(view, hop), colour, style);
+  for (const hop of event.routeTo(node)) {
+    const line = lineOf(view, hop), waiting = [...view.place(sourceOf(hop)), line[0], line[1]];
+    pen.lines([waiting], colour, style);
+    pen.arrow(line, colour, style);
+  }
 }
 
 // Each lane is blue as far as the event knows it, and orange from where it knows the event.

@@ -81,7 +81,7 @@ function drawLatency(pen, view) {
     .map(({x, events}) => ({x, delays: delaysOf(events)})).filter(({delays}) => delays.length > 0);
   const most = greatest(columns, ({delays}) => delays.at(-1)) || 1;
   const y = ms => view.curveBottom - view.curveHeight * Math.log1p(ms) / Math.log1p(most);
-  drawCurveFrame(pen, view, 'latency by time of writing: median, and fastest to slowest', 'past', duration(most));
+  drawCurveFrame(pen, view, 'latency of events: median and range', 'past', duration(most));
   for (let ms = 10; y(ms) > view.curveTop + 16; ms *= 10) {
     pen.lines([[view.left, y(ms), view.right, y(ms)]], 'grid');
     pen.text(duration(ms), view.left - 10, y(ms) + 4, 'soft', 'right');

@@ -16,7 +16,7 @@ function drawEvents(pen, view, chosen) {
     drawStrokes(pen, view, lanes, colourOf);
     return;
   }
-  for (const event of lanes.flat()) {
+  for (const event of lanes.flat().reverse()) {
     pen.disc(view.place(event), radius, colourOf(event));
     if (event.voidAt < Infinity) pen.disc(view.place(event), radius * 0.6, 'ground');
   }
@@ -50,17 +50,17 @@ function nameOfCluster(events) {
 
 function drawLabels(pen, view, lanes, colourOf) {
   pen.font(11.5, 600);
-  const labels = lanes.flatMap(lane => clustersOf(view, lane, 4).map(({x, events}, i, clusters) => {
-    const name = nameOfCluster(events), end = x + 7 + pen.widthOf(name);
-    return {events, name, x, end, room: (clusters[i + 1]?.x ?? view.width) - end - 7};
-  }));
+  const labels = lanes.flatMap(lane => clustersOf(view, lane, 4).map(({x, events}) => {
+    const name = nameOfCluster(events), width = pen.widthOf(name);
+    return {events, name, width, left: Math.min(x + 7, view.right + 7 - width)};
+  }).map((label, i, row) => ({...label, room: (row[i + 1]?.left ?? view.width + 7) - label.left - label.width - 10})));
   const fitting = labels.filter(label => label.room >= 0);
   if (fitting.length < labels.length / 2) return;  // A few names here and there say nothing.
-  for (const {events, name, x, end, room} of fitting) {
+  for (const {events, name, left, width, room} of fitting) {
     const y = view.y(events[0].node) - 10;
     pen.font(11.5, 600);
-    pen.text(name, x + 7, y, colourOf(events[0]));
+    pen.text(name, left, y, colourOf(events[0]));
     pen.font(11.5);
-    if (events.length === 1) pen.text(pen.fit(shorten(events[0].text ?? '', 60), room - 6), end + 6, y, 'soft');
+    if (events.length === 1) pen.text(pen.fit(shorten(events[0].text ?? '', 60), room - 6), left + width + 6, y, 'soft');
   }
 }

@@ -7,6 +7,7 @@ class PictureEvent {
     this.index = 0;
     this.twins = [this];     // All events of this name: several after a fork.
     this.arrivals = [];      // The first delivery to each node, by its index.
+    this.repeats = null;     // Later deliveries, to nodes that were set back.
     this.voidAt = Infinity;  // From then on no node needs the event.
     this.replaces = null;
     this.replacedBy = null;
@@ -43,12 +44,6 @@ class PictureEvent {
     for (; hop && hop.node !== this.node && !route.includes(hop); hop = sourceOf(hop)) route.unshift(hop);
     return route;
   }
-}
-
-// Where the arrow of a delivery starts: where the sender got the event, or else at the writer.
-function sourceOf({event, from, time}) {
-  const sent = from && event.arrivals[from.index];
-  return sent && sent.time <= time ? sent : event.arrivals[event.node.index];
 }
 
 class Picture {
@@ -104,9 +99,10 @@ class Picture {
 
   // isBound: the node had the event by that time, and may have had it earlier.
   addDelivery(event, node, time, from, isBound = false) {
-    const delivery = {event, node, time, from, isBound};
+    const delivery = {event, node, time, from, isBound, departure: time};
     node.deliveries.push(delivery);
-    event.arrivals[node.index] ??= delivery;
+    if (event.arrivals[node.index]) (event.repeats ??= []).push(delivery);
+    else event.arrivals[node.index] = delivery;
     if (time > this.end) this.end = time;
     return delivery;
   }
@@ -150,6 +146,7 @@ class Picture {
     for (const node of this.nodes) {
       node.written.sort(byTime);
       node.deliveries.sort(byTime);
+      setDepartures(this, node);
       if (!node.isLackingGiven) node.lacking = new Lacking(this.events, node).steps;
     }
     this.mostLacking = greatest(this.nodes, node => greatest(node.lacking, step => step.count)) || 1;

@@ -16,6 +16,12 @@ function targetAt(view, {x, y}, reach) {
   return notice ?? (event ? writingOf(event) : nearest(node => node.deliveries, reach / 2));
 }
 
+// Events of one moment lie on each other. Each click on them gives the next.
+function nextInPile(event, chosen) {
+  const pile = during(event.node.written, event.time, event.time);
+  return pile[(pile.indexOf(chosen) + 1) % pile.length];
+}
+
 class Pointer {
   #pressed = new Map();  // The last x of each pointer that is down.
   #hasDragged = false;
@@ -66,7 +72,9 @@ class Pointer {
     const {diagram} = this, isTouch = input.pointerType !== 'mouse';
     const target = targetAt(diagram.view, place, isTouch ? REACH.touch : REACH.mouse);
     diagram.point(target?.event ? null : target);
-    diagram.pick(target?.event ?? null, input.shiftKey || (isTouch && !diagram.second));
+    const isWriting = target?.event && target === writingOf(target.event);
+    const event = isWriting ? nextInPile(target.event, diagram.second ?? diagram.chosen) : target?.event;
+    diagram.pick(event ?? null, input.shiftKey || (isTouch && !diagram.second));
   }
 
   #leave(input) {

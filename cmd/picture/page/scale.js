@@ -11,7 +11,7 @@ function evenScale({start, end}) {
 // Every moment gets some room, so that 20 ms can be seen beside 20 s.
 function stretchedScale(moments) {
   const weights = [0], length = moments.at(-1) - moments[0];
-  for (let i = 1; i < moments.length; i++) weights.push(weights[i - 1] + Math.log1p((moments[i] - moments[i - 1]) / 4));
+  for (let i = 1; i < moments.length; i++) weights.push(weights[i - 1] + 2 + Math.log1p((moments[i] - moments[i - 1]) / 4));
   const shares = weights.map((weight, i) => 0.75 * weight / weights.at(-1) + 0.25 * (moments[i] - moments[0]) / length);
   return {share: time => interpolate(moments, shares, time), time: share => interpolate(shares, moments, share)};
 }

@@ -29,11 +29,12 @@ class View {
   }
 
   layOut(width, height, namesWidth) {
+    const spare = height - this.heightWith(HEIGHTS.laneMax, 0);
     this.width = width;
     this.height = height;
     this.left = clamp(namesWidth + 16, 54, Math.max(54, width / 4));
     this.right = Math.max(this.left + 1, width - 14);
-    this.curveHeight = clamp(height * 0.17, HEIGHTS.curveMin, HEIGHTS.curveMax);
+    this.curveHeight = clamp(Math.max(height * 0.17, spare), HEIGHTS.curveMin, HEIGHTS.curveMax);
     this.lane = clamp((height - this.heightWith(0, this.curveHeight)) / (this.rows.length || 1), 1, HEIGHTS.laneMax);
     this.bottom = this.top + this.lane * this.rows.length;
     this.curveTop = this.bottom + HEIGHTS.axis;
