@@ -1,1 +1,251 @@
-require('./harness').run();
+// The page of `gossip lab report`, as people use it.
+'use strict';
+const assert = require('node:assert/strict');
+const fs = require('node:fs');
+const path = require('node:path');
+const {test, run} = require('./harness');
+const {play, pageOf, linesOf, madeUp, hashOf, largeRun, drawn, placeOf} = require('./runs');
+
+const SMALL = `nodes 3
+link latency 20ms jitter 20ms
+at 1s load 10/s until 10900ms
+at 4s partition n1 | *
+at 7s heal
+at 11s expect converged within 60s
+`;
+
+const textOf = (page, selector) => page.evaluate(wanted => document.querySelector(wanted).innerText, selector);
+const choiceOf = page => page.evaluate(() => [...document.querySelectorAll('#chosen .name')].map(name => name.innerText));
+const widthInView = page => page.evaluate(() => diagram.view.to - diagram.view.from);
+const lackingAt = (page, time) => page.evaluate(
+  at => diagram.picture.nodes.map(node => node.lacking.findLast(step => step.time <= at)?.count ?? 0), time);
+
+// Whether a layer has this colour somewhere.
+async function isPainted(page, layer, colour) {
+  await drawn(page);
+  return page.evaluate(([name, rgb]) => {
+    const canvas = document.querySelector(`canvas.${name}`);
+    const {data} = canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height);
+    for (let i = 0; i < data.length; i += 4) {
+      if (data[i + 3] > 150 && rgb.every((value, k) => Math.abs(data[i + k] - value) <= 2)) return true;
+    }
+    return false;
+  }, [layer, [...Buffer.from(colour, 'hex')]]);
+}
+
+async function pointAndChoose(page, {first, later, concurrent}) {
+  await page.mouse.move(...await placeOf(page, first));
+  assert.match(await textOf(page, '.tip'), new RegExp(`^${first} written at`));
+  assert(!await isPainted(page, 'choice', '0b62c4'));
+  await page.mouse.click(...await placeOf(page, first));
+  assert.deepEqual(await choiceOf(page), [first]);
+  assert(await isPainted(page, 'choice', '0b62c4') && await isPainted(page, 'choice', 'c2500a'), 'the cone');
+  await page.mouse.move(...await placeOf(page, later));
+  assert.match(await textOf(page, '.tip'), new RegExp(`^${first} before ${later}`));
+  await page.keyboard.down('Shift');
+  await page.mouse.click(...await placeOf(page, concurrent));
+  await page.keyboard.up('Shift');
+  assert.match(await textOf(page, '#chosen'), new RegExp(`${first} and ${concurrent} are concurrent`));
+}
+
+async function zoomAndDrag(page, name) {
+  const [x, y] = (await placeOf(page, name)).map(Math.round);
+  await page.mouse.move(x, y);
+  await page.mouse.wheel(0, -700);
+  await page.waitForFunction(() => !diagram.view.isWhole());
+  assert(Math.abs((await placeOf(page, name))[0] - x) < 4, 'what is under the mouse stays there');
+  await page.mouse.down();
+  await page.mouse.move(x + 100, y);
+  await page.mouse.up();
+  assert(Math.abs((await placeOf(page, name))[0] - x - 100) < 4, 'the diagram follows a drag');
+}
+
+async function useKeys(page) {
+  for (const key of ['Escape', '0']) await page.keyboard.press(key);
+  assert.deepEqual([await choiceOf(page), await widthInView(page)], [[], 1]);
+  for (const key of ['ArrowRight', 'ArrowRight', 'Enter', 'ArrowDown', 'Shift+Enter', '+']) await page.keyboard.press(key);
+  assert.deepEqual(await choiceOf(page), ['n1:2', 'n2:2']);
+  assert.match(await textOf(page, '.spoken[aria-live]'), /n2:2 written at/);
+  assert(await widthInView(page) < 0.7);
+}
+
+async function turnDark(page) {
+  assert(!await isPainted(page, 'lanes', '1a242e'));
+  await page.emulateMedia({colorScheme: 'dark'});
+  assert(await isPainted(page, 'lanes', '1a242e'), 'the dark side of the partition');
+  assert.equal(await page.evaluate(() => getComputedStyle(document.body).backgroundColor), 'rgb(20, 23, 27)');
+}
+
+async function useEverything(page, events) {
+  await pointAndChoose(page, events);
+  await zoomAndDrag(page, events.first);
+  await useKeys(page);
+  await turnDark(page);
+}
+
+// The page has every event and delivery of the file, with its clock, payload and sender.
+async function compareWithFile(page, folder) {
+  const lines = linesOf(folder).filter(line => line.event), written = lines.filter(line => line.what === 'published');
+  const shown = await page.evaluate(() => diagram.picture.nodes.map(node => [node.name, node.deliveries.map(({event, time, from}) => [
+    time, event.name, from?.name, event.text,
+    Object.fromEntries(diagram.picture.authors.map(({name, index}) => [name, event.clock[index]]).filter(([, seq]) => seq)),
+  ])]));
+  assert.equal(shown.flatMap(([, deliveries]) => deliveries).length, lines.length);
+  for (const [node, deliveries] of shown) {
+    assert.deepEqual(deliveries, lines.filter(line => line.node === node).map(line => {
+      const {data, clock} = written.find(({hash}) => hash === line.hash);
+      return [line.time_ms, line.event, line.from, data ?? '', clock];
+    }));
+  }
+}
+
+test('3 nodes and 100 events', async ({open}) => {
+  const folder = play('small.lab', SMALL), page = await open(pageOf(folder));
+  assert.match(await textOf(page, 'header'), /small all 3 checks passed\s+3 nodes, 100 events/);
+  await compareWithFile(page, folder);
+  await useEverything(page, {first: 'n1:15', later: 'n2:33', concurrent: 'n3:18'});
+
+  await page.waitForURL(/#n1:2,n2:2@\d+-\d+$/);
+  await page.reload();
+  assert.deepEqual(await choiceOf(page), ['n1:2', 'n2:2']);
+  assert(await widthInView(page) < 0.7);
+
+  const {latency} = JSON.parse(fs.readFileSync(path.join(folder, 'verdict.json')));
+  assert.match(await textOf(page, '#figures'), new RegExp(`all\\s+${latency.p50_ms} ms[^]*datagrams`));
+  for (const [name, colour] of [['datagrams', '4fd1c5'], ['latency', '6cb2ff'], ['bytes', '4fd1c5']]) {
+    assert(!await isPainted(page, 'lanes', colour));
+    await page.getByRole('button', {name}).click();
+    assert(await isPainted(page, 'lanes', colour), name);
+  }
+});
+
+test('50 nodes and 10,000 events', async ({open}) => {
+  const url = pageOf(largeRun());
+  assert(fs.statSync(new URL(url)).size <= 5e6);
+  const page = await open(url);
+  await useEverything(page, {first: 'n3:90', later: 'n40:150', concurrent: 'n30:100'});
+  assert.match(await textOf(page, '#chosen'), /\.…\s+events.jsonl has all 400 bytes/);
+});
+
+test('fingers on a phone', async ({open}) => {
+  const page = await open(pageOf(play('split-crash')), {viewport: {width: 390, height: 844}, hasTouch: true, isMobile: true});
+  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 390);
+  for (const [name, choice] of [['n1:1', ['n1:1']], ['n3:1', ['n1:1', 'n3:1']], ['n3:1', ['n3:1']]]) {
+    const [x, y] = await placeOf(page, name);
+    await page.touchscreen.tap(x - 15, y);
+    assert.deepEqual(await choiceOf(page), choice);
+  }
+  const screen = await page.context().newCDPSession(page);
+  for (const [type, xs] of [['touchStart', [170, 230]], ['touchMove', [140, 260]], ['touchEnd', []]]) {
+    await screen.send('Input.dispatchTouchEvent', {type, touchPoints: xs.map((x, id) => ({x, y: 300, id}))});
+  }
+  await page.waitForFunction(() => diagram.view.to - diagram.view.from < 0.6);
+  assert.deepEqual(await choiceOf(page), ['n3:1']);
+});
+
+test('a failed check leads to its witness, also by screen reader', async ({open}) => {
+  const page = await open(pageOf(play('lost.lab', `nodes 3
+at 2s publish n2 "everywhere"
+at 5s partition n1 | *
+      publish n1 "not n2:1"
+at 6s publish n3 "other"
+at 9s expect no-loss
+expect relation n1:1 n3:1 before
+`, {code: 1})));
+  const witness = () => page.evaluate(() => [...diagram.witness.events, ...diagram.witness.nodes].map(({name}) => name));
+  assert(!await isPainted(page, 'choice', 'cf222e'));
+  await page.getByRole('button', {name: 'no-loss'}).click();
+  assert.deepEqual([await choiceOf(page), await witness()], [['n1:1'], ['n1:1', 'n3:1', 'n2', 'n3', 'n1']]);
+  assert(await isPainted(page, 'choice', 'cf222e'));
+  await page.getByRole('button', {name: 'n3:1', exact: true}).first().press('Enter');
+  assert.deepEqual([await choiceOf(page), await witness()], [['n3:1'], ['n3:1', 'n1']]);
+  await page.getByRole('button', {name: 'relation'}).press('Enter');
+  await page.getByText('The diagram in words').press('Enter');
+  const spoken = await page.locator('body').ariaSnapshot();
+  for (const text of ['application "Space-time diagram', 'img "failed"', 'n1:1 and n3:1 are concurrent', '5.000 s: partition n1 | *',
+                      'n1 wrote 1 event and was shown 1. It lacked up to 1, at 2.000 s, and 1 in the end.']) {
+    assert(spoken.includes(text), `${text} in ${spoken}`);
+  }
+});
+
+test('forks, pruning and evictions', async ({open}) => {
+  const forked = play('forked'), page = await open(`${pageOf(forked)}#n1:6~2,n2:1`);
+  await compareWithFile(page, forked);
+  assert.match(await textOf(page, '#chosen'), /are concurrent[^]*A fork[^]*replaced by n1'2:/);
+  await page.mouse.click(...await placeOf(page, 'n1:6'));
+  await page.mouse.click(...await placeOf(page, 'n1:6'));
+  await page.mouse.move(...await placeOf(page, 'n2:1'));
+  assert.match(await textOf(page, '.tip'), /^n1:7 before n2:1/, 'the second click takes the next of a pile');
+  assert.deepEqual([await lackingAt(page, 120000), await lackingAt(page, Infinity)], [[3, 0, 3], [0, 0, 0]]);
+  assert(await page.evaluate(() => diagram.picture.findNamed('n3:1').arrivals[1].departure >= 161000), 'no arrow through a wall');
+
+  const evicted = play('evicted.lab', `nodes 4
+at 1s publish n4 "counts"
+at 2s leave n3
+at 5s partition n4 | *
+      publish n4 "does not count"
+at 6s evict n4 by n1
+at 7s publish n1 "for members"
+at 9s expect causal
+`);
+  for (const folder of [play('pruned'), evicted]) {
+    await page.goto(pageOf(folder));
+    await compareWithFile(page, folder);
+    assert.deepEqual(await lackingAt(page, Infinity), [0, 0, 0, 0]);
+  }
+  assert.deepEqual(await page.evaluate(() => ['n4:1', 'n4:2'].map(name => diagram.picture.findNamed(name).voidAt)), [Infinity, 6000]);
+});
+
+test('older results show the same faults', async ({open}) => {
+  const old = path.join(__dirname, 'old-results'), page = await open('about:blank');
+  for (const folder of [old, play('faults.lab', fs.readFileSync(path.join(old, 'script.lab')))]) {
+    await page.goto(pageOf(folder));
+    assert.deepEqual(await page.evaluate(() => [
+      ...diagram.picture.partitions.map(({from, to, sides}) => `${from} ${to} ${sides}`),
+      ...diagram.picture.cuts.map(({from, to, sender, receiver}) => `${from} ${to} ${sender.name}>${receiver.name}`),
+      ...diagram.picture.nodes.flatMap(node => node.downs.map(({from, to, text}) => `${from} ${to} ${node.name} ${text}`)),
+    ].sort()), [
+      '2000 3000 db stopped', '5000 8000 1,0,1', '6000 7000 web-1>db', '7000 8000 db>web-1', '7000 8000 db>web-2',
+      '7000 8000 web-1>db', '7000 8000 web-2>db', '8000 9000 web-2 paused', '9000 10000 db killed',
+    ]);
+    assert.deepEqual([await lackingAt(page, 9500), await lackingAt(page, Infinity)], [[0, 0, 1], [0, 0, 0]]);
+  }
+});
+
+test('a run without events, and events that were seen before their writer showed them', async ({open}) => {
+  const page = await open(pageOf(play('empty.lab', 'nodes 1\n')));
+  for (const key of ['Tab', 'ArrowDown', 'Enter', 't', '+']) await page.keyboard.press(key);
+  assert(await widthInView(page) < 1);
+  await page.goto(pageOf(madeUp(['a', 'b'], [
+    {time_ms: 1, what: 'published', node: 'a', event: 'a:1', hash: hashOf(1), data: 'question', clock: {a: 1}},
+    {time_ms: 5, what: 'delivered', node: 'a', event: 'b:1', hash: hashOf(2)},
+    {time_ms: 6, what: 'delivered', node: 'b', event: 'a:1', hash: hashOf(1)},
+    {time_ms: 7, what: 'published', node: 'b', event: 'b:1', hash: hashOf(2), data: 'answer', clock: {a: 1, b: 1}},
+    {time_ms: 9, what: 'delivered', node: 'a', event: 'b:2', hash: hashOf(3), data: 'last words', clock: {a: 1, b: 2}},
+  ])));
+  assert.deepEqual(await page.evaluate(() => diagram.picture.nodes.map(node => node.deliveries.map(({time, event}) => `${time} ${event.text}`))),
+                   [['1 question', '5 answer', '9 last words'], ['5 question', '5 answer', '9 last words']]);
+});
+
+test('text stays text', async ({open}) => {
+  const markup = '</script></noscript><img src=x> &lt; {{DATA}}', name = '<img src=y>&amp;{{SUMMARY}}', seed = '18446744073709551614';
+  const url = pageOf(play(`${name}.lab`, `nodes 2
+partition n1 | n2
+at 20s publish n1 "${markup} Grüße 🙂\\x00\\xe2\\x80\\xae"
+at 21s publish n1 "\\xff<"
+expect no-loss
+expect values n1 "${markup}" "x"
+`, {code: 1, seed}));
+  const page = await open(`${url}#n1:1,n1:2`);
+  await page.mouse.move(...await placeOf(page, 'n1:1'));
+  assert.equal(await page.title(), `✗ ${name}`);
+  assert.deepEqual(await page.locator('#chosen .text').allInnerTexts(), [`${markup} Grüße 🙂··`, '0xff3c']);
+  for (const [selector, text] of [['.tip', markup], ['#checks', markup], ['h1', name], ['#again', name], ['header', seed]]) {
+    assert((await textOf(page, selector)).includes(text), selector);
+  }
+  const plain = await open(url, {javaScriptEnabled: false});
+  assert((await textOf(plain, 'pre')).includes(markup));
+  for (const each of [page, plain]) assert.equal(await each.evaluate(() => document.images.length), 0);
+});
+
+run();
