@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/when.h"
 #include "gossip/base/base64.h"
 
 bool json_read_cursor(const char *data, size_t size, struct text *ret_text)
@@ -79,12 +80,10 @@ static bool read_data(const json_t *object, struct json_event *event)
                                       strlen(encoded), &event->size);
 }
 
-bool json_read_event(const char *data, size_t size, json_clock_entry *visit, void *context,
-                     struct json_event *ret_event)
+static bool read_event(const json_t *object, json_clock_entry *visit, void *context,
+                       struct json_event *ret_event)
 {
-    json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
     const char *author = json_string_value(json_object_get(object, "author"));
-    const char *cursor = json_string_value(json_object_get(object, "cursor"));
     const json_t *supersedes = json_object_get(object, "supersedes");
     const json_t *kind = json_object_get(object, "kind");
     bool is_whole;
@@ -94,7 +93,7 @@ bool json_read_event(const char *data, size_t size, json_clock_entry *visit, voi
         .is_payload = kind == NULL,
         .is_context = json_is_string(kind) && strcmp(json_string_value(kind), "context") == 0,
         .is_leave = json_is_string(kind) && strcmp(json_string_value(kind), "leave") == 0};
-    is_whole = author && cursor && strlen(author) < sizeof(ret_event->author) &&
+    is_whole = author && strlen(author) < sizeof(ret_event->author) &&
                read_hex(json_object_get(object, "hash"), ret_event->hash, GOSSIP_HASH_SIZE) &&
                (!supersedes || read_hex(supersedes, ret_event->supersedes, GOSSIP_HASH_SIZE)) &&
                read_data(object, ret_event) &&
@@ -102,9 +101,41 @@ bool json_read_event(const char *data, size_t size, json_clock_entry *visit, voi
     if (is_whole) {
         memcpy(ret_event->author, author, strlen(author) + 1);
         ret_event->seq = (uint64_t)json_integer_value(json_object_get(object, "seq"));
-        ret_event->cursor = strdup(cursor);
-        is_whole = ret_event->cursor != NULL;
     }
+    return is_whole;
+}
+
+bool json_read_event(const char *data, size_t size, json_clock_entry *visit, void *context,
+                     struct json_event *ret_event)
+{
+    json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
+    const char *cursor = json_string_value(json_object_get(object, "cursor"));
+
+    *ret_event = (struct json_event){0};
+    if (cursor && read_event(object, visit, context, ret_event))
+        ret_event->cursor = strdup(cursor);
+    json_decref(object);
+    return ret_event->cursor != NULL;
+}
+
+bool json_read_logged(const char *data, size_t size, json_clock_entry *visit, void *context,
+                      struct json_logged *ret_logged)
+{
+    json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
+    const char *time = json_string_value(json_object_get(object, "time"));
+    const char *key = json_string_value(json_object_get(object, "key"));
+    const json_t *kind = json_object_get(object, "kind");
+    bool is_whole = read_event(object, visit, context, &ret_logged->event) && time &&
+                    when_read(time, 0, &ret_logged->time_ms);
+    const char *usual = !key ? "event" : ret_logged->event.data ? "put" : "delete";
+
+    snprintf(ret_logged->key, sizeof(ret_logged->key), "%s", key ? key : "");
+    if (json_is_integer(kind))
+        snprintf(ret_logged->kind, sizeof(ret_logged->kind), "%" JSON_INTEGER_FORMAT,
+                 json_integer_value(kind));
+    else
+        snprintf(ret_logged->kind, sizeof(ret_logged->kind), "%s",
+                 json_is_string(kind) ? json_string_value(kind) : usual);
     json_decref(object);
     return is_whole;
 }

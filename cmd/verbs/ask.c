@@ -142,10 +142,14 @@ static enum exit_code complain_of_silence(const struct ask *ask, const struct cl
     return EXIT_INPUT_OUTPUT;
 }
 
-/* Adds data to ask->answer or to output. */
+/* Passes data to ask->take, ask->answer or output. */
 static enum exit_code take_answer(const struct ask *ask, struct output *output, const char *data,
                                   size_t size)
 {
+    if (ask->take) {
+        output->closed = !ask->take(ask->taker, data, size);
+        return EXIT_OK;
+    }
     if (!ask->answer)
         return output_write(output, data, size);
     text_add_bytes(ask->answer, data, size);

@@ -30,6 +30,9 @@ struct ask {
     bool files;          /* Works on a stopped node too. */
     struct text *answer; /* Write the answer here; NULL: to standard output. */
     const char *out;     /* Write the answer to this file, which must not exist. */
+    /* Or pass it to take, block by block, until take returns false. */
+    bool (*take)(void *taker, const char *data, size_t size);
+    void *taker;
     /* For requests that change something: what to print if there is no answer. */
     const char *unsure;
     int patience_ms; /* Timeout for the answer; 0: a minute. */

@@ -3,6 +3,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "cmd/picture/export/export.h"
 #include "cmd/verbs/ask.h"
 #include "cmd/when.h"
 #include "gossip/gossip.h"
@@ -13,6 +14,7 @@ struct request {
     size_t count;
     struct text since;
     struct text authors;
+    enum export_format format;
 };
 
 static void add_argument(struct command_line *line, struct request *request, const char *name,
@@ -72,6 +74,21 @@ static void read_option(struct command_line *line, struct request *request, int 
     case 'L':
         add_argument(line, request, "all", "1");
         break;
+    case 'G':
+        export_choose(line, EXPORT_SVG, &request->format);
+        break;
+    case 'Z':
+        export_choose(line, EXPORT_SHIVIZ, &request->format);
+        break;
+    case 'D':
+        export_choose(line, EXPORT_DOT, &request->format);
+        break;
+    case 'P':
+        export_choose(line, EXPORT_PERFETTO, &request->format);
+        break;
+    case 'V':
+        export_choose(line, EXPORT_CSV, &request->format);
+        break;
     default:
         add_argument(line, request, "contested", "1");
         break;
@@ -88,6 +105,7 @@ static enum exit_code run_log(const struct command *command, int argc, char **ar
     command_line_start(&line, command, argc, argv);
     while (!line.ended && (option = command_line_next(&line)) != -1)
         read_option(&line, &request, option);
+    export_check(&line, request.format);
     if (command_line_check(&line, 0, 0)) {
         if (request.authors.size > 0)
             add_argument(&line, &request, "author", request.authors.data);
@@ -95,6 +113,8 @@ static enum exit_code run_log(const struct command *command, int argc, char **ar
         if (request.since.failed || request.authors.failed) {
             complain("log: no memory to ask with; free some and try again");
             code = EXIT_MEMORY;
+        } else if (request.format != EXPORT_NONE) {
+            code = export_log(&request.ask, line.directory, request.format, &(struct output){0});
         } else {
             code = ask(&request.ask, line.directory);
         }
@@ -140,6 +160,11 @@ static const struct command_option log_options[] = {
     {.name = "contested",
      .id = 'C',
      .text = "instead, events that no longer count: their author has forked or was evicted"},
+    {.name = "svg", .id = 'G', .text = "print a space-time diagram, as SVG"},
+    {.name = "shiviz", .id = 'Z', .text = "print a log that ShiViz opens"},
+    {.name = "dot", .id = 'D', .text = "print the causal graph, for Graphviz"},
+    {.name = "perfetto", .id = 'P', .text = "print a trace that Perfetto opens"},
+    {.name = "csv", .id = 'V', .text = "print a table with a row for each event"},
     {.name = NULL},
 };
 
@@ -148,7 +173,8 @@ const struct command command_log = {
     .group = GROUP_EVENTS,
     .summary = "show all events, each after its causes",
     .usage = "[--dir D] [--since TIME] [--author A]... [--before EVENT] [--after EVENT]\n"
-             "           [--concurrent-with EVENT] [--limit N] [--all] [--contested] [--json]",
+             "           [--concurrent-with EVENT] [--limit N] [--all] [--contested]\n"
+             "           [--json | --svg | --shiviz | --dot | --perfetto | --csv]",
     .text =
         "Shows all events, each after everything that could have caused it. Nodes with the same\n"
         "events show the same order. Events must fit all options. Works on a running and on a\n"
@@ -161,6 +187,7 @@ const struct command command_log = {
                 "  gossip log --dir n1 --after n1:3 --before n2:7\n"
                 "  gossip log --dir n1 --json | jq -r .data\n"
                 "  gossip log --dir n1 --limit 10\n"
+                "  gossip log --dir n1 --limit 50 --svg >log.svg\n"
                 "  gossip log --dir n1 | head -1\n",
     .run = run_log,
 };

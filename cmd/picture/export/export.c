@@ -1,0 +1,50 @@
+#include "cmd/picture/export/export.h"
+
+#include <assert.h>
+
+#include "cmd/picture/export/writer.h"
+
+static const struct {
+    const char *option;
+    void (*write)(struct writer *writer);
+} formats[] = {
+    [EXPORT_SVG] = {"svg", diagram_write},    [EXPORT_SHIVIZ] = {"shiviz", shiviz_write},
+    [EXPORT_DOT] = {"dot", graphviz_write},   [EXPORT_PERFETTO] = {"perfetto", perfetto_write},
+    [EXPORT_CSV] = {"csv", deliveries_write},
+};
+
+static void refuse_second(struct command_line *line, enum export_format chosen, const char *option)
+{
+    if (chosen != EXPORT_NONE && !line->ended)
+        command_line_refuse(line, "--%s and --%s are two formats: choose one",
+                            formats[chosen].option, option);
+}
+
+void export_choose(struct command_line *line, enum export_format format, enum export_format *chosen)
+{
+    if (format != *chosen)
+        refuse_second(line, *chosen, formats[format].option);
+    *chosen = format;
+}
+
+void export_check(struct command_line *line, enum export_format chosen)
+{
+    if (line->json)
+        refuse_second(line, chosen, "json");
+}
+
+void export_write(struct writer *writer, enum export_format format)
+{
+    assert(format != EXPORT_NONE);
+    writer_prepare(writer);
+    formats[format].write(writer);
+}
+
+enum exit_code export_run(const struct picture *picture, enum export_format format,
+                          struct output *output)
+{
+    struct writer writer = {.picture = picture, .output = output};
+
+    export_write(&writer, format);
+    return writer_finish(&writer);
+}

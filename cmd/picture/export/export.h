@@ -1,0 +1,36 @@
+/*
+ * Writes a run or a node's log in the format of another tool, as described in docs/exports.md.
+ */
+#ifndef CMD_PICTURE_EXPORT_EXPORT_H
+#define CMD_PICTURE_EXPORT_EXPORT_H
+
+#include "cmd/command.h"
+#include "cmd/output.h"
+#include "cmd/picture/picture.h"
+
+enum export_format {
+    EXPORT_NONE,
+    EXPORT_SVG,
+    EXPORT_SHIVIZ,
+    EXPORT_DOT,
+    EXPORT_PERFETTO,
+    EXPORT_CSV
+};
+
+struct ask;
+
+/* For the option of a format: sets *chosen, or refuses a second format. */
+void export_choose(struct command_line *line, enum export_format format,
+                   enum export_format *chosen);
+
+/* After all options: refuses a format together with --json. */
+void export_check(struct command_line *line, enum export_format chosen);
+
+/* Both print their errors. export_log() sends request, a GET of /v1/log, to the node of directory.
+ */
+enum exit_code export_run(const struct picture *picture, enum export_format format,
+                          struct output *output);
+enum exit_code export_log(const struct ask *request, const char *directory,
+                          enum export_format format, struct output *output);
+
+#endif
