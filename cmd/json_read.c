@@ -84,6 +84,7 @@ static bool read_event(const json_t *object, json_clock_entry *visit, void *cont
                        struct json_event *ret_event)
 {
     const char *author = json_string_value(json_object_get(object, "author"));
+    const char *from = json_string_value(json_object_get(object, "from"));
     const json_t *supersedes = json_object_get(object, "supersedes");
     const json_t *kind = json_object_get(object, "kind");
     bool is_whole;
@@ -101,6 +102,7 @@ static bool read_event(const json_t *object, json_clock_entry *visit, void *cont
     if (is_whole) {
         memcpy(ret_event->author, author, strlen(author) + 1);
         ret_event->seq = (uint64_t)json_integer_value(json_object_get(object, "seq"));
+        snprintf(ret_event->from, sizeof(ret_event->from), "%s", from ? from : "");
     }
     return is_whole;
 }
