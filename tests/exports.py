@@ -57,7 +57,7 @@ class RunTest(ExportFixture):
 
     def shown(self):
         """The run's own record of publications and deliveries, each with the event's name in exports."""
-        lines = map(json.loads, Path(self.path("run/events.jsonl")).read_bytes().splitlines())
+        lines = map(json.loads, Path(self.path("run/latest/events.jsonl")).read_bytes().splitlines())
         shown = [line for line in lines if line["what"] in ("published", "delivered")]
         uses = collections.Counter(line["event"] for line in shown if line["what"] == "published")
         for line in shown:
@@ -136,13 +136,22 @@ class RunTest(ExportFixture):
             words, _ = self.check_run(script)
             self.assertEqual({counts[-1] for counts in self.lacking(words).values()}, {0}, script)
 
+    def test_file_and_refusals(self):
+        words, file = self.play("split"), self.path("figure.svg")
+        self.assertEqual(json.loads(self.do(*words, file, "--svg", "--json")), {"file": file})
+        self.check(gossip(*words, file, "--csv"), NO, b"", "exists already")
+        self.assertEqual(Path(file).read_text(encoding="utf-8"), self.do(*words, "--svg"))
+        self.check(gossip(*words, "--svg", "--csv", "--dot"), USAGE, b"", "two formats")
+        self.check(gossip(*words, "--svg", "--json"), USAGE, b"", "two formats")
+        self.check(gossip("lab", "list", "--dot"), USAGE, b"", "list does not take --dot")
+
     def test_no_events(self):
         self.check_run("nodes 1\n")
 
     def test_text_stays_text(self):
         quoted = ["".join(f"\\x{byte:02x}" for byte in payload) for payload in PAYLOADS]
         words = self.play("nodes constructor\nat 20s\nheal\n" +
-                          "".join(f'at +1s publish * "{text}"\n' for text in quoted))
+                          "".join(f'at +1s publish * "{text}"\n' for text in quoted) + "expect causal\n")
         self.check_texts(words, PAYLOADS)
 
 

@@ -275,7 +275,10 @@ static const struct {
     [FORM_NEW] = {"new", 1, 2, 0, "the name of a ready script, and a file"},
     [FORM_LIST] = {"list", 0, 0, 0, "no argument"},
     [FORM_CHECK] = {"check", 1, 1, OPTION('P'), "the file of a script, or the name of a ready one"},
-    [FORM_REPORT] = {"report", 0, 2, OPTION('O'), "a directory of results, and a file"},
+    [FORM_REPORT] = {"report", 0, 2,
+                     OPTION('O') | OPTION('G') | OPTION('Z') | OPTION('D') | OPTION('F') |
+                         OPTION('C'),
+                     "a directory of results, and a file"},
     [FORM_UP] = {"up", 1, INT_MAX, OPTION('P') | OPTION('O') | OPTION('E') | OPTION('B'),
                  "how many nodes, or their names"},
     [FORM_WAIT] = {"wait", 0, 1, OPTION('O'), "a time such as 10s"},
@@ -283,6 +286,23 @@ static const struct {
     [FORM_DOWN] = {"down", 0, 0, OPTION('O'), "no argument"},
     [FORM_STATEMENT] = {"a statement", 0, INT_MAX, OPTION('O'), NULL},
 };
+
+static enum exit_code run_report(struct lab *lab, const char *file)
+{
+    static const char ids[] = {[EXPORT_SVG] = 'G',
+                               [EXPORT_SHIVIZ] = 'Z',
+                               [EXPORT_DOT] = 'D',
+                               [EXPORT_PERFETTO] = 'F',
+                               [EXPORT_CSV] = 'C'};
+    enum export_format chosen = EXPORT_NONE;
+
+    for (enum export_format format = EXPORT_SVG; format <= EXPORT_CSV; format++)
+        if (lab->given & OPTION(ids[format]))
+            export_choose(&lab->line, format, &chosen);
+    if (!file || strcmp(file, "-") == 0)
+        export_check(&lab->line, chosen);
+    return lab->line.ended ? lab->line.code : lab_report(&lab->wish, chosen, file);
+}
 
 /* Adds a space before arguments that begin with ->, so that they are not taken for options. */
 static void spare_arrows(int argc, char **argv)
@@ -294,12 +314,15 @@ static void spare_arrows(int argc, char **argv)
             argv[i] = join((char *[]){nothing, argv[i]}, 2);
 }
 
+static const char *first_name(const struct command_option *option, unsigned among)
+{
+    while (!(among & OPTION(option->id)))
+        option++;
+    return option->name;
+}
+
 static void check_form(struct lab *lab, enum form form, int count)
 {
-    static const char *const names[] = {['P' - 'A'] = "--on",          ['S' - 'A'] = "--seed",
-                                        ['R' - 'A'] = "--seeds",       ['L' - 'A'] = "--shrink",
-                                        ['O' - 'A'] = "--out",         ['E' - 'A'] = "--period",
-                                        ['B' - 'A'] = "--absent-after"};
     unsigned odd = lab->given & ~forms[form].options;
 
     if (count < forms[form].minimum || count > forms[form].maximum)
@@ -309,8 +332,8 @@ static void check_form(struct lab *lab, enum form form, int count)
         command_line_refuse(&lab->line, "--seeds and --shrink are for --on sim, where a seed does "
                                         "the same again");
     else if (odd != 0)
-        command_line_refuse(&lab->line, "%s does not take %s", forms[form].word,
-                            names[__builtin_ctz(odd)]);
+        command_line_refuse(&lab->line, "%s does not take --%s", forms[form].word,
+                            first_name(lab->line.command->options, odd));
 }
 
 static enum exit_code run(const struct command *command, int argc, char **argv)
@@ -350,7 +373,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     case FORM_CHECK:
         return run_check(&lab);
     case FORM_REPORT:
-        return lab_report(&lab.wish, count > 1 ? argv[optind + 2] : NULL);
+        return run_report(&lab, count > 1 ? argv[optind + 2] : NULL);
     case FORM_UP:
         return run_up(&lab, argv + optind + 1, count);
     case FORM_WAIT:
@@ -375,6 +398,7 @@ static const struct command_option lab_options[] = {
      .id = 'R',
      .value = "A..B",
      .text = "play it with each of these seeds, and sum up"},
+    {.name = "csv", .id = 'C', .text = "print CSV; of run, a row for each run"},
     {.name = "shrink",
      .id = 'L',
      .text = "after a failure, remove statements that are not needed for it, and show the rest"},
@@ -393,6 +417,10 @@ static const struct command_option lab_options[] = {
      .id = 'E',
      .value = "TIME",
      .text = "of up: the time between a node's exchanges (default 1s)"},
+    {.name = "svg", .id = 'G', .text = "of report: print the diagram as SVG"},
+    {.name = "shiviz", .id = 'Z', .text = "of report: print a log that ShiViz opens"},
+    {.name = "dot", .id = 'D', .text = "of report: print the causal graph, for Graphviz"},
+    {.name = "perfetto", .id = 'F', .text = "of report: print a trace that Perfetto opens"},
     {NULL},
 };
 
@@ -410,6 +438,7 @@ const struct command command_lab = {
              "       gossip lab list [--json]\n"
              "       gossip lab check FILE|NAME [--on sim|local|netns]\n"
              "       gossip lab report [DIR [FILE]] [--out DIR] [--json]\n"
+             "                         [--svg | --shiviz | --dot | --perfetto | --csv]\n"
              "       gossip lab up N|NAME... [--on local|netns] [--period TIME]\n"
              "                     [--absent-after TIME] [--out DIR] [--json]\n"
              "       gossip lab STATEMENT | wait [TIME] | status | down [--out DIR] [--json]",
@@ -427,6 +456,7 @@ const struct command command_lab = {
         "\n"
         "report makes one HTML page of the results in DIR (the latest run), with a diagram of\n"
         "who was shown what, and when. It writes FILE (DIR/report.html; - is standard output).\n"
+        "With a format such as --svg it prints that instead, or writes it to FILE.\n"
         "\n"
         "By hand: up starts N nodes and returns. Then each STATEMENT is carried out at once:\n"
         "partition, kill, publish, expect and so on. wait waits until all nodes have the same\n"

@@ -8,7 +8,7 @@
 #include "cmd/output.h"
 #include "cmd/picture/page.h"
 
-static enum exit_code announce(const struct run_wish *wish, const char *path)
+static enum exit_code announce(const struct run_wish *wish, const char *path, const char *advice)
 {
     struct text text = {0};
 
@@ -18,7 +18,7 @@ static enum exit_code announce(const struct run_wish *wish, const char *path)
         text_add(&text, "\"}\n");
     } else {
         text_add_quoted(&text, path);
-        text_add(&text, " is written; open it in a browser\n");
+        text_print(&text, " is written%s\n", advice);
     }
     return run_show(&text);
 }
@@ -33,7 +33,7 @@ static enum exit_code save(const struct run_wish *wish, const char *path, const 
     code = output_create(path, &output);
     if (code == EXIT_OK)
         code = output_finish(&output, output_write(&output, text->data, text->size));
-    return code == EXIT_OK ? announce(wish, path) : code;
+    return code == EXIT_OK ? announce(wish, path, "; open it in a browser") : code;
 }
 
 static enum exit_code write_page(const struct run_wish *wish, const struct folder *folder,
@@ -55,13 +55,28 @@ static enum exit_code write_page(const struct run_wish *wish, const struct folde
     return code;
 }
 
-enum exit_code lab_report(const struct run_wish *wish, const char *file)
+static enum exit_code write_export(const struct run_wish *wish, const struct picture *picture,
+                                   enum export_format format, const char *file)
+{
+    struct output output = {0};
+    enum exit_code code;
+
+    if (!file || strcmp(file, "-") == 0)
+        return export_run(picture, format, &output);
+    code = output_create(file, &output);
+    if (code == EXIT_OK)
+        code = output_finish(&output, export_run(picture, format, &output));
+    return code == EXIT_OK ? announce(wish, file, "") : code;
+}
+
+enum exit_code lab_report(const struct run_wish *wish, enum export_format format, const char *file)
 {
     struct folder folder;
     enum exit_code code = folder_read(wish->name ? wish->name : wish->out, &folder);
 
     if (code == EXIT_OK)
-        code = write_page(wish, &folder, file);
+        code = format == EXPORT_NONE ? write_page(wish, &folder, file)
+                                     : write_export(wish, &folder.picture, format, file);
     folder_clear(&folder);
     return code;
 }

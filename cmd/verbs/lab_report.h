@@ -5,9 +5,11 @@
 #define CMD_VERBS_LAB_REPORT_H
 
 #include "cmd/lab/run.h"
+#include "cmd/picture/export/export.h"
 
 /* Makes a page of the results in wish->name; NULL: of the latest run. file is a new file, or "-"
- * for standard output; NULL: report.html beside the results, which is replaced. */
-enum exit_code lab_report(const struct run_wish *wish, const char *file);
+ * for standard output; NULL: report.html beside the results, which is replaced. With a format it
+ * exports the results instead, and NULL is standard output. */
+enum exit_code lab_report(const struct run_wish *wish, enum export_format format, const char *file);
 
 #endif

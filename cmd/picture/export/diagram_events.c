@@ -111,21 +111,26 @@ static void draw_strokes(const struct diagram *diagram, const struct spots *spot
     text_add(diagram->text, "\"/>\n");
 }
 
-/* Returns false if the name does not fit. */
-static bool draw_label(const struct diagram *diagram, const struct spot *spot, struct text *text)
+/* Returns false if the name does not fit. *end is where the last label of the node ends. */
+static bool draw_label(const struct diagram *diagram, const struct spot *spot, double *end,
+                       struct text *text)
 {
     struct text part = {0};
     double y = diagram_y(diagram, spot->node) - 9;
     double width = svg_label_width(name_font, name_of(diagram, spot, &part));
-    double rest = spot->room - width - 20;
-    bool fits = width + 7 <= spot->room;
+    struct svg_font font = {11.5, SVG_SOFT, .backed = true,
+                            .width_max = fmin(spot->room - width - 20, 260)};
+    bool fits_right = width + 7 <= spot->room;
+    double x = fits_right ? spot->x + 6 : spot->x - 4 - width;
+    bool fits = fits_right || x > fmax(*end + 12, diagram->left);
 
     if (fits)
-        svg_label(text, spot->x + 6, y, name_font, writer_string(diagram->writer, &part));
-    if (rest >= 30 && *caption_of(diagram, spot, &part))
-        svg_label(text, spot->x + 10 + width, y,
-                  (struct svg_font){11.5, SVG_SOFT, .backed = true, .width_max = fmin(rest, 260)},
-                  part.data);
+        svg_label(text, x, y, name_font, writer_string(diagram->writer, &part));
+    *end = fmax(spot->x, x + width);
+    if (font.width_max >= 30 && *caption_of(diagram, spot, &part)) {
+        svg_label(text, *end + 4, y, font, part.data);
+        *end += 4 + svg_label_width(font, part.data);
+    }
     text_clear(&part);
     return fits;
 }
@@ -133,14 +138,16 @@ static bool draw_label(const struct diagram *diagram, const struct spot *spot, s
 /* A few names here and there say nothing. */
 static void draw_labels(const struct diagram *diagram, const struct spots *spots)
 {
+    double *ends = room_new((diagram->picture->node_count + 1) * sizeof(*ends));
     struct text labels = {0};
     size_t count = 0;
 
     for (size_t i = 0; i < spots->count; i++)
-        count += draw_label(diagram, &spots->items[i], &labels);
+        count += draw_label(diagram, &spots->items[i], &ends[spots->items[i].node], &labels);
     if (3 * count >= spots->count)
         text_add(diagram->text, writer_string(diagram->writer, &labels));
     text_clear(&labels);
+    free(ends);
 }
 
 void diagram_draw_events(const struct diagram *diagram)

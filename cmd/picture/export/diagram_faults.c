@@ -2,6 +2,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "cmd/lab/allocate.h"
 #include "cmd/picture/export/diagram.h"
@@ -182,6 +183,13 @@ void diagram_draw_outages(const struct diagram *diagram)
     }
 }
 
+/* The dots of events already show what was published. */
+static bool needs_label(const struct picture_mark *mark)
+{
+    return mark->kind == PICTURE_STATEMENT && mark->text &&
+           strncasecmp(mark->text, "publish ", 8) != 0;
+}
+
 /* A statement that finds no room has only a short line. */
 void diagram_draw_statements(struct diagram *diagram)
 {
@@ -197,7 +205,7 @@ void diagram_draw_statements(struct diagram *diagram)
         double width, x, y;
         int row = 0;
 
-        if (mark->kind != PICTURE_STATEMENT || !mark->text)
+        if (!needs_label(mark))
             continue;
         width = svg_label_width(font, mark->text);
         x = (double)pixel + ((double)pixel + 5 + width < DIAGRAM_WIDTH - 4 ? 5 : -5 - width);

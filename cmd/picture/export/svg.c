@@ -80,7 +80,8 @@ static double fit(struct text *shown, struct svg_font font)
         uint32_t point = 0;
 
         i += utf8_decode((const uint8_t *)shown->data + i, shown->size - i, &point);
-        width += character_width(point) * font.size * (font.bold ? 1.08 : 1);
+        /* Systems without Helvetica take DejaVu Sans, which is so much wider. */
+        width += character_width(point) * font.size * (font.bold ? 1.3 : 1.16);
         if (font.width_max > 0 && width > font.width_max) {
             shown->size = cut_size;
             text_add(shown, "\u2026");
