@@ -70,7 +70,7 @@ class RunTest(ExportFixture):
             if line["what"] == "published":
                 dots = {f"{author}:{seq + 1}" for author, count in line["clock"].items() for seq in range(count)}
                 parents[line["name"]] = [meant.get((line["node"], dot), latest[dot])
-                                         for dot in dots - {line["event"]}]
+                                         for dot in dots - {line["event"]} if dot in latest]
                 latest[line["event"]] = line["name"]
             meant[line["node"], line["event"]] = line["name"]
         return close(parents)
