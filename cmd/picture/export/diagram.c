@@ -160,8 +160,8 @@ void diagram_write(struct writer *writer)
     lay_out(&diagram);
     legend_y =
         diagram.curve_top > 0 ? diagram.curve_top + DIAGRAM_CURVE_HEIGHT + 24 : diagram.bottom + 44;
-    diagram_draw_partitions(&diagram);
     diagram_draw_time(&diagram);
+    diagram_draw_partitions(&diagram);
     if (diagram.curve_top > 0)
         diagram_draw_lack(&diagram);
     draw_nodes(&diagram);

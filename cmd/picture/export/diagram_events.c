@@ -158,8 +158,8 @@ void diagram_draw_events(const struct diagram *diagram)
 
     gather(diagram, &spots);
     radius = fmin(fmin(4.5, 1.4 + diagram->row_height * 0.07),
-                  length / fmax(1, (double)spots.count) / 5);
-    if (radius < 1.6) {
+                  length / fmax(1, (double)spots.count) / 8);
+    if (radius < 1.3) {
         draw_strokes(diagram, &spots, false);
         draw_strokes(diagram, &spots, true);
     } else {

@@ -59,7 +59,7 @@ void diagram_scale(struct diagram *diagram)
     }
     width = diagram->right - left - (diagram->writer->is_log && are_few ? 130 : 0);
     for (size_t i = 1; i < diagram->moment_count; i++) {
-        sum += log1p((double)(diagram->moments_ms[i] - diagram->moments_ms[i - 1]) / 4);
+        sum += 2 + log1p((double)(diagram->moments_ms[i] - diagram->moments_ms[i - 1]) / 4);
         diagram->places[i] = sum;
     }
     for (size_t i = 0; i < diagram->moment_count; i++)

@@ -19,7 +19,7 @@ static void add_arrow(struct writer *writer, size_t from, size_t to)
 static void prepare_run(struct writer *writer)
 {
     const struct picture *picture = writer->picture;
-    /* For each event, by node: the number of its first delivery, from 1. */
+    /* For each event, by node: the number of its last delivery, from 1. */
     struct counts *shown = room_new((picture->event_count + 1) * sizeof(*shown));
 
     for (size_t i = 0; i < picture->delivery_count; i++) {
@@ -32,8 +32,7 @@ static void prepare_run(struct writer *writer)
         writer->times_ms[i] = delivery->time_ms;
         if (sender != delivery->node)
             add_arrow(writer, (size_t)counts_get(at, sender) - 1, i);
-        if (counts_get(at, delivery->node) == 0)
-            counts_set(at, delivery->node, i + 1);
+        counts_set(at, delivery->node, i + 1);
     }
     for (size_t i = 0; i < picture->event_count; i++)
         counts_clear(&shown[i]);
