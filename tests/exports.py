@@ -128,6 +128,14 @@ class RunTest(ExportFixture):
             "expect converged within 2m\n")
         self.assertEqual(truth["n1'2:2"], {"n1:1", "n1'2:1"})
 
+    def test_relays_and_cuts(self):
+        words = self.play("nodes 3\ntopology line\nat 20s publish n1\nexpect converged within 30s\n")
+        figure = Figure(self.do(*words, "--svg"))
+        first, second = figure.arrows
+        self.assertEqual(first[1], second[0])
+        self.assertNotIn("cut link", figure.labels)
+        self.assertIn("cut link", Figure(self.do(*self.play("one-way"), "--svg")).labels)
+
     def test_clone(self):
         self.check_run("clone")
 

@@ -51,7 +51,7 @@ static void draw_nodes(const struct diagram *diagram)
 static bool has_span(const struct picture *picture, enum picture_span_kind kind)
 {
     for (size_t i = 0; i < picture->span_count; i++)
-        if (picture->spans[i].kind == kind)
+        if (diagram_shows_span(picture, i, kind))
             return true;
     return false;
 }

@@ -45,6 +45,7 @@ void diagram_draw_time(const struct diagram *diagram);
 void diagram_add_duration(struct text *part, uint64_t duration_ms);
 
 /* diagram_faults.c. Statements stand above top, which diagram_draw_statements() moves down. */
+bool diagram_shows_span(const struct picture *picture, size_t index, enum picture_span_kind kind);
 void diagram_order_rows(struct diagram *diagram);
 void diagram_draw_statements(struct diagram *diagram);
 void diagram_draw_partitions(const struct diagram *diagram);

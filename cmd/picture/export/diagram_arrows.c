@@ -8,8 +8,8 @@
 
 enum {
     LABELS_MAX = 60,
-    HEADS_MAX = 300,    /* With more, most come at once: only slow ones are drawn. */
-    BUNDLES_MAX = 2000, /* More are grey fog. */
+    HEADS_MAX = 300,   /* With more, most come at once: only slow ones are drawn. */
+    BUNDLES_MAX = 600, /* More are grey fog. */
     SLOW_WIDTH = 5,
 };
 

@@ -109,19 +109,37 @@ static void draw_sides(const struct diagram *diagram, const struct picture_span 
     }
 }
 
-/* A cut is a dashed wall at the edge of the sender's row, towards the receiver. */
+/* The links that a topology lacks would put a wall between all rows. */
+bool diagram_shows_span(const struct picture *picture, size_t index, enum picture_span_kind kind)
+{
+    const struct picture_span *span = &picture->spans[index];
+
+    return span->kind == kind &&
+           (kind != PICTURE_CUT || span->from_ms > 0 || span->to_ms < picture->end_ms);
+}
+
+/* A cut is a dashed wall beside the node that has more cuts, towards the other node. */
 static void draw_cuts(const struct diagram *diagram)
 {
     const struct picture *picture = diagram->picture;
     uint64_t *drawn_ms = room_new((picture->node_count + 1) * sizeof(*drawn_ms)); /* By edge. */
+    size_t *cuts = room_new((picture->node_count + 1) * sizeof(*cuts));
 
     for (size_t i = 0; i < picture->span_count; i++) {
+        if (diagram_shows_span(picture, i, PICTURE_CUT)) {
+            cuts[picture->spans[i].node]++;
+            cuts[picture->spans[i].other]++;
+        }
+    }
+    for (size_t i = 0; i < picture->span_count; i++) {
         const struct picture_span *span = &picture->spans[i];
-        uint32_t edge;
+        uint32_t near, far, edge;
 
-        if (span->kind != PICTURE_CUT)
+        if (!diagram_shows_span(picture, i, PICTURE_CUT))
             continue;
-        edge = diagram->rows[span->node] + (diagram->rows[span->other] > diagram->rows[span->node]);
+        near = cuts[span->other] > cuts[span->node] ? span->other : span->node;
+        far = near == span->node ? span->other : span->node;
+        edge = diagram->rows[near] + (diagram->rows[far] > diagram->rows[near]);
         if (drawn_ms[edge] == span->to_ms)
             continue;
         drawn_ms[edge] = span->to_ms;
@@ -132,6 +150,7 @@ static void draw_cuts(const struct diagram *diagram)
                    diagram_x(diagram, span->to_ms));
     }
     free(drawn_ms);
+    free(cuts);
 }
 
 void diagram_draw_partitions(const struct diagram *diagram)
