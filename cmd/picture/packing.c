@@ -119,12 +119,24 @@ static void pack_deliveries(struct text *bytes, const struct picture *picture)
     free(lanes);
 }
 
+/* Links that a topology lacks are cuts from start to end. They would be walls everywhere. */
+static bool is_drawn(const struct picture *picture, const struct picture_span *span)
+{
+    return span->kind != PICTURE_CUT || span->from_ms > 0 || span->to_ms < picture->end_ms;
+}
+
 static void pack_spans(struct text *bytes, const struct picture *picture)
 {
-    pack_number(bytes, picture->span_count);
+    size_t count = 0;
+
+    for (size_t i = 0; i < picture->span_count; i++)
+        count += is_drawn(picture, &picture->spans[i]);
+    pack_number(bytes, count);
     for (size_t i = 0; i < picture->span_count; i++) {
         const struct picture_span *span = &picture->spans[i];
 
+        if (!is_drawn(picture, span))
+            continue;
         pack_number(bytes, span->kind);
         pack_number(bytes, span->from_ms);
         pack_number(bytes, span->to_ms);

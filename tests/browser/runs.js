@@ -42,7 +42,7 @@ function madeUp(nodes, lines) {
 }
 
 // 50 nodes write 10,000 events of 400 bytes, and are split for a while. Every delivery is relayed,
-// which takes the most room. It is made up because the simulator would need a minute.
+// which takes the most room. It is made up because the simulator would need minutes.
 function largeRun() {
   const nodes = Array.from({length: 50}, (_, i) => `n${i + 1}`), [split, heal, side] = [20000, 30000, 12];
   const lines = [{time_ms: split, what: 'network', sides: [nodes.slice(0, side), nodes.slice(side)], cuts: []},

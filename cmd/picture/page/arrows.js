@@ -4,38 +4,37 @@ const ARROWS = {labelled: 60, headed: 300, most: 2000};
 
 const lineOf = (view, delivery) => [view.x(delivery.departure), view.y(sourceOf(delivery).node), ...view.place(delivery)];
 
-// The deliveries whose arrows cross the view.
+// The deliveries whose arrows cross the view: all, and those that are long enough to look late.
 function deliveriesInView(view) {
-  const {firstTime, lastTime} = view, found = [];
-  for (const node of view.rows) {
-    for (const delivery of during(node.deliveries, firstTime, Infinity)) {
-      if (delivery.event.node === node && !delivery.from) continue;
-      if (delivery.departure <= lastTime) found.push(delivery);
-    }
-  }
-  return found;
+  const {firstTime, lastTime} = view, all = [], late = [];
+  const collect = delivery => {
+    const {event, node, from, departure, time} = delivery;
+    if (time < firstTime || departure > lastTime || (!from && event.node === node)) return;
+    all.push(delivery);
+    if (view.x(time) - view.x(departure) >= 5) late.push(delivery);
+  };
+  for (const event of during(view.picture.events, -Infinity, lastTime)) event.forEachDelivery(collect);
+  return {all, late};
 }
 
 // Joins arrows that would lie on each other. Returns null if more than limit remain.
-function bundle(view, deliveries, limit, isWanted) {
+function bundle(view, deliveries, limit) {
   const bundles = new Map();
   for (const delivery of deliveries) {
-    const from = view.x(delivery.departure), to = view.x(delivery.time);
-    if (!isWanted(from, to)) continue;
-    const key = `${from >> 1} ${to >> 1} ${sourceOf(delivery).node.index} ${delivery.node.index}`;
+    const key = `${view.x(delivery.departure) >> 1} ${view.x(delivery.time) >> 1} ${sourceOf(delivery).node.index} ${delivery.node.index}`;
     if (!bundles.has(key)) bundles.set(key, {delivery, line: lineOf(view, delivery), size: 0});
     bundles.get(key).size++;
     if (bundles.size > limit) return null;
   }
-  return [...bundles.values()];
+  return [...bundles.values()].sort((a, b) => byTime(a.delivery, b.delivery));
 }
 
 // Returns how many deliveries in view are left out.
 function drawArrows(pen, view) {
-  const deliveries = deliveriesInView(view), isLate = (from, to) => to - from >= 5;
-  const bundles = bundle(view, deliveries, ARROWS.headed, () => true)
-    ?? bundle(view, deliveries, ARROWS.most, isLate)
-    ?? bundle(view, deliveries, ARROWS.most, (from, to) => isLate(from, to) && from >= view.left && to <= view.right)
+  const {all, late} = deliveriesInView(view);
+  const bundles = bundle(view, all, ARROWS.headed)
+    ?? bundle(view, late, ARROWS.most)
+    ?? bundle(view, late.filter(({departure, time}) => view.shows(departure) && view.shows(time)), ARROWS.most)
     ?? [];
   const alpha = Math.min(0.85, 0.06 + 24 / bundles.length);
   for (const {line, size} of bundles) {
@@ -44,7 +43,7 @@ function drawArrows(pen, view) {
     else pen.lines([line], 'arrow', style);
   }
   if (bundles.length <= ARROWS.labelled && view.lane >= 34) drawDelays(pen, view, bundles);
-  return bundles.reduce((left, {size}) => left - size, deliveries.length);
+  return bundles.reduce((left, {size}) => left - size, all.length);
 }
 
 function drawDelays(pen, view, bundles) {

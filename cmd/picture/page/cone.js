@@ -19,8 +19,8 @@ function drawSpread(pen, view, event) {
   }
 }
 
-function drawRoute(pen, view, event, node, colour, style) {
-  for (const hop of event.routeTo(node)) {
+function drawHops(pen, view, hops, colour, style) {
+  for (const hop of hops) {
     const line = lineOf(view, hop), waiting = [...view.place(sourceOf(hop)), line[0], line[1]];
     pen.lines([waiting], colour, style);
     pen.arrow(line, colour, style);
@@ -32,7 +32,8 @@ function drawCone(pen, view, event) {
   const style = {width: view.isRoomy ? 3 : 1.5};
   const newest = view.rows.map(node => node.written.findLast(earlier => earlier.isBefore(event))).filter(Boolean);
   const reaching = x => point => [...view.place(point), x, view.y(point.node)];
-  for (const cause of newest) drawRoute(pen, view, cause, event.node, 'past');
+  const routes = newest.map(cause => cause.routeTo(event.node)), hops = routes.flat();
+  drawHops(pen, view, hops.length <= ARROWS.headed ? hops : routes.flatMap(route => route.slice(-1)), 'past', {alpha: view.isRoomy ? 1 : 0.5});
   pen.lines([...newest, event].map(reaching(view.x(view.picture.start))), 'past', style);
   pen.lines(event.arrivals.filter(Boolean).map(reaching(view.x(view.picture.end))), 'future', style);
   drawSpread(pen, view, event);
@@ -41,11 +42,11 @@ function drawCone(pen, view, event) {
 function drawRelation(pen, view, a, b) {
   if (b.isBefore(a)) [a, b] = [b, a];
   if (a.isBefore(b)) {
-    drawRoute(pen, view, a, b.node, 'ink', {width: 3});
+    drawHops(pen, view, a.routeTo(b.node), 'ink', {width: 3});
     pen.lines([[...view.place(a.arrivals[b.node.index] ?? a), ...view.place(b)]], 'ink', {width: 3.5});
   } else {
-    drawRoute(pen, view, a, b.node, 'ink', {width: 2, dash: [6, 4]});
-    drawRoute(pen, view, b, a.node, 'ink', {width: 2, dash: [6, 4]});
+    drawHops(pen, view, a.routeTo(b.node), 'ink', {width: 2, dash: [6, 4]});
+    drawHops(pen, view, b.routeTo(a.node), 'ink', {width: 2, dash: [6, 4]});
   }
 }
 

@@ -19,14 +19,16 @@ function openingsOf(partitions, cuts, sender, receiver) {
 
 // Nobody has noted when an event was sent. We take the first time at which it could have been,
 // so that no arrow goes through a wall.
-function setDepartures(picture, node) {
-  const cuts = picture.cuts.filter(cut => cut.receiver === node), openings = [];
-  for (const delivery of node.deliveries) {
-    const {from, time} = delivery;
-    delivery.departure = sourceOf(delivery).time;
-    if (!from) continue;
-    const times = openings[from.index] ??= openingsOf(picture.partitions, cuts, from, node);
-    const passed = times.length && firstIndex(times, opening => opening > time);
-    if (passed > 0) delivery.departure = Math.max(delivery.departure, times[passed - 1]);
+function setDepartures({nodes, events, partitions, cuts}) {
+  const cutsTo = nodes.map(() => []), openings = nodes.map(() => []);
+  for (const cut of cuts) cutsTo[cut.receiver.index].push(cut);
+  const lastOpening = ({from, node, time}) => {
+    const times = openings[node.index][from.index] ??= openingsOf(partitions, cutsTo[node.index], from, node);
+    return times.length > 0 && times[0] <= time ? times[firstIndex(times, opening => opening > time) - 1] : -Infinity;
+  };
+  for (const event of events) {
+    event.forEachDelivery(delivery => {
+      delivery.departure = delivery.from ? Math.max(sourceOf(delivery).time, lastOpening(delivery)) : event.time;
+    });
   }
 }

@@ -10,6 +10,7 @@ class Lacking {
     this.events = events;
     this.node = node;
     this.isLacked = new Uint8Array(events.length);
+    this.wasShown = new Uint8Array(events.length);
     for (const {time, apply} of this.#upheavals()) {
       this.#advance(time);
       apply();
@@ -37,10 +38,11 @@ class Lacking {
     for (;;) {
       const event = this.events[this.#written], delivery = this.node.deliveries[this.#delivered];
       if (event && event.time <= until && !(delivery && delivery.time < event.time)) {
-        this.#set(event, event.shownAt(this.node) > event.time, event.time);
+        this.#set(event, !this.wasShown[event.index], event.time);
         this.#written++;
       } else if (delivery && delivery.time <= until) {
         this.#set(delivery.event, false, delivery.time);
+        this.wasShown[delivery.event.index] = 1;
         this.#delivered++;
       } else {
         return;

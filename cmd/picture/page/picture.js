@@ -21,6 +21,11 @@ class PictureEvent {
     return this.arrivals[node.index]?.time ?? Infinity;
   }
 
+  forEachDelivery(visit) {
+    this.arrivals.forEach(visit);
+    this.repeats?.forEach(visit);
+  }
+
   skippedAt(node) {
     return node.floors.find(({clock}) => clock[this.author.index] >= this.seq)?.time ?? Infinity;
   }
@@ -73,6 +78,7 @@ class Picture {
       outAt: Infinity,  // It is no member from then on.
       lacking: [],      // {time, count}
       isLackingGiven: false,
+      isSorted: true,
     });
     return this.nodes.at(-1);
   }
@@ -100,6 +106,7 @@ class Picture {
   // isBound: the node had the event by that time, and may have had it earlier.
   addDelivery(event, node, time, from, isBound = false) {
     const delivery = {event, node, time, from, isBound, departure: time};
+    if (time < node.deliveries.at(-1)?.time) node.isSorted = false;
     node.deliveries.push(delivery);
     if (event.arrivals[node.index]) (event.repeats ??= []).push(delivery);
     else event.arrivals[node.index] = delivery;
@@ -144,11 +151,11 @@ class Picture {
   settle() {
     this.events.sort(byTime).forEach((event, index) => { event.index = index; });
     for (const node of this.nodes) {
-      node.written.sort(byTime);
-      node.deliveries.sort(byTime);
-      setDepartures(this, node);
+      if (!node.isSorted) for (const list of [node.written, node.deliveries]) list.sort(byTime);
+      node.isSorted = true;
       if (!node.isLackingGiven) node.lacking = new Lacking(this.events, node).steps;
     }
+    setDepartures(this);
     this.mostLacking = greatest(this.nodes, node => greatest(node.lacking, step => step.count)) || 1;
   }
 }

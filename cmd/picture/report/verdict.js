@@ -20,7 +20,7 @@ function neededUntil(event, node) {
 }
 
 function headline(title, picture, verdict) {
-  const {checks, longest_gap: gap} = verdict, failed = checks.filter(check => !check.passed).length;
+  const {checks} = verdict, failed = checks.filter(check => !check.passed).length;
   const tone = failed ? 'bad' : 'ok', heal = picture.heals.at(-1);
   const outcome = failed ? `${failed} of ${counted(checks.length, 'check')} did not pass`
     : checks.length === 1 ? 'its check passed' : `all ${checks.length} checks passed`;
@@ -28,7 +28,6 @@ function headline(title, picture, verdict) {
     `${counted(picture.nodes.length, 'node')}, ${counted(verdict.events, 'event')}, ${counted(verdict.deliveries, 'delivery', 'deliveries')}`,
     `in ${seconds(picture.end)} on ${verdict.on}${verdict.on === 'sim' ? `, seed ${verdict.seed}` : ''}.`,
     heal && `Healed at ${seconds(heal.time)}; ${duration(heal.took)} later every running node had caught up.`,
-    gap?.ms && `The longest wait: ${gap.node} lacked events and got none for ${duration(gap.ms)}, from ${seconds(gap.from_ms)} on.`,
   ];
   return [element('h1', '', element('span', tone, failed ? '✗' : '✓'), ` ${title} `, element('span', tone, outcome)),
           element('p', '', sentences.filter(Boolean).join(' '))];
