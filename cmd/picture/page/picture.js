@@ -7,6 +7,7 @@ class PictureEvent {
     this.index = 0;
     this.twins = [this];     // All events of this name: several after a fork.
     this.arrivals = [];      // The first delivery to each node, by its index.
+    this.repeats = null;     // Later deliveries, to nodes that were set back.
     this.voidAt = Infinity;  // From then on no node needs the event.
     this.replaces = null;
     this.replacedBy = null;
@@ -18,6 +19,11 @@ class PictureEvent {
 
   shownAt(node) {
     return this.arrivals[node.index]?.time ?? Infinity;
+  }
+
+  forEachDelivery(visit) {
+    this.arrivals.forEach(visit);
+    this.repeats?.forEach(visit);
   }
 
   skippedAt(node) {
@@ -43,12 +49,6 @@ class PictureEvent {
     for (; hop && hop.node !== this.node && !route.includes(hop); hop = sourceOf(hop)) route.unshift(hop);
     return route;
   }
-}
-
-// Where the arrow of a delivery starts: where the sender got the event, or else at the writer.
-function sourceOf({event, from, time}) {
-  const sent = from && event.arrivals[from.index];
-  return sent && sent.time <= time ? sent : event.arrivals[event.node.index];
 }
 
 class Picture {
@@ -78,6 +78,7 @@ class Picture {
       outAt: Infinity,  // It is no member from then on.
       lacking: [],      // {time, count}
       isLackingGiven: false,
+      isSorted: true,
     });
     return this.nodes.at(-1);
   }
@@ -104,9 +105,11 @@ class Picture {
 
   // isBound: the node had the event by that time, and may have had it earlier.
   addDelivery(event, node, time, from, isBound = false) {
-    const delivery = {event, node, time, from, isBound};
+    const delivery = {event, node, time, from, isBound, departure: time};
+    if (time < node.deliveries.at(-1)?.time) node.isSorted = false;
     node.deliveries.push(delivery);
-    event.arrivals[node.index] ??= delivery;
+    if (event.arrivals[node.index]) (event.repeats ??= []).push(delivery);
+    else event.arrivals[node.index] = delivery;
     if (time > this.end) this.end = time;
     return delivery;
   }
@@ -148,10 +151,11 @@ class Picture {
   settle() {
     this.events.sort(byTime).forEach((event, index) => { event.index = index; });
     for (const node of this.nodes) {
-      node.written.sort(byTime);
-      node.deliveries.sort(byTime);
+      if (!node.isSorted) for (const list of [node.written, node.deliveries]) list.sort(byTime);
+      node.isSorted = true;
       if (!node.isLackingGiven) node.lacking = new Lacking(this.events, node).steps;
     }
+    setDepartures(this);
     this.mostLacking = greatest(this.nodes, node => greatest(node.lacking, step => step.count)) || 1;
   }
 }
