@@ -115,6 +115,10 @@ class LanguageTest(labs.LabTest):
         for damage in "", "torn", "shuffled":
             self.assertIn(self.play(script % ("power-loss n1 " + damage))["events"], range(1, 30))
 
+    def test_own_writes_end_no_gap(self):
+        verdict = self.play("nodes 2\nat 4s partition n1 | * for 3s\nload 10/s for 5s\n")
+        self.assertGreaterEqual(verdict["longest_gap"]["ms"], 3000)
+
     def test_timeline_has_its_end(self):
         """Nodes that start together count as one line."""
         out, _ = self.lab("run", self.write("nodes 30\n" + "heal\n" * 30 + "kill n30\n"))

@@ -149,7 +149,6 @@ static void see_passed(struct view *view, const struct journal_entry *entry, uin
 
     if (journal_is_cut(view->journal, event->author, event->seq))
         return;
-    end_gap(view, node, entry->time_ms);
     if (!event_set_has(&view->shown[node], original)) {
         event_set_add(&view->shown[node], original);
         view->shown_count[node]++;
@@ -161,6 +160,9 @@ static void see_passed(struct view *view, const struct journal_entry *entry, uin
         for (unsigned i = 0; i < view->script->node_count; i++)
             look(view, i, entry->time_ms);
     }
+    /* Its own new event brings a node nothing that it lacks. */
+    if (entry->kind != JOURNAL_PUBLISHED || !is_behind(view, node))
+        end_gap(view, node, entry->time_ms);
     look(view, node, entry->time_ms);
 }
 
