@@ -10,14 +10,18 @@
 
 #include "cmd/exit.h"
 #include "cmd/lab/allocate.h"
+#include "cmd/lab/topology.h"
 #include "cmd/lab/world.h"
 #include "cmd/view.h"
+#include "gossip/base/splitmix.h"
+#include "gossip/format/datagram.h"
 
 enum {
     KILLED = 128 + 9,
     LATENCY_MS = 1, /* Of every link, besides what the script says. */
     STEP_MS = 10,
-    REAL_EVERY = 10, /* One seed in so many uses libsodium; the others use the stand-in. */
+    SAVE_OPERATIONS = 16, /* A few more file operations than the save of one event has. */
+    REAL_EVERY = 10,      /* One seed in so many uses libsodium; the others use the stand-in. */
 };
 
 struct sim {
@@ -31,7 +35,8 @@ struct sim {
     bool has_keys;                 /* A put or a delete was asked for. */
     uint64_t datagrams;
     uint64_t bytes;
-    bool has_told; /* The violated invariant is in the journal. */
+    struct splitmix lots; /* For the moments at which power is lost. */
+    bool has_told;        /* The violated invariant is in the journal. */
 };
 
 static struct sim *sim_of(const struct stage *stage)
@@ -99,6 +104,18 @@ static void see_floor(struct sim *sim, unsigned number)
     counts_clear(&counts);
 }
 
+/* As in struct journal_shown. */
+static unsigned find_sender(const struct sim *sim, const struct gossip_address *from)
+{
+    for (unsigned i = 0; from && i < world_nodes(sim->world); i++) {
+        struct gossip_address address = world_address(sim->world, i);
+
+        if (address_equal(&address, from))
+            return sim->nodes[i] + 1;
+    }
+    return 0;
+}
+
 static void see_event(struct sim *sim, unsigned number, const struct gossip_event *event)
 {
     struct gossip *gossip = world_gossip(sim->world, number);
@@ -113,6 +130,7 @@ static void see_event(struct sim *sim, unsigned number, const struct gossip_even
                       .id = author.id,
                       .author_node = sim->base.journal->authors[written_by].node,
                       .is_own = author.is_own,
+                      .sender = find_sender(sim, view_sender(gossip, event->delivery)),
                       .seq = event->dot.seq,
                       .hash = event->hash,
                       .supersedes = event->supersedes,
@@ -272,14 +290,28 @@ static bool sim_stop(struct stage *stage, unsigned line, unsigned node)
     return goes_on(sim);
 }
 
-static bool sim_kill(struct stage *stage, unsigned line, unsigned node)
+static bool sim_lose_power(struct stage *stage, unsigned line, unsigned node,
+                           enum script_damage damage)
 {
+    static const enum virtual_damage damages[] = {[DAMAGE_NONE] = VIRTUAL_DAMAGE_NONE,
+                                                  [DAMAGE_LOST] = VIRTUAL_DAMAGE_LOST,
+                                                  [DAMAGE_TORN] = VIRTUAL_DAMAGE_TORN,
+                                                  [DAMAGE_SHUFFLED] = VIRTUAL_DAMAGE_SHUFFLED};
     struct sim *sim = sim_of(stage);
 
-    world_kill(sim->world, sim->numbers[node], VIRTUAL_DAMAGE_NONE);
+    if (damage == DAMAGE_NONE)
+        world_kill(sim->world, sim->numbers[node], damages[damage]);
+    else
+        world_kill_at_work(sim->world, sim->numbers[node],
+                           splitmix_between(&sim->lots, 1, SAVE_OPERATIONS), damages[damage]);
     sim->is_up[node] = false;
     journal_ended(stage->journal, world_now(sim->world), line, node, KILLED, NULL);
     return goes_on(sim);
+}
+
+static bool sim_kill(struct stage *stage, unsigned line, unsigned node)
+{
+    return sim_lose_power(stage, line, node, DAMAGE_NONE);
 }
 
 static bool sim_pause(struct stage *stage, unsigned node)
@@ -373,6 +405,9 @@ static bool sim_set_link(struct stage *stage, unsigned from, unsigned to,
         virtual.jitter_ms = link->jitter_ms;
         virtual.loss_ppm = link->loss_ppm;
         virtual.duplicate_ppm = link->duplicate_ppm;
+        virtual.reorder_ppm = link->reorder_ppm;
+        virtual.reorder_ms = link->reorder_ms;
+        virtual.bandwidth = link->bandwidth;
     }
     if (!virtual_network_set_link(world_network(sim->world), sim->numbers[from], sim->numbers[to],
                                   &virtual))
@@ -418,6 +453,14 @@ static bool sim_skew(struct stage *stage, unsigned node, int64_t ms)
     struct sim *sim = sim_of(stage);
 
     world_set_skew(sim->world, sim->numbers[node], ms);
+    return goes_on(sim);
+}
+
+static bool sim_drift(struct stage *stage, unsigned node, int32_t ppm)
+{
+    struct sim *sim = sim_of(stage);
+
+    world_set_drift(sim->world, sim->numbers[node], ppm);
     return goes_on(sim);
 }
 
@@ -581,12 +624,14 @@ static void sim_close(struct stage *stage)
 
 static const struct stage_ops sim_ops = {
     .name = "sim",
-    .abilities = (1U << ABILITIES) - 1,
+    .abilities = ((1U << ABILITIES) - 1) & ~(1U << ABILITY_PROGRAMS),
     .now_ms = sim_now,
     .advance = sim_advance,
     .start = sim_start,
     .stop = sim_stop,
     .kill = sim_kill,
+    .lose_power = sim_lose_power,
+    .drift = sim_drift,
     .pause = sim_pause,
     .resume = sim_resume,
     .publish = sim_publish,
@@ -608,6 +653,17 @@ static const struct stage_ops sim_ops = {
     .close = sim_close,
 };
 
+static void introduce_neighbours(struct sim *sim, const struct script *script)
+{
+    for (unsigned i = 0; i < script->node_count; i++) {
+        unsigned joins[TOPOLOGY_JOINS_MAX];
+        unsigned count = topology_joins(script, i, joins);
+
+        for (unsigned j = 0; j < count; j++)
+            world_introduce(sim->world, sim->numbers[i], sim->numbers[joins[j]]);
+    }
+}
+
 static struct stage *open_sim(const struct script *script, uint64_t seed, struct journal *journal)
 {
     static const struct virtual_link plain = {.latency_ms = LATENCY_MS};
@@ -624,6 +680,7 @@ static struct stage *open_sim(const struct script *script, uint64_t seed, struct
     };
 
     sim->base = (struct stage){.ops = &sim_ops, .journal = journal};
+    sim->lots.state = seed;
     sim->node_count = script->node_count;
     for (unsigned i = 0; i < script->node_count; i++) {
         sim->numbers[i] = UINT_MAX;
@@ -633,6 +690,7 @@ static struct stage *open_sim(const struct script *script, uint64_t seed, struct
         sim->nodes[options.nodes++] = i;
     }
     sim->world = world_create(&options);
+    introduce_neighbours(sim, script);
     virtual_network_set_default(world_network(sim->world), &plain);
     world_set_application(sim->world, see_popped, sim);
     world_set_tap(sim->world, see_datagram, sim);

@@ -1,0 +1,34 @@
+// Where and when the arrow of a delivery starts.
+
+// The delivery by which the sender got the event; if the sender is not known, the writer's own.
+function sourceOf({event, from, time}) {
+  const first = from && event.arrivals[from.index];
+  if (!first || first.time > time) return event.arrivals[event.node.index];
+  return event.repeats?.findLast(repeat => repeat.node === from && repeat.time <= time) ?? first;
+}
+
+// The times at which the way from sender to receiver has opened again, in order.
+function openingsOf(partitions, cuts, sender, receiver) {
+  return [
+    ...partitions.filter(({sides}) => sides[sender.index] !== sides[receiver.index]),
+    ...cuts.filter(cut => cut.sender === sender),
+    ...sender.downs,
+    ...receiver.downs,
+  ].map(({to}) => to).sort((a, b) => a - b);
+}
+
+// Nobody has noted when an event was sent. We take the first time at which it could have been,
+// so that no arrow goes through a wall.
+function setDepartures({nodes, events, partitions, cuts}) {
+  const cutsTo = nodes.map(() => []), openings = nodes.map(() => []);
+  for (const cut of cuts) cutsTo[cut.receiver.index].push(cut);
+  const lastOpening = ({from, node, time}) => {
+    const times = openings[node.index][from.index] ??= openingsOf(partitions, cutsTo[node.index], from, node);
+    return times.length > 0 && times[0] <= time ? times[firstIndex(times, opening => opening > time) - 1] : -Infinity;
+  };
+  for (const event of events) {
+    event.forEachDelivery(delivery => {
+      delivery.departure = delivery.from ? Math.max(sourceOf(delivery).time, lastOpening(delivery)) : event.time;
+    });
+  }
+}

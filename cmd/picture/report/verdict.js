@@ -1,0 +1,48 @@
+// Shows verdict.json: the headline and the figures.
+
+// How long after each heal all running nodes had everything from before it. The verdict's own
+// figure waits until nothing is on its way, which under load is only when the load ends.
+function healsOf(picture, verdict) {
+  const heals = (verdict.heals ?? []).map(({time_ms: time}) => ({time, took: 0}));
+  for (const node of heals.length ? picture.nodes : []) {
+    let next = 0, complete = 0;
+    for (const heal of heals) {
+      for (; picture.events[next]?.time <= heal.time; next++) complete = Math.max(complete, neededUntil(picture.events[next], node));
+      const isDown = node.downs.some(({from, to}) => from <= heal.time && heal.time < to);
+      if (!isDown) heal.took = Math.max(heal.took, complete - heal.time);
+    }
+  }
+  return heals.filter(({took}) => took > 0 && took < Infinity);
+}
+
+function neededUntil(event, node) {
+  return Math.min(event.shownAt(node), event.skippedAt(node), event.voidAt, node.outAt);
+}
+
+function headline(title, picture, verdict) {
+  const {checks} = verdict, failed = checks.filter(check => !check.passed).length;
+  const tone = failed ? 'bad' : 'ok', heal = picture.heals.at(-1);
+  const outcome = failed ? `${failed} of ${counted(checks.length, 'check')} did not pass`
+    : checks.length === 1 ? 'its check passed' : `all ${checks.length} checks passed`;
+  const sentences = [
+    `${counted(picture.nodes.length, 'node')}, ${counted(verdict.events, 'event')}, ${counted(verdict.deliveries, 'delivery', 'deliveries')}`,
+    `in ${seconds(picture.end)} on ${verdict.on}${verdict.on === 'sim' ? `, seed ${verdict.seed}` : ''}.`,
+    heal && `Healed at ${seconds(heal.time)}; ${duration(heal.took)} later every running node had caught up.`,
+  ];
+  return [element('h1', '', element('span', tone, failed ? '✗' : '✓'), ` ${title} `, element('span', tone, outcome)),
+          element('p', '', sentences.filter(Boolean).join(' '))];
+}
+
+function figures(verdict) {
+  const {latency, latency_same_part: same, latency_other_part: other, datagrams, bytes, events} = verdict;
+  const groups = [['all', latency], ...other?.count ? [['same side', same], ['other side', other]] : []];
+  const row = (name, tag, cells) => element('tr', '', element('th', '', name), ...cells.map(cell => element(tag, '', cell)));
+  const rows = groups.filter(([, group]) => group?.count)
+    .map(([name, group]) => row(name, 'td', [group.p50_ms, group.p95_ms, group.max_ms].map(duration)));
+  return [
+    element('h2', '', 'Latency and traffic'),
+    ...rows.length ? [element('table', '', row('deliveries', 'th', ['p50', 'p95', 'max']), ...rows)] : [],
+    element('p', '', `${counted(datagrams, 'datagram')}, ${counted(bytes, 'byte')}`,
+            events ? `; ${(datagrams / events).toFixed(1)} datagrams and ${count(bytes / events)} bytes an event` : ''),
+  ];
+}
