@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
@@ -84,26 +85,28 @@ static enum exit_code complain_of_port(const char *text)
 {
     switch (errno) {
     case EADDRINUSE:
-        complain("--http %s: another process uses the port; choose another", text);
+        complain("%s: another process uses the port; choose another", text);
         return EXIT_CONFIGURATION;
     case EADDRNOTAVAIL:
     case EAFNOSUPPORT:
-        complain("--http %s: this machine does not have the address; choose another", text);
+        complain("%s: this machine does not have the address; choose another", text);
         return EXIT_CONFIGURATION;
     default:
-        return complain_of_system("cannot listen on --http", text, "choose another port");
+        return complain_of_system("cannot listen on", text, "choose another port");
     }
 }
 
-enum exit_code loopback_listen(const struct gossip_address *address, int *ret_socket,
-                               struct gossip_address *ret_address)
+enum exit_code loopback_listen(const char *option, const struct gossip_address *address,
+                               int *ret_socket, struct gossip_address *ret_address)
 {
-    char text[GOSSIP_ADDRESS_TEXT_MAX];
+    char digits[GOSSIP_ADDRESS_TEXT_MAX];
+    char text[2 * GOSSIP_ADDRESS_TEXT_MAX];
     union socket_address socket_address;
     socklen_t size = address_to_socket(address, &socket_address);
     int descriptor;
 
-    gossip_address_to_text(address, text);
+    gossip_address_to_text(address, digits);
+    snprintf(text, sizeof(text), "%s %s", option, digits);
     if (!open_socket(&socket_address, size, &descriptor))
         return complain_of_port(text);
     size = sizeof(socket_address);

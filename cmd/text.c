@@ -75,8 +75,10 @@ void text_print(struct text *text, const char *format, ...)
 
 void text_add_hex(struct text *text, const uint8_t *data, size_t size)
 {
+    static const char digits[] = "0123456789abcdef";
+
     for (size_t i = 0; i < size; i++)
-        text_print(text, "%02x", data[i]);
+        text_add_bytes(text, (char[]){digits[data[i] >> 4], digits[data[i] & 15]}, 2);
 }
 
 void text_pad(struct text *text, size_t column)
@@ -199,8 +201,10 @@ static size_t json_escape(uint32_t point, char ret_text[16])
     default:
         break;
     }
-    if (point >= ' ' && point <= '~')
-        return (size_t)snprintf(ret_text, 16, "%c", (char)point);
+    if (point >= ' ' && point <= '~') {
+        ret_text[0] = (char)point;
+        return 1;
+    }
     if (point <= 0xffff)
         return (size_t)snprintf(ret_text, 16, "\\u%04x", (unsigned)point);
     return (size_t)snprintf(ret_text, 16, "\\u%04x\\u%04x",

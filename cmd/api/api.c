@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/api/live.h"
 #include "cmd/api/state.h"
 #include "cmd/api/wait.h"
 #include "cmd/json.h"
@@ -18,7 +19,12 @@ int api_create(const struct api_options *options, struct api **ret_api)
         return GOSSIP_ERR_NOMEM;
     *api = (struct api){.options = *options,
                         .keeping = {.rules = options->keep, .kept = GOSSIP_KEPT_FOR_NOW},
-                        .start_ms = time->ops->wall_ms(time)};
+                        .start_ms = time->ops->wall_ms(time),
+                        .live = live_create()};
+    if (!api->live) {
+        free(api);
+        return GOSSIP_ERR_NOMEM;
+    }
     *ret_api = api;
     return GOSSIP_OK;
 }
@@ -31,6 +37,7 @@ void api_destroy(struct api *api)
     if (api->backup.running)
         api->options.store->ops->backup_end(api->options.store);
     api_forget_backup(&api->backup);
+    live_destroy(api->live);
     free(api);
 }
 
@@ -198,6 +205,7 @@ static const struct {
     {"GET", "/v1/peers", api_handle_peers},
     {"GET", "/v1/members", api_handle_members},
     {"GET", "/v1/status", api_handle_status},
+    {"GET", "/v1/live", api_handle_live},
     {"GET", "/v1/start", api_handle_start},
     {"GET", "/v1/problems", api_handle_problems},
     {"GET", "/v1/proofs", api_handle_proofs},
@@ -222,7 +230,7 @@ static const struct {
     {"/metrics", api_handle_metrics},
 };
 
-static void refuse_method(const char *allow, struct api_response *response)
+void api_refuse_method(const char *allow, struct api_response *response)
 {
     api_answer_error(response, 405, EXIT_USAGE, "this path does not take that method",
                      "the header Allow names the right one");
@@ -239,7 +247,7 @@ static bool handle_probe(struct api *api, const struct api_request *request,
         if (strcmp(request->method, "GET") == 0 || strcmp(request->method, "HEAD") == 0)
             probes[i].handle(api, response);
         else
-            refuse_method("GET, HEAD", response);
+            api_refuse_method("GET, HEAD", response);
         return true;
     }
     return false;
@@ -256,13 +264,12 @@ void api_handle_probe(struct api *api, const struct api_request *request,
     *ret_response = response;
 }
 
-void api_refuse_host(struct api_response *ret_response)
+void api_refuse_host(const char *hint, struct api_response *ret_response)
 {
     struct api_response response = {0};
 
     api_answer_error(&response, 403, EXIT_USAGE,
-                     "the request is for another host than this machine",
-                     "ask for localhost, or for the address of --http");
+                     "the request is for another host than this machine", hint);
     *ret_response = response;
 }
 
@@ -334,7 +341,7 @@ void api_handle(struct api *api, const struct api_request *request,
         return;
     }
     if (allow) {
-        refuse_method(allow, &response);
+        api_refuse_method(allow, &response);
     } else {
         api_answer_error(&response, 404, EXIT_USAGE, "there is nothing at this path",
                          "docs/api.md, or gossip-api(7), lists all paths");

@@ -93,8 +93,12 @@ void api_handle(struct api *api, const struct api_request *request,
 void api_handle_probe(struct api *api, const struct api_request *request,
                       struct api_response *ret_response);
 
+/* Answers only GET and HEAD, of the live page's files and of /v1/live. */
+void api_handle_page(struct api *api, const struct api_request *request,
+                     struct api_response *ret_response);
+
 /* Answers a request whose Host header names another machine. */
-void api_refuse_host(struct api_response *ret_response);
+void api_refuse_host(const char *hint, struct api_response *ret_response);
 
 /* Adds a result from gossip_result_pop() to a pending publication. Returns true if
  * the answer is complete. */
@@ -142,6 +146,9 @@ void api_back_up(struct api *api);
  * again after api_prune_timeout_ms() at the latest; -1: no limit. */
 void api_prune(struct api *api);
 int api_prune_timeout_ms(const struct api *api);
+
+/* Call this at the start and after each gossip_run(). It notes rates, and when events arrive. */
+void api_note_turn(struct api *api);
 
 /* Whether a request has asked the node to stop. */
 bool api_stop_asked(const struct api *api);

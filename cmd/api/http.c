@@ -91,7 +91,7 @@ static bool wants_plain(struct MHD_Connection *connection)
 /* True if a connection has work to do that neither the descriptor nor
  * libmicrohttpd's timeout shows. */
 
-static const char *find_argument(void *context, const char *name, size_t *ret_size)
+const char *http_argument(void *context, const char *name, size_t *ret_size)
 {
     const char *value = NULL;
 
@@ -319,7 +319,7 @@ static enum MHD_Result receive(void *context, struct MHD_Connection *connection,
         api_handle(http->api,
                    &(struct api_request){.method = method,
                                          .path = path,
-                                         .argument = find_argument,
+                                         .argument = http_argument,
                                          .context = connection,
                                          .with_zero = find_zero(connection),
                                          .body = exchange->body,

@@ -46,4 +46,7 @@ void http_give_up(struct http *http);
 /* Whether there are no connections. */
 bool http_idle(struct http *http);
 
+/* For api_request.argument; context is a connection of the HTTP library. */
+const char *http_argument(void *context, const char *name, size_t *ret_size);
+
 #endif

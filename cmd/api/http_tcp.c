@@ -4,8 +4,10 @@
 #include <microhttpd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 
+#include "cmd/api/http.h"
 #include "cmd/loopback.h"
 #include "gossip/transport.h"
 
@@ -16,6 +18,20 @@ enum {
     GUEST_MS = 10000,
     CROWDED_MS = 1000,   /* The limit while all places are taken. */
     GUEST_MEMORY = 8192, /* For the request line and headers. Longer ones are refused. */
+    /* Browsers send the cookies of all programs on localhost. */
+    PAGE_GUEST_MEMORY = 65536,
+};
+
+/* The page may load its own files and ask its own node. No other site may embed or read it. */
+static const char *const page_headers[][2] = {
+    {"Content-Security-Policy",
+     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+     "require-trusted-types-for 'script'"},
+    {"Cross-Origin-Resource-Policy", "same-origin"},
+    {"X-Content-Type-Options", "nosniff"},
+    {"Referrer-Policy", "no-referrer"},
+    {"Cache-Control", "no-store"},
 };
 
 /* A connection. */
@@ -29,6 +45,7 @@ struct guest {
 struct http_tcp {
     struct MHD_Daemon *daemon;
     struct api *api;
+    const char *const *page_hosts; /* NULL: it serves the probes. */
     struct guest *guests;
     unsigned guest_count;
     bool has_room; /* A place is free, but the daemon has not taken a waiting client yet. */
@@ -41,18 +58,44 @@ static uint64_t now_ms(void)
     return time->ops->monotonic_ms(time);
 }
 
+/* Whether host is one of names, with or without a port. */
+static bool is_named(const char *const *names, const char *host)
+{
+    for (; names && *names; names++) {
+        const char *port;
+
+        if (strncasecmp(host, *names, strlen(*names)) != 0)
+            continue;
+        port = host + strlen(*names);
+        if (!*port || (*port == ':' && strspn(port + 1, "0123456789") == strlen(port + 1)))
+            return true;
+    }
+    return false;
+}
+
 /* Protects against DNS rebinding: a web page can make its own host name point to this machine, and
  * then a browser sends the page's requests here. Their Host header has that name. */
-static bool is_for_us(struct MHD_Connection *connection, const char *version)
+static bool is_for_us(const struct http_tcp *http, struct MHD_Connection *connection,
+                      const char *version)
 {
     const char *host =
         MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST);
 
     /* HTTP/1.0 needs no Host header, and no browser uses HTTP/1.0. */
-    return host ? loopback_is_host(host) : strcmp(version, MHD_HTTP_VERSION_1_0) == 0;
+    if (!host)
+        return strcmp(version, MHD_HTTP_VERSION_1_0) == 0;
+    return loopback_is_host(host) || is_named(http->page_hosts, host);
 }
 
-static enum MHD_Result send_response(struct MHD_Connection *connection,
+static bool add_page_headers(struct MHD_Response *response)
+{
+    for (size_t i = 0; i < sizeof(page_headers) / sizeof(page_headers[0]); i++)
+        if (MHD_add_response_header(response, page_headers[i][0], page_headers[i][1]) == MHD_NO)
+            return false;
+    return true;
+}
+
+static enum MHD_Result send_response(const struct http_tcp *http, struct MHD_Connection *connection,
                                      const struct api_response *from)
 {
     struct MHD_Response *response =
@@ -63,6 +106,7 @@ static enum MHD_Result send_response(struct MHD_Connection *connection,
         return MHD_NO;
     if (MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, from->type) == MHD_NO ||
         MHD_add_response_header(response, MHD_HTTP_HEADER_CONNECTION, "close") == MHD_NO ||
+        (http->page_hosts && !add_page_headers(response)) ||
         (from->allow &&
          MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, from->allow) == MHD_NO))
         result = MHD_NO;
@@ -78,18 +122,23 @@ static enum MHD_Result receive(void *context, struct MHD_Connection *connection,
                                size_t *size, void **state)
 {
     struct http_tcp *http = context;
+    struct api_request request = {
+        .method = method, .path = path, .argument = http_argument, .context = connection};
     struct api_response response = {0};
     enum MHD_Result result;
 
     (void)data;
     (void)size;
     (void)state;
-    if (is_for_us(connection, version))
-        api_handle_probe(http->api, &(struct api_request){.method = method, .path = path},
-                         &response);
+    if (!is_for_us(http, connection, version))
+        api_refuse_host(http->page_hosts ? "ask for localhost, or allow the name with --page-host"
+                                         : "ask for localhost, or for the address of --http",
+                        &response);
+    else if (http->page_hosts)
+        api_handle_page(http->api, &request, &response);
     else
-        api_refuse_host(&response);
-    result = send_response(connection, &response);
+        api_handle_probe(http->api, &request, &response);
+    result = send_response(http, connection, &response);
     api_response_clear(&response);
     return result;
 }
@@ -140,24 +189,37 @@ static void notice_guest(void *context, struct MHD_Connection *connection, void 
         end_guest(context, *guest);
 }
 
-int http_tcp_open(int listener, struct api *api, struct http_tcp **ret_http)
+static int open_server(int listener, struct api *api, const char *const *page_hosts,
+                       struct http_tcp **ret_http)
 {
+    size_t memory = page_hosts ? PAGE_GUEST_MEMORY : GUEST_MEMORY;
     struct http_tcp *http = calloc(1, sizeof(*http));
 
     if (!http)
         return GOSSIP_ERR_NOMEM;
     http->api = api;
-    http->daemon =
-        MHD_start_daemon(MHD_USE_EPOLL, 0, NULL, NULL, receive, http, MHD_OPTION_LISTEN_SOCKET,
-                         listener, MHD_OPTION_NOTIFY_CONNECTION, notice_guest, http,
-                         MHD_OPTION_CONNECTION_LIMIT, (unsigned)GUESTS_MAX,
-                         MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)GUEST_MEMORY, MHD_OPTION_END);
+    http->page_hosts = page_hosts;
+    http->daemon = MHD_start_daemon(
+        MHD_USE_EPOLL, 0, NULL, NULL, receive, http, MHD_OPTION_LISTEN_SOCKET, listener,
+        MHD_OPTION_NOTIFY_CONNECTION, notice_guest, http, MHD_OPTION_CONNECTION_LIMIT,
+        (unsigned)GUESTS_MAX, MHD_OPTION_CONNECTION_MEMORY_LIMIT, memory, MHD_OPTION_END);
     if (!http->daemon) {
         free(http);
         return GOSSIP_ERR_IO;
     }
     *ret_http = http;
     return GOSSIP_OK;
+}
+
+int http_tcp_open(int listener, struct api *api, struct http_tcp **ret_http)
+{
+    return open_server(listener, api, NULL, ret_http);
+}
+
+int http_tcp_open_page(int listener, struct api *api, const char *const *hosts,
+                       struct http_tcp **ret_http)
+{
+    return open_server(listener, api, hosts, ret_http);
 }
 
 void http_tcp_close(struct http_tcp *http)

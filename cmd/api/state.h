@@ -43,6 +43,7 @@ struct api {
     bool stop_asked;
     bool refuses_publications;
     uint64_t start_ms; /* About when the process started, by the wall clock. */
+    struct live *live;
 };
 
 /* What --keep does; NULL without it. */
@@ -59,6 +60,9 @@ void api_answer_error(struct api_response *response, int status, enum exit_code 
 
 /* Answers with an error of the library (enum gossip_error). */
 void api_answer_failure(struct api_response *response, int error);
+
+/* Answers that the path takes only the methods in allow. */
+void api_refuse_method(const char *allow, struct api_response *response);
 
 /* Completes an answer with status 200. In JSON, adds the last newline; pass plain = true if the
  * body has it already. */
@@ -122,6 +126,7 @@ api_view_handler api_handle_proofs;
 api_view_handler api_handle_proof;
 api_view_handler api_handle_proof_record;
 api_view_handler api_handle_status;
+api_view_handler api_handle_live;
 api_view_handler api_handle_start;
 api_view_handler api_handle_problems;
 api_view_handler api_handle_evict;

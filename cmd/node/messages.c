@@ -17,7 +17,7 @@ static const struct message_budget few = {.burst = 20, .per_second = 1};
 static const struct message_row messages[MESSAGES] = {
     [MESSAGE_READY] = {"ready", LEVEL_INFO, &all,
                        BIT(NODE) | BIT(ADDRESS) | BIT(BOOT) | BIT(DIR) | BIT(PID) | BIT(VERSION),
-                       BIT(CLOCK) | BIT(HTTP)},
+                       BIT(CLOCK) | BIT(HTTP) | BIT(PAGE)},
     [MESSAGE_FAULTS_ALLOWED] = {"faults-allowed", LEVEL_WARN, &all, BIT(NEXT) | BIT(COUNT), 0},
     [MESSAGE_SIGNAL] = {"signal", LEVEL_INFO, &all, BIT(SIGNAL), 0},
     [MESSAGE_FAILED] = {"failed", LEVEL_ERROR, &all, BIT(REASON) | BIT(NEXT), BIT(STORE)},
@@ -73,7 +73,7 @@ static const struct field_row fields[FIELDS] = {
     [FIELD_VERSION] = {"version", false},   [FIELD_MESSAGE] = {"message", false},
     [FIELD_KIND] = {"kind", false},         [FIELD_HTTP] = {"http", false},
     [FIELD_JOIN] = {"join", false},         [FIELD_KEY] = {"key", false},
-    [FIELD_BUDGET] = {"budget", false},
+    [FIELD_BUDGET] = {"budget", false},     [FIELD_PAGE] = {"page", false},
 };
 
 static const struct level_row levels[] = {

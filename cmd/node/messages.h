@@ -74,6 +74,7 @@ enum field {
     FIELD_JOIN,
     FIELD_KEY,
     FIELD_BUDGET,
+    FIELD_PAGE,
     FIELDS,
 };
 

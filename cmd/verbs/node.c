@@ -1,7 +1,6 @@
 #include "cmd/command.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <stddef.h>
@@ -12,7 +11,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmd/amount.h"
 #include "cmd/api/api.h"
 #include "cmd/client.h"
 #include "cmd/directory.h"
@@ -23,6 +21,7 @@
 #include "cmd/node/joins.h"
 #include "cmd/api/listener.h"
 #include "cmd/node/log.h"
+#include "cmd/node/options.h"
 #include "cmd/loopback.h"
 #include "cmd/names.h"
 #include "cmd/plain.h"
@@ -32,11 +31,6 @@
 #include "transport/faults.h"
 
 enum {
-    JOINS_MAX = 64,
-    PERIOD_MIN_MS = 10,
-    PERIOD_LAST_MS = 60000,
-    ALONE_AFTER_MIN_MS = 1,
-    ALONE_AFTER_LAST_MS = 3600 * 1000,
     /* At the end, clients have so long to read their last answers. */
     DRAIN_MS = 1000,
     EXPLANATION_SIZE = 1024,
@@ -46,23 +40,11 @@ enum {
     FAULTS_FILE_MAX = 65536,
 };
 
-struct node_options {
-    const char *listen;
-    const char *joins[JOINS_MAX];
-    size_t join_count;
-    uint32_t period_ms;
-    uint32_t fanout;
-    uint32_t payload_max;
-    uint32_t alone_after_ms;
-    uint64_t absent_ms; /* 0: use the default. */
-    struct gossip_retention keep;
-    enum gossip_peer_choice choice;
-    bool has_http;
-    struct gossip_address http; /* The address for /healthz, /readyz and /metrics. */
-    bool allow_faults;
-    const char *faults; /* A file with faults to set at the start; or NULL. */
-    enum log_format log_format;
-    uint64_t budgets[GOSSIP_BUDGETS_ROOM]; /* 0: use the default. */
+/* A TCP port, of --http or --page. */
+struct port {
+    int listener; /* -1: the option is not given. */
+    struct gossip_address address;
+    struct http_tcp *server;
 };
 
 /* A running node. The fields are in the order in which they are opened. */
@@ -80,173 +62,10 @@ struct node {
     struct api *api;
     int listener;
     struct http *http;
-    int tcp_listener;
-    struct gossip_address tcp_address;
-    struct http_tcp *http_tcp; /* NULL: no --http. */
+    struct port probes;
+    struct port page;
     bool stopping;
 };
-
-/* ---- Options. ---- */
-
-static bool read_number(struct command_line *line, const char *option, uint32_t minimum,
-                        uint32_t maximum, uint32_t *ret_number)
-{
-    uint64_t number = 0;
-    const char *digit = optarg;
-
-    for (; *digit >= '0' && *digit <= '9' && number <= maximum; digit++)
-        number = number * 10 + (uint64_t)(*digit - '0');
-    if (digit != optarg && !*digit && number >= minimum && number <= maximum) {
-        *ret_number = (uint32_t)number;
-        return true;
-    }
-    command_line_refuse(line, "%s is a whole number from %" PRIu32 " to %" PRIu32 ", not \"%s\"",
-                        option, minimum, maximum, optarg);
-    return false;
-}
-
-static bool read_choice(struct command_line *line, enum gossip_peer_choice *ret_choice)
-{
-    static const char *const names[] = {
-        [GOSSIP_CHOOSE_RANDOM] = "random",
-        [GOSSIP_CHOOSE_ROUND_ROBIN] = "round-robin",
-        [GOSSIP_CHOOSE_LEAST_RECENT] = "least-recent",
-        [GOSSIP_CHOOSE_MOST_RELIABLE] = "most-reliable",
-    };
-
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        if (strcmp(optarg, names[i]) != 0)
-            continue;
-        *ret_choice = (enum gossip_peer_choice)i;
-        return true;
-    }
-    command_line_refuse(
-        line, "--choice is random, round-robin, least-recent or most-reliable, not \"%s\"", optarg);
-    return false;
-}
-
-static void read_log_format(struct command_line *line, enum log_format *ret_format)
-{
-    if (strcmp(optarg, "logfmt") == 0)
-        *ret_format = LOG_LOGFMT;
-    else if (strcmp(optarg, "json") == 0)
-        *ret_format = LOG_JSON;
-    else
-        command_line_refuse(line, "--log-format is logfmt or json, not \"%s\"", optarg);
-}
-
-/* Reads NAME=N; N has at most 18 digits. */
-static void read_budget(struct command_line *line, uint64_t budgets[GOSSIP_BUDGETS_ROOM])
-{
-    for (int i = 0; i < GOSSIP_BUDGETS; i++) {
-        const char *name = gossip_budget_name((enum gossip_budget)i);
-        size_t size = strlen(name);
-        const char *digits = optarg + size + 1;
-        size_t digit_count;
-
-        if (strncmp(optarg, name, size) != 0 || optarg[size] != '=')
-            continue;
-        digit_count = strspn(digits, "0123456789");
-        if (digit_count == 0 || digit_count > 18 || digits[digit_count] != '\0')
-            break;
-        budgets[i] = strtoull(digits, NULL, 10);
-        if (budgets[i] == 0)
-            break;
-        return;
-    }
-    command_line_refuse(line,
-                        "--budget is NAME=N, where NAME is events, bytes, epochs, certificates, "
-                        "held-bytes or seals, and N a whole number from 1, not \"%s\"",
-                        optarg);
-}
-
-static void read_http(struct command_line *line, struct node_options *options)
-{
-    const char *reason = loopback_read(optarg, &options->http);
-
-    options->has_http = reason == NULL;
-    if (reason)
-        command_line_refuse(line, "--http \"%s\": %s", optarg, reason);
-}
-
-static void read_option(struct command_line *line, int option, struct node_options *options)
-{
-    switch (option) {
-    case 'L':
-        options->listen = optarg;
-        break;
-    case 'J':
-        if (options->join_count == JOINS_MAX)
-            command_line_refuse(line, "more than %d times --join", JOINS_MAX);
-        else
-            options->joins[options->join_count++] = optarg;
-        break;
-    case 'P':
-        read_number(line, "--period", PERIOD_MIN_MS, PERIOD_LAST_MS, &options->period_ms);
-        break;
-    case 'F':
-        read_number(line, "--fanout", 1, GOSSIP_FANOUT_MAX, &options->fanout);
-        break;
-    case 'M':
-        read_number(line, "--payload-max", 1, GOSSIP_PAYLOAD_MAX, &options->payload_max);
-        break;
-    case 'A':
-        command_line_read_duration(line, "--alone-after", ALONE_AFTER_MIN_MS, ALONE_AFTER_LAST_MS,
-                                   &options->alone_after_ms);
-        break;
-    case 'K':
-        amount_read_keep(line, &options->keep);
-        break;
-    case 'S':
-        if (amount_read_time(line, "--absent-after", &options->absent_ms) &&
-            options->absent_ms == 0)
-            command_line_refuse(line, "--absent-after is a time above 0, such as 30d");
-        break;
-    case 'H':
-        read_http(line, options);
-        break;
-    case 'X':
-        options->allow_faults = true;
-        break;
-    case 'Y':
-        options->faults = optarg;
-        break;
-    case 'B':
-        read_budget(line, options->budgets);
-        break;
-    case 'O':
-        read_log_format(line, &options->log_format);
-        break;
-    default:
-        read_choice(line, &options->choice);
-        break;
-    }
-}
-
-static bool read_options(struct command_line *line, struct node_options *ret_options)
-{
-    struct node_options options = {.period_ms = GOSSIP_PERIOD_MS,
-                                   .fanout = 1,
-                                   .payload_max = GOSSIP_PAYLOAD_DEFAULT,
-                                   .alone_after_ms = GOSSIP_ALONE_AFTER_MS,
-                                   .choice = GOSSIP_CHOOSE_RANDOM};
-    int option;
-
-    while (!line->ended && (option = command_line_next(line)) != -1)
-        read_option(line, option, &options);
-    if (!command_line_check(line, 0, 0))
-        return false;
-    if (!options.listen) {
-        command_line_refuse(line, "the node needs an address to listen on: --listen ADDR:PORT");
-        return false;
-    }
-    if (options.faults && !options.allow_faults) {
-        command_line_refuse(line, "--faults needs --allow-faults: it is for experiments only");
-        return false;
-    }
-    *ret_options = options;
-    return true;
-}
 
 /* ---- Opening. ---- */
 
@@ -386,9 +205,14 @@ static enum exit_code open_signals(struct node *node)
 
 static enum exit_code open_tcp(struct node *node, const struct node_options *options)
 {
-    if (!options->has_http)
-        return EXIT_OK;
-    return loopback_listen(&options->http, &node->tcp_listener, &node->tcp_address);
+    enum exit_code code = EXIT_OK;
+
+    if (options->has_http)
+        code = loopback_listen("--http", &options->http, &node->probes.listener,
+                               &node->probes.address);
+    if (code == EXIT_OK && options->has_page)
+        code = loopback_listen("--page", &options->page, &node->page.listener, &node->page.address);
+    return code;
 }
 
 static enum exit_code open_gossip(struct node *node, const struct node_options *options)
@@ -442,8 +266,11 @@ static enum exit_code open_api(struct node *node, const struct node_options *opt
         error = http_open(node->listener, node->api, node->log, &node->http);
     if (error == GOSSIP_OK && node->directory.owner.is_known)
         http_admit(node->http, node->directory.owner.user);
-    if (error == GOSSIP_OK && node->tcp_listener >= 0)
-        error = http_tcp_open(node->tcp_listener, node->api, &node->http_tcp);
+    if (error == GOSSIP_OK && options->has_http)
+        error = http_tcp_open(node->probes.listener, node->api, &node->probes.server);
+    if (error == GOSSIP_OK && options->has_page)
+        error = http_tcp_open_page(node->page.listener, node->api, options->page_hosts,
+                                   &node->page.server);
     if (error < 0)
         complain("cannot serve requests on %s/%s: %s; close something and try again",
                  node->directory.path, DIRECTORY_SOCKET, gossip_strerror(error));
@@ -482,17 +309,23 @@ static enum exit_code open_node(struct node *node, const struct node_options *op
     return code;
 }
 
+static void close_port(struct port *port)
+{
+    http_tcp_close(port->server);
+    if (port->listener >= 0)
+        close(port->listener);
+}
+
 /* Closes the store last. Whoever can open it then finds the socket and the port free too. */
 static void close_node(struct node *node)
 {
-    http_tcp_close(node->http_tcp);
+    close_port(&node->page);
+    close_port(&node->probes);
     http_close(node->http);
     api_destroy(node->api);
     log_close(node->log);
     if (node->listener >= 0)
         listener_close(&node->directory, node->listener);
-    if (node->tcp_listener >= 0)
-        close(node->tcp_listener);
     gossip_destroy(node->gossip);
     if (node->signals >= 0)
         close(node->signals);
@@ -506,6 +339,17 @@ static void close_node(struct node *node)
 }
 
 /* ---- Running. ---- */
+
+/* As a URL, which terminals let people click. */
+static void log_page(struct node *node)
+{
+    char address[GOSSIP_ADDRESS_TEXT_MAX];
+    char url[GOSSIP_ADDRESS_TEXT_MAX + sizeof("http:///")];
+
+    gossip_address_to_text(&node->page.address, address);
+    snprintf(url, sizeof(url), "http://%s/", address);
+    log_add(node->log, FIELD_PAGE, url);
+}
 
 static void log_ready(struct node *node)
 {
@@ -527,8 +371,10 @@ static void log_ready(struct node *node)
         text_clear(&clock);
         names_destroy(names);
     }
-    if (node->http_tcp)
-        log_add_address(node->log, FIELD_HTTP, &node->tcp_address);
+    if (node->probes.server)
+        log_add_address(node->log, FIELD_HTTP, &node->probes.address);
+    if (node->page.server)
+        log_page(node);
     log_add(node->log, FIELD_DIR, node->directory.path);
     log_add_number(node->log, FIELD_PID, (uint64_t)getpid());
     log_add(node->log, FIELD_VERSION, gossip_version());
@@ -589,8 +435,10 @@ static int run_gossip(struct node *node)
     if (error == GOSSIP_OK)
         while (gossip_result_pop(node->gossip, &result) == 1)
             http_finish(node->http, &result);
-    if (error == GOSSIP_OK)
+    if (error == GOSSIP_OK) {
+        api_note_turn(node->api);
         http_wake(node->http);
+    }
     log_notices(node);
     return error;
 }
@@ -616,36 +464,39 @@ static int earlier(int a_ms, int b_ms)
 
 static int http_timeouts_ms(struct node *node)
 {
-    return earlier(http_timeout_ms(node->http), http_tcp_timeout_ms(node->http_tcp));
+    return earlier(http_timeout_ms(node->http), http_tcp_timeout_ms(node->probes.server));
 }
 
 /* Handles requests first, so that all their events share one commit. The next round starts at once
  * and sends their answers. */
 static int run_node(struct node *node)
 {
-    enum { JOINS = 4 };
+    enum { JOINS = 4, PAGE };
     int error = GOSSIP_OK;
 
+    api_note_turn(node->api);
     while (error == GOSSIP_OK && !node->stopping) {
         struct pollfd waits[] = {
             {.fd = gossip_poll_fd(node->gossip), .events = POLLIN},
             {.fd = http_poll_fd(node->http), .events = POLLIN},
-            {.fd = http_tcp_poll_fd(node->http_tcp), .events = POLLIN},
+            {.fd = http_tcp_poll_fd(node->probes.server), .events = POLLIN},
             {.fd = node->signals, .events = POLLIN},
             [JOINS] = {.fd = joins_poll_fd(node->joins), .events = POLLIN},
+            [PAGE] = {.fd = http_tcp_poll_fd(node->page.server), .events = POLLIN},
         };
+        int page_ms = http_tcp_timeout_ms(node->page.server);
         int timeout_ms =
             earlier(earlier(gossip_timeout_ms(node->gossip), http_timeouts_ms(node)),
                     earlier(joins_timeout_ms(node->joins), api_prune_timeout_ms(node->api)));
 
         if (poll(waits, sizeof(waits) / sizeof(waits[0]),
-                 api_backs_up(node->api) ? 0 : timeout_ms) < 0 &&
+                 api_backs_up(node->api) ? 0 : earlier(timeout_ms, page_ms)) < 0 &&
             errno != EINTR && errno != ENOMEM)
             return GOSSIP_ERR_IO;
         read_signals(node);
         error = http_run(node->http);
         if (error == GOSSIP_OK)
-            error = http_tcp_run(node->http_tcp);
+            error = http_tcp_run(node->probes.server);
         if (error == GOSSIP_OK) {
             api_prune(node->api);
             error = run_gossip(node);
@@ -653,6 +504,8 @@ static int run_node(struct node *node)
         if (error == GOSSIP_OK)
             error = joins_run(node->joins, waits[JOINS].revents != 0, node->gossip, node->transport,
                               node->log);
+        if (error == GOSSIP_OK && (waits[PAGE].revents != 0 || page_ms == 0))
+            error = http_tcp_run(node->page.server);
         if (error == GOSSIP_OK && api_backs_up(node->api))
             api_back_up(node->api);
         node->stopping = node->stopping || api_stop_asked(node->api);
@@ -667,12 +520,12 @@ static void drain(struct node *node)
     uint64_t end_ms = time->ops->monotonic_ms(time) + DRAIN_MS;
 
     http_give_up(node->http);
-    while (http_run(node->http) == GOSSIP_OK && http_tcp_run(node->http_tcp) == GOSSIP_OK &&
-           !(http_idle(node->http) && http_tcp_idle(node->http_tcp))) {
+    while (http_run(node->http) == GOSSIP_OK && http_tcp_run(node->probes.server) == GOSSIP_OK &&
+           !(http_idle(node->http) && http_tcp_idle(node->probes.server))) {
         uint64_t now_ms = time->ops->monotonic_ms(time);
         struct pollfd waits[] = {
             {.fd = http_poll_fd(node->http), .events = POLLIN},
-            {.fd = http_tcp_poll_fd(node->http_tcp), .events = POLLIN},
+            {.fd = http_tcp_poll_fd(node->probes.server), .events = POLLIN},
         };
 
         if (now_ms >= end_ms)
@@ -715,14 +568,14 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     enum exit_code code;
 
     command_line_start(&line, command, argc, argv);
-    if (!read_options(&line, &options))
+    if (!node_options_read(&line, &options))
         return line.code;
     node = calloc(1, sizeof(*node));
     if (!node) {
         complain("no memory to start a node; free some and try again");
         return EXIT_MEMORY;
     }
-    node->signals = node->listener = node->tcp_listener = -1;
+    node->signals = node->listener = node->probes.listener = node->page.listener = -1;
     code = directory_open(line.directory, EXIT_CONFIGURATION, &node->directory);
     if (code != EXIT_OK) {
         free(node);
@@ -739,73 +592,6 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     return code;
 }
 
-static const struct command_option node_options[] = {
-    {.name = "listen",
-     .id = 'L',
-     .value = "ADDR:PORT",
-     .text = "where to receive datagrams; an IPv6 address in brackets; :PORT for all addresses; "
-             "with port 0 the system chooses"},
-    {.name = "join",
-     .id = 'J',
-     .value = "ADDR:PORT",
-     .text = "a node to contact, by address or name; may be repeated"},
-    {.name = "period",
-     .id = 'P',
-     .value = "MS",
-     .text = "milliseconds between exchanges, 10 to 60000 (1000)"},
-    {.name = "fanout", .id = 'F', .value = "N", .text = "nodes asked in each period, 1 to 3 (1)"},
-    {.name = "payload-max",
-     .id = 'M',
-     .value = "BYTES",
-     .text = "the largest event to publish, 1 to 1000000 (65536)"},
-    {.name = "choice",
-     .id = 'C',
-     .value = "HOW",
-     .offers = OFFER_WORDS,
-     .words = "random round-robin least-recent most-reliable",
-     .text = "whom to ask: random, round-robin, least-recent or most-reliable (random)"},
-    {.name = "alone-after",
-     .id = 'A',
-     .value = "TIME",
-     .text = "how long the first event after a start waits for answers of other nodes, 1ms to 1h "
-             "(10s)"},
-    {.name = "keep",
-     .id = 'K',
-     .value = "AMOUNT",
-     .text = "prune all but the newest events: keep a time (30d), a size (10GB) or a number (1e6); "
-             "with several rules, an event stays if any of them keeps it (keep all)"},
-    {.name = "absent-after",
-     .id = 'S',
-     .value = "TIME",
-     .text = "keep no events for a member that was not heard for this long; use the same at all "
-             "nodes (30d)"},
-    {.name = "budget",
-     .id = 'B',
-     .value = "NAME=N",
-     .text = "what one member may cost this node: events, bytes or seals a minute, epochs or "
-             "certificates a day, held-bytes; may be repeated"},
-    {.name = "log-format",
-     .id = 'O',
-     .value = "FORMAT",
-     .offers = OFFER_WORDS,
-     .words = "logfmt json",
-     .text = "log lines as key=value (logfmt) or as JSON (json) (logfmt)"},
-    {.name = "http",
-     .id = 'H',
-     .value = "ADDR:PORT",
-     .text = "serve /healthz, /readyz and /metrics on a loopback address too; with port 0 the "
-             "system chooses"},
-    {.name = "allow-faults",
-     .id = 'X',
-     .text = "for experiments: accept requests to lose, delay and duplicate datagrams"},
-    {.name = "faults",
-     .id = 'Y',
-     .value = "FILE",
-     .offers = OFFER_FILE,
-     .text = "faults from the start, as POST /v1/faults takes them; with --allow-faults"},
-    {.name = NULL},
-};
-
 const struct command command_node = {
     .name = "node",
     .group = GROUP_RUN,
@@ -814,14 +600,16 @@ const struct command command_node = {
              "                   [--payload-max BYTES] [--choice HOW] [--alone-after TIME]\n"
              "                   [--budget NAME=N]... [--log-format FORMAT] [--http ADDR:PORT]\n"
              "                   [--keep AMOUNT]... [--absent-after TIME]\n"
+             "                   [--page ADDR:PORT] [--page-host NAME]...\n"
              "                   [--allow-faults] [--faults FILE]",
     .text =
         "Runs the node of the directory D until SIGTERM, SIGINT, SIGHUP or `gossip stop`. Its log\n"
         "goes to standard error. The first line, event=ready, has the address. Other verbs talk\n"
         "to the node through D/api.sock.\n",
-    .options = node_options,
-    .examples = "  gossip node --dir n1 --listen 127.0.0.1:7001\n"
-                "  gossip node --dir n2 --listen [::1]:7002 --join localhost:7001\n"
-                "  gossip node --dir n3 --listen :7003 --http 127.0.0.1:9464\n",
+    .options = node_option_table,
+    .examples =
+        "  gossip node --dir n1 --listen 127.0.0.1:7001\n"
+        "  gossip node --dir n2 --listen [::1]:7002 --join localhost:7001\n"
+        "  gossip node --dir n3 --listen :7003 --http 127.0.0.1:9464 --page 127.0.0.1:8080\n",
     .run = run,
 };

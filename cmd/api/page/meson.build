@@ -1,0 +1,11 @@
+# The live page. It draws with the diagram of cmd/picture/page/.
+live_page = []
+foreach name, parts : {
+  'live_html': files('live.html'),
+  'live_icon': files('icon.svg'),
+  'live_style': diagram_style + files('live.css'),
+  'live_script': diagram_scripts + files('timeline.js', 'panels.js', 'live.js'),
+}
+  live_page += custom_target(name + '.c', output: name + '.c', input: parts, capture: true,
+    command: [embed_page, name, '@INPUT@'])
+endforeach

@@ -1,0 +1,80 @@
+// The texts and tables of the live page.
+
+const LISTED_EVENTS = 8;
+
+const panel = id => document.getElementById(id);
+const timeOfDay = ms => new Date(ms).toTimeString().slice(0, 8);
+const exactTime = ms => `${timeOfDay(ms)}.${String(Math.floor(ms) % 1000).padStart(3, '0')}`;
+const rateText = rate => rate > 0 && rate < 10 ? rate.toFixed(1) : count(rate);
+
+function ageText(ms) {
+  if (ms === null) return '–';
+  if (ms < 10000) return `${(ms / 1000).toFixed(1)} s`;
+  const [size, unit] = [[864e5, 'd'], [36e5, 'h'], [6e4, 'min'], [1000, 's']].find(([size]) => ms >= 2 * size);
+  return `${Math.floor(ms / size)} ${unit}`;
+}
+
+// Leaves equal text alone: a selection stays, and a screen reader does not repeat it.
+function setText(target, text) {
+  if (target.textContent !== clean(text)) target.textContent = clean(text);
+}
+
+function fillTable(body, rows) {
+  while (body.rows.length > rows.length) body.deleteRow(-1);
+  rows.forEach(({cells, title, className = ''}, index) => {
+    const row = Object.assign(body.rows[index] ?? body.insertRow(), {className, title: clean(title)});
+    cells.forEach((text, column) => setText(row.cells[column] ?? row.insertCell(), text));
+  });
+}
+
+function showSummary(text, className) {
+  setText(panel('summary'), text);
+  panel('summary').className = className;
+  document.title = `${panel('node').textContent}: ${text}`;
+}
+
+function showRates({problems, rates, kept, time_ms, started_ms}) {
+  const figures = [
+    ['health', problems.length ? counted(problems.length, 'problem') : 'ok', problems.length ? 'bad' : 'ok'],
+    ['events written', `${rateText(rates.published)}/s`],
+    ['events received', `${rateText(rates.delivered)}/s`],
+    ['events kept', count(kept)],
+    ['commits', `${rateText(rates.commits)}/s`],
+    ['network in', `${rateText(rates.bytes_received / 1000)} kB/s`],
+    ['network out', `${rateText(rates.bytes_sent / 1000)} kB/s`],
+    ['running for', ageText(Math.max(0, time_ms - started_ms))],
+  ];
+  figures.forEach(([name, value, className = ''], index) => {
+    const figure = panel('rates').children[index]
+      ?? panel('rates').appendChild(element('div', '', element('dt', '', name), element('dd')));
+    setText(Object.assign(figure.lastChild, {className}), value);
+  });
+}
+
+function showNode(answer) {
+  const worst = answer.members.find(member => !member.self)?.level;
+  setText(panel('node'), answer.node);
+  showSummary(answer.summary, worst === 'good' ? 'ok' : worst ?? 'gone');
+  setText(panel('problems'), answer.problems.join('\n'));
+  showRates(answer);
+  fillTable(panel('members'), answer.members.map(({name, address, level, lacks, behind_ms, heard_ms, why}) => ({
+    className: level,
+    title: `${name}${address ? ` at ${address}` : ''} ${why}`,
+    cells: [name, lacks !== null ? count(lacks) : level === 'gone' ? '–' : '?', ageText(behind_ms), ageText(heard_ms), why],
+  })));
+}
+
+// events: {name, time_ms, text}, the newest first.
+function showEvents(events, now) {
+  const when = ms => Math.abs(now - ms) < 864e5 ? timeOfDay(ms) : new Date(ms).toLocaleDateString();
+  const rows = events.map(({name, time_ms, text}) => ({title: text, cells: [when(time_ms), name, text]}));
+  fillTable(panel('events'), rows.length ? rows : [{title: '', cells: ['none', '', '']}]);
+}
+
+// trouble: why there is no answer, or '' if there is one. last: the last answer, if any.
+function showContact(trouble, last) {
+  const since = last ? ` This is how it was at ${timeOfDay(last.time_ms)}.` : '';
+  document.body.classList.toggle('is-lost', trouble !== '');
+  setText(panel('lost'), trouble && `${trouble}.${since} The page keeps trying.`);
+  if (trouble) showSummary('no contact', 'bad');
+}

@@ -1,0 +1,96 @@
+// Builds a Picture from the answers of a node, and forgets what is old.
+
+const TIMELINE = {ms: 300000, leastMs: 10000, events: 3000, pauseMs: 10000};
+const UNHEARD = ['silent', 'unreached', 'absent', 'left', 'evicted'];
+
+class Timeline {
+  picture = new Picture();
+  isSample = false;      // Events in view are left out.
+  #nodes = new Map();    // By key.
+  #authors = new Map();  // By id: their numbers change with the node's store.
+  #self = null;
+  #last = null;          // The last answer.
+  #sampledAt = -Infinity;
+
+  add(answer) {
+    const {picture} = this, now = Math.max(answer.time_ms, picture.end);
+    const byName = (a, b) => b.self - a.self || a.name.localeCompare(b.name, 'en', {numeric: true});
+    for (const member of [...answer.members].sort(byName)) this.#addMember(member, now);
+    const authors = answer.authors.map(author => this.#authorOf(author, now));
+    if (answer.sample) this.#sampledAt = now;
+    for (const event of answer.events) this.#addEvent(event, authors, now);
+    if (this.#last) this.#addPause(answer, now);
+    else picture.start = Math.min(now - TIMELINE.leastMs, ...picture.events.map(event => event.time - 1000));
+    this.#addTraffic(answer.rates, now);
+    picture.end = now;
+    this.#last = answer;
+    this.#forget();
+  }
+
+  #nodeOf({key, name}, now) {
+    if (!this.#nodes.has(key)) {
+      this.#nodes.set(key, this.picture.addNode(name));
+      this.picture.setLacking(this.#nodes.get(key), now, 0);
+    }
+    return this.#nodes.get(key);
+  }
+
+  #authorOf(told, now) {
+    if (!this.#authors.has(told.id)) this.#authors.set(told.id, this.picture.addAuthor(told.name, this.#nodeOf(told, now)));
+    return Object.assign(this.#authors.get(told.id), {name: told.name});
+  }
+
+  #addMember(member, now) {
+    const node = this.#nodeOf(member, now), down = node.downs.at(-1), lacks = member.lacks ?? 0;
+    node.name = member.name;
+    if (member.self) this.#self = node;
+    if (node.lacking.at(-1).count !== lacks) this.picture.setLacking(node, now, lacks);
+    if (!UNHEARD.includes(member.state)) return;
+    if (down?.to === this.picture.end && down.text === member.state) down.to = now;
+    else node.downs.push({from: Math.max(down?.to ?? 0, now - (member.heard_ms ?? 0)), to: now, text: member.state});
+  }
+
+  #addPause(answer, now) {
+    const from = this.picture.end;
+    if (answer.started_ms !== this.#last.started_ms) this.#self.downs.push({from, to: Math.max(from, answer.started_ms), text: 'restart'});
+    else if (now - from > TIMELINE.pauseMs) this.#self.downs.push({from, to: now, text: 'not watched'});
+  }
+
+  #addTraffic(rates, now) {
+    const last = this.picture.traffic.at(-1) ?? {time: now, datagrams: 0, bytes: 0}, span = (now - last.time) / 1000;
+    this.picture.traffic.push({time: now, datagrams: last.datagrams + span * rates.datagrams_sent,
+                               bytes: last.bytes + span * rates.bytes_sent});
+  }
+
+  #addEvent(told, authors, now) {
+    const {picture} = this, author = authors[told.author], clock = picture.authors.map(() => 0);
+    const arrived = Math.min(told.arrived_ms ?? now, now), time = Math.min(told.time_ms, arrived);
+    if (picture.find(author, told.seq) || time < now - TIMELINE.ms) return;
+    told.clock.forEach((counter, number) => { clock[authors[number].index] = counter; });
+    const note = told.time_ms > time ? `Its writer's clock is ahead by ${duration(told.time_ms - time)} or more.` : '';
+    const event = picture.addEvent({author, seq: told.seq, time, clock, text: told.text, note});
+    if (told.arrived_ms && event.node !== this.#self) picture.addDelivery(event, this.#self, arrived);
+    this.#addCauses(event, this.#sampledAt === now);
+  }
+
+  // A writer had all events in its event's clock, by then at the latest. Only the direct causes get
+  // an arrow, and a sample does not show which these are.
+  #addCauses(effect, isSample) {
+    const {node} = effect, newest = new Map();
+    for (const event of this.picture.events) {
+      if (event.arrivals[node.index] || !event.isBefore(effect)) continue;
+      event.arrivals[node.index] = {event, node, time: Math.max(event.time, effect.time), isBound: true};
+      newest.set(event.author, event);
+    }
+    const causes = isSample ? [] : [...newest.values()];
+    for (const cause of causes) {
+      if (!causes.some(other => cause.isBefore(other))) node.deliveries.push(cause.arrivals[node.index]);
+    }
+  }
+
+  #forget() {
+    const {picture} = this, surplus = picture.events.sort(byTime).at(-TIMELINE.events - 1);
+    picture.forgetBefore(Math.max(picture.end - TIMELINE.ms, surplus ? surplus.time + 1 : 0));
+    this.isSample = this.#sampledAt >= picture.start;
+  }
+}
