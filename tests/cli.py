@@ -35,7 +35,7 @@ OK, NO, USAGE, NO_NODE, TIMED_OUT = range(5)
 DAMAGED, INPUT_OUTPUT, LOCKED, PERMISSION, CONFIGURATION = 65, 74, 75, 77, 78
 
 VERBS = ("init node dev publish log watch wait clock relation peers status evict key stop verify backup recover "
-         "export import proof put get delete keys resolve members leave prune").split()
+         "export import proof put get delete keys resolve members leave prune top").split()
 
 
 VECTORS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "vectors")

@@ -79,6 +79,7 @@ ROWS = {
 }
 ROWS.update(dict.fromkeys(["put", "delete", "resolve", "prune"], ROWS["publish"]))
 ROWS.update(dict.fromkeys(["get", "keys", "members"], ROWS["log"]))
+ROWS["top"] = ROWS["status"]
 
 # What follows the verb and its --dir. FILE is a file that is not there, ARCHIVE one of an export.
 ARGUMENTS = {

@@ -46,6 +46,7 @@ RUNNING = [
     ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor"]),
     ("status", "", ["node version cluster key author author_id epoch address boot clock read_only start "
                     "standing epochs cuts held peers datagrams counters budgets floor pruning transport joins"]),
+    ("top", "", ["node version started_ms time_ms summary problems kept rates members authors next sample events"]),
     ("key", "", ["node key cluster rights issuer certificate"]),
     ("wait", "--timeout 10s in-step", ["in_step"]),
     ("backup", "COPY", ["backup done"]),

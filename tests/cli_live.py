@@ -162,10 +162,13 @@ class Answers(Fixture):
         member(self.n1, "n2", state="left", lacks=None, level="gone")
 
     def test_a_peer_that_answers_and_takes_no_more_events(self):
-        self.join("n2", self.start(self.n1, "--period", "100"), "--budget", "events=1")
+        first = self.start(self.n1, "--period", "100")
+        self.join("n2", first, "--budget", "events=10")
         member(self.n1, "n2", state="in-step")
-        self.publish(self.n1, b"x\n" * 200, "?lines=1")
-        self.assertGreater(member(self.n1, "n2", state="behind", level="unsure")["lacks"], 100)
+        self.publish(self.n1, b"x\n" * 400, "?lines=1")
+        self.join("never-in-step", first, "--budget", "events=10")
+        for name in "n2", "never-in-step":
+            self.assertGreater(member(self.n1, name, state="behind", level="unsure")["lacks"], 100)
 
     def test_a_peer_that_only_others_hear(self):
         first = self.start(self.n1, "--period", "50", "--allow-faults")
@@ -204,6 +207,16 @@ class Answers(Fixture):
         self.assertGreater(len({event["author"] for event in answer["events"]}), 25)
         times = sorted({live(node, bool, "?limit=1")["time_ms"] for _ in range(20)})
         self.assertEqual([(a, b) for a, b in zip(times, times[1:]) if b - a < 249], [])
+
+    def test_a_reader_is_told_what_the_look_of_another_has_skipped(self):
+        self.start(self.n1)
+        self.publish(self.n1, b"first")
+        query = "?from=2&started_ms=%d" % live(self.n1, bool)["started_ms"]
+        self.publish(self.n1, b"x\n" * 1000, "?lines=1")
+        other = live(self.n1, lambda answer: answer["kept"] == 1001)
+        answer = live(self.n1, lambda answer: answer["time_ms"] > other["time_ms"], query)
+        self.assertEqual((answer["sample"], len(answer["events"]), answer["events"][-1]["seq"]), (True, 100, 1001))
+        self.assertFalse(live(self.n1, bool, query.replace("=2&", "=1002&"))["sample"])
 
     def test_the_benchmark_gives_a_figure(self):
         result = gossip(GOSSIP, "4", "20", command=BENCHMARK, cwd=self.root)

@@ -100,7 +100,7 @@ static int note_oldest(void *context, const struct gossip_record *record)
         return GOSSIP_ERR_DAMAGED;
     if (frame_time_ms(&frame) < *oldest_ms)
         *oldest_ms = frame_time_ms(&frame);
-    return GOSSIP_OK;
+    return 1;
 }
 
 /* Reads the time of the author's first event that the member lacks. gossip_event_get() would also
@@ -114,6 +114,13 @@ static int read_oldest(const struct survey *survey, uint32_t author, uint64_t *o
     if (!survey->store)
         return GOSSIP_OK;
     return survey->store->ops->read(survey->store, author, seq, seq, note_oldest, oldest_ms);
+}
+
+static uint64_t age_of(const struct survey *survey, uint64_t time_ms)
+{
+    if (time_ms == UINT64_MAX)
+        return UINT64_MAX;
+    return survey->wall_ms > time_ms ? survey->wall_ms - time_ms : 0;
 }
 
 static int measure(const struct survey *survey, struct lag *lag)
@@ -138,9 +145,25 @@ static int measure(const struct survey *survey, struct lag *lag)
     }
     if (most > 0 && !reads_all)
         error = read_oldest(survey, most_author, &oldest_ms);
-    if (oldest_ms != UINT64_MAX)
-        lag->behind_ms = survey->wall_ms > oldest_ms ? survey->wall_ms - oldest_ms : 0;
-    return error;
+    lag->behind_ms = age_of(survey, oldest_ms);
+    return error < 0 ? error : GOSSIP_OK;
+}
+
+/* Of a peer that was never in step, the library tells only how many events it lacks. At best these
+ * are the newest ones. */
+static int measure_by_count(const struct survey *survey, uint64_t lacks, struct lag *lag)
+{
+    uint64_t last = gossip_last_delivery(survey->view->gossip);
+    uint64_t oldest_ms = UINT64_MAX;
+    int error = GOSSIP_OK;
+
+    if (survey->store)
+        error = survey->store->ops->follow(survey->store, last > lacks ? last - lacks : 0,
+                                           note_oldest, &oldest_ms);
+    lag->is_known = true;
+    lag->lacks = lacks;
+    lag->behind_ms = age_of(survey, oldest_ms);
+    return error < 0 ? error : GOSSIP_OK;
 }
 
 static void say(struct lag *lag, enum lag_level level, const char *state, const char *why)
@@ -160,13 +183,13 @@ static void explain_alive(const struct survey *survey, const struct gossip_peer 
     } else if (lag->lacks == 0) {
         say(lag, LAG_GOOD, "in-step", "has all events");
     } else if (!is_late || peer->in_step) {
-        say(lag, LAG_GOOD, "following", "has not confirmed the newest events yet");
+        say(lag, LAG_GOOD, "following", "has yet to confirm the newest");
     } else if (peer->exchanges >= EXCHANGES_LEAST && peer->answered < peer->exchanges / 4 * 3) {
         say(lag, LAG_UNSURE, "lossy", "has answered only ");
         text_print(&lag->why, "%" PRIu64 " of %" PRIu64 " exchanges", peer->answered,
                    peer->exchanges);
     } else {
-        say(lag, LAG_UNSURE, "behind", "answers, but has not confirmed old events");
+        say(lag, LAG_UNSURE, "behind", "answers, but old events are unconfirmed");
     }
 }
 
@@ -179,9 +202,9 @@ static void explain_peer(const struct survey *survey, size_t index,
     if (state == VIEW_ALIVE)
         explain_alive(survey, peer, lag);
     else if (state == VIEW_INDIRECT)
-        say(lag, LAG_UNSURE, "indirect", "does not answer here, but others hear it");
+        say(lag, LAG_UNSURE, "indirect", "does not answer; others heard it lately");
     else if (member->is_absent)
-        say(lag, LAG_BAD, "absent", "is away so long that nothing is kept for it");
+        say(lag, LAG_BAD, "absent", "is long away; nothing is kept for it");
     else if (state == VIEW_SILENT)
         say(lag, LAG_BAD, "silent", "does not answer: it is down or cut off");
     else
@@ -198,17 +221,15 @@ static int judge_peer(const struct lags *lags, struct survey *survey, size_t ind
         error = gather(lags, survey, member);
     if (error == GOSSIP_OK)
         error = measure(survey, lag);
+    lag->is_known = member->has || survey->has.count > 0;
+    if (error == GOSSIP_OK && member->lacks < lag->lacks)
+        error = measure_by_count(survey, member->lacks, lag);
     if (error < 0)
         return error;
     lag->address = peer.address;
     lag->heard_ms = peer.heard_ms;
-    lag->is_known = member->has || survey->has.count > 0 || member->lacks < lag->lacks;
-    /* A peer that was never in step may have confirmed events all the same: then the library tells
-     * only their number. */
-    if (member->lacks < lag->lacks || !lag->is_known) {
-        lag->lacks = member->lacks;
+    if (!lag->is_known)
         lag->behind_ms = UINT64_MAX;
-    }
     explain_peer(survey, index, member, &peer, lag);
     return GOSSIP_OK;
 }
@@ -330,6 +351,8 @@ void lags_add_summary(const struct lags *lags, struct text *ret_text)
         text_add(ret_text, "no peers");
     else if (peers == 1)
         text_add(ret_text, troubled > 0 ? "its peer lags or does not answer" : "its peer answers");
+    else if (peers == 2 && troubled == 0)
+        text_add(ret_text, "both peers answer");
     else if (troubled == 0)
         text_print(ret_text, "all %zu peers answer", peers);
     else

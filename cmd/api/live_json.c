@@ -135,7 +135,6 @@ void live_json_begin(const struct live *live, const struct view *view, uint64_t 
     text_add(ret_text, "]");
     add_authors(view, ret_text);
     add_number(ret_text, ",\"next\":", live->recent.delivery + 1);
-    text_add(ret_text, live->recent.is_sample ? ",\"sample\":true" : ",\"sample\":false");
 }
 
 void live_json_end(const struct live *live, const struct view *view, uint64_t after, size_t limit,
@@ -143,7 +142,10 @@ void live_json_end(const struct live *live, const struct view *view, uint64_t af
 {
     const struct recent_event *events[RECENT_KEPT];
     size_t count = recent_find(&live->recent, view->gossip, after, events, limit);
+    bool is_sample =
+        count > 0 && live->recent.skipped > (after ? after : events[count - 1]->delivery);
 
+    text_add(ret_text, is_sample ? ",\"sample\":true" : ",\"sample\":false");
     text_add(ret_text, ",\"events\":[");
     while (count-- > 0) {
         text_add_bytes(ret_text, events[count]->json.data, events[count]->json.size);

@@ -146,7 +146,9 @@ static void add_events(const struct recent *recent, const struct view *view, siz
     colour_add(text, view->colour, COLOUR_HEADING, "WRITTEN", 11);
     colour_add(text, view->colour, COLOUR_HEADING, "EVENT", (size_t)width + 2);
     colour_add(text, view->colour, COLOUR_HEADING, "DATA", 0);
-    text_add(text, recent->is_sample ? " (a sample of the events)\n" : "\n");
+    if (count > 0 && recent->skipped > events[count - 1]->delivery)
+        text_add(text, " (a sample of the events)");
+    text_add(text, "\n");
     for (size_t i = 0; i < count; i++) {
         add_time_of_day(text, events[i]->time_ms);
         write_dot(view, events[i]->dot, cell);

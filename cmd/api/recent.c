@@ -152,8 +152,7 @@ int recent_update(struct recent *recent, struct gossip *gossip, bool goes_on)
     if (reads > RECENT_READ_MAX)
         reads = RECENT_READ_MAX;
     if (!goes_on && last > recent->delivery + reads)
-        recent->delivery = last - reads;
-    recent->is_sample = last > recent->delivery + reads;
+        recent->skipped = recent->delivery = last - reads;
     for (; reads > 0 && recent->delivery < last; reads--) {
         uint64_t skip = choose_skip(last - recent->delivery, reads, &lots);
         struct gossip_event event;
@@ -164,6 +163,8 @@ int recent_update(struct recent *recent, struct gossip *gossip, bool goes_on)
             error = keep(recent, gossip, &event);
         if (error < 0)
             return error;
+        if (skip > 0)
+            recent->skipped = recent->delivery + skip;
         recent->delivery = found > 0 ? event.delivery : last;
     }
     return GOSSIP_OK;

@@ -27,7 +27,7 @@ struct recent {
     struct recent_event events[RECENT_KEPT];
     uint64_t event_count;
     uint64_t delivery; /* The last one at the last update. */
-    bool is_sample;    /* That update has left events out. */
+    uint64_t skipped;  /* The last delivery that an update has left out; or 0. */
     struct arrival {
         uint64_t delivery; /* The last one of a commit. */
         uint64_t wall_ms;

@@ -96,7 +96,7 @@ class LivePage {
     const {picture, isSample} = this.timeline;
     const events = `${isSample ? 'a sample of ' : ''}${counted(picture.events.length, 'event')}`;
     setText(panel('hold'), this.#isHeld ? 'go on' : 'pause');
-    setText(panel('showing'), this.#isHeld ? `Holding still at ${timeOfDay(picture.end)}: ${events}.`
+    setText(panel('showing'), this.#isHeld ? `Held at ${timeOfDay(picture.end)}: ${events}.`
       : `The last ${ageText(picture.end - picture.start)}: ${events}.`);
   }
 }

@@ -1,6 +1,6 @@
 // Builds a Picture from the answers of a node, and forgets what is old.
 
-const TIMELINE = {ms: 300000, leastMs: 10000, events: 3000, pauseMs: 10000};
+const TIMELINE = {ms: 300000, events: 3000, pauseMs: 5000, inFlightMs: 2000};
 const UNHEARD = ['silent', 'unreached', 'absent', 'left', 'evicted'];
 
 class Timeline {
@@ -14,40 +14,49 @@ class Timeline {
 
   add(answer) {
     const {picture} = this, now = Math.max(answer.time_ms, picture.end);
-    const byName = (a, b) => b.self - a.self || a.name.localeCompare(b.name, 'en', {numeric: true});
-    for (const member of [...answer.members].sort(byName)) this.#addMember(member, now);
-    const authors = answer.authors.map(author => this.#authorOf(author, now));
+    const byName = (a, b) => a.name.localeCompare(b.name, 'en', {numeric: true});
+    for (const member of [...answer.members].sort((a, b) => b.self - a.self || byName(a, b))) this.#addMember(member, now);
+    for (const author of [...answer.authors].sort(byName)) this.#addAuthor(author);
+    const authors = answer.authors.map(author => this.#authors.get(author.id));
     if (answer.sample) this.#sampledAt = now;
     for (const event of answer.events) this.#addEvent(event, authors, now);
     if (this.#last) this.#addPause(answer, now);
-    else picture.start = Math.min(now - TIMELINE.leastMs, ...picture.events.map(event => event.time - 1000));
+    else picture.start = Math.min(now, ...picture.events.map(event => event.time)) - 1000;
     this.#addTraffic(answer.rates, now);
     picture.end = now;
     this.#last = answer;
     this.#forget();
   }
 
-  #nodeOf({key, name}, now) {
+  #nodeOf({key, name}) {
     if (!this.#nodes.has(key)) {
       this.#nodes.set(key, this.picture.addNode(name));
-      this.picture.setLacking(this.#nodes.get(key), now, 0);
+      this.picture.setLacking(this.#nodes.get(key), 0, 0);
     }
     return this.#nodes.get(key);
   }
 
-  #authorOf(told, now) {
-    if (!this.#authors.has(told.id)) this.#authors.set(told.id, this.picture.addAuthor(told.name, this.#nodeOf(told, now)));
-    return Object.assign(this.#authors.get(told.id), {name: told.name});
+  #addAuthor(told) {
+    if (!this.#authors.has(told.id)) this.#authors.set(told.id, this.picture.addAuthor(told.name, this.#nodeOf(told)));
+    this.#authors.get(told.id).name = told.name;
   }
 
   #addMember(member, now) {
-    const node = this.#nodeOf(member, now), down = node.downs.at(-1), lacks = member.lacks ?? 0;
+    const node = this.#nodeOf(member), down = node.downs.at(-1);
     node.name = member.name;
     if (member.self) this.#self = node;
-    if (node.lacking.at(-1).count !== lacks) this.picture.setLacking(node, now, lacks);
+    this.#addLacking(node, member, now);
     if (!UNHEARD.includes(member.state)) return;
     if (down?.to === this.picture.end && down.text === member.state) down.to = now;
     else node.downs.push({from: Math.max(down?.to ?? 0, now - (member.heard_ms ?? 0)), to: now, text: member.state});
+  }
+
+  // Under load all members lack the events that are on their way. That would hide those that lag.
+  #addLacking(node, {level, lacks, behind_ms}, now) {
+    const last = node.lacking.at(-1), lacked = level === 'good' && behind_ms < TIMELINE.inFlightMs ? 0 : lacks ?? 0;
+    if (lacked === last.count) return;
+    if (last.count === 0) this.picture.setLacking(node, Math.max(last.time, now - behind_ms), 1);
+    this.picture.setLacking(node, now, lacked);
   }
 
   #addPause(answer, now) {

@@ -1,0 +1,166 @@
+// The live page of real nodes.
+//
+//     GOSSIP_PLAYERS=build/tests/benchmark_page node live.js GOSSIP [PART OF A TEST'S NAME]
+'use strict';
+const assert = require('node:assert/strict');
+const {execFileSync, spawn} = require('node:child_process');
+const {once} = require('node:events');
+const fs = require('node:fs');
+const path = require('node:path');
+const {setTimeout: pause} = require('node:timers/promises');
+const {test, run, gossip, scratch} = require('./harness');
+
+// An address of this process alone: nobody takes the port while a node restarts.
+const LOOPBACK = `127.${64 + (process.pid >> 16) % 64}.${process.pid >> 8 & 255}.${process.pid & 255}`;
+const PHONE = {viewport: {width: 390, height: 844}, hasTouch: true, isMobile: true};
+const children = [];
+
+process.prependListener('exit', () => children.forEach(child => child.kill('SIGKILL')));
+
+const command = (verb, name, ...more) => execFileSync(gossip, [verb, '--dir', name, ...more], {cwd: scratch, stdio: 'pipe'});
+const shows = (page, selector, hasText) => page.locator(selector, {hasText}).first().waitFor();
+const drawn = page => page.evaluate(() => livePage.timeline.picture.events.map(event => event.name));
+
+async function launch(program, words, logName) {
+  const log = path.join(scratch, logName);
+  const child = spawn(program, words, {cwd: scratch, stdio: ['ignore', 'ignore', fs.openSync(log, 'w')]});
+  children.push(child);
+  child.unref();
+  for (; child.exitCode === null; await pause(20)) {
+    const ready = / address=(\S+).* page=(http:\/\/(\S+)\/) /.exec(fs.readFileSync(log, 'utf8'));
+    if (ready) return {child, address: ready[1], url: ready[2], port: ready[3]};
+  }
+  throw new Error(fs.readFileSync(log, 'utf8'));
+}
+
+async function start(name, {join, port = `${LOOPBACK}:0`} = {}) {
+  if (!fs.existsSync(path.join(scratch, name))) command('init', name, '--name', name, ...join ? ['--cluster', `${join.name}/cluster.key`] : []);
+  const words = ['node', '--dir', name, '--listen', `${LOOPBACK}:0`, '--page', port, '--period', '100'];
+  return {name, ...await launch(gossip, join ? [...words, '--join', join.address] : words, `${name}.log`)};
+}
+
+async function kill({child}) {
+  child.kill('SIGKILL');
+  await once(child, 'exit');
+}
+
+async function pointAt(page, name) {
+  await page.mouse.move(...await page.evaluate(wanted => {
+    const {view, picture, plot} = livePage.diagram, [x, y] = view.place(picture.findNamed(wanted));
+    return [x + plot.getBoundingClientRect().x, y + plot.getBoundingClientRect().y];
+  }, name));
+}
+
+test('three nodes: events, their relation, and who lags', async ({open}) => {
+  const ada = await start('ada'), bob = await start('bob', {join: ada}), cleo = await start('cleo', {join: ada});
+  const page = await open(ada.url);
+  await shows(page, '#summary', 'both peers answer');
+  for (const [{name}, text] of [[ada, 'add book'], [bob, 'add pen'], [cleo, 'add lamp']]) {
+    command('publish', name, text);
+    command('wait', name, 'received', `${name}:1`, '--by', '2');
+    await shows(page, '#events', text);
+  }
+  await kill(cleo);
+  command('put', 'bob', 'cart/ann', 'book, pen');
+  await shows(page, '#members tr:first-child', /^cleo1.*does not answer/);
+  await shows(page, '#summary', '1 of 2 peers');
+  assert.equal(await page.evaluate(() => livePage.timeline.picture.nodes.find(node => node.name === 'cleo').lacking.at(-1).count), 1);
+
+  await page.click('#hold');
+  await pointAt(page, 'ada:1');
+  await page.mouse.down();
+  await page.mouse.up();
+  await shows(page, '#chosen', '0 before it, 3 after it');
+  await pointAt(page, 'cleo:1');
+  await shows(page, '.tip', 'ada:1 before cleo:1');
+  command('publish', 'ada', 'pay');
+  await shows(page, '#members tr:first-child', /^cleo2/);
+  assert.deepEqual(await drawn(page), ['ada:1', 'bob:1', 'cleo:1', 'bob:2']);
+  await page.click('#hold');
+  await shows(page, '#showing', /The last .*: 5 events/);
+
+  const phone = await open(ada.url, PHONE);
+  await shows(phone, '#showing', '5 events');
+  assert.equal(await phone.evaluate(() => document.documentElement.scrollWidth), PHONE.viewport.width);
+});
+
+test('text stays text', async ({open}) => {
+  const node = await start('__proto__'), markup = '</script><img src=x onerror=alert(1)>&amp;"';
+  command('publish', node.name, `${markup}\u202e\x1b`);
+  const page = await open(node.url), text = `${markup}\\xe2\\x80\\xae\\x1b`;
+  await shows(page, '#events', text);
+  await page.locator('.plot').press('ArrowRight');
+  await page.keyboard.press('Enter');
+  await shows(page, '#chosen', text);
+  assert.equal(await page.locator('img').count(), 0);
+  assert.equal(await page.title(), '__proto__: no peers');
+});
+
+test('it says when the node is lost, and goes on after a restart', async ({open, errors}) => {
+  let node = await start('n1');
+  command('publish', 'n1', 'before');
+  const page = await open(node.url);
+  await shows(page, '#events', 'before');
+  await kill(node);
+  await shows(page, '#lost', 'The node does not answer. This is how it was at');
+  assert.equal(await page.title(), 'n1: no contact');
+  node = await start('n1', node);
+  command('publish', 'n1', 'after');
+  await shows(page, '#events', 'after');
+  assert.deepEqual(await drawn(page), ['n1:1', 'n1:2']);
+  assert.equal(await page.locator('#events tr').count(), 2);
+  assert.equal(await page.textContent('#lost'), '');
+  assert.equal(await page.evaluate(() => livePage.timeline.picture.nodes[0].downs.some(down => down.text === 'restart')), true);
+
+  await kill(node);
+  await start('other', node);
+  await shows(page, '#node', 'other');
+  assert.deepEqual(await drawn(page), []);
+  assert.deepEqual(errors.splice(0).filter(error => !error.includes('net::ERR_')), []);
+});
+
+// Runs in the page. Returns how many objects it holds after 400, and after 800 answers.
+function playAnswers([perAnswer, isPaused]) {
+  const reach = root => {
+    const seen = new Set([root]);
+    for (const item of seen) {
+      for (const part of item instanceof Map ? item.values() : Object.values(item)) if (part instanceof Object) seen.add(part);
+    }
+    return seen.size;
+  };
+  const first = livePage.last, timeline = new Timeline(), sizes = [];
+  if (isPaused) document.getElementById('hold').click();
+  for (let second = 1; second <= 800; second++) {
+    const time_ms = first.time_ms + 1000 * second;
+    const events = Array.from({length: perAnswer}, (_, i) => second * perAnswer + i).map(seq => ({author: 0, seq, time_ms, clock: [seq], text: ''}));
+    const answer = {...first, time_ms, events, members: [{...first.members[0], level: 'bad', lacks: second, state: second % 2 ? 'silent' : 'self'}]};
+    if (isPaused) livePage.take(answer);
+    else timeline.add(answer);
+    if (second % 400 === 0) sizes.push(reach([timeline, livePage.timeline, livePage.waiting]));
+  }
+  livePage.last = first;
+  return [...sizes, timeline.picture.events.length];
+}
+
+test('memory is bounded', async ({open}) => {
+  const page = await open((await start('quiet')).url);
+  await shows(page, '#showing', '0 events');
+  for (const [perAnswer, isPaused, kept] of [[1, false, 301], [12, false, 3000], [1, true, 0]]) {
+    const [early, late, events] = await page.evaluate(playAnswers, [perAnswer, isPaused]);
+    assert.deepEqual([late, events], [early, kept]);
+  }
+});
+
+test('fifty peers and a thousand events a second, dark', async ({open}) => {
+  const {url} = await launch(path.resolve(process.env.GOSSIP_PLAYERS), [gossip, '600', '10'], 'node.log');
+  const page = await open(url, {colorScheme: 'dark'});
+  await shows(page, '#summary', 'all 50 peers answer');
+  await shows(page, '#showing', /a sample of ([5-9]|\d,\d)\d\d events/);
+  assert.equal(await page.locator('#members tr').count(), 51);
+  assert.equal(await page.evaluate(() => getComputedStyle(document.body).backgroundColor), 'rgb(20, 23, 27)');
+  await page.locator('.plot').press('ArrowRight');
+  await page.keyboard.press('Enter');
+  await shows(page, '#chosen', 'after it, 0 concurrent');  // The players write in turn.
+});
+
+run();
