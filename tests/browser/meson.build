@@ -4,4 +4,4 @@ test('browser_report', with_node, args: [files('report.js'), gossip_command],
   suite: 'browser', timeout: 600)
 test('browser_live', with_node, args: [files('live.js'), gossip_command],
   env: {'GOSSIP_PLAYERS': benchmark_page.full_path()}, depends: benchmark_page,
-  protocol: 'tap', suite: 'browser', timeout: 600)
+  suite: 'browser', timeout: 600)
