@@ -175,6 +175,7 @@ class Answers(Fixture):
         self.join("n2", first, "--period", "50")
         third = self.join("n3", first, "--period", "50")
         member(third.directory, "n2", state="in-step")
+        member(self.n1, "n3", state="in-step")
         request(Connection(self.n1), "/v1/faults", "POST", body=f"both {third.address} cut")
         self.publish(self.n1, b"question")
         member(self.n1, "n3", state="indirect", lacks=1)

@@ -199,7 +199,7 @@ int main(int argc, char **argv)
     struct bench bench = {.batch = (unsigned)number_argument(argv[3], usage)};
     unsigned long phase = PHASE_SECONDS;
     double used[2] = {0, 0};
-    size_t answer_bytes;
+    double answer_bytes;
 
     if (length % 4 != 0 || PLAYER_BATCH_MAX % bench.batch != 0)
         number_argument("", usage);
@@ -213,10 +213,10 @@ int main(int argc, char **argv)
 
         used[has_reader] += play_second(&bench, has_reader);
     }
-    answer_bytes = bench.answer_bytes / (length / 2);
+    answer_bytes = (double)bench.answer_bytes * 2 / (double)length;
     check_work(&bench, (length + 1) * RATE);
     printf("{\"ms_per_second_alone\": %.2f, \"ms_per_second_with_reader\": %.2f, \"ratio\": %.3f, "
-           "\"answer_bytes\": %zu}\n",
+           "\"answer_bytes\": %.0f}\n",
            used[0] * 2000 / (double)length, used[1] * 2000 / (double)length, used[1] / used[0],
            answer_bytes);
     kill(bench.node, SIGTERM);
