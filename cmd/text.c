@@ -201,8 +201,10 @@ static size_t json_escape(uint32_t point, char ret_text[16])
     default:
         break;
     }
-    if (point >= ' ' && point <= '~')
-        return (size_t)snprintf(ret_text, 16, "%c", (char)point);
+    if (point >= ' ' && point <= '~') {
+        ret_text[0] = (char)point;
+        return 1;
+    }
     if (point <= 0xffff)
         return (size_t)snprintf(ret_text, 16, "\\u%04x", (unsigned)point);
     return (size_t)snprintf(ret_text, 16, "\\u%04x\\u%04x",
