@@ -136,11 +136,11 @@ static const char *gap_sentence(enum gossip_gap gap)
         return "this node is taking its floor, with the values: wait";
     case GOSSIP_GAP_IGNORED:
         return "that peer pruned them too early, so this node ignores its floor: start a node that "
-               "has them, and "
-               "use the same --absent-after everywhere";
+               "has them, or let a new node join if you trust that peer; use the same "
+               "--absent-after everywhere";
     case GOSSIP_GAP_FORKED:
-        return "this node has other events under the same names: save them with `gossip export`, "
-               "and replace this node by a new one";
+        return "a fork below a floor keeps the two apart: choose the side to keep; save the events "
+               "of the other side's nodes with `gossip export`, evict them, and add new nodes";
     case GOSSIP_GAP_UNABLE:
         return "this node's store cannot take a floor: replace this node by a new one";
     }
@@ -169,7 +169,9 @@ static void add_floor(const struct view *view, struct text *text)
     colour_add_label(text, view->colour, "gap");
     colour_add(text, view->colour, view_gap_lasts(floor.gap) ? COLOUR_BAD : COLOUR_UNSURE,
                view_gap(floor.gap), 0);
-    text_print(text, ": %s has pruned events that this node lacks\n", member.name);
+    text_print(text, ": %s has %s\n", member.name,
+               floor.gap == GOSSIP_GAP_FORKED ? "other events under the same names"
+                                              : "pruned events that this node lacks");
     colour_add_label(text, view->colour, "");
     text_print(text, "%s\n", gap_sentence(floor.gap));
 }

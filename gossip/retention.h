@@ -57,7 +57,7 @@ enum gossip_gap {
     GOSSIP_GAP_WAITING, /* It waits whether another peer brings them, or to try again. */
     GOSSIP_GAP_TAKING,  /* It takes the peer's floor. */
     GOSSIP_GAP_IGNORED, /* It is not new, set back or long away, so the peer had to keep them. */
-    GOSSIP_GAP_FORKED,  /* It holds other events under the same dots, and cannot take the floor. */
+    GOSSIP_GAP_FORKED,  /* The two hold different events under one dot; the proof is pruned. */
     GOSSIP_GAP_UNABLE,  /* Its store cannot take a floor. */
 };
 

@@ -123,6 +123,7 @@ static void prunes_wrongly(struct world *world, unsigned node)
                      GOSSIP_KEPT_NOTHING);
 }
 
+/* The node then counts as one that may lack values. Else it would delete the value everywhere. */
 static void drops_kept_value(struct world *world, unsigned node)
 {
     struct gossip_node *liar = world_gossip(world, node)->node;
@@ -131,6 +132,7 @@ static void drops_kept_value(struct world *world, unsigned node)
 
     floor_commit_begin(liar, kept_of(liar), &commit);
     assert_int_equal(kept_next(kept_of(liar), STORY_KEY, &event), 1);
+    commit.marks.taken++;
     assert_int_equal(kept_remove(&commit.changes, &event), GOSSIP_OK);
     assert_int_equal(floor_commit_save(liar, &commit), GOSSIP_OK);
     floor_commit_clear(&commit);
@@ -530,6 +532,171 @@ static void rules(struct story *story)
     story_end(story);
 }
 
+/* n2 replaces V by text. n1 prunes both, and puts V back below its floor. With is_pruned_early, n2
+ * has V below its floor, and text above. */
+static void revives(struct world *world, const char *text, bool is_pruned_early)
+{
+    struct gossip_node *liar = world_gossip(world, 0)->node;
+    struct kept_event event = {0};
+    struct floor_commit commit;
+
+    story_puts(world, 1, "V");
+    prunes_all(world, 0);
+    if (is_pruned_early)
+        prunes_all(world, 1);
+    assert_int_equal(kept_next(kept_of(liar), STORY_KEY, &event), 1);
+    story_puts(world, 1, text);
+    for (unsigned i = 0; i < world_nodes(world); i += 2)
+        prunes_all(world, i);
+    floor_commit_begin(liar, kept_of(liar), &commit);
+    commit.marks.found++;
+    assert_int_equal(kept_add(&commit.changes, &event.place, &event.excerpt), GOSSIP_OK);
+    assert_int_equal(floor_commit_save(liar, &commit), GOSSIP_OK);
+    floor_commit_clear(&commit);
+    kept_event_clear(&event);
+}
+
+/* n3 joins and believes n1. Then n2 is back, and corrects n3 with one event. */
+static void end_corrected(struct story *story, const char *believed, const char *values)
+{
+    struct world *world = story->world;
+
+    world_isolate(world, 1);
+    if (world_nodes(world) == 2)
+        world_add(world);
+    settle(world);
+    assert_string_equal(story_values(world, 2), believed);
+    world_rejoin(world, 1);
+    settle(world);
+    settle(world);
+    assert_int_equal(story_have(world, 2, 1), 3);
+    end_with(story, values);
+}
+
+/* n2 has more values than it counts at once. */
+static void revived_against_floor(struct story *story)
+{
+    struct world *world = begin(story, 2);
+
+    for (unsigned i = 0; i < 600; i++)
+        put_numbered(world, 0, i, 1);
+    revives(world, NULL, false);
+    prunes_all(world, 1);
+    end_corrected(story, "V", "");
+}
+
+static void revived_against_archive(struct story *story)
+{
+    revives(begin(story, 2), NULL, false);
+    end_corrected(story, "V", "");
+}
+
+static void revived_beside_value(struct story *story)
+{
+    revives(begin(story, 2), "W", true);
+    end_corrected(story, "W V", "W");
+}
+
+/* n3 took an honest floor long ago. It gets V when it compares values. */
+static void revived_at_old_taker(struct story *story)
+{
+    struct world *world = begin(story, 2);
+
+    story_tells(world, 0, "old");
+    prunes_all(world, 0);
+    prunes_all(world, 1);
+    world_add(world);
+    settle(world);
+    revives(world, NULL, false);
+    end_corrected(story, "V", "");
+}
+
+/* The marks of n1 count V, but its row is gone. */
+static void lost_row_deletes_nothing(struct story *story)
+{
+    struct world *world = begin(story, 2);
+    struct gossip_node *damaged = world_gossip(world, 0)->node;
+    struct floor_marks marks;
+
+    story_puts(world, 1, "V");
+    prunes_all(world, 0);
+    prunes_all(world, 1);
+    marks = damaged->floor.marks;
+    drops_kept_value(world, 0);
+    damaged->floor.marks = marks;
+    world_add(world);
+    settle(world);
+    assert_int_equal(world_end_error(world, 0), GOSSIP_ERR_DAMAGED);
+    assert_string_equal(story_values(world, 1), "V");
+    assert_string_equal(story_values(world, 2), "V");
+    story_end(story);
+}
+
+struct trickle {
+    struct world *world;
+    uint64_t next_ms;
+};
+
+/* Lets a chunk of n1 pass every five seconds. */
+static bool drop_most_chunks(void *context, unsigned from, unsigned to,
+                             const struct gossip_datagram *datagram)
+{
+    struct trickle *trickle = context;
+
+    if (from != 0 || to != 2 || datagram->size < 1000)
+        return false;
+    if (world_now(trickle->world) < trickle->next_ms)
+        return true;
+    trickle->next_ms = world_now(trickle->world) + 5 * STORY_SECOND_MS;
+    return false;
+}
+
+/* The floor of n1 takes over 20 minutes. n2 gets its turn before; without n2, n1 gets more time. */
+static void slow_giver(struct story *story)
+{
+    struct world *world = begin(story, 2);
+    struct trickle trickle = {.world = world};
+    bool has_choice = story->seed % 2 == 0;
+
+    put_numbered(world, 0, 0, 200000);
+    put_numbered(world, 0, 1, 30000);
+    story_puts(world, 0, "V");
+    prunes_all(world, 0);
+    prunes_all(world, 1);
+    world_isolate(world, 1);
+    world_set_tap(world, drop_most_chunks, &trickle);
+    world_add(world);
+    settle(world);
+    if (has_choice)
+        world_rejoin(world, 1);
+    world_run(world, 11 * STORY_MINUTE_MS);
+    assert_int_equal(floor_of(world, 2).gap, GOSSIP_GAP_TAKING);
+    world_run(world, (has_choice ? 3 : 40) * STORY_MINUTE_MS);
+    end_with(story, "V");
+}
+
+/* n1 has twelve epochs. A budget of one a day has room for ten at once. */
+static void authors_have_a_budget(struct story *story)
+{
+    struct world *world = story_begin_with(
+        story, 1, &(struct world_options){.unchecked = true, .budgets[GOSSIP_BUDGET_EPOCHS] = 1});
+
+    for (unsigned i = 0; i < 12; i++) {
+        world_run(world, 20 * STORY_SECOND_MS);
+        story_puts(world, 0, "V");
+        assert_int_equal(amnesia_found(world_gossip(world, 0)->node, GOSSIP_EVIDENCE_EVENTS),
+                         GOSSIP_OK);
+    }
+    prunes_all(world, 0);
+    world_add(world);
+    settle(world);
+    assert_int_equal(floor_of(world, 1).gap, GOSSIP_GAP_WAITING);
+    assert_int_equal(world_gossip(world, 1)->node->authors.count, 1 + 10);
+    restart(world, 1); /* That fills the budget, as two days would. */
+    settle(world);
+    end_with(story, "V");
+}
+
 LONG_STORY(who_has_what, SEEDS)
 LONG_STORY(joiner, SEEDS)
 LONG_STORY(observer_joins, SEEDS)
@@ -545,6 +712,13 @@ LONG_STORY(lagging_member_evicts, SEEDS)
 LONG_STORY(many_values, SEEDS)
 LONG_STORY(old_context, SEEDS)
 LONG_STORY(rules, SEEDS)
+LONG_STORY(revived_against_floor, 1)
+LONG_STORY(revived_against_archive, 1)
+LONG_STORY(revived_beside_value, 1)
+LONG_STORY(revived_at_old_taker, 1)
+LONG_STORY(lost_row_deletes_nothing, 1)
+LONG_STORY(slow_giver, 2)
+LONG_STORY(authors_have_a_budget, 1)
 
 int main(void)
 {
@@ -564,6 +738,13 @@ int main(void)
         STORY_TEST(many_values),
         STORY_TEST(old_context),
         STORY_TEST(rules),
+        STORY_TEST(revived_against_floor),
+        STORY_TEST(revived_against_archive),
+        STORY_TEST(revived_beside_value),
+        STORY_TEST(revived_at_old_taker),
+        STORY_TEST(lost_row_deletes_nothing),
+        STORY_TEST(slow_giver),
+        STORY_TEST(authors_have_a_budget),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -302,6 +302,14 @@ static void joiners_have_floors(struct story *story)
     end_with(story, "V");
 }
 
+static enum gossip_gap gap_of(struct world *world, unsigned node)
+{
+    struct gossip_floor floor = {.size = sizeof(floor)};
+
+    assert_int_equal(gossip_floor(world_gossip(world, node), &floor), GOSSIP_OK);
+    return floor.gap;
+}
+
 /* n3 writes more than it forgot, and all others have pruned that. It stays apart and keeps its
  * events. The others agree once it is evicted. */
 static void fork_without_proof(struct story *story)
@@ -322,10 +330,13 @@ static void fork_without_proof(struct story *story)
     world_heal(world);
     settle(world);
     assert_true(checker_excuse_apart(world_checker(world), nodes, 3));
+    for (unsigned i = 0; i < 3; i++)
+        assert_int_equal(gap_of(world, i), GOSSIP_GAP_FORKED);
     assert_int_equal(prune(world, 2), GOSSIP_KEPT_MEMBER);
     assert_string_equal(story_log(world, 2), "W X Y");
     assert_true(world_evict_by(world, 2, 0));
     settle(world);
+    assert_int_equal(gap_of(world, 0), GOSSIP_GAP_NONE);
     end_with(story, "V");
 }
 

@@ -137,10 +137,11 @@ static const struct {
         {"left",
          "this node has left the cluster; `gossip leave` stops it once another member knows",
          has_left},
-    [PROBLEM_GAP] = {"gap",
-                     "a peer has pruned events that this node lacks, and this node does not take "
-                     "its floor; look at `gossip status`",
-                     has_gap},
+    [PROBLEM_GAP] =
+        {"gap",
+         "a peer has pruned events that this node lacks, and this node does not take "
+         "its floor, or a fork below a floor keeps the two apart; look at `gossip status`",
+         has_gap},
 };
 
 void problem_text(enum problem_kind kind, struct text *ret_text)

@@ -346,6 +346,20 @@ static void narrate_floors(struct world *world, const unsigned *nodes, size_t co
     }
 }
 
+/* How many nodes tell their operators that waiting will not help. A fork has two sides. */
+static size_t count_lasting_gaps(struct world *world, const unsigned *nodes, size_t count)
+{
+    size_t gaps = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        struct gossip_floor floor = {.size = sizeof(floor)};
+
+        gaps += gossip_floor(world_gossip(world, nodes[i]), &floor) == GOSSIP_OK &&
+                floor.gap >= GOSSIP_GAP_IGNORED;
+    }
+    return gaps;
+}
+
 static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
 {
     struct world *world = campaign->world;
@@ -355,7 +369,8 @@ static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
 
     narrate_floors(world, nodes, count);
     checker_disagreement(world_checker(world), nodes, count, lines, sizeof(lines));
-    campaign->is_apart = checker_excuse_apart(world_checker(world), nodes, count);
+    campaign->is_apart = count_lasting_gaps(world, nodes, count) >= 2 &&
+                         checker_excuse_apart(world_checker(world), nodes, count);
     if (campaign->is_apart)
         world_narrate(world, "nodes stay apart%s", lines);
     else

@@ -250,6 +250,10 @@ void checker_notice(struct checker *checker, unsigned number, const struct gossi
         checker_report(checker, INVARIANT_NO_REUSE,
                        "n%u hears of another event under seq %" PRIu64 " of %s", number + 1,
                        notice->dot.seq, notice->name);
+    if (notice->kind == GOSSIP_NOTICE_REVIVED)
+        checker_report(checker, INVARIANT_VALUES,
+                       "n%u deletes a value of %s that nobody has revived", number + 1,
+                       notice->name);
     if (notice->kind == GOSSIP_NOTICE_VALUES)
         checker->stats.values_found += notice->number;
     if (notice->kind == GOSSIP_NOTICE_EVIDENCE)

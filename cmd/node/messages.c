@@ -55,6 +55,7 @@ static const struct message_row messages[MESSAGES] = {
     [MESSAGE_FLOOR_TAKEN] = {"floor", LEVEL_WARN, &few, BIT(NODE) | BIT(COUNT), BIT(ADDRESS)},
     [MESSAGE_VALUES_FOUND] = {"values", LEVEL_WARN, &few, BIT(NODE) | BIT(COUNT), BIT(ADDRESS)},
     [MESSAGE_EVENTS_SKIPPED] = {"pruned", LEVEL_WARN, &few, 0, 0},
+    [MESSAGE_REVIVED] = {"revived", LEVEL_WARN, &few, BIT(NODE), BIT(ADDRESS) | BIT(DOT)},
     [MESSAGE_API] = {"api", LEVEL_WARN, &few, BIT(MESSAGE), 0},
     [MESSAGE_API_REFUSED] = {"api-refused", LEVEL_WARN, &few, BIT(REASON), 0},
     [MESSAGE_NOTICES_LOST] = {"notices-lost", LEVEL_WARN, &few, BIT(COUNT), 0},
@@ -148,6 +149,8 @@ enum message message_of_notice(enum gossip_notice_kind kind)
         return MESSAGE_FLOOR_TAKEN;
     case GOSSIP_NOTICE_VALUES:
         return MESSAGE_VALUES_FOUND;
+    case GOSSIP_NOTICE_REVIVED:
+        return MESSAGE_REVIVED;
     case GOSSIP_NOTICE_PRUNED:
         return MESSAGE_EVENTS_SKIPPED;
     case GOSSIP_NOTICE_BUDGET:

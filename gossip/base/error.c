@@ -154,6 +154,8 @@ const char *gossip_notice_name(enum gossip_notice_kind kind)
         return "floor";
     case GOSSIP_NOTICE_VALUES:
         return "values";
+    case GOSSIP_NOTICE_REVIVED:
+        return "revived";
     case GOSSIP_NOTICE_PRUNED:
         return "pruned";
     case GOSSIP_NOTICE_BUDGET:

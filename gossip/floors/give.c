@@ -5,6 +5,7 @@
 
 #include "gossip/floors/floor_store.h"
 #include "gossip/floors/proving.h"
+#include "gossip/members/cuts.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
 
@@ -171,13 +172,14 @@ static int give_values(struct gossip_node *node, struct query query, struct writ
 int give_page(struct gossip_node *node, const struct query *query, struct writer *page)
 {
     const struct floor_marks *marks = &node->floor.marks;
+    bool is_of_values = query->kind == QUERY_PLACES || query->kind == QUERY_VALUES;
     uint8_t version[PAGE_VERSION_SIZE];
     int error;
 
-    put_fixed(version, marks->passed, 8);
+    put_fixed(version, is_of_values ? cuts_sum(node) : marks->passed, 8);
     put_fixed(version + 8, marks->taken, 8);
     page_add(page, PAGE_VERSION, version, sizeof(version));
-    if (query->kind == QUERY_PLACES || query->kind == QUERY_VALUES)
+    if (is_of_values)
         error = give_values(node, *query, page);
     else if (!node->floor.exists)
         error = GOSSIP_ERR_NOT_FOUND;

@@ -250,6 +250,51 @@ static int find_diverged(struct gossip_node *node, struct author *author,
     return GOSSIP_OK;
 }
 
+static int admit(struct gossip_node *node, const struct page_author *shown, uint32_t giver)
+{
+    struct budget_origin origin = {shown->key, giver, frame_time_ms(&shown->last.frame)};
+    int takes = budget_takes_author(node, &origin, shown->last.author);
+    uint32_t number;
+
+    if (takes <= 0)
+        return takes < 0 ? takes : GOSSIP_ERR_LIMIT;
+    budget_note_author(node, &origin);
+    return cuts_add_author(node, shown->key, shown->epoch, &number);
+}
+
+static int by_stamp(const void *a, const void *b)
+{
+    const struct page_author *x = *(const struct page_author *const *)a;
+    const struct page_author *y = *(const struct page_author *const *)b;
+
+    if (x->last.frame.hlc != y->last.frame.hlc)
+        return x->last.frame.hlc < y->last.frame.hlc ? -1 : 1;
+    return find_id(x->last.author, y);
+}
+
+int take_admit(struct gossip_node *node, const struct take *take, uint32_t giver)
+{
+    const size_t size = sizeof(const struct page_author *);
+    const struct page_author **unknown = calloc(take->count + 1, size);
+    size_t count = 0;
+    int error = GOSSIP_OK;
+
+    if (unknown == NULL)
+        return GOSSIP_ERR_NOMEM;
+    /* An author without a seal has a cut: its proof was charged, or its key is evicted. */
+    for (size_t i = 0; i < take->count; i++) {
+        const struct page_author *shown = &take->authors[i];
+
+        if (shown->last.seal != NULL && author_of(node, shown->last.author) == NULL)
+            unknown[count++] = shown;
+    }
+    qsort(unknown, count, size, by_stamp); /* A budget is spent in the order of writing. */
+    for (size_t i = 0; i < count && error >= 0; i++)
+        error = admit(node, unknown[i], giver);
+    free(unknown);
+    return error;
+}
+
 static int add_authors(struct gossip_node *node, struct take *take)
 {
     struct gossip_vclock context = {0};

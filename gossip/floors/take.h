@@ -56,6 +56,10 @@ bool take_skips(const struct gossip_node *node, const struct page_author *author
 /* For a floor that may lack authors: leaves out all that depend on missing ones. */
 void take_narrow(const struct gossip_node *node, struct take *take);
 
+/* For the floor of a peer, before take_accept(): adds its new authors, on the budgets of their
+ * keys. After LIMIT those that had room stay, so a later attempt gets further. */
+int take_admit(struct gossip_node *node, const struct take *take, uint32_t giver);
+
 /* Adds the authors to the node. Returns 1 if the floor shows that this node has lost events of its
  * present epoch: the caller must note that as evidence. */
 int take_accept(struct gossip_node *node, struct take *take);

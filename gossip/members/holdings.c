@@ -9,6 +9,7 @@ int holdings_note_all(struct gossip_node *node, struct peer *peer)
 {
     peer->holdings.is_known = true;
     peer->holdings.gap = GOSSIP_GAP_NONE;
+    peer->holdings.differs.seq = 0;
     peer->absence.was_in_step = true;
     peer->absence.was_long = false;
     return gossip_vclock_copy(&peer->holdings.clock, &node->have);
@@ -32,10 +33,29 @@ int holdings_note(struct gossip_node *node, struct peer *peer, const uint8_t *ex
         if (found <= 0)
             return found;
         digest_head_of(node->crypto, exchange, entry->id, entry->have, hash, head);
-        if (memcmp(head, entry->head, sizeof(head)) != 0)
+        if (memcmp(head, entry->head, sizeof(head)) != 0) {
+            holdings_note_difference(node, peer, (struct gossip_dot){number, entry->have});
             return GOSSIP_OK;
+        }
     }
     return gossip_vclock_set(&peer->holdings.clock, number, entry->have);
+}
+
+bool holdings_differ(const struct gossip_node *node, const struct peer *peer)
+{
+    struct gossip_dot dot = peer->holdings.differs;
+
+    return dot.seq > gossip_vclock_get(&peer->holdings.clock, dot.author) &&
+           !author_is_contested(node->authors.items[dot.author], dot.seq);
+}
+
+void holdings_note_difference(const struct gossip_node *node, struct peer *peer,
+                              struct gossip_dot dot)
+{
+    if (holdings_differ(node, peer))
+        return;
+    peer->holdings.differs = dot;
+    peer->holdings.differs_ms = node->now_ms;
 }
 
 uint64_t holdings_lacks(const struct gossip_node *node, const struct peer *peer)

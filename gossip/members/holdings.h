@@ -14,6 +14,12 @@ int holdings_note_all(struct gossip_node *node, struct peer *peer);
 int holdings_note(struct gossip_node *node, struct peer *peer, const uint8_t *exchange,
                   const struct digest_entry *entry);
 
+/* Notes that peer holds another event under this dot; and whether such a difference still stands.
+ * A proof of the fork ends it. */
+void holdings_note_difference(const struct gossip_node *node, struct peer *peer,
+                              struct gossip_dot dot);
+bool holdings_differ(const struct gossip_node *node, const struct peer *peer);
+
 /* How many of the events delivered here it has not confirmed. */
 uint64_t holdings_lacks(const struct gossip_node *node, const struct peer *peer);
 

@@ -39,7 +39,11 @@ enum receipt_flag {
     RECEIPT_KEEPS_EVENTS = 1,
     RECEIPT_TAKES_FLOORS = 2,
     RECEIPT_SHOWS_VALUES = 4,
+    RECEIPT_HAS_FLOOR = 8,
+    RECEIPT_TAKES_VALUES = 16, /* It takes values below its floor on the word of others. */
 };
+
+enum { AUDIT_STAMP_SIZE = 3 * 8 };
 
 /* What a peer has, as far as its present process has told us. */
 struct holdings {
@@ -52,7 +56,15 @@ struct holdings {
     unsigned unanswered; /* Requests for a receipt. */
     bool seems_old;      /* Its version knows no receipts. */
     uint64_t asked_ms;
-    size_t place; /* Where the next request goes on in the list of authors. */
+    size_t place;   /* Where the next request goes on in the list of authors. */
+    bool has_asked; /* For a receipt of ours. */
+    bool
+        is_audited; /* We have compared values, in this state. Only a node with a floor saves it. */
+    uint8_t audit_stamp[AUDIT_STAMP_SIZE];
+
+    /* It holds another event under this dot; seq 0: we know of none. */
+    struct gossip_dot differs;
+    uint64_t differs_ms; /* Since when we know. */
 
     /* It has pruned an event that we asked for. */
     uint8_t gap_author[GOSSIP_ID_SIZE];
@@ -60,6 +72,7 @@ struct holdings {
     uint64_t gap_ms;     /* Since when we know. */
     uint64_t gap_due_ms; /* Do not ask for its floor before then. */
     enum gossip_gap gap;
+    uint64_t overtime_ms; /* Spent on attempts to take its floor that ran out of time. */
 };
 
 /* For how long we have not heard a member. */

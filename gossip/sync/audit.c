@@ -5,15 +5,18 @@
 
 #include "gossip/floors/floor_store.h"
 #include "gossip/floors/proving.h"
+#include "gossip/floors/revived.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/cuts.h"
 #include "gossip/sync/pages.h"
+#include "gossip/values/key_index.h"
 
 enum {
-    STAMP_SIZE = 3 * 8,
     /* So a comparison takes a few hundredths of the peer's time. */
     PAUSE_MS = 64,
     BUDGET_PAUSE_MS = 1000,
+    /* So a liar cannot make us use up our own budget at our peers. */
+    DELETE_PAUSE_MS = 100,
     /* In a large cluster: so many comparisons at once, and then one an hour. */
     AUDITS_MAX = 32,
     /* A comparison that takes longer lets another peer have its turn. */
@@ -23,8 +26,13 @@ enum {
 struct audit {
     struct fetch fetch;
     uint64_t end_ms;
-    uint8_t stamp[STAMP_SIZE]; /* Of both nodes at the beginning. */
-    uint64_t passed;           /* Our floor when we asked for the page. */
+    uint8_t stamp[AUDIT_STAMP_SIZE]; /* Of both nodes at the beginning. */
+    uint64_t passed;                 /* Our floor when we asked for the page. */
+    struct gossip_vclock clock;      /* What the peer had confirmed by then. */
+    bool takes_values;               /* We look for values that we lack. */
+    bool corrects;                   /* We look for values that the peer must not show. */
+    bool must_repeat;
+    struct recount recount;
     struct floor_commit commit;
 };
 
@@ -36,6 +44,7 @@ void audit_clear(struct gossip_node *node)
         node->now_ms + absence_hour_ms(node) / 60;
     fetch_clear(&node->audit->fetch);
     floor_commit_clear(&node->audit->commit);
+    gossip_vclock_clear(&node->audit->clock);
     free(node->audit);
     node->audit = NULL;
 }
@@ -49,6 +58,17 @@ bool audit_is_needed(const struct gossip_node *node)
             return true;
     }
     return false;
+}
+
+static bool corrects(const struct gossip_node *node, const struct peer *peer)
+{
+    return node->keys != NULL && !node->has_left &&
+           (peer->holdings.flags & RECEIPT_TAKES_VALUES) != 0;
+}
+
+bool audit_concerns(const struct gossip_node *node, const struct peer *peer)
+{
+    return corrects(node, peer) || audit_is_needed(node);
 }
 
 static bool has_our_floor(const struct gossip_node *node, const struct peer *peer)
@@ -68,43 +88,61 @@ static struct blob_key key_of(const struct peer *peer)
     return (struct blob_key){SPACE_AUDITS, peer->certificate.node, GOSSIP_ID_SIZE};
 }
 
-static void ask(struct gossip_node *node, const struct query *query, uint64_t pause_ms)
+static int ask(struct gossip_node *node, const struct query *query, uint64_t pause_ms)
 {
-    node->audit->passed = node->floor.marks.passed;
-    fetch_page(node, &node->audit->fetch, query, pause_ms);
+    struct audit *audit = node->audit;
+
+    audit->passed = node->floor.marks.passed;
+    fetch_page(node, &audit->fetch, query, pause_ms);
+    return gossip_vclock_copy(&audit->clock, &node->peers.items[audit->fetch.peer]->holdings.clock);
+}
+
+/* Whether we have compared in this state before: 1 or 0. */
+static int was_compared(struct gossip_node *node, const struct peer *peer, const uint8_t *stamp)
+{
+    struct writer last = {0};
+    bool is_same;
+    int error;
+
+    if (peer->holdings.is_audited &&
+        memcmp(peer->holdings.audit_stamp, stamp, AUDIT_STAMP_SIZE) == 0)
+        return 1;
+    error = node->floor.exists ? blob_get(node->floor.table, key_of(peer), &last) : GOSSIP_OK;
+    is_same = last.size == AUDIT_STAMP_SIZE && memcmp(last.data, stamp, AUDIT_STAMP_SIZE) == 0;
+    free(last.data);
+    return error < 0 ? error : is_same;
 }
 
 int audit_review(struct gossip_node *node, uint32_t number)
 {
     const struct peer *peer = node->peers.items[number];
     const struct rate rate = {1, absence_hour_ms(node), AUDITS_MAX};
-    uint8_t stamp[STAMP_SIZE];
-    struct writer last = {0};
-    bool is_done;
-    int error;
+    uint8_t stamp[AUDIT_STAMP_SIZE];
+    int result;
 
     if (node->audit != NULL || node->floor.is_taking || node->read_only ||
         peer->audit_ms > node->now_ms || (peer->holdings.flags & RECEIPT_SHOWS_VALUES) == 0 ||
-        !audit_is_needed(node) || peer->holdings.cuts != cuts_sum(node) ||
+        !audit_concerns(node, peer) || peer->holdings.cuts != cuts_sum(node) ||
         !has_our_floor(node, peer))
         return GOSSIP_OK;
     put_fixed(stamp, node->floor.marks.taken, 8);
     put_fixed(stamp + 8, peer->holdings.revision, 8);
     put_fixed(stamp + 16, peer->holdings.cuts, 8);
-    error = blob_get(node->floor.table, key_of(peer), &last);
-    is_done = last.size == STAMP_SIZE && memcmp(last.data, stamp, STAMP_SIZE) == 0;
-    free(last.data);
-    if (error < 0 || is_done || !bucket_take_one(&node->audits, &rate, node->now_ms))
-        return error < 0 ? error : GOSSIP_OK;
-    node->audit = malloc(sizeof(*node->audit));
+    result = was_compared(node, peer, stamp);
+    if (result == 0 && corrects(node, peer))
+        result = key_index_prepare(node);
+    if (result != 0 || !bucket_take_one(&node->audits, &rate, node->now_ms))
+        return result < 0 && result != GOSSIP_ERR_INDEXING ? result : GOSSIP_OK;
+    node->audit = calloc(1, sizeof(*node->audit));
     if (node->audit == NULL)
         return GOSSIP_ERR_NOMEM;
-    memcpy(node->audit->stamp, stamp, STAMP_SIZE);
+    memcpy(node->audit->stamp, stamp, AUDIT_STAMP_SIZE);
+    node->audit->takes_values = audit_is_needed(node);
+    node->audit->corrects = corrects(node, peer);
     node->audit->end_ms = node->now_ms + HOURS_MAX * UINT64_C(3600000);
     floor_commit_begin(node, kept_of(node), &node->audit->commit);
     fetch_start(node, number, &node->audit->fetch);
-    ask(node, &(struct query){.kind = QUERY_PLACES}, 0);
-    return GOSSIP_OK;
+    return ask(node, &(struct query){.kind = QUERY_PLACES}, 0);
 }
 
 /* Whether this value lies below our floor and we lack it: 1 or 0. */
@@ -120,37 +158,125 @@ static int is_missing(struct gossip_node *node, const struct place *place)
     return has < 0 ? has : !has;
 }
 
-/* Reads the item after next->after, and moves that on. If it lists a value that we lack, makes next
- * the query for it. */
-static int read_item(struct gossip_node *node, const struct page_item *item, struct query *next,
-                     uint64_t *pause_ms)
+enum finding { FOUND_NOTHING, FOUND_MISSING, FOUND_REVIVED };
+
+/* Judges a value that the peer shows. Returns an enum finding. */
+static int judge(struct gossip_node *node, const struct place *place)
 {
-    bool is_list = node->audit->fetch.query.kind == QUERY_PLACES;
+    const struct audit *audit = node->audit;
+    int result = audit->takes_values ? is_missing(node, place) : 0;
+
+    if (result != 0)
+        return result < 0 ? result : FOUND_MISSING;
+    result = audit->corrects ? revived_is(node, &audit->clock, place) : 0;
+    return result <= 0 ? result : FOUND_REVIVED;
+}
+
+/* Keeps our floor still until the next page is here. */
+static void hold_floor(struct gossip_node *node, uint64_t pause_ms)
+{
+    node->floor.still_ms =
+        node->now_ms + pause_ms + 2 * peer_patience(node->peers.items[node->audit->fetch.peer]);
+}
+
+/* Returns 1 if that is done, or 0 if the value must be asked for again. */
+static int delete_again(struct gossip_node *node, const struct place *place, uint64_t *pause_ms)
+{
+    struct audit *audit = node->audit;
+    int result = audit->takes_values ? 1 : revived_recount(node, &audit->recount);
+
+    if (result == 0)
+        hold_floor(node, *pause_ms);
+    if (result <= 0)
+        return result;
+    if (!revived_may_delete(node)) {
+        audit->must_repeat = true;
+        return 1;
+    }
+    *pause_ms += DELETE_PAUSE_MS;
+    result = revived_delete(node, audit->fetch.peer, place_key(place));
+    return result < 0 ? result : 1;
+}
+
+/* Acts on a finding about a PAGE_VALUE. Returns 1 or 0, as delete_again(). */
+static int mend(struct gossip_node *node, enum finding finding, const struct page_item *item,
+                uint64_t *pause_ms)
+{
+    struct audit *audit = node->audit;
     const struct author *author;
     struct excerpt excerpt;
     struct place place;
     int result;
+
+    if (!page_read_kept(item, &excerpt, &place))
+        return GOSSIP_ERR_FORGED;
+    author = node->authors.items[authors_find(&node->authors, excerpt.author)];
+    if (!proving_check(node, author->stored.key, author->stored.epoch, &excerpt))
+        return GOSSIP_ERR_FORGED;
+    if (finding == FOUND_REVIVED)
+        return delete_again(node, &place, pause_ms);
+    /* An event above our floor may replace the value. That shows only once the value is saved. */
+    audit->must_repeat = audit->corrects;
+    result = fetch_charge(node, &audit->fetch, item);
+    if (result > 0)
+        *pause_ms += BUDGET_PAUSE_MS * (1 + item->size / PAGE_ENOUGH);
+    if (result >= 0)
+        result = kept_add(&audit->commit.changes, &place, &excerpt);
+    return result < 0 ? result : 1;
+}
+
+/* Reads the item after next->after, and moves that on. If we need the value itself, makes next the
+ * query for it. */
+static int read_item(struct gossip_node *node, const struct page_item *item, struct query *next,
+                     uint64_t *pause_ms)
+{
+    bool is_list = node->audit->fetch.query.kind == QUERY_PLACES;
+    struct excerpt excerpt;
+    struct place place;
+    int finding;
+    int is_done;
 
     if (item->kind != (is_list ? PAGE_PLACE : PAGE_VALUE) ||
         !(is_list ? place_read(item->bytes, item->size, &place)
                   : page_read_kept(item, &excerpt, &place)) ||
         place_compare(&place, &next->after) <= 0)
         return GOSSIP_ERR_FORGED;
-    result = is_missing(node, &place);
-    if (result > 0 && is_list) {
+    finding = judge(node, &place);
+    if (finding < 0)
+        return finding;
+    is_done = finding == FOUND_NOTHING;
+    if (!is_done && !is_list)
+        is_done = mend(node, (enum finding)finding, item, pause_ms);
+    if (is_done > 0)
+        next->after = place;
+    else
         next->kind = QUERY_VALUES;
+    return is_done;
+}
+
+/* Whether both nodes still have the cuts of the beginning. A cut can bring values back. */
+static bool has_same_cuts(const struct gossip_node *node, struct reader *page)
+{
+    uint64_t cuts = get_fixed(node->audit->stamp + 16, 8);
+    struct page_item item;
+
+    return page_next(page, &item) && item.kind == PAGE_VERSION && item.size == PAGE_VERSION_SIZE &&
+           get_fixed(item.bytes, 8) == cuts && cuts_sum(node) == cuts;
+}
+
+static int finish(struct gossip_node *node, struct audit *audit)
+{
+    struct peer *peer = node->peers.items[audit->fetch.peer];
+
+    fetch_clear(&audit->fetch);
+    if (audit->must_repeat)
         return GOSSIP_OK;
-    }
-    next->after = place;
-    if (result <= 0)
-        return result;
-    author = node->authors.items[authors_find(&node->authors, excerpt.author)];
-    if (!proving_check(node, author->stored.key, author->stored.epoch, &excerpt))
-        return GOSSIP_ERR_FORGED;
-    result = fetch_charge(node, &node->audit->fetch, item);
-    if (result > 0)
-        *pause_ms += BUDGET_PAUSE_MS * (1 + item->size / PAGE_ENOUGH);
-    return result < 0 ? result : kept_add(&node->audit->commit.changes, &place, &excerpt);
+    if (node->floor.exists)
+        return blob_put(&audit->commit.changes.table, key_of(peer),
+                        &(struct writer){.data = audit->stamp, .size = AUDIT_STAMP_SIZE}, 0);
+    peer->holdings.is_audited = true;
+    memcpy(peer->holdings.audit_stamp, audit->stamp, AUDIT_STAMP_SIZE);
+    return GOSSIP_OK;
 }
 
 static int read_page(struct gossip_node *node, struct audit *audit)
@@ -159,15 +285,17 @@ static int read_page(struct gossip_node *node, struct audit *audit)
     struct reader page = {audit->fetch.bytes, audit->fetch.size, 0, false};
     struct query next = {QUERY_PLACES, audit->fetch.query.after};
     uint64_t pause_ms = PAUSE_MS;
-    struct page_item item;
-    int error = GOSSIP_OK;
+    struct page_item item = {0};
+    int error = audit->corrects ? key_index_prepare(node) : GOSSIP_OK;
 
-    if (!page_next(&page, &item) || item.kind != PAGE_VERSION || !has_our_floor(node, peer))
+    if (error < 0)
+        return error;
+    if (!has_same_cuts(node, &page) || !has_our_floor(node, peer))
         return GOSSIP_ERR_FORGED;
     /* Meanwhile we may have pruned an event that replaces one of these values. */
     if (audit->fetch.query.kind == QUERY_VALUES && audit->passed != node->floor.marks.passed) {
         next.kind = QUERY_VALUES;
-        node->floor.still_ms = node->now_ms + pause_ms + 2 * peer_patience(peer);
+        hold_floor(node, pause_ms);
     }
     while (error >= 0 && next.kind == QUERY_PLACES && page_next(&page, &item) &&
            item.kind != PAGE_NEXT)
@@ -178,13 +306,8 @@ static int read_page(struct gossip_node *node, struct audit *audit)
         (!query_read(item.bytes, item.size, &next) || next.kind != QUERY_PLACES ||
          place_compare(&next.after, &audit->fetch.query.after) <= 0))
         return GOSSIP_ERR_FORGED;
-    if (item.kind == PAGE_NEXT || next.kind == QUERY_VALUES) {
-        ask(node, &next, pause_ms);
-        return GOSSIP_OK;
-    }
-    fetch_clear(&audit->fetch);
-    return blob_put(&audit->commit.changes.table, key_of(peer),
-                    &(struct writer){.data = audit->stamp, .size = STAMP_SIZE}, 0);
+    return item.kind == PAGE_NEXT || next.kind == QUERY_VALUES ? ask(node, &next, pause_ms)
+                                                               : finish(node, audit);
 }
 
 enum gossip_verdict audit_receive_page(struct gossip_node *node, uint32_t peer,
@@ -205,9 +328,10 @@ int audit_time(struct gossip_node *node)
         error = read_page(node, audit);
     if (error >= 0)
         error = fetch_time(node, &audit->fetch);
-    if (error < 0 || audit->fetch.state == FETCH_FAILED || audit->end_ms <= node->now_ms)
+    if (error < 0 || audit->fetch.state == FETCH_FAILED || audit->end_ms <= node->now_ms ||
+        (audit->fetch.state == FETCH_IDLE && !audit_has_work(node)))
         audit_clear(node);
-    return error == GOSSIP_ERR_FORGED ? GOSSIP_OK : error;
+    return error == GOSSIP_ERR_FORGED || error == GOSSIP_ERR_INDEXING ? GOSSIP_OK : error;
 }
 
 uint64_t audit_deadline(const struct gossip_node *node)

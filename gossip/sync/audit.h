@@ -5,6 +5,9 @@
  * A peer that has all events up to our floor lists its present values. Those of them that lie below
  * our floor are values as of our floor too, so we take what we lack. This happens once with each
  * peer, and again when one of us has got a floor, a value or a cut.
+ *
+ * A node that takes values in this way can be lied to. So all its peers read its list too, and
+ * delete again what they know to be replaced (floors/revived.h).
  */
 #ifndef GOSSIP_AUDIT_H
 #define GOSSIP_AUDIT_H
@@ -14,6 +17,9 @@
 
 /* Whether values may be missing here. */
 bool audit_is_needed(const struct gossip_node *node);
+
+/* Whether we compare values with this peer, for our sake or for its own. */
+bool audit_concerns(const struct gossip_node *node, const struct peer *peer);
 
 /* Begins to compare with peer, if that is due. DAMAGED, IO, NOMEM. */
 int audit_review(struct gossip_node *node, uint32_t peer);

@@ -16,6 +16,11 @@ enum {
     /* The same, if some peer may still have the events. */
     LONG_GRACE_PERIODS = 8,
     RETRY_PERIODS_MAX = 300,
+    /* A fork that can be proven is proven within a few round trips. */
+    PROOF_PERIODS = 30,
+    /* Then another giver has its turn. Each attempt that runs out of time doubles the time for that
+     * giver, so a floor of any size arrives in the end. */
+    TAKE_MS = 15 * 60 * 1000,
     /* After a page of an author that has used up its budget. */
     BUDGET_PAUSE_MS = 1000,
 };
@@ -23,6 +28,7 @@ enum {
 struct gap {
     uint64_t due_ms;   /* When to look for a peer whose floor to take; UINT64_MAX: never. */
     struct take *take; /* NULL: none is being taken. */
+    uint64_t end_ms;   /* When its last page must be here. */
     struct fetch fetch;
     bool has_version;
     uint8_t version[PAGE_VERSION_SIZE];
@@ -50,7 +56,7 @@ static bool is_missing(const struct gossip_node *node, const uint8_t *id, uint64
     return author_missing(number == NO_AUTHOR ? NULL : node->authors.items[number], seq) > 0;
 }
 
-enum gossip_gap gap_state(const struct gossip_node *node, const struct peer *peer)
+static enum gossip_gap lack_state(const struct gossip_node *node, const struct peer *peer)
 {
     const struct holdings *holdings = &peer->holdings;
 
@@ -60,6 +66,22 @@ enum gossip_gap gap_state(const struct gossip_node *node, const struct peer *pee
         !is_missing(node, holdings->gap_author, holdings->gap_seq))
         return GOSSIP_GAP_NONE;
     return node_keeps_events(node) && node->floor.table == NULL ? GOSSIP_GAP_UNABLE : holdings->gap;
+}
+
+bool gap_suspects_fork(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->state == GOSSIP_PEER_ALIVE && holdings_differ(node, peer) &&
+           peer->holdings.differs_ms + periods(node, PROOF_PERIODS) <= node->now_ms;
+}
+
+enum gossip_gap gap_state(const struct gossip_node *node, const struct peer *peer)
+{
+    enum gossip_gap state = lack_state(node, peer);
+
+    if (state <= GOSSIP_GAP_WAITING && gap_suspects_fork(node, peer) &&
+        (node->floor.exists || (peer->holdings.flags & RECEIPT_HAS_FLOOR) != 0))
+        return GOSSIP_GAP_FORKED;
+    return state;
 }
 
 enum gossip_verdict gap_receive(struct gossip_node *node, uint32_t number, struct reader message,
@@ -81,7 +103,7 @@ enum gossip_verdict gap_receive(struct gossip_node *node, uint32_t number, struc
     }
     if (node->gap->due_ms == UINT64_MAX)
         node->gap->due_ms = node->now_ms;
-    if (gap_state(node, node->peers.items[number]) != GOSSIP_GAP_NONE)
+    if (lack_state(node, node->peers.items[number]) != GOSSIP_GAP_NONE)
         return GOSSIP_DATAGRAM_DUPLICATE;
     memcpy(holdings->gap_author, author, GOSSIP_ID_SIZE);
     holdings->gap_seq = seq;
@@ -99,7 +121,7 @@ static bool have_all_pruned(const struct gossip_node *node)
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.items[i];
 
-        if (peer->state == GOSSIP_PEER_ALIVE && gap_state(node, peer) == GOSSIP_GAP_NONE &&
+        if (peer->state == GOSSIP_PEER_ALIVE && lack_state(node, peer) == GOSSIP_GAP_NONE &&
             (!peer->holdings.has_receipt || (peer->holdings.flags & RECEIPT_KEEPS_EVENTS) != 0))
             return false;
     }
@@ -136,7 +158,7 @@ static bool is_one_against_two(const struct gossip_node *node)
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.items[i];
 
-        if (gap_state(node, peer) != GOSSIP_GAP_NONE)
+        if (lack_state(node, peer) != GOSSIP_GAP_NONE)
             pruners++;
         else if (peer->absence.was_in_step && !absence_was_long(node, peer) &&
                  holdings_takes_part(peer) && holdings_keeps_events(node, peer))
@@ -217,7 +239,7 @@ static int begin(struct gossip_node *node)
     gap->due_ms = UINT64_MAX;
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.items[i];
-        enum gossip_gap state = gap_state(node, peer);
+        enum gossip_gap state = lack_state(node, peer);
 
         if (state == GOSSIP_GAP_NONE || state == GOSSIP_GAP_UNABLE)
             continue;
@@ -231,6 +253,7 @@ static int begin(struct gossip_node *node)
     if (chosen == NULL || node->read_only)
         return GOSSIP_OK;
     gap->has_version = false;
+    gap->end_ms = node->now_ms + TAKE_MS + chosen->holdings.overtime_ms;
     fetch_start(node, chosen->number, &gap->fetch);
     fetch_page(node, &gap->fetch, &(struct query){.kind = QUERY_AUTHORS}, 0);
     return take_begin(&gap->take);
@@ -242,6 +265,9 @@ static int accept_floor(struct gossip_node *node, struct gap *gap)
 
     if (result <= 0)
         return result < 0 ? result : GOSSIP_ERR_PERMISSION;
+    result = take_admit(node, gap->take, gap->fetch.peer);
+    if (result < 0)
+        return result;
     audit_clear(node);
     result = take_accept(node, gap->take);
     return result <= 0 ? result : amnesia_found(node, GOSSIP_EVIDENCE_EVENTS);
@@ -328,6 +354,12 @@ int gap_time(struct gossip_node *node)
         error = settle(node, read_page(node, gap));
     if (error >= 0)
         error = fetch_time(node, &gap->fetch);
+    if (gap->fetch.state == FETCH_ASKING && gap->end_ms <= node->now_ms) {
+        struct holdings *holdings = &node->peers.items[gap->fetch.peer]->holdings;
+
+        holdings->overtime_ms += TAKE_MS + holdings->overtime_ms;
+        gap->fetch.state = FETCH_FAILED;
+    }
     if (gap->fetch.state == FETCH_FAILED)
         give_up(node, GOSSIP_GAP_WAITING);
     return error;

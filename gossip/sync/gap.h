@@ -19,7 +19,11 @@ enum gossip_verdict gap_receive(struct gossip_node *node, uint32_t peer, struct 
 enum gossip_verdict gap_receive_page(struct gossip_node *node, uint32_t peer, struct reader message,
                                      int *ret_error);
 
-/* Whether we lack events that peer has pruned, and what we do about it. */
+/* Whether peer has held other events than ours for longer than a proof takes. */
+bool gap_suspects_fork(const struct gossip_node *node, const struct peer *peer);
+
+/* Whether we lack events that peer has pruned, and what we do about it; or whether a fork below a
+ * floor keeps us apart. */
 enum gossip_gap gap_state(const struct gossip_node *node, const struct peer *peer);
 
 int gap_time(struct gossip_node *node);

@@ -9,6 +9,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
 #include "gossip/history/branch.h"
+#include "gossip/sync/gap.h"
 #include "gossip/sync/serve.h"
 
 enum {
@@ -59,6 +60,18 @@ static bool is_in_doubt(const struct gossip_node *node, const struct holdings *h
     return !gossip_vclock_covers(&holdings->clock, &node->have);
 }
 
+/* A peer that takes values always asks for receipts, and a cut can make it such a peer. A floor can
+ * explain why a fork finds no proof. */
+static bool needs_flags(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct holdings *holdings = &peer->holdings;
+
+    if (gap_suspects_fork(node, peer) && is_in_doubt(node, holdings))
+        return true;
+    return holdings->has_asked && node->keys != NULL &&
+           (!holdings->has_receipt || holdings->cuts != cuts_sum(node));
+}
+
 int receipts_review(struct gossip_node *node, uint32_t number, bool is_old)
 {
     struct peer *peer = node->peers.items[number];
@@ -72,7 +85,9 @@ int receipts_review(struct gossip_node *node, uint32_t number, bool is_old)
     if (peer->state != GOSSIP_PEER_ALIVE ||
         (holdings->asked_ms != 0 && passed_ms < node->period_ms))
         return GOSSIP_OK;
-    if (audit_is_needed(node))
+    if (needs_flags(node, peer))
+        is_due = true;
+    else if (audit_concerns(node, peer))
         is_due = is_long_ago || is_in_doubt(node, holdings) ||
                  (holdings->has_receipt && holdings->cuts != cuts_sum(node));
     else if (node->receipts.are_wanted)
@@ -98,7 +113,9 @@ static unsigned own_flags(const struct gossip_node *node)
     if (!node_keeps_events(node))
         return RECEIPT_TAKES_FLOORS;
     return RECEIPT_KEEPS_EVENTS | (node->floor.table == NULL ? 0 : RECEIPT_TAKES_FLOORS) |
-           (node->keys == NULL ? 0 : RECEIPT_SHOWS_VALUES);
+           (node->keys == NULL ? 0 : RECEIPT_SHOWS_VALUES) |
+           (node->floor.exists ? RECEIPT_HAS_FLOOR : 0) |
+           (audit_is_needed(node) ? RECEIPT_TAKES_VALUES : 0);
 }
 
 /* Tells of an author's events up to seq: the peer can compare no later hash. */
@@ -134,6 +151,7 @@ enum gossip_verdict receipts_answer(struct gossip_node *node, uint32_t peer, str
     if (!serve_may_read(node, peer))
         return GOSSIP_DATAGRAM_LIMITED;
     serve_note_read(node, peer, message.size / ASKED_SIZE * HASH_COST);
+    node->peers.items[peer]->holdings.has_asked = true;
     random_bytes(&node->random, bytes, GOSSIP_NONCE_SIZE);
     write_varint(&receipt, own_flags(node));
     write_varint(&receipt, own_revision(node));

@@ -7,6 +7,7 @@
 #include "gossip/history/deliver.h"
 #include "gossip/history/witness.h"
 #include "gossip/members/cuts.h"
+#include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/forks.h"
@@ -300,6 +301,8 @@ int receive_disagreement(struct gossip_node *node, uint32_t number, uint32_t pee
     struct author *author = node->authors.items[number];
     int error = forks_begin(node, number, peer, seq);
 
+    if (peer != NO_PEER && author->refused == 0)
+        holdings_note_difference(node, node->peers.items[peer], (struct gossip_dot){number, seq});
     if (error < 0 || author->disagreed)
         return error;
     author->disagreed = true;
