@@ -697,6 +697,29 @@ static void authors_have_a_budget(struct story *story)
     end_with(story, "V");
 }
 
+/* Fifteen nodes have taken a floor. When idle, none polls all its peers every five minutes. */
+static void takers_are_quiet(struct story *story)
+{
+    enum { NODES = 16 };
+    struct world *world =
+        story_begin_with(story, 1, &(struct world_options){.unchecked = true, .nodes_max = NODES});
+    const struct gossip_node *node;
+    unsigned asked = 0;
+
+    story_puts(world, 0, "V");
+    prunes_all(world, 0);
+    for (unsigned i = 1; i < NODES; i++)
+        world_add(world);
+    world_run(world, 15 * STORY_MINUTE_MS);
+    node = world_gossip(world, 1)->node;
+    for (size_t i = 0; i < node->peers.count; i++)
+        asked += node->now_ms - node->peers.items[i]->holdings.asked_ms < 5 * STORY_MINUTE_MS;
+    assert_int_equal(node->peers.count, NODES - 1);
+    assert_in_range(asked, 1, 8);
+    end_with(story, "V");
+}
+
+LONG_STORY(takers_are_quiet, 1)
 LONG_STORY(who_has_what, SEEDS)
 LONG_STORY(joiner, SEEDS)
 LONG_STORY(observer_joins, SEEDS)
@@ -738,6 +761,7 @@ int main(void)
         STORY_TEST(many_values),
         STORY_TEST(old_context),
         STORY_TEST(rules),
+        STORY_TEST(takers_are_quiet),
         STORY_TEST(revived_against_floor),
         STORY_TEST(revived_against_archive),
         STORY_TEST(revived_beside_value),

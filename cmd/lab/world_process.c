@@ -249,7 +249,8 @@ unsigned world_first_member(const struct world *world)
     unsigned number = 0;
 
     while (number < world->count &&
-           (world_is_evicted(world, number) || world_has_left(world, number)))
+           (world_is_evicted(world, number) || world_has_left(world, number) ||
+            world_is_retired(world, number)))
         number++;
     return number < world->count ? number : 0;
 }

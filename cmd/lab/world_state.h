@@ -209,8 +209,8 @@ void world_mend_crash(struct world_node *node);
 /* world_faults.c: what happens to unsynced writes, in words. */
 const char *world_damage_name(enum virtual_damage damage);
 
-/* The first node that has not left and was not evicted; 0 if there is none. All nodes are told to
- * join the first two nodes; if both are gone, they are told to join this one too. */
+/* The first node that has not left and was not evicted or retired; 0 if there is none. All nodes
+ * are told to join the first two nodes; if both are gone, they are told to join this one too. */
 unsigned world_first_member(const struct world *world);
 
 /* Tells all nodes the present addresses of the nodes that they were told to join. */

@@ -90,6 +90,7 @@ struct receipts {
     bool are_wanted;   /* The program prunes, or has asked. */
     uint64_t due_ms;   /* When to ask all that lack something; 0: no need. */
     uint64_t pause_ms; /* From then to the next time. */
+    uint64_t poll_ms;  /* Do not ask a peer without a reason before then. */
 };
 
 #endif

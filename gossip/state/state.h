@@ -127,6 +127,7 @@ struct gossip_node {
     struct gap *gap;     /* NULL until a peer has pruned what we ask for. */
     struct audit *audit; /* NULL unless we compare values with a peer. */
     struct bucket audits;
+    struct bucket corrections;  /* Comparisons that only the peer needs. */
     struct offered_page *pages; /* NULL until a peer asks for one. */
 
     struct gossip_stats stats;

@@ -131,7 +131,8 @@ int audit_review(struct gossip_node *node, uint32_t number)
     result = was_compared(node, peer, stamp);
     if (result == 0 && corrects(node, peer))
         result = key_index_prepare(node);
-    if (result != 0 || !bucket_take_one(&node->audits, &rate, node->now_ms))
+    if (result != 0 || !bucket_take_one(audit_is_needed(node) ? &node->audits : &node->corrections,
+                                        &rate, node->now_ms))
         return result < 0 && result != GOSSIP_ERR_INDEXING ? result : GOSSIP_OK;
     node->audit = calloc(1, sizeof(*node->audit));
     if (node->audit == NULL)

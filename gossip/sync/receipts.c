@@ -19,6 +19,7 @@ enum {
     FIRST_PAUSE_MS = 4,
     /* A peer that sends digests but has left so many requests unanswered does not know them. */
     UNANSWERED_MAX = 12,
+    POLLS_AN_HOUR = 96, /* Of all peers together, so idle traffic does not grow with the cluster. */
 };
 
 void receipts_want(struct gossip_node *node)
@@ -72,6 +73,15 @@ static bool needs_flags(const struct gossip_node *node, const struct peer *peer)
            (!holdings->has_receipt || holdings->cuts != cuts_sum(node));
 }
 
+/* Whether we may ask a peer only to see if its revision has changed. Counts the question. */
+static bool take_poll(struct gossip_node *node)
+{
+    if (node->receipts.poll_ms > node->now_ms)
+        return false;
+    node->receipts.poll_ms = node->now_ms + absence_hour_ms(node) / POLLS_AN_HOUR;
+    return true;
+}
+
 int receipts_review(struct gossip_node *node, uint32_t number, bool is_old)
 {
     struct peer *peer = node->peers.items[number];
@@ -88,8 +98,9 @@ int receipts_review(struct gossip_node *node, uint32_t number, bool is_old)
     if (needs_flags(node, peer))
         is_due = true;
     else if (audit_concerns(node, peer))
-        is_due = is_long_ago || is_in_doubt(node, holdings) ||
-                 (holdings->has_receipt && holdings->cuts != cuts_sum(node));
+        is_due = is_in_doubt(node, holdings) ||
+                 (holdings->has_receipt && holdings->cuts != cuts_sum(node)) ||
+                 (is_long_ago && take_poll(node));
     else if (node->receipts.are_wanted)
         is_due = (is_long_ago && !holdings->has_receipt) || is_in_doubt(node, holdings);
     else
