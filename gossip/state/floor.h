@@ -58,8 +58,9 @@ struct holdings {
     uint64_t asked_ms;
     size_t place;   /* Where the next request goes on in the list of authors. */
     bool has_asked; /* For a receipt of ours. */
-    bool
-        is_audited; /* We have compared values, in this state. Only a node with a floor saves it. */
+
+    /* We have compared values, in this state. A node with a floor saves that instead. */
+    bool is_audited;
     uint8_t audit_stamp[AUDIT_STAMP_SIZE];
 
     /* It holds another event under this dot; seq 0: we know of none. */
