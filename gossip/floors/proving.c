@@ -19,18 +19,24 @@ static int write_event(void *context, const struct gossip_record *record)
     const struct gossip_node *node = writing->node;
     const struct author *author = node->authors.items[event->author];
     struct chain_owner owner = {node->identity->cluster, author->stored.key, author->stored.epoch};
+    uint8_t previous[GOSSIP_HASH_SIZE];
+    struct excerpt excerpt = writing->excerpt;
     struct frame frame;
 
     if (!frame_read(event->body, event->body_size, &frame))
         return GOSSIP_ERR_DAMAGED;
+    memcpy(previous, writing->chain.hash, GOSSIP_HASH_SIZE);
     chain_advance(&writing->chain, node->crypto, &owner, event->body, event->body_size, &frame);
     if (memcmp(writing->chain.hash, event->hash, GOSSIP_HASH_SIZE) != 0)
         return GOSSIP_ERR_DAMAGED;
-    writing->excerpt.hash = event->hash;
-    writing->excerpt.mentions_hash = writing->chain.mentions_hash;
-    writing->excerpt.body = event->body;
-    writing->excerpt.body_size = event->body_size;
-    excerpt_write(&writing->excerpt, writing->writer);
+    if (event->seq < excerpt.seq)
+        return 0;
+    excerpt.previous = previous;
+    excerpt.hash = event->hash;
+    excerpt.mentions_hash = writing->chain.mentions_hash;
+    excerpt.body = event->body;
+    excerpt.body_size = event->body_size;
+    excerpt_write(&excerpt, writing->writer);
     return writing->writer->failed ? GOSSIP_ERR_NOMEM : 1;
 }
 
@@ -56,11 +62,30 @@ int proving_write(struct gossip_node *node, struct gossip_dot dot, struct writer
         write_bytes(&links, author->cut_link, PROOF_LINK_SIZE);
     writing.excerpt = (struct excerpt){.author = author->stored.id,
                                        .seq = dot.seq,
-                                       .previous = branch.previous,
                                        .seal = is_sealed ? branch.seal : NULL,
                                        .link_count = links.size / PROOF_LINK_SIZE,
                                        .links = bytes};
     found = events_read(&node->contexts, dot.author, dot.seq, dot.seq, write_event, &writing);
+    return found == 0 ? GOSSIP_ERR_DAMAGED : found;
+}
+
+int proving_write_after(struct gossip_node *node, const struct excerpt *earlier,
+                        struct gossip_dot dot, struct writer *writer)
+{
+    const uint8_t *id = node->authors.items[dot.author]->stored.id;
+    struct writing writing = {node, {.seq = earlier->seq}, *earlier, writer};
+    int found;
+
+    if (earlier->seal == NULL || memcmp(earlier->author, id, GOSSIP_ID_SIZE) != 0 ||
+        dot.seq <= earlier->seq || dot.seq > earlier->seq + earlier->link_count)
+        return proving_write(node, dot, writer);
+    memcpy(writing.chain.hash, earlier->hash, GOSSIP_HASH_SIZE);
+    memcpy(writing.chain.mentions_hash, earlier->mentions_hash, GOSSIP_HASH_SIZE);
+    writing.excerpt.seq = dot.seq;
+    writing.excerpt.link_count -= (size_t)(dot.seq - earlier->seq);
+    writing.excerpt.links += (dot.seq - earlier->seq) * PROOF_LINK_SIZE;
+    found =
+        events_read(&node->contexts, dot.author, earlier->seq + 1, dot.seq, write_event, &writing);
     return found == 0 ? GOSSIP_ERR_DAMAGED : found;
 }
 

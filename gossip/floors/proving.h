@@ -11,6 +11,11 @@
  * here proves it), DAMAGED, IO, NOMEM. */
 int proving_write(struct gossip_node *node, struct gossip_dot dot, struct writer *writer);
 
+/* The same, but faster if the links of the excerpt earlier lead past the event. earlier is of an
+ * event above the floor and has its links, or is all zero. It does not point into writer. */
+int proving_write_after(struct gossip_node *node, const struct excerpt *earlier,
+                        struct gossip_dot dot, struct writer *writer);
+
 /* Whether an excerpt was written by the author with this key and epoch. */
 bool proving_check(const struct gossip_node *node, const uint8_t *key, const uint8_t *epoch,
                    const struct excerpt *excerpt);

@@ -4,11 +4,10 @@
 #include "gossip/members/holdings.h"
 
 enum {
-    /* A slice ends at any of these. */
+    /* A slice ends at any of these, or when raise_is_full(). */
     SLICE_EVENTS = 512,
     SLICE_BYTES = 262144,
-    SLICE_EXCERPTS = 24,
-    MEASURED_BYTES = 2 << 20,
+    MEASURED_BYTES = 524288,
 
     ROW_BYTES = 72, /* What a stored event takes beside its body and its seal, about. */
     /* An event from further in the future was written by a wrong clock. */
@@ -155,7 +154,7 @@ static int judge(struct slice *slice, const struct gossip_event_record *event,
         return is_old < 0 ? is_old : GOSSIP_KEPT_RETAINED;
     if (retention->keep_from > 0 && event->delivery >= retention->keep_from)
         return GOSSIP_KEPT_UNREAD;
-    if (raise_excerpts(&slice->raise) >= SLICE_EXCERPTS)
+    if (raise_is_full(&slice->raise))
         return GOSSIP_KEPT_FOR_NOW;
     if (gossip_vclock_covers_dot(&slice->allowed, event->author, event->seq))
         return GOSSIP_KEPT_NOTHING;
@@ -217,8 +216,9 @@ static int run(struct slice *slice)
     int error;
 
     /* Most calls end at the first event, so they read few. */
-    for (size_t count = 1; count < SLICE_EVENTS && kept == GOSSIP_KEPT_FOR_NOW &&
-                           raise_excerpts(&slice->raise) < SLICE_EXCERPTS;
+    for (size_t count = 1;
+         count < SLICE_EVENTS && kept == GOSSIP_KEPT_FOR_NOW &&
+         slice->events.record_bytes < SLICE_BYTES && !raise_is_full(&slice->raise);
          count *= 2)
         kept = pass_some(slice, count);
     if (kept < 0)
@@ -253,6 +253,9 @@ int prune_slice(struct gossip_node *node, const struct gossip_retention *retenti
     if (is_busy(node))
         return GOSSIP_OK;
     pruned->kept = GOSSIP_KEPT_FOR_NOW;
+    /* A slice would read and remove all events that a taken floor has left below it. */
+    if (node->floor.marks.is_littered && node->floor.marks.taken > 0)
+        return floor_sweep(node);
     result = retention->keep_bytes > 0 ? measure(node) : 0;
     if (result != 0)
         return result < 0 ? result : GOSSIP_OK;

@@ -6,6 +6,14 @@
 #include "gossip/base/array.h"
 #include "gossip/floors/proving.h"
 
+enum {
+    /* A slice is full at either of these. Each excerpt changes a few scattered pages. */
+    SLICE_EXCERPTS = 24,
+    SLICE_READ_BYTES = 524288,
+
+    LOOKUP_BYTES = 4096, /* To look for a kept value counts as reading one page. */
+};
+
 struct raised_put {
     struct place place;
     struct gossip_dot dot;
@@ -31,12 +39,14 @@ void raise_clear(struct raise *raise)
 {
     floor_commit_clear(&raise->commit);
     gossip_vclock_clear(&raise->floors);
+    gossip_vclock_clear(&raise->sealed);
     free(raise->puts);
 }
 
-size_t raise_excerpts(const struct raise *raise)
+bool raise_is_full(const struct raise *raise)
 {
-    return raise->count + raise->floors.count;
+    return raise->count + raise->floors.count >= SLICE_EXCERPTS ||
+           raise->read_size >= SLICE_READ_BYTES;
 }
 
 static int append(struct raise *raise, const struct raised_put *put)
@@ -90,10 +100,12 @@ static int remove_replaced(struct gossip_node *node, struct raise *raise,
             replaces(replacer, put->dot, put->hash))
             raise->puts[i] = raise->puts[--raise->count];
     }
+    raise->read_size += LOOKUP_BYTES;
     while (result >= 0 && (result = kept_next(kept_of(node), replacer->key, &kept)) > 0) {
         struct gossip_dot dot = {authors_find(&node->authors, kept.excerpt.author),
                                  kept.excerpt.seq};
 
+        raise->read_size += LOOKUP_BYTES + kept.bytes.size;
         if (!replaces(replacer, dot, kept.excerpt.hash) || has_place(raise, &kept.place))
             continue;
         result = append(raise, &(struct raised_put){.place = kept.place, .is_removed = true});
@@ -102,6 +114,52 @@ static int remove_replaced(struct gossip_node *node, struct raise *raise,
     }
     kept_event_clear(&kept);
     return result;
+}
+
+struct way_to_seal {
+    uint64_t seq;
+    size_t size;
+};
+
+static int step_to_seal(void *context, const struct gossip_record *record)
+{
+    struct way_to_seal *way = context;
+
+    way->seq = record->as.event.seq;
+    way->size += record->as.event.body_size;
+    return record->as.event.seal != NULL;
+}
+
+/* An excerpt hashes all events up to the next seal, also those that stay. The first seal is free:
+ * otherwise each slice under a far seal would take only one event. */
+static int count_seal(struct gossip_node *node, struct raise *raise,
+                      const struct gossip_event_record *event)
+{
+    struct way_to_seal way = {event->seq, 0};
+    int error;
+
+    if (event->seal != NULL || gossip_vclock_covers_dot(&raise->sealed, event->author, event->seq))
+        return GOSSIP_OK;
+    error = events_read(&node->contexts, event->author, event->seq + 1,
+                        event->seq + GOSSIP_SEAL_EVERY, step_to_seal, &way);
+    if (error < 0)
+        return error;
+    if (raise->sealed.count > 0)
+        raise->read_size += way.size;
+    return gossip_vclock_set(&raise->sealed, event->author, way.seq);
+}
+
+/* The slice replaces both copies of the author's event at the old floor. */
+static int count_old_floor(struct gossip_node *node, struct raise *raise, uint32_t author)
+{
+    const uint8_t *id = node->authors.items[author]->stored.id;
+    struct writer blob = {0};
+    int error =
+        blob_get(node->floor.table, (struct blob_key){SPACE_LASTS, id, GOSSIP_ID_SIZE}, &blob);
+
+    raise->read_size += 3 * blob.size; /* This read is the third. */
+    free(blob.data);
+    return error;
 }
 
 int raise_over(struct gossip_node *node, struct raise *raise,
@@ -116,6 +174,10 @@ int raise_over(struct gossip_node *node, struct raise *raise,
     if (event->seq != 1 + (floor > 0 ? floor : node->authors.items[event->author]->stored.floor))
         return GOSSIP_ERR_DAMAGED;
     error = gossip_vclock_set(&raise->floors, event->author, event->seq);
+    if (error >= 0 && floor == 0)
+        error = count_old_floor(node, raise, event->author);
+    if (error >= 0)
+        error = count_seal(node, raise, event);
     if (error >= 0 && supersedes_find(frame, &bytes))
         error = keep(node, raise, "", event);
     if (error < 0 || !frame_copy_key(frame, replacer.key))
@@ -130,28 +192,47 @@ int raise_over(struct gossip_node *node, struct raise *raise,
     return error;
 }
 
-static int add_put(struct gossip_node *node, struct raise *raise, const struct raised_put *put)
+static int compare_dots(const void *a, const void *b)
 {
-    struct writer blob = {0};
-    struct excerpt excerpt;
-    int error = proving_write(node, put->dot, &blob);
+    struct gossip_dot x = ((const struct raised_put *)a)->dot;
+    struct gossip_dot y = ((const struct raised_put *)b)->dot;
 
-    if (error >= 0)
-        error = excerpt_read(blob.data, blob.size, &excerpt)
-                    ? kept_add(&raise->commit.changes, &put->place, &excerpt)
-                    : GOSSIP_ERR_DAMAGED;
-    free(blob.data);
+    if (x.author != y.author)
+        return x.author < y.author ? -1 : 1;
+    return (x.seq > y.seq) - (x.seq < y.seq);
+}
+
+/* Goes along each author's chain, so that the puts under one seal share the work for its links. */
+static int add_puts(struct gossip_node *node, struct raise *raise)
+{
+    struct excerpt excerpt = {0};
+    uint8_t *bytes = NULL; /* Of excerpt. */
+    int error = GOSSIP_OK;
+
+    if (raise->count > 0)
+        qsort(raise->puts, raise->count, sizeof(*raise->puts), compare_dots);
+    for (size_t i = 0; i < raise->count && error >= 0; i++) {
+        const struct raised_put *put = &raise->puts[i];
+        struct writer blob = {0};
+
+        if (put->is_removed)
+            continue;
+        error = proving_write_after(node, &excerpt, put->dot, &blob);
+        free(bytes);
+        bytes = blob.data;
+        if (error >= 0)
+            error = excerpt_read(bytes, blob.size, &excerpt)
+                        ? kept_add(&raise->commit.changes, &put->place, &excerpt)
+                        : GOSSIP_ERR_DAMAGED;
+    }
+    free(bytes);
     return error;
 }
 
 int raise_save(struct gossip_node *node, struct raise *raise)
 {
-    int error = GOSSIP_OK;
+    int error = add_puts(node, raise);
 
-    for (size_t i = 0; i < raise->count && error >= 0; i++) {
-        if (!raise->puts[i].is_removed)
-            error = add_put(node, raise, &raise->puts[i]);
-    }
     for (size_t i = 0; i < raise->floors.count && error >= 0; i++) {
         struct gossip_dot dot = {raise->floors.authors[i], raise->floors.counters[i]};
 

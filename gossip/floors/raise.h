@@ -18,6 +18,8 @@ struct raise {
     struct raised_put *puts;     /* What is to be kept, or no longer. */
     size_t count;
     size_t capacity;
+    struct gossip_vclock sealed; /* The seals that its excerpts may lead to. */
+    size_t read_size;            /* What it reads beside its own events, about. */
 };
 
 void raise_begin(const struct gossip_node *node, struct raise *raise);
@@ -27,8 +29,8 @@ void raise_clear(struct raise *raise);
 int raise_over(struct gossip_node *node, struct raise *raise,
                const struct gossip_event_record *event, const struct frame *frame);
 
-/* How many excerpts the slice writes or removes so far. These take most of its time. */
-size_t raise_excerpts(const struct raise *raise);
+/* Whether the slice has enough work, and should take no further event. */
+bool raise_is_full(const struct raise *raise);
 
 /* Saves it. NOT_FOUND as in proving_write(). */
 int raise_save(struct gossip_node *node, struct raise *raise);

@@ -12,7 +12,7 @@ enum {
     /* Up to so many new items are put into their places one by one. For more, all are sorted. */
     INSERTED_MAX = 1024,
     /* To remove a block takes about as long as to merge so many items. */
-    ITEMS_PER_REMOVAL = 32,
+    ITEMS_PER_REMOVAL = 256,
 };
 
 /* An item in memory. */
