@@ -7,7 +7,13 @@
 #include "cmd/json.h"
 #include "cmd/plain_retention.h"
 
-enum { PATIENCE_MS = 2000, LOOK_MS = 20 };
+enum {
+    PATIENCE_MS = 2000,
+    LOOK_MS = 20,
+    /* Between two slices. A request takes several turns of the loop: without a pause, it would wait
+     * for a slice in each. */
+    PAUSE_MS = 2,
+};
 
 static uint64_t now_ms(void)
 {
@@ -47,7 +53,7 @@ static void serve_request(struct api *api, struct prune_request *request)
         (pruning->kept == GOSSIP_KEPT_FOR_NOW ||
          (pruning->kept != GOSSIP_KEPT_NOTHING && pruning->kept != GOSSIP_KEPT_RETAINED &&
           now_ms() - request->moved_ms < request->patience_ms));
-    api->prune_due_ms = pruning->kept == GOSSIP_KEPT_FOR_NOW ? 0 : now_ms() + LOOK_MS;
+    api->prune_due_ms = now_ms() + (pruning->kept == GOSSIP_KEPT_FOR_NOW ? PAUSE_MS : LOOK_MS);
 }
 
 const struct pruning_view *api_keeping(const struct api *api)
@@ -74,6 +80,8 @@ void api_prune(struct api *api)
     else if (!prune_some(api, &api->keeping, UINT64_MAX) ||
              api->keeping.kept != GOSSIP_KEPT_FOR_NOW)
         api->prune_due_ms = now_ms() + api->options.period_ms;
+    else
+        api->prune_due_ms = now_ms() + PAUSE_MS;
 }
 
 static bool is_pruned(const struct view *view, const struct api_wait *wait)
