@@ -1,34 +1,51 @@
 /*
- * What a long history costs, and what pruning it does. Two nodes have EVENTS and a hundredth as
- * many; every tenth event is a put of one of 10,000 keys. The large one then prunes nine tenths,
- * and publishes an event after each slice. At last a new node takes its floor.
+ * What a slice of pruning costs. history.py runs this on directories that `gossip init` has made.
  *
- *     benchmark_prune EVENTS
+ *     benchmark_prune fill DIRECTORY EVENTS SIZE   Every tenth is a put of one of 10,000 keys.
+ *     benchmark_prune prune DIRECTORY EVENTS       Publishes an event after each slice.
+ *
+ * Plain commits are measured before, between and after the slices. They show the stalls of the
+ * disk and of the machine that pruning does not cause.
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <time.h>
 
 #include "gossip/base/splitmix.h"
-#include "gossip/library/newest.h"
+#include "gossip/directory.h"
 #include "gossip/retention.h"
 #include "gossip/values.h"
 #include "tests/benchmarks/node.h"
 
-enum { KEYS = 10000, IN_FLIGHT = 250, TRIES = 101 };
+#define USAGE "fill DIRECTORY EVENTS SIZE | prune DIRECTORY EVENTS"
 
-static void fill(struct node *node, unsigned long count)
+enum { KEYS = 10000, IN_FLIGHT = 250, LONG_MS = 20, PRUNED_PER_PLAIN = 500 };
+
+enum cost { WALL, PROCESSOR, QUEUED, DISK, UNQUEUED, WRITTEN, COSTS };
+
+/* The costs of many steps of one kind. */
+struct series {
+    double *costs[COSTS];
+    size_t count;
+};
+
+static void fill(struct node *node, unsigned long count, size_t size)
 {
-    static const uint8_t payload[PAYLOAD_SIZE];
+    uint8_t *payload = make_room(size, 1);
     struct gossip_publication publication = {
-        .size = sizeof(publication), .data = payload, .data_size = sizeof(payload)};
+        .size = sizeof(publication), .data = payload, .data_size = size};
+    size_t in_flight =
+        size * IN_FLIGHT < GOSSIP_SEAL_BYTES ? IN_FLIGHT : 1 + GOSSIP_SEAL_BYTES / size;
     struct splitmix lots = {1};
     struct gossip_result result;
     uint64_t ticket;
     char key[32];
 
     for (unsigned long asked = 0, done = 0; done < count || gossip_timeout_ms(node->gossip) == 0;) {
-        for (; asked < count && asked - done < IN_FLIGHT; asked++) {
+        for (; asked < count && asked - done < in_flight; asked++) {
             snprintf(key, sizeof(key), "key/%u", (unsigned)splitmix_between(&lots, 1, KEYS));
+            memset(payload, (uint8_t)asked, size); /* SQLite skips pages that stay the same. */
             publication.key = asked % 10 == 0 ? key : NULL;
             require(gossip_publish_with(node->gossip, &publication, &ticket), "publish");
         }
@@ -36,6 +53,50 @@ static void fill(struct node *node, unsigned long count)
         for (; gossip_result_pop(node->gossip, &result) == 1; done++)
             require(result.error, "an event");
     }
+    free(payload);
+}
+
+/* The number after the first label in a small file. */
+static double number_in(const char *path, const char *label)
+{
+    FILE *file = fopen(path, "re");
+    char text[256] = "";
+    const char *found;
+
+    require_system(file != NULL && fread(text, 1, sizeof(text) - 1, file) > 0 && fclose(file) == 0,
+                   path);
+    found = strstr(text, label);
+    require(found == NULL ? GOSSIP_ERR_NOT_FOUND : GOSSIP_OK, path);
+    return found == NULL ? 0 : strtod(found + strlen(label), NULL);
+}
+
+/* Adds the costs since the last call to series, unless that is NULL. */
+static void lap(struct series *series)
+{
+    static double last[COSTS];
+    double now[COSTS];
+
+    now[PROCESSOR] = 1000.0 * (double)clock() / CLOCKS_PER_SEC;
+    now[WRITTEN] = number_in("/proc/self/io", "wchar:") / 1024;
+    now[QUEUED] = number_in("/proc/self/schedstat", " ") / 1e6;
+    now[WALL] = 1000 * seconds();
+    now[UNQUEUED] = now[WALL] - now[QUEUED];
+    now[DISK] = now[UNQUEUED] - now[PROCESSOR];
+    if (series != NULL) {
+        for (size_t i = 0; i < COSTS; i++)
+            series->costs[i][series->count] = now[i] - last[i];
+        series->count++;
+    }
+    memcpy(last, now, sizeof(last));
+}
+
+static struct series series_begin(size_t capacity)
+{
+    struct series series = {0};
+
+    for (size_t i = 0; i < COSTS; i++)
+        series.costs[i] = make_room(capacity, sizeof(double));
+    return series;
 }
 
 static int compare(const void *a, const void *b)
@@ -43,55 +104,41 @@ static int compare(const void *a, const void *b)
     return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b);
 }
 
-static void print_times(const char *what, const char *where, double *times, size_t count)
+/* Prints and frees a series. */
+static void series_end(struct series *series, const char *name)
 {
-    qsort(times, count, sizeof(*times), compare);
-    printf("%-8s %-8s median %7.2f ms, p99 %7.2f ms, longest %7.2f ms, of %zu\n", what, where,
-           1000 * times[count / 2], 1000 * times[count * 99 / 100], 1000 * times[count - 1], count);
-}
+    static const char *const names[COSTS] = {"wall, ms",
+                                             "processor, ms",
+                                             "waiting for a core, ms",
+                                             "waiting for the disk, ms",
+                                             "processor and disk, ms",
+                                             "written, KiB"};
+    size_t count = series->count;
 
-/* Returns the seconds since the last call. */
-static double lap(void)
-{
-    static double last;
-    double before = last;
+    printf("%s: %zu\n", name, count);
+    for (size_t i = 0; i < COSTS; i++) {
+        double *costs = series->costs[i];
+        size_t over = 0;
 
-    last = seconds();
-    return last - before;
-}
-
-static void read_newest(struct node *node)
-{
-    struct gossip_event event;
-    struct newest *newest = NULL;
-
-    require(newest_open(node->gossip, GOSSIP_LOG_EVENTS, &(struct newest_bounds){0}, &newest),
-            "log");
-    for (unsigned i = 0; i < 10; i++)
-        require(newest_next(newest, &event) == 1 ? GOSSIP_OK : GOSSIP_ERR_NOT_FOUND, "log");
-    newest_close(newest);
-}
-
-/* In turns, so that other work on the machine falls on both. */
-static void compare_sizes(struct node nodes[2], const struct node_plan plans[2])
-{
-    static const char *const names[] = {"start", "log 10", "publish"};
-    static double times[3][2][TRIES];
-
-    for (size_t i = 0; i < 2 * TRIES; i++) {
-        struct node *node = &nodes[i % 2];
-
-        node_close(node);
-        lap();
-        node_open(node, &plans[i % 2]);
-        times[0][i % 2][i / 2] = lap();
-        read_newest(node);
-        times[1][i % 2][i / 2] = lap();
-        node_publish(node, 1, 1);
-        times[2][i % 2][i / 2] = lap();
+        qsort(costs, count, sizeof(*costs), compare);
+        printf("  %-24s median %7.2f, p99 %7.2f, p99.9 %7.2f, most %7.2f", names[i],
+               costs[count / 2], costs[count * 99 / 100], costs[count * 999 / 1000],
+               costs[count - 1]);
+        while (i != WRITTEN && over < count && costs[count - 1 - over] > LONG_MS)
+            over++;
+        if (over > 0)
+            printf(", %zu over %d", over, LONG_MS);
+        printf("\n");
+        free(costs);
     }
-    for (size_t i = 0; i < 6; i++)
-        print_times(names[i / 2], plans[i % 2].name, times[i / 2][i % 2], TRIES);
+}
+
+static void publish_singly(struct node *node, size_t count, struct series *series)
+{
+    for (lap(NULL); count > 0; count--) {
+        node_publish(node, 1, 1);
+        lap(series);
+    }
 }
 
 static void prune(struct node *node, unsigned long count)
@@ -99,73 +146,47 @@ static void prune(struct node *node, unsigned long count)
     const struct gossip_retention retention = {
         .size = sizeof(retention), .keep_from = count + 1, .prunes_unread = true};
     struct gossip_pruned pruned = {.size = sizeof(pruned), .kept = GOSSIP_KEPT_FOR_NOW};
-    double *slices = make_room(count + 1, sizeof(*slices));
-    double *events = make_room(count + 1, sizeof(*events));
-    double began = seconds();
-    size_t done = 0;
+    size_t plain_count = 1 + count / PRUNED_PER_PLAIN;
+    struct series plain = series_begin(2 * plain_count);
+    struct series slices = series_begin(count + 1);
+    struct series between = series_begin(count + 1);
+    double began;
 
-    for (lap(); pruned.kept == GOSSIP_KEPT_FOR_NOW; done++) {
+    node_publish(node, 1, 1); /* The first event after a start does more than others. */
+    publish_singly(node, plain_count, &plain);
+    began = seconds();
+    while (pruned.kept == GOSSIP_KEPT_FOR_NOW) {
         require(gossip_prune(node->gossip, &retention, &pruned), "prune");
-        slices[done] = lap();
-        node_publish(node, 1, 1);
-        events[done] = lap();
+        lap(&slices);
+        publish_singly(node, 1, &between);
     }
     require(pruned.kept == GOSSIP_KEPT_UNREAD ? GOSSIP_OK : GOSSIP_ERR_INVALID,
             "the end of pruning");
-    print_times("slice", "pruning", slices, done);
-    print_times("publish", "pruning", events, done);
     printf("%.0f events pruned a second\n", (double)count / (seconds() - began));
-    free(slices);
-    free(events);
-}
-
-static void join(struct node *giver, const struct gossip_identity *identity)
-{
-    struct gossip_floor floor = {.size = sizeof(floor)};
-    struct gossip_address address;
-    struct node taker;
-    double began = 0;
-
-    node_address(giver, &address);
-    node_open(&taker,
-              &(struct node_plan){
-                  .name = "new", .identity = identity, .is_connected = true, .join = &address});
-    while (floor.taken == 0) {
-        if (floor.gap != GOSSIP_GAP_TAKING)
-            began = seconds();
-        node_turn(giver, 0);
-        node_turn(&taker, 1);
-        require(gossip_floor(taker.gossip, &floor), "floor");
-    }
-    printf("%.0f values of a floor taken a second\n", (double)floor.kept / (seconds() - began));
-    node_close(&taker);
+    publish_singly(node, plain_count, &plain);
+    series_end(&slices, "slices");
+    series_end(&between, "events between slices");
+    series_end(&plain, "events before and after");
 }
 
 int main(int count, char **arguments)
 {
-    unsigned long events = number_argument(count == 2 ? arguments[1] : "", "EVENTS");
-    struct node_plan plans[2] = {{.name = "small"}, {.name = "large"}};
-    struct gossip_identity *identities[3];
-    struct gossip_cluster *cluster;
-    struct node nodes[2];
+    const struct gossip_options large = {.size = sizeof(large), .payload_max = GOSSIP_PAYLOAD_MAX};
+    const struct gossip_directory_options options = {
+        .size = sizeof(options), .listen = "127.0.0.1:0", .node = &large};
+    bool fills = count == 5 && strcmp(arguments[1], "fill") == 0;
+    bool prunes = count == 4 && strcmp(arguments[1], "prune") == 0;
+    unsigned long events = number_argument(fills || prunes ? arguments[3] : "", USAGE);
+    struct gossip_directory *directory = NULL;
+    struct node node = {0};
+    char why[256] = "";
 
-    require(events >= 1000 ? GOSSIP_OK : GOSSIP_ERR_INVALID, "fewer than 1000 events");
-    require(gossip_cluster_create(gossip_system_time(), &cluster), "cluster");
-    for (size_t i = 0; i < 2; i++) {
-        plans[i].identity = identities[i] = make_identity(cluster, plans[i].name);
-        plans[i].is_connected = true;
-        node_open(&nodes[i], &plans[i]);
-        fill(&nodes[i], i == 0 ? events / 100 : events);
-        plans[i].is_stored = true;
-    }
-    identities[2] = make_identity(cluster, "new");
-    compare_sizes(nodes, plans);
-    prune(&nodes[1], events / 10 * 9);
-    join(&nodes[1], identities[2]);
-    node_close(&nodes[0]);
-    node_close(&nodes[1]);
-    for (size_t i = 0; i < 3; i++)
-        gossip_identity_destroy(identities[i]);
-    gossip_cluster_destroy(cluster);
+    require(gossip_directory_open(arguments[2], &options, why, sizeof(why), &directory), why);
+    node.gossip = gossip_directory_node(directory);
+    if (fills)
+        fill(&node, events, number_argument(arguments[4], USAGE));
+    else
+        prune(&node, events);
+    gossip_directory_close(directory);
     return 0;
 }
