@@ -71,6 +71,21 @@ static const struct migration own_steps[] = {
 };
 enum { OWN_STEPS = sizeof(own_steps) / sizeof(own_steps[0]) };
 
+#define EARLY_5_COMMENT                                                                            \
+    "'What the node computes from its events: the index of keys. Local, unsigned.'"
+
+const char migration_is_early_5[] =
+    "SELECT 1 FROM sqlite_schema WHERE name = 'entries' AND instr(sql, " EARLY_5_COMMENT ")";
+
+/* Its index of keys had no marks. The node lists the keys again. */
+const char migration_from_early_5[] =
+    "DELETE FROM entries;\n"
+    "CREATE INDEX onces_by_delivery ON onces (delivery);\n"
+    "PRAGMA writable_schema = ON;\n"
+    "UPDATE sqlite_schema SET sql = replace(sql, " EARLY_5_COMMENT ",\n"
+    "    'The index of keys, the floor, and the values below it.') WHERE name = 'entries';\n"
+    "PRAGMA writable_schema = RESET";
+
 static const struct migration *steps = own_steps;
 static size_t step_count = OWN_STEPS;
 

@@ -32,6 +32,11 @@ struct migration {
 /* The step from version to the next; NULL: there is none. */
 const struct migration *migration_from(int version);
 
+/* Version 5 had an early form, without floors. The first SQL answers 1 for such a file; the second
+ * turns it into the present form. */
+extern const char migration_is_early_5[];
+extern const char migration_from_early_5[];
+
 /* For tests: uses these steps, which are lent, in place of our own. NULL: our own again. */
 void migration_replace(const struct migration *steps, size_t count);
 

@@ -611,6 +611,8 @@ static int migrate(struct sqlite_database *database, uint64_t version)
         code = sqlite3_db_config(database->db, SQLITE_DBCONFIG_DEFENSIVE, 0, NULL);
     if (code == SQLITE_OK)
         code = sqlite3_exec(database->db, "BEGIN IMMEDIATE", NULL, NULL, NULL);
+    if (code == SQLITE_OK && version == SCHEMA_VERSION)
+        code = run_step(database->db, migration_from_early_5);
     while (code == SQLITE_OK && version < SCHEMA_VERSION) {
         const struct migration *step = migration_from((int)version);
 
@@ -633,6 +635,19 @@ static int migrate(struct sqlite_database *database, uint64_t version)
     error = check_schema(database);
     database->is_migrating = error == GOSSIP_OK;
     return error;
+}
+
+static int check_or_migrate(struct sqlite_database *database, uint64_t version)
+{
+    char is_early[2];
+    int error;
+
+    if (version != SCHEMA_VERSION)
+        return migrate(database, version);
+    error = sqlite_database_ask(database, migration_is_early_5, is_early, sizeof(is_early));
+    if (error < 0)
+        return error;
+    return is_early[0] == '1' ? migrate(database, version) : check_schema(database);
 }
 
 /* If the commit fails, SQLite rolls back to the old tables, which nobody here can read. So they are
@@ -694,7 +709,7 @@ int sqlite_file_open(struct sqlite_database *database)
             error = GOSSIP_OK;
     }
     if (error == GOSSIP_OK)
-        error = version == SCHEMA_VERSION ? check_schema(database) : migrate(database, version);
+        error = check_or_migrate(database, version);
     if (error == GOSSIP_OK && !database->is_migrating)
         error = sqlite_database_use_log(database);
     return error;

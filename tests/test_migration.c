@@ -288,6 +288,36 @@ static void test_version_4(void **state)
     crash_at_every_operation(back_to_version_4, NULL, 0);
 }
 
+static int find_entry(void *context, const struct gossip_entry *entry)
+{
+    (void)context;
+    (void)entry;
+    return 1;
+}
+
+/* The early form of version 5 had another index of keys, which must go. */
+static void test_early_version_5(void **state)
+{
+    struct virtual_disk_image *image =
+        make_old("DROP INDEX onces_by_delivery; INSERT INTO entries VALUES (1, x'01', x'02', 0)",
+                 "PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = replace(sql, "
+                 "'The index of keys, the floor, and the values below it.', "
+                 "'What the node computes from its events: the index of keys. Local, unsigned.')");
+    struct virtual_disk *disk = disk_with(image, 1);
+    struct gossip_store *store;
+    struct gossip_table *table;
+    char explanation[512];
+
+    (void)state;
+    require_whole(disk, "early version 5");
+    assert_int_equal(open_store(disk, explanation, &store), GOSSIP_OK);
+    table = gossip_store_table(store);
+    assert_int_equal(table->ops->scan(table, 1, (const uint8_t *)"", 0, find_entry, NULL), 0);
+    store->ops->close(store);
+    virtual_disk_destroy(disk);
+    virtual_disk_image_destroy(image);
+}
+
 /* What does not come to our tables is refused, and is as it was. */
 static void refuse(const char *more, const struct migration *way, size_t count, int expected,
                    const char *part)
@@ -524,6 +554,7 @@ int main(void)
         cmocka_unit_test(test_version_2),
         cmocka_unit_test(test_version_3),
         cmocka_unit_test(test_version_4),
+        cmocka_unit_test(test_early_version_5),
         cmocka_unit_test(test_refusals),
         cmocka_unit_test(test_refusal_by_a_node),
         cmocka_unit_test(test_full_disk),
