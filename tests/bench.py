@@ -76,6 +76,15 @@ class Bench(unittest.TestCase):
         self.assertLessEqual({"gossip", "SQLite alone"}, systems)
         self.assert_nothing_is_left()
 
+    def test_long_history(self) -> None:
+        done = subprocess.run([sys.executable, ROOT / "tests/benchmarks/history.py", BUILD, "1000",
+                               "--tries", "1"], capture_output=True, text=True, check=False,
+                              env={**os.environ, "TMPDIR": str(self.files)})
+        self.assertEqual(done.returncode, 0, done.stderr)
+        for part in "status, large", "slices: ", "publish meanwhile", '"taken": 1':
+            self.assertIn(part, done.stdout)
+        self.assert_nothing_is_left()
+
     def test_interrupted(self) -> None:
         server = "Redis" if shutil.which("redis-server") else "SQLite"
         for number, system in (signal.SIGINT, "gossip"), (signal.SIGTERM, server):

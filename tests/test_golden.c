@@ -21,7 +21,7 @@
 #include "gossip/format/proof.h"
 #include "gossip/state/runs.h"
 #include "gossip/state/state.h"
-#include "tests/vectors.h"
+#include "tests/golden.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
@@ -54,15 +54,6 @@ static const char *numbered(const char *prefix, uint64_t number, const char *nam
 
     snprintf(text, sizeof(text), "%s.%llu", prefix, (unsigned long long)number);
     return joined(text, name);
-}
-
-static void check(const struct vectors *vectors, const char *field, const void *data, size_t size)
-{
-    size_t golden_size;
-    const uint8_t *golden = vectors_get(vectors, field, &golden_size);
-
-    if (size != golden_size || (size > 0 && memcmp(data, golden, size) != 0))
-        fail_msg("%s is another here", field);
 }
 
 struct pair {
@@ -664,50 +655,6 @@ static void test_archives(void **state)
 
 /* Members as the golden bytes have them: alice with both rights, bob whom she has admitted, and one
  * of our own. What is made here has been compared with the golden records above. */
-struct members {
-    struct gossip_cluster *cluster;
-    struct gossip_identity *alice;
-    struct gossip_identity *bob;
-    struct gossip_identity *dave;
-};
-
-static struct members members_create(void)
-{
-    struct vectors *vectors = vectors_open("hello");
-    const uint8_t dave_seed[GOSSIP_SEED_SIZE] = {'d', 'a', 'v', 'e'};
-    struct members members;
-
-    assert_int_equal(
-        cluster_make(crypto, vectors_fixed(vectors, "cluster.seed", GOSSIP_SEED_SIZE),
-                     vectors_fixed(vectors, "cluster.secret", GOSSIP_CLUSTER_SECRET_SIZE),
-                     &members.cluster),
-        GOSSIP_OK);
-    assert_int_equal(
-        identity_make(crypto, members.cluster, "alice", GOSSIP_RIGHT_ADMIT | GOSSIP_RIGHT_EVICT,
-                      vectors_fixed(vectors, "alice.seed", GOSSIP_SEED_SIZE), &members.alice),
-        GOSSIP_OK);
-    assert_int_equal(identity_make(crypto, members.cluster, "bob", 0,
-                                   vectors_fixed(vectors, "bob.seed", GOSSIP_SEED_SIZE),
-                                   &members.bob),
-                     GOSSIP_OK);
-    certificate_make(crypto, members.cluster->key, members.bob->key, "bob", 0, members.alice->key,
-                     members.alice->secret, &members.bob->certificate);
-    members.bob->has_issuer = true;
-    members.bob->issuer = members.alice->certificate;
-    assert_int_equal(identity_make(crypto, members.cluster, "dave", 0, dave_seed, &members.dave),
-                     GOSSIP_OK);
-    vectors_close(vectors);
-    return members;
-}
-
-static void members_destroy(struct members *members)
-{
-    gossip_identity_destroy(members->alice);
-    gossip_identity_destroy(members->bob);
-    gossip_identity_destroy(members->dave);
-    gossip_cluster_destroy(members->cluster);
-}
-
 static void check_greeting(const struct vectors *vectors, const char *name,
                            const struct members *members, enum datagram_kind kind,
                            const struct gossip_identity *sender, const struct wire_hello *message)
@@ -1014,139 +961,6 @@ static void test_digests(void **state)
     vectors_close(vectors);
 }
 
-/* A node that alice, who is the test, has said hello to with golden bytes, and proven herself to.
- */
-struct meeting {
-    struct members members;
-    struct vectors *hello;
-    struct vectors *certificates;
-    struct gossip_store *store;
-    struct gossip_node *node;
-    const struct gossip_identity *identity; /* Of the node. */
-    uint8_t key[32];                        /* Of alice and the node. */
-    uint64_t counter;
-    struct gossip_effects effects; /* Of the last step. */
-};
-
-static const struct gossip_address alice_address = {
-    {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 127, 0, 0, 1}, 7946};
-
-static void save_effects(struct meeting *meeting)
-{
-    assert_int_equal(gossip_node_take(meeting->node, &meeting->effects), GOSSIP_OK);
-    assert_int_equal(meeting->store->ops->save(meeting->store, meeting->effects.records,
-                                               meeting->effects.record_count),
-                     GOSSIP_OK);
-}
-
-/* What becomes of a datagram from alice's address. */
-static enum gossip_verdict receive(struct meeting *meeting, const uint8_t *data, size_t size)
-{
-    struct gossip_input input = {.kind = GOSSIP_INPUT_DATAGRAM,
-                                 .now_ms = 1000,
-                                 .wall_ms = UINT64_C(1700000003000),
-                                 .datagram = {alice_address, data, size}};
-    struct gossip_stats before = meeting->node->stats;
-
-    assert_int_equal(gossip_node_step(meeting->node, &input), GOSSIP_OK);
-    save_effects(meeting);
-    for (int verdict = 0; verdict < GOSSIP_DATAGRAM_VERDICTS; verdict++)
-        if (meeting->node->stats.datagrams[verdict] == before.datagrams[verdict] + 1)
-            return (enum gossip_verdict)verdict;
-    fail_msg("a datagram was not counted");
-    return GOSSIP_DATAGRAM_VERDICTS;
-}
-
-/* What becomes of a message of alice. */
-static enum gossip_verdict tell(struct meeting *meeting, enum message_kind kind,
-                                const uint8_t *message, size_t size)
-{
-    struct box_header header = {.receiver = meeting->identity->node,
-                                .sender = meeting->members.alice->node,
-                                .boot_id = vectors_number(meeting->hello, "hello.boot_id"),
-                                .counter = ++meeting->counter};
-    uint8_t nonce[GOSSIP_BOX_NONCE_SIZE] = {(uint8_t)meeting->counter};
-    uint8_t plain[GOSSIP_PLAIN_MAX];
-    uint8_t data[GOSSIP_DATAGRAM_MAX];
-    size_t plain_size = 1 + size;
-
-    assert_true(plain_size + GOSSIP_SIGNATURE_SIZE <= sizeof(plain));
-    plain[0] = (uint8_t)kind;
-    memcpy(plain + 1, message, size);
-    if (kind == MESSAGE_DIGEST) {
-        digest_sign(crypto, meeting->members.alice, &header, message, size, plain + plain_size);
-        plain_size += GOSSIP_SIGNATURE_SIZE;
-    }
-    size = box_write(crypto, meeting->key, &header, nonce, plain, plain_size, data);
-    return receive(meeting, data, size);
-}
-
-/* The golden hello, and the token of the welcome that comes for it. */
-static void say_hello(struct meeting *meeting, uint8_t ret_token[GOSSIP_TOKEN_SIZE])
-{
-    struct greeting greeting;
-    const struct gossip_datagram *welcome = NULL;
-    size_t size;
-    const uint8_t *data = vectors_get(meeting->hello, "hello.datagram", &size);
-
-    assert_int_equal(receive(meeting, data, size), GOSSIP_DATAGRAM_ACCEPTED);
-    for (size_t i = 0; i < meeting->effects.datagram_count; i++)
-        if (meeting->effects.datagrams[i].data[4] == DATAGRAM_WELCOME)
-            welcome = &meeting->effects.datagrams[i];
-    assert_non_null(welcome);
-    assert_int_equal(greeting_open(crypto, meeting->members.cluster->gate, DATAGRAM_WELCOME,
-                                   welcome->data, welcome->size, &arena, &greeting),
-                     GOSSIP_DATAGRAM_ACCEPTED);
-    assert_true(greeting_verify(crypto, meeting->members.cluster->key, DATAGRAM_WELCOME, &greeting,
-                                meeting->identity->key, meeting->members.alice->node));
-    check(meeting->hello, "hello.nonce", greeting.message.echo, GOSSIP_NONCE_SIZE);
-    memcpy(ret_token, greeting.message.token, GOSSIP_TOKEN_SIZE);
-}
-
-static void prove_address(struct meeting *meeting, const uint8_t token[GOSSIP_TOKEN_SIZE])
-{
-    static const uint8_t zeros[16];
-    struct wire_digest digest = {
-        .exchange = zeros, .step = 1, .root = zeros, .records_root = zeros, .token = token};
-    uint8_t message[GOSSIP_PLAIN_MAX];
-    size_t size = wire_encode_digest(&digest, message, sizeof(message));
-
-    assert_int_equal(tell(meeting, MESSAGE_DIGEST, message, size), GOSSIP_DATAGRAM_ACCEPTED);
-}
-
-/* The node is bob's or dave's, who has written none of the golden events. */
-static void meeting_start(struct meeting *meeting, bool with_bob)
-{
-    struct gossip_node_config config = {.crypto = crypto,
-                                        .seed = {7},
-                                        .now_ms = 1000,
-                                        .wall_ms = UINT64_C(1700000003000),
-                                        .period_ms = GOSSIP_PERIOD_MS,
-                                        .payload_max = GOSSIP_PAYLOAD_DEFAULT,
-                                        .fanout = 1,
-                                        .choice = GOSSIP_CHOOSE_ROUND_ROBIN};
-
-    *meeting = (struct meeting){.members = members_create(),
-                                .hello = vectors_open("hello"),
-                                .certificates = vectors_open("certificate")};
-    meeting->identity = with_bob ? meeting->members.bob : meeting->members.dave;
-    assert_int_equal(gossip_memory_open(&meeting->store), GOSSIP_OK);
-    config.identity = meeting->identity;
-    config.store = meeting->store;
-    assert_int_equal(gossip_node_create(&config, &meeting->node), GOSSIP_OK);
-    save_effects(meeting);
-    assert_true(pair_key(crypto, meeting->members.alice, meeting->identity->key, meeting->key));
-}
-
-static void meeting_end(struct meeting *meeting)
-{
-    gossip_node_destroy(meeting->node);
-    meeting->store->ops->close(meeting->store);
-    vectors_close(meeting->certificates);
-    vectors_close(meeting->hello);
-    members_destroy(&meeting->members);
-}
-
 /* Whole golden datagrams, to a node of bob's. */
 static void test_node_takes_datagrams(void **state)
 {
@@ -1162,13 +976,15 @@ static void test_node_takes_datagrams(void **state)
     (void)state;
     meeting_start(&meeting, true);
     data = vectors_get(vectors, "digest.datagram", &size);
-    say_hello(&meeting, token);
-    assert_int_equal(receive(&meeting, data, size), GOSSIP_DATAGRAM_UNPROVEN); /* Not our token. */
-    prove_address(&meeting, token);
-    assert_int_equal(receive(&meeting, data, size), GOSSIP_DATAGRAM_REPLAYED); /* Our counter 1. */
+    meeting_hello(&meeting, token);
+    assert_int_equal(meeting_receive(&meeting, data, size),
+                     GOSSIP_DATAGRAM_UNPROVEN); /* Not our token. */
+    meeting_prove(&meeting, token);
+    assert_int_equal(meeting_receive(&meeting, data, size),
+                     GOSSIP_DATAGRAM_REPLAYED); /* Our counter 1. */
     for (size_t i = 0; i < COUNT(names); i++) {
         data = vectors_get(vectors, names[i], &size);
-        assert_int_equal(receive(&meeting, data, size), GOSSIP_DATAGRAM_ACCEPTED);
+        assert_int_equal(meeting_receive(&meeting, data, size), GOSSIP_DATAGRAM_ACCEPTED);
     }
     run = meeting.node->runs.first;
     assert_non_null(run);
@@ -1214,7 +1030,7 @@ static enum gossip_verdict tell_run(struct meeting *meeting, const struct golden
         if (certificate.has_issuer)
             part.run.introduction.issuer = (struct wire_bytes){issuer.bytes, issuer.size};
         size = wire_encode_part(&part, message, sizeof(message));
-        verdict = tell(meeting, MESSAGE_PART, message, size);
+        verdict = meeting_tell(meeting, MESSAGE_PART, message, size);
         if (left > DATA_MAX)
             assert_int_equal(verdict, GOSSIP_DATAGRAM_ACCEPTED);
     }
@@ -1244,7 +1060,7 @@ static void check_served(struct meeting *meeting, const struct golden_run *golde
     uint8_t message[GOSSIP_PLAIN_MAX];
     size_t size = wire_encode_pull(&pull, message, sizeof(message));
 
-    assert_int_equal(tell(meeting, MESSAGE_PULL, message, size), GOSSIP_DATAGRAM_ACCEPTED);
+    assert_int_equal(meeting_tell(meeting, MESSAGE_PULL, message, size), GOSSIP_DATAGRAM_ACCEPTED);
     for (size_t i = 0; i < meeting->effects.datagram_count; i++) {
         const struct gossip_datagram *datagram = &meeting->effects.datagrams[i];
         uint8_t plain[GOSSIP_PLAIN_MAX];
@@ -1314,11 +1130,11 @@ static void test_node_takes_runs(void **state)
 
     (void)state;
     meeting_start(&meeting, false);
-    say_hello(&meeting, token);
-    prove_address(&meeting, token);
+    meeting_hello(&meeting, token);
+    meeting_prove(&meeting, token);
 
     message = vectors_get(parts, "pushed", &size);
-    assert_int_equal(tell(&meeting, MESSAGE_PART, message, size), GOSSIP_DATAGRAM_ACCEPTED);
+    assert_int_equal(meeting_tell(&meeting, MESSAGE_PART, message, size), GOSSIP_DATAGRAM_ACCEPTED);
     author = author_of(&meeting, d.id);
     assert_true(author->stored.have == d.last);
     assert_memory_equal(author->stored.head_hash, d.hash, GOSSIP_HASH_SIZE);
@@ -1369,8 +1185,8 @@ static const struct author *take_third(struct meeting *meeting, const struct vec
     const struct author *author;
     struct frame frame;
 
-    say_hello(meeting, token);
-    prove_address(meeting, token);
+    meeting_hello(meeting, token);
+    meeting_prove(meeting, token);
     assert_int_equal(tell_run(meeting, &b, "bob"), GOSSIP_DATAGRAM_ACCEPTED);
     assert_int_equal(tell_run(meeting, &d, "carol"), GOSSIP_DATAGRAM_ACCEPTED);
 

@@ -1382,6 +1382,107 @@ author without events.
     return file
 
 
+def excerpt(author, seq, sealed=True):
+    """With links up to the author's last event."""
+    event, later = author.event(seq), author.events[seq:]
+    return (
+        author.id
+        + varint(seq)
+        + event.hash
+        + event.previous
+        + event.mentions
+        + varint(2 * len(later) + sealed)
+        + (author.events[-1].seal if sealed else b"")
+        + varint(len(event.body))
+        + event.body
+        + b"".join(map(link_of, later))
+    )
+
+
+def page_item(kind, data):
+    return bytes([kind]) + u32(len(data)) + data
+
+
+def page_author(author, floor, context):
+    """Of a first epoch that has not reached a required seal."""
+    unsealed = sum(len(event.body) for event in author.events[:floor])
+    mentions = varint(len(context)) + b"".join(other + u64(seq) for other, seq in context)
+    return page_item(
+        3,
+        author.node.key + author.epoch + varint(2 * unsealed + 1) + mentions + excerpt(author, floor),
+    )
+
+
+def put_page(file, name, query, page):
+    request = h256(name.encode())[:8]
+    file.note(f"The page {name}: message 15 for its first 32 chunks, and the messages 16.")
+    file.put(f"{name}.request", request)
+    file.put(f"{name}.query", query)
+    file.put(f"{name}.page", page)
+    file.put(f"{name}.ask", request + u16(0) + u64(2**32 - 1) + query)
+    for chunk, start in enumerate(range(0, len(page), 1024)):
+        head = request + h256(page)[:8] + u32(len(page)) + u16(chunk)
+        file.put(f"{name}.chunk{chunk}", head + page[start : start + 1024])
+
+
+def put_pages(file, writer):
+    of_floor, of_values = page_item(1, u64(8) + u64(0)), page_item(1, bytes(16))
+    authors = {
+        CAROL1.id: page_author(CAROL1, 3, []),
+        writer.id: page_author(writer, 5, [(CAROL1.id, 3)]),
+    }
+    values = ((b"a", 3), (b"b", 2), (b"c", 6))
+    places = [key + b"\0" + writer.id + u64(seq) for key, seq in values]
+    a, b, c = (page_item(4, excerpt(writer, seq)) for _, seq in values)
+    by_id = b"".join(item for _, item in sorted(authors.items()))
+    put_page(file, "authors", b"\1", of_floor + by_id + page_item(7, b"\2"))
+    put_page(file, "kept", b"\2", of_floor + page_item(5, excerpt(writer, 4)) + a + b)
+    put_page(file, "places", b"\3", of_values + b"".join(page_item(6, place) for place in places))
+    put_page(file, "values", b"\4" + places[0], of_values + b + c)
+
+
+def floor_file():
+    file = File(
+        """
+Messages 12 to 16, excerpts and pages. A node has three events of carol1 and six of writer, an
+author of alice's: puts of a, b and a, a copy after a fork, a plain event, and a put of c. Only the
+last event of each author has a seal. The node has pruned all but the put of c. A giver chooses the
+version of its floor: here it is the number of pruned events, and 0.
+"""
+    )
+    writer = Author(ALICE, bytes([0xA3]) * 8)
+    for fields in (
+        field_bytes(1, b"a") + field_bytes(3, b"replaced"),
+        field_bytes(1, b"b") + field_bytes(3, LONG[:200]),
+        field_bytes(1, b"a") + field_bytes(3, b"kept"),
+        field_bytes(2, field_bytes(1, ALICE1.event(1).hash)) + field_bytes(3, b"first"),
+        field_bytes(3, b"plain"),
+        field_bytes(1, b"c") + field_bytes(3, b"above"),
+    ):
+        context = [(CAROL1.id, 3)] if len(writer.events) == 2 else []
+        writer.write(stamp(NOON + 1000, len(writer.events)), APPLICATION, context, fields)
+    file.note("Inputs.")
+    file.put("writer.id", writer.id)
+    file.put("nonce", EXCHANGE)
+    for name, author, last in (("carol1", CAROL1, 3), ("writer", writer, 6)):
+        run = run_part_message(author, 1, last, 0, len(author.stream(1, last)), True)
+        file.put(f"{name}.part", part_message(run=run))
+    file.note("Messages 12 to 14. receipt_other has the flags 3, the revision 300, and cuts.")
+    heads = sorted((a.id, len(a.events), a.events[-1].hash) for a in (CAROL1, writer))
+    entries = b"".join(a + varint(2 * seq) + head_hash(EXCHANGE, a, seq, h) for a, seq, h in heads)
+    file.put("receipt_ask", b"".join(a + u64(seq) for a, seq, _ in heads))
+    file.put("receipt", EXCHANGE + varint(15) + varint(0) + u64(0) + entries)
+    file.put("cuts", REQUEST)
+    file.put("receipt_other", EXCHANGE + varint(3) + varint(300) + u64(REQUEST) + entries)
+    file.put("pruned", writer.id + u64(5))
+    file.note("Excerpts of writer's event 3. Their links lead to the hash of event 6.")
+    file.put("excerpt", excerpt(writer, 3))
+    file.put("excerpt_unsealed", excerpt(writer, 3, sealed=False))
+    file.put("writer.6.hash", writer.event(6).hash)
+    put_pages(file, writer)
+    return file
+
+
 FILES = {
     "archive": archive_file,
     "box": box_file,
@@ -1390,6 +1491,7 @@ FILES = {
     "digest": digest_file,
     "event": event_file,
     "eviction": eviction_file,
+    "floor": floor_file,
     "hello": hello_file,
     "identity": identity_file,
     "message": message_file,
