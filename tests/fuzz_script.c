@@ -10,7 +10,6 @@
 #include <strings.h>
 
 #include "cmd/lab/parameters.h"
-#include "cmd/lab/reduce.h"
 #include "cmd/lab/script.h"
 #include "cmd/lab/script_check.h"
 
@@ -52,7 +51,7 @@ static void write_again(const struct script *script)
     struct text text = {0};
     struct script again;
 
-    reduce_print(script, &text);
+    script_print(script, &text);
     assert(!text.failed);
     if (!has_long_line(&text)) {
         if (!script_read(&again, "again", text.data, text.size, error))

@@ -9,6 +9,7 @@
 #include "cmd/lab/allocate.h"
 #include "gossip/format/frame.h"
 #include "gossip/base/splitmix.h"
+#include "gossip/gossip.h"
 
 enum { SAMPLED_PAIRS = 512 };
 
@@ -358,6 +359,7 @@ uint32_t history_add(struct history *history, uint32_t number, uint32_t before, 
     event.hlc = frame.hlc;
     event.wall_ms = frame_time_ms(&frame);
     event.kind = frame.kind;
+    history->has_leavers |= frame.kind == GOSSIP_EVENT_LEAVE;
     event.size = record->body_size;
     event.body = room_new(record->body_size + 1);
     memcpy(event.body, record->body, record->body_size);

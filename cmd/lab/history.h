@@ -115,6 +115,7 @@ struct history {
     struct history_event *events;
     size_t event_count;
     size_t event_capacity;
+    bool has_leavers;     /* Some event says that its author leaves. */
     uint64_t pairs;       /* Checked. */
     uint64_t pairs_exact; /* Of those, against bit sets. */
 };

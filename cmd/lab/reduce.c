@@ -71,7 +71,7 @@ static size_t play_saved(const struct script *script, uint64_t seed, struct way 
     struct script saved;
     size_t count = 0;
 
-    reduce_print(script, &text);
+    script_print(script, &text);
     if (script_read(&saved, script->name, text.data, text.size, error)) {
         for (size_t i = 0, kept = 0; i < script->count && kept < saved.count; i++)
             if (!script->statements[i].is_dropped)
@@ -217,37 +217,4 @@ unsigned reduce(struct script *script, uint64_t seed, const struct check *failur
         }
     }
     return tries;
-}
-
-static void add_time(struct text *text, uint64_t ms)
-{
-    if (ms % 1000 == 0)
-        text_print(text, "%" PRIu64 "s", ms / 1000);
-    else
-        text_print(text, "%" PRIu64 "ms", ms);
-}
-
-void reduce_print(const struct script *script, struct text *ret_text)
-{
-    for (size_t i = 0; i < script->count; i++) {
-        const struct statement *statement = &script->statements[i];
-        char words[SCRIPT_LINE_MAX + 1];
-
-        if (statement->is_dropped)
-            continue;
-        if (statement->is_at) {
-            text_add(ret_text, statement->is_relative ? "at +" : "at ");
-            add_time(ret_text, statement->at_ms);
-            text_add(ret_text, " ");
-        }
-        if (statement->every_ms > 0) {
-            text_add(ret_text, "every ");
-            add_time(ret_text, statement->every_ms);
-            text_add(ret_text, statement->is_lasting ? " until +" : " until ");
-            add_time(ret_text, statement->until_ms);
-            text_add(ret_text, " ");
-        }
-        script_words(script, statement, words, sizeof(words));
-        text_print(ret_text, "%s\n", words);
-    }
 }

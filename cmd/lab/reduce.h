@@ -7,7 +7,6 @@
 
 #include "cmd/lab/play.h"
 #include "cmd/lab/script.h"
-#include "cmd/text.h"
 
 /* Called with a line of text after each step. May be NULL. */
 typedef void reduce_progress(void *context, const char *line);
@@ -17,8 +16,5 @@ typedef void reduce_progress(void *context, const char *line);
  * were played; 0: there can be no process, or the script did not fail again. */
 unsigned reduce(struct script *script, uint64_t seed, const struct check *failure,
                 reduce_progress *progress, void *context);
-
-/* Adds the statements that are left, as a script. */
-void reduce_print(const struct script *script, struct text *ret_text);
 
 #endif

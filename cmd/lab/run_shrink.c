@@ -35,7 +35,7 @@ static void shrink(const struct run *run, struct text *ret_text)
                    "# The least of it that still fails with --seed %" PRIu64
                    ", found in %u runs:\n",
                    run->report.seed, tries);
-        reduce_print(&script, ret_text);
+        script_print(&script, ret_text);
     }
     script_clear(&script);
 }

@@ -1,6 +1,7 @@
 #include "cmd/lab/script.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -453,4 +454,37 @@ void script_print_chosen(const struct script *script, const struct statement *st
             text_print(ret_text, " %s", script->nodes[i].name);
     if (statement->kind == STATEMENT_PARTITION)
         text_add(ret_text, " | *");
+}
+
+static void add_time(struct text *text, uint64_t ms)
+{
+    if (ms % 1000 == 0)
+        text_print(text, "%" PRIu64 "s", ms / 1000);
+    else
+        text_print(text, "%" PRIu64 "ms", ms);
+}
+
+void script_print(const struct script *script, struct text *ret_text)
+{
+    for (size_t i = 0; i < script->count; i++) {
+        const struct statement *statement = &script->statements[i];
+        char words[SCRIPT_LINE_MAX + 1];
+
+        if (statement->is_dropped)
+            continue;
+        if (statement->is_at) {
+            text_add(ret_text, statement->is_relative ? "at +" : "at ");
+            add_time(ret_text, statement->at_ms);
+            text_add(ret_text, " ");
+        }
+        if (statement->every_ms > 0) {
+            text_add(ret_text, "every ");
+            add_time(ret_text, statement->every_ms);
+            text_add(ret_text, statement->is_lasting ? " until +" : " until ");
+            add_time(ret_text, statement->until_ms);
+            text_add(ret_text, " ");
+        }
+        script_words(script, statement, words, sizeof(words));
+        text_print(ret_text, "%s\n", words);
+    }
 }

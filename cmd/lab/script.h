@@ -315,4 +315,7 @@ void script_names(const struct script *script, struct node_set nodes, char *ret_
 void script_print_chosen(const struct script *script, const struct statement *statement,
                          struct node_set chosen, struct text *ret_text);
 
+/* Adds the statements that are not dropped, as a script. */
+void script_print(const struct script *script, struct text *ret_text);
+
 #endif
