@@ -141,6 +141,7 @@ class JsonTest(CommandFixture):
                    "heals longest_gap events deliveries datagrams bytes")
         for words, fields in (
                 ("run carts", [verdict + " results again"]),
+                ("report", ["file"]),
                 ("run carts --seeds 1..2", [verdict + " again"] * 2 + ["seeds passed failed"])):
             result = gossip("lab", *words.split(), "--json", "--out", self.path("results"))
             self.check(result, OK)
