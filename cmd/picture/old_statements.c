@@ -85,6 +85,5 @@ void old_statement_apply(struct spans *spans, const char *text)
 
 bool old_statement_backs_up(const struct spans *spans, const char *text, uint32_t node)
 {
-    return spans_is_down(spans, node) &&
-           is_named(spans, after(text, "backup"), node, 0);
+    return spans_is_down(spans, node) && is_named(spans, after(text, "backup"), node, 0);
 }

@@ -216,15 +216,17 @@ test('a run without events, and events that were seen before their writer showed
   const page = await open(pageOf(play('empty.lab', 'nodes 1\n')));
   for (const key of ['Tab', 'ArrowDown', 'Enter', 't', '+']) await page.keyboard.press(key);
   assert(await widthInView(page) < 1);
-  await page.goto(pageOf(madeUp(['a', 'b'], [
+  await page.goto(pageOf(madeUp(['a', 'b', 'relay'], [
     {time_ms: 1, what: 'published', node: 'a', event: 'a:1', hash: hashOf(1), data: 'question', clock: {a: 1}},
-    {time_ms: 5, what: 'delivered', node: 'a', event: 'b:1', hash: hashOf(2)},
+    {time_ms: 5, what: 'delivered', node: 'a', event: 'b:1', hash: hashOf(2), from: 'relay'},
     {time_ms: 6, what: 'delivered', node: 'b', event: 'a:1', hash: hashOf(1)},
     {time_ms: 7, what: 'published', node: 'b', event: 'b:1', hash: hashOf(2), data: 'answer', clock: {a: 1, b: 1}},
+    {time_ms: 8, what: 'delivered', node: 'relay', event: 'b:1', hash: hashOf(2), from: 'b'},
     {time_ms: 9, what: 'delivered', node: 'a', event: 'b:2', hash: hashOf(3), data: 'last words', clock: {a: 1, b: 2}},
   ])));
   assert.deepEqual(await page.evaluate(() => diagram.picture.nodes.map(node => node.deliveries.map(({time, event}) => `${time} ${event.text}`))),
-                   [['1 question', '5 answer', '9 last words'], ['5 question', '5 answer', '9 last words']]);
+                   [['1 question', '5 answer', '9 last words'], ['5 question', '5 answer', '9 last words'], ['8 answer']]);
+  assert.equal(await page.evaluate(() => diagram.picture.findNamed('b:1').routeTo(diagram.picture.nodes[0]).length), 2);
 });
 
 test('text stays text', async ({open}) => {

@@ -3,7 +3,7 @@
 // The delivery by which the sender got the event; if the sender is not known, the writer's own.
 function sourceOf({event, from, time}) {
   const first = from && event.arrivals[from.index];
-  if (!first || first.time > time) return event.arrivals[event.node.index];
+  if (!first || (first.isBound && first.time > time)) return event.arrivals[event.node.index];
   return event.repeats?.findLast(repeat => repeat.node === from && repeat.time <= time) ?? first;
 }
 
@@ -18,7 +18,7 @@ function openingsOf(partitions, cuts, sender, receiver) {
 }
 
 // Nobody has noted when an event was sent. We take the first time at which it could have been,
-// so that no arrow goes through a wall.
+// so that no arrow goes through a wall. A real sender may show an event a moment after its receiver.
 function setDepartures({nodes, events, partitions, cuts}) {
   const cutsTo = nodes.map(() => []), openings = nodes.map(() => []);
   for (const cut of cuts) cutsTo[cut.receiver.index].push(cut);
@@ -28,7 +28,7 @@ function setDepartures({nodes, events, partitions, cuts}) {
   };
   for (const event of events) {
     event.forEachDelivery(delivery => {
-      delivery.departure = delivery.from ? Math.max(sourceOf(delivery).time, lastOpening(delivery)) : event.time;
+      delivery.departure = delivery.from ? clamp(sourceOf(delivery).time, lastOpening(delivery), delivery.time) : event.time;
     });
   }
 }
