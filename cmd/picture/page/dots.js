@@ -1,8 +1,8 @@
 // Draws events: as named dots where there is room, else as one stroke a pixel.
 
 function dotRadius(view) {
-  const room = (view.right - view.left) * view.rows.length / Math.max(1, view.visible(view.picture.events).length);
-  return Math.min(5, room / 5, view.lane * 0.34, 2.6 + view.lane * 0.03);
+  const events = Math.max(1, view.visible(view.picture.events).length), room = (view.right - view.left) * view.rows.length / events;
+  return Math.min(5, room / 5, events > 1000 ? view.lane * 0.34 : Infinity, 2.6 + view.lane * 0.03);
 }
 
 function drawEvents(pen, view, chosen) {

@@ -49,7 +49,7 @@ function drawLane(pen, view, node, lacked) {
   const y = view.y(node);
   if (view.isRoomy) drawSwelling(pen, view, y, lacked);
   else drawShading(pen, view, y, lacked);
-  pen.lines([[view.left, y, view.right, y]], 'lane', {width: view.isRoomy ? 1.5 : 0.7});
+  if (view.lane >= 4) pen.lines([[view.left, y, view.right, y]], 'lane', {width: view.isRoomy ? 1.5 : 0.7});
   for (const down of node.downs) drawDown(pen, view, y, down);
   for (const {time} of view.visible(node.notices)) {
     const x = view.x(time), size = Math.min(5, view.lane / 2);
@@ -66,9 +66,10 @@ function drawSwelling(pen, view, y, lacked) {
 
 function drawShading(pen, view, y, lacked) {
   const shades = lacked.map(events => Math.round(24 * events / view.picture.mostLacking));
+  const height = view.lane >= 4 ? view.lane - 1 : view.lane;
   for (let from = 0, to = 0; from < shades.length; from = to) {
     while (to < shades.length && shades[to] === shades[from]) to++;
-    const box = [view.left + from, y - view.lane / 2 + 0.5, to - from, view.lane - 1];
+    const box = [view.left + from, y - height / 2, to - from, height];
     if (shades[from] > 0) pen.boxes([box], 'lack', 0.08 + 0.025 * shades[from]);
   }
 }

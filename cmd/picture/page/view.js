@@ -1,6 +1,6 @@
 // Where things are on the screen, and which part of the time is in view.
 
-const HEIGHTS = {statements: 66, axis: 48, laneMin: 4, laneMax: 112, curveMin: 60, curveMax: 160, below: 8};
+const HEIGHTS = {statements: 66, axis: 48, laneMin: 1.5, laneMax: 112, curveMin: 60, curveMax: 160, below: 8};
 
 class View {
   from = 0;  // The part in view, as shares of the scale.
