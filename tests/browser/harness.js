@@ -12,6 +12,7 @@ const PATIENCE_MS = 120000;
 const gossip = path.resolve(process.argv[2]);
 const scratch = fs.mkdtempSync(path.join(os.tmpdir(), 'gossip-browser-'));
 const chromium = process.env.PATH.split(':').map(folder => path.join(folder, 'chromium')).find(fs.existsSync);
+const viewport = {width: 1280, height: 800};
 const tests = [];
 
 process.on('exit', () => fs.rmSync(scratch, {recursive: true, force: true}));
@@ -36,10 +37,11 @@ function launch() {
   return require('playwright-core').chromium.launch({executablePath: chromium, args, timeout: PATIENCE_MS});
 }
 
-async function runOne(browser, {name, body}) {
+// A window costs far more than a tab, so pages without options share one.
+async function runOne(browser, shared, {name, body}) {
   const pages = [], errors = [];
-  const open = async (url, options = {}) => {
-    const page = await browser.newPage({viewport: {width: 1280, height: 800}, ...options});
+  const open = async (url, options) => {
+    const page = await (options ? browser.newPage({viewport, ...options}) : shared.newPage());
     pages.push(page);
     page.setDefaultTimeout(PATIENCE_MS);
     page.on('pageerror', error => errors.push(error.stack));
@@ -65,10 +67,11 @@ async function run() {
     console.log(`skipped: ${obstacle()}`);
     process.exit(77);
   }
-  const browser = await launch();
+  const browser = await launch(), shared = await browser.newContext({viewport});
+  await shared.newPage();  // Keeps the window open.
   console.log(`1..${tests.length}`);
   for (const [index, each] of tests.entries()) {
-    const errors = await runOne(browser, each);
+    const errors = await runOne(browser, shared, each);
     console.log(`${errors.length ? 'not ok' : 'ok'} ${index + 1} - ${each.name}`);
     for (const error of errors) console.error(`${each.name}: ${error}`);
     if (errors.length) process.exitCode = 1;

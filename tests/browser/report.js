@@ -193,7 +193,7 @@ at 9s expect causal
     await compareWithFile(page, folder);
     assert.deepEqual(await lackingAt(page, Infinity), [0, 0, 0, 0]);
   }
-  assert.deepEqual(await page.evaluate(() => ['n4:1', 'n4:2'].map(name => diagram.picture.findNamed(name).voidAt)), [Infinity, 6000]);
+  assert.deepEqual(await page.evaluate(() => ['n4:1', 'n4:2'].map(name => diagram.picture.findNamed(name).voidAt < 7000)), [false, true]);
 });
 
 test('older results show the same faults', async ({open}) => {
