@@ -124,7 +124,7 @@ static void test_messages_are_in_the_page(void **state)
     for (enum message i = 0; i < MESSAGES; i++) {
         const struct message_row *row = message_row(i);
         const struct message_budget *budget = row->budget;
-        char heading[64];
+        char heading[80];
         char rate[64] = "all";
         const char *line;
 
@@ -211,7 +211,7 @@ static void test_notices(void **state)
         assert_false(taken >> message & 1);
         taken |= UINT64_C(1) << message;
     }
-    assert_int_equal(kind, GOSSIP_NOTICE_PRUNED + 1);
+    assert_int_equal(kind, GOSSIP_NOTICE_REVIVED + 1);
 }
 
 /* No row is forgotten, no name is taken twice, and what must not be lost has no bound. */
