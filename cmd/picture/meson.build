@@ -39,7 +39,7 @@ report_template = custom_target('report-template.html', output: 'report-template
 report_source = custom_target('report-template.c', output: 'report-template.c',
   input: report_template, command: [embed_page, 'page_template', '@INPUT@'], capture: true)
 
-picture_sources = [report_source] + files(
+picture_sources = files(
   'folder.c',
   'old_statements.c',
   'packing.c',
