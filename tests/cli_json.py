@@ -139,7 +139,7 @@ class JsonTest(CommandFixture):
 
     def test_lab(self):
         verdict = ("passed script on seed end_ms checks latency latency_same_part latency_other_part "
-                   "heals longest_gap events deliveries datagrams bytes")
+                   "heals longest_gap convergence_ms events deliveries datagrams bytes")
         for words, fields in (
                 ("run carts", [verdict + " results again"]),
                 ("report", ["file"]),
