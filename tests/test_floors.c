@@ -532,13 +532,24 @@ static void rules(struct story *story)
     story_end(story);
 }
 
+static void keeps_again(struct gossip_node *liar, struct kept_event *event)
+{
+    struct floor_commit commit;
+
+    floor_commit_begin(liar, kept_of(liar), &commit);
+    commit.marks.found++;
+    assert_int_equal(kept_add(&commit.changes, &event->place, &event->excerpt), GOSSIP_OK);
+    assert_int_equal(floor_commit_save(liar, &commit), GOSSIP_OK);
+    floor_commit_clear(&commit);
+    kept_event_clear(event);
+}
+
 /* n2 replaces V by text. n1 prunes both, and puts V back below its floor. With is_pruned_early, n2
  * has V below its floor, and text above. */
 static void revives(struct world *world, const char *text, bool is_pruned_early)
 {
     struct gossip_node *liar = world_gossip(world, 0)->node;
     struct kept_event event = {0};
-    struct floor_commit commit;
 
     story_puts(world, 1, "V");
     prunes_all(world, 0);
@@ -548,12 +559,7 @@ static void revives(struct world *world, const char *text, bool is_pruned_early)
     story_puts(world, 1, text);
     for (unsigned i = 0; i < world_nodes(world); i += 2)
         prunes_all(world, i);
-    floor_commit_begin(liar, kept_of(liar), &commit);
-    commit.marks.found++;
-    assert_int_equal(kept_add(&commit.changes, &event.place, &event.excerpt), GOSSIP_OK);
-    assert_int_equal(floor_commit_save(liar, &commit), GOSSIP_OK);
-    floor_commit_clear(&commit);
-    kept_event_clear(&event);
+    keeps_again(liar, &event);
 }
 
 /* n3 joins and believes n1. Then n2 is back, and corrects n3 with one event. */
@@ -609,6 +615,68 @@ static void revived_at_old_taker(struct story *story)
     settle(world);
     revives(world, NULL, false);
     end_corrected(story, "V", "");
+}
+
+/* R replaces V and spares X. n1 gives n3 a floor without X, and then shows V again. A delete by n3
+ * could not spare X. */
+static void taker_deletes_nothing(struct story *story)
+{
+    struct world *world = begin(story, 2);
+    struct gossip_node *liar = world_gossip(world, 0)->node;
+    char *saw_nothing = world_context(world, 1, STORY_KEY);
+    struct kept_event event = {0};
+    char *saw_v;
+
+    story_puts(world, 0, "V");
+    saw_v = world_context(world, 0, STORY_KEY);
+    prunes_all(world, 0);
+    assert_int_equal(kept_next(kept_of(liar), STORY_KEY, &event), 1);
+    assert_int_equal(story_try_put(world, 1, "X", saw_nothing), GOSSIP_OK);
+    prunes_all(world, 0);
+    assert_int_equal(story_try_put(world, 0, "R", saw_v), GOSSIP_OK);
+    free(saw_nothing);
+    free(saw_v);
+    settle(world);
+    assert_string_equal(story_values(world, 1), "R X");
+    world_isolate(world, 1);
+    drops_kept_value(world, 0);
+    drops_kept_value(world, 0);
+    world_add(world);
+    settle(world);
+    prunes_all(world, 0);
+    keeps_again(liar, &event);
+    settle(world);
+    assert_string_equal(story_values(world, 2), "R");
+    restart(world, 1); /* It asks for the flags of n1 again. */
+    world_rejoin(world, 1);
+    settle(world);
+    assert_string_equal(story_values(world, 1), "R X");
+    end_with(story, "R X");
+}
+
+/* A limit: the eviction cuts the delete of n1, but n1 has made n2 repeat it. */
+static void delete_outlasts_cut(struct story *story)
+{
+    struct world *world = begin(story, 3);
+    struct gossip_node *liar = world_gossip(world, 0)->node;
+    struct kept_event event = {0};
+
+    story_puts(world, 1, "V");
+    prunes_all(world, 0);
+    assert_int_equal(kept_next(kept_of(liar), STORY_KEY, &event), 1);
+    world_isolate(world, 2);
+    story_puts(world, 0, NULL);
+    settle(world);
+    prunes_wrongly(world, 0);
+    keeps_again(liar, &event);
+    liar->floor.marks.taken++;
+    restart(world, 1); /* It asks for the flags of n1 again. */
+    settle(world);
+    assert_true(world_evict_by(world, 0, 2));
+    world_rejoin(world, 2);
+    settle(world);
+    assert_int_equal(story_have(world, 2, 1), 2);
+    end_with(story, "");
 }
 
 /* The marks of n1 count V, but its row is gone. */
@@ -739,6 +807,8 @@ LONG_STORY(revived_against_floor, 1)
 LONG_STORY(revived_against_archive, 1)
 LONG_STORY(revived_beside_value, 1)
 LONG_STORY(revived_at_old_taker, 1)
+LONG_STORY(taker_deletes_nothing, 1)
+LONG_STORY(delete_outlasts_cut, 1)
 LONG_STORY(lost_row_deletes_nothing, 1)
 LONG_STORY(slow_giver, 2)
 LONG_STORY(authors_have_a_budget, 1)
@@ -766,6 +836,8 @@ int main(void)
         STORY_TEST(revived_against_archive),
         STORY_TEST(revived_beside_value),
         STORY_TEST(revived_at_old_taker),
+        STORY_TEST(taker_deletes_nothing),
+        STORY_TEST(delete_outlasts_cut),
         STORY_TEST(lost_row_deletes_nothing),
         STORY_TEST(slow_giver),
         STORY_TEST(authors_have_a_budget),

@@ -29,8 +29,7 @@ struct audit {
     uint8_t stamp[AUDIT_STAMP_SIZE]; /* Of both nodes at the beginning. */
     uint64_t passed;                 /* Our floor when we asked for the page. */
     struct gossip_vclock clock;      /* What the peer had confirmed by then. */
-    bool takes_values;               /* We look for values that we lack. */
-    bool corrects;                   /* We look for values that the peer must not show. */
+    bool corrects;                   /* We look for revived values. Else for missing ones. */
     bool must_repeat;
     struct recount recount;
     struct floor_commit commit;
@@ -60,10 +59,11 @@ bool audit_is_needed(const struct gossip_node *node)
     return false;
 }
 
+/* A node that may lack values must not delete: it could not spare them. */
 static bool corrects(const struct gossip_node *node, const struct peer *peer)
 {
     return node->keys != NULL && !node->has_left &&
-           (peer->holdings.flags & RECEIPT_TAKES_VALUES) != 0;
+           (peer->holdings.flags & RECEIPT_TAKES_VALUES) != 0 && !audit_is_needed(node);
 }
 
 bool audit_concerns(const struct gossip_node *node, const struct peer *peer)
@@ -138,7 +138,6 @@ int audit_review(struct gossip_node *node, uint32_t number)
     if (node->audit == NULL)
         return GOSSIP_ERR_NOMEM;
     memcpy(node->audit->stamp, stamp, AUDIT_STAMP_SIZE);
-    node->audit->takes_values = audit_is_needed(node);
     node->audit->corrects = corrects(node, peer);
     node->audit->end_ms = node->now_ms + HOURS_MAX * UINT64_C(3600000);
     floor_commit_begin(node, kept_of(node), &node->audit->commit);
@@ -165,12 +164,11 @@ enum finding { FOUND_NOTHING, FOUND_MISSING, FOUND_REVIVED };
 static int judge(struct gossip_node *node, const struct place *place)
 {
     const struct audit *audit = node->audit;
-    int result = audit->takes_values ? is_missing(node, place) : 0;
+    int result = audit->corrects ? revived_is(node, &audit->clock, place) : is_missing(node, place);
 
-    if (result != 0)
-        return result < 0 ? result : FOUND_MISSING;
-    result = audit->corrects ? revived_is(node, &audit->clock, place) : 0;
-    return result <= 0 ? result : FOUND_REVIVED;
+    if (result <= 0)
+        return result;
+    return audit->corrects ? FOUND_REVIVED : FOUND_MISSING;
 }
 
 /* Keeps our floor still until the next page is here. */
@@ -184,7 +182,7 @@ static void hold_floor(struct gossip_node *node, uint64_t pause_ms)
 static int delete_again(struct gossip_node *node, const struct place *place, uint64_t *pause_ms)
 {
     struct audit *audit = node->audit;
-    int result = audit->takes_values ? 1 : revived_recount(node, &audit->recount);
+    int result = revived_recount(node, &audit->recount);
 
     if (result == 0)
         hold_floor(node, *pause_ms);
@@ -216,8 +214,6 @@ static int mend(struct gossip_node *node, enum finding finding, const struct pag
         return GOSSIP_ERR_FORGED;
     if (finding == FOUND_REVIVED)
         return delete_again(node, &place, pause_ms);
-    /* An event above our floor may replace the value. That shows only once the value is saved. */
-    audit->must_repeat = audit->corrects;
     result = fetch_charge(node, &audit->fetch, item);
     if (result > 0)
         *pause_ms += BUDGET_PAUSE_MS * (1 + item->size / PAGE_ENOUGH);

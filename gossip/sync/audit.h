@@ -6,8 +6,8 @@
  * our floor are values as of our floor too, so we take what we lack. This happens once with each
  * peer, and again when one of us has got a floor, a value or a cut.
  *
- * A node that takes values in this way can be lied to. So all its peers read its list too, and
- * delete again what they know to be replaced (floors/revived.h).
+ * A node that takes values in this way can be lied to. So those of its peers that lack no value
+ * read its list too, and delete again what they know to be replaced (floors/revived.h).
  */
 #ifndef GOSSIP_AUDIT_H
 #define GOSSIP_AUDIT_H
