@@ -109,18 +109,17 @@ void meeting_hello(struct meeting *meeting, uint8_t ret_token[GOSSIP_TOKEN_SIZE]
 {
     static struct wire_arena arena;
     struct greeting greeting;
-    const struct gossip_datagram *welcome = NULL;
+    struct gossip_datagram welcome = {0};
     size_t size;
     const uint8_t *data = vectors_get(meeting->hello, "hello.datagram", &size);
 
     assert_int_equal(meeting_receive(meeting, data, size), GOSSIP_DATAGRAM_ACCEPTED);
     for (size_t i = 0; i < meeting->effects.datagram_count; i++)
         if (meeting->effects.datagrams[i].data[4] == DATAGRAM_WELCOME)
-            welcome = &meeting->effects.datagrams[i];
-    assert_non_null(welcome);
+            welcome = meeting->effects.datagrams[i];
+    assert_non_null(welcome.data);
     assert_int_equal(greeting_open(gossip_crypto_sodium(), meeting->members.cluster->gate,
-                                   DATAGRAM_WELCOME, welcome->data, welcome->size, &arena,
-                                   &greeting),
+                                   DATAGRAM_WELCOME, welcome.data, welcome.size, &arena, &greeting),
                      GOSSIP_DATAGRAM_ACCEPTED);
     assert_true(greeting_verify(gossip_crypto_sodium(), meeting->members.cluster->key,
                                 DATAGRAM_WELCOME, &greeting, meeting->identity->key,

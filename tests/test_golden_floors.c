@@ -23,8 +23,10 @@ static const char *const pages[PAGES] = {"authors", "kept", "places", "values"};
 static struct vectors *vectors;
 static struct meeting meeting;
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names. */
 void __real_random_bytes(struct random_source *random, uint8_t *bytes, size_t size);
 void __wrap_random_bytes(struct random_source *random, uint8_t *bytes, size_t size);
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 /* The node draws the golden nonce for its receipts. */
 void __wrap_random_bytes(struct random_source *random, uint8_t *bytes, size_t size)

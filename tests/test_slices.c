@@ -27,8 +27,10 @@ struct work {
 /* The store computes the checksum of each row that it reads or writes. */
 static uint64_t summed_bytes;
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names. */
 uint64_t __real_gossip_short_hash(const uint8_t *key, const void *data, size_t size);
 uint64_t __wrap_gossip_short_hash(const uint8_t *key, const void *data, size_t size);
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 uint64_t __wrap_gossip_short_hash(const uint8_t *key, const void *data, size_t size)
 {
