@@ -207,16 +207,18 @@ static inline struct world *make_world(const char *first, const char *second)
     return world;
 }
 
+static inline void close_node(struct node *node)
+{
+    api_destroy(node->api);
+    gossip_destroy(node->gossip);
+    node->store->ops->close(node->store);
+    gossip_identity_destroy(node->identity);
+}
+
 static inline void destroy_world(struct world *world)
 {
-    for (size_t i = 0; i < NODES; i++) {
-        struct node *node = &world->nodes[i];
-
-        api_destroy(node->api);
-        gossip_destroy(node->gossip);
-        node->store->ops->close(node->store);
-        gossip_identity_destroy(node->identity);
-    }
+    for (size_t i = 0; i < NODES; i++)
+        close_node(&world->nodes[i]);
     gossip_cluster_destroy(world->cluster);
     free(world);
 }

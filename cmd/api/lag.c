@@ -29,7 +29,7 @@ struct survey {
     uint64_t grace_ms; /* A sound peer confirms an event within this time. */
     struct gossip_author *authors;
     uint32_t author_count;
-    struct gossip_vclock has; /* Of the member in hand. */
+    struct gossip_vclock has; /* The events of the member that is being judged. */
 };
 
 static int list_authors(struct lags *lags, struct survey *survey)
@@ -136,6 +136,7 @@ static int measure(const struct survey *survey, struct lag *lag)
         uint64_t lacks = survey->authors[i].have > has ? survey->authors[i].have - has : 0;
 
         lag->lacks += lacks;
+        lag->lacks_pruned |= lacks > 0 && has < survey->authors[i].floor;
         if (lacks > most) {
             most = lacks;
             most_author = i;
@@ -162,6 +163,7 @@ static int measure_by_count(const struct survey *survey, uint64_t lacks, struct 
                                            note_oldest, &oldest_ms);
     lag->is_known = true;
     lag->lacks = lacks;
+    lag->lacks_pruned = lag->lacks_pruned && lacks > view_events_kept(survey->view);
     lag->behind_ms = age_of(survey, oldest_ms);
     return error < 0 ? error : GOSSIP_OK;
 }
@@ -182,6 +184,8 @@ static void explain_alive(const struct survey *survey, const struct gossip_peer 
         say(lag, LAG_GOOD, "unknown", "answers; has not told yet what it has");
     } else if (lag->lacks == 0) {
         say(lag, LAG_GOOD, "in-step", "has all events");
+    } else if (lag->lacks_pruned) {
+        say(lag, LAG_UNSURE, "behind", "answers, but pruned events are unconfirmed");
     } else if (!is_late || peer->in_step) {
         say(lag, LAG_GOOD, "following", "has yet to confirm the newest");
     } else if (peer->exchanges >= EXCHANGES_LEAST && peer->answered < peer->exchanges / 4 * 3) {
@@ -249,7 +253,8 @@ static void judge_self(const struct view *view, struct lag *lag)
         say(lag, LAG_BAD, "read-only", "takes no events: its disk is full");
     } else if (gossip_floor(view->gossip, &floor) == GOSSIP_OK && floor.gap != GOSSIP_GAP_NONE) {
         say(lag, view_gap_lasts(floor.gap) ? LAG_BAD : LAG_UNSURE, "gap",
-            "lacks events that a peer has pruned");
+            floor.gap == GOSSIP_GAP_FORKED ? "differs from a peer: a fork below a floor"
+                                           : "lacks events that a peer has pruned");
     } else if (gossip_held(view->gossip, &held, 1) > 0) {
         say(lag, LAG_UNSURE, "waiting", "holds events back until it gets ");
         view_add_author(view, held.waits_id, &lag->why);
@@ -280,7 +285,7 @@ static int judge(const struct lags *lags, struct survey *survey, size_t index, s
     return lag->why.failed ? GOSSIP_ERR_NOMEM : error;
 }
 
-/* Not by what they lack: the rows would change places each second. */
+/* Does not sort by the number of lacked events: the rows would change places each second. */
 static int compare_lags(const void *a, const void *b)
 {
     const struct lag *first = a;

@@ -17,6 +17,7 @@ struct lag {
     struct gossip_address address; /* Port 0: none. */
     bool is_self;
     bool is_known;      /* Whether lacks means anything. */
+    bool lacks_pruned;  /* It lacks events that are pruned here. They have no age. */
     uint64_t lacks;     /* Events that it is not known to have. This node: held-back events. */
     uint64_t behind_ms; /* The age of the oldest of them. */
     uint64_t heard_ms;  /* How long ago it was heard. */
@@ -34,8 +35,8 @@ struct lags {
     uint32_t next_author; /* Where reading goes on. */
 };
 
-/* Judges all members anew. store may be NULL; then no behind_ms is known. After an error the items
- * are of no use. DAMAGED, IO, NOMEM. */
+/* Judges all members anew. store must keep events, or be NULL; then no behind_ms is known. After an
+ * error the items are of no use. DAMAGED, IO, NOMEM. */
 int lags_update(struct lags *lags, const struct view *view, struct gossip_store *store,
                 uint32_t period_ms, uint64_t wall_ms);
 void lags_clear(struct lags *lags);
