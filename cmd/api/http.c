@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "cmd/api/hangups.h"
+#include "cmd/now.h"
 #include "gossip/base/crypto.h"
 #include "gossip/transport.h"
 
@@ -87,9 +88,6 @@ static bool wants_plain(struct MHD_Connection *connection)
 
     return accept && strstr(accept, "text/plain");
 }
-
-/* True if a connection has work to do that neither the descriptor nor
- * libmicrohttpd's timeout shows. */
 
 const char *http_argument(void *context, const char *name, size_t *ret_size)
 {
@@ -273,13 +271,6 @@ static void take_body(struct exchange *exchange, const char *data, size_t size)
     }
     memcpy(body + total - size, data, size);
     exchange->body = body;
-}
-
-static uint64_t now_ms(void)
-{
-    struct gossip_time *time = gossip_system_time();
-
-    return time->ops->monotonic_ms(time);
 }
 
 static enum MHD_Result receive(void *context, struct MHD_Connection *connection, const char *path,

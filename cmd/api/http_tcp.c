@@ -9,6 +9,7 @@
 
 #include "cmd/api/http.h"
 #include "cmd/loopback.h"
+#include "cmd/now.h"
 #include "gossip/transport.h"
 
 enum {
@@ -50,13 +51,6 @@ struct http_tcp {
     unsigned guest_count;
     bool has_room; /* A place is free, but the daemon has not taken a waiting client yet. */
 };
-
-static uint64_t now_ms(void)
-{
-    struct gossip_time *time = gossip_system_time();
-
-    return time->ops->monotonic_ms(time);
-}
 
 /* Whether host is one of names, with or without a port. */
 static bool is_named(const char *const *names, const char *host)

@@ -4,23 +4,17 @@
 #include <time.h>
 
 #include "cmd/api/state.h"
+#include "cmd/now.h"
 
 enum {
     MARK_MS = 1000,
-    /* A look serves for this long, and for 50 times the processor time that it took. */
+    /* Readers share a look for this long, plus 50 times the processor time that it took. */
     SERVES_LEAST_MS = 250,
     SERVES_FACTOR = 50,
     SERVES_MOST_MS = 3000,
-    /* After a longer pause nobody follows the events. */
+    /* After a longer pause, a look reads the newest events and no sample of the pause. */
     FOLLOWED_MS = 5000,
 };
-
-static uint64_t now_ms(void)
-{
-    struct gossip_time *time = gossip_system_time();
-
-    return time->ops->monotonic_ms(time);
-}
 
 static uint64_t processor_ms(void)
 {
@@ -137,7 +131,7 @@ void api_handle_live(struct api *api, const struct view *view, const struct api_
     uint64_t limit;
     int error;
 
-    if (api_is_set(request, "full")) { /* The other readers would get these names too. */
+    if (api_is_set(request, "full")) { /* Readers share one answer, with its names. */
         api_answer_error(response, 400, EXIT_USAGE, "this path has no full names",
                          "leave out full=1: each author comes with its id");
         return;

@@ -32,7 +32,7 @@ struct live {
 
     /* The last look. */
     uint64_t wall_ms;
-    double rates[RATES]; /* A second. */
+    double rates[RATES]; /* Per second. */
     struct lags lags;
     struct recent recent;
     struct text json; /* The answer up to its events. */

@@ -5,6 +5,7 @@
 #include "cmd/api/wait.h"
 #include "cmd/full_disk.h"
 #include "cmd/json.h"
+#include "cmd/now.h"
 #include "cmd/plain_retention.h"
 
 enum {
@@ -14,13 +15,6 @@ enum {
      * for a slice in each. */
     PAUSE_MS = 2,
 };
-
-static uint64_t now_ms(void)
-{
-    struct gossip_time *time = gossip_system_time();
-
-    return time->ops->monotonic_ms(time);
-}
 
 /* Prunes one slice of the events before the delivery number end. Returns whether it got on. */
 static bool prune_some(struct api *api, struct pruning_view *pruning, uint64_t end)

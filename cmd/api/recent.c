@@ -24,7 +24,8 @@ void recent_note_arrival(struct recent *recent, uint64_t delivery)
             (struct arrival){delivery, time->ops->wall_ms(time)};
 }
 
-/* NULL: it is not known. The oldest arrival tells only where the next one begins. */
+/* The commit that brought a delivery, or NULL. The oldest entry of the ring is never the answer:
+ * the delivery may belong to an earlier commit. */
 static const struct arrival *find_arrival(const struct recent *recent, uint64_t delivery)
 {
     uint64_t high = recent->arrival_count;

@@ -9,6 +9,7 @@
 
 #include "cmd/node/own_addresses.h"
 #include "cmd/node/resolver.h"
+#include "cmd/now.h"
 #include "transport/address.h"
 
 enum {
@@ -59,13 +60,6 @@ struct joins {
     uint64_t check_ms;
     bool is_unchecked; /* joins_run() was called since the last check. */
 };
-
-static uint64_t now_ms(void)
-{
-    struct gossip_time *time = gossip_system_time();
-
-    return time->ops->monotonic_ms(time);
-}
 
 static bool is_same(const struct gossip_address *a, const struct gossip_address *b)
 {

@@ -13,6 +13,7 @@
 #include "cmd/directory.h"
 #include "cmd/files.h"
 #include "cmd/json.h"
+#include "cmd/now.h"
 #include "cmd/output.h"
 #include "cmd/text.h"
 
@@ -255,13 +256,6 @@ struct tries {
     bool has_told;
     bool goes_on; /* The last one did nothing, and there is time for another. */
 };
-
-static uint64_t now_ms(void)
-{
-    struct gossip_time *time = gossip_system_time();
-
-    return time->ops->monotonic_ms(time);
-}
 
 /* Whether to repeat a request after this answer. Says once why it takes long. */
 static bool tries_again(const struct ask *ask, struct client *client, const struct http_head *head,

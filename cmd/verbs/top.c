@@ -10,6 +10,7 @@
 #include "cmd/client.h"
 #include "cmd/colour.h"
 #include "cmd/json.h"
+#include "cmd/now.h"
 #include "cmd/screen.h"
 #include "cmd/signals.h"
 #include "cmd/verbs/ask.h"
@@ -41,13 +42,6 @@ struct paragraph {
     const char *next;
     size_t count;
 };
-
-static uint64_t now_ms(void)
-{
-    struct gossip_time *time = gossip_system_time();
-
-    return time->ops->monotonic_ms(time);
-}
 
 static size_t least(size_t a, size_t b)
 {

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cmd/api/api.h"
+#include "cmd/now.h"
 #include "cmd/verbs/ask.h"
 #include "cmd/client.h"
 #include "cmd/directory.h"
@@ -23,13 +24,6 @@ enum {
     GRACE_MS = 30000,
     LOOK_MS = 20, /* The time between two looks whether a node is up. */
 };
-
-static uint64_t now_ms(void)
-{
-    struct gossip_time *time = gossip_system_time();
-
-    return time->ops->monotonic_ms(time);
-}
 
 /* Whether the node answers. A node that is ending may still accept a connection. */
 static bool answers(struct client *client)

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "cmd/api/api.h"
+#include "cmd/now.h"
 #include "cmd/verbs/ask.h"
 #include "cmd/verbs/keyed.h"
 #include "cmd/client.h"
@@ -74,13 +75,6 @@ struct watch {
 };
 
 /* ---- Waiting, and the cursor. ---- */
-
-static uint64_t now_ms(void)
-{
-    struct gossip_time *time = gossip_system_time();
-
-    return time->ops->monotonic_ms(time);
-}
 
 static void end(struct watch *watch, enum exit_code code)
 {
