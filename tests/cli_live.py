@@ -9,6 +9,7 @@ import fcntl
 import http.client
 import json
 import os
+import pathlib
 import re
 import select
 import signal
@@ -18,6 +19,7 @@ import subprocess
 import sys
 import termios
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from cli import (CONFIGURATION, GOSSIP, NO_NODE, OK, PATIENCE, USAGE, CommandFixture, Connection,
                  environment, gossip, wait_until)
@@ -135,7 +137,8 @@ class Fixture(CommandFixture):
         players = subprocess.Popen([BENCHMARK, GOSSIP, "200", "20"], cwd=self.root)
         self.addCleanup(players.wait)
         self.addCleanup(players.kill)
-        wait_until(lambda: gossip("status", "--dir", self.path("node")).code == OK, "the node")
+        log = pathlib.Path(self.path("node.log"))
+        wait_until(lambda: log.exists() and b"event=ready" in log.read_bytes(), "the node")
         return self.path("node")
 
 
@@ -165,7 +168,7 @@ class Answers(Fixture):
         first = self.start(self.n1, "--period", "100")
         self.join("n2", first, "--budget", "events=10")
         member(self.n1, "n2", state="in-step")
-        self.publish(self.n1, b"x\n" * 400, "?lines=1")
+        self.publish(self.n1, b"x\n" * 1000, "?lines=1")
         self.join("never-in-step", first, "--budget", "events=10")
         for name in "n2", "never-in-step":
             self.assertGreater(member(self.n1, name, state="behind", level="unsure")["lacks"], 100)
@@ -202,8 +205,8 @@ class Answers(Fixture):
 
     def test_a_flood_is_sampled_and_readers_share_a_look(self):
         node = self.play_fifty_peers()
-        answer = live(node, lambda answer: answer["sample"] and len(answer["events"]) == 512)
-        self.assertGreater(answer["rates"]["delivered"], 0)
+        answer = live(node, lambda answer: answer["sample"] and len(answer["events"]) == 512
+                      and answer["rates"]["delivered"] > 0)
         self.assertEqual(answer["rates"]["published"], 0)
         self.assertGreater(len({event["author"] for event in answer["events"]}), 25)
         times = sorted({live(node, bool, "?limit=1")["time_ms"] for _ in range(20)})
@@ -363,5 +366,13 @@ class Top(Fixture):
         top.shows("(?s)^p1 .*^p50 .*^q quits$")
 
 
+def load_tests(loader, classes, pattern):
+    """The tests share nothing and mostly wait, so four run at a time."""
+    def run(result):
+        with ThreadPoolExecutor(4) as pool:
+            list(pool.map(lambda test: test(result), [test for tests in classes for test in tests]))
+    return run
+
+
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:], verbosity=2)
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

@@ -10,7 +10,10 @@
 #include "gossip/format/event.h"
 #include "tests/benchmarks/node.h"
 
-enum { PART_SIZE = 700, BODY_MAX = 2048, JOIN_SECONDS = 60, STEP_OPEN = 1, STEP_ANSWER = 2 };
+enum { PART_SIZE = 700, BODY_MAX = 2048, PATIENCE_SECONDS = 60, STEP_OPEN = 1, STEP_ANSWER = 2 };
+
+/* So many bytes, and the datagrams of so many turns, fit into the default buffer of Linux. */
+enum { UNREAD_MAX = 100000, TURNS_UNCHECKED = 5 };
 
 struct player {
     uint8_t author[GOSSIP_ID_SIZE]; /* Players are sorted by it, as the entries of a frame are. */
@@ -184,7 +187,7 @@ struct players *players_join(const struct gossip_cluster *cluster, const uint8_t
                              const struct gossip_address *address)
 {
     struct players *players = make_room(1, sizeof(*players));
-    double end = seconds() + JOIN_SECONDS;
+    double end = seconds() + PATIENCE_SECONDS;
     bool is_complete = false;
 
     players->address = *address;
@@ -291,6 +294,38 @@ static void send_run(const struct players *players, struct player *player,
     }
 }
 
+/* Bytes in the queue of the node's socket. Asking the node would add to the time that we measure.
+ */
+static unsigned long unread_bytes(const struct players *players)
+{
+    FILE *sockets = fopen("/proc/net/udp", "re");
+    char line[256], wanted[16], address[16], queued[16];
+    unsigned long bytes = 0;
+    uint32_t ip;
+
+    require_system(sockets != NULL, "/proc/net/udp");
+    memcpy(&ip, players->address.ip + 12, sizeof(ip));
+    snprintf(wanted, sizeof(wanted), "%08X:%04X", (unsigned)ip, (unsigned)players->address.port);
+    while (fgets(line, sizeof(line), sockets))
+        if (sscanf(line, "%*s %15s %*s %*s %*[^:]:%15s", address, queued) == 2 &&
+            strcmp(address, wanted) == 0)
+            bytes = strtoul(queued, NULL, 16);
+    fclose(sockets);
+    return bytes;
+}
+
+/* Players send nothing twice, so one lost datagram would hold back all later events. */
+static void wait_for_room(struct players *players)
+{
+    double end = seconds() + PATIENCE_SECONDS;
+
+    while (unread_bytes(players) > UNREAD_MAX) {
+        if (seconds() > end)
+            require(GOSSIP_ERR_LIMIT, "the node does not read its socket");
+        players_serve(players, seconds() + 0.02);
+    }
+}
+
 void players_publish(struct players *players, unsigned count)
 {
     struct player *player = &players->items[players->turns++ % PLAYERS];
@@ -300,6 +335,8 @@ void players_publish(struct players *players, unsigned count)
     uint8_t bytes[PLAYER_BATCH_MAX * BODY_MAX];
     struct writer run = {bytes, sizeof(bytes), 0, false};
 
+    if (players->turns % TURNS_UNCHECKED == 0)
+        wait_for_room(players);
     for (unsigned i = 1; i <= count; i++) {
         if (!write_event(player, news, i == 1 ? news_count : 0, &run) && i < count)
             continue;

@@ -26,7 +26,7 @@ async function launch(program, words, logName) {
   const child = spawn(program, words, {cwd: scratch, stdio: ['ignore', 'ignore', fs.openSync(log, 'w')]});
   children.push(child);
   child.unref();
-  for (; child.exitCode === null; await pause(20)) {
+  for (; child.exitCode === null && child.signalCode === null; await pause(20)) {
     const ready = / address=(\S+).* page=(http:\/\/(\S+)\/) /.exec(fs.readFileSync(log, 'utf8'));
     if (ready) return {child, address: ready[1], url: ready[2], port: ready[3]};
   }
