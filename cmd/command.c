@@ -72,33 +72,77 @@ void command_help(const struct command *command)
            command->examples);
 }
 
-static void add_option(struct command_line *line, size_t *count, const char *name, bool has_value,
-                       int id)
+static void add_option(struct command_line *line, const char *name, bool has_value, int id)
 {
-    line->options[(*count)++] = (struct option){
+    assert(line->option_count < COMMAND_OPTIONS_MAX + 3);
+    line->options[line->option_count++] = (struct option){
         .name = name, .has_arg = has_value ? required_argument : no_argument, .val = id};
+}
+
+/* The one of count options that begins with start[length]; NULL if none or several do. */
+static const struct option *find_only(const struct option *options, size_t count, const char *start,
+                                      size_t length)
+{
+    const struct option *found = NULL;
+
+    for (size_t i = 0; i < count; i++) {
+        if (strncmp(options[i].name, start, length) != 0)
+            continue;
+        if (found)
+            return NULL;
+        found = &options[i];
+    }
+    return found;
+}
+
+/* `log --d` meant --dir before there was --dot. Each such abbreviation becomes an option of its
+ * own, because getopt_long() prefers an exact match. The older options stand first. */
+static void keep_abbreviations(struct command_line *line, size_t older_count)
+{
+    size_t kept = 0;
+
+    for (size_t i = older_count; i < line->option_count; i++) {
+        const char *name = line->options[i].name;
+
+        for (size_t length = 1; name[length]; length++) {
+            const struct option *older = find_only(line->options, older_count, name, length);
+            struct option *added = &line->options[line->option_count + kept];
+
+            if (!older)
+                continue;
+            assert(kept < COMMAND_ABBREVIATIONS_MAX && length < sizeof(*line->abbreviations));
+            *added = *older;
+            added->name = memcpy(line->abbreviations[kept++], name, length);
+        }
+    }
+}
+
+static void add_own_options(struct command_line *line, bool are_newer)
+{
+    for (const struct command_option *own = line->command->options; own && own->name; own++)
+        if (own->is_newer == are_newer)
+            add_option(line, own->name, own->value != NULL, own->id);
 }
 
 void command_line_start(struct command_line *line, const struct command *command, int argc,
                         char **argv)
 {
-    const struct command_option *own = command->options;
     const char *directory = getenv("GOSSIP_DIR");
-    size_t count = 0;
+    size_t older_count;
 
     *line = (struct command_line){.command = command,
                                   .argc = argc,
                                   .argv = argv,
                                   .directory = directory && *directory ? directory : NULL};
     if (!command->nowhere)
-        add_option(line, &count, "dir", true, 'd');
+        add_option(line, "dir", true, 'd');
     if (command->json)
-        add_option(line, &count, "json", false, 'j');
-    add_option(line, &count, "help", false, 'h');
-    for (; own && own->name; own++) {
-        assert(count < COMMAND_OPTIONS_MAX + 3);
-        add_option(line, &count, own->name, own->value != NULL, own->id);
-    }
+        add_option(line, "json", false, 'j');
+    add_option(line, "help", false, 'h');
+    add_own_options(line, false);
+    older_count = line->option_count;
+    add_own_options(line, true);
+    keep_abbreviations(line, older_count);
     opterr = 0;
     optind = 1;
 }
@@ -137,7 +181,9 @@ static void refuse_option(struct command_line *line)
 {
     const char *word = unknown_option(line);
 
-    for (const struct option *option = line->options; option->name; option++) {
+    for (size_t i = 0; i < line->option_count; i++) {
+        const struct option *option = &line->options[i];
+
         if (word[0] == '-' && strcmp(word + 1, option->name) == 0) {
             command_line_refuse(line, "the option %s is written with two dashes: --%s", word,
                                 option->name);
@@ -176,6 +222,24 @@ int command_line_next(struct command_line *line)
     }
 }
 
+/* Quotes the first form of the usage, in one line. */
+static void refuse_missing_argument(struct command_line *line)
+{
+    char usage[256];
+    size_t length = 0;
+
+    for (const char *at = line->command->usage; *at && length + 1 < sizeof(usage); at++) {
+        if (*at == '\n') {
+            at += strspn(at + 1, " ");
+            if (strncmp(at + 1, "gossip ", 7) == 0)
+                break;
+        }
+        usage[length++] = *at;
+    }
+    usage[length] = '\0';
+    command_line_refuse(line, "an argument is missing: gossip %s %s", line->command->name, usage);
+}
+
 bool command_line_check_arguments(struct command_line *line, int minimum, int maximum)
 {
     int count = line->argc - optind;
@@ -186,8 +250,7 @@ bool command_line_check_arguments(struct command_line *line, int minimum, int ma
         command_line_refuse(line, "too many arguments, from \"%s\" on",
                             line->argv[optind + maximum]);
     else if (count < minimum)
-        command_line_refuse(line, "an argument is missing: gossip %s %s", line->command->name,
-                            line->command->usage);
+        refuse_missing_argument(line);
     return !line->ended;
 }
 

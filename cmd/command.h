@@ -28,6 +28,7 @@ enum command_offer {
 struct command_option {
     const char *name;  /* NULL ends the list. */
     int id;            /* 'A' to 'Z': what command_line_next() returns. */
+    bool is_newer;     /* Its verb was released without it: it takes no abbreviation from others. */
     const char *value; /* What help calls the option's value; NULL: it has none. */
     enum command_offer offers;
     const char *words; /* Separated by spaces. */
@@ -63,7 +64,7 @@ struct command {
     enum exit_code (*run)(const struct command *command, int argc, char **argv);
 };
 
-enum { COMMAND_OPTIONS_MAX = 24 };
+enum { COMMAND_OPTIONS_MAX = 24, COMMAND_ABBREVIATIONS_MAX = 16 };
 
 /* All verbs, in the order in which a new user needs them, and their number. */
 extern const struct command *const commands[];
@@ -80,7 +81,10 @@ const char *command_topic(const char *name);
 
 struct command_line {
     const struct command *command;
-    struct option options[COMMAND_OPTIONS_MAX + 4]; /* For getopt_long(). */
+    /* For getopt_long(): option_count options, then abbreviations that older options keep. */
+    struct option options[COMMAND_OPTIONS_MAX + COMMAND_ABBREVIATIONS_MAX + 4];
+    size_t option_count;
+    char abbreviations[COMMAND_ABBREVIATIONS_MAX][16];
     int argc;
     char **argv;
     const char *directory; /* From --dir or GOSSIP_DIR; NULL if neither is given. */

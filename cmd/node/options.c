@@ -269,16 +269,19 @@ const struct command_option node_option_table[] = {
              "(10s)"},
     {.name = "keep",
      .id = 'K',
+     .is_newer = true,
      .value = "AMOUNT",
      .text = "prune all but the newest events: keep a time (30d), a size (10GB) or a number (1e6); "
              "with several rules, an event stays if any of them keeps it (keep all)"},
     {.name = "absent-after",
      .id = 'S',
+     .is_newer = true,
      .value = "TIME",
      .text = "keep no events for a member that was not heard for this long; use the same at all "
              "nodes (30d)"},
     {.name = "budget",
      .id = 'B',
+     .is_newer = true,
      .value = "NAME=N",
      .text = "what one member may cost this node: events, bytes or seals a minute, epochs or "
              "certificates a day, held-bytes; may be repeated"},
@@ -295,11 +298,13 @@ const struct command_option node_option_table[] = {
              "system chooses"},
     {.name = "page",
      .id = 'G',
+     .is_newer = true,
      .value = "ADDR:PORT",
      .text = "serve a read-only page for browsers: who lags, rates, the last events; a port alone "
              "is on 127.0.0.1; all users of this machine can read it"},
     {.name = "page-host",
      .id = 'T',
+     .is_newer = true,
      .value = "NAME",
      .text = "serve the page under this host name too, and allow an address that other machines "
              "reach; may be repeated"},

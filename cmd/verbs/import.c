@@ -306,6 +306,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
 static const struct command_option import_options[] = {
     {.name = "drop-values",
      .id = 'V',
+     .is_newer = true,
      .text = "take the file's floor even if it lacks values that this node has"},
     {.name = "check", .id = 'K', .text = "only verify the file; no node is needed"},
     {.name = "cluster",

@@ -160,11 +160,11 @@ static const struct command_option log_options[] = {
     {.name = "contested",
      .id = 'C',
      .text = "instead, events that no longer count: their author has forked or was evicted"},
-    {.name = "svg", .id = 'G', .text = "print a space-time diagram, as SVG"},
-    {.name = "shiviz", .id = 'Z', .text = "print a log that ShiViz opens"},
-    {.name = "dot", .id = 'D', .text = "print the causal graph, for Graphviz"},
-    {.name = "perfetto", .id = 'P', .text = "print a trace that Perfetto opens"},
-    {.name = "csv", .id = 'V', .text = "print a table with a row for each event"},
+    {.name = "svg", .id = 'G', .is_newer = true, .text = "print a space-time diagram, as SVG"},
+    {.name = "shiviz", .id = 'Z', .is_newer = true, .text = "print a log that ShiViz opens"},
+    {.name = "dot", .id = 'D', .is_newer = true, .text = "print the causal graph, for Graphviz"},
+    {.name = "perfetto", .id = 'P', .is_newer = true, .text = "print a trace that Perfetto opens"},
+    {.name = "csv", .id = 'V', .is_newer = true, .text = "print a table with a row for each event"},
     {.name = NULL},
 };
 

@@ -87,11 +87,13 @@ static const struct command_option publish_options[] = {
              "written, and say which"},
     {.name = "seen",
      .id = 'S',
+     .is_newer = true,
      .value = "CURSOR",
      .text = "what the writer had been shown: a cursor of `watch` or `clock --token`, or @FILE "
              "with one"},
     {.name = "timeout",
      .id = 'T',
+     .is_newer = true,
      .value = "TIME",
      .text = "how long to wait for events of CURSOR that are not here yet (default 10s)"},
     {.name = NULL},

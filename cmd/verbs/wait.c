@@ -218,7 +218,11 @@ static const struct command_option wait_options[] = {
      .id = 'T',
      .value = "TIME",
      .text = "how long at most: 500ms, 10s, 2m or 1h; 0 only looks (60s)"},
-    {.name = "by", .id = 'B', .value = "K", .text = "for received: how many other members (1)"},
+    {.name = "by",
+     .id = 'B',
+     .is_newer = true,
+     .value = "K",
+     .text = "for received: how many other members (1)"},
     {.name = NULL},
 };
 
