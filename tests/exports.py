@@ -136,6 +136,26 @@ class RunTest(ExportFixture):
         self.assertNotIn("cut link", figure.labels)
         self.assertIn("cut link", Figure(self.do(*self.play("one-way"), "--svg")).labels)
 
+    def test_arrows_wait_for_an_open_way(self):
+        """n3 is in nobody's way. Its event marks the moment at which the fault ends."""
+        for fault, waits in (("partition n1 | *", True), ("cut n1 -> n2", True), ("kill n2", True),
+                             ("partition n3 | *", False), ("cut n2 -> n1", False)):
+            words = self.play(f"nodes 3\nat 5s cut n3 <-> *\nlink latency 200ms\n{fault} for 1s\n"
+                              f"at {5100 if waits else 5900}ms publish n1\nat 6s publish n3\n"
+                              "expect events n2 1 within 1m\n")
+            figure = Figure(self.do(*words, "--svg"))
+            written, opened = sorted(figure.dots)
+            self.assertEqual([start for start, _ in figure.arrows],
+                             [(opened[0], written[1]) if waits else written], fault)
+
+    def test_ending_names_the_format(self):
+        words = self.play("nodes 1\npublish n1\n")
+        for name, options, form in ("a.SVG", (), "--svg"), ("a.csv", (), "--csv"), ("b.csv", ("--dot",), "--dot"):
+            self.do(*words, self.path(name), *options)
+            self.assertEqual(Path(self.path(name)).read_text(encoding="utf-8"), self.do(*words, form))
+        self.check(gossip("lab", "report", "--svg", self.path("c.svg")), USAGE, b"", "the directory first")
+        self.check(gossip(*words, self.path("a.pdf")), USAGE, b"", "rsvg-convert")
+
     def test_clone(self):
         self.check_run("clone")
 

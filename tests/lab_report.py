@@ -84,6 +84,8 @@ class ReportTest(labs.LabTest):
         self.assertIn("gossip-lab has no events.jsonl", self.report(code=NO))
         self.lab("run", "split-crash", "--seeds", "1..2")
         self.assertIn("--seed N", self.report(code=NO))
+        self.lab("run", self.write("nodes $n"), "--set", "n=1,2")
+        self.assertIn("figure.svg", self.report(code=NO))
         self.assertIn("report takes", self.report("a", "b", "c", code=USAGE))
 
     def test_files_that_an_editor_has_saved(self):
@@ -93,6 +95,13 @@ class ReportTest(labs.LabTest):
         events.write_bytes(b"\xef\xbb\xbf" + events.read_bytes().replace(b"\n", b"\r\n")
                            + b'\r\n{"time_ms":1,"what":"of a later release"}')
         self.assertEqual(self.report("old", "-"), page)
+
+    def test_events_cut_off_between_lines(self):
+        self.lab("run", "split-crash")
+        events = self.path("gossip-lab/latest/events.jsonl")
+        text = events.read_text()
+        events.write_text(text[:text.rindex("\n", 0, text.rindex('"delivered"')) + 1])
+        self.assertIn("cut off: it has 9 publications and deliveries", self.report(code=DAMAGED))
 
     def test_damaged_results(self):
         shutil.copytree(OLD_RESULTS, self.path("bad"))

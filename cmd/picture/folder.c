@@ -34,6 +34,7 @@ struct reader {
     bool has_nodes;                 /* There is a line `nodes`; without it the results are old. */
     struct counts shown[NODES_MAX]; /* For old results: the clock of each node, ... */
     struct counts kept[NODES_MAX];  /* ... and that of its backup. */
+    size_t shown_count;             /* Lines of publications and deliveries. */
     bool is_done;                   /* The rest of the file is not needed. */
     char problem[96];               /* Of the present line. */
 };
@@ -375,6 +376,7 @@ static bool read_happening(struct reader *reader, json_t *line)
         return false;
     if (reader->spans.now_ms < time_ms)
         reader->spans.now_ms = time_ms;
+    reader->shown_count += is_about(line, "delivered") || is_about(line, "published");
     for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
         if (is_about(line, kinds[i].what))
             return kinds[i].read ? kinds[i].read(reader, line)
@@ -492,7 +494,9 @@ static enum exit_code read_lines(struct reader *reader, const char *directory, c
     return code;
 }
 
-static enum exit_code read_picture(const char *directory, struct picture *picture)
+/* shown_count is how many publications and deliveries the verdict counts. */
+static enum exit_code read_picture(const char *directory, double shown_count,
+                                   struct picture *picture)
 {
     struct reader *reader = room_new(sizeof(*reader));
     enum exit_code code;
@@ -504,6 +508,12 @@ static enum exit_code read_picture(const char *directory, struct picture *pictur
     code = read_lines(reader, directory, "events.jsonl", read_names);
     if (code == EXIT_OK)
         code = read_lines(reader, directory, "events.jsonl", read_happening);
+    if (code == EXIT_OK && (double)reader->shown_count < shown_count) {
+        complain("events.jsonl in %s is cut off: it has %zu publications and deliveries, and "
+                 "verdict.json counts %.0f; copy it again, or " NEXT,
+                 directory, reader->shown_count, shown_count);
+        code = EXIT_DAMAGED;
+    }
     if (code == EXIT_OK && has_file(directory, "samples.jsonl"))
         code = read_lines(reader, directory, "samples.jsonl", read_sample);
     sightings_finish(&reader->sightings, picture);
@@ -550,7 +560,7 @@ static char *title_of(const char *script)
     return room_copy(name, dot && strcmp(dot, ".lab") == 0 ? (size_t)(dot - name) : strlen(name));
 }
 
-static enum exit_code check_verdict(struct folder *folder)
+static enum exit_code check_verdict(struct folder *folder, double *ret_shown_count)
 {
     /* A seed can be too large for jansson's integers. */
     json_t *verdict = json_loadb(folder->verdict.data, folder->verdict.size,
@@ -561,6 +571,8 @@ static enum exit_code check_verdict(struct folder *folder)
                     are_checks(json_object_get(verdict, "checks"));
 
     if (is_valid) {
+        *ret_shown_count = json_number_value(json_object_get(verdict, "events")) +
+                           json_number_value(json_object_get(verdict, "deliveries"));
         folder->picture.end_ms = (uint64_t)end_ms;
         folder->picture.title = title_of(script ? script : "experiment");
     } else {
@@ -572,7 +584,11 @@ static enum exit_code check_verdict(struct folder *folder)
 
 static enum exit_code complain_of_no_run(const char *directory)
 {
-    if (has_file(directory, "seeds.jsonl"))
+    if (has_file(directory, "runs.csv"))
+        complain("lab: %s is a sweep: open its figure.svg or runs.csv; a report is of one run, so "
+                 "run the script with --seed N and one value in each --set",
+                 directory);
+    else if (has_file(directory, "seeds.jsonl"))
         complain(
             "lab: %s sums up many seeds, and a report is of one run; run the script with --seed N",
             directory);
@@ -588,6 +604,7 @@ enum exit_code folder_read(const char *directory, struct folder *ret_folder)
     bool is_base = !has_file(directory, "events.jsonl") && has_file(directory, "latest");
     char *run =
         is_base ? folder_path(directory, "latest") : room_copy(directory, strlen(directory));
+    double shown_count = 0;
     enum exit_code code;
 
     *ret_folder = (struct folder){.directory = run};
@@ -595,10 +612,10 @@ enum exit_code folder_read(const char *directory, struct folder *ret_folder)
         return complain_of_no_run(run);
     code = read_text(run, "verdict.json", &ret_folder->verdict);
     if (code == EXIT_OK)
-        code = check_verdict(ret_folder);
+        code = check_verdict(ret_folder, &shown_count);
     if (code == EXIT_OK && has_file(run, "summary.txt"))
         code = read_text(run, "summary.txt", &ret_folder->summary);
-    return code == EXIT_OK ? read_picture(run, &ret_folder->picture) : code;
+    return code == EXIT_OK ? read_picture(run, shown_count, &ret_folder->picture) : code;
 }
 
 void folder_clear(struct folder *folder)

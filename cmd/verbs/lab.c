@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "cmd/lab/hand.h"
 #include "cmd/lab/ready.h"
@@ -336,6 +337,29 @@ static const struct {
     [FORM_STATEMENT] = {"a statement", 0, INT_MAX, OPTION('O'), NULL},
 };
 
+static bool has_ending(const char *file, const char *ending)
+{
+    const char *dot = strrchr(file, '.');
+
+    return dot && strcasecmp(dot, ending) == 0;
+}
+
+static void check_report_file(struct lab *lab, const char *file)
+{
+    const char *first = lab->wish.name;
+
+    if (file && (has_ending(file, ".pdf") || has_ending(file, ".png")))
+        command_line_refuse(
+            &lab->line,
+            "report writes no PDF or PNG: write an .svg file, and convert it with rsvg-convert");
+    else if (!file && first && access(first, F_OK) < 0 &&
+             (export_format_of(first) != EXPORT_NONE || has_ending(first, ".html")))
+        command_line_refuse(
+            &lab->line,
+            "report takes the directory first, such as %s/latest, and then the file \"%s\"",
+            lab->wish.out, first);
+}
+
 static enum exit_code run_report(struct lab *lab, const char *file)
 {
     static const char ids[] = {[EXPORT_SVG] = 'G',
@@ -350,6 +374,10 @@ static enum exit_code run_report(struct lab *lab, const char *file)
             export_choose(&lab->line, format, &chosen);
     if (!file || strcmp(file, "-") == 0)
         export_check(&lab->line, chosen);
+    else if (chosen == EXPORT_NONE)
+        chosen = export_format_of(file);
+    if (!lab->line.ended)
+        check_report_file(lab, file);
     return lab->line.ended ? lab->line.code : lab_report(&lab->wish, chosen, file);
 }
 
@@ -462,13 +490,16 @@ static const struct command_option lab_options[] = {
      .text = "play it with each of these seeds, and sum up"},
     {.name = "set",
      .id = 'T',
+     .is_newer = true,
      .value = "NAME=A,B",
      .text = "the value of $NAME in the script; with several, play each and draw a figure"},
     {.name = "csv",
      .id = 'C',
+     .is_newer = true,
      .text = "print CSV: a row for each run, or of report for each delivery"},
     {.name = "plot",
      .id = 'Y',
+     .is_newer = true,
      .value = "COLUMN",
      .offers = OFFER_WORDS,
      .words = SWEEP_MEASURES,
@@ -484,6 +515,7 @@ static const struct command_option lab_options[] = {
              "to the newest"},
     {.name = "absent-after",
      .id = 'B',
+     .is_newer = true,
      .value = "TIME",
      .text =
          "for up: keep no events for a node that was not heard for this long (default 30 days)"},
@@ -491,10 +523,19 @@ static const struct command_option lab_options[] = {
      .id = 'E',
      .value = "TIME",
      .text = "of up: the time between a node's exchanges (default 1s)"},
-    {.name = "svg", .id = 'G', .text = "of report: print the diagram as SVG"},
-    {.name = "shiviz", .id = 'Z', .text = "of report: print a log that ShiViz opens"},
-    {.name = "dot", .id = 'D', .text = "of report: print the causal graph, for Graphviz"},
-    {.name = "perfetto", .id = 'F', .text = "of report: print a trace that Perfetto opens"},
+    {.name = "svg", .id = 'G', .is_newer = true, .text = "of report: print the diagram as SVG"},
+    {.name = "shiviz",
+     .id = 'Z',
+     .is_newer = true,
+     .text = "of report: print a log that ShiViz opens"},
+    {.name = "dot",
+     .id = 'D',
+     .is_newer = true,
+     .text = "of report: print the causal graph, for Graphviz"},
+    {.name = "perfetto",
+     .id = 'F',
+     .is_newer = true,
+     .text = "of report: print a trace that Perfetto opens"},
     {NULL},
 };
 

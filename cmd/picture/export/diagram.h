@@ -55,6 +55,9 @@ void diagram_draw_hatching(struct text *text, double x, double y, double width, 
 /* diagram_lack.c */
 void diagram_draw_lack(const struct diagram *diagram);
 
+/* diagram_departures.c. When each of the writer's arrows starts; the caller frees the list. */
+uint64_t *diagram_find_departures(const struct writer *writer);
+
 /* diagram_arrows.c. Returns how many of the writer's arrows it has drawn. */
 size_t diagram_draw_arrows(const struct diagram *diagram);
 void diagram_draw_arrowhead(struct text *text, double x, double y, double angle);

@@ -16,12 +16,14 @@ enum {
 struct bundle {
     long key[4]; /* Place and node of its end, and of its start. */
     const struct writer_arrow *first;
+    double start; /* Where the first leaves its sender. */
     size_t count;
 };
 
 struct bundles {
     struct bundle items[BUNDLES_MAX]; /* By key. */
     size_t count;
+    uint64_t *departures_ms; /* Of each arrow. */
 };
 
 static double x_of(const struct diagram *diagram, size_t delivery)
@@ -62,7 +64,8 @@ static bool add_bundle(struct bundles *bundles, const struct bundle *bundle, siz
     return true;
 }
 
-/* Bundles the arrows that are at least so wide. Leaves none if there are more than maximum. */
+/* Bundles the arrows whose delay is at least so wide. Leaves none if there are more than maximum.
+ */
 static void gather(const struct diagram *diagram, double width, size_t maximum,
                    struct bundles *bundles)
 {
@@ -70,14 +73,15 @@ static void gather(const struct diagram *diagram, double width, size_t maximum,
 
     for (size_t i = 0; i < diagram->writer->arrow_count; i++) {
         const struct writer_arrow *arrow = &diagram->writer->arrows[i];
-        double from = x_of(diagram, arrow->from);
+        double from = diagram_x(diagram, bundles->departures_ms[i]);
         double to = x_of(diagram, arrow->to);
         struct bundle bundle = {{lround(to / 2), deliveries[arrow->to].node, lround(from / 2),
                                  deliveries[arrow->from].node},
                                 arrow,
+                                from,
                                 1};
 
-        if (to - from >= width && !add_bundle(bundles, &bundle, maximum)) {
+        if (to - x_of(diagram, arrow->from) >= width && !add_bundle(bundles, &bundle, maximum)) {
             bundles->count = 0;
             return;
         }
@@ -93,7 +97,7 @@ void diagram_draw_arrowhead(struct text *text, double x, double y, double angle)
 
 static void draw_bundle(const struct diagram *diagram, const struct bundle *bundle, bool has_head)
 {
-    double x1 = x_of(diagram, bundle->first->from);
+    double x1 = bundle->start;
     double y1 = y_of(diagram, bundle->first->from);
     double x2 = x_of(diagram, bundle->first->to);
     double y2 = y_of(diagram, bundle->first->to);
@@ -141,6 +145,7 @@ size_t diagram_draw_arrows(const struct diagram *diagram)
     size_t drawn = 0;
     double opacity;
 
+    bundles->departures_ms = diagram_find_departures(diagram->writer);
     gather(diagram, 0, HEADS_MAX, bundles);
     if (bundles->count == 0)
         gather(diagram, SLOW_WIDTH, BUNDLES_MAX, bundles);
@@ -155,6 +160,7 @@ size_t diagram_draw_arrows(const struct diagram *diagram)
     text_add(diagram->text, "</g>\n");
     if (!diagram->writer->is_log && bundles->count <= LABELS_MAX && diagram->row_height >= 38)
         draw_delays(diagram, bundles);
+    free(bundles->departures_ms);
     free(bundles);
     return drawn;
 }

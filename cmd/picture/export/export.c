@@ -1,6 +1,8 @@
 #include "cmd/picture/export/export.h"
 
 #include <assert.h>
+#include <string.h>
+#include <strings.h>
 
 #include "cmd/picture/export/writer.h"
 
@@ -25,6 +27,16 @@ void export_choose(struct command_line *line, enum export_format format, enum ex
     if (format != *chosen)
         refuse_second(line, *chosen, formats[format].option);
     *chosen = format;
+}
+
+enum export_format export_format_of(const char *file)
+{
+    const char *dot = strrchr(file, '.');
+
+    for (enum export_format format = EXPORT_SVG; dot && format <= EXPORT_CSV; format++)
+        if (strcasecmp(dot + 1, formats[format].option) == 0)
+            return format;
+    return EXPORT_NONE;
 }
 
 void export_check(struct command_line *line, enum export_format chosen)

@@ -23,6 +23,9 @@ struct ask;
 void export_choose(struct command_line *line, enum export_format format,
                    enum export_format *chosen);
 
+/* The format that a file's ending names, such as .svg; else EXPORT_NONE. */
+enum export_format export_format_of(const char *file);
+
 /* After all options: refuses a format together with --json. */
 void export_check(struct command_line *line, enum export_format chosen);
 

@@ -5,6 +5,7 @@ export_sources = files(
   'deliveries.c',
   'diagram.c',
   'diagram_arrows.c',
+  'diagram_departures.c',
   'diagram_events.c',
   'diagram_faults.c',
   'diagram_lack.c',
