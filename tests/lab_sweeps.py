@@ -56,6 +56,26 @@ class SweepTest(labs.LabTest):
                          {"delay": "99", "what": text})
         self.assertIn("link latency 99ms", self.again(re.search("alone:(.*)", out)[1], code=NO))
 
+    def test_mixed_units(self):
+        """The axis and the runs are those of the same values in one unit."""
+        def drawn(values):
+            self.lab("run", "x.lab", "--set", "x=" + values)
+            return re.findall("<(?:path|circle)[^>]*>", self.read("figure.svg"))
+
+        for quality, mixed, plain in (("latency", "1s,0,250ms", "1000ms,0ms,250ms"),
+                                      ("bandwidth", "1 Mbps,56kbps,1Gbit/s", "125000B/s,7000B/s,125000000B/s")):
+            self.write(f"nodes 2\nat 5s link {quality} $x\npublish n1\nexpect converged within 9s\n")
+            self.assertEqual(drawn(mixed), drawn(plain))
+
+    def test_again_of_seeds_that_pass(self):
+        out, _ = self.lab("run", self.write(self.DELAYED), "--seeds", "3..4", "--set", "delay=19")
+        self.write("")
+        self.assertRegex(self.again(out.split("again:")[1]), "seeds 3 to 4: 2 passed.*\n.* 0.020 s")
+
+    def test_results_named_like_their_script(self):
+        for number in 1, 2:
+            self.assertIn(f"results: carts/carts-{number}\n", self.lab("run", "carts", "--out", "carts/")[0])
+
     def test_no_value(self):
         self.lab("run", self.write("nodes 2\nat 5s cut * -> *\npublish n1\nat 6s heal\n"), "--csv")
         self.assertEqual([(row["convergence_ms"], row["p50_ms"]) for row in self.rows()], [("", "")])

@@ -231,7 +231,8 @@ static const struct {
      "2: found loss, expected latency, jitter, loss, duplicate, reorder or bandwidth, each once"},
     {BYTES("nodes 3\nlink latency 2m\n"),
      "2: found 2m, expected latency, a time from 0ms to 60000ms"},
-    {BYTES("nodes 3\nlink speed 5\n"), "2: found speed, expected a node: n1 n2 n3"},
+    {BYTES("nodes 3\nlink speed 5\n"), "2: found speed, expected two sides such as * -> *, or "
+                                       "latency, jitter, loss, duplicate, reorder or bandwidth"},
     {BYTES("nodes 3\nlink n1 -> n2\n"), "2: found the end of the line, expected latency, jitter, "
                                         "loss, duplicate, reorder or bandwidth, each once"},
     {BYTES("nodes 3\nlink n1 latency 5ms\n"), "2: found latency, expected another node, -> or <->"},
@@ -317,11 +318,13 @@ static const struct {
     {BYTES("nodes 3\n\000\n"), "2: found the byte 0x00, expected text"},
     {BYTES("nodes 3\nkill n1\000\n"), "2: found the byte 0x00, expected text"},
     {BYTES("nodes 3\nkill \033[31mn1\n"), "2: found the byte 0x1b, expected text"},
-    {BYTES("nodes 3\npublish n1 \"\377\"\n"), "2: found bytes that are not UTF-8, expected text"},
+    {BYTES("nodes 3\npublish n1 \"\377\"\n"),
+     "2: found bytes that are not UTF-8, expected text: save the file as UTF-8"},
     {BYTES("\177ELF\002\001\001\n"), "1: found the byte 0x02, expected text"},
     {BYTES("\357\273\277nodes 3\n"),
      "1: found U+FEFF (byte-order mark), expected nothing: remove it"},
-    {BYTES("nodes 3\nkill n1\015\015\n"), "2: found the byte 0x0d, expected text"},
+    {BYTES("nodes 3\nkill n1\015\015\n"), "2: found the byte 0x0d, expected text: end lines with "
+                                          "LF or CRLF, not a carriage return alone"},
     {BYTES("nodes 3\nkill n1 \303\251\n"), "2: found \\xc3\\xa9, expected the end of the line"},
     {BYTES("{ \"nodes\": 3 }\n"), "1: found { \"nodes\": 3 }, expected " A_STATEMENT},
 };

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cmd/lab/ready.h"
@@ -21,8 +22,9 @@ const struct ready_script *ready_find(const char *name)
 enum exit_code run_read(const char *name, struct text *ret_text)
 {
     const struct ready_script *ready = ready_find(name);
+    struct stat file;
 
-    if (ready && access(name, F_OK) < 0) {
+    if (ready && (stat(name, &file) < 0 || S_ISDIR(file.st_mode))) {
         text_add_bytes(ret_text, ready->text, ready->size);
         return EXIT_OK;
     }

@@ -245,6 +245,23 @@ static bool expand_line(struct expansion *expansion, const char *at, const char 
     return true;
 }
 
+/* A typographic blank or quote, up to the line of the error, is its likely cause. */
+static void blame_lookalike(const struct expansion *expansion, const struct text *source)
+{
+    static const char signs[] = "#\xc2\xe2\xe3\xef"; /* Lookalikes begin with these bytes. */
+    unsigned line = 1;
+    char found[128];
+
+    for (const char *at = source->data; line <= expansion->line && *(at = find_sign(at, signs));) {
+        if (script_is_lookalike(at, source->data + source->size, found, sizeof(found))) {
+            snprintf(expansion->error, SCRIPT_ERROR_MAX, "%u: %s", line, found);
+            return;
+        }
+        line += *at == '\n';
+        at += *at == '#' ? strcspn(at, "\n") : 1;
+    }
+}
+
 bool parameters_expand(struct parameters *parameters, const struct text *source,
                        struct text *ret_text, char ret_error[SCRIPT_ERROR_MAX])
 {
@@ -264,6 +281,8 @@ bool parameters_expand(struct parameters *parameters, const struct text *source,
         text_add(ret_text, newline ? "\n" : "");
         start += length + 1;
     }
+    if (!is_good)
+        blame_lookalike(&expansion, source);
     parameters_clear(&expansion.defaults);
     if (ret_text->failed)
         abort(); /* No memory. */

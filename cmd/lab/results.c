@@ -20,6 +20,8 @@ static enum exit_code complain_of_memory(void)
 
 enum exit_code results_make(const char *base, const char *name, struct results *ret_results)
 {
+    const char *slash = *base && base[strlen(base) - 1] == '/' ? "" : "/";
+
     *ret_results = (struct results){.base = base};
     if (mkdir(base, 0777) < 0 && errno != EEXIST)
         return complain_of_system("cannot make the directory", base,
@@ -27,7 +29,7 @@ enum exit_code results_make(const char *base, const char *name, struct results *
     for (unsigned i = 1; i <= NUMBERS_MAX; i++) {
         char *directory;
 
-        if (asprintf(&directory, "%s/%s-%u", base, name, i) < 0)
+        if (asprintf(&directory, "%s%s%s-%u", base, slash, name, i) < 0)
             return complain_of_memory();
         if (mkdir(directory, 0777) == 0) {
             ret_results->directory = directory;

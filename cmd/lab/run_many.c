@@ -21,6 +21,7 @@ struct many {
     uint64_t healed_ms; /* The longest way to agreement after a heal. */
     uint64_t healed_seed;
     bool has_healed;
+    bool is_saved; /* All results are written. */
     uint64_t delivery_ms;
     uint64_t delivery_seed;
     struct run first; /* The first run that failed. */
@@ -135,8 +136,13 @@ static void print_many(const struct run_wish *wish, const struct script *script,
     text_add(text, "\n");
     if (results->directory)
         text_print(text, "results: %s\n", results->directory);
-    if (many->failed > 0)
+    if (many->failed > 0) {
         text_print(text, "again:   %s\n", many->first.report.repeat);
+    } else if (many->is_saved) {
+        text_add(text, "again:   ");
+        run_print_command(wish, results->directory, "script.lab", text);
+        text_print(text, " --seeds %" PRIu64 "..%" PRIu64 "\n", wish->seed, wish->last);
+    }
 }
 
 static void print_many_json(const struct run_wish *wish, const struct many *many, struct text *text)
@@ -167,6 +173,7 @@ enum exit_code run_many(const struct run_wish *wish, const struct script *script
         written =
             run_write(wish, script, many->failed > 0 ? &many->first : NULL, &many->seeds, &results);
     if (code == EXIT_OK) {
+        many->is_saved = written == EXIT_OK;
         if (wish->is_json)
             print_many_json(wish, many, &text);
         else

@@ -218,6 +218,10 @@ static void read_line(struct reader *reader, struct statement *time)
         time->is_at = false;
     }
     kind = token_find_word(token, statement_names, STATEMENTS);
+    if (token_is_word(token, "for")) {
+        reader_refuse(reader, token, "it after its fault, as in: kill n1 for 5s");
+        return;
+    }
     if (kind < 0) {
         reader_refuse(
             reader, token,

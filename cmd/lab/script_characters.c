@@ -2,6 +2,7 @@
 #include "cmd/lab/script_reader.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "gossip/base/utf8.h"
 
@@ -53,17 +54,34 @@ static const struct {
     {0xff5c, "fullwidth vertical line", "|"},
 };
 
+static bool describe(const char *at, const char *end, bool only_quotes, char *ret_error,
+                     size_t size)
+{
+    uint32_t point;
+
+    if (utf8_decode((const uint8_t *)at, (size_t)(end - at), &point) < 2)
+        return false;
+    for (size_t i = 0; i < COUNT_OF(lookalikes); i++) {
+        if (lookalikes[i].point == point && (!only_quotes || lookalikes[i].plain == quote)) {
+            snprintf(ret_error, size, "found U+%04" PRIX32 " (%s), expected %s", point,
+                     lookalikes[i].name, lookalikes[i].plain);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool script_is_lookalike(const char *at, const char *end, char *ret_error, size_t size)
+{
+    return describe(at, end, false, ret_error, size);
+}
+
 void reader_refuse_lookalike(struct reader *reader, const char *at, const char *end,
                              bool only_quotes)
 {
-    for (; at < end && !reader->failed; at++) {
-        uint32_t point;
+    char error[SCRIPT_ERROR_MAX];
 
-        if (utf8_decode((const uint8_t *)at, (size_t)(end - at), &point) < 2)
-            continue;
-        for (size_t i = 0; i < COUNT_OF(lookalikes); i++)
-            if (lookalikes[i].point == point && (!only_quotes || lookalikes[i].plain == quote))
-                reader_fail(reader, "found U+%04" PRIX32 " (%s), expected %s", point,
-                            lookalikes[i].name, lookalikes[i].plain);
-    }
+    for (; at < end && !reader->failed; at++)
+        if (describe(at, end, only_quotes, error, sizeof(error)))
+            reader_fail(reader, "%s", error);
 }

@@ -107,6 +107,14 @@ static void read_quality(struct reader *reader, enum quality quality, struct scr
     }
 }
 
+static bool has_arrow(const struct reader *reader)
+{
+    for (const struct token *token = reader_peek(reader); token->kind != TOKEN_END; token++)
+        if (token->kind == TOKEN_ARROW || token->kind == TOKEN_ARROWS)
+            return true;
+    return false;
+}
+
 static void read_link(struct reader *reader, struct statement *statement)
 {
     static const char *const words[] = {"latency",   "jitter",  "loss",
@@ -122,7 +130,8 @@ static void read_link(struct reader *reader, struct statement *statement)
     if (reader_peek(reader)->is_node ||
         token_find_word(reader_peek(reader), words, COUNT_OF(words)) < 0) {
         statement->is_all = false;
-        if (reader_peek(reader)->kind == TOKEN_END) {
+        if (!reader_peek(reader)->is_node && !has_arrow(reader) &&
+            !token_is_word(reader_peek(reader), "*")) {
             reader_refuse(reader, reader_peek(reader),
                           "two sides such as * -> *, or latency, jitter, loss, duplicate, reorder "
                           "or bandwidth");

@@ -213,13 +213,15 @@ void reader_next_line(struct reader *reader)
     }
     for (const char *byte = at; byte < end; byte++) {
         if ((unsigned char)*byte < ' ' && *byte != '\t') {
-            reader_fail(reader, "found the byte 0x%02x, expected text",
-                        (unsigned)(unsigned char)*byte);
+            reader_fail(
+                reader, "found the byte 0x%02x, expected text%s", (unsigned)(unsigned char)*byte,
+                *byte == '\r' ? ": end lines with LF or CRLF, not a carriage return alone" : "");
             return;
         }
     }
     if (!utf8_is_valid(at, (size_t)(end - at))) {
-        reader_fail(reader, "found bytes that are not UTF-8, expected text");
+        reader_fail(reader,
+                    "found bytes that are not UTF-8, expected text: save the file as UTF-8");
         return;
     }
     while (at < end && !reader->failed) {

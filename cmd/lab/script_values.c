@@ -72,19 +72,34 @@ static const struct unit time_units[] = {
     {"seconds", 1000}, {"m", 60000},      {"min", 60000},    {"minute", 60000}, {"minutes", 60000},
     {"h", 3600000},    {"hour", 3600000}, {"hours", 3600000}};
 static const struct unit bandwidth_units[] = {
-    {"B/s", 1}, {"KiB/s", 1024}, {"MiB/s", 1 << 20}, {"kbit/s", 125}, {"Mbit/s", 125000}};
+    {"B/s", 1},      {"KiB/s", 1024},    {"MiB/s", 1 << 20},
+    {"kbit/s", 125}, {"Mbit/s", 125000}, {"Gbit/s", 125000000},
+    {"kbps", 125},   {"Mbps", 125000},   {"Gbps", 125000000}};
 static const struct unit size_units[] = {{"B", 1}, {"", 1}, {"KiB", 1024}, {"MiB", 1024 * 1024}};
 static const struct unit no_units[] = {{"", 1}};
 
 bool token_is_unit(const struct token *token)
 {
-    /* The last three are refused, but together with their number. */
-    static const char *const others[] = {"%", "ppm", "/s", "/m", "/h", "kB", "MB", "d"};
+    /* Those from kB on are refused, but together with their number. */
+    static const char *const others[] = {"%",  "ppm", "/s",   "/m",   "/h",
+                                         "kB", "MB",  "kB/s", "MB/s", "d"};
 
     return find_unit(token->start, token->length, time_units, COUNT_OF(time_units)) ||
            find_unit(token->start, token->length, size_units, COUNT_OF(size_units)) ||
            find_unit(token->start, token->length, bandwidth_units, COUNT_OF(bandwidth_units)) ||
            token_find_word(token, others, COUNT_OF(others)) >= 0;
+}
+
+uint64_t script_unit_size(const char *word)
+{
+    size_t length = strlen(word);
+    const struct unit *unit = find_unit(word, length, time_units, COUNT_OF(time_units));
+
+    if (!unit)
+        unit = find_unit(word, length, size_units, COUNT_OF(size_units));
+    if (!unit)
+        unit = find_unit(word, length, bandwidth_units, COUNT_OF(bandwidth_units));
+    return unit && length > 0 ? unit->size : 0;
 }
 
 uint32_t reader_need_bandwidth(struct reader *reader)
@@ -94,7 +109,7 @@ uint32_t reader_need_bandwidth(struct reader *reader)
 
     if (!read_number_in_units(token->start, token->length, bandwidth_units,
                               COUNT_OF(bandwidth_units), 1 << 30, &bytes) ||
-        bytes == 0)
+        bytes == 0 || memmem(token->start, token->length, "Bps", 3)) /* That may mean bytes. */
         reader_refuse(reader, token,
                       "a bandwidth such as 64KiB/s or 2Mbit/s, from 1B/s to 1024MiB/s");
     return (uint32_t)bytes;

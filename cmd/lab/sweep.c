@@ -214,20 +214,24 @@ void sweep_print_table(const struct sweep *sweep, struct text *ret_text)
     }
 }
 
-/* Values are numbers to the chart only if all have one unit: 500ms is not more than 2s. */
+/* Values with different units, such as 500ms and 2s, are converted. A unit that cannot be converted
+ * makes them words to the chart. Zero needs no unit. */
 static void fill_columns(const struct parameter *axis, struct chart_column *ret_columns)
 {
-    const char *first_unit;
-    bool are_alike = !isnan(number_of(axis->values[0], &first_unit));
+    const char *common = NULL;
+    bool are_alike = true;
+    const char *unit;
 
     for (size_t i = 0; i < axis->count; i++) {
-        const char *unit;
-
         ret_columns[i] = (struct chart_column){axis->values[i], number_of(axis->values[i], &unit)};
-        are_alike = are_alike && strcmp(unit, first_unit) == 0;
+        if (fabs(ret_columns[i].number) > 0) {
+            are_alike = are_alike && (!common || strcmp(unit, common) == 0);
+            common = unit;
+        }
     }
     for (size_t i = 0; i < axis->count && !are_alike; i++)
-        ret_columns[i].number = (double)NAN;
+        if (fabs(number_of(axis->values[i], &unit)) > 0)
+            ret_columns[i].number *= known(script_unit_size(unit) > 0, script_unit_size(unit));
 }
 
 /* Adds series and points to a chart that has its columns, and writes it. */
