@@ -61,7 +61,7 @@ def copy_tree(tree, place):
     listed = subprocess.run(["git", "-C", tree, "ls-files", "-z", "--cached", "--others",
                              "--exclude-standard"], capture_output=True, check=False)
     names = ([os.fsdecode(name) for name in listed.stdout.split(b"\0") if name]
-             if listed.returncode == 0 else
+             if listed.returncode == 0 and listed.stdout else
              [path.relative_to(tree) for path in tree.rglob("*")
               if path.is_file() and not path.relative_to(tree).parts[0].startswith("build")])
     for name in names:
