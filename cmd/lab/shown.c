@@ -629,17 +629,22 @@ static bool lacks(const struct checker *checker, const struct node_record *node,
            counts_get(&node->have, author) != known->count;
 }
 
-/* Whether two nodes hold the same of an author, as far as it counts. What ends an author of which
- * nothing counts stands in the set of records, and not at every node. */
-static bool holds_same(const struct node_record *a, const struct node_record *b, uint32_t author)
+/* Whether two nodes hold the same of an author, as far as it counts. A node that has no event of an
+ * evicted author need not know that author, and then has no cut for it. */
+static bool holds_same(const struct checker *checker, const struct node_record *a,
+                       const struct node_record *b, uint32_t author)
 {
     uint64_t have = checker_have(a, author);
     uint64_t cut = counts_get(&a->cuts, author);
     uint64_t other = counts_get(&b->cuts, author);
+    uint64_t greater = cut > other ? cut : other;
+    bool is_unknown_to_one = have == 0 && (cut == 0 || other == 0);
 
     return have == checker_have(b, author) &&
            checker_held_event(a, author, have) == checker_held_event(b, author, have) &&
-           (cut == other || (have == 0 && cut <= 1 && other <= 1));
+           (cut == other ||
+            (is_unknown_to_one &&
+             (greater == 1 || greater == checker->history.authors[author].evicted)));
 }
 
 bool checker_agree(const struct checker *checker, const unsigned *nodes, size_t count)
@@ -648,7 +653,7 @@ bool checker_agree(const struct checker *checker, const unsigned *nodes, size_t 
         const struct node_record *node = &checker->nodes[nodes[i]];
 
         for (uint32_t j = 0; j < checker->history.author_count; j++) {
-            if (lacks(checker, node, j) || !holds_same(&checker->nodes[nodes[0]], node, j))
+            if (lacks(checker, node, j) || !holds_same(checker, &checker->nodes[nodes[0]], node, j))
                 return false;
         }
     }
@@ -675,7 +680,7 @@ void checker_disagreement(const struct checker *checker, const unsigned *nodes, 
                                          "\n  n%u holds %" PRIu64 " of the events up to %s",
                                          nodes[i] + 1, counts_get(&node->have, j), dot);
             else if (!lacks(checker, &checker->nodes[nodes[0]], j) &&
-                     !holds_same(&checker->nodes[nodes[0]], node, j))
+                     !holds_same(checker, &checker->nodes[nodes[0]], node, j))
                 used += (size_t)snprintf(
                     ret_text + used, size - used,
                     "\n  of the author of %s n%u has %" PRIu64 ", cut at %" PRIu64
