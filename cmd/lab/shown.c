@@ -210,12 +210,27 @@ static bool has_clone(const struct checker *checker, unsigned number)
     return false;
 }
 
+/* Whether another node with the same key has counted a boot past that of this process. */
+static bool has_later_clone(const struct checker *checker, const struct node_record *node)
+{
+    for (unsigned i = 0; i < checker->node_max; i++) {
+        const struct node_record *other = &checker->nodes[i];
+
+        if (other != node && other->identity == node->identity &&
+            other->boot_most > node->started_boot + 1)
+            return true;
+    }
+    return false;
+}
+
 /* The store was set back, and its node knows it. */
 static void note_evidence(struct checker *checker, unsigned number, uint64_t evidence)
 {
     struct node_record *node = &checker->nodes[number];
 
-    /* A clone can have had boots that this disk never had. */
+    /* A clone can have had boots that this disk never had, also since this node has started. */
+    if (evidence == GOSSIP_EVIDENCE_BOOT && has_later_clone(checker, node))
+        node->has_forgotten_boots = true;
     if (node->reasons == 0 && !(evidence == GOSSIP_EVIDENCE_BOOT && node->has_forgotten_boots))
         checker_report(checker, INVARIANT_MONOTONIC,
                        "n%u finds evidence %" PRIu64 ", and its disk was never set back",
