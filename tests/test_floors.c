@@ -755,6 +755,7 @@ static void authors_have_a_budget(struct story *story)
         assert_int_equal(amnesia_found(world_gossip(world, 0)->node, GOSSIP_EVIDENCE_EVENTS),
                          GOSSIP_OK);
     }
+    world_run(world, 5 * STORY_MINUTE_MS); /* A node that was set back waits for members. */
     prunes_all(world, 0);
     world_add(world);
     settle(world);

@@ -1,5 +1,5 @@
 /*
- * What nodes log of a member that has left.
+ * Members that a node does not hear: those that have left, and those that it may have forgotten.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -47,11 +47,39 @@ static void member_that_has_left_is_not_silent(struct story *story)
     story_end(story);
 }
 
+static void restored_node_waits_before_it_prunes_alone(struct story *story)
+{
+    const struct gossip_retention all = {.size = sizeof(all)};
+    struct gossip_pruned pruned = {.size = sizeof(pruned)};
+    struct world *world = story_begin(story, 1);
+
+    world_stop(world, 0);
+    world_backup(world, 0);
+    world_start(world, 0);
+    story_tells(world, 0, "forgotten");
+    world_stop(world, 0);
+    assert_true(world_restore_database(world, 0));
+    world_start(world, 0);
+    world_run(world, STORY_MINUTE_MS);
+    story_tells(world, 0, "kept for others");
+    assert_int_equal(world_prune(world, 0, &all, &pruned), GOSSIP_OK);
+    assert_int_equal(pruned.kept, GOSSIP_KEPT_ONLY_COPY);
+    assert_int_equal(pruned.events, 0);
+    world_run(world, 5 * STORY_MINUTE_MS);
+    assert_int_equal(world_prune(world, 0, &all, &pruned), GOSSIP_OK);
+    assert_true(pruned.events > 0);
+    story_end(story);
+}
+
+STORY_OF_DISKS(restored_node_waits_before_it_prunes_alone)
 LONG_STORY(member_that_has_left_is_not_silent, 3)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {STORY_TEST(member_that_has_left_is_not_silent)};
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(member_that_has_left_is_not_silent),
+        STORY_TEST(restored_node_waits_before_it_prunes_alone),
+    };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@ enum {
     ROW_BYTES = 72, /* What a stored event takes beside its body and its seal, about. */
     /* An event from further in the future was written by a wrong clock. */
     FUTURE_MS = 60000,
+    FORGOTTEN_MEMBERS_MS = 5 * GOSSIP_HELLO_MAX_MS,
 };
 
 struct slice {
@@ -102,14 +103,21 @@ static int is_old_enough(struct slice *slice, uint64_t delivery, uint64_t time_m
     return time_ms <= slice->wall_ms && slice->wall_ms - time_ms >= slice->retention->keep_ms;
 }
 
+/* Whether a node knows no member, and yet may not be alone: it has an address to join, or its store
+ * was set back to a time before the others came. These still greet it. */
+static bool may_meet_first_member(const struct gossip_node *node)
+{
+    return node->peers.count == 0 &&
+           (node->peers.target_count > 0 || node->amnesia.awaits_joins ||
+            (node->amnesia.was_set_back && node->now_ms - node->start_ms < FORGOTTEN_MEMBERS_MS));
+}
+
 /* Finds whether the members let an event go. Notes up to where they let its author's events go.
  * Returns an enum gossip_kept. */
 static int ask_members(struct slice *slice, struct gossip_dot dot)
 {
     const struct gossip_node *node = slice->node;
-    /* A node with an address to join is not alone, even before it knows a member. */
-    bool is_alone =
-        node->peers.count > 0 || (node->peers.target_count == 0 && !node->amnesia.awaits_joins);
+    bool is_alone = !may_meet_first_member(node);
     uint64_t least = GOSSIP_COUNTER_MAX;
     uint64_t most = 0;
     int error;
