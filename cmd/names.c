@@ -191,9 +191,11 @@ void names_show_all(struct names *names)
 {
     for (size_t i = 0; i < names->count; i++) {
         struct name *name = &names->entries[i];
+        char shown[sizeof(name->shown)] =
+            ""; /* Without optimisation gcc sees an overlap in name. */
 
-        snprintf(name->shown, sizeof(name->shown), "%s%s%s", name->base, *name->base ? "#" : "?",
-                 name->digits);
+        snprintf(shown, sizeof(shown), "%s%s%s", name->base, *name->base ? "#" : "?", name->digits);
+        memcpy(name->shown, shown, sizeof(shown));
     }
     qsort(names->entries, names->count, sizeof(names->entries[0]), compare_entries);
     for (size_t i = 0; i < names->count; i++)
