@@ -152,6 +152,9 @@ class ColourTest(CommandFixture):
         """What no longer counts is red."""
         first, _, _ = self.fork()
         wait_until(lambda: gossip("log", "--dir", first, "--contested").out, "contested events")
+        # The new epoch widens the columns, so it must not arrive between two looks.
+        wait_until(lambda: gossip("log", "--dir", first, "--json").out.count(b'"supersedes"') == 2,
+                   "both events are written again")
         self.assertIn(RED + b"<contested>" + END + b" one",
                       self.shown("log", "--dir", first, "--contested"))
         self.assertIn(RED + b"forked" + END + b"    ", self.shown("peers", "--dir", first))
