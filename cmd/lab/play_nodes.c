@@ -9,7 +9,7 @@
 #include "cmd/lab/allocate.h"
 #include "cmd/lab/play_members.h"
 
-/* Whether a statement about a node's files must be left out for now, because the node runs. */
+/* Whether a statement about a node's files must be skipped, because the node runs. */
 static bool is_left_out(struct play *play, const struct statement *statement, unsigned node)
 {
     struct stage *stage = play->stage;

@@ -104,7 +104,7 @@ static int is_old_enough(struct slice *slice, uint64_t delivery, uint64_t time_m
 }
 
 /* Whether a node knows no member, and yet may not be alone: it has an address to join, or its store
- * was set back to a time before the others came. These still greet it. */
+ * was set back to a time before the others came. Those members still send it hellos. */
 static bool may_meet_first_member(const struct gossip_node *node)
 {
     return node->peers.count == 0 &&
