@@ -71,7 +71,12 @@ async function useKeys(page) {
 
 async function turnDark(page) {
   assert(!await isPainted(page, 'lanes', '1a242e'));
+  // The browser tells the page of a new colour scheme in some later frame.
+  await page.evaluate(() => {
+    window.turned = new Promise(resolve => matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => resolve()));
+  });
   await page.emulateMedia({colorScheme: 'dark'});
+  await page.evaluate(() => window.turned);
   assert(await isPainted(page, 'lanes', '1a242e'), 'the dark side of the partition');
   assert.equal(await page.evaluate(() => getComputedStyle(document.body).backgroundColor), 'rgb(20, 23, 27)');
 }
