@@ -330,6 +330,7 @@ static void fork_without_proof(struct story *story)
     world_heal(world);
     settle(world);
     assert_true(checker_excuse_apart(world_checker(world), nodes, 3));
+    assert_false(checker_excuse_unnoticed(world_checker(world), nodes, 3));
     for (unsigned i = 0; i < 3; i++)
         assert_int_equal(gap_of(world, i), GOSSIP_GAP_FORKED);
     assert_int_equal(prune(world, 2), GOSSIP_KEPT_MEMBER);
@@ -338,6 +339,39 @@ static void fork_without_proof(struct story *story)
     settle(world);
     assert_int_equal(gap_of(world, 0), GOSSIP_GAP_NONE);
     end_with(story, "V");
+}
+
+/* n1 has one branch of n3, and evicts it. n2 has pruned the other branch past the cut, so it knows
+ * no hash there but the one in the eviction. */
+static void eviction_names_other_branch(struct story *story)
+{
+    static const unsigned nodes[] = {0, 1};
+    struct world *world = begin(story, 3, 0);
+
+    story_puts(world, 0, "V");
+    story_meet(world);
+    story_back_up(world, 2);
+    world_isolate(world, 1);
+    story_tells(world, 2, "first branch");
+    story_await(world, 0, 2, 1);
+    world_stop(world, 0);
+    story_set_back(world, 2);
+    world_rejoin(world, 1);
+    world_heal(world);
+    story_tells(world, 2, "second branch");
+    story_tells(world, 2, "and more of it");
+    world_run(world, ABSENT);
+    prunes_all(world, 1);
+    world_isolate(world, 0);
+    world_start(world, 0);
+    assert_true(world_evict_by(world, 2, 0));
+    world_rejoin(world, 0);
+    settle(world);
+    assert_int_equal(story_have(world, 1, 2), 1);
+    assert_int_equal(gap_of(world, 1), GOSSIP_GAP_NONE);
+    assert_true(checker_excuse_unnoticed(world_checker(world), nodes, 2));
+    assert_true(world_values_agree(world));
+    story_end(story);
 }
 
 LONG_STORY(joiners_have_floors, 1)
@@ -359,13 +393,24 @@ static void test_fork_without_proof(void **state)
     story_tell_over(fork_without_proof, WORLD_SQLITE, 1);
 }
 
+static void test_eviction_names_other_branch(void **state)
+{
+    (void)state;
+    story_tell_over(eviction_names_other_branch, WORLD_SQLITE, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(joiners_have_floors),   STORY_TEST(leaves),
-        STORY_TEST(leaves_and_is_evicted), STORY_TEST(evicted_below_floors),
-        STORY_TEST(cut_above_floor),       STORY_TEST(value_arrives_after_its_delete),
-        STORY_TEST(fork_below_floor),      STORY_TEST(fork_without_proof),
+        STORY_TEST(joiners_have_floors),
+        STORY_TEST(leaves),
+        STORY_TEST(leaves_and_is_evicted),
+        STORY_TEST(evicted_below_floors),
+        STORY_TEST(cut_above_floor),
+        STORY_TEST(value_arrives_after_its_delete),
+        STORY_TEST(fork_below_floor),
+        STORY_TEST(fork_without_proof),
+        STORY_TEST(eviction_names_other_branch),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

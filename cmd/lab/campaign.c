@@ -369,8 +369,9 @@ static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
 
     narrate_floors(world, nodes, count);
     checker_disagreement(world_checker(world), nodes, count, lines, sizeof(lines));
-    campaign->is_apart = count_lasting_gaps(world, nodes, count) >= 2 &&
-                         checker_excuse_apart(world_checker(world), nodes, count);
+    campaign->is_apart = count_lasting_gaps(world, nodes, count) >= 2
+                             ? checker_excuse_apart(world_checker(world), nodes, count)
+                             : checker_excuse_unnoticed(world_checker(world), nodes, count);
     if (campaign->is_apart)
         world_narrate(world, "nodes stay apart%s", lines);
     else

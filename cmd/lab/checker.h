@@ -60,6 +60,7 @@ enum checker_excuse {
     EXCUSE_COPY_SPARES,  /* The copy of a pruned put spares a value of another author. */
     EXCUSE_NO_COPY,      /* An event that follows a pruned fork is not written again. */
     EXCUSE_APART,        /* Nodes stay apart, with two branches of a fork that nobody can prove. */
+    EXCUSE_UNNOTICED,    /* The same, but a cut below a floor hides the difference from them. */
     EXCUSE_ONE_PRUNER, /* Nodes ignore a floor that only one member still has, until another joins.
                         */
     EXCUSES,
@@ -275,10 +276,11 @@ bool checker_agree(const struct checker *checker, const unsigned *nodes, size_t 
 void checker_floor_text(const struct checker *checker, unsigned node,
                         char ret_text[HISTORY_TEXT_MAX]);
 
-/* Whether EXCUSE_ONE_PRUNER or EXCUSE_APART explains that these nodes do not agree. They count it.
- */
+/* Whether EXCUSE_ONE_PRUNER, EXCUSE_APART or EXCUSE_UNNOTICED explains that these nodes do not
+ * agree. They count it. */
 bool checker_excuse_one_pruner(struct checker *checker, const unsigned *nodes, size_t count);
 bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count);
+bool checker_excuse_unnoticed(struct checker *checker, const unsigned *nodes, size_t count);
 
 /* Tells which node lacks what, one line each. */
 void checker_disagreement(const struct checker *checker, const unsigned *nodes, size_t count,

@@ -335,18 +335,39 @@ static bool is_apart(const struct node_record *a, const struct node_record *b, u
            checker_held_event(a, author, floor) != checker_held_event(b, author, floor);
 }
 
-bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count)
+/* The same, and a has pruned the event before the author's cut. So it cannot notice. */
+static bool is_apart_unnoticed(const struct node_record *a, const struct node_record *b,
+                               uint32_t author)
+{
+    return checker_is_cut(a, author, counts_get(&a->floors, author)) && is_apart(a, b, author);
+}
+
+static bool has_pair(const struct checker *checker, const unsigned *nodes, size_t count,
+                     bool (*fits)(const struct node_record *, const struct node_record *, uint32_t))
 {
     for (uint32_t author = 0; author < checker->history.author_count; author++) {
         for (size_t i = 0; i < count * count; i++) {
-            if (!is_apart(&checker->nodes[nodes[i / count]], &checker->nodes[nodes[i % count]],
-                          author))
-                continue;
-            checker->stats.excuses[EXCUSE_APART]++;
-            return true;
+            if (fits(&checker->nodes[nodes[i / count]], &checker->nodes[nodes[i % count]], author))
+                return true;
         }
     }
     return false;
+}
+
+bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count)
+{
+    bool is_excused = has_pair(checker, nodes, count, is_apart);
+
+    checker->stats.excuses[EXCUSE_APART] += is_excused;
+    return is_excused;
+}
+
+bool checker_excuse_unnoticed(struct checker *checker, const unsigned *nodes, size_t count)
+{
+    bool is_excused = has_pair(checker, nodes, count, is_apart_unnoticed);
+
+    checker->stats.excuses[EXCUSE_UNNOTICED] += is_excused;
+    return is_excused;
 }
 
 bool checker_excuse_one_pruner(struct checker *checker, const unsigned *nodes, size_t count)
@@ -404,6 +425,7 @@ const char *checker_excuse_name(enum checker_excuse excuse)
         [EXCUSE_WITHHELD] = "value left out of a floor",
         [EXCUSE_NO_COPY] = "pruned fork, no copy",
         [EXCUSE_APART] = "pruned fork, nodes apart",
+        [EXCUSE_UNNOTICED] = "pruned fork, hidden by a cut",
         [EXCUSE_DAMAGED] = "value lost to bad bits",
         [EXCUSE_COPY_SPARES] = "pruned fork, copy spares",
         [EXCUSE_ONE_PRUNER] = "one pruner is left",

@@ -98,17 +98,54 @@ static bool check_forward(struct overheard *overheard, uint32_t author,
     return true;
 }
 
+/* Whether an entry shows the hash of this event. An author that was cut before its first event is
+ * shown with HISTORY_NONE. */
+static bool shows_head(struct checker *checker, const uint8_t *exchange,
+                       const struct digest_entry *entry, uint32_t event)
+{
+    static const uint8_t nothing[GOSSIP_HASH_SIZE];
+    const uint8_t *hash = event == HISTORY_NONE ? nothing : checker->history.events[event].hash;
+    uint8_t have[8];
+    uint8_t head[16];
+
+    put_fixed(have, entry->have, sizeof(have));
+    checker->crypto->keyed_hash(
+        head, exchange, GOSSIP_NONCE_SIZE,
+        (const struct gossip_piece[]){{GOSSIP_DOMAIN_HEAD, sizeof(GOSSIP_DOMAIN_HEAD)},
+                                      {entry->id, GOSSIP_ID_SIZE},
+                                      {have, sizeof(have)},
+                                      {hash, GOSSIP_HASH_SIZE}},
+        4);
+    checker->stats.checks++;
+    return memcmp(head, entry->head, GOSSIP_SHORT_HASH_SIZE) == 0;
+}
+
+/* A node that has pruned the event before a cut shows the hash that the cut's record names. After a
+ * pruned fork, an eviction can name another branch than the node had. */
+static bool shows_other_branch(struct overheard *overheard, const uint8_t *exchange,
+                               const struct digest_entry *entry, uint32_t author)
+{
+    struct checker *checker = overheard->checker;
+    const struct history *history = &checker->history;
+    const struct node_record *node = &checker->nodes[overheard->from];
+
+    if (counts_get(&node->cuts, author) != entry->have + 1 ||
+        entry->have >= counts_get(&node->floors, author))
+        return false;
+    for (uint32_t i = history_find(history, author, entry->have); i != HISTORY_NONE;
+         i = history->events[i].other) {
+        if (shows_head(checker, exchange, entry, i))
+            return true;
+    }
+    return false;
+}
+
 static void check_digest_entry(struct overheard *overheard, const uint8_t *exchange,
                                const struct digest_entry *entry)
 {
-    static const uint8_t nothing[GOSSIP_HASH_SIZE];
     struct checker *checker = overheard->checker;
     struct node_record *node = &checker->nodes[overheard->from];
     uint32_t author = history_find_author(&checker->history, entry->id);
-    const uint8_t *hash = nothing;
-    uint32_t event;
-    uint8_t have[8];
-    uint8_t head[16];
     char dot[DOT_TEXT];
     char text[128];
 
@@ -122,20 +159,8 @@ static void check_digest_entry(struct overheard *overheard, const uint8_t *excha
         return;
     if (!check_shown(overheard, author, entry->have))
         return;
-    /* An author that was cut before its first event is shown with none. */
-    event = checker_held_event(node, author, entry->have);
-    if (event != HISTORY_NONE)
-        hash = checker->history.events[event].hash;
-    put_fixed(have, entry->have, sizeof(have));
-    checker->crypto->keyed_hash(
-        head, exchange, GOSSIP_NONCE_SIZE,
-        (const struct gossip_piece[]){{GOSSIP_DOMAIN_HEAD, sizeof(GOSSIP_DOMAIN_HEAD)},
-                                      {entry->id, GOSSIP_ID_SIZE},
-                                      {have, sizeof(have)},
-                                      {hash, GOSSIP_HASH_SIZE}},
-        4);
-    checker->stats.checks++;
-    if (memcmp(head, entry->head, GOSSIP_SHORT_HASH_SIZE) != 0) {
+    if (!shows_head(checker, exchange, entry, checker_held_event(node, author, entry->have)) &&
+        !shows_other_branch(overheard, exchange, entry, author)) {
         history_dot_text(&checker->history, author, entry->have, dot, sizeof(dot));
         checker_report(checker, INVARIANT_NO_REUSE, "a %s shows another head hash for %s",
                        where(overheard, text), dot);
