@@ -29,6 +29,7 @@ enum exit_code exit_for(int error)
     case GOSSIP_ERR_INVALID:
     case GOSSIP_ERR_NOT_FOUND:
     case GOSSIP_ERR_FOREIGN:
+    case GOSSIP_ERR_RENEWED:
     case GOSSIP_ERR_IN_USE:
     case GOSSIP_ERR_FORGED:
     case GOSSIP_ERR_CLONED:
@@ -43,6 +44,7 @@ enum exit_code exit_for(int error)
     case GOSSIP_ERR_INDEXING:
     case GOSSIP_ERR_STALE:
     case GOSSIP_ERR_LEFT:
+    case GOSSIP_ERR_OLD:
         return EXIT_NO;
     }
     return EXIT_NO;

@@ -15,6 +15,7 @@ struct member {
     const char *name;
     uint8_t key[GOSSIP_KEY_SIZE];
     const char *state;
+    bool is_out;
 };
 
 /* Index 0 is this node. */
@@ -26,6 +27,7 @@ static bool get_member(const struct view *view, size_t index, struct member *ret
         ret_member->name = gossip_identity_name(view->identity);
         memcpy(ret_member->key, gossip_identity_key(view->identity), GOSSIP_KEY_SIZE);
         ret_member->state = "this node";
+        ret_member->is_out = view_is_out(view, ret_member->key);
         return true;
     }
     if (gossip_peer(view->gossip, index - 1, &peer) < 0)
@@ -33,12 +35,19 @@ static bool get_member(const struct view *view, size_t index, struct member *ret
     ret_member->name = peer.name;
     memcpy(ret_member->key, peer.key, GOSSIP_KEY_SIZE);
     ret_member->state = view_state_name(view_peer_state(view, index - 1, &peer));
+    ret_member->is_out = view_is_out(view, ret_member->key);
     return true;
 }
 
 static bool has_name(const struct member *member, const char *text)
 {
     return strcmp(member->name, text) == 0;
+}
+
+/* A node that has renewed its key shares its name with the old one. */
+static bool is_present_as(const struct member *member, const char *text)
+{
+    return !member->is_out && has_name(member, text);
 }
 
 static bool has_digits(const struct member *member, const char *text)
@@ -106,7 +115,7 @@ static int find_author(const struct view *view, const char *text, uint8_t ret_ke
 int members_find(const struct view *view, const char *text, uint8_t ret_key[GOSSIP_KEY_SIZE],
                  struct text *ret_explanation)
 {
-    static member_test *const tests[] = {has_name, has_digits};
+    static member_test *const tests[] = {is_present_as, has_name, has_digits};
 
     if (strpbrk(text, "#?"))
         return find_author(view, text, ret_key, ret_explanation);

@@ -20,6 +20,7 @@ struct name {
     uint32_t author;
     size_t rank;
     uint8_t key[GOSSIP_KEY_SIZE];
+    bool is_cut;
     bool is_plain; /* The base alone names this author. */
     int told;      /* How many digits distinguish it from the others. */
     /* The name in the certificate; empty if the certificate is missing. */
@@ -73,7 +74,7 @@ static void find_plain(struct name **sharers, size_t count, names_first *is_firs
         return;
     for (size_t i = 0; i < count; i++) {
         sharers[i]->is_plain = count > 1 && is_first(context, sharers[i]->author);
-        name_sharers_add(&all, sharers[i]->key, sharers[i]->is_plain);
+        name_sharers_add(&all, sharers[i]->key, sharers[i]->is_plain, sharers[i]->is_cut);
     }
     for (size_t i = 0; i < count; i++)
         sharers[i]->is_plain = name_sharers_mean(&all, sharers[i]->is_plain);
@@ -121,7 +122,7 @@ int names_create(const struct gossip_author *authors, size_t count, names_first 
 
         assert(authors[i].number == i);
         assert(!authors[i].name || strlen(authors[i].name) <= GOSSIP_NAME_MAX);
-        *name = (struct name){.author = (uint32_t)i};
+        *name = (struct name){.author = (uint32_t)i, .is_cut = authors[i].cut != 0};
         memcpy(name->key, authors[i].key, GOSSIP_KEY_SIZE);
         if (authors[i].name) {
             strcpy(name->base, authors[i].name);
@@ -298,9 +299,8 @@ static int explain_several(const struct names *names, const char *text, size_t s
 int names_find_node(const struct names *names, const char *text, size_t size, uint32_t *ret_authors,
                     size_t *ret_count, struct text *ret_explanation)
 {
-    const struct name *first = NULL;
+    struct name_sharers sharers = {0};
     struct wanted wanted;
-    bool has_keys = false;
     size_t count = 0;
 
     if (!read_name(text, size, &wanted)) {
@@ -312,13 +312,12 @@ int names_find_node(const struct names *names, const char *text, size_t size, ui
 
         if (!fits(name, &wanted))
             continue;
-        first = first ? first : name;
-        has_keys = has_keys || memcmp(name->key, first->key, GOSSIP_KEY_SIZE) != 0;
+        name_sharers_add(&sharers, name->key, name->is_plain, name->is_cut);
         ret_authors[count++] = name->author;
     }
     if (count == 0)
         return explain_none(text, size, ret_explanation);
-    if (count > 1 && (has_keys || wanted.digits_size > 0))
+    if (count > 1 && (sharers.has_keys || wanted.digits_size > 0))
         return explain_several(names, text, size, &wanted, count, ret_explanation);
     *ret_count = count;
     return GOSSIP_OK;

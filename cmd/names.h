@@ -2,9 +2,9 @@
  * The names of authors:
  *
  * n1         the name in the certificate. The first epoch of a key keeps it for ever.
- * n1#ab12    a later epoch, after the node had lost events or its store was moved. The digits are
- *            the first of the epoch: at least four, and as many as distinguish it from others. If
- *            two keys share a name, all their authors are named like this.
+ * n1#ab12    a later epoch, after the node had lost events, was moved or renewed its key. The
+ * digits are the first of the epoch: at least four, and as many as distinguish it from others. If
+ *            two keys in use share a name, all their authors are named like this.
  * ?12345678  the certificate is missing. The digits are the first of the author's id, at least
  *            eight.
  *

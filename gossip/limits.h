@@ -113,6 +113,7 @@ enum gossip_limit {
     /* Values. Nodes with other numbers would show other values. */
     GOSSIP_VALUE_KEY_MAX = 256, /* Bytes of the key of a value. */
     GOSSIP_BESIDE_MAX = 64,     /* Events that one put or delete can name as not seen. */
+    GOSSIP_RENEWALS_MAX = 1024, /* Renewals of the cluster's key (validity). */
 };
 
 /* Bytes of the hash by which a store finds an event that is written once. Local. */
@@ -145,5 +146,8 @@ enum { GOSSIP_ONCE_HASH_SIZE = 16 };
 #define GOSSIP_DOMAIN_ROOT        "gossip/root/1"
 #define GOSSIP_DOMAIN_HEAD        "gossip/head/1"
 #define GOSSIP_DOMAIN_ARCHIVE     "gossip/archive/1"
+#define GOSSIP_DOMAIN_RENEWAL     "gossip/renewal/1"
+#define GOSSIP_DOMAIN_SECRET      "gossip/secret/1"
+#define GOSSIP_DOMAIN_BEFORE      "gossip/before/1"
 
 #endif

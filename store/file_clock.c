@@ -126,7 +126,8 @@ static int find_shared(const struct members *members)
 
         for (end = start;
              end < members->count && strcmp(sorted[start]->name, sorted[end]->name) == 0; end++) {
-            name_sharers_add(&sharers, sorted[end]->record->key, is_first(sorted[end]));
+            name_sharers_add(&sharers, sorted[end]->record->key, is_first(sorted[end]),
+                             sorted[end]->record->cut != 0);
             if (end > start && by_name(&sorted[end - 1], &sorted[end]) == 0)
                 sorted[end - 1]->shares_epoch = sorted[end]->shares_epoch = true;
         }

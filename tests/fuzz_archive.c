@@ -108,8 +108,8 @@ static void prepare(void)
     proof_make(crypto, &owner, 5, &shown[0], &shown[1], &proof);
     memcpy(last.epoch, epoch, sizeof(epoch));
     memcpy(last.hash, chains[0][2].hash, GOSSIP_HASH_SIZE);
-    eviction_make(crypto, cluster->key, members[0]->key, &last, 1, members[1]->key,
-                  members[1]->secret, &eviction);
+    eviction_make(crypto, &(struct signer){cluster->key, members[1]->key, members[1]->secret},
+                  members[0]->key, &last, 1, &eviction);
 }
 
 /* ---- Putting an archive together. ---- */

@@ -34,8 +34,10 @@ struct members members_create(void)
                                    vectors_fixed(vectors, "bob.seed", GOSSIP_SEED_SIZE),
                                    &members.bob),
                      GOSSIP_OK);
-    certificate_make(gossip_crypto_sodium(), members.cluster->key, members.bob->key, "bob", 0,
-                     members.alice->key, members.alice->secret, &members.bob->certificate);
+    certificate_make(
+        gossip_crypto_sodium(),
+        &(struct signer){members.cluster->key, members.alice->key, members.alice->secret},
+        members.bob->key, "bob", 0, &members.bob->certificate);
     members.bob->has_issuer = true;
     members.bob->issuer = members.alice->certificate;
     assert_int_equal(

@@ -17,7 +17,7 @@ from pathlib import Path
 
 import readme
 
-HEADERS = {"directory.h", "gossip.h", "limits.h", "mailbox.h", "membership.h", "retention.h",
+HEADERS = {"directory.h", "gossip.h", "limits.h", "mailbox.h", "membership.h", "renewal.h", "retention.h",
            "store.h", "transport.h", "values.h",
            "vclock.h"}
 # What people read and shells complete by, which may be any number of files.

@@ -58,8 +58,8 @@ static void make_keys(struct order_set *set)
         first = set->keys[0];
         set->certificates[i] = set->keys[i]->certificate;
         if (i > 0 && happens(set, 40)) /* Admitted by the first. */
-            certificate_make(crypto, set->cluster->key, set->keys[i]->key, name, 0, first->key,
-                             first->secret, &set->certificates[i]);
+            certificate_make(crypto, &(struct signer){set->cluster->key, first->key, first->secret},
+                             set->keys[i]->key, name, 0, &set->certificates[i]);
     }
 }
 
@@ -451,9 +451,10 @@ static void evict(struct order_set *set, unsigned key)
         memcpy(last[count++].epoch, author->epoch, GOSSIP_EPOCH_SIZE);
     }
     qsort(last, count, sizeof(*last), compare_last);
-    eviction_make(set->crypto, set->cluster->key, set->keys[key]->key, last, count,
-                  by_cluster ? NULL : set->keys[0]->key,
-                  by_cluster ? set->cluster->secret : set->keys[0]->secret, eviction);
+    eviction_make(set->crypto,
+                  &(struct signer){set->cluster->key, by_cluster ? NULL : set->keys[0]->key,
+                                   by_cluster ? set->cluster->secret : set->keys[0]->secret},
+                  set->keys[key]->key, last, count, eviction);
     for (size_t i = 0; i < set->author_count; i++) {
         struct set_author *author = &set->authors[i];
         uint64_t cut = eviction_cut(eviction, author->epoch);

@@ -25,7 +25,7 @@ ARROWS = {
     "tests": {"gossip", "transport", "store", "cmd", "tests"},
 }
 PUBLIC_HEADERS = ["directory.h", "gossip.h", "limits.h", "mailbox.h", "store.h", "transport.h",
-                  "membership.h", "retention.h", "values.h", "vclock.h"]
+                  "membership.h", "renewal.h", "retention.h", "values.h", "vclock.h"]
 
 LINES_MAX = 900
 
@@ -68,6 +68,7 @@ OTHER_USERS = {
     "gossip/base/base64.c": r"sodium\.h",  # Has libsodium write base64.
     # The owner is wire.c, which has the messages.
     "gossip/format/canonical.c": r"protobuf-c/.*",  # Goes through the descriptors of any message.
+    "gossip/format/packing.c": r"protobuf-c/.*",  # Gives protobuf-c the arena.
     # The owner is json.c, which writes the answers.
     "cmd/json_read.c": r"jansson\.h",  # Reads them.
     "cmd/picture/folder.c": r"jansson\.h",  # Reads the results of experiments.

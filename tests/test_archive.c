@@ -312,8 +312,8 @@ static void take_unsealed(const struct family *family, enum voucher voucher)
     assert_true(frame_read(stream + 1, sizeof(stream) - 1, &frame));
     chain_advance(&chain, crypto, &owner, stream + 1, sizeof(stream) - 1, &frame);
     memcpy(last.hash, chain.hash, sizeof(last.hash));
-    eviction_make(crypto, author->cluster, author->key, &last, 1, NULL, family->cluster->secret,
-                  &eviction);
+    eviction_make(crypto, &(struct signer){author->cluster, NULL, family->cluster->secret},
+                  author->key, &last, 1, &eviction);
     assert_int_equal(archive_write_header(&writer, crypto, author->cluster), GOSSIP_OK);
     append(&bytes, &writer);
     assert_int_equal(

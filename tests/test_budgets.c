@@ -323,8 +323,8 @@ static void test_certificates(void **state)
     begin(&stage, &budgets);
     cluster = world_cluster(stage.world);
     crypto->key_pair((const uint8_t[GOSSIP_SEED_SIZE]){1}, deputy, deputy_secret);
-    certificate_make(crypto, cluster->key, deputy, "deputy", GOSSIP_RIGHT_ADMIT, NULL,
-                     cluster->secret, &certificate);
+    certificate_make(crypto, &(struct signer){cluster->key, NULL, cluster->secret}, deputy,
+                     "deputy", GOSSIP_RIGHT_ADMIT, &certificate);
     for (unsigned i = 0; i <= ADMITTED; i++) {
         struct wire_part part = {.record = {.present = true,
                                             .id = certificate.id,
@@ -338,8 +338,8 @@ static void test_certificates(void **state)
         evil_send(stage.evil, 0, MESSAGE_PART, bytes,
                   wire_encode_part(&part, bytes, sizeof(bytes) - 1));
         crypto->key_pair(seed, key, secret);
-        certificate_make(crypto, cluster->key, key, "another", 0, deputy, deputy_secret,
-                         &certificate);
+        certificate_make(crypto, &(struct signer){cluster->key, deputy, deputy_secret}, key,
+                         "another", 0, &certificate);
     }
     all_talk(&stage);
     world_run(stage.world, 2 * STORY_MINUTE_MS);

@@ -132,16 +132,18 @@ static void test_golden(void **state)
     check_golden(vectors, "alice", &alice);
     check_golden(vectors, "bob", &bob);
     check_golden(vectors, "carol", &carol);
-    assert_true(certificate_verify(crypto, cluster, &alice, NULL));
-    assert_true(certificate_verify(crypto, cluster, &carol, NULL));
-    assert_true(certificate_verify(crypto, cluster, &bob, &alice));
+    assert_true(certificate_verify(crypto, &(struct keyring){cluster}, &alice, NULL));
+    assert_true(certificate_verify(crypto, &(struct keyring){cluster}, &carol, NULL));
+    assert_true(certificate_verify(crypto, &(struct keyring){cluster}, &bob, &alice));
 
     /* And we make the same ones. */
     crypto->key_pair(vectors_fixed(vectors, "cluster.seed", GOSSIP_SEED_SIZE), key, secret);
-    certificate_make(crypto, cluster, alice.key, alice.name, alice.rights, NULL, secret, &made);
+    certificate_make(crypto, &(struct signer){cluster, NULL, secret}, alice.key, alice.name,
+                     alice.rights, &made);
     check_equal(&made, &alice);
     crypto->key_pair(vectors_fixed(vectors, "alice.seed", GOSSIP_SEED_SIZE), key, secret);
-    certificate_make(crypto, cluster, bob.key, bob.name, bob.rights, alice.key, secret, &made);
+    certificate_make(crypto, &(struct signer){cluster, alice.key, secret}, bob.key, bob.name,
+                     bob.rights, &made);
     check_equal(&made, &bob);
     vectors_close(vectors);
 }
@@ -163,9 +165,10 @@ static void test_round_trip(void **state)
             struct certificate made;
             struct certificate read;
 
-            certificate_make(crypto, cluster.key, node.key, names[i], rights[j / 2],
-                             has_issuer ? issuer.key : NULL,
-                             has_issuer ? issuer.secret : cluster.secret, &made);
+            certificate_make(crypto,
+                             &(struct signer){cluster.key, has_issuer ? issuer.key : NULL,
+                                              has_issuer ? issuer.secret : cluster.secret},
+                             node.key, names[i], rights[j / 2], &made);
             assert_true(certificate_read(crypto, &arena, made.bytes, made.size, &read));
             check_equal(&made, &read);
             assert_string_equal(read.name, names[i]);
@@ -185,19 +188,20 @@ static void test_damaged(void **state)
     uint8_t bytes[CERTIFICATE_MAX + 1] = {0};
 
     (void)state;
-    certificate_make(crypto, cluster.key, node.key, "some-name", 3, NULL, cluster.secret, &made);
+    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, node.key,
+                     "some-name", 3, &made);
     memcpy(bytes, made.bytes, made.size);
     for (size_t bit = 0; bit < 8 * made.size; bit++) {
         bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);
         if (certificate_read(crypto, &arena, bytes, made.size, &read)) {
-            assert_false(certificate_verify(crypto, cluster.key, &read, NULL));
+            assert_false(certificate_verify(crypto, &(struct keyring){cluster.key}, &read, NULL));
             assert_memory_not_equal(read.id, made.id, GOSSIP_HASH_SIZE);
         }
         bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);
     }
     for (size_t size = 0; size <= sizeof(bytes); size++) {
         if (size != made.size && certificate_read(crypto, &arena, bytes, size, &read))
-            assert_false(certificate_verify(crypto, cluster.key, &read, NULL));
+            assert_false(certificate_verify(crypto, &(struct keyring){cluster.key}, &read, NULL));
     }
     for (int type = 0; type < 256; type++) {
         bytes[0] = (uint8_t)type;
@@ -248,29 +252,32 @@ static void test_issuers(void **state)
     struct certificate for_other_cluster;
 
     (void)state;
-    certificate_make(crypto, cluster.key, admitter.key, "admitter", GOSSIP_RIGHT_ADMIT, NULL,
-                     cluster.secret, &of_admitter);
-    certificate_make(crypto, cluster.key, evicter.key, "evicter", ~(uint32_t)GOSSIP_RIGHT_ADMIT,
-                     NULL, cluster.secret, &of_evicter);
-    certificate_make(crypto, cluster.key, second.key, "second", GOSSIP_RIGHT_ADMIT, admitter.key,
-                     admitter.secret, &of_second);
-    certificate_make(crypto, cluster.key, second.key, "second", GOSSIP_RIGHT_ADMIT, admitter.key,
-                     cluster.secret, &of_second_by_cluster);
-    certificate_make(crypto, cluster.key, node.key, "node", 0, NULL, cluster.secret, &direct);
-    certificate_make(crypto, cluster.key, node.key, "node", 0, admitter.key, admitter.secret,
-                     &by_admitter);
-    certificate_make(crypto, cluster.key, node.key, "node", 0, evicter.key, evicter.secret,
-                     &by_evicter);
-    certificate_make(crypto, cluster.key, node.key, "node", 0, second.key, second.secret,
-                     &by_second);
-    certificate_make(crypto, cluster.key, node.key, "node", 3, node.key, node.secret, &by_itself);
-    certificate_make(crypto, other_cluster.key, second.key, "second", 3, NULL, other_cluster.secret,
-                     &of_stranger);
-    certificate_make(crypto, cluster.key, node.key, "node", 0, second.key, second.secret,
-                     &by_stranger);
-    certificate_make(crypto, cluster.key, node.key, "node", 0, NULL, admitter.secret, &mislabelled);
-    certificate_make(crypto, other_cluster.key, node.key, "node", 0, admitter.key, admitter.secret,
-                     &for_other_cluster);
+    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, admitter.key,
+                     "admitter", GOSSIP_RIGHT_ADMIT, &of_admitter);
+    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, evicter.key,
+                     "evicter", ~(uint32_t)GOSSIP_RIGHT_ADMIT, &of_evicter);
+    certificate_make(crypto, &(struct signer){cluster.key, admitter.key, admitter.secret},
+                     second.key, "second", GOSSIP_RIGHT_ADMIT, &of_second);
+    certificate_make(crypto, &(struct signer){cluster.key, admitter.key, cluster.secret},
+                     second.key, "second", GOSSIP_RIGHT_ADMIT, &of_second_by_cluster);
+    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, node.key, "node",
+                     0, &direct);
+    certificate_make(crypto, &(struct signer){cluster.key, admitter.key, admitter.secret}, node.key,
+                     "node", 0, &by_admitter);
+    certificate_make(crypto, &(struct signer){cluster.key, evicter.key, evicter.secret}, node.key,
+                     "node", 0, &by_evicter);
+    certificate_make(crypto, &(struct signer){cluster.key, second.key, second.secret}, node.key,
+                     "node", 0, &by_second);
+    certificate_make(crypto, &(struct signer){cluster.key, node.key, node.secret}, node.key, "node",
+                     3, &by_itself);
+    certificate_make(crypto, &(struct signer){other_cluster.key, NULL, other_cluster.secret},
+                     second.key, "second", 3, &of_stranger);
+    certificate_make(crypto, &(struct signer){cluster.key, second.key, second.secret}, node.key,
+                     "node", 0, &by_stranger);
+    certificate_make(crypto, &(struct signer){cluster.key, NULL, admitter.secret}, node.key, "node",
+                     0, &mislabelled);
+    certificate_make(crypto, &(struct signer){other_cluster.key, admitter.key, admitter.secret},
+                     node.key, "node", 0, &for_other_cluster);
     {
         const struct {
             const char *what;
@@ -297,13 +304,14 @@ static void test_issuers(void **state)
         };
 
         for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-            if (certificate_verify(crypto, cluster.key, cases[i].certificate, cases[i].issuer) !=
-                cases[i].is_good)
+            if (certificate_verify(crypto, &(struct keyring){cluster.key}, cases[i].certificate,
+                                   cases[i].issuer) != cases[i].is_good)
                 fail_msg("%s", cases[i].what);
         }
     }
-    assert_false(certificate_verify(crypto, other_cluster.key, &direct, NULL));
-    assert_false(certificate_verify(crypto, other_cluster.key, &by_admitter, &of_admitter));
+    assert_false(certificate_verify(crypto, &(struct keyring){other_cluster.key}, &direct, NULL));
+    assert_false(certificate_verify(crypto, &(struct keyring){other_cluster.key}, &by_admitter,
+                                    &of_admitter));
 }
 
 /* A key unfit for a member is refused, however well signed. */
@@ -322,9 +330,10 @@ static void test_unfit_keys(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof(unfit) / sizeof(unfit[0]); i++) {
-        certificate_make(crypto, cluster.key, unfit[i], "unfit", GOSSIP_RIGHT_ADMIT, NULL,
-                         cluster.secret, &certificate);
-        assert_false(certificate_verify(crypto, cluster.key, &certificate, NULL));
+        certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, unfit[i],
+                         "unfit", GOSSIP_RIGHT_ADMIT, &certificate);
+        assert_false(
+            certificate_verify(crypto, &(struct keyring){cluster.key}, &certificate, NULL));
     }
 }
 
@@ -348,16 +357,17 @@ static void test_keys_are_asked_about(void **state)
 
     (void)state;
     strict.key_valid = is_not_refused;
-    certificate_make(crypto, cluster.key, issuer.key, "issuer", GOSSIP_RIGHT_ADMIT, NULL,
-                     cluster.secret, &of_issuer);
-    certificate_make(crypto, cluster.key, node.key, "node", 0, issuer.key, issuer.secret, &of_node);
+    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, issuer.key,
+                     "issuer", GOSSIP_RIGHT_ADMIT, &of_issuer);
+    certificate_make(crypto, &(struct signer){cluster.key, issuer.key, issuer.secret}, node.key,
+                     "node", 0, &of_node);
     memcpy(refused_key, other.key, GOSSIP_KEY_SIZE);
-    assert_true(certificate_verify(&strict, cluster.key, &of_node, &of_issuer));
+    assert_true(certificate_verify(&strict, &(struct keyring){cluster.key}, &of_node, &of_issuer));
     memcpy(refused_key, node.key, GOSSIP_KEY_SIZE);
-    assert_false(certificate_verify(&strict, cluster.key, &of_node, &of_issuer));
+    assert_false(certificate_verify(&strict, &(struct keyring){cluster.key}, &of_node, &of_issuer));
     memcpy(refused_key, issuer.key, GOSSIP_KEY_SIZE);
-    assert_false(certificate_verify(&strict, cluster.key, &of_node, &of_issuer));
-    assert_false(certificate_verify(&strict, cluster.key, &of_issuer, NULL));
+    assert_false(certificate_verify(&strict, &(struct keyring){cluster.key}, &of_node, &of_issuer));
+    assert_false(certificate_verify(&strict, &(struct keyring){cluster.key}, &of_issuer, NULL));
 }
 
 int main(void)

@@ -550,8 +550,9 @@ static void test_eviction(void **state)
 
     (void)state;
     memcpy(last.hash, town->events[0][0].record.hash, GOSSIP_HASH_SIZE);
-    eviction_make(standin_crypto(), town->cluster->key, town->identities[0]->key, &last, 1, NULL,
-                  town->cluster->secret, &eviction);
+    eviction_make(standin_crypto(),
+                  &(struct signer){town->cluster->key, NULL, town->cluster->secret},
+                  town->identities[0]->key, &last, 1, &eviction);
     checker_evicted(town->checker, eviction.bytes, eviction.size);
     cut(town, 0, 0, 2);
     town_deliver(town, 0, 1, 1);
@@ -574,8 +575,9 @@ static void test_digest_of_no_event(void **state)
     struct eviction eviction;
 
     (void)state;
-    eviction_make(standin_crypto(), town->cluster->key, town->identities[1]->key, NULL, 0, NULL,
-                  town->cluster->secret, &eviction);
+    eviction_make(standin_crypto(),
+                  &(struct signer){town->cluster->key, NULL, town->cluster->secret},
+                  town->identities[1]->key, NULL, 0, &eviction);
     checker_evicted(town->checker, eviction.bytes, eviction.size);
     cut(town, 0, 1, 1);
     town_send_digest(town, 0, town->authors[1].id, 0, true, nothing);

@@ -147,7 +147,9 @@ static void test_kinds(void **state)
         {{'g', 's', 'p', 2, 9, 1, 1, 1}, 500, GOSSIP_DATAGRAM_VERSION},
         {{'g', 's', 'p', 255, 3}, 500, GOSSIP_DATAGRAM_VERSION},
         {{'g', 's', 'p', 1, 0}, 500, GOSSIP_DATAGRAM_NOT_GOSSIP},
-        {{'g', 's', 'p', 1, 4}, 500, GOSSIP_DATAGRAM_NOT_GOSSIP},
+        {{'g', 's', 'p', 1, 4}, UPDATE_SIZE - 1, GOSSIP_DATAGRAM_SHORT},
+        {{'g', 's', 'p', 1, 4}, UPDATE_SIZE + 1, GOSSIP_DATAGRAM_OVERSIZED},
+        {{'g', 's', 'p', 1, 5}, 500, GOSSIP_DATAGRAM_NOT_GOSSIP},
         {{'g', 's', 'p', 1, 255}, 500, GOSSIP_DATAGRAM_NOT_GOSSIP},
         {{'g', 's', 'p', 1, 3, 1}, 500, GOSSIP_DATAGRAM_NOT_GOSSIP},
         {{'g', 's', 'p', 1, 3, 0, 1}, 500, GOSSIP_DATAGRAM_NOT_GOSSIP},
@@ -346,10 +348,10 @@ static void test_longest_greeting(void **state)
     struct certificate longest;
     struct certificate issuers;
 
-    certificate_make(crypto, world->cluster->key, issuer->key, LONGEST_NAME, UINT32_MAX, NULL,
-                     world->cluster->secret, &issuers);
-    certificate_make(crypto, world->cluster->key, world->alice->key, LONGEST_NAME, UINT32_MAX,
-                     issuer->key, issuer->secret, &longest);
+    certificate_make(crypto, &(struct signer){world->cluster->key, NULL, world->cluster->secret},
+                     issuer->key, LONGEST_NAME, UINT32_MAX, &issuers);
+    certificate_make(crypto, &(struct signer){world->cluster->key, issuer->key, issuer->secret},
+                     world->alice->key, LONGEST_NAME, UINT32_MAX, &longest);
     assert_int_equal(longest.size, CERTIFICATE_MAX);
     for (enum datagram_kind kind = DATAGRAM_HELLO; kind <= DATAGRAM_WELCOME; kind++) {
         struct wire_hello message = message_of(world->alice, kind);
@@ -516,8 +518,8 @@ static void sign_all(const struct world *world, struct signatures *signatures)
                 signatures->made[SLOT_DIGEST]);
     memset(signatures->hash, 0x77, GOSSIP_HASH_SIZE);
     seal_sign(crypto, signatures->hash, alice->secret, signatures->made[SLOT_SEAL]);
-    certificate_make(crypto, world->cluster->key, world->carol->key, "carol", 0, alice->key,
-                     alice->secret, &signatures->certificate);
+    certificate_make(crypto, &(struct signer){world->cluster->key, alice->key, alice->secret},
+                     world->carol->key, "carol", 0, &signatures->certificate);
     memcpy(signatures->made[SLOT_CERTIFICATE],
            signatures->certificate.bytes + signatures->certificate.size - GOSSIP_SIGNATURE_SIZE,
            GOSSIP_SIGNATURE_SIZE);
@@ -549,7 +551,8 @@ static bool fits(const struct world *world, const struct signatures *signatures,
     case SLOT_CERTIFICATE:
         memcpy(certificate.bytes + certificate.size - GOSSIP_SIGNATURE_SIZE, signature,
                GOSSIP_SIGNATURE_SIZE);
-        return certificate_verify(crypto, world->cluster->key, &certificate, &alice->certificate);
+        return certificate_verify(crypto, &(struct keyring){world->cluster->key}, &certificate,
+                                  &alice->certificate);
     case SLOTS:
         break;
     }

@@ -53,15 +53,16 @@ static int start(void **state)
     make_pair(5, &carol);
     make_pair(6, &dave);
     make_pair(7, &erin);
-    certificate_make(crypto, cluster.key, alice.key, "alice", GOSSIP_RIGHT_EVICT, NULL,
-                     cluster.secret, &alice_certificate);
-    certificate_make(crypto, cluster.key, bob.key, "bob", GOSSIP_RIGHT_ADMIT, NULL, cluster.secret,
-                     &bob_certificate);
-    certificate_make(crypto, cluster.key, carol.key, "carol", GOSSIP_RIGHT_EVICT, bob.key,
-                     bob.secret, &carol_certificate);
-    certificate_make(crypto, cluster.key, erin.key, "erin", GOSSIP_RIGHT_EVICT, NULL,
-                     cluster.secret, &erin_certificate);
-    assert_true(certificate_verify(crypto, cluster.key, &carol_certificate, &bob_certificate));
+    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, alice.key,
+                     "alice", GOSSIP_RIGHT_EVICT, &alice_certificate);
+    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, bob.key, "bob",
+                     GOSSIP_RIGHT_ADMIT, &bob_certificate);
+    certificate_make(crypto, &(struct signer){cluster.key, bob.key, bob.secret}, carol.key, "carol",
+                     GOSSIP_RIGHT_EVICT, &carol_certificate);
+    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, erin.key, "erin",
+                     GOSSIP_RIGHT_EVICT, &erin_certificate);
+    assert_true(certificate_verify(crypto, &(struct keyring){cluster.key}, &carol_certificate,
+                                   &bob_certificate));
     for (size_t i = 0; i < COUNT(last); i++) {
         put_fixed(last[i].epoch, 1000 + 7 * i, GOSSIP_EPOCH_SIZE);
         last[i].seq = GOSSIP_COUNTER_MAX - i;
@@ -75,7 +76,7 @@ static bool accepts(const uint8_t *bytes, size_t size, const struct certificate 
     static struct eviction eviction;
 
     return eviction_read(crypto, &arena, bytes, size, &eviction) &&
-           eviction_verify(crypto, cluster.key, &eviction, issuer);
+           eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, issuer);
 }
 
 static void check_made(const struct eviction *made, size_t count, const struct pair *issuer,
@@ -84,9 +85,9 @@ static void check_made(const struct eviction *made, size_t count, const struct p
     static struct eviction eviction;
     uint8_t id[GOSSIP_HASH_SIZE];
 
-    assert_true(eviction_verify(crypto, cluster.key, made, certificate));
+    assert_true(eviction_verify(crypto, &(struct keyring){cluster.key}, made, certificate));
     assert_true(eviction_read(crypto, &arena, made->bytes, made->size, &eviction));
-    assert_true(eviction_verify(crypto, cluster.key, &eviction, certificate));
+    assert_true(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, certificate));
     assert_int_equal(eviction.size, made->size);
     assert_memory_equal(eviction.bytes, made->bytes, made->size);
     assert_memory_equal(made->last, last, count * sizeof(last[0]));
@@ -112,12 +113,12 @@ static void test_round_trip(void **state)
 
     (void)state;
     for (size_t i = 0; i < COUNT(counts); i++) {
-        eviction_make(crypto, cluster.key, dave.key, last, counts[i], NULL, cluster.secret,
-                      &eviction);
+        eviction_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, dave.key, last,
+                      counts[i], &eviction);
         check_made(&eviction, counts[i], NULL, NULL);
         check_made(&eviction, counts[i], NULL, &alice_certificate); /* Which nobody asks for. */
-        eviction_make(crypto, cluster.key, dave.key, last, counts[i], alice.key, alice.secret,
-                      &eviction);
+        eviction_make(crypto, &(struct signer){cluster.key, alice.key, alice.secret}, dave.key,
+                      last, counts[i], &eviction);
         check_made(&eviction, counts[i], &alice, &alice_certificate);
     }
     assert_int_equal(eviction.size, EVICTION_MAX); /* What the constant promises. */
@@ -129,7 +130,8 @@ static void test_cut(void **state)
     static struct eviction eviction;
 
     (void)state;
-    eviction_make(crypto, cluster.key, dave.key, last, 3, NULL, cluster.secret, &eviction);
+    eviction_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, dave.key, last, 3,
+                  &eviction);
     for (size_t i = 0; i < 3; i++)
         assert_true(eviction_cut(&eviction, last[i].epoch) == last[i].seq + 1);
     assert_true(eviction_cut(&eviction, last[3].epoch) == 1);
@@ -143,56 +145,75 @@ static void test_issuer(void **state)
     struct certificate certificate;
 
     (void)state;
-    eviction_make(crypto, cluster.key, dave.key, last, 2, alice.key, alice.secret, &eviction);
-    assert_true(eviction_verify(crypto, cluster.key, &eviction, &alice_certificate));
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, NULL));
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, &bob_certificate));
-    assert_false(eviction_verify(crypto, stranger.key, &eviction, &alice_certificate));
+    eviction_make(crypto, &(struct signer){cluster.key, alice.key, alice.secret}, dave.key, last, 2,
+                  &eviction);
+    assert_true(
+        eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &alice_certificate));
+    assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, NULL));
+    assert_false(
+        eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &bob_certificate));
+    assert_false(
+        eviction_verify(crypto, &(struct keyring){stranger.key}, &eviction, &alice_certificate));
 
     /* The right to evict has been taken away, or a bit of the signature changed. */
-    certificate_make(crypto, cluster.key, alice.key, "alice", GOSSIP_RIGHT_ADMIT, NULL,
-                     cluster.secret, &certificate);
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, &certificate));
+    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, alice.key,
+                     "alice", GOSSIP_RIGHT_ADMIT, &certificate);
+    assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &certificate));
     certificate = alice_certificate;
     certificate.bytes[certificate.size - 1] ^= 1;
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, &certificate));
+    assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &certificate));
 
     /* Rights of later versions mean nothing, and take nothing away. */
-    certificate_make(crypto, cluster.key, alice.key, "alice", UINT32_MAX, NULL, cluster.secret,
-                     &certificate);
-    assert_true(eviction_verify(crypto, cluster.key, &eviction, &certificate));
-    certificate_make(crypto, cluster.key, alice.key, "alice", UINT32_MAX & ~GOSSIP_RIGHT_EVICT,
-                     NULL, cluster.secret, &certificate);
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, &certificate));
+    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, alice.key,
+                     "alice", UINT32_MAX, &certificate);
+    assert_true(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &certificate));
+    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, alice.key,
+                     "alice", UINT32_MAX & ~GOSSIP_RIGHT_EVICT, &certificate);
+    assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &certificate));
 
     /* Of another cluster, signed by it or by its certificate's holder. */
-    certificate_make(crypto, stranger.key, alice.key, "alice", GOSSIP_RIGHT_EVICT, NULL,
-                     stranger.secret, &certificate);
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, &certificate));
-    eviction_make(crypto, stranger.key, dave.key, last, 2, alice.key, alice.secret, &eviction);
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, &alice_certificate));
-    eviction_make(crypto, stranger.key, dave.key, last, 2, NULL, stranger.secret, &eviction);
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, NULL));
-    assert_true(eviction_verify(crypto, stranger.key, &eviction, NULL));
+    certificate_make(crypto, &(struct signer){stranger.key, NULL, stranger.secret}, alice.key,
+                     "alice", GOSSIP_RIGHT_EVICT, &certificate);
+    assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &certificate));
+    eviction_make(crypto, &(struct signer){stranger.key, alice.key, alice.secret}, dave.key, last,
+                  2, &eviction);
+    assert_false(
+        eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &alice_certificate));
+    eviction_make(crypto, &(struct signer){stranger.key, NULL, stranger.secret}, dave.key, last, 2,
+                  &eviction);
+    assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, NULL));
+    assert_true(eviction_verify(crypto, &(struct keyring){stranger.key}, &eviction, NULL));
 
     /* In the name of the cluster, or of who may, by somebody else. */
-    eviction_make(crypto, cluster.key, dave.key, last, 2, NULL, alice.secret, &eviction);
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, NULL));
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, &alice_certificate));
-    eviction_make(crypto, cluster.key, dave.key, last, 2, alice.key, bob.secret, &eviction);
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, &alice_certificate));
-    eviction_make(crypto, cluster.key, dave.key, last, 2, alice.key, cluster.secret, &eviction);
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, &alice_certificate));
+    eviction_make(crypto, &(struct signer){cluster.key, NULL, alice.secret}, dave.key, last, 2,
+                  &eviction);
+    assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, NULL));
+    assert_false(
+        eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &alice_certificate));
+    eviction_make(crypto, &(struct signer){cluster.key, alice.key, bob.secret}, dave.key, last, 2,
+                  &eviction);
+    assert_false(
+        eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &alice_certificate));
+    eviction_make(crypto, &(struct signer){cluster.key, alice.key, cluster.secret}, dave.key, last,
+                  2, &eviction);
+    assert_false(
+        eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &alice_certificate));
 
     /* Who has signed may evict, but is not whom it names. */
-    eviction_make(crypto, cluster.key, dave.key, last, 2, alice.key, erin.secret, &eviction);
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, &erin_certificate));
+    eviction_make(crypto, &(struct signer){cluster.key, alice.key, erin.secret}, dave.key, last, 2,
+                  &eviction);
+    assert_false(
+        eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &erin_certificate));
 
     /* Without the right; with it, but admitted by a node. */
-    eviction_make(crypto, cluster.key, dave.key, last, 2, bob.key, bob.secret, &eviction);
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, &bob_certificate));
-    eviction_make(crypto, cluster.key, dave.key, last, 2, carol.key, carol.secret, &eviction);
-    assert_false(eviction_verify(crypto, cluster.key, &eviction, &carol_certificate));
+    eviction_make(crypto, &(struct signer){cluster.key, bob.key, bob.secret}, dave.key, last, 2,
+                  &eviction);
+    assert_false(
+        eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &bob_certificate));
+    eviction_make(crypto, &(struct signer){cluster.key, carol.key, carol.secret}, dave.key, last, 2,
+                  &eviction);
+    assert_false(
+        eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &carol_certificate));
 }
 
 static bool no_key_is_valid(const uint8_t *key)
@@ -209,8 +230,10 @@ static void test_issuer_key(void **state)
 
     (void)state;
     strict.key_valid = no_key_is_valid;
-    eviction_make(crypto, cluster.key, dave.key, last, 2, alice.key, alice.secret, &eviction);
-    assert_false(eviction_verify(&strict, cluster.key, &eviction, &alice_certificate));
+    eviction_make(crypto, &(struct signer){cluster.key, alice.key, alice.secret}, dave.key, last, 2,
+                  &eviction);
+    assert_false(
+        eviction_verify(&strict, &(struct keyring){cluster.key}, &eviction, &alice_certificate));
 }
 
 /* Evictions that eviction_make would not make, in order but for one thing. */
@@ -296,7 +319,8 @@ static void test_rules(void **state)
 
     (void)state;
     assert_true(takes(&sound)); /* And is what eviction_make makes: */
-    eviction_make(crypto, cluster.key, dave.key, last, 3, NULL, cluster.secret, &made);
+    eviction_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, dave.key, last, 3,
+                  &made);
     assert_int_equal(write_raw(&sound, bytes), made.size);
     assert_memory_equal(bytes, made.bytes, made.size);
 
@@ -356,8 +380,10 @@ static void test_every_bit(void **state)
 
     (void)state;
     for (size_t i = 0; i < COUNT(issuers); i++) {
-        eviction_make(crypto, cluster.key, dave.key, last, 2, i == 0 ? NULL : alice.key,
-                      i == 0 ? cluster.secret : alice.secret, &eviction);
+        eviction_make(crypto,
+                      &(struct signer){cluster.key, i == 0 ? NULL : alice.key,
+                                       i == 0 ? cluster.secret : alice.secret},
+                      dave.key, last, 2, &eviction);
         assert_true(accepts(eviction.bytes, eviction.size, issuers[i]));
         for (size_t bit = 0; bit < 8 * eviction.size; bit++) {
             eviction.bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);

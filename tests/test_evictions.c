@@ -159,8 +159,9 @@ static void give_rights(struct world *world, unsigned node, unsigned rights)
     char name[GOSSIP_NAME_MAX + 1];
 
     snprintf(name, sizeof(name), "n%u", node + 1);
-    certificate_make(gossip_crypto_sodium(), identity->cluster, identity->key, name, rights, NULL,
-                     world_cluster(world)->secret, &identity->certificate);
+    certificate_make(gossip_crypto_sodium(),
+                     &(struct signer){identity->cluster, NULL, world_cluster(world)->secret},
+                     identity->key, name, rights, &identity->certificate);
 }
 
 /* n2 may evict, without the cluster's key; n1 may not. n4 hears of it from others alone, who then
@@ -293,11 +294,12 @@ static void forged(struct story *story)
 
     assert_true(evil_join(evil, 1));
     gossip_crypto_sodium()->key_pair(seed, key, secret);
-    eviction_make(gossip_crypto_sodium(), identity->cluster, victim->key, NULL, 0, NULL, secret,
-                  &eviction);
+    eviction_make(gossip_crypto_sodium(), &(struct signer){identity->cluster, NULL, secret},
+                  victim->key, NULL, 0, &eviction);
     give_record(evil, 1, eviction.id, eviction.bytes, eviction.size);
-    eviction_make(gossip_crypto_sodium(), identity->cluster, victim->key, NULL, 0, identity->key,
-                  identity->secret, &eviction);
+    eviction_make(gossip_crypto_sodium(),
+                  &(struct signer){identity->cluster, identity->key, identity->secret}, victim->key,
+                  NULL, 0, &eviction);
     give_record(evil, 1, eviction.id, eviction.bytes, eviction.size);
     world_run(world, STORY_MINUTE_MS);
     assert_int_equal(standing(world, 1, 1), GOSSIP_STANDING_MEMBER);
@@ -322,8 +324,8 @@ static void make_deputy(struct world *world, struct deputy *ret_deputy)
     const struct gossip_cluster *cluster = world_cluster(world);
 
     crypto->key_pair(seed, ret_deputy->key, ret_deputy->secret);
-    certificate_make(crypto, cluster->key, ret_deputy->key, "deputy", GOSSIP_RIGHT_ADMIT, NULL,
-                     cluster->secret, &ret_deputy->certificate);
+    certificate_make(crypto, &(struct signer){cluster->key, NULL, cluster->secret}, ret_deputy->key,
+                     "deputy", GOSSIP_RIGHT_ADMIT, &ret_deputy->certificate);
 }
 
 /* A member that deputy has admitted, not the cluster. */
@@ -332,8 +334,9 @@ static struct evil *admit(struct world *world, const struct deputy *deputy, cons
     struct evil *evil = evil_create(world, name);
     struct gossip_identity *identity = (struct gossip_identity *)(uintptr_t)evil_identity(evil);
 
-    certificate_make(gossip_crypto_sodium(), identity->cluster, identity->key, name, 0, deputy->key,
-                     deputy->secret, &identity->certificate);
+    certificate_make(gossip_crypto_sodium(),
+                     &(struct signer){identity->cluster, deputy->key, deputy->secret},
+                     identity->key, name, 0, &identity->certificate);
     return evil;
 }
 
@@ -396,8 +399,9 @@ static void has_admitted_many(struct story *story)
         struct certificate certificate;
 
         gossip_crypto_sodium()->key_pair(seed, key, secret);
-        certificate_make(gossip_crypto_sodium(), busy->cluster, key, "new", 0, busy->key,
-                         busy->secret, &certificate);
+        certificate_make(gossip_crypto_sodium(),
+                         &(struct signer){busy->cluster, busy->key, busy->secret}, key, "new", 0,
+                         &certificate);
         give_record(friend, 0, certificate.id, certificate.bytes, certificate.size);
         world_run(world, 100);
     }

@@ -416,18 +416,20 @@ static void test_certificates(void **state)
 
         assert_true(size <= GOSSIP_NAME_MAX);
         memcpy(name, bytes, size);
-        certificate_make(crypto, cluster.key, pair.key, name,
-                         (uint32_t)vectors_number(vectors, joined(names[i], "rights")),
-                         has_issuer ? alice.key : NULL, has_issuer ? alice.secret : cluster.secret,
-                         &made);
+        certificate_make(crypto,
+                         &(struct signer){cluster.key, has_issuer ? alice.key : NULL,
+                                          has_issuer ? alice.secret : cluster.secret},
+                         pair.key, name,
+                         (uint32_t)vectors_number(vectors, joined(names[i], "rights")), &made);
         check(vectors, joined(names[i], "record"), made.bytes, made.size);
         check(vectors, joined(names[i], "record_id"), made.id, sizeof(made.id));
         check(vectors, joined(names[i], "record_id"), found.id, sizeof(found.id));
         check(vectors, joined(names[i], "id"), found.node, sizeof(found.node));
         assert_string_equal(found.name, name);
         assert_int_equal(found.has_issuer, has_issuer);
-        assert_true(certificate_verify(crypto, cluster.key, &found, &issuer));
-        assert_int_equal(certificate_verify(crypto, cluster.key, &found, NULL), !has_issuer);
+        assert_true(certificate_verify(crypto, &(struct keyring){cluster.key}, &found, &issuer));
+        assert_int_equal(certificate_verify(crypto, &(struct keyring){cluster.key}, &found, NULL),
+                         !has_issuer);
     }
     vectors_close(vectors);
 }
@@ -459,14 +461,17 @@ static void test_evictions(void **state)
         const uint8_t *record;
         size_t size;
 
-        eviction_make(crypto, cluster.key, carol.key, last, i == 0 ? 2 : 0,
-                      i == 0 ? alice.key : NULL, i == 0 ? alice.secret : cluster.secret, &made);
+        eviction_make(crypto,
+                      &(struct signer){cluster.key, i == 0 ? alice.key : NULL,
+                                       i == 0 ? alice.secret : cluster.secret},
+                      carol.key, last, i == 0 ? 2 : 0, &made);
         check(vectors, joined(name, "record"), made.bytes, made.size);
         check(vectors, joined(name, "record_id"), made.id, sizeof(made.id));
         record = vectors_get(vectors, joined(name, "record"), &size);
         assert_true(eviction_read(crypto, &arena, record, size, &found));
         check(vectors, joined(name, "record_id"), found.id, sizeof(found.id));
-        assert_true(eviction_verify(crypto, cluster.key, &found, i == 0 ? &issuer : NULL));
+        assert_true(eviction_verify(crypto, &(struct keyring){cluster.key}, &found,
+                                    i == 0 ? &issuer : NULL));
         assert_true(eviction_cut(&found, last[1].epoch) == (i == 0 ? last[1].seq + 1 : 1));
     }
     vectors_close(certificates);

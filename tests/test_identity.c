@@ -57,8 +57,9 @@ static void admit(struct gossip_identity *identity, const struct gossip_identity
     uint32_t rights = identity->certificate.rights;
 
     memcpy(name, identity->certificate.name, sizeof(name));
-    certificate_make(gossip_crypto_sodium(), identity->cluster, identity->key, name, rights,
-                     issuer->key, issuer->secret, &identity->certificate);
+    certificate_make(gossip_crypto_sodium(),
+                     &(struct signer){identity->cluster, issuer->key, issuer->secret},
+                     identity->key, name, rights, &identity->certificate);
     identity->has_issuer = true;
     identity->issuer = issuer->certificate;
 }

@@ -100,8 +100,9 @@ static void meet(const struct site *place, unsigned first, unsigned last)
         uint8_t secret[GOSSIP_SECRET_SIZE];
 
         crypto->key_pair(seed, key, secret);
-        certificate_make(crypto, place->cluster->key, key, "somebody", 0, NULL,
-                         place->cluster->secret, &certificate);
+        certificate_make(crypto,
+                         &(struct signer){place->cluster->key, NULL, place->cluster->secret}, key,
+                         "somebody", 0, &certificate);
         block.record = (struct wire_bytes){certificate.bytes, certificate.size};
         assert_int_equal(gossip_node_import(place->gossip->node, &block, &verdict), GOSSIP_OK);
         assert_int_equal(verdict, GOSSIP_DATAGRAM_ACCEPTED);

@@ -366,8 +366,9 @@ static void evict(struct schedule *schedule)
     if (!is_up(schedule, node))
         return;
     qsort(last, count, sizeof(*last), compare_last);
-    eviction_make(gossip_crypto_sodium(), evil->cluster, evil->key, last, count, NULL,
-                  world_cluster(schedule->world)->secret, &eviction);
+    eviction_make(gossip_crypto_sodium(),
+                  &(struct signer){evil->cluster, NULL, world_cluster(schedule->world)->secret},
+                  evil->key, last, count, &eviction);
     give_record(schedule, node, eviction.id, eviction.bytes, eviction.size);
     covered.evictions++;
 }

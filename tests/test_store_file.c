@@ -68,7 +68,8 @@ static struct gossip_record named(uint8_t key, const char *name, struct certific
     uint8_t bytes[GOSSIP_KEY_SIZE];
 
     memset(bytes, key, sizeof(bytes));
-    certificate_make(gossip_crypto_sodium(), cluster, bytes, name, 0, NULL, secret, certificate);
+    certificate_make(gossip_crypto_sodium(), &(struct signer){cluster, NULL, secret}, bytes, name,
+                     0, certificate);
     memcpy(record.as.signed_record.id, certificate->id, GOSSIP_HASH_SIZE);
     record.as.signed_record.bytes = certificate->bytes;
     record.as.signed_record.size = certificate->size;

@@ -13,6 +13,7 @@
 #include "gossip/gossip.h"
 #include "gossip/mailbox.h"
 #include "gossip/membership.h"
+#include "gossip/renewal.h"
 #include "gossip/retention.h"
 #include "gossip/values.h"
 
@@ -70,6 +71,10 @@ static const struct symbol {
     SYMBOL(gossip_join_count),
     SYMBOL(gossip_joins_set),
     SYMBOL(gossip_last_delivery),
+    SYMBOL(gossip_cluster_create_next),
+    SYMBOL(gossip_renew_cluster),
+    SYMBOL(gossip_generation),
+    SYMBOL(gossip_renew_identity),
     SYMBOL(gossip_leave),
     SYMBOL(gossip_log_close),
     SYMBOL(gossip_log_next),

@@ -104,6 +104,7 @@ bool world_evict(struct world *world, unsigned number, unsigned told, uint64_t l
     const struct gossip_identity *evicted = world->nodes[number].identity;
     struct eviction_last last[GOSSIP_EVICTION_EPOCHS_MAX];
     struct splitmix lots = {lot};
+    struct signer signer = cluster_signer(world->cluster);
     struct eviction *eviction;
     size_t count;
 
@@ -111,8 +112,7 @@ bool world_evict(struct world *world, unsigned number, unsigned told, uint64_t l
         return false;
     count = choose_last(witness, evicted->key, &lots, last);
     eviction = add_eviction(world);
-    eviction_make(world->crypto, world->cluster->key, evicted->key, last, count, NULL,
-                  world->cluster->secret, eviction);
+    eviction_make(world->crypto, &signer, evicted->key, last, count, eviction);
     if (world->checker != NULL)
         checker_evicted(world->checker, eviction->bytes, eviction->size);
     world_narrate(world, "n%u is evicted, %zu of its epochs named, and n%u is told", number + 1,

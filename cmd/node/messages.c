@@ -56,6 +56,7 @@ static const struct message_row messages[MESSAGES] = {
     [MESSAGE_VALUES_FOUND] = {"values", LEVEL_WARN, &few, BIT(NODE) | BIT(COUNT), BIT(ADDRESS)},
     [MESSAGE_EVENTS_SKIPPED] = {"pruned", LEVEL_WARN, &few, 0, 0},
     [MESSAGE_REVIVED] = {"revived", LEVEL_WARN, &few, BIT(NODE), BIT(ADDRESS) | BIT(DOT)},
+    [MESSAGE_RENEWED] = {"renewed", LEVEL_INFO, &few, BIT(COUNT), 0},
     [MESSAGE_API] = {"api", LEVEL_WARN, &few, BIT(MESSAGE), 0},
     [MESSAGE_API_REFUSED] = {"api-refused", LEVEL_WARN, &few, BIT(REASON), 0},
     [MESSAGE_NOTICES_LOST] = {"notices-lost", LEVEL_WARN, &few, BIT(COUNT), 0},
@@ -149,6 +150,8 @@ enum message message_of_notice(enum gossip_notice_kind kind)
         return MESSAGE_FLOOR_TAKEN;
     case GOSSIP_NOTICE_VALUES:
         return MESSAGE_VALUES_FOUND;
+    case GOSSIP_NOTICE_RENEWED:
+        return MESSAGE_RENEWED;
     case GOSSIP_NOTICE_REVIVED:
         return MESSAGE_REVIVED;
     case GOSSIP_NOTICE_PRUNED:

@@ -17,6 +17,7 @@
 #include "cmd/output.h"
 #include "cmd/text.h"
 #include "gossip/base/crypto.h"
+#include "gossip/format/identity.h"
 #include "store/lock.h"
 #include "store/sqlite.h"
 
@@ -137,7 +138,7 @@ static enum exit_code check_owner(const struct recovering *recovering, const str
     struct gossip_peer peer;
 
     if (recovering->has_new_key || !recovering->has_key ||
-        memcmp(recovering->key, gossip_identity_key(recovering->identity), GOSSIP_KEY_SIZE) == 0)
+        identity_had_key(recovering->identity, recovering->key))
         return EXIT_OK;
     for (size_t i = 0; gossip_peer(gossip, i, &peer) == GOSSIP_OK; i++) {
         if (memcmp(peer.key, recovering->key, GOSSIP_KEY_SIZE) != 0)
@@ -245,7 +246,7 @@ static enum exit_code refuse_to_lose(const struct recovering *recovering)
     const char *path = recovering->directory.path;
 
     if (recovering->has_key && !recovering->has_new_key &&
-        memcmp(recovering->key, gossip_identity_key(recovering->identity), GOSSIP_KEY_SIZE) != 0) {
+        !identity_had_key(recovering->identity, recovering->key)) {
         complain("recover: %s/%s says that it is the store of another key than %s/%s, and no event "
                  "of it can be verified, as if it were of another cluster, so nothing was changed; "
                  "put the files that belong together there; or, where only the store is wrong, "

@@ -26,7 +26,7 @@ while (gossip_event_pop(node, &event) == 1)
         ...
 ```
 
-To go on after a restart, save the text of *gossip\_cursor*, and pass it to *gossip\_resume*. These calls and values by key are in gossip/values.h. What each member has, and leaving, are in gossip/membership.h; pruning is in gossip/retention.h.
+To go on after a restart, save the text of *gossip\_cursor*, and pass it to *gossip\_resume*. These calls and values by key are in gossip/values.h. What each member has, and leaving, are in gossip/membership.h; pruning is in gossip/retention.h; renewing keys is in gossip/renewal.h.
 
 Calls return GOSSIP\_OK, a count, or a negative error; *gossip\_strerror* has a text for each. Below, errors have no prefix: NOMEM is GOSSIP\_ERR\_NOMEM. One thread at a time may use a gossip; other threads publish through a mailbox (gossip/mailbox.h).
 

@@ -45,6 +45,10 @@ const char *gossip_strerror(int error)
         return "the key was written too often since it was read; read it again";
     case GOSSIP_ERR_LEFT:
         return "this node has left its cluster";
+    case GOSSIP_ERR_RENEWED:
+        return "it is not the cluster's current key";
+    case GOSSIP_ERR_OLD:
+        return "a member runs an older version";
     case GOSSIP_ERR_CHILD:
         return "the parent of this process has made it; after fork() make another";
     case GOSSIP_ERR_SET_BACK:
@@ -154,6 +158,8 @@ const char *gossip_notice_name(enum gossip_notice_kind kind)
         return "floor";
     case GOSSIP_NOTICE_VALUES:
         return "values";
+    case GOSSIP_NOTICE_RENEWED:
+        return "renewed";
     case GOSSIP_NOTICE_REVIVED:
         return "revived";
     case GOSSIP_NOTICE_PRUNED:

@@ -11,6 +11,7 @@
 #include "gossip/gossip.h"
 #include "gossip/mailbox.h"
 #include "gossip/membership.h"
+#include "gossip/renewal.h"
 #include "gossip/retention.h"
 #include "gossip/store.h"
 #include "gossip/transport.h"

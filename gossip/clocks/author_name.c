@@ -17,13 +17,16 @@ static bool has_name(const struct author_title *title)
 }
 
 void name_sharers_add(struct name_sharers *sharers, const uint8_t key[GOSSIP_KEY_SIZE],
-                      bool is_first)
+                      bool is_first, bool is_cut)
 {
-    if (sharers->count++ == 0)
+    sharers->count++;
+    sharers->firsts += is_first;
+    if (is_cut)
+        return;
+    if (sharers->key == NULL)
         sharers->key = key;
     else if (memcmp(sharers->key, key, GOSSIP_KEY_SIZE) != 0)
         sharers->has_keys = true;
-    sharers->firsts += is_first;
 }
 
 bool name_sharers_mean(const struct name_sharers *sharers, bool is_first)

@@ -2,9 +2,10 @@
  * Names of authors in written clocks, for the library and the file store.
  *
  * An author is named after its certificate: n1. Only the first epoch of a key (epoch.h) has this
- * short name. A later epoch is n1# and the epoch in hex. So is every author if two keys share the
- * name. If authors of one name also share an epoch, the id follows in hex. An author without a
- * certificate is ? and the id. The command also reads these names, besides its own shorter ones.
+ * short name. A later epoch is n1# and the epoch in hex. So is the author of a renewed key, and
+ * every author if two keys in use share the name. If authors of one name also share an epoch, the
+ * id follows in hex. An author without a certificate is ? and the id. The command also reads these
+ * names, besides its own shorter ones.
  */
 #ifndef GOSSIP_AUTHOR_NAME_H
 #define GOSSIP_AUTHOR_NAME_H
@@ -22,12 +23,13 @@ struct name_sharers {
     size_t count;
     size_t firsts; /* How many of them are the first epoch of their key. */
     const uint8_t *key;
-    bool has_keys; /* They belong to more than one key. */
+    bool has_keys; /* Those without a cut belong to more than one key. */
 };
 
-/* is_first: the author is the first epoch of its key. */
+/* is_first: the author is the first epoch of its node. An author with a cut has ended, so its key
+ * does not count as another one: the node may have renewed it. */
 void name_sharers_add(struct name_sharers *sharers, const uint8_t key[GOSSIP_KEY_SIZE],
-                      bool is_first);
+                      bool is_first, bool is_cut);
 
 /* Whether the name alone means that author. is_first as above. */
 bool name_sharers_mean(const struct name_sharers *sharers, bool is_first);

@@ -29,14 +29,24 @@ static void hash_next(const struct gossip_crypto *crypto, uint8_t hash[GOSSIP_HA
 
 /* ---- Writing. ---- */
 
+unsigned archive_next_pass(unsigned pass, size_t renewals)
+{
+    return pass >= renewals && pass < PASS_CERTIFICATES ? PASS_CERTIFICATES : pass + 1;
+}
+
 unsigned archive_pass(const struct gossip_crypto *crypto, const uint8_t *record, size_t size)
 {
     struct certificate certificate;
     struct wire_arena arena;
+    struct renewal renewal;
 
+    if (renewal_read(crypto, record, size, &renewal))
+        return renewal.generation;
     if (size == 0 || record[0] != GOSSIP_SIGNED_CERTIFICATE)
-        return 2;
-    return certificate_read(crypto, &arena, record, size, &certificate) && certificate.has_issuer;
+        return PASS_REST;
+    return certificate_read(crypto, &arena, record, size, &certificate) && certificate.has_issuer
+               ? PASS_ADMITTED
+               : PASS_CERTIFICATES;
 }
 
 static int begin_bytes(struct archive_writer *writer, size_t size, struct writer *ret_bytes)
@@ -347,7 +357,10 @@ enum stage { STAGE_CERTIFICATES, STAGE_CUTS, STAGE_AUTHORS, STAGE_KEPT, STAGE_RE
 static enum stage stage_of(const struct archive_block *block)
 {
     if (block->kind == ARCHIVE_RECORD)
-        return block->record.data[0] == GOSSIP_SIGNED_CERTIFICATE ? STAGE_CERTIFICATES : STAGE_CUTS;
+        return block->record.data[0] == GOSSIP_SIGNED_CERTIFICATE ||
+                       block->record.data[0] == GOSSIP_SIGNED_RENEWAL
+                   ? STAGE_CERTIFICATES
+                   : STAGE_CUTS;
     if (block->kind == ARCHIVE_FLOOR)
         return block->item.kind == PAGE_AUTHOR ? STAGE_AUTHORS : STAGE_KEPT;
     return STAGE_REST;

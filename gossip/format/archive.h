@@ -74,9 +74,15 @@ struct archive_writer {
     size_t capacity;
 };
 
-/* Records are written and read in three passes, so that each comes after the records that verify
- * it: 0 for certificates signed by the cluster, 1 for certificates signed by members, 2 for the
- * rest. Returns the pass of a record. */
+/* Records are written and read in passes, so that each comes after the records that verify it: one
+ * for each generation of renewals, then certificates signed by the cluster, then those signed by
+ * members, then the rest. */
+enum { PASS_CERTIFICATES = GOSSIP_RENEWALS_MAX + 1, PASS_ADMITTED, PASS_REST, PASSES_END };
+
+/* The pass after this one, or after 0 the first, for records with so many renewals among them. */
+unsigned archive_next_pass(unsigned pass, size_t renewals);
+
+/* The pass of a record. */
 unsigned archive_pass(const struct gossip_crypto *crypto, const uint8_t *record, size_t size);
 
 /* All of these return NOMEM. */

@@ -69,18 +69,20 @@ bool record_verify(const struct gossip_crypto *crypto, const char *domain,
     return crypto->verify(record + 1 + body_size, bytes, signed_size, signer);
 }
 
-void certificate_make(const struct gossip_crypto *crypto, const uint8_t cluster[GOSSIP_KEY_SIZE],
+void certificate_make(const struct gossip_crypto *crypto, const struct signer *signer,
                       const uint8_t key[GOSSIP_KEY_SIZE], const char *name, uint32_t rights,
-                      const uint8_t *issuer, const uint8_t issuer_secret[GOSSIP_SECRET_SIZE],
                       struct certificate *ret_certificate)
 {
+    const uint8_t *issuer = signer->issuer;
     struct wire_certificate message = {
         .key = key,
         .name = {(const uint8_t *)name, strlen(name)},
         .rights = rights,
         .issuer = issuer,
+        .generation = signer->generation,
     };
-    struct certificate certificate = {.rights = rights, .has_issuer = issuer != NULL};
+    struct certificate certificate = {
+        .rights = rights, .has_issuer = issuer != NULL, .generation = signer->generation};
     size_t body_size;
 
     assert(name_is_valid(name, strlen(name)));
@@ -93,8 +95,8 @@ void certificate_make(const struct gossip_crypto *crypto, const uint8_t cluster[
     certificate.bytes[0] = GOSSIP_SIGNED_CERTIFICATE;
     body_size = wire_encode_certificate(&message, certificate.bytes + 1, BODY_MAX);
     assert(body_size > 0);
-    certificate.size = record_sign(crypto, GOSSIP_DOMAIN_CERTIFICATE, cluster, certificate.bytes,
-                                   body_size, issuer_secret);
+    certificate.size = record_sign(crypto, GOSSIP_DOMAIN_CERTIFICATE, signer->cluster,
+                                   certificate.bytes, body_size, signer->secret);
     record_id(crypto, certificate.bytes, certificate.size, certificate.id);
     *ret_certificate = certificate;
 }
@@ -116,6 +118,7 @@ bool certificate_read(const struct gossip_crypto *crypto, struct wire_arena *are
     node_id(crypto, message.key, certificate.node);
     memcpy(certificate.name, message.name.data, message.name.size);
     certificate.rights = message.rights;
+    certificate.generation = message.generation;
     certificate.has_issuer = message.issuer != NULL;
     if (message.issuer != NULL)
         memcpy(certificate.issuer, message.issuer, GOSSIP_KEY_SIZE);
@@ -126,24 +129,24 @@ bool certificate_read(const struct gossip_crypto *crypto, struct wire_arena *are
     return true;
 }
 
-static bool signature_fits(const struct gossip_crypto *crypto,
-                           const uint8_t cluster[GOSSIP_KEY_SIZE],
-                           const struct certificate *certificate, const uint8_t *signer)
+static bool is_signed_by_cluster(const struct gossip_crypto *crypto, const struct keyring *keyring,
+                                 const struct certificate *certificate)
 {
-    return record_verify(crypto, GOSSIP_DOMAIN_CERTIFICATE, cluster, certificate->bytes,
-                         certificate->size, signer);
+    return keyring_verify(crypto, keyring, certificate->generation, GOSSIP_DOMAIN_CERTIFICATE,
+                          certificate->bytes, certificate->size);
 }
 
-bool certificate_verify(const struct gossip_crypto *crypto, const uint8_t cluster[GOSSIP_KEY_SIZE],
+bool certificate_verify(const struct gossip_crypto *crypto, const struct keyring *keyring,
                         const struct certificate *certificate, const struct certificate *issuer)
 {
     if (!crypto->key_valid(certificate->key))
         return false;
     if (!certificate->has_issuer)
-        return signature_fits(crypto, cluster, certificate, cluster);
+        return is_signed_by_cluster(crypto, keyring, certificate);
     if (issuer == NULL || issuer->has_issuer || !(issuer->rights & GOSSIP_RIGHT_ADMIT) ||
         memcmp(issuer->key, certificate->issuer, GOSSIP_KEY_SIZE) != 0)
         return false;
-    return crypto->key_valid(issuer->key) && signature_fits(crypto, cluster, issuer, cluster) &&
-           signature_fits(crypto, cluster, certificate, issuer->key);
+    return crypto->key_valid(issuer->key) && is_signed_by_cluster(crypto, keyring, issuer) &&
+           record_verify(crypto, GOSSIP_DOMAIN_CERTIFICATE, keyring->cluster, certificate->bytes,
+                         certificate->size, issuer->key);
 }

@@ -7,6 +7,7 @@
 
 #include "gossip/base/crypto.h"
 #include "gossip/gossip.h"
+#include "gossip/format/keyring.h"
 #include "gossip/format/wire.h"
 
 enum {
@@ -21,9 +22,18 @@ struct certificate {
     uint32_t rights;
     bool has_issuer; /* Else the cluster's key has signed it. */
     uint8_t issuer[GOSSIP_KEY_SIZE];
+    uint32_t generation;          /* Of the cluster's key that has signed it. */
     uint8_t id[GOSSIP_HASH_SIZE]; /* Id of the record. */
     uint8_t bytes[CERTIFICATE_MAX];
     size_t size;
+};
+
+/* Who signs a certificate or an eviction. Everything is lent. */
+struct signer {
+    const uint8_t *cluster;
+    const uint8_t *issuer; /* A node's key; NULL: the cluster's key signs. */
+    const uint8_t *secret; /* GOSSIP_SECRET_SIZE */
+    uint32_t generation;   /* Of the cluster's key; 0 with an issuer. */
 };
 
 /* Whether name[size] is a valid name: 1 to 32 characters of A-Z a-z 0-9 . _ - */
@@ -43,11 +53,9 @@ bool record_verify(const struct gossip_crypto *crypto, const char *domain,
                    const uint8_t cluster[GOSSIP_KEY_SIZE], const uint8_t *record, size_t size,
                    const uint8_t signer[GOSSIP_KEY_SIZE]);
 
-/* Makes the certificate of key, signed with issuer_secret. issuer is NULL if that is the cluster's
- * secret. The name must be valid. */
-void certificate_make(const struct gossip_crypto *crypto, const uint8_t cluster[GOSSIP_KEY_SIZE],
+/* Makes the certificate of key. The name must be valid. */
+void certificate_make(const struct gossip_crypto *crypto, const struct signer *signer,
                       const uint8_t key[GOSSIP_KEY_SIZE], const char *name, uint32_t rights,
-                      const uint8_t *issuer, const uint8_t issuer_secret[GOSSIP_SECRET_SIZE],
                       struct certificate *ret_certificate);
 
 /* Reads a record. Does not check the signature. */
@@ -55,9 +63,9 @@ bool certificate_read(const struct gossip_crypto *crypto, struct wire_arena *are
                       const uint8_t *bytes, size_t size, struct certificate *ret_certificate);
 
 /* Whether certificate is signed by an allowed key, and its own key is fit for a member. Allowed are
- * the cluster's key, and the key of a node that may admit others. Such a node's certificate is
- * issuer (else NULL), and the cluster's key itself must have signed it. */
-bool certificate_verify(const struct gossip_crypto *crypto, const uint8_t cluster[GOSSIP_KEY_SIZE],
+ * the cluster's keys, and the key of a node that may admit others. Such a node's certificate is
+ * issuer (else NULL), and a key of the cluster must have signed it. */
+bool certificate_verify(const struct gossip_crypto *crypto, const struct keyring *keyring,
                         const struct certificate *certificate, const struct certificate *issuer);
 
 #endif

@@ -53,6 +53,10 @@ enum gossip_verdict datagram_kind(const uint8_t *data, size_t size, enum datagra
         if (size < BOX_MIN)
             return GOSSIP_DATAGRAM_SHORT;
         break;
+    case DATAGRAM_UPDATE:
+        if (size != UPDATE_SIZE)
+            return size < UPDATE_SIZE ? GOSSIP_DATAGRAM_SHORT : GOSSIP_DATAGRAM_OVERSIZED;
+        break;
     default:
         return GOSSIP_DATAGRAM_NOT_GOSSIP;
     }
@@ -160,8 +164,14 @@ size_t greeting_write(const struct gossip_crypto *crypto, const struct gossip_id
     crypto->sign(body + body_size, bytes, size, identity->secret);
     size = kind == DATAGRAM_HELLO ? GOSSIP_HELLO_SIZE
                                   : BODY_OFFSET + body_size + GOSSIP_SIGNATURE_SIZE;
-    cluster_tag(crypto, identity->gate, ret_data, size, ret_data + TAG_OFFSET);
+    greeting_set_tag(crypto, identity->gate, ret_data, size);
     return size;
+}
+
+void greeting_set_tag(const struct gossip_crypto *crypto,
+                      const uint8_t gate[GOSSIP_CLUSTER_SECRET_SIZE], uint8_t *data, size_t size)
+{
+    cluster_tag(crypto, gate, data, size, data + TAG_OFFSET);
 }
 
 bool pair_key(const struct gossip_crypto *crypto, const struct gossip_identity *identity,
@@ -202,6 +212,16 @@ size_t box_open(const struct gossip_crypto *crypto, const uint8_t key[32], const
     return size - GOSSIP_BOX_HEADER_SIZE - GOSSIP_BOX_TAG_SIZE;
 }
 
+/* Encrypts plain behind the first BOX_SIGNED bytes of data. Returns the size of all. */
+static size_t box_seal(const struct gossip_crypto *crypto, const uint8_t key[32],
+                       const uint8_t *nonce, const uint8_t *plain, size_t plain_size, uint8_t *data)
+{
+    memcpy(data + BOX_SIGNED, nonce, GOSSIP_BOX_NONCE_SIZE);
+    crypto->box_seal(data + GOSSIP_BOX_HEADER_SIZE, plain, plain_size, data, BOX_SIGNED, nonce,
+                     key);
+    return GOSSIP_BOX_HEADER_SIZE + plain_size + GOSSIP_BOX_TAG_SIZE;
+}
+
 size_t box_write(const struct gossip_crypto *crypto, const uint8_t key[32],
                  const struct box_header *header, const uint8_t nonce[GOSSIP_BOX_NONCE_SIZE],
                  const uint8_t *plain, size_t plain_size, uint8_t ret_data[GOSSIP_DATAGRAM_MAX])
@@ -212,10 +232,41 @@ size_t box_write(const struct gossip_crypto *crypto, const uint8_t key[32],
     memcpy(ret_data + 24, header->sender, GOSSIP_ID_SIZE);
     put_fixed(ret_data + 40, header->boot_id, 8);
     put_fixed(ret_data + 48, header->counter, 8);
-    memcpy(ret_data + BOX_SIGNED, nonce, GOSSIP_BOX_NONCE_SIZE);
-    crypto->box_seal(ret_data + GOSSIP_BOX_HEADER_SIZE, plain, plain_size, ret_data, BOX_SIGNED,
-                     nonce, key);
-    return GOSSIP_BOX_HEADER_SIZE + plain_size + GOSSIP_BOX_TAG_SIZE;
+    return box_seal(crypto, key, nonce, plain, plain_size, ret_data);
+}
+
+struct update_header update_header_read(const uint8_t *data)
+{
+    return (struct update_header){data + 8, data + 24};
+}
+
+bool update_open(const struct gossip_crypto *crypto, const uint8_t key[32], const uint8_t *data,
+                 struct renewal *ret_renewal, uint8_t ret_secret[GOSSIP_CLUSTER_SECRET_SIZE])
+{
+    uint8_t plain[GOSSIP_PLAIN_MAX];
+    bool is_read = box_open(crypto, key, data, UPDATE_SIZE, plain) > 0 &&
+                   renewal_read(crypto, plain, RENEWAL_SIZE, ret_renewal);
+
+    if (is_read)
+        memcpy(ret_secret, plain + RENEWAL_SIZE, GOSSIP_CLUSTER_SECRET_SIZE);
+    gossip_wipe(plain, sizeof(plain));
+    return is_read;
+}
+
+void update_write(const struct gossip_crypto *crypto, const uint8_t key[32],
+                  const struct update_header *header, const uint8_t nonce[GOSSIP_BOX_NONCE_SIZE],
+                  const struct renewal *renewal, const uint8_t secret[GOSSIP_CLUSTER_SECRET_SIZE],
+                  uint8_t ret_data[UPDATE_SIZE])
+{
+    uint8_t plain[RENEWAL_SIZE + GOSSIP_CLUSTER_SECRET_SIZE];
+
+    header_write(ret_data, DATAGRAM_UPDATE);
+    memcpy(ret_data + 8, header->echo, GOSSIP_NONCE_SIZE);
+    memcpy(ret_data + 24, header->sender, GOSSIP_KEY_SIZE);
+    memcpy(plain, renewal->bytes, RENEWAL_SIZE);
+    memcpy(plain + RENEWAL_SIZE, secret, GOSSIP_CLUSTER_SECRET_SIZE);
+    box_seal(crypto, key, nonce, plain, sizeof(plain), ret_data);
+    gossip_wipe(plain, sizeof(plain));
 }
 
 enum { DIGEST_SIGNED_MAX = 32 + 32 + 2 * GOSSIP_ID_SIZE + 16 + GOSSIP_PLAIN_MAX };

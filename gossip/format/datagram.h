@@ -16,6 +16,7 @@ enum datagram_kind {
     DATAGRAM_HELLO = 1,
     DATAGRAM_WELCOME = 2,
     DATAGRAM_BOX = 3,
+    DATAGRAM_UPDATE = 4,
 };
 
 enum message_kind {
@@ -35,6 +36,8 @@ enum message_kind {
     MESSAGE_PRUNED = 14,
     MESSAGE_PAGE_ASK = 15,
     MESSAGE_PAGE = 16,
+    MESSAGE_RENEWALS_ASK = 17,
+    MESSAGE_RENEWALS = 18,
 };
 
 /* Checks what all datagrams have in common, and returns the kind. */
@@ -65,6 +68,31 @@ bool greeting_verify(const struct gossip_crypto *crypto, const uint8_t cluster[G
 size_t greeting_write(const struct gossip_crypto *crypto, const struct gossip_identity *identity,
                       enum datagram_kind kind, const struct wire_hello *message,
                       const uint8_t *receiver, uint8_t ret_data[GOSSIP_HELLO_SIZE]);
+
+/* Replaces the tag of a greeting, which is made with the identity's secret, by that of another. */
+void greeting_set_tag(const struct gossip_crypto *crypto,
+                      const uint8_t gate[GOSSIP_CLUSTER_SECRET_SIZE], uint8_t *data, size_t size);
+
+/* An update answers a hello that bore a replaced secret. It has a renewal and its secret, encrypted
+ * like a box. */
+enum {
+    UPDATE_SIZE =
+        GOSSIP_BOX_HEADER_SIZE + RENEWAL_SIZE + GOSSIP_CLUSTER_SECRET_SIZE + GOSSIP_BOX_TAG_SIZE,
+};
+
+struct update_header {
+    const uint8_t *echo;   /* The nonce of the hello. */
+    const uint8_t *sender; /* GOSSIP_KEY_SIZE */
+};
+
+/* datagram_kind() must have accepted data as an update. key is the pair's. */
+struct update_header update_header_read(const uint8_t *data);
+bool update_open(const struct gossip_crypto *crypto, const uint8_t key[32], const uint8_t *data,
+                 struct renewal *ret_renewal, uint8_t ret_secret[GOSSIP_CLUSTER_SECRET_SIZE]);
+void update_write(const struct gossip_crypto *crypto, const uint8_t key[32],
+                  const struct update_header *header, const uint8_t nonce[GOSSIP_BOX_NONCE_SIZE],
+                  const struct renewal *renewal, const uint8_t secret[GOSSIP_CLUSTER_SECRET_SIZE],
+                  uint8_t ret_data[UPDATE_SIZE]);
 
 /* The header of a box. */
 struct box_header {

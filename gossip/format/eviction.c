@@ -8,13 +8,15 @@
 enum { BODY_MAX = EVICTION_MAX - 1 - GOSSIP_SIGNATURE_SIZE };
 _Static_assert((int)EVICTION_MAX <= (int)GOSSIP_RECORD_MAX, "the longest is a record");
 
-void eviction_make(const struct gossip_crypto *crypto, const uint8_t cluster[GOSSIP_KEY_SIZE],
+void eviction_make(const struct gossip_crypto *crypto, const struct signer *signer,
                    const uint8_t key[GOSSIP_KEY_SIZE], const struct eviction_last *last,
-                   size_t last_count, const uint8_t *issuer,
-                   const uint8_t issuer_secret[GOSSIP_SECRET_SIZE], struct eviction *ret_eviction)
+                   size_t last_count, struct eviction *ret_eviction)
 {
-    struct wire_eviction message = {.key = key, .last_count = last_count, .issuer = issuer};
-    struct eviction eviction = {.last_count = last_count, .has_issuer = issuer != NULL};
+    const uint8_t *issuer = signer->issuer;
+    struct wire_eviction message = {
+        .key = key, .last_count = last_count, .issuer = issuer, .generation = signer->generation};
+    struct eviction eviction = {
+        .last_count = last_count, .has_issuer = issuer != NULL, .generation = signer->generation};
     size_t body_size;
 
     assert(last_count <= GOSSIP_EVICTION_EPOCHS_MAX);
@@ -29,8 +31,8 @@ void eviction_make(const struct gossip_crypto *crypto, const uint8_t cluster[GOS
     eviction.bytes[0] = GOSSIP_SIGNED_EVICTION;
     body_size = wire_encode_eviction(&message, eviction.bytes + 1, BODY_MAX);
     assert(body_size > 0);
-    eviction.size = record_sign(crypto, GOSSIP_DOMAIN_EVICTION, cluster, eviction.bytes, body_size,
-                                issuer_secret);
+    eviction.size = record_sign(crypto, GOSSIP_DOMAIN_EVICTION, signer->cluster, eviction.bytes,
+                                body_size, signer->secret);
     record_id(crypto, eviction.bytes, eviction.size, eviction.id);
     *ret_eviction = eviction;
 }
@@ -48,6 +50,7 @@ bool eviction_read(const struct gossip_crypto *crypto, struct wire_arena *arena,
         return false;
     memcpy(eviction.key, message.key, GOSSIP_KEY_SIZE);
     eviction.last_count = message.last_count;
+    eviction.generation = message.generation;
     for (size_t i = 0; i < message.last_count; i++) {
         memcpy(eviction.last[i].epoch, message.last[i].epoch, GOSSIP_EPOCH_SIZE);
         eviction.last[i].seq = message.last[i].seq;
@@ -63,22 +66,18 @@ bool eviction_read(const struct gossip_crypto *crypto, struct wire_arena *arena,
     return true;
 }
 
-bool eviction_verify(const struct gossip_crypto *crypto, const uint8_t cluster[GOSSIP_KEY_SIZE],
+bool eviction_verify(const struct gossip_crypto *crypto, const struct keyring *keyring,
                      const struct eviction *eviction, const struct certificate *issuer)
 {
-    const uint8_t *signer = cluster;
-
-    if (eviction->has_issuer) {
-        /* certificate_verify() with NULL accepts issuer only if the cluster's key itself has signed
-         * it. */
-        if (issuer == NULL || !(issuer->rights & GOSSIP_RIGHT_EVICT) ||
-            memcmp(issuer->key, eviction->issuer, GOSSIP_KEY_SIZE) != 0 ||
-            !certificate_verify(crypto, cluster, issuer, NULL))
-            return false;
-        signer = issuer->key;
-    }
-    return record_verify(crypto, GOSSIP_DOMAIN_EVICTION, cluster, eviction->bytes, eviction->size,
-                         signer);
+    if (!eviction->has_issuer)
+        return keyring_verify(crypto, keyring, eviction->generation, GOSSIP_DOMAIN_EVICTION,
+                              eviction->bytes, eviction->size);
+    /* certificate_verify() with NULL accepts issuer only if a key of the cluster has signed it. */
+    return issuer != NULL && (issuer->rights & GOSSIP_RIGHT_EVICT) &&
+           memcmp(issuer->key, eviction->issuer, GOSSIP_KEY_SIZE) == 0 &&
+           certificate_verify(crypto, keyring, issuer, NULL) &&
+           record_verify(crypto, GOSSIP_DOMAIN_EVICTION, keyring->cluster, eviction->bytes,
+                         eviction->size, issuer->key);
 }
 
 uint64_t eviction_cut(const struct eviction *eviction, const uint8_t epoch[GOSSIP_EPOCH_SIZE])

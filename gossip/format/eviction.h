@@ -25,17 +25,16 @@ struct eviction {
     size_t last_count;
     bool has_issuer; /* Else the cluster's key has signed it. */
     uint8_t issuer[GOSSIP_KEY_SIZE];
+    uint32_t generation;          /* Of the cluster's key that has signed it. */
     uint8_t id[GOSSIP_HASH_SIZE]; /* Id of the record. */
     uint8_t bytes[EVICTION_MAX];
     size_t size;
 };
 
-/* Makes the eviction of key, signed with issuer_secret. issuer is NULL if that is the cluster's
- * secret. last is ascending by epoch, with each epoch at most once. */
-void eviction_make(const struct gossip_crypto *crypto, const uint8_t cluster[GOSSIP_KEY_SIZE],
+/* Makes the eviction of key. last is ascending by epoch, with each epoch at most once. */
+void eviction_make(const struct gossip_crypto *crypto, const struct signer *signer,
                    const uint8_t key[GOSSIP_KEY_SIZE], const struct eviction_last *last,
-                   size_t last_count, const uint8_t *issuer,
-                   const uint8_t issuer_secret[GOSSIP_SECRET_SIZE], struct eviction *ret_eviction);
+                   size_t last_count, struct eviction *ret_eviction);
 
 /* Reads a record. Does not check the signature. */
 bool eviction_read(const struct gossip_crypto *crypto, struct wire_arena *arena,
@@ -45,7 +44,7 @@ bool eviction_read(const struct gossip_crypto *crypto, struct wire_arena *arena,
  * evict. Such a node's certificate is issuer (else NULL), and the cluster's key itself must have
  * signed it. Does not check that the named events exist: a node may hear of the end of an author
  * before it has any of its events. */
-bool eviction_verify(const struct gossip_crypto *crypto, const uint8_t cluster[GOSSIP_KEY_SIZE],
+bool eviction_verify(const struct gossip_crypto *crypto, const struct keyring *keyring,
                      const struct eviction *eviction, const struct certificate *issuer);
 
 /* The seq from which on events of the evicted key in this epoch do not count. 1 if the eviction

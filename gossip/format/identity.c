@@ -7,6 +7,7 @@
 #include "gossip/format/event.h"
 #include "gossip/base/typed.h"
 #include "gossip/base/hex.h"
+#include "gossip/renewal.h"
 
 int cluster_make(const struct gossip_crypto *crypto, const uint8_t *seed, const uint8_t *gate,
                  struct gossip_cluster **ret_cluster)
@@ -18,19 +19,63 @@ int cluster_make(const struct gossip_crypto *crypto, const uint8_t *seed, const 
     memcpy(cluster->seed, seed, GOSSIP_SEED_SIZE);
     memcpy(cluster->gate, gate, GOSSIP_CLUSTER_SECRET_SIZE);
     crypto->key_pair(cluster->seed, cluster->key, cluster->secret);
+    cluster->renewal = (struct renewal){0};
+    memcpy(cluster->renewal.key, cluster->key, GOSSIP_KEY_SIZE);
     *ret_cluster = cluster;
     return GOSSIP_OK;
 }
 
-int gossip_cluster_create(struct gossip_time *time, struct gossip_cluster **ret_cluster)
+int cluster_renew(const struct gossip_crypto *crypto, const struct gossip_cluster *cluster,
+                  const uint8_t *seed, const uint8_t *gate, struct gossip_cluster **ret_cluster)
 {
+    struct gossip_cluster *renewed;
+    int error = cluster->renewal.generation == GOSSIP_RENEWALS_MAX
+                    ? GOSSIP_ERR_LIMIT
+                    : cluster_make(crypto, seed, gate, &renewed);
+
+    if (error < 0)
+        return error;
+    renewal_make(crypto, cluster, renewed->key, gate, &renewed->renewal);
+    memcpy(renewed->key, cluster->key, GOSSIP_KEY_SIZE);
+    *ret_cluster = renewed;
+    return GOSSIP_OK;
+}
+
+/* Makes the first key of a cluster, or the one after older. */
+static int draw_cluster(const struct gossip_cluster *older, struct gossip_time *time,
+                        struct gossip_cluster **ret_cluster)
+{
+    const struct gossip_crypto *crypto = gossip_crypto_sodium();
     uint8_t bytes[GOSSIP_SEED_SIZE + GOSSIP_CLUSTER_SECRET_SIZE];
+    const uint8_t *gate = bytes + GOSSIP_SEED_SIZE;
     int error = time->ops->random(time, bytes, sizeof(bytes));
 
     if (error >= 0)
-        error = cluster_make(gossip_crypto_sodium(), bytes, bytes + GOSSIP_SEED_SIZE, ret_cluster);
+        error = older == NULL ? cluster_make(crypto, bytes, gate, ret_cluster)
+                              : cluster_renew(crypto, older, bytes, gate, ret_cluster);
     gossip_wipe(bytes, sizeof(bytes));
     return error;
+}
+
+int gossip_cluster_create(struct gossip_time *time, struct gossip_cluster **ret_cluster)
+{
+    return draw_cluster(NULL, time, ret_cluster);
+}
+
+int gossip_cluster_create_next(const struct gossip_cluster *cluster, struct gossip_time *time,
+                               struct gossip_cluster **ret_cluster)
+{
+    return draw_cluster(cluster, time, ret_cluster);
+}
+
+struct signer cluster_signer(const struct gossip_cluster *cluster)
+{
+    return (struct signer){cluster->key, NULL, cluster->secret, cluster->renewal.generation};
+}
+
+struct signer identity_signer(const struct gossip_identity *identity)
+{
+    return (struct signer){identity->cluster, identity->key, identity->secret, 0};
 }
 
 void gossip_cluster_destroy(struct gossip_cluster *cluster)
@@ -38,27 +83,56 @@ void gossip_cluster_destroy(struct gossip_cluster *cluster)
     gossip_secret_free(cluster);
 }
 
-int identity_make(const struct gossip_crypto *crypto, const struct gossip_cluster *cluster,
-                  const char *name, unsigned rights, const uint8_t *seed,
-                  struct gossip_identity **ret_identity)
+int identity_begin(const struct gossip_crypto *crypto, const uint8_t *seed,
+                   struct gossip_identity **ret_identity)
 {
-    struct gossip_identity *identity;
+    struct gossip_identity *identity = gossip_secret_alloc(sizeof(*identity));
 
-    if (!name_is_valid(name, strlen(name)))
-        return GOSSIP_ERR_INVALID;
-    identity = gossip_secret_alloc(sizeof(*identity));
     if (identity == NULL)
         return GOSSIP_ERR_NOMEM;
     memset(identity, 0, sizeof(*identity));
     memcpy(identity->seed, seed, GOSSIP_SEED_SIZE);
     crypto->key_pair(identity->seed, identity->key, identity->secret);
     node_id(crypto, identity->key, identity->node);
-    memcpy(identity->cluster, cluster->key, GOSSIP_KEY_SIZE);
-    memcpy(identity->gate, cluster->gate, GOSSIP_CLUSTER_SECRET_SIZE);
-    certificate_make(crypto, cluster->key, identity->key, name, rights, NULL, cluster->secret,
-                     &identity->certificate);
     *ret_identity = identity;
     return GOSSIP_OK;
+}
+
+int identity_make(const struct gossip_crypto *crypto, const struct gossip_cluster *cluster,
+                  const char *name, unsigned rights, const uint8_t *seed,
+                  struct gossip_identity **ret_identity)
+{
+    struct signer signer = cluster_signer(cluster);
+    struct gossip_identity *identity;
+    int error = name_is_valid(name, strlen(name)) ? identity_begin(crypto, seed, &identity)
+                                                  : GOSSIP_ERR_INVALID;
+
+    if (error < 0)
+        return error;
+    memcpy(identity->cluster, cluster->key, GOSSIP_KEY_SIZE);
+    memcpy(identity->gate, cluster->gate, GOSSIP_CLUSTER_SECRET_SIZE);
+    identity->renewal = cluster->renewal;
+    certificate_make(crypto, &signer, identity->key, name, rights, &identity->certificate);
+    *ret_identity = identity;
+    return GOSSIP_OK;
+}
+
+void identity_succeed(struct gossip_identity *identity, const struct gossip_identity *older)
+{
+    size_t kept = older->previous_count - (older->previous_count == PREVIOUS_KEYS_MAX);
+
+    memcpy(identity->previous[0], older->key, GOSSIP_KEY_SIZE);
+    memcpy(identity->previous + 1, older->previous, kept * GOSSIP_KEY_SIZE);
+    identity->previous_count = kept + 1;
+}
+
+bool identity_had_key(const struct gossip_identity *identity, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    for (size_t i = 0; i < identity->previous_count; i++) {
+        if (memcmp(identity->previous[i], key, GOSSIP_KEY_SIZE) == 0)
+            return true;
+    }
+    return memcmp(identity->key, key, GOSSIP_KEY_SIZE) == 0;
 }
 
 int gossip_identity_create(const struct gossip_cluster *cluster, const char *name, unsigned rights,
@@ -93,25 +167,39 @@ const uint8_t *gossip_identity_cluster(const struct gossip_identity *identity)
     return identity->cluster;
 }
 
+/* Whether a renewal is of this cluster and has brought this secret. */
+static bool renewal_fits(const struct gossip_crypto *crypto, const uint8_t *cluster,
+                         const struct renewal *renewal, const uint8_t *gate)
+{
+    return renewal_is_signed(crypto, cluster, renewal) && renewal_has_secret(crypto, renewal, gate);
+}
+
 bool identity_is_sound(const struct gossip_crypto *crypto, const struct gossip_identity *identity)
 {
     static const char trial[] = "gossip/trial/1";
     uint8_t signature[GOSSIP_SIGNATURE_SIZE];
+    struct keyring_entry entry = {.renewal = identity->renewal};
+    struct keyring_entry *entries[] = {&entry};
+    const struct keyring keyring = {identity->cluster, entries, 1, 1};
 
+    if (identity->renewal.generation > 0 &&
+        !renewal_fits(crypto, identity->cluster, &identity->renewal, identity->gate))
+        return false;
     if (memcmp(identity->certificate.key, identity->key, GOSSIP_KEY_SIZE) != 0 ||
         !crypto->key_valid(identity->cluster))
         return false;
     crypto->sign(signature, trial, sizeof(trial), identity->secret);
     if (!crypto->verify(signature, trial, sizeof(trial), identity->key))
         return false;
-    return certificate_verify(crypto, identity->cluster, &identity->certificate,
+    return certificate_verify(crypto, &keyring, &identity->certificate,
                               identity->has_issuer ? &identity->issuer : NULL);
 }
 
-/* The text form: a title, then lines of a word and hex digits, in this order. */
+/* The text form: a title, then lines of a word and hex digits, in this order. Version 2 is for
+ * keys that were renewed; others stay readable for 0.1.0. */
 
-static const char cluster_title[] = "gossip-cluster-key 1";
-static const char identity_title[] = "gossip-node-key 1";
+static const char *const cluster_titles[] = {"gossip-cluster-key 1", "gossip-cluster-key 2"};
+static const char *const identity_titles[] = {"gossip-node-key 1", "gossip-node-key 2"};
 
 static void put_text(char *text, const char *line)
 {
@@ -136,18 +224,25 @@ static void put_hex(char *text, const char *word, const uint8_t *bytes, size_t s
 void gossip_cluster_to_text(const struct gossip_cluster *cluster,
                             char ret_text[GOSSIP_IDENTITY_TEXT_MAX])
 {
+    bool is_renewed = cluster->renewal.generation > 0;
+
     ret_text[0] = '\0';
-    put_text(ret_text, cluster_title);
+    put_text(ret_text, cluster_titles[is_renewed]);
     put_text(ret_text, "\n");
     put_hex(ret_text, "seed", cluster->seed, GOSSIP_SEED_SIZE);
     put_hex(ret_text, "secret", cluster->gate, GOSSIP_CLUSTER_SECRET_SIZE);
+    if (!is_renewed)
+        return;
+    put_hex(ret_text, "cluster", cluster->key, GOSSIP_KEY_SIZE);
+    put_hex(ret_text, "renewal", cluster->renewal.bytes, RENEWAL_SIZE);
 }
 
 void gossip_identity_to_text(const struct gossip_identity *identity,
                              char ret_text[GOSSIP_IDENTITY_TEXT_MAX])
 {
     ret_text[0] = '\0';
-    put_text(ret_text, identity_title);
+    put_text(ret_text,
+             identity_titles[identity->renewal.generation > 0 || identity->previous_count > 0]);
     put_text(ret_text, "\n");
     put_hex(ret_text, "seed", identity->seed, GOSSIP_SEED_SIZE);
     put_hex(ret_text, "cluster", identity->cluster, GOSSIP_KEY_SIZE);
@@ -155,15 +250,32 @@ void gossip_identity_to_text(const struct gossip_identity *identity,
     put_hex(ret_text, "certificate", identity->certificate.bytes, identity->certificate.size);
     if (identity->has_issuer)
         put_hex(ret_text, "issuer", identity->issuer.bytes, identity->issuer.size);
+    if (identity->renewal.generation > 0)
+        put_hex(ret_text, "renewal", identity->renewal.bytes, RENEWAL_SIZE);
+    if (identity->previous_count > 0)
+        put_hex(ret_text, "previous", (const uint8_t *)identity->previous,
+                identity->previous_count * GOSSIP_KEY_SIZE);
 }
 
-static bool title_follows(struct typed *typed, const char *title)
+static bool title_follows(struct typed *typed, const char *const titles[2], bool *ret_is_renewed)
 {
     const char *line;
     size_t size;
 
-    return typed_next(typed, &line, &size) && size == strlen(title) &&
-           memcmp(line, title, size) == 0;
+    if (!typed_next(typed, &line, &size) || size != strlen(titles[0]))
+        return false;
+    *ret_is_renewed = memcmp(line, titles[1], size) == 0;
+    return *ret_is_renewed || memcmp(line, titles[0], size) == 0;
+}
+
+/* Whether the next line begins with word. Does not take it. */
+static bool is_next(struct typed typed, const char *word)
+{
+    const char *line;
+    size_t size;
+
+    return typed_next(&typed, &line, &size) && size >= strlen(word) &&
+           memcmp(line, word, strlen(word)) == 0;
 }
 
 /* Takes the next line if it has this word and hex digits for at most capacity bytes. */
@@ -196,25 +308,55 @@ static int invalid_at(const struct typed *typed, size_t *ret_line)
     return GOSSIP_ERR_INVALID;
 }
 
+static bool renewal_follows(struct typed *typed, struct renewal *ret_renewal)
+{
+    uint8_t bytes[RENEWAL_SIZE];
+    size_t size;
+
+    return hex_follows(typed, "renewal", bytes, sizeof(bytes), &size) &&
+           renewal_read(gossip_crypto_sodium(), bytes, size, ret_renewal);
+}
+
+/* Reads the lines that only a renewed key has. They must fit its seed and its secret. */
+static bool read_renewed(struct typed *typed, struct gossip_cluster *cluster)
+{
+    uint8_t signing[GOSSIP_KEY_SIZE];
+
+    memcpy(signing, cluster->key, sizeof(signing));
+    return key_follows(typed, "cluster", cluster->key) &&
+           renewal_follows(typed, &cluster->renewal) &&
+           memcmp(cluster->renewal.key, signing, sizeof(signing)) == 0 &&
+           renewal_fits(gossip_crypto_sodium(), cluster->key, &cluster->renewal, cluster->gate);
+}
+
 int gossip_cluster_from_text(const char *text, size_t size, struct gossip_cluster **ret_cluster,
                              size_t *ret_line)
 {
+    struct gossip_cluster *cluster;
     struct typed typed;
     uint8_t seed[GOSSIP_SEED_SIZE];
     uint8_t gate[GOSSIP_CLUSTER_SECRET_SIZE];
     const char *rest;
     size_t rest_size;
+    bool is_renewed;
     int error;
 
     typed_begin(&typed, text, size);
-    if (!title_follows(&typed, cluster_title) || !key_follows(&typed, "seed", seed) ||
-        !key_follows(&typed, "secret", gate) || typed_next(&typed, &rest, &rest_size))
+    if (!title_follows(&typed, cluster_titles, &is_renewed) || !key_follows(&typed, "seed", seed) ||
+        !key_follows(&typed, "secret", gate))
         error = invalid_at(&typed, ret_line);
     else
-        error = cluster_make(gossip_crypto_sodium(), seed, gate, ret_cluster);
+        error = cluster_make(gossip_crypto_sodium(), seed, gate, &cluster);
     gossip_wipe(seed, sizeof(seed));
     gossip_wipe(gate, sizeof(gate));
-    return error;
+    if (error < 0)
+        return error;
+    if ((is_renewed && !read_renewed(&typed, cluster)) || typed_next(&typed, &rest, &rest_size)) {
+        gossip_cluster_destroy(cluster);
+        return invalid_at(&typed, ret_line);
+    }
+    *ret_cluster = cluster;
+    return GOSSIP_OK;
 }
 
 static bool certificate_follows(struct typed *typed, const char *word,
@@ -228,6 +370,21 @@ static bool certificate_follows(struct typed *typed, const char *word,
            certificate_read(gossip_crypto_sodium(), &arena, bytes, size, ret_certificate);
 }
 
+/* Reads the lines of version 2. Each may be missing. */
+static bool read_renewals(struct typed *typed, struct gossip_identity *identity)
+{
+    size_t size = 0;
+
+    if (is_next(*typed, "renewal") && !renewal_follows(typed, &identity->renewal))
+        return false;
+    if (is_next(*typed, "previous") &&
+        !hex_follows(typed, "previous", (uint8_t *)identity->previous, sizeof(identity->previous),
+                     &size))
+        return false;
+    identity->previous_count = size / GOSSIP_KEY_SIZE;
+    return size % GOSSIP_KEY_SIZE == 0;
+}
+
 int gossip_identity_from_text(const char *text, size_t size, struct gossip_identity **ret_identity,
                               size_t *ret_line)
 {
@@ -236,13 +393,15 @@ int gossip_identity_from_text(const char *text, size_t size, struct gossip_ident
     struct gossip_identity *identity = gossip_secret_alloc(sizeof(*identity));
     const char *rest;
     size_t rest_size;
+    bool is_renewed;
     int error;
 
     if (identity == NULL)
         return GOSSIP_ERR_NOMEM;
     memset(identity, 0, sizeof(*identity));
     typed_begin(&typed, text, size);
-    if (!title_follows(&typed, identity_title) || !key_follows(&typed, "seed", identity->seed) ||
+    if (!title_follows(&typed, identity_titles, &is_renewed) ||
+        !key_follows(&typed, "seed", identity->seed) ||
         !key_follows(&typed, "cluster", identity->cluster) ||
         !key_follows(&typed, "secret", identity->gate) ||
         !certificate_follows(&typed, "certificate", &identity->certificate)) {
@@ -256,7 +415,7 @@ int gossip_identity_from_text(const char *text, size_t size, struct gossip_ident
             goto fail;
         }
     }
-    if (typed_next(&typed, &rest, &rest_size)) {
+    if ((is_renewed && !read_renewals(&typed, identity)) || typed_next(&typed, &rest, &rest_size)) {
         error = invalid_at(&typed, ret_line);
         goto fail;
     }

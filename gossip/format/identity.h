@@ -7,11 +7,15 @@
 #include "gossip/format/certificate.h"
 #include "gossip/gossip.h"
 
+/* An identity remembers so many of the keys that its node had before. */
+enum { PREVIOUS_KEYS_MAX = 8 };
+
 struct gossip_cluster {
-    uint8_t seed[GOSSIP_SEED_SIZE];
-    uint8_t key[GOSSIP_KEY_SIZE];
+    uint8_t seed[GOSSIP_SEED_SIZE]; /* Of the signing key. */
+    uint8_t key[GOSSIP_KEY_SIZE];   /* The first public key: the cluster's id. */
     uint8_t secret[GOSSIP_SECRET_SIZE];
     uint8_t gate[GOSSIP_CLUSTER_SECRET_SIZE]; /* The cluster secret. It keeps strangers out. */
+    struct renewal renewal;                   /* It has the signing key, also the first one. */
 };
 
 struct gossip_identity {
@@ -21,18 +25,41 @@ struct gossip_identity {
     uint8_t node[GOSSIP_ID_SIZE];
     uint8_t cluster[GOSSIP_KEY_SIZE];
     uint8_t gate[GOSSIP_CLUSTER_SECRET_SIZE];
+    /* It brought gate, and the key that signed the issuer or else the certificate. The node trusts
+     * it without the renewals before it. Generation 0: there is none. */
+    struct renewal renewal;
     struct certificate certificate;
     bool has_issuer;
     struct certificate issuer;
+    uint8_t previous[PREVIOUS_KEYS_MAX][GOSSIP_KEY_SIZE]; /* The newest first. */
+    size_t previous_count;
 };
 
 /* As in gossip.h, but the caller provides cryptography and random bytes. seed and gate have 32
- * bytes each. NOMEM. */
+ * bytes each. NOMEM; LIMIT for cluster_renew(). */
 int cluster_make(const struct gossip_crypto *crypto, const uint8_t *seed, const uint8_t *gate,
                  struct gossip_cluster **ret_cluster);
+int cluster_renew(const struct gossip_crypto *crypto, const struct gossip_cluster *cluster,
+                  const uint8_t *seed, const uint8_t *gate, struct gossip_cluster **ret_cluster);
 int identity_make(const struct gossip_crypto *crypto, const struct gossip_cluster *cluster,
                   const char *name, unsigned rights, const uint8_t *seed,
                   struct gossip_identity **ret_identity);
+
+/* The cluster's signing key, lent from cluster. */
+struct signer cluster_signer(const struct gossip_cluster *cluster);
+
+/* The node's key, lent from identity. */
+struct signer identity_signer(const struct gossip_identity *identity);
+
+/* Makes an identity that has only its key pair. NOMEM. */
+int identity_begin(const struct gossip_crypto *crypto, const uint8_t *seed,
+                   struct gossip_identity **ret_identity);
+
+/* Notes that identity takes the place of an older one, whose store it may then use. */
+void identity_succeed(struct gossip_identity *identity, const struct gossip_identity *older);
+
+/* Whether key is the node's key, or one that it had before. */
+bool identity_had_key(const struct gossip_identity *identity, const uint8_t key[GOSSIP_KEY_SIZE]);
 
 /* Whether key pair, certificate and cluster fit each other. Tries the key pair with a signature:
  * whoever signs with a public key that does not belong to the secret key can reveal the secret. */

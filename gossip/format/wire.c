@@ -4,56 +4,17 @@
 #include <string.h>
 
 #include "gossip/base/bytes.h"
-#include "gossip/format/canonical.h"
+#include "gossip/format/packing.h"
 #include "wire.pb-c.h"
 
 enum {
     LINK_SIZE = WIRE_LINK_SIZE,
     LINKS_MAX = GOSSIP_SEAL_EVERY,            /* The next required seal is never further away. */
     ADDRESS_ENTRY_SIZE = GOSSIP_ID_SIZE + 18, /* Node id, address 16, port 2. */
-    ARENA_ALIGNMENT = _Alignof(struct wire_arena),
 };
 
 /* Empty fields point here, since NULL means an absent field. */
 static const uint8_t nothing[1];
-
-static void *arena_alloc(void *context, size_t size)
-{
-    struct wire_arena *arena = context;
-    size_t padding = -size % ARENA_ALIGNMENT;
-    void *memory;
-
-    if (arena->allocations == GOSSIP_ARENA_ALLOCATIONS ||
-        size > sizeof(arena->memory) - arena->used ||
-        padding > sizeof(arena->memory) - arena->used - size)
-        return NULL;
-    memory = arena->memory + arena->used;
-    arena->used += size + padding;
-    arena->allocations++;
-    return memory;
-}
-
-/* Nothing is freed singly: the next use of the arena overwrites everything. */
-static void arena_free(void *context, void *memory)
-{
-    (void)context;
-    (void)memory;
-}
-
-/* Returns NULL if data is not exactly one message in canonical form, or is too large. An empty
- * message is refused too: it says nothing, and the size 0 of its encoding means that there was no
- * room. */
-static void *unpack(struct wire_arena *arena, const ProtobufCMessageDescriptor *message,
-                    const uint8_t *data, size_t size)
-{
-    ProtobufCAllocator allocator = {arena_alloc, arena_free, arena};
-
-    arena->used = 0;
-    arena->allocations = 0;
-    if (size == 0 || !canonical_check(message, data, size))
-        return NULL;
-    return protobuf_c_message_unpack(message, &allocator, size, data);
-}
 
 /* Takes a required field of a fixed length. */
 static bool take_fixed(const ProtobufCBinaryData *field, size_t size, const uint8_t **ret_data)
@@ -99,18 +60,6 @@ static ProtobufCBinaryData give_bytes(const struct wire_bytes *bytes)
 {
     assert(bytes->data != NULL || bytes->size == 0);
     return give(bytes->data, bytes->size);
-}
-
-static size_t pack(const ProtobufCMessage *message, uint8_t *buffer, size_t capacity)
-{
-    size_t size = protobuf_c_message_get_packed_size(message);
-
-    if (size > capacity)
-        return 0;
-    if (size > 0)
-        protobuf_c_message_pack(message, buffer);
-    assert(size == 0 || canonical_check(message->descriptor, buffer, size));
-    return size;
 }
 
 /* From here to proof_is_valid(): checks beyond fixed lengths. Decoding refuses messages that fail
@@ -206,6 +155,12 @@ static bool tree_is_valid(const struct wire_tree *tree)
            (tree->ranges.data != NULL || tree->authors.data != NULL);
 }
 
+/* The first generation is not written, and a record has an issuer or a generation. */
+static bool generation_is_valid(bool is_present, uint32_t generation, bool has_issuer)
+{
+    return !is_present || (generation >= 1 && generation <= GOSSIP_RENEWALS_MAX && !has_issuer);
+}
+
 static bool certificate_is_valid(const struct wire_certificate *certificate)
 {
     return certificate->name.size >= 1 && certificate->name.size <= GOSSIP_NAME_MAX;
@@ -238,7 +193,7 @@ bool wire_decode_hello(struct wire_arena *arena, const uint8_t *data, size_t siz
                        struct wire_hello *ret_hello)
 {
     const Gossip__Wire__Hello *message =
-        unpack(arena, &gossip__wire__hello__descriptor, data, size);
+        message_unpack(arena, &gossip__wire__hello__descriptor, data, size);
     struct wire_hello hello;
 
     if (message == NULL)
@@ -275,7 +230,7 @@ size_t wire_encode_hello(const struct wire_hello *hello, uint8_t *buffer, size_t
     message.token = give(hello->token, GOSSIP_TOKEN_SIZE);
     message.has_counter = hello->has_counter;
     message.counter = hello->counter;
-    return pack(&message.base, buffer, capacity);
+    return message_pack(&message.base, buffer, capacity);
 }
 
 /* Authors and records use the same list format; only the name of the entries field differs. */
@@ -293,7 +248,7 @@ bool wire_decode_digest(struct wire_arena *arena, const uint8_t *data, size_t si
                         struct wire_digest *ret_digest)
 {
     const Gossip__Wire__Digest *message =
-        unpack(arena, &gossip__wire__digest__descriptor, data, size);
+        message_unpack(arena, &gossip__wire__digest__descriptor, data, size);
     const Gossip__Wire__AuthorList *authors;
     const Gossip__Wire__RecordList *records;
     struct wire_digest digest;
@@ -349,7 +304,7 @@ size_t wire_encode_digest(const struct wire_digest *digest, uint8_t *buffer, siz
         records.ids = give_bytes(&digest->records.entries);
         message.records = &records;
     }
-    return pack(&message.base, buffer, capacity);
+    return message_pack(&message.base, buffer, capacity);
 }
 
 static bool take_want(const Gossip__Wire__Want *message, struct wire_want *ret_want)
@@ -368,7 +323,8 @@ static bool take_want(const Gossip__Wire__Want *message, struct wire_want *ret_w
 bool wire_decode_pull(struct wire_arena *arena, const uint8_t *data, size_t size,
                       struct wire_pull *ret_pull)
 {
-    const Gossip__Wire__Pull *message = unpack(arena, &gossip__wire__pull__descriptor, data, size);
+    const Gossip__Wire__Pull *message =
+        message_unpack(arena, &gossip__wire__pull__descriptor, data, size);
     struct wire_pull pull;
 
     if (message == NULL || message->n_wants > GOSSIP_WANTS_MAX)
@@ -430,7 +386,7 @@ size_t wire_encode_pull(const struct wire_pull *pull, uint8_t *buffer, size_t ca
     }
     message.has_records = pull->records.data != NULL;
     message.records = give_bytes(&pull->records);
-    return pack(&message.base, buffer, capacity);
+    return message_pack(&message.base, buffer, capacity);
 }
 
 static bool take_introduction(const Gossip__Wire__Introduction *message,
@@ -474,7 +430,8 @@ static bool take_record(const Gossip__Wire__RecordPart *message,
 bool wire_decode_part(struct wire_arena *arena, const uint8_t *data, size_t size,
                       struct wire_part *ret_part)
 {
-    const Gossip__Wire__Part *message = unpack(arena, &gossip__wire__part__descriptor, data, size);
+    const Gossip__Wire__Part *message =
+        message_unpack(arena, &gossip__wire__part__descriptor, data, size);
     struct wire_part part;
 
     if (message == NULL || message->has_index != message->has_request ||
@@ -559,14 +516,14 @@ size_t wire_encode_part(const struct wire_part *part, uint8_t *buffer, size_t ca
         give_introduction(&part->introduction, &introduction);
         message.introduction = &introduction;
     }
-    return pack(&message.base, buffer, capacity);
+    return message_pack(&message.base, buffer, capacity);
 }
 
 bool wire_decode_addresses(struct wire_arena *arena, const uint8_t *data, size_t size,
                            struct wire_addresses *ret_addresses)
 {
     const Gossip__Wire__Addresses *message =
-        unpack(arena, &gossip__wire__addresses__descriptor, data, size);
+        message_unpack(arena, &gossip__wire__addresses__descriptor, data, size);
     struct wire_addresses addresses;
 
     if (message == NULL)
@@ -591,14 +548,14 @@ size_t wire_encode_addresses(const struct wire_addresses *addresses, uint8_t *bu
     message.ask = give_bytes(&addresses->ask);
     message.has_entries = addresses->entries.data != NULL;
     message.entries = give_bytes(&addresses->entries);
-    return pack(&message.base, buffer, capacity);
+    return message_pack(&message.base, buffer, capacity);
 }
 
 bool wire_decode_hashes_ask(struct wire_arena *arena, const uint8_t *data, size_t size,
                             struct wire_hashes_ask *ret_ask)
 {
     const Gossip__Wire__HashesAsk *message =
-        unpack(arena, &gossip__wire__hashes_ask__descriptor, data, size);
+        message_unpack(arena, &gossip__wire__hashes_ask__descriptor, data, size);
     struct wire_hashes_ask ask;
 
     if (message == NULL)
@@ -621,14 +578,14 @@ size_t wire_encode_hashes_ask(const struct wire_hashes_ask *ask, uint8_t *buffer
     message.author = give_fixed(ask->author, GOSSIP_ID_SIZE);
     message.seqs = give_bytes(&ask->seqs);
     message.has_branch = message.branch = ask->branch;
-    return pack(&message.base, buffer, capacity);
+    return message_pack(&message.base, buffer, capacity);
 }
 
 bool wire_decode_hashes(struct wire_arena *arena, const uint8_t *data, size_t size,
                         struct wire_hashes *ret_hashes)
 {
     const Gossip__Wire__Hashes *message =
-        unpack(arena, &gossip__wire__hashes__descriptor, data, size);
+        message_unpack(arena, &gossip__wire__hashes__descriptor, data, size);
     struct wire_hashes hashes;
 
     if (message == NULL)
@@ -654,14 +611,14 @@ size_t wire_encode_hashes(const struct wire_hashes *hashes, uint8_t *buffer, siz
     message.entries = give_bytes(&hashes->entries);
     message.has_boot = hashes->boot.data != NULL;
     message.boot = give_bytes(&hashes->boot);
-    return pack(&message.base, buffer, capacity);
+    return message_pack(&message.base, buffer, capacity);
 }
 
 bool wire_decode_spread(struct wire_arena *arena, const uint8_t *data, size_t size,
                         struct wire_spread *ret_spread)
 {
     const Gossip__Wire__Spread *message =
-        unpack(arena, &gossip__wire__spread__descriptor, data, size);
+        message_unpack(arena, &gossip__wire__spread__descriptor, data, size);
     struct wire_spread spread;
 
     if (message == NULL)
@@ -688,13 +645,14 @@ size_t wire_encode_spread(const struct wire_spread *spread, uint8_t *buffer, siz
     message.misses = give_bytes(&spread->misses);
     message.has_prune = spread->prune != NULL;
     message.prune = give(spread->prune, GOSSIP_ID_SIZE);
-    return pack(&message.base, buffer, capacity);
+    return message_pack(&message.base, buffer, capacity);
 }
 
 bool wire_decode_tree(struct wire_arena *arena, const uint8_t *data, size_t size,
                       struct wire_tree *ret_tree)
 {
-    const Gossip__Wire__Tree *message = unpack(arena, &gossip__wire__tree__descriptor, data, size);
+    const Gossip__Wire__Tree *message =
+        message_unpack(arena, &gossip__wire__tree__descriptor, data, size);
     struct wire_tree tree;
 
     if (message == NULL)
@@ -719,14 +677,14 @@ size_t wire_encode_tree(const struct wire_tree *tree, uint8_t *buffer, size_t ca
     message.ranges = give_bytes(&tree->ranges);
     message.has_authors = tree->authors.data != NULL;
     message.authors = give_bytes(&tree->authors);
-    return pack(&message.base, buffer, capacity);
+    return message_pack(&message.base, buffer, capacity);
 }
 
 bool wire_decode_certificate(struct wire_arena *arena, const uint8_t *data, size_t size,
                              struct wire_certificate *ret_certificate)
 {
     const Gossip__Wire__Certificate *message =
-        unpack(arena, &gossip__wire__certificate__descriptor, data, size);
+        message_unpack(arena, &gossip__wire__certificate__descriptor, data, size);
     struct wire_certificate certificate;
 
     if (message == NULL)
@@ -734,10 +692,12 @@ bool wire_decode_certificate(struct wire_arena *arena, const uint8_t *data, size
     certificate = (struct wire_certificate){
         .name = take_bytes(&message->name),
         .rights = message->rights,
+        .generation = message->generation,
     };
     if (!take_fixed(&message->key, GOSSIP_KEY_SIZE, &certificate.key) ||
         !take_optional_fixed(message->has_issuer, &message->issuer, GOSSIP_KEY_SIZE,
                              &certificate.issuer) ||
+        !generation_is_valid(message->has_generation, message->generation, message->has_issuer) ||
         !certificate_is_valid(&certificate))
         return false;
     *ret_certificate = certificate;
@@ -755,20 +715,24 @@ size_t wire_encode_certificate(const struct wire_certificate *certificate, uint8
     message.rights = certificate->rights;
     message.has_issuer = certificate->issuer != NULL;
     message.issuer = give(certificate->issuer, GOSSIP_KEY_SIZE);
-    return pack(&message.base, buffer, capacity);
+    message.has_generation = certificate->generation != 0;
+    message.generation = certificate->generation;
+    return message_pack(&message.base, buffer, capacity);
 }
 
 bool wire_decode_eviction(struct wire_arena *arena, const uint8_t *data, size_t size,
                           struct wire_eviction *ret_eviction)
 {
     const Gossip__Wire__Eviction *message =
-        unpack(arena, &gossip__wire__eviction__descriptor, data, size);
+        message_unpack(arena, &gossip__wire__eviction__descriptor, data, size);
     struct wire_eviction eviction;
 
     if (message == NULL || message->n_last > GOSSIP_EVICTION_EPOCHS_MAX)
         return false;
-    eviction = (struct wire_eviction){.last_count = message->n_last};
-    if (!take_fixed(&message->key, GOSSIP_KEY_SIZE, &eviction.key) ||
+    eviction =
+        (struct wire_eviction){.last_count = message->n_last, .generation = message->generation};
+    if (!generation_is_valid(message->has_generation, message->generation, message->has_issuer) ||
+        !take_fixed(&message->key, GOSSIP_KEY_SIZE, &eviction.key) ||
         !take_optional_fixed(message->has_issuer, &message->issuer, GOSSIP_KEY_SIZE,
                              &eviction.issuer))
         return false;
@@ -803,7 +767,9 @@ size_t wire_encode_eviction(const struct wire_eviction *eviction, uint8_t *buffe
     }
     message.has_issuer = eviction->issuer != NULL;
     message.issuer = give(eviction->issuer, GOSSIP_KEY_SIZE);
-    return pack(&message.base, buffer, capacity);
+    message.has_generation = eviction->generation != 0;
+    message.generation = eviction->generation;
+    return message_pack(&message.base, buffer, capacity);
 }
 
 static bool take_branch(const Gossip__Wire__Branch *message, struct wire_branch *ret_branch)
@@ -817,7 +783,7 @@ bool wire_decode_proof(struct wire_arena *arena, const uint8_t *data, size_t siz
                        struct wire_proof *ret_proof)
 {
     const Gossip__Wire__Proof *message =
-        unpack(arena, &gossip__wire__proof__descriptor, data, size);
+        message_unpack(arena, &gossip__wire__proof__descriptor, data, size);
     struct wire_proof proof;
 
     if (message == NULL)
@@ -853,14 +819,14 @@ size_t wire_encode_proof(const struct wire_proof *proof, uint8_t *buffer, size_t
     give_branch(&proof->b, &b);
     message.a = &a;
     message.b = &b;
-    return pack(&message.base, buffer, capacity);
+    return message_pack(&message.base, buffer, capacity);
 }
 
 bool wire_decode_proof_half(struct wire_arena *arena, const uint8_t *data, size_t size,
                             struct wire_proof_half *ret_half)
 {
     const Gossip__Wire__ProofHalf *message =
-        unpack(arena, &gossip__wire__proof_half__descriptor, data, size);
+        message_unpack(arena, &gossip__wire__proof_half__descriptor, data, size);
     struct wire_proof_half half;
 
     if (message == NULL)
@@ -886,5 +852,5 @@ size_t wire_encode_proof_half(const struct wire_proof_half *half, uint8_t *buffe
     message.seq = half->seq;
     give_branch(&half->branch, &branch);
     message.branch = &branch;
-    return pack(&message.base, buffer, capacity);
+    return message_pack(&message.base, buffer, capacity);
 }

@@ -172,6 +172,7 @@ struct wire_certificate {
     struct wire_bytes name; /* 1 to GOSSIP_NAME_MAX bytes. */
     uint32_t rights;
     const uint8_t *issuer; /* GOSSIP_KEY_SIZE, or NULL. */
+    uint32_t generation;   /* 0 to GOSSIP_RENEWALS_MAX; 0 with an issuer. */
 };
 
 struct wire_last_event {
@@ -185,6 +186,7 @@ struct wire_eviction {
     struct wire_last_event last[GOSSIP_EVICTION_EPOCHS_MAX]; /* Ascending by epoch. */
     size_t last_count;
     const uint8_t *issuer; /* GOSSIP_KEY_SIZE, or NULL. */
+    uint32_t generation;   /* As in a certificate. */
 };
 
 struct wire_branch {

@@ -5,16 +5,26 @@
 #include "gossip/state/outbox.h"
 #include "gossip/base/hex.h"
 
-static bool is_of_key(const struct gossip_node *node, uint32_t author, const uint8_t *key)
+static const char *name_of(const struct gossip_node *node, const uint8_t *key)
 {
-    return memcmp(node->authors.items[author]->stored.key, key, GOSSIP_KEY_SIZE) == 0;
+    uint32_t peer = peers_find_key(&node->peers, key);
+
+    return (peer == NO_PEER ? &node->identity->certificate : &node->peers.items[peer]->certificate)
+        ->name;
 }
 
-/* Whether an author has named another epoch of its key, in any event. */
+/* Whether an author belongs to the node with this key. A node keeps its name when it renews its
+ * key. */
+static bool is_of_node(const struct gossip_node *node, uint32_t author, const uint8_t *key)
+{
+    return strcmp(name_of(node, node->authors.items[author]->stored.key), name_of(node, key)) == 0;
+}
+
+/* Whether an author has named another epoch of its node, in any event. */
 static bool has_named_epoch(const struct gossip_node *node, const struct author *author)
 {
     for (uint64_t i = 0; i < author->stored.mentions; i++)
-        if (is_of_key(node, author->mentioned[i], author->stored.key))
+        if (is_of_node(node, author->mentioned[i], author->stored.key))
             return true;
     return false;
 }
@@ -42,7 +52,7 @@ static int look(void *context, const struct gossip_record *record)
 
         first->follows =
             first->follows ||
-            (named != NO_AUTHOR && is_of_key(first->node, named, first->author->stored.key));
+            (named != NO_AUTHOR && is_of_node(first->node, named, first->author->stored.key));
     }
     first->is_here = true;
     return 1;
@@ -91,7 +101,7 @@ int first_epoch_note(struct gossip_node *node, struct author *author, uint64_t s
     struct gossip_record record;
     int error;
 
-    if (node_keeps_events(node) || !is_of_key(node, named, author->stored.key) ||
+    if (node_keeps_events(node) || !is_of_node(node, named, author->stored.key) ||
         has_named_epoch(node, author))
         return GOSSIP_OK;
     author->epoch_place = seq == 1 ? EPOCH_FOLLOWS : EPOCH_FIRST;

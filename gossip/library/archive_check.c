@@ -13,6 +13,7 @@ struct checking {
     struct archive_reader reader;
     const struct gossip_crypto *crypto;
     const uint8_t *cluster;
+    struct keyring keyring;
     struct records records; /* The records read so far. */
     struct authors authors; /* The tail of each is where its chain stands. */
     struct wire_arena arena;
@@ -51,7 +52,7 @@ static bool certificate_fits(struct checking *checking, const struct wire_bytes 
         return false;
     if (certificate.has_issuer)
         has_issuer = find_certificate(checking, certificate.issuer, GOSSIP_RIGHT_ADMIT, &issuer);
-    return certificate_verify(checking->crypto, checking->cluster, &certificate,
+    return certificate_verify(checking->crypto, &checking->keyring, &certificate,
                               has_issuer ? &issuer : NULL);
 }
 
@@ -65,7 +66,7 @@ static bool eviction_fits(struct checking *checking, const struct wire_bytes *by
         return false;
     if (eviction.has_issuer)
         has_issuer = find_certificate(checking, eviction.issuer, GOSSIP_RIGHT_EVICT, &issuer);
-    return eviction_verify(checking->crypto, checking->cluster, &eviction,
+    return eviction_verify(checking->crypto, &checking->keyring, &eviction,
                            has_issuer ? &issuer : NULL);
 }
 
@@ -78,11 +79,25 @@ static bool proof_fits(struct checking *checking, const struct wire_bytes *bytes
            proof_verify(checking->crypto, checking->cluster, &proof, &cut);
 }
 
+/* Returns 1 if the renewal fits, and adds its key to those that may sign. */
+static int take_renewal(struct checking *checking, const struct wire_bytes *bytes)
+{
+    struct keyring_entry *entry;
+    struct renewal renewal;
+    int error;
+
+    if (!renewal_read(checking->crypto, bytes->data, bytes->size, &renewal) ||
+        !keyring_verify_renewal(checking->crypto, &checking->keyring, &renewal))
+        return 0;
+    error = keyring_add(checking->crypto, &checking->keyring, &renewal, &entry);
+    return error == GOSSIP_ERR_NOMEM ? error : error >= 0;
+}
+
 static int check_record(struct checking *checking, const struct wire_bytes *bytes)
 {
     const struct signed_record *record;
     uint8_t id[GOSSIP_HASH_SIZE];
-    bool fits = false;
+    int fits;
 
     switch (bytes->data[0]) {
     case GOSSIP_SIGNED_CERTIFICATE:
@@ -94,9 +109,14 @@ static int check_record(struct checking *checking, const struct wire_bytes *byte
     case GOSSIP_SIGNED_PROOF:
         fits = proof_fits(checking, bytes);
         break;
+    case GOSSIP_SIGNED_RENEWAL:
+        fits = take_renewal(checking, bytes);
+        break;
     default:
         return archive_fault(&checking->reader, "the record is of a type that is not known");
     }
+    if (fits < 0)
+        return fits;
     if (!fits)
         return archive_fault(&checking->reader, "the record's signature does not fit");
     record_id(checking->crypto, bytes->data, bytes->size, id);
@@ -440,7 +460,7 @@ int gossip_archive_check_floor(gossip_archive_read *read, void *context,
     if (checking == NULL)
         return GOSSIP_ERR_NOMEM;
     checking->crypto = gossip_crypto_sodium();
-    checking->cluster = ret_archive->cluster;
+    checking->cluster = checking->keyring.cluster = ret_archive->cluster;
     result = archive_open(&checking->reader, checking->crypto, read, context, ret_archive);
     while (result >= 0 && (result = archive_next(&checking->reader, &block)) == 1)
         result = check_block(checking, &block);
@@ -449,6 +469,7 @@ int gossip_archive_check_floor(gossip_archive_read *read, void *context,
     archive_floor_show(checking->floor, ret_floor);
     free(checking->contexts.data);
     archive_close(&checking->reader);
+    keyring_clear(&checking->keyring);
     records_clear(&checking->records);
     authors_clear(&checking->authors);
     free(checking);

@@ -46,6 +46,7 @@ struct gossip_export {
     struct arena records;
     struct wire_bytes *record_list;
     size_t record_count;
+    size_t renewal_count;
     size_t record; /* Index of the next record. */
     unsigned pass; /* The present pass over the records: see archive_pass(). */
     bool ended;
@@ -154,6 +155,8 @@ static int copy_records(struct gossip_export *archive)
             return GOSSIP_ERR_NOMEM;
     }
     archive->record_count = count;
+    archive->renewal_count = archive->gossip->node->records.renewal_count;
+    archive->pass = archive_next_pass(0, archive->renewal_count);
     return GOSSIP_OK;
 }
 
@@ -237,7 +240,9 @@ void gossip_export_close(struct gossip_export *archive)
 
 static int next_record(struct gossip_export *archive)
 {
-    for (; archive->pass < 3; archive->pass++, archive->record = 0) {
+    for (; archive->pass < PASSES_END;
+         archive->pass = archive_next_pass(archive->pass, archive->renewal_count),
+         archive->record = 0) {
         while (archive->record < archive->record_count) {
             const struct wire_bytes *record = &archive->record_list[archive->record++];
             int error;

@@ -35,7 +35,8 @@ static struct author_title title_among(struct gossip_node *node, uint32_t number
 
         if (other.name == NULL || strcmp(other.name, title.name) != 0)
             continue;
-        name_sharers_add(&sharers, node->authors.items[i]->stored.key, first_epoch_is(node, i));
+        name_sharers_add(&sharers, node->authors.items[i]->stored.key, first_epoch_is(node, i),
+                         node->authors.items[i]->stored.cut != 0);
         if (i != number && memcmp(other.epoch, title.epoch, GOSSIP_EPOCH_SIZE) == 0)
             title.shares_epoch = true;
     }

@@ -56,7 +56,7 @@ static bool was_set_back(const struct gossip *gossip)
     uint64_t have;
 
     gossip_node_own(gossip->node, epoch, &have);
-    return gossip->node->amnesia.evidence != 0 || memcmp(epoch, gossip->epoch, sizeof(epoch)) != 0;
+    return gossip->node->amnesia.was_set_back || memcmp(epoch, gossip->epoch, sizeof(epoch)) != 0;
 }
 
 int consumer_note(struct gossip *gossip)

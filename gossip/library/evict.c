@@ -4,13 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossip/format/archive.h"
 #include "gossip/members/cuts.h"
 #include "gossip/format/eviction.h"
 #include "gossip/format/identity.h"
 #include "gossip/library/service.h"
 #include "gossip/members/standing.h"
 #include "gossip/members/members.h"
+#include "gossip/members/renewals.h"
 #include "gossip/state/outbox.h"
 
 /* What an eviction leaves of its key. */
@@ -146,41 +146,20 @@ static int check_right(const struct gossip_node *node, const struct gossip_clust
     const struct certificate *own = &node->identity->certificate;
 
     if (cluster != NULL)
-        return memcmp(cluster->key, node->identity->cluster, GOSSIP_KEY_SIZE) == 0
-                   ? GOSSIP_OK
-                   : GOSSIP_ERR_FOREIGN;
+        return renewals_check(node, cluster);
     if (node->end != NULL)
         return GOSSIP_ERR_EVICTED;
     return !own->has_issuer && (own->rights & GOSSIP_RIGHT_EVICT) != 0 ? GOSSIP_OK
                                                                        : GOSSIP_ERR_PERMISSION;
 }
 
-static int take_in(struct gossip *gossip, const struct eviction *eviction)
-{
-    struct archive_block block = {.kind = ARCHIVE_RECORD,
-                                  .record = {eviction->bytes, eviction->size}};
-    enum gossip_verdict verdict;
-    int error = gossip_node_import(gossip->node, &block, &verdict);
-
-    gossip->deadline_ms = 0;
-    if (error < 0) {
-        gossip->is_stale = true; /* The next run makes the node again from the store. */
-        return error;
-    }
-    return verdict == GOSSIP_DATAGRAM_ACCEPTED ? GOSSIP_OK : GOSSIP_ERR_EXISTS;
-}
-
 int evict_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                 const struct gossip_cluster *cluster)
 {
-    int error;
+    int error = check_writable(gossip);
 
-    if (gossip->failed < 0)
-        return gossip->failed;
-    if (gossip->is_stale)
-        return GOSSIP_ERR_NOMEM;
-    if (gossip->read_only)
-        return GOSSIP_ERR_FULL;
+    if (error < 0)
+        return error;
     if (!node_keeps_events(gossip->node))
         return GOSSIP_ERR_OBSERVER;
     error = check_right(gossip->node, cluster);
@@ -193,7 +172,8 @@ int gossip_evict(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                  const struct gossip_cluster *cluster)
 {
     struct gossip_node *node = gossip->node;
-    const struct gossip_identity *identity = node->identity;
+    struct signer signer =
+        cluster != NULL ? cluster_signer(cluster) : identity_signer(node->identity);
     struct eviction eviction;
     struct remains remains;
     bool is_news;
@@ -205,10 +185,11 @@ int gossip_evict(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
         return error;
     if (!is_news)
         return GOSSIP_ERR_EXISTS;
-    eviction_make(node->crypto, identity->cluster, key, remains.last, remains.count,
-                  cluster != NULL ? NULL : identity->key,
-                  cluster != NULL ? cluster->secret : identity->secret, &eviction);
-    return take_in(gossip, &eviction);
+    error = cluster != NULL ? service_take_cluster(gossip, cluster) : GOSSIP_OK;
+    if (error < 0)
+        return error;
+    eviction_make(node->crypto, &signer, key, remains.last, remains.count, &eviction);
+    return service_take_record(gossip, eviction.bytes, eviction.size);
 }
 
 enum gossip_standing gossip_standing(const struct gossip *gossip,

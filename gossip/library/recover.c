@@ -178,7 +178,9 @@ static int take_signed(struct recovery *recovery, const struct gossip_signed_rec
 
 static int import_records(struct recovery *recovery)
 {
-    for (unsigned pass = 0; pass < 3; pass++) {
+    size_t renewals = recovery->records.renewal_count;
+
+    for (unsigned pass = 0; (pass = archive_next_pass(pass, renewals)) < PASSES_END;) {
         for (size_t i = 0; i < recovery->records.count; i++) {
             const struct signed_record *record = recovery->records.items[i];
             struct archive_block block = {.kind = ARCHIVE_RECORD,
@@ -654,9 +656,10 @@ static void find_waiting(struct recovery *recovery)
 static int write_records(struct recovery *recovery)
 {
     struct gossip_signed record;
+    size_t renewals = recovery->gossip->node->records.renewal_count;
     int error = GOSSIP_OK;
 
-    for (unsigned pass = 0; pass < 3; pass++) {
+    for (unsigned pass = 0; (pass = archive_next_pass(pass, renewals)) < PASSES_END;) {
         for (size_t i = 0; error >= 0 && gossip_signed(recovery->gossip, i, &record) == GOSSIP_OK;
              i++) {
             if (archive_pass(recovery->writer.crypto, record.bytes, record.size) != pass)

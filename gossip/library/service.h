@@ -127,6 +127,19 @@ void publications_clear(struct gossip *gossip);
  * unknown, and while the node must be made again. */
 int check_readable(const struct gossip *gossip);
 
+/* Whether the node can take records in. FULL, and the errors of check_readable(). */
+int check_writable(const struct gossip *gossip);
+
+/* Give the node a signed record, and the renewal and secret of a cluster's key if it has any. They
+ * are saved by the next run. EXISTS (the node has the record), FORGED, LIMIT, and the errors of a
+ * step. */
+int service_take_record(struct gossip *gossip, const uint8_t *bytes, size_t size);
+int service_take_cluster(struct gossip *gossip, const struct gossip_cluster *cluster);
+
+/* Runs the node. Returns OK only if all that it was given is saved; else FULL, NOMEM, or an error
+ * of gossip_run(). */
+int service_save(struct gossip *gossip);
+
 /* Whether gossip_evict() could evict this key now. If not, returns its error; but EXISTS only the
  * eviction itself finds out. */
 int evict_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],

@@ -375,7 +375,7 @@ static void check_certificate(struct verification *verification, const struct go
     }
     if (certificate.has_issuer)
         has_issuer = members_issuer(node, certificate.issuer, GOSSIP_RIGHT_ADMIT, &issuer);
-    if (!certificate_verify(node->crypto, node->identity->cluster, &certificate,
+    if (!certificate_verify(node->crypto, &node->keyring, &certificate,
                             has_issuer ? &issuer : NULL))
         fault(verification, "certificate of %s: its signature does not fit", certificate.name);
 }
@@ -400,8 +400,7 @@ static void check_eviction(struct verification *verification, const struct gossi
     }
     if (eviction.has_issuer)
         has_issuer = members_issuer(node, eviction.issuer, GOSSIP_RIGHT_EVICT, &issuer);
-    if (!eviction_verify(node->crypto, node->identity->cluster, &eviction,
-                         has_issuer ? &issuer : NULL)) {
+    if (!eviction_verify(node->crypto, &node->keyring, &eviction, has_issuer ? &issuer : NULL)) {
         fault(verification, "eviction %02x%02x...: its signature does not fit", record->id[0],
               record->id[1]);
         return;
@@ -437,6 +436,17 @@ static void check_proof(struct verification *verification, const struct gossip_s
         note_cut(&verification->authors[number], cut);
 }
 
+static void check_renewal(struct verification *verification, const struct gossip_signed *record)
+{
+    const struct gossip_node *node = verification->gossip->node;
+    struct renewal renewal;
+
+    if (!renewal_read(node->crypto, record->bytes, record->size, &renewal) ||
+        !keyring_verify_renewal(node->crypto, &node->keyring, &renewal))
+        fault(verification, "renewal %02x%02x...: its signature does not fit", record->id[0],
+              record->id[1]);
+}
+
 /* Checks the signature of each record, and finds the cuts that the records make. */
 static void check_records(struct verification *verification)
 {
@@ -458,6 +468,9 @@ static void check_records(struct verification *verification)
             break;
         case GOSSIP_SIGNED_PROOF:
             check_proof(verification, &record);
+            break;
+        case GOSSIP_SIGNED_RENEWAL:
+            check_renewal(verification, &record);
             break;
         default:
             fault(verification, "record %02x%02x...: of a type that is not known", record.id[0],

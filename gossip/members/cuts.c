@@ -18,6 +18,7 @@
 #include "gossip/history/deliver.h"
 #include "gossip/history/issued.h"
 #include "gossip/members/members.h"
+#include "gossip/members/renewals.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/base/hex.h"
@@ -160,20 +161,6 @@ static int forget_record(struct gossip_node *node, const struct signed_record *s
     return batch_save(&node->batch, &record);
 }
 
-static int save_record(struct gossip_node *node, const struct signed_record *signed_record)
-{
-    struct gossip_record record = {.kind = GOSSIP_RECORD_SIGNED};
-
-    record.as.signed_record.type = signed_record->type;
-    memcpy(record.as.signed_record.id, signed_record->id, GOSSIP_HASH_SIZE);
-    record.as.signed_record.bytes =
-        arena_copy(&node->batch.arena, signed_record->bytes, signed_record->size);
-    record.as.signed_record.size = signed_record->size;
-    if (record.as.signed_record.bytes == NULL)
-        return GOSSIP_ERR_NOMEM;
-    return batch_save(&node->batch, &record);
-}
-
 /* Events that wait for a dot behind the cut now wait only for the last event before it. */
 static void lower_waits(struct gossip_node *node, const struct author *author)
 {
@@ -283,7 +270,7 @@ static int cut_author(struct gossip_node *node, struct author *author, uint64_t 
     }
     author->proof = proof;
     if (error >= 0 && proof != NULL)
-        error = save_record(node, proof);
+        error = node_save_record(node, proof);
     author->stored.cut = cut;
     author->is_void = cut == 1 && proof == NULL;
     author->dirty = true;
@@ -378,7 +365,7 @@ static int exchange_proof(struct gossip_node *node, struct author *author,
     author->proof = proof;
     author->has_cut_link = false;
     author->asked_until = 0;
-    return error < 0 ? error : save_record(node, proof);
+    return error < 0 ? error : node_save_record(node, proof);
 }
 
 static struct signed_record *copy_record(const uint8_t *bytes, size_t size, uint8_t type,
@@ -472,16 +459,16 @@ enum gossip_verdict cuts_take_eviction(struct gossip_node *node, struct wire_byt
         if (!has_issuer)
             return GOSSIP_DATAGRAM_NO_ROOM; /* We ask again when the issuer is known. */
     }
-    if (!eviction_verify(node->crypto, node->identity->cluster, &eviction,
-                         has_issuer ? &issuer : NULL))
-        return GOSSIP_DATAGRAM_FORGED;
+    if (!eviction_verify(node->crypto, &node->keyring, &eviction, has_issuer ? &issuer : NULL))
+        return renewals_miss(node, eviction.generation) ? GOSSIP_DATAGRAM_NO_ROOM
+                                                        : GOSSIP_DATAGRAM_FORGED;
     if (node->read_only)
         return GOSSIP_DATAGRAM_NO_ROOM;
     if (MUSEUM(FIRST_COMES) && museum_is_cut(node, eviction.key))
         return GOSSIP_DATAGRAM_DUPLICATE;
     *ret_error = records_add(&node->records, node->crypto, eviction.bytes, eviction.size, &record);
     if (*ret_error >= 0)
-        *ret_error = save_record(node, record);
+        *ret_error = node_save_record(node, record);
     records_hash(&node->records, node->crypto, node->set);
     for (uint32_t i = 0; i < node->authors.count && *ret_error >= 0; i++) {
         const struct author *author = node->authors.items[i];
@@ -632,7 +619,7 @@ int cuts_check_loaded(struct gossip_node *node)
         if (eviction.has_issuer &&
             !members_issuer(node, eviction.issuer, GOSSIP_RIGHT_EVICT, &issuer))
             return GOSSIP_ERR_DAMAGED;
-        if (!eviction_verify(node->crypto, node->identity->cluster, &eviction,
+        if (!eviction_verify(node->crypto, &node->keyring, &eviction,
                              eviction.has_issuer ? &issuer : NULL))
             return GOSSIP_ERR_DAMAGED;
     }

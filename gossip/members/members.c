@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "gossip/members/renewals.h"
 #include "gossip/members/standing.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
@@ -24,8 +25,10 @@ int members_add(struct gossip_node *node, const struct certificate *certificate)
             return error;
         records_hash(&node->records, node->crypto, node->set);
     }
-    if (members_is_self(node, certificate->key))
+    if (members_is_self(node, certificate->key)) {
+        renewals_note_own(node, certificate);
         return GOSSIP_OK;
+    }
     if (number != NO_PEER) {
         struct peer *peer = node->peers.items[number];
 
@@ -57,17 +60,18 @@ static int save_certificate(struct gossip_node *node, const struct certificate *
     return batch_save(&node->batch, &record);
 }
 
-/* Whether another key has the same name as this certificate. */
+/* Whether another key that is not out has the same name as this certificate. */
 static bool has_namesake(const struct gossip_node *node, const struct certificate *certificate)
 {
     const struct certificate *own = &node->identity->certificate;
 
-    if (certificate->name[0] == '\0' || members_is_self(node, certificate->key))
+    if (certificate->name[0] == '\0' || members_is_self(node, certificate->key) ||
+        standing_end(node, certificate->key) != NULL)
         return false;
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct certificate *other = &node->peers.items[i]->certificate;
 
-        if (strcmp(other->name, certificate->name) == 0 &&
+        if (node->peers.items[i]->end == NULL && strcmp(other->name, certificate->name) == 0 &&
             memcmp(other->key, certificate->key, GOSSIP_KEY_SIZE) != 0)
             return true;
     }
@@ -76,6 +80,7 @@ static bool has_namesake(const struct gossip_node *node, const struct certificat
 
 static int admit(struct gossip_node *node, const struct certificate *certificate)
 {
+    bool is_known = members_certificate(node, certificate->key) != NULL;
     int error;
 
     if (records_find(&node->records, certificate->id) != NULL)
@@ -87,6 +92,8 @@ static int admit(struct gossip_node *node, const struct certificate *certificate
     if (error < 0)
         return error;
     node_wake(node);
+    if (is_known && certificate->generation > 0)
+        return GOSSIP_OK; /* A renewal certifies all members again. */
     node_hearing_changed(node);
     error = node_notice(node, GOSSIP_NOTICE_MEMBER, peers_find_key(&node->peers, certificate->key),
                         (struct gossip_dot){0}, peer_key_digits(certificate));
@@ -155,9 +162,11 @@ enum gossip_verdict members_admit(struct gossip_node *node, struct wire_bytes by
                 return GOSSIP_DATAGRAM_NO_ROOM;
             }
         }
-        if (!certificate_verify(node->crypto, node->identity->cluster, &certificate,
+        if (!certificate_verify(node->crypto, &node->keyring, &certificate,
                                 has_issuer ? &issuer : NULL))
-            return GOSSIP_DATAGRAM_FORGED;
+            return renewals_miss(node, has_issuer ? issuer.generation : certificate.generation)
+                       ? GOSSIP_DATAGRAM_NO_ROOM
+                       : GOSSIP_DATAGRAM_FORGED;
         if (has_issuer)
             *ret_error = admit(node, &issuer);
         if (*ret_error >= 0)

@@ -88,3 +88,17 @@ bool node_keeps_events(const struct gossip_node *node)
 {
     return (node->store->ops->abilities & GOSSIP_STORE_EVENTS) != 0;
 }
+
+int node_save_record(struct gossip_node *node, const struct signed_record *signed_record)
+{
+    struct gossip_record record = {.kind = GOSSIP_RECORD_SIGNED};
+
+    record.as.signed_record.type = signed_record->type;
+    memcpy(record.as.signed_record.id, signed_record->id, GOSSIP_HASH_SIZE);
+    record.as.signed_record.bytes =
+        arena_copy(&node->batch.arena, signed_record->bytes, signed_record->size);
+    record.as.signed_record.size = signed_record->size;
+    if (record.as.signed_record.bytes == NULL)
+        return GOSSIP_ERR_NOMEM;
+    return batch_save(&node->batch, &record);
+}

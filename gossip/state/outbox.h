@@ -19,6 +19,9 @@ bool node_pair(struct gossip_node *node, uint32_t peer);
 int node_notice(struct gossip_node *node, enum gossip_notice_kind kind, uint32_t peer,
                 struct gossip_dot dot, uint64_t number);
 
+/* Saves a signed record with this batch. NOMEM. */
+int node_save_record(struct gossip_node *node, const struct signed_record *signed_record);
+
 /* Whether the store keeps events. Without them the node is an observer: it delivers events and
  * moves its clock, but it writes no events and has none to show. */
 bool node_keeps_events(const struct gossip_node *node);

@@ -208,7 +208,8 @@ struct peer {
     struct peer_budget budget;
     struct holdings holdings;
     struct absence absence;
-    uint64_t audit_ms; /* Do not compare values with it before then. */
+    uint64_t audit_ms;    /* Do not compare values with it before then. */
+    uint64_t renewals_ms; /* Do not ask it for renewals before then. */
     bool has_left;
 };
 

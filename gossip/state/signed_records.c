@@ -93,6 +93,7 @@ int records_add(struct records *records, const struct gossip_crypto *crypto, con
     insert(records->items, &records->count, record);
     if (record->type == GOSSIP_SIGNED_EVICTION)
         insert(records->evictions, &records->eviction_count, record);
+    records->renewal_count += record->type == GOSSIP_SIGNED_RENEWAL;
     *ret_record = record;
     return GOSSIP_OK;
 }

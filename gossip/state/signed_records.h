@@ -20,6 +20,7 @@ struct records {
     struct gossip_piece *pieces;      /* Memory for hashing all records. */
     size_t count;
     size_t eviction_count;
+    size_t renewal_count;
     size_t capacity;
 };
 
@@ -36,7 +37,7 @@ size_t records_place(const struct records *records, const uint8_t id[GOSSIP_ID_S
 int records_add(struct records *records, const struct gossip_crypto *crypto, const uint8_t *bytes,
                 size_t size, const struct signed_record **ret_record);
 
-/* The hash over all certificates and evictions. Proofs are left out. */
+/* The hash over all certificates, evictions and renewals. Proofs are left out. */
 void records_hash(const struct records *records, const struct gossip_crypto *crypto,
                   uint8_t ret_hash[GOSSIP_HASH_SIZE]);
 

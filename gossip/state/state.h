@@ -94,6 +94,8 @@ struct gossip_node {
     uint64_t start_ms;
     struct doubling doubling;
     struct reissue reissue;
+    struct keyring keyring;
+    uint32_t missed_generation; /* A record could not be verified with our keys of it; 0: none. */
     struct records records;
     bool has_evictions;              /* Whether records holds any. */
     bool has_untold;                 /* An evicted peer must still be told of it. */

@@ -34,7 +34,7 @@ static bool knows_epoch(const struct gossip_node *node, const uint8_t *epoch)
     for (size_t i = 0; i < node->authors.count; i++) {
         const struct gossip_author_record *author = &node->authors.items[i]->stored;
 
-        if (memcmp(author->key, node->identity->key, GOSSIP_KEY_SIZE) == 0 &&
+        if (identity_had_key(node->identity, author->key) &&
             memcmp(author->epoch, epoch, GOSSIP_EPOCH_SIZE) == 0)
             return true;
     }

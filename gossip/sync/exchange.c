@@ -12,6 +12,7 @@
 #include "gossip/state/pace.h"
 #include "gossip/sync/pull.h"
 #include "gossip/members/holdings.h"
+#include "gossip/sync/door.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/state/museum.h"
 
@@ -340,5 +341,7 @@ enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t number,
 
     if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED)
         *ret_error = receipts_review(node, number, is_old);
+    if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED)
+        *ret_error = door_review(node, number);
     return verdict;
 }

@@ -12,6 +12,7 @@
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
+#include "gossip/sync/door.h"
 
 enum {
     /* How many peers learn of a newly proven peer at once. In a large cluster others tell the
@@ -32,65 +33,61 @@ static const struct rate of_hellos = {GOSSIP_HELLOS_PER_SECOND, SECOND_MS, GOSSI
 static const struct rate of_greeted = {1, SECOND_MS, GREETED_MAX};
 static const struct rate of_told = {GOSSIP_TOLD_PER_SECOND, SECOND_MS, GOSSIP_TOLD_MAX};
 
-/* Fills in what our hellos and welcomes have in common. */
-static struct wire_hello own_hello(const struct gossip_node *node, const uint8_t *nonce)
-{
-    const struct gossip_identity *identity = node->identity;
-    struct wire_hello message = {
-        .certificate = {identity->certificate.bytes, identity->certificate.size},
-        .boot_count = node->boot_count,
-        .boot_id = node->boot_id,
-        .nonce = nonce,
-    };
-
-    if (identity->has_issuer)
-        message.issuer = (struct wire_bytes){identity->issuer.bytes, identity->issuer.size};
-    return message;
-}
-
-static int send_hello(struct gossip_node *node, struct target *target)
+/* Sends a hello or welcome with the secret of entry. message has what is special to its kind. */
+static int send_greeting(struct gossip_node *node, const struct keyring_entry *entry,
+                         struct wire_hello *message, const uint8_t *receiver,
+                         const struct gossip_address *address)
 {
     uint8_t data[GOSSIP_HELLO_SIZE];
-    struct wire_hello message;
     size_t size;
 
+    message->boot_count = node->boot_count;
+    message->boot_id = node->boot_id;
+    door_show(node, entry, message);
+    size = greeting_write(node->crypto, node->identity,
+                          receiver == NULL ? DATAGRAM_HELLO : DATAGRAM_WELCOME, message, receiver,
+                          data);
+    greeting_set_tag(node->crypto, entry->secret, data, size);
+    return batch_send(&node->batch, address, data, size);
+}
+
+static int send_hello(struct gossip_node *node, struct target *target,
+                      const struct keyring_entry *entry)
+{
     struct sent_hello *hello = &target->hellos[target->sent++ % HELLOS_KEPT];
 
     random_bytes(&node->random, hello->nonce, sizeof(hello->nonce));
     hello->waiting = true;
     hello->sent_ms = node->now_ms;
-    message = own_hello(node, hello->nonce);
-    size = greeting_write(node->crypto, node->identity, DATAGRAM_HELLO, &message, NULL, data);
-    return batch_send(&node->batch, &target->address, data, size);
+    return send_greeting(node, entry, &(struct wire_hello){.nonce = hello->nonce}, NULL,
+                         &target->address);
 }
 
-static int send_welcome_to(struct gossip_node *node, const uint8_t *receiver, uint64_t counter,
+static int send_welcome_to(struct gossip_node *node, const struct keyring_entry *entry,
+                           const uint8_t *receiver, uint64_t counter,
                            const struct gossip_address *address, const struct wire_hello *hello)
 {
-    uint8_t data[GOSSIP_HELLO_SIZE];
     uint8_t nonce[GOSSIP_NONCE_SIZE];
     uint8_t token[GOSSIP_TOKEN_SIZE];
-    struct wire_hello message;
-    size_t size;
+    struct wire_hello message = {.nonce = nonce,
+                                 .echo = hello->nonce,
+                                 .token = token,
+                                 .has_counter = true,
+                                 .counter = counter};
 
     random_bytes(&node->random, nonce, sizeof(nonce));
     token_make(node->crypto, node->token_key, address, receiver, hello->boot_id,
                node->now_ms / GOSSIP_TOKEN_SLOT_MS, token);
-    message = own_hello(node, nonce);
-    message.echo = hello->nonce;
-    message.token = token;
-    message.has_counter = true;
-    message.counter = counter;
-    size = greeting_write(node->crypto, node->identity, DATAGRAM_WELCOME, &message, receiver, data);
-    return batch_send(&node->batch, address, data, size);
+    return send_greeting(node, entry, &message, receiver, address);
 }
 
-static int send_welcome(struct gossip_node *node, uint32_t number,
-                        const struct gossip_address *address, const struct wire_hello *hello)
+static int send_welcome(struct gossip_node *node, const struct keyring_entry *entry,
+                        uint32_t number, const struct gossip_address *address,
+                        const struct wire_hello *hello)
 {
     const struct peer *peer = node->peers.items[number];
 
-    return send_welcome_to(node, peer->certificate.node, peer->counter, address, hello);
+    return send_welcome_to(node, entry, peer->certificate.node, peer->counter, address, hello);
 }
 
 bool greet_token_fits(struct gossip_node *node, uint32_t number,
@@ -410,7 +407,9 @@ int greet_try(struct gossip_node *node, const struct gossip_address *address, bo
 int greet_answer_double(struct gossip_node *node, const struct gossip_address *address,
                         const struct wire_hello *hello, uint64_t claim)
 {
-    return send_welcome_to(node, node->identity->node, claim, address, hello);
+    /* The other process has the same identity, and so that secret. */
+    return send_welcome_to(node, keyring_find(&node->keyring, &node->identity->renewal),
+                           node->identity->node, claim, address, hello);
 }
 
 /* A peer is alive at one address, and a hello with another boot comes from elsewhere: two processes
@@ -437,7 +436,8 @@ static bool is_refused(const struct gossip_node *node, const struct certificate 
 
 static enum gossip_verdict receive_hello(struct gossip_node *node,
                                          const struct gossip_datagram *datagram,
-                                         const struct greeting *greeting, int *ret_error)
+                                         const struct greeting *greeting,
+                                         const struct keyring_entry *entry, int *ret_error)
 {
     struct wire_arena arena;
     struct certificate certificate;
@@ -473,19 +473,22 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
         return GOSSIP_DATAGRAM_FORGED;
     if (is_refused(node, &certificate))
         return GOSSIP_DATAGRAM_REFUSED;
-    verdict = members_admit(node, greeting->message.certificate, greeting->message.issuer, &peer,
-                            ret_error);
+    verdict = door_admit(node, entry, &certificate, &greeting->message, &peer, ret_error);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED || *ret_error < 0)
         return verdict;
     note_hello(&node->peers.items[peer]->hellos, greeting->message.nonce);
+    if (!door_is_current(node, entry)) {
+        *ret_error = door_update(node, peer, entry, &datagram->address, greeting->message.nonce);
+        return GOSSIP_DATAGRAM_ACCEPTED;
+    }
     if (node->peers.items[peer]->end != NULL) {
         /* The welcome carries a token. With it the peer can prove its address, and then learns why
          * it is out. */
-        *ret_error = send_welcome(node, peer, &datagram->address, &greeting->message);
+        *ret_error = send_welcome(node, entry, peer, &datagram->address, &greeting->message);
         return GOSSIP_DATAGRAM_REFUSED;
     }
     note_greeting(node->peers.items[peer], DATAGRAM_HELLO, greeting);
-    *ret_error = send_welcome(node, peer, &datagram->address, &greeting->message);
+    *ret_error = send_welcome(node, entry, peer, &datagram->address, &greeting->message);
     if (*ret_error >= 0)
         *ret_error = tell_of_double(node, peer, &datagram->address, &greeting->message);
     if (*ret_error >= 0 && node->peers.items[peer]->state != GOSSIP_PEER_ALIVE)
@@ -505,7 +508,8 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
 
 static enum gossip_verdict receive_welcome(struct gossip_node *node,
                                            const struct gossip_datagram *datagram,
-                                           const struct greeting *greeting, int *ret_error)
+                                           const struct greeting *greeting,
+                                           const struct keyring_entry *entry, int *ret_error)
 {
     struct target *target = NULL;
     struct sent_hello *hello = hello_by_nonce(node, greeting->message.echo, &target);
@@ -534,8 +538,7 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
     }
     if (is_refused(node, &certificate))
         return GOSSIP_DATAGRAM_REFUSED;
-    verdict = members_admit(node, greeting->message.certificate, greeting->message.issuer, &number,
-                            ret_error);
+    verdict = door_admit(node, entry, &certificate, &greeting->message, &number, ret_error);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED || *ret_error < 0)
         return verdict;
     if (node->peers.items[number]->end != NULL)
@@ -571,21 +574,46 @@ static void note_foreign(struct gossip_node *node, const struct gossip_address *
         target->is_foreign = true;
 }
 
+/* A node has refused the secret of our hello, and tells a newer one. We try again at once. */
+static enum gossip_verdict receive_update(struct gossip_node *node,
+                                          const struct gossip_datagram *datagram, int *ret_error)
+{
+    struct target *target = NULL;
+    struct sent_hello *hello =
+        hello_by_nonce(node, update_header_read(datagram->data).echo, &target);
+    const struct keyring_entry *entry;
+    enum gossip_verdict verdict;
+
+    if (hello == NULL || !address_equal(&target->address, &datagram->address))
+        return GOSSIP_DATAGRAM_UNASKED;
+    if (!bucket_take_one(&node->strangers, &of_strangers, node->now_ms))
+        return GOSSIP_DATAGRAM_LIMITED;
+    verdict = door_receive_update(node, datagram, &entry, ret_error);
+    if (verdict != GOSSIP_DATAGRAM_ACCEPTED)
+        return verdict;
+    hello->waiting = false;
+    target->is_foreign = false;
+    *ret_error = send_hello(node, target, entry);
+    return verdict;
+}
+
 enum gossip_verdict greet_receive(struct gossip_node *node, enum datagram_kind kind,
                                   const struct gossip_datagram *datagram, int *ret_error)
 {
+    const struct keyring_entry *entry;
     struct greeting greeting;
-    enum gossip_verdict verdict =
-        greeting_open(node->crypto, node->identity->gate, kind, datagram->data, datagram->size,
-                      &node->arena, &greeting);
+    enum gossip_verdict verdict;
 
+    if (kind == DATAGRAM_UPDATE)
+        return receive_update(node, datagram, ret_error);
+    verdict = door_open(node, kind, datagram, &greeting, &entry);
     if (verdict == GOSSIP_DATAGRAM_FOREIGN)
         note_foreign(node, &datagram->address);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED)
         return verdict;
     if (kind == DATAGRAM_WELCOME)
-        return receive_welcome(node, datagram, &greeting, ret_error);
-    return receive_hello(node, datagram, &greeting, ret_error);
+        return receive_welcome(node, datagram, &greeting, entry, ret_error);
+    return receive_hello(node, datagram, &greeting, entry, ret_error);
 }
 
 static enum gossip_verdict take_entry(struct gossip_node *node, struct peer *teller,
@@ -745,7 +773,7 @@ static uint64_t jittered(struct gossip_node *node, uint64_t interval)
 static int hello_due(struct gossip_node *node, struct target *target)
 {
     uint64_t limit = node->period_ms > GOSSIP_HELLO_MAX_MS ? node->period_ms : GOSSIP_HELLO_MAX_MS;
-    int error = send_hello(node, target);
+    int error = send_hello(node, target, door_choose(node, target->tries));
 
     if (error < 0)
         return error;

@@ -337,8 +337,8 @@ static void act_eviction(struct scene *scene, uint64_t kept)
         last.hash,
         history->events[history_find(history, history_find_author(history, author.id), kept)].hash,
         GOSSIP_HASH_SIZE);
-    eviction_make(standin_crypto(), cluster->key, identity->key, &last, 1, NULL, cluster->secret,
-                  &eviction);
+    eviction_make(standin_crypto(), &(struct signer){cluster->key, NULL, cluster->secret},
+                  identity->key, &last, 1, &eviction);
     world_stop(scene->world, 0);
     scene->is_first_gone = true;
     link_both(scene->world, 1, 2);

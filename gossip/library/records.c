@@ -1,0 +1,54 @@
+/*
+ * Gives the node signed records that this process has made.
+ */
+#include "gossip/format/archive.h"
+#include "gossip/library/service.h"
+
+int check_writable(const struct gossip *gossip)
+{
+    if (gossip->failed < 0)
+        return gossip->failed;
+    if (gossip->is_stale)
+        return GOSSIP_ERR_NOMEM;
+    return gossip->read_only ? GOSSIP_ERR_FULL : GOSSIP_OK;
+}
+
+static int settle(struct gossip *gossip, int error, enum gossip_verdict verdict)
+{
+    gossip->deadline_ms = 0;
+    if (error < 0) {
+        gossip->is_stale = true; /* The next run makes the node again from the store. */
+        return error;
+    }
+    if (verdict == GOSSIP_DATAGRAM_ACCEPTED || verdict == GOSSIP_DATAGRAM_DUPLICATE)
+        return verdict == GOSSIP_DATAGRAM_ACCEPTED ? GOSSIP_OK : GOSSIP_ERR_EXISTS;
+    return verdict == GOSSIP_DATAGRAM_FORGED ? GOSSIP_ERR_FORGED : GOSSIP_ERR_LIMIT;
+}
+
+int service_take_record(struct gossip *gossip, const uint8_t *bytes, size_t size)
+{
+    struct archive_block block = {.kind = ARCHIVE_RECORD, .record = {bytes, size}};
+    enum gossip_verdict verdict = GOSSIP_DATAGRAM_NO_ROOM;
+    int error = gossip_node_import(gossip->node, &block, &verdict);
+
+    return settle(gossip, error, verdict);
+}
+
+int service_take_cluster(struct gossip *gossip, const struct gossip_cluster *cluster)
+{
+    enum gossip_verdict verdict = GOSSIP_DATAGRAM_NO_ROOM;
+    int error;
+
+    if (cluster->renewal.generation == 0)
+        return GOSSIP_OK;
+    error = gossip_node_renew(gossip->node, cluster, &verdict);
+    error = settle(gossip, error, verdict);
+    return error == GOSSIP_ERR_EXISTS ? GOSSIP_OK : error;
+}
+
+int service_save(struct gossip *gossip)
+{
+    int error = gossip_run(gossip);
+
+    return error < 0 ? error : check_writable(gossip);
+}

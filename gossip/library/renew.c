@@ -1,0 +1,214 @@
+/*
+ * Renews the cluster's key, and the node's own.
+ */
+#include "gossip/library/renew.h"
+
+#include <string.h>
+
+#include "gossip/library/service.h"
+#include "gossip/members/cuts.h"
+#include "gossip/members/holdings.h"
+#include "gossip/members/members.h"
+#include "gossip/members/renewals.h"
+#include "gossip/publish/epoch.h"
+#include "gossip/state/outbox.h"
+#include "gossip/sync/door.h"
+
+uint32_t gossip_generation(const struct gossip *gossip)
+{
+    return keyring_generation(&gossip->node->keyring);
+}
+
+/* The rights that the cluster has given a key. Those in a member's certificate mean nothing. */
+static uint32_t rights_of(const struct gossip_node *node, const struct certificate *certificate)
+{
+    struct certificate direct;
+
+    if (!certificate->has_issuer)
+        return certificate->rights;
+    return members_issuer(node, certificate->key, UINT32_MAX, &direct) ? direct.rights : 0;
+}
+
+static int certify(struct gossip *gossip, const struct gossip_cluster *cluster,
+                   const struct certificate *known)
+{
+    struct signer signer = cluster_signer(cluster);
+    struct certificate certificate;
+    int error;
+
+    certificate_make(gossip->node->crypto, &signer, known->key, known->name,
+                     rights_of(gossip->node, known), &certificate);
+    error = service_take_record(gossip, certificate.bytes, certificate.size);
+    return error == GOSSIP_ERR_EXISTS ? GOSSIP_OK : error;
+}
+
+/* ---- The cluster's key. ---- */
+
+int renew_check_member(const struct gossip *gossip, size_t index, bool trusts_silent)
+{
+    const struct peer *peer = gossip->node->peers.items[index];
+
+    /* Each version that sends receipts knows renewals. */
+    if (!holdings_takes_part(peer) || peer->holdings.has_receipt)
+        return GOSSIP_OK;
+    if (peer->holdings.seems_old)
+        return GOSSIP_ERR_OLD;
+    return trusts_silent && peer->state != GOSSIP_PEER_ALIVE ? GOSSIP_OK : GOSSIP_ERR_NOT_FOUND;
+}
+
+int renew_check_cluster(const struct gossip *gossip, const struct gossip_cluster *next,
+                        bool trusts_silent)
+{
+    const struct gossip_node *node = gossip->node;
+    int error = check_writable(gossip);
+
+    if (error >= 0)
+        error = next->renewal.generation == 0 ? GOSSIP_ERR_INVALID : renewals_check(node, next);
+    if (error < 0)
+        return error;
+    if (node->end != NULL || node->has_left)
+        return node->has_left ? GOSSIP_ERR_LEFT : GOSSIP_ERR_EVICTED;
+    if (keyring_find(&node->keyring, &next->renewal) != NULL)
+        return GOSSIP_OK;
+    for (size_t i = 0; i < node->peers.count && error != GOSSIP_ERR_OLD; i++) {
+        int objection = renew_check_member(gossip, i, trusts_silent);
+
+        if (objection < 0)
+            error = objection;
+    }
+    return error;
+}
+
+static int tell_peers(struct gossip *gossip, uint32_t generation)
+{
+    struct gossip_node *node = gossip->node;
+    int error = GOSSIP_OK;
+
+    for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
+        if (node->peers.items[i]->state == GOSSIP_PEER_ALIVE)
+            error = door_tell(node, i, generation);
+    }
+    if (error < 0)
+        gossip->is_stale = true;
+    return error;
+}
+
+int gossip_renew_cluster(struct gossip *gossip, const struct gossip_cluster *next,
+                         bool trusts_silent)
+{
+    const struct gossip_node *node = gossip->node;
+    int error = renew_check_cluster(gossip, next, trusts_silent);
+
+    if (error >= 0)
+        error = service_take_cluster(gossip, next);
+    if (error >= 0)
+        error = certify(gossip, next, &node->identity->certificate);
+    for (size_t i = 0; i < node->peers.count && error >= 0; i++) {
+        if (holdings_takes_part(node->peers.items[i]))
+            error = certify(gossip, next, &node->peers.items[i]->certificate);
+    }
+    return error < 0 ? error : tell_peers(gossip, next->renewal.generation);
+}
+
+/* ---- The node's key. ---- */
+
+uint64_t renew_count_events(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    const struct authors *authors = &gossip->node->authors;
+    uint64_t count = 0;
+
+    for (size_t i = 0; i < authors->count; i++) {
+        if (memcmp(authors->items[i]->stored.key, key, GOSSIP_KEY_SIZE) == 0)
+            count += author_have(authors->items[i]);
+    }
+    return count;
+}
+
+int renew_check_node(const struct gossip *gossip)
+{
+    const struct gossip_node *node = gossip->node;
+    size_t epochs = 0;
+    int error = check_writable(gossip);
+
+    if (error < 0)
+        return error;
+    if (!node_keeps_events(node) || node->has_left)
+        return node->has_left ? GOSSIP_ERR_LEFT : GOSSIP_ERR_OBSERVER;
+    if (cuts_key_is_evicted(node, node->identity->key))
+        return GOSSIP_OK; /* Which of its events count is settled. */
+    if (!epoch_may_write(node) || epoch_is_due(node) || node->amnesia.is_cloned ||
+        node->reissue.waiting_count > 0)
+        return GOSSIP_ERR_SET_BACK;
+    for (size_t i = 0; i < node->authors.count; i++) {
+        const struct author *author = node->authors.items[i];
+
+        if (!members_is_self(node, author->stored.key))
+            continue;
+        if (author->held_count > 0 ||
+            (author->stored.have > 0 && author->stored.cut == 0 && !author->head_sealed))
+            return GOSSIP_ERR_SET_BACK;
+        epochs += author_have(author) > 0;
+    }
+    return epochs > GOSSIP_EVICTION_EPOCHS_MAX ? GOSSIP_ERR_LIMIT : GOSSIP_OK;
+}
+
+int renew_retire(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+                 const struct gossip_cluster *cluster)
+{
+    const struct gossip_node *node = gossip->node;
+    int error = GOSSIP_OK;
+
+    if (cuts_key_is_evicted(node, key))
+        return GOSSIP_OK;
+    /* An eviction has room to spare only some of the members that the key has admitted. */
+    for (size_t i = 0; i < node->peers.count && error >= 0 && cluster != NULL; i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        if (holdings_takes_part(peer) && peer->certificate.has_issuer &&
+            memcmp(peer->certificate.issuer, key, GOSSIP_KEY_SIZE) == 0)
+            error = certify(gossip, cluster, &peer->certificate);
+    }
+    return error < 0 ? error : gossip_evict(gossip, key, cluster);
+}
+
+static int make_successor(struct gossip *gossip, const struct gossip_cluster *cluster,
+                          struct gossip_identity **ret_identity)
+{
+    const struct gossip_node *node = gossip->node;
+    const struct certificate *own = &node->identity->certificate;
+    struct gossip_time *time = gossip->options.time;
+    uint8_t seed[GOSSIP_SEED_SIZE];
+    int error = time->ops->random(time, seed, sizeof(seed));
+
+    if (error >= 0)
+        error = identity_make(node->crypto, cluster, own->name, rights_of(node, own), seed,
+                              ret_identity);
+    gossip_wipe(seed, sizeof(seed));
+    if (error >= 0)
+        identity_succeed(*ret_identity, node->identity);
+    return error;
+}
+
+int gossip_renew_identity(struct gossip *gossip, const struct gossip_cluster *cluster,
+                          struct gossip_identity **ret_identity)
+{
+    struct gossip_identity *identity = NULL;
+    int error = renew_check_node(gossip);
+
+    if (error >= 0)
+        error = renewals_check(gossip->node, cluster);
+    if (error >= 0)
+        error = make_successor(gossip, cluster, &identity);
+    if (error >= 0)
+        error = service_take_cluster(gossip, cluster);
+    if (error >= 0)
+        error = renew_retire(gossip, gossip->node->identity->key, cluster);
+    if (error >= 0)
+        error = service_save(gossip);
+    if (error < 0) {
+        gossip_identity_destroy(identity);
+        return error;
+    }
+    *ret_identity = identity;
+    return GOSSIP_OK;
+}

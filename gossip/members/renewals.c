@@ -1,0 +1,228 @@
+#include "gossip/members/renewals.h"
+
+#include <string.h>
+
+#include "gossip/base/hex.h"
+#include "gossip/state/outbox.h"
+#include "gossip/state/pace.h"
+
+/* The meta record's name is this and the first half of the renewal's id in hex. Its bytes are the
+ * renewal, and its secret if that is known. Meta records are loaded first, so the keyring is
+ * complete before any certificate is. */
+static const char prefix[] = "renewal ";
+
+enum {
+    NAME_SIZE = sizeof(prefix) + 2 * (size_t)GOSSIP_ID_SIZE,
+    WITH_SECRET_SIZE = RENEWAL_SIZE + GOSSIP_CLUSTER_SECRET_SIZE,
+};
+
+static int add(struct gossip_node *node, const struct renewal *renewal, const uint8_t *secret,
+               struct keyring_entry **ret_entry)
+{
+    int error = keyring_add(node->crypto, &node->keyring, renewal, ret_entry);
+
+    if (error < 0 || secret == NULL || (*ret_entry)->has_secret)
+        return error;
+    keyring_set_secret(node->crypto, &node->keyring, *ret_entry, secret);
+    (*ret_entry)->is_saved = false;
+    return GOSSIP_OK;
+}
+
+int renewals_start(struct gossip_node *node)
+{
+    const struct gossip_identity *identity = node->identity;
+    bool is_renewed = identity->renewal.generation > 0;
+    struct renewal first = {.generation = 0};
+    struct keyring_entry *entry;
+    int error;
+
+    node->keyring.cluster = identity->cluster;
+    memcpy(first.key, identity->cluster, GOSSIP_KEY_SIZE);
+    error = add(node, &first, is_renewed ? NULL : identity->gate, &entry);
+    return error < 0 || !is_renewed ? error : add(node, &identity->renewal, identity->gate, &entry);
+}
+
+int renewals_load_meta(struct gossip_node *node, const struct gossip_meta_record *meta)
+{
+    const uint8_t *secret;
+    struct keyring_entry *entry;
+    struct renewal renewal;
+    int error;
+
+    if (strncmp(meta->name, prefix, sizeof(prefix) - 1) != 0)
+        return GOSSIP_OK;
+    if (meta->bytes == NULL || (meta->size != RENEWAL_SIZE && meta->size != WITH_SECRET_SIZE))
+        return GOSSIP_ERR_DAMAGED;
+    secret = meta->size == WITH_SECRET_SIZE ? meta->bytes + RENEWAL_SIZE : NULL;
+    if (!renewal_read(node->crypto, meta->bytes, RENEWAL_SIZE, &renewal) ||
+        !renewal_is_signed(node->crypto, node->identity->cluster, &renewal) ||
+        (secret != NULL && !renewal_has_secret(node->crypto, &renewal, secret)))
+        return GOSSIP_ERR_DAMAGED;
+    error = add(node, &renewal, secret, &entry);
+    if (error >= 0)
+        entry->is_saved = secret != NULL || !entry->has_secret;
+    return error;
+}
+
+int renewals_load_record(struct gossip_node *node, const struct gossip_signed_record *record)
+{
+    const struct signed_record *added;
+    struct renewal renewal;
+
+    if (!renewal_read(node->crypto, record->bytes, record->size, &renewal) ||
+        memcmp(renewal.id, record->id, GOSSIP_HASH_SIZE) != 0 ||
+        keyring_find(&node->keyring, &renewal) == NULL ||
+        records_find(&node->records, renewal.id) != NULL)
+        return GOSSIP_ERR_DAMAGED;
+    return records_add(&node->records, node->crypto, renewal.bytes, RENEWAL_SIZE, &added);
+}
+
+static int save_entry(struct gossip_node *node, struct keyring_entry *entry)
+{
+    struct gossip_record record = {.kind = GOSSIP_RECORD_META};
+    char *name = arena_alloc(&node->batch.arena, NAME_SIZE);
+    uint8_t *bytes = arena_alloc(&node->batch.arena, WITH_SECRET_SIZE);
+
+    if (name == NULL || bytes == NULL)
+        return GOSSIP_ERR_NOMEM;
+    memcpy(name, prefix, sizeof(prefix));
+    hex_write(entry->renewal.id, GOSSIP_ID_SIZE, name + sizeof(prefix) - 1);
+    memcpy(bytes, entry->renewal.bytes, RENEWAL_SIZE);
+    memcpy(bytes + RENEWAL_SIZE, entry->secret, GOSSIP_CLUSTER_SECRET_SIZE);
+    record.as.meta.name = name;
+    record.as.meta.bytes = bytes;
+    record.as.meta.size = entry->has_secret ? WITH_SECRET_SIZE : RENEWAL_SIZE;
+    entry->is_saved = true;
+    return batch_save(&node->batch, &record);
+}
+
+static bool is_in_set(const struct gossip_node *node, const struct keyring_entry *entry)
+{
+    return entry->renewal.generation == 0 ||
+           records_find(&node->records, entry->renewal.id) != NULL;
+}
+
+/* The set of records has a renewal only with all those before it, so that an archive can be
+ * checked by itself. */
+static bool may_enter_set(const struct gossip_node *node, const struct keyring_entry *entry)
+{
+    const struct keyring_entry *parent = keyring_parent(&node->keyring, entry);
+
+    return !is_in_set(node, entry) && parent != NULL && is_in_set(node, parent);
+}
+
+static int enter_set(struct gossip_node *node, const struct renewal *renewal)
+{
+    const struct signed_record *record;
+    int error = records_add(&node->records, node->crypto, renewal->bytes, RENEWAL_SIZE, &record);
+
+    if (error < 0)
+        return error;
+    records_hash(&node->records, node->crypto, node->set);
+    return node_save_record(node, record);
+}
+
+int renewals_save(struct gossip_node *node)
+{
+    int error = GOSSIP_OK;
+
+    for (size_t i = 1; i < node->keyring.count && error >= 0; i++) {
+        struct keyring_entry *entry = node->keyring.items[i];
+
+        if (!entry->is_saved)
+            error = save_entry(node, entry);
+        if (error >= 0 && may_enter_set(node, entry))
+            error = enter_set(node, &entry->renewal);
+    }
+    return error;
+}
+
+enum gossip_verdict renewals_take(struct gossip_node *node, const struct renewal *renewal,
+                                  const uint8_t *secret, int *ret_error)
+{
+    struct keyring_entry *entry = keyring_find(&node->keyring, renewal);
+    uint32_t known = keyring_generation(&node->keyring);
+    int error;
+
+    if (secret != NULL && !renewal_has_secret(node->crypto, renewal, secret))
+        return GOSSIP_DATAGRAM_FORGED;
+    if (entry != NULL && (secret == NULL || entry->has_secret))
+        return GOSSIP_DATAGRAM_DUPLICATE;
+    if (node->read_only ||
+        (entry == NULL && !keyring_has(&node->keyring, renewal->generation - 1, renewal->signer)))
+        return GOSSIP_DATAGRAM_NO_ROOM;
+    if (!renewal_is_signed(node->crypto, node->identity->cluster, renewal))
+        return GOSSIP_DATAGRAM_FORGED;
+    error = add(node, renewal, secret, &entry);
+    if (error == GOSSIP_ERR_LIMIT)
+        return GOSSIP_DATAGRAM_REFUSED;
+    if (error >= 0)
+        error = renewals_save(node);
+    if (error >= 0 && renewal->generation > known)
+        error = node_notice(node, GOSSIP_NOTICE_RENEWED, NO_PEER, (struct gossip_dot){0},
+                            renewal->generation);
+    if (renewal->generation >= node->missed_generation)
+        node->missed_generation = 0;
+    node_wake(node);
+    *ret_error = error;
+    return error < 0 ? GOSSIP_DATAGRAM_NO_ROOM : GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+int renewals_check(const struct gossip_node *node, const struct gossip_cluster *cluster)
+{
+    const struct keyring *keyring = &node->keyring;
+    const struct renewal *renewal = &cluster->renewal;
+    uint32_t current = keyring_generation(keyring);
+
+    if (memcmp(cluster->key, node->identity->cluster, GOSSIP_KEY_SIZE) != 0)
+        return GOSSIP_ERR_FOREIGN;
+    if (renewal->generation == current && keyring_has(keyring, current, renewal->key))
+        return GOSSIP_OK;
+    return renewal->generation == current + 1 && keyring_has(keyring, current, renewal->signer)
+               ? GOSSIP_OK
+               : GOSSIP_ERR_RENEWED;
+}
+
+bool renewals_miss(struct gossip_node *node, uint32_t generation)
+{
+    if (generation == 0)
+        return false;
+    node->missed_generation = generation;
+    for (size_t i = 0; i < node->keyring.count; i++) {
+        if (node->keyring.items[i]->renewal.generation == generation)
+            return false; /* Unless renewals have raced, the record is forged. */
+    }
+    return true;
+}
+
+uint32_t renewals_wanted(const struct gossip_node *node)
+{
+    const struct keyring *keyring = &node->keyring;
+    uint32_t current = keyring_generation(keyring);
+    uint32_t complete = 0;
+
+    for (size_t i = 1; i < keyring->count; i++) {
+        const struct keyring_entry *entry = keyring->items[i];
+
+        if (!is_in_set(node, entry))
+            return complete + (complete < entry->renewal.generation - 1);
+        complete = entry->renewal.generation;
+        if (complete == current && !entry->has_secret)
+            return current;
+    }
+    return node->missed_generation > current ? current + 1 : node->missed_generation;
+}
+
+void renewals_note_own(struct gossip_node *node, const struct certificate *certificate)
+{
+    for (size_t i = 1; i < node->keyring.count; i++) {
+        struct keyring_entry *entry = node->keyring.items[i];
+
+        if (entry->renewal.generation != certificate->generation ||
+            !record_verify(node->crypto, GOSSIP_DOMAIN_CERTIFICATE, node->identity->cluster,
+                           certificate->bytes, certificate->size, entry->renewal.key))
+            continue;
+        entry->has_certificate = true;
+        memcpy(entry->certificate, certificate->id, sizeof(entry->certificate));
+    }
+}

@@ -1,0 +1,270 @@
+/*
+ * Records that members pass on are valid under every key that the cluster has had. Only here does
+ * it matter whether a key is current: a stranger gets in with the current secret and a certificate
+ * of a current key, and a known member with any.
+ */
+#include "gossip/sync/door.h"
+
+#include <string.h>
+
+#include "gossip/members/holdings.h"
+#include "gossip/members/members.h"
+#include "gossip/members/renewals.h"
+#include "gossip/state/outbox.h"
+
+enum { TOLD_SIZE = RENEWAL_SIZE + 1 + GOSSIP_CLUSTER_SECRET_SIZE };
+
+enum gossip_verdict door_open(struct gossip_node *node, enum datagram_kind kind,
+                              const struct gossip_datagram *datagram, struct greeting *ret_greeting,
+                              const struct keyring_entry **ret_entry)
+{
+    enum gossip_verdict verdict = GOSSIP_DATAGRAM_FOREIGN;
+
+    for (size_t i = node->keyring.count; i-- > 0 && verdict == GOSSIP_DATAGRAM_FOREIGN;) {
+        *ret_entry = node->keyring.items[i];
+        if ((*ret_entry)->has_secret)
+            verdict = greeting_open(node->crypto, (*ret_entry)->secret, kind, datagram->data,
+                                    datagram->size, &node->arena, ret_greeting);
+    }
+    return verdict;
+}
+
+/* Among the entries with a secret, the one that has so many newer ones; counts round. */
+static const struct keyring_entry *with_secret(const struct keyring *keyring, size_t newer)
+{
+    for (size_t i = keyring->count - 1;; i = (i == 0 ? keyring->count : i) - 1) {
+        if (keyring->items[i]->has_secret && newer-- == 0)
+            return keyring->items[i];
+    }
+}
+
+const struct keyring_entry *door_newest(const struct gossip_node *node)
+{
+    return with_secret(&node->keyring, 0);
+}
+
+bool door_is_current(const struct gossip_node *node, const struct keyring_entry *entry)
+{
+    return entry->renewal.generation == door_newest(node)->renewal.generation;
+}
+
+/* A node that does not answer may know only an older secret, or that of a renewal that has raced
+ * with ours. So every other hello tries one of those. */
+const struct keyring_entry *door_choose(const struct gossip_node *node, unsigned tries)
+{
+    return with_secret(&node->keyring, tries % 2 == 0 ? 0 : 1 + tries / 2 % node->keyring.count);
+}
+
+const struct keyring_entry *door_show(const struct gossip_node *node,
+                                      const struct keyring_entry *entry, struct wire_hello *message)
+{
+    const struct gossip_identity *identity = node->identity;
+    const struct signed_record *record;
+
+    while (entry != NULL && !entry->has_certificate &&
+           entry->renewal.generation > identity->renewal.generation)
+        entry = keyring_parent(&node->keyring, entry);
+    if (entry != NULL && entry->has_certificate) {
+        record = records_find(&node->records, entry->certificate);
+        message->certificate = (struct wire_bytes){record->bytes, record->size};
+        message->issuer = (struct wire_bytes){0};
+        return entry;
+    }
+    message->certificate =
+        (struct wire_bytes){identity->certificate.bytes, identity->certificate.size};
+    if (identity->has_issuer)
+        message->issuer = (struct wire_bytes){identity->issuer.bytes, identity->issuer.size};
+    return keyring_find(&node->keyring, &identity->renewal);
+}
+
+static bool takes_part(const struct gossip_node *node, uint32_t peer)
+{
+    return peer != NO_PEER && holdings_takes_part(node->peers.items[peer]);
+}
+
+/* Whether a replaced key has signed the certificate or its issuer's, and no member has shown us
+ * that one. */
+static bool is_outdated(const struct gossip_node *node, const struct certificate *certificate,
+                        const struct wire_hello *message)
+{
+    uint32_t current = keyring_generation(&node->keyring);
+    struct certificate root = *certificate;
+    struct wire_arena arena;
+
+    if (current == 0 ||
+        (certificate->has_issuer && !certificate_read(node->crypto, &arena, message->issuer.data,
+                                                      message->issuer.size, &root)))
+        return false;
+    return root.generation < current && records_find(&node->records, root.id) == NULL;
+}
+
+enum gossip_verdict door_admit(struct gossip_node *node, const struct keyring_entry *entry,
+                               const struct certificate *certificate,
+                               const struct wire_hello *message, uint32_t *ret_peer, int *ret_error)
+{
+    uint32_t known = peers_find_key(&node->peers, certificate->key);
+    enum gossip_verdict verdict;
+
+    *ret_peer = known;
+    if (!door_is_current(node, entry))
+        return takes_part(node, known) ? GOSSIP_DATAGRAM_ACCEPTED : GOSSIP_DATAGRAM_REFUSED;
+    if (is_outdated(node, certificate, message))
+        return known != NO_PEER ? GOSSIP_DATAGRAM_ACCEPTED : GOSSIP_DATAGRAM_REFUSED;
+    verdict = members_admit(node, message->certificate, message->issuer, ret_peer, ret_error);
+    /* A member may show the certificate of a key that we have yet to learn from it. */
+    return known != NO_PEER && certificate->generation > 0 && *ret_error >= 0
+               ? GOSSIP_DATAGRAM_ACCEPTED
+               : verdict;
+}
+
+/* ---- Updates: for a member that cannot get in. ---- */
+
+static bool descends_from(const struct keyring *keyring, const struct keyring_entry *entry,
+                          const struct keyring_entry *ancestor)
+{
+    while (entry != NULL && entry != ancestor)
+        entry = keyring_parent(keyring, entry);
+    return entry != NULL;
+}
+
+/* The first renewal on the way to our newest secret that a holder of entry may lack and can
+ * verify; NULL: we do not know it yet. */
+static const struct keyring_entry *find_next(const struct gossip_node *node,
+                                             const struct keyring_entry *entry)
+{
+    const struct keyring_entry *next = door_newest(node);
+
+    for (;;) {
+        const struct keyring_entry *parent = keyring_parent(&node->keyring, next);
+
+        if (parent == NULL || !next->has_secret)
+            return NULL;
+        if (descends_from(&node->keyring, entry, parent))
+            return next;
+        next = parent;
+    }
+}
+
+int door_update(struct gossip_node *node, uint32_t peer, const struct keyring_entry *entry,
+                const struct gossip_address *address, const uint8_t *nonce)
+{
+    const struct keyring_entry *next = find_next(node, entry);
+    uint8_t box_nonce[GOSSIP_BOX_NONCE_SIZE];
+    uint8_t data[UPDATE_SIZE];
+
+    if (next == NULL || !node_pair(node, peer))
+        return GOSSIP_OK;
+    random_bytes(&node->random, box_nonce, sizeof(box_nonce));
+    update_write(node->crypto, node->peers.items[peer]->pair_key,
+                 &(struct update_header){nonce, node->identity->key}, box_nonce, &next->renewal,
+                 next->secret, data);
+    return batch_send(&node->batch, address, data, sizeof(data));
+}
+
+/* Anybody may bring what our current key has signed. Whoever has a replaced key can sign a rival,
+ * so that must come from a member. */
+static bool may_update(const struct gossip_node *node, const struct renewal *renewal,
+                       const uint8_t *sender)
+{
+    return renewal->generation > keyring_generation(&node->keyring) ||
+           keyring_find(&node->keyring, renewal) != NULL ||
+           takes_part(node, peers_find_key(&node->peers, sender));
+}
+
+enum gossip_verdict door_receive_update(struct gossip_node *node,
+                                        const struct gossip_datagram *datagram,
+                                        const struct keyring_entry **ret_entry, int *ret_error)
+{
+    struct update_header header = update_header_read(datagram->data);
+    enum gossip_verdict verdict = GOSSIP_DATAGRAM_FORGED;
+    uint8_t secret[GOSSIP_CLUSTER_SECRET_SIZE];
+    struct renewal renewal;
+    uint8_t key[32];
+
+    if (pair_key(node->crypto, node->identity, header.sender, key) &&
+        update_open(node->crypto, key, datagram->data, &renewal, secret))
+        verdict = may_update(node, &renewal, header.sender)
+                      ? renewals_take(node, &renewal, secret, ret_error)
+                      : GOSSIP_DATAGRAM_REFUSED;
+    gossip_wipe(key, sizeof(key));
+    gossip_wipe(secret, sizeof(secret));
+    if (verdict != GOSSIP_DATAGRAM_ACCEPTED && verdict != GOSSIP_DATAGRAM_DUPLICATE)
+        return verdict;
+    *ret_entry = keyring_find(&node->keyring, &renewal);
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+/* ---- Between members that talk. ---- */
+
+int door_review(struct gossip_node *node, uint32_t number)
+{
+    struct peer *peer = node->peers.items[number];
+    uint32_t wanted = renewals_wanted(node);
+    uint8_t message[4];
+
+    if (wanted == 0 || node->read_only || peer->state != GOSSIP_PEER_ALIVE ||
+        peer->renewals_ms > node->now_ms)
+        return GOSSIP_OK;
+    peer->renewals_ms = node->now_ms + node->period_ms;
+    node->missed_generation = 0;
+    put_fixed(message, wanted, sizeof(message));
+    return node_send(node, number, MESSAGE_RENEWALS_ASK, message, sizeof(message));
+}
+
+int door_tell(struct gossip_node *node, uint32_t peer, uint32_t generation)
+{
+    uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
+    struct writer message = {bytes, sizeof(bytes), 0, false};
+    int error;
+
+    for (size_t i = 1; i < node->keyring.count && message.size + TOLD_SIZE <= sizeof(bytes); i++) {
+        const struct keyring_entry *entry = node->keyring.items[i];
+        bool tells_secret = entry->has_secret && takes_part(node, peer);
+
+        if (entry->renewal.generation < generation)
+            continue;
+        write_bytes(&message, entry->renewal.bytes, RENEWAL_SIZE);
+        write_fixed(&message, tells_secret, 1);
+        if (tells_secret)
+            write_bytes(&message, entry->secret, sizeof(entry->secret));
+    }
+    error = message.size == 0 ? GOSSIP_OK
+                              : node_send(node, peer, MESSAGE_RENEWALS, bytes, message.size);
+    gossip_wipe(bytes, sizeof(bytes));
+    return error;
+}
+
+enum gossip_verdict door_answer(struct gossip_node *node, uint32_t peer, struct reader message,
+                                int *ret_error)
+{
+    uint64_t generation = read_fixed(&message, 4);
+
+    if (message.failed || message.offset != message.size || generation == 0)
+        return GOSSIP_DATAGRAM_MALFORMED;
+    *ret_error = door_tell(node, peer, (uint32_t)generation);
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+enum gossip_verdict door_receive(struct gossip_node *node, struct reader message, int *ret_error)
+{
+    enum gossip_verdict verdict = GOSSIP_DATAGRAM_DUPLICATE;
+
+    do {
+        const uint8_t *bytes = read_bytes(&message, RENEWAL_SIZE);
+        uint64_t has_secret = read_fixed(&message, 1);
+        const uint8_t *secret =
+            has_secret ? read_bytes(&message, GOSSIP_CLUSTER_SECRET_SIZE) : NULL;
+        enum gossip_verdict taken;
+        struct renewal renewal;
+
+        if (message.failed || has_secret > 1 ||
+            !renewal_read(node->crypto, bytes, RENEWAL_SIZE, &renewal))
+            return GOSSIP_DATAGRAM_MALFORMED;
+        taken = renewals_take(node, &renewal, secret, ret_error);
+        if (*ret_error < 0 || taken == GOSSIP_DATAGRAM_FORGED)
+            return taken;
+        if (taken != GOSSIP_DATAGRAM_DUPLICATE)
+            verdict = taken;
+    } while (message.offset < message.size);
+    return verdict;
+}

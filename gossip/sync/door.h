@@ -1,0 +1,58 @@
+/*
+ * What a renewed cluster key changes for hellos: which secret and certificate a node shows, whom it
+ * lets in, and how a member that has missed a renewal catches up. docs/protocol.md, "Renewals".
+ */
+#ifndef GOSSIP_DOOR_H
+#define GOSSIP_DOOR_H
+
+#include "gossip/base/bytes.h"
+#include "gossip/state/state.h"
+
+/* Like greeting_open(), with each secret that the node knows. *ret_entry has the one that fits. */
+enum gossip_verdict door_open(struct gossip_node *node, enum datagram_kind kind,
+                              const struct gossip_datagram *datagram, struct greeting *ret_greeting,
+                              const struct keyring_entry **ret_entry);
+
+/* The entry with the newest secret that the node knows. */
+const struct keyring_entry *door_newest(const struct gossip_node *node);
+
+/* Whether no secret of a later generation is known. */
+bool door_is_current(const struct gossip_node *node, const struct keyring_entry *entry);
+
+/* The entry whose secret a hello bears, after so many without an answer. */
+const struct keyring_entry *door_choose(const struct gossip_node *node, unsigned tries);
+
+/* The entry that has signed the node's newest certificate among those that a holder of entry can
+ * verify. Sets that certificate in message, and its issuer's. */
+const struct keyring_entry *door_show(const struct gossip_node *node,
+                                      const struct keyring_entry *entry,
+                                      struct wire_hello *message);
+
+/* Like members_admit(), for the sender of a greeting that bore entry's secret. certificate is the
+ * one in message. REFUSED: only a replaced key or secret speaks for the sender. */
+enum gossip_verdict door_admit(struct gossip_node *node, const struct keyring_entry *entry,
+                               const struct certificate *certificate,
+                               const struct wire_hello *message, uint32_t *ret_peer,
+                               int *ret_error);
+
+/* Answers a member's hello that bore entry's replaced secret: with the next renewal. NOMEM. */
+int door_update(struct gossip_node *node, uint32_t peer, const struct keyring_entry *entry,
+                const struct gossip_address *address, const uint8_t *nonce);
+
+/* Takes in such an answer. *ret_entry has the secret for the next hello. */
+enum gossip_verdict door_receive_update(struct gossip_node *node,
+                                        const struct gossip_datagram *datagram,
+                                        const struct keyring_entry **ret_entry, int *ret_error);
+
+/* Call this when an alive peer has shown a digest. Asks it for missing renewals and secrets. */
+int door_review(struct gossip_node *node, uint32_t peer);
+
+/* Sends an alive peer the first renewals from this generation on, with their secrets. NOMEM. */
+int door_tell(struct gossip_node *node, uint32_t peer, uint32_t generation);
+
+/* Read MESSAGE_RENEWALS_ASK and MESSAGE_RENEWALS. */
+enum gossip_verdict door_answer(struct gossip_node *node, uint32_t peer, struct reader message,
+                                int *ret_error);
+enum gossip_verdict door_receive(struct gossip_node *node, struct reader message, int *ret_error);
+
+#endif
