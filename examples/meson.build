@@ -16,7 +16,8 @@ if uv.found()
   example_dependencies += {'embed_uv': [uv]}
 endif
 
+example_programs = []
 foreach name, dependencies : example_dependencies
-  test(name, executable(name, name + '.c', dependencies: [gossip_public, dependencies]),
-    suite: 'example', timeout: 60)
+  example_programs += executable(name, name + '.c', dependencies: [gossip_public, dependencies])
+  test(name, example_programs[-1], suite: 'example', timeout: 60)
 endforeach
