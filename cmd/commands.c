@@ -13,6 +13,8 @@ extern const struct command command_get;
 extern const struct command command_help_verb;
 extern const struct command command_import;
 extern const struct command command_init;
+extern const struct command command_invite;
+extern const struct command command_join;
 extern const struct command command_key;
 extern const struct command command_keys;
 extern const struct command command_lab;
@@ -27,6 +29,7 @@ extern const struct command command_publish;
 extern const struct command command_put;
 extern const struct command command_recover;
 extern const struct command command_relation;
+extern const struct command command_renew;
 extern const struct command command_resolve;
 extern const struct command command_status;
 extern const struct command command_stop;
@@ -37,13 +40,13 @@ extern const struct command command_wait;
 extern const struct command command_watch;
 
 const struct command *const commands[] = {
-    &command_init,      &command_node,    &command_stop,   &command_dev,      &command_publish,
-    &command_log,       &command_watch,   &command_clock,  &command_relation, &command_put,
-    &command_get,       &command_delete,  &command_keys,   &command_resolve,  &command_peers,
-    &command_members,   &command_status,  &command_top,    &command_leave,    &command_evict,
-    &command_wait,      &command_key,     &command_verify, &command_backup,   &command_prune,
-    &command_recover,   &command_export,  &command_import, &command_proof,    &command_lab,
-    &command_help_verb, &command_version,
+    &command_init,   &command_node,     &command_stop,    &command_dev,       &command_invite,
+    &command_join,   &command_renew,    &command_publish, &command_log,       &command_watch,
+    &command_clock,  &command_relation, &command_put,     &command_get,       &command_delete,
+    &command_keys,   &command_resolve,  &command_peers,   &command_members,   &command_status,
+    &command_top,    &command_leave,    &command_evict,   &command_wait,      &command_key,
+    &command_verify, &command_backup,   &command_prune,   &command_recover,   &command_export,
+    &command_import, &command_proof,    &command_lab,     &command_help_verb, &command_version,
 };
 
 const size_t command_count = sizeof(commands) / sizeof(commands[0]);

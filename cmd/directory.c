@@ -138,38 +138,53 @@ static bool write_all(int descriptor, const char *data, size_t size)
     return true;
 }
 
-enum exit_code directory_write(const struct directory *directory, const char *name,
-                               const void *data, size_t size)
+/* Writes NAME.new and renames it. Returns what has failed, or NULL; see errno. */
+static const char *write_file(const struct directory *directory, const char *name, const void *data,
+                              size_t size, bool replaces)
 {
-    char temporary[64];
-    char *path = directory_file(directory, name);
-    enum exit_code code = EXIT_OK;
+    int at = directory->descriptor;
+    char temporary[NAME_MAX + sizeof(".new")];
     bool written;
+    int error;
     int file;
 
     snprintf(temporary, sizeof(temporary), "%s.new", name);
-    if (unlinkat(directory->descriptor, temporary, 0) < 0 && errno != ENOENT) {
-        code = complain_of_system("cannot replace the unfinished", path, "check who may write");
-        free(path);
-        return code;
-    }
+    if (unlinkat(at, temporary, 0) < 0 && errno != ENOENT)
+        return "cannot replace the unfinished";
     file = directory_create(directory, temporary);
-    if (file < 0) {
-        code = complain_of_system("cannot create", path, "check who may write there");
-        free(path);
-        return code;
-    }
+    if (file < 0)
+        return "cannot create";
     /* The umask may have removed rights that the owner needs. */
     written = fchmod(file, 0600) == 0 && write_all(file, data, size) && fsync(file) == 0;
-    if (close(file) < 0)
-        written = false;
-    if (!written || !directory_rename(directory, temporary, name) ||
-        !file_sync_names(directory->descriptor)) {
-        code = complain_of_system("cannot write", path, "check the disk and try again");
-        unlinkat(directory->descriptor, temporary, 0);
-    }
+    if (close(file) == 0 && written &&
+        (replaces ? renameat(at, temporary, at, name) == 0
+                  : directory_rename(directory, temporary, name)) &&
+        file_sync_names(at))
+        return NULL;
+    error = errno;
+    unlinkat(at, temporary, 0);
+    errno = error;
+    return "cannot write";
+}
+
+enum exit_code directory_write(const struct directory *directory, const char *name,
+                               const void *data, size_t size)
+{
+    char *path = directory_file(directory, name);
+    const char *failure = write_file(directory, name, data, size, false);
+    enum exit_code code =
+        failure ? complain_of_system(failure, path,
+                                     "check the disk and who may write there, and try again")
+                : EXIT_OK;
+
     free(path);
     return code;
+}
+
+bool directory_replace(const struct directory *directory, const char *name, const void *data,
+                       size_t size)
+{
+    return write_file(directory, name, data, size, true) == NULL;
 }
 
 enum exit_code directory_key(const struct directory *directory,

@@ -16,7 +16,9 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#define DIRECTORY_SOCKET "api.sock"
+#define DIRECTORY_SOCKET      "api.sock"
+#define DIRECTORY_INVITATIONS "invitations" /* Those that the node has given out. */
+#define DIRECTORY_INVITER     "inviter"     /* The address at which the node was admitted. */
 
 struct directory {
     const char *path; /* As the user wrote it, lent. */
@@ -55,6 +57,11 @@ bool directory_rename(const struct directory *directory, const char *from, const
  * missing. It must not exist yet. */
 enum exit_code directory_write(const struct directory *directory, const char *name,
                                const void *data, size_t size);
+
+/* The same, but it replaces a file of this name, and prints nothing. On failure returns false, see
+ * errno. */
+bool directory_replace(const struct directory *directory, const char *name, const void *data,
+                       size_t size);
 
 /* Reads the node's key. Fails if the key or the store is missing, or if the key is damaged or
  * can be used by others. */

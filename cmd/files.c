@@ -1,6 +1,10 @@
 #include "cmd/files.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+#include "cmd/text_file.h"
+#include "gossip/base/typed.h"
 
 enum exit_code files_complain_of_start(const struct directory *directory,
                                        struct gossip_store *store, int error)
@@ -103,4 +107,37 @@ void files_close(struct files *files)
         files->store->ops->close(files->store);
     gossip_identity_destroy(files->identity);
     *files = (struct files){0};
+}
+
+static int find_peer(void *context, const struct gossip_record *record)
+{
+    (void)context;
+    return record->kind == GOSSIP_RECORD_PEER;
+}
+
+enum exit_code files_find_inviter(const struct directory *directory, struct gossip_store *store,
+                                  struct text *ret_address)
+{
+    enum { FILE_MAX = 1024 };
+    struct text text = {0};
+    struct typed typed;
+    const char *line;
+    size_t size;
+    char *path;
+    bool has_file;
+    enum exit_code code = directory_has(directory, DIRECTORY_INVITER, &has_file);
+
+    /* gossip_create() reports a store that cannot be loaded. */
+    if (code != EXIT_OK || !has_file || store->ops->load(store, find_peer, NULL) != 0)
+        return code;
+    path = directory_file(directory, DIRECTORY_INVITER);
+    code = text_file_read(path, FILE_MAX, "remove it, and name a node with --join", &text);
+    typed_begin(&typed, text.data, text.size);
+    if (code == EXIT_OK && typed_next(&typed, &line, &size))
+        text_add_bytes(ret_address, line, size);
+    if (ret_address->failed)
+        code = files_complain_of_start(directory, store, GOSSIP_ERR_NOMEM);
+    text_clear(&text);
+    free(path);
+    return code;
 }

@@ -7,6 +7,7 @@
 
 #include "cmd/directory.h"
 #include "cmd/exit.h"
+#include "cmd/text.h"
 #include "gossip/gossip.h"
 
 #include <stdbool.h>
@@ -28,6 +29,11 @@ void files_close(struct files *files);
  * go on until `gossip recover` has told it whether it is the original or the copy. Returns
  * an error of the store. */
 int files_has_double(struct gossip_store *store, bool *ret_has_double);
+
+/* Finds the address at which the node was admitted, if it has not met any node since. Else
+ * ret_address stays empty. Prints an error. */
+enum exit_code files_find_inviter(const struct directory *directory, struct gossip_store *store,
+                                  struct text *ret_address);
 
 /* Prints why gossip_create() has failed, and returns the exit code. */
 enum exit_code files_complain_of_start(const struct directory *directory,

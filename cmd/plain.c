@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cmd/colour.h"
+#include "gossip/renewal.h"
 #include "cmd/node/joins.h"
 #include "cmd/members.h"
 #include "cmd/full_disk.h"
@@ -608,6 +609,8 @@ void plain_status(const struct view *view, struct text *ret_text)
     text_print(ret_text, "%s\n", gossip_identity_name(view->identity));
     colour_add_label(ret_text, view->colour, "cluster");
     text_add_hex(ret_text, gossip_identity_cluster(view->identity), GOSSIP_KEY_SIZE);
+    if (gossip_generation(view->gossip) > 0)
+        text_print(ret_text, ", renewal %" PRIu32, gossip_generation(view->gossip));
     text_add(ret_text, "\n");
     colour_add_label(ret_text, view->colour, "author");
     text_print(ret_text, "%s, epoch ", names_get(view->names, self.number));

@@ -149,5 +149,8 @@ enum { GOSSIP_ONCE_HASH_SIZE = 16 };
 #define GOSSIP_DOMAIN_RENEWAL     "gossip/renewal/1"
 #define GOSSIP_DOMAIN_SECRET      "gossip/secret/1"
 #define GOSSIP_DOMAIN_BEFORE      "gossip/before/1"
+#define GOSSIP_DOMAIN_INVITATION  "gossip/invitation/1"
+#define GOSSIP_DOMAIN_INVITED     "gossip/invited/1"
+#define GOSSIP_DOMAIN_SUCCESSOR   "gossip/successor/1"
 
 #endif

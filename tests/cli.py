@@ -25,6 +25,7 @@ import tempfile
 import threading
 import time
 import unittest
+import unittest.mock
 
 from set_back import set_back
 
@@ -35,7 +36,7 @@ OK, NO, USAGE, NO_NODE, TIMED_OUT = range(5)
 DAMAGED, INPUT_OUTPUT, LOCKED, PERMISSION, CONFIGURATION = 65, 74, 75, 77, 78
 
 VERBS = ("init node dev publish log watch wait clock relation peers status evict key stop verify backup recover "
-         "export import proof put get delete keys resolve members leave prune top").split()
+         "export import proof put get delete keys resolve members leave prune top invite join renew").split()
 
 
 VECTORS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "vectors")
@@ -2082,6 +2083,20 @@ class CommandTest(CommandFixture):
                    out=b"n1:%d\n" % (len(seqs) + 1))
 
     # ---- The end. ----
+
+    def test_service_manager_is_told(self):
+        directory = self.init()
+        for path in self.path("notify"), "@" + self.path("abstract"):
+            with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+                manager.bind(re.sub("^@", "\0", path))
+                manager.settimeout(PATIENCE)
+                with unittest.mock.patch.dict(os.environ, NOTIFY_SOCKET=path):
+                    node = self.start(directory)
+                self.assertEqual(manager.recv(100), b"READY=1")
+                self.assertEqual(node.end()[0], OK)
+                self.assertEqual(manager.recv(100), b"STOPPING=1")
+        with unittest.mock.patch.dict(os.environ, NOTIFY_SOCKET=self.path("none")):
+            self.start(directory).wait_line("event=notify-failed")
 
     def test_signals(self):
         directory = self.init()

@@ -68,6 +68,10 @@ ROWS = {
                  INPUT_OUTPUT, INPUT_OUTPUT),
     "watch":    (NO_NODE, CONFIGURATION, NO_NODE, NO_NODE, PERMISSION, NO_NODE, OK, INPUT_OUTPUT,
                  NO_NODE),
+    # Nobody answers at the invitation's address.
+    "join":     (TIMED_OUT, CONFIGURATION, TIMED_OUT, NO, PERMISSION, NO, NO, NO, NO),
+    "renew":    (CONFIGURATION, CONFIGURATION, CONFIGURATION, CONFIGURATION, PERMISSION, OK, LOCKED,
+                 LOCKED, LOCKED),
     # There is nobody with whom it could be in step.
     "wait":     (NO_NODE, CONFIGURATION, NO_NODE, NO_NODE, PERMISSION, NO_NODE, TIMED_OUT,
                  TIMED_OUT, INPUT_OUTPUT),
@@ -79,11 +83,14 @@ ROWS = {
 }
 ROWS.update(dict.fromkeys(["put", "delete", "resolve", "prune"], ROWS["publish"]))
 ROWS.update(dict.fromkeys(["get", "keys", "members"], ROWS["log"]))
-ROWS["top"] = ROWS["status"]
+ROWS.update(dict.fromkeys(["top", "invite"], ROWS["status"]))
 
-# What follows the verb and its --dir. FILE is a file that is not there, ARCHIVE one of an export.
+# What follows the verb and its --dir. FILE is a file that is not there, ARCHIVE one of an export,
+# KEY the cluster's key, LINE an invitation of a node that has stopped.
 ARGUMENTS = {
     "init": ["--name", "n1"],
+    "join": ["--name", "n2", "--timeout", "1ms", "LINE"],
+    "renew": ["node", "--cluster", "KEY"],
     "node": ["--listen", "127.0.0.1:0"],
     "publish": ["x"],
     "put": ["k", "x"],
@@ -114,11 +121,13 @@ class ConditionsTest(CommandFixture):
         super().setUp()
         os.chmod(self.root, 0o755)
         self.count = 0
+        self.line = None
 
     def command(self, verb, directory):
         """The whole command line."""
         self.count += 1
-        files = {"FILE": self.path("file%d" % self.count), "ARCHIVE": self.path("archive")}
+        files = {"FILE": self.path("file%d" % self.count), "ARCHIVE": self.path("archive"),
+                 "KEY": self.path("archived/cluster.key"), "LINE": self.line}
         arguments = [files.get(word, word) for word in ARGUMENTS.get(verb, [])]
         where = [] if verb in NOWHERE else ["--dir", directory]
         return [cli.GOSSIP, verb, *where, *arguments]
@@ -152,8 +161,12 @@ class ConditionsTest(CommandFixture):
         cluster = self.path("archived/cluster.key")
         directory = self.init("n1", self.path(name), cluster if os.path.exists(cluster) else None)
         node = self.start(directory)
+        if name.endswith("-invite"):
+            shutil.copy(cluster, directory)
         self.check(gossip("publish", "--dir", directory, "one"), OK)
         self.check(gossip("put", "--dir", directory, "k", "two"), OK)
+        if name == "archived":
+            self.line = gossip("invite", "--dir", directory).out.decode().strip()
         node.end()
         if not os.path.exists(self.path("archive")):
             self.check(gossip("export", "--dir", directory, self.path("archive")), OK)

@@ -19,6 +19,7 @@ from cli import GOSSIP, OK, PATIENCE, CommandFixture, environment, gossip, wait_
 
 TREE = Path(__file__).resolve().parent.parent
 EVENT = "dot author seq clock time hlc hash data"
+INVITATION = "id state uses used rights until"
 
 # A verb, what follows it, and the fields of each line that it prints. n1 and n2 run and are in step;
 # what is DIR is stopped.
@@ -45,11 +46,15 @@ RUNNING = [
     ("wait", "received n1:1", ["dot received_by"]),
     ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor"]),
     ("status", "", ["node version cluster key author author_id epoch address boot clock read_only start "
-                    "standing epochs cuts held peers datagrams counters budgets floor pruning transport joins"]),
+                    "standing epochs cuts held peers datagrams counters budgets floor pruning renewals "
+                    "transport joins"]),
     ("top", "", ["node version started_ms time_ms summary problems kept rates members authors next sample events"]),
     ("key", "", ["node key cluster rights issuer certificate"]),
     ("wait", "--timeout 10s in-step", ["in_step"]),
     ("backup", "COPY", ["backup done"]),
+    ("invite", "", ["invitation address " + INVITATION]),
+    ("invite", "--list", [INVITATION]),
+    ("renew", "cluster", ["renewals cluster_key"]),
     ("evict", "n2", ["evicted key from admitted repeated"]),
     ("stop", "", ["stopping"]),
 ]
@@ -120,11 +125,15 @@ class JsonTest(CommandFixture):
         self.check(gossip("export", "--dir", first, self.path("archive")), OK)
         tried |= self.run_all(STOPPED, first)
         two.end()
-        tried |= self.run_all([("leave", "", ["dot received_by"])], self.start(self.init("n3")).directory)
+        third = self.start(self.init("n3")).directory
+        joined = gossip("join", "-", "--dir", self.path("n4"), "--name", "n4", "--json",
+                        stdin=gossip("invite", "--dir", third).out)
+        self.hold("init", [json.loads(joined.out)], ["node key cluster dir cluster_key"])
+        tried |= self.run_all([("leave", "", ["dot received_by"])], self.start(self.init("n5")).directory)
         # The verbs that have --json and are tried elsewhere: what runs on, and what needs a fork.
         with_json = {verb for verb in re.findall(r"(?m)^## ([a-z]+)$", (TREE / "docs/cli.md").read_text(
             encoding="utf-8")) if "--json" in section_of_usage(verb)}
-        self.assertEqual(with_json - tried, {"init", "dev", "proof", "lab"})
+        self.assertEqual(with_json - tried, {"init", "join", "dev", "proof", "lab"})
 
     def test_dev(self):
         process = subprocess.Popen([GOSSIP, "dev", "--json", "2"], stdout=subprocess.PIPE,

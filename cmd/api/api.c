@@ -214,6 +214,10 @@ static const struct {
     {"GET", "/v1/export", api_handle_export},
     {"POST", "/v1/backup", api_handle_backup_begin},
     {"GET", "/v1/backup", api_handle_backup},
+    {"GET", "/v1/invitations", api_handle_invitations},
+    {"POST", "/v1/invitations", api_handle_invite},
+    {"DELETE", "/v1/invitations", api_handle_revoke},
+    {"POST", "/v1/renew", api_handle_renew},
     {"POST", "/v1/evict", api_handle_evict},
     {"POST", "/v1/leave", api_handle_leave},
     {"POST", "/v1/prune", api_handle_prune},
@@ -310,6 +314,14 @@ static void handle_view(struct api *api, api_view_handler *handle,
     names_destroy(names);
 }
 
+/* For the header Allow. method is one of those that the path takes. */
+static const char *methods_of(const char *path, const char *method)
+{
+    if (strcmp(path, "/v1/value") == 0)
+        return "GET, PUT, DELETE";
+    return strcmp(path, "/v1/invitations") == 0 ? "GET, POST, DELETE" : method;
+}
+
 void api_handle(struct api *api, const struct api_request *request,
                 struct api_response *ret_response)
 {
@@ -328,7 +340,7 @@ void api_handle(struct api *api, const struct api_request *request,
     for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
         if (strcmp(routes[i].path, request->path) != 0)
             continue;
-        allow = strcmp(request->path, "/v1/value") == 0 ? "GET, PUT, DELETE" : routes[i].method;
+        allow = methods_of(routes[i].path, routes[i].method);
         if (strcmp(routes[i].method, request->method) != 0)
             continue;
         if (request->with_zero)

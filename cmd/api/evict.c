@@ -22,6 +22,11 @@ static void answer_refusal(struct api_response *response, int error)
                          "the key is that of another cluster; nothing was changed",
                          "`gossip status --json` shows the public key of this node's cluster");
         break;
+    case GOSSIP_ERR_RENEWED:
+        api_answer_error(response, 403, EXIT_CONFIGURATION,
+                         "the cluster's key has been renewed since; nothing was changed",
+                         "name the file that the last `gossip renew cluster` has written");
+        break;
     case GOSSIP_ERR_EVICTED:
         api_answer_error(response, 403, EXIT_PERMISSION,
                          "this node is out of the cluster itself; nothing was changed",
@@ -86,15 +91,9 @@ static int read_cluster(const struct api_request *request, struct gossip_cluster
  * member was evicted before. */
 static int evict(const struct view *view, const uint8_t *key, const struct gossip_cluster *cluster)
 {
-    struct gossip_stats stats;
     int error = gossip_evict(view->gossip, key, cluster);
 
-    if (error >= 0)
-        error = gossip_run(view->gossip);
-    if (error < 0)
-        return error;
-    gossip_stats(view->gossip, &stats);
-    return stats.read_only ? GOSSIP_ERR_FULL : GOSSIP_OK;
+    return error < 0 ? error : service_save(view->gossip);
 }
 
 /* Answers a request that only checks: with the number of peers that are alive. */

@@ -18,9 +18,11 @@
 #include "cmd/files.h"
 #include "cmd/api/http.h"
 #include "cmd/api/http_tcp.h"
+#include "cmd/node/inviter.h"
 #include "cmd/node/joins.h"
 #include "cmd/api/listener.h"
 #include "cmd/node/log.h"
+#include "cmd/node/notify.h"
 #include "cmd/node/options.h"
 #include "cmd/loopback.h"
 #include "cmd/names.h"
@@ -52,9 +54,11 @@ struct node {
     struct directory directory;
     struct gossip_identity *identity;
     struct gossip_store *store; /* Counts and times the calls of the real store. */
+    struct text inviter_address;
     struct joins *joins;
     struct gossip_transport *transport;
-    bool allows_faults; /* transport is then one of faults_open(). */
+    struct inviter *inviter; /* Belongs to transport. */
+    bool allows_faults;      /* transport is then one of faults_open(). */
     size_t fault_count;
     int signals;
     struct gossip *gossip;
@@ -258,6 +262,7 @@ static enum exit_code open_api(struct node *node, const struct node_options *opt
                                   .directory = &node->directory,
                                   .payload_max = options->payload_max,
                                   .joins = node->joins,
+                                  .inviter = node->inviter,
                                   .keep = options->keep,
                                   .period_ms = options->period_ms,
                                   .faults = node->allows_faults ? node->transport : NULL},
@@ -277,7 +282,19 @@ static enum exit_code open_api(struct node *node, const struct node_options *opt
     return exit_for(error);
 }
 
-static enum exit_code open_node(struct node *node, const struct node_options *options)
+/* Without --join, a node that was invited first joins its inviter. */
+static enum exit_code open_joins(struct node *node, struct node_options *options)
+{
+    enum exit_code code = EXIT_OK;
+
+    if (options->join_count == 0)
+        code = files_find_inviter(&node->directory, node->store, &node->inviter_address);
+    if (node->inviter_address.size > 0)
+        options->joins[options->join_count++] = node->inviter_address.data;
+    return code != EXIT_OK ? code : joins_open(options->joins, options->join_count, &node->joins);
+}
+
+static enum exit_code open_node(struct node *node, struct node_options *options)
 {
     char explanation[EXPLANATION_SIZE];
     enum exit_code code = directory_identity(&node->directory, &node->identity);
@@ -286,7 +303,7 @@ static enum exit_code open_node(struct node *node, const struct node_options *op
     if (code == EXIT_OK)
         code = open_store(node);
     if (code == EXIT_OK)
-        code = joins_open(options->joins, options->join_count, &node->joins);
+        code = open_joins(node, options);
     if (code != EXIT_OK)
         return code;
     error = gossip_udp_open(options->listen, explanation, sizeof(explanation), &node->transport);
@@ -295,6 +312,8 @@ static enum exit_code open_node(struct node *node, const struct node_options *op
         return exit_for(error);
     }
     code = check_families(node, options);
+    if (code == EXIT_OK)
+        code = inviter_open(&node->directory, node->identity, &node->transport, &node->inviter);
     if (code == EXIT_OK)
         code = open_faults(node, options);
     if (code == EXIT_OK)
@@ -334,6 +353,7 @@ static void close_node(struct node *node)
     if (node->store)
         node->store->ops->close(node->store);
     joins_close(node->joins);
+    text_clear(&node->inviter_address);
     gossip_identity_destroy(node->identity);
     directory_close(&node->directory);
 }
@@ -394,6 +414,17 @@ static void log_faults(struct node *node)
     log_end(node->log);
 }
 
+static void notify(struct node *node, const char *state)
+{
+    const char *reason = notify_manager(state) ? NULL : strerror(errno);
+
+    if (!reason)
+        return;
+    log_begin(node->log, MESSAGE_NOTIFY_FAILED);
+    log_add(node->log, FIELD_REASON, reason);
+    log_end(node->log);
+}
+
 static void log_notices(struct node *node)
 {
     struct gossip_notice notice;
@@ -432,6 +463,8 @@ static int run_gossip(struct node *node)
     struct gossip_result result;
     int error = gossip_run(node->gossip);
 
+    if (error == GOSSIP_OK)
+        inviter_run(node->inviter, node->gossip, node->log);
     if (error == GOSSIP_OK)
         while (gossip_result_pop(node->gossip, &result) == 1)
             http_finish(node->http, &result);
@@ -489,6 +522,7 @@ static int run_node(struct node *node)
             earlier(earlier(gossip_timeout_ms(node->gossip), http_timeouts_ms(node)),
                     earlier(joins_timeout_ms(node->joins), api_prune_timeout_ms(node->api)));
 
+        timeout_ms = earlier(timeout_ms, inviter_timeout_ms(node->inviter));
         if (poll(waits, sizeof(waits) / sizeof(waits[0]),
                  api_backs_up(node->api) ? 0 : earlier(timeout_ms, page_ms)) < 0 &&
             errno != EINTR && errno != ENOMEM)
@@ -537,6 +571,7 @@ static void drain(struct node *node)
 
 static enum exit_code finish_node(struct node *node, int error)
 {
+    notify(node, "STOPPING=1");
     /* Commit and answer what was accepted before the end. */
     if (error == GOSSIP_OK) {
         api_refuse_publications(node->api);
@@ -585,6 +620,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     if (code == EXIT_OK) {
         log_ready(node);
         log_faults(node);
+        notify(node, "READY=1");
         code = finish_node(node, run_node(node));
     }
     close_node(node);

@@ -16,6 +16,7 @@
 #include "cmd/now.h"
 #include "cmd/verbs/ask.h"
 #include "cmd/verbs/keyed.h"
+#include "cmd/verbs/watch_command.h"
 #include "cmd/client.h"
 #include "cmd/colour.h"
 #include "cmd/cursor_file.h"
@@ -32,6 +33,8 @@ enum {
     SAVE_MS = 200, /* The time between two writes of the cursor file. */
     /* With --confirm: stop reading events if so many shown ones are not confirmed. */
     AHEAD_MAX = 1000,
+    RETRY_MS = 1000,
+    RETRY_MAX_MS = 3600 * 1000,
     CURSOR_SHOWN_MAX = 256 /* Errors do not show a longer cursor. */
 };
 
@@ -47,6 +50,7 @@ struct watch {
     bool json;
     bool all;
     bool reconnects;
+    struct watch_command command;
     int signals;
     int changes; /* An inotify descriptor that reports a starting node; -1 without --reconnect. */
 
@@ -383,6 +387,31 @@ static uint64_t print_json(struct watch *watch, const char *data, size_t size)
     return count;
 }
 
+/* Runs the command for each line of JSON, and saves the cursor after each success. */
+static uint64_t run_commands(struct watch *watch, const char *data, size_t size)
+{
+    uint64_t count = 0;
+
+    for (const char *line = data, *next; line < data + size && !watch->ended; line = next) {
+        struct text cursor = {0};
+        enum exit_code code;
+        bool is_done;
+
+        next = (const char *)memchr(line, '\n', (size_t)(data + size - line)) + 1;
+        code = watch_command_run(&watch->command, line, (size_t)(next - line), &is_done);
+        if (is_done && json_read_cursor(line, (size_t)(next - line), &cursor) && !cursor.failed)
+            set_cursor(watch, cursor.data, cursor.size);
+        else if (is_done)
+            end_without_memory(watch);
+        text_clear(&cursor);
+        save(watch);
+        count += is_done;
+        if (!watch->ended && (code != EXIT_OK || watch->command.is_interrupted))
+            end(watch, code);
+    }
+    return count;
+}
+
 /* Returns the size of these whole lines without a last one that says "pruned". */
 static size_t take_last_line(struct watch *watch, size_t size)
 {
@@ -411,8 +440,11 @@ static void take_block(struct watch *watch, const char *block, size_t size)
         whole = take_last_line(watch, whole);
     if (whole == 0)
         return;
-    count = watch->json ? print_json(watch, watch->line.data, whole)
-                        : print_text(watch, watch->line.data, whole);
+    if (watch->command.words)
+        count = run_commands(watch, watch->line.data, whole);
+    else
+        count = watch->json ? print_json(watch, watch->line.data, whole)
+                            : print_text(watch, watch->line.data, whole);
     watch->line.size -= whole;
     memmove(watch->line.data, watch->line.data + whole, watch->line.size);
     watch->has_shown = true;
@@ -619,8 +651,10 @@ static enum exit_code open_watch(struct watch *watch)
     sigset_t signals;
 
     signals_to_end(&signals);
-    if (sigprocmask(SIG_BLOCK, &signals, NULL) == 0)
+    if (sigprocmask(SIG_BLOCK, &signals, &watch->command.mask) == 0)
         watch->signals = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
+    if (watch->command.words)
+        watch_command_prepare(&watch->command, path);
     if (watch->signals < 0)
         return complain_of_system("cannot wait for signals on", path,
                                   "close something and try again");
@@ -645,6 +679,32 @@ static void close_watch(struct watch *watch)
     text_clear(&watch->confirmed);
     text_clear(&watch->unconfirmed);
     directory_close(&watch->directory);
+}
+
+/* Takes what follows "--" as the command. Returns how many words stand before it. */
+static int split_command(int argc, char **argv, struct watch_command *command)
+{
+    for (int i = 1; i + 1 < argc; i++) {
+        if (strcmp(argv[i], "--") == 0) {
+            command->words = argv + i + 1;
+            return i;
+        }
+    }
+    return argc;
+}
+
+static bool check_command(struct command_line *line, struct watch *watch)
+{
+    struct watch_command *command = &watch->command;
+
+    if (!command->words && (command->pause_ms > 0 || command->tries > 0))
+        command_line_refuse(line, "--pause and --tries are for a command: add -- COMMAND");
+    else if (command->words && (watch->confirms || line->json))
+        command_line_refuse(line, "with a command, no events are printed: leave out %s",
+                            watch->confirms ? "--confirm" : "--json");
+    if (command->pause_ms == 0)
+        command->pause_ms = RETRY_MS;
+    return !line->ended;
 }
 
 static bool read_options(struct command_line *line, struct watch *watch)
@@ -672,12 +732,18 @@ static bool read_options(struct command_line *line, struct watch *watch)
         case 'F':
             watch->confirms = true;
             break;
+        case 'P':
+            command_line_read_duration(line, "--pause", 1, RETRY_MAX_MS, &watch->command.pause_ms);
+            break;
+        case 'T':
+            command_line_read_count(line, "--tries", &watch->command.tries);
+            break;
         default:
             watch->reconnects = true;
             break;
         }
     }
-    if (!command_line_check(line, 0, 0))
+    if (!command_line_check(line, 0, 0) || !check_command(line, watch))
         return false;
     if (watch->after && !*watch->after)
         command_line_refuse(line, "--after names no event");
@@ -685,7 +751,7 @@ static bool read_options(struct command_line *line, struct watch *watch)
         command_line_refuse(line, "--cursor names no file");
     else if (watch->confirms && !watch->file)
         command_line_refuse(line, "--confirm moves the cursor in a file: name it with --cursor");
-    watch->json = line->json;
+    watch->json = line->json || watch->command.words;
     return !line->ended;
 }
 
@@ -695,7 +761,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     struct command_line line;
     enum exit_code code;
 
-    command_line_start(&line, command, argc, argv);
+    command_line_start(&line, command, split_command(argc, argv, &watch.command), argv);
     if (!read_options(&line, &watch))
         return line.code;
     code = directory_open(line.directory, EXIT_NO_NODE, &watch.directory);
@@ -737,6 +803,16 @@ static const struct command_option watch_options[] = {
      .is_newer = true,
      .text = "also events that nobody published, as `log --all`"},
     {.name = "reconnect", .id = 'R', .text = "if the node ends or is not running yet, wait for it"},
+    {.name = "pause",
+     .id = 'P',
+     .is_newer = true,
+     .value = "TIME",
+     .text = "how long to wait before COMMAND runs again; it doubles, up to a minute (1s)"},
+    {.name = "tries",
+     .id = 'T',
+     .is_newer = true,
+     .value = "N",
+     .text = "exit with 1 if COMMAND has failed N times for one event (never)"},
     {.name = NULL},
 };
 
@@ -745,11 +821,17 @@ const struct command command_watch = {
     .group = GROUP_EVENTS,
     .summary = "show events as they are delivered",
     .usage = "[--dir D] [--after WHERE] [--count N] [--cursor FILE [--confirm]]\n"
-             "                    [--key PREFIX] [--all] [--reconnect] [--json]",
+             "                    [--key PREFIX] [--all] [--reconnect] [--json]\n"
+             "                    [[--pause TIME] [--tries N] -- COMMAND [ARGUMENT]...]",
     .text =
         "Shows events in the order in which this node delivered them, from the first one that it\n"
         "holds, and goes on as more arrive. Ends on SIGINT and SIGTERM, and when nobody reads its\n"
-        "output any more. Needs a running node.\n",
+        "output any more. Needs a running node.\n"
+        "\n"
+        "With COMMAND it shows nothing, and runs that program for each event, one at a time. The\n"
+        "payload is its standard input. GOSSIP_DOT, GOSSIP_AUTHOR, GOSSIP_SEQ, GOSSIP_CLOCK,\n"
+        "GOSSIP_TIME, GOSSIP_HASH, GOSSIP_KIND, GOSSIP_KEY, GOSSIP_CURSOR and GOSSIP_TRY tell the\n"
+        "rest. The cursor moves when the program has exited with 0; else it runs again.\n",
     .notes =
         "With --cursor each event is written to standard output at least once, even if this\n"
         "command or the node is killed, or the node's store is restored.\n"
@@ -770,6 +852,7 @@ const struct command command_watch = {
                 "  gossip watch --dir n1 --cursor seen --reconnect\n"
                 "  gossip watch --dir n1 --count 10\n"
                 "  gossip watch --dir n1 --key config/\n"
+                "  gossip watch --dir n1 --cursor seen --reconnect -- ./deploy\n"
                 "  mkfifo dealt\n"
                 "  gossip watch --dir n1 --cursor seen --confirm <dealt |\n"
                 "      while read -r event; do\n"

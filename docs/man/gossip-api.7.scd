@@ -102,6 +102,18 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 *POST /v1/faults*
 	For experiments, with *--allow-faults*: loses, delays and duplicates datagrams. The body has a line for each fault, such as *in 127.0.0.1:7002 cut* (docs/api.md).
 
+*POST /v1/invitations*
+	Makes an invitation, with *uses*, *for\_ms*, *rights* and *address*.
+
+*GET /v1/invitations*
+	Lists the node's invitations.
+
+*DELETE /v1/invitations*
+	Takes the invitation *id* back.
+
+*POST /v1/renew*
+	Makes the renewed key in the body the cluster's current one.
+
 *POST /v1/evict*
 	Removes the member *name* from the cluster. The body is the cluster's secret key, or empty if the node has the right to evict.
 

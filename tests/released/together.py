@@ -300,6 +300,42 @@ class RetentionTest(TogetherFixture):
                          {"a": "left", "old": "active", "c": "active"})
 
 
+class RenewalTest(TogetherFixture):
+    def test_cluster_key(self):
+        """A release cannot follow a renewal, so none is made until it is upgraded."""
+        a = self.member("a", GOSSIP, options=["--period", "50"])
+        old = self.member("old", RELEASE, a, options=["--period", "50"])
+        old.publish("here")
+        self.assert_agree([a, old], {"old": 1})
+        for force in [], ["--force"]:
+            self.check(gossip("renew", "cluster", "--dir", a.directory, *force), 1,
+                       err=["0.1.0", "take part: old;"])
+        self.assertEqual(a.lines("status")[0]["renewals"], 0)
+        self.assertNotIn("cluster.key.next", os.listdir(a.directory))
+        old.stop()
+        old.command = GOSSIP
+        old.start(a)
+        old.run("wait", "in-step")
+        self.assertEqual(a.lines("renew", "cluster")[0]["renewals"], 1)
+        wait_until(lambda: old.lines("status")[0]["renewals"] == 1, "old has the renewal")
+
+    def test_invited_and_renewed_node(self):
+        """A release takes both for ordinary members."""
+        a = self.member("a", GOSSIP)
+        old = self.member("old", RELEASE, a)
+        directory = self.path("b")
+        line = a.run("invite").strip()
+        self.check(gossip("join", line, "--dir", directory, "--name", "b"), OK)
+        for text in "first key", "second key":
+            node = self.start(directory)
+            self.publish_anew(directory, text, r"b\S*:\d")
+            wait_until(lambda text=text: text in old.run("log"), "old has " + text)
+            node.end()
+            self.check(gossip("renew", "node", "--dir", directory, "--cluster",
+                              self.path("a/cluster.key")), OK)
+        self.assertIn("first key", old.run("log"))
+
+
 class UpgradeTest(TogetherFixture):
     def test_upgrade(self):
         """One node after the other goes on with this version, after a kill too, among those that

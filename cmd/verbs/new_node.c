@@ -1,0 +1,262 @@
+#include "cmd/verbs/new_node.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cmd/files.h"
+#include "cmd/json.h"
+#include "cmd/output.h"
+#include "cmd/text.h"
+#include "gossip/base/crypto.h"
+#include "gossip/format/certificate.h"
+#include "store/sqlite.h"
+
+bool new_node_check_name(struct command_line *line, const char *name)
+{
+    if (!name)
+        command_line_refuse(line, "the node needs a name: --name N");
+    else if (!name_is_valid(name, strlen(name)))
+        command_line_refuse(
+            line, "the name \"%s\" does not fit: 1 to 32 of A-Z a-z 0-9 . _ - are allowed", name);
+    return !line->ended;
+}
+
+/* Fails if the directory has a node or parts of one. */
+static enum exit_code check_empty(const char *verb, const struct directory *directory)
+{
+    static const char *const names[] = {DIRECTORY_KEY, DIRECTORY_STORE, DIRECTORY_CLUSTER};
+    bool has[3];
+
+    for (size_t i = 0; i < 3; i++) {
+        enum exit_code code = directory_has(directory, names[i], &has[i]);
+
+        if (code != EXIT_OK)
+            return code;
+    }
+    if (!has[0] && !has[1] && !has[2])
+        return EXIT_OK;
+    if (has[0] && has[1])
+        complain("%s: there is a node in %s already, which was left as it is; start it with "
+                 "`gossip node --dir %s`, or name another directory",
+                 verb, directory->path, directory->path);
+    else
+        complain("%s: %s has %s already, but is not a complete node; if an earlier `%s` was "
+                 "interrupted, remove the directory and try again, else name another directory",
+                 verb, directory->path,
+                 has[0]   ? names[0]
+                 : has[1] ? names[1]
+                          : names[2],
+                 verb);
+    return EXIT_NO;
+}
+
+/* Makes the directory durably: also syncs its parent. */
+static enum exit_code make_directory(const char *path, bool *ret_made,
+                                     struct directory *ret_directory)
+{
+    enum exit_code code;
+    int parent;
+
+    *ret_made = mkdir(path, 0700) == 0;
+    if (!*ret_made && errno != EEXIST)
+        return complain_of_system("cannot make the directory", path,
+                                  "make its parent directory first, or name another");
+    code = directory_open(path, EXIT_CONFIGURATION, ret_directory);
+    if (code != EXIT_OK || !*ret_made)
+        return code;
+    parent = openat(ret_directory->descriptor, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (parent < 0)
+        return EXIT_OK; /* We may not read the parent, so we cannot sync it. */
+    if (!file_sync_names(parent))
+        code = complain_of_system("cannot write", path, "check the disk and try again");
+    close(parent);
+    return code;
+}
+
+/* Makes the store and opens a gossip once. This writes the key to the store, which from then on
+ * refuses any other key. */
+static enum exit_code make_store(const struct new_node *node, bool *ret_created)
+{
+    const struct directory *directory = &node->directory;
+    char explanation[1024];
+    char *path = directory_file(directory, DIRECTORY_STORE);
+    struct gossip_store *store;
+    struct gossip *gossip;
+    enum exit_code code = EXIT_OK;
+    int error = sqlite_store_open(directory_files(directory), path, GOSSIP_SQLITE_CREATE,
+                                  explanation, sizeof(explanation), &store);
+
+    free(path);
+    if (error < 0) {
+        complain("%s: %s", node->verb, explanation);
+        return exit_for(error);
+    }
+    *ret_created = true;
+    error = gossip_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
+                                                   .store = store,
+                                                   .time = gossip_system_time(),
+                                                   .identity = node->identity},
+                          &gossip);
+    if (error < 0)
+        code = files_complain_of_start(directory, store, error);
+    else
+        gossip_destroy(gossip);
+    store->ops->close(store);
+    return code;
+}
+
+/* Writes the cluster's key if it is new, and then the node's. */
+static enum exit_code write_keys(const struct new_node *node)
+{
+    char *text = gossip_secret_alloc(GOSSIP_IDENTITY_TEXT_MAX);
+    enum exit_code code = EXIT_OK;
+
+    if (!text) {
+        complain("%s: no memory that could hold a secret; free some, or raise `ulimit -v`",
+                 node->verb);
+        return EXIT_MEMORY;
+    }
+    if (node->cluster) {
+        gossip_cluster_to_text(node->cluster, text);
+        code = directory_write(&node->directory, DIRECTORY_CLUSTER, text, strlen(text));
+    }
+    gossip_identity_to_text(node->identity, text);
+    if (code == EXIT_OK)
+        code = directory_write(&node->directory, DIRECTORY_KEY, text, strlen(text));
+    gossip_secret_free(text);
+    return code;
+}
+
+static enum exit_code write_inviter(const struct new_node *node)
+{
+    struct text line = {0};
+    bool is_written;
+
+    text_print(&line, "%s\n", node->inviter);
+    errno = ENOMEM;
+    is_written = !line.failed &&
+                 directory_replace(&node->directory, DIRECTORY_INVITER, line.data, line.size);
+    text_clear(&line);
+    return is_written ? EXIT_OK
+                      : complain_of_system("cannot write to", node->directory.path,
+                                           "check the disk and try again");
+}
+
+/* Removes what this verb has made, so that the user can try again. */
+static void unmake(const struct directory *directory, bool made_directory)
+{
+    static const char *const names[] = {
+        DIRECTORY_KEY,           DIRECTORY_CLUSTER,         DIRECTORY_INVITER,
+        DIRECTORY_STORE,         DIRECTORY_STORE "-wal",    DIRECTORY_STORE "-shm",
+        DIRECTORY_STORE ".side", DIRECTORY_STORE ".marker", DIRECTORY_STORE ".lock",
+    };
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+        if (unlinkat(directory->descriptor, names[i], 0) < 0 && errno != ENOENT)
+            complain_of_system("cannot remove the unfinished", names[i],
+                               "remove the directory and try again");
+    if (made_directory && rmdir(directory->path) < 0)
+        complain_of_system("cannot remove the unfinished", directory->path, "remove it");
+}
+
+/* If the store could not be created, removes only its lock file. */
+static void unmake_lock(const struct directory *directory, bool made_directory)
+{
+    static const char name[] = DIRECTORY_STORE ".lock";
+
+    if (unlinkat(directory->descriptor, name, 0) < 0 && errno != ENOENT)
+        complain_of_system("cannot remove the unfinished", name, "remove it");
+    if (made_directory && rmdir(directory->path) < 0 && errno != ENOTEMPTY)
+        complain_of_system("cannot remove the unfinished", directory->path, "remove it");
+}
+
+/* Writes the node's key last: a directory with a key is a complete node. */
+static enum exit_code fill_directory(const struct new_node *node)
+{
+    const struct directory *directory = &node->directory;
+    bool made_directory = node->has_made_directory;
+    bool created = false;
+    enum exit_code code = make_store(node, &created);
+
+    if (code == EXIT_OK && node->inviter)
+        code = write_inviter(node);
+    if (code == EXIT_OK)
+        code = write_keys(node);
+    /* If the store could not be created, another process may have made one, or may be making it
+     * now. Then leave the files alone. */
+    if (code != EXIT_OK && created)
+        unmake(directory, made_directory);
+    else if (code != EXIT_OK && code != EXIT_LOCKED && code != EXIT_NO)
+        unmake_lock(directory, made_directory);
+    return code;
+}
+
+static enum exit_code tell(const struct new_node *node, bool json)
+{
+    const struct directory *directory = &node->directory;
+    struct output output = {0};
+    struct text text = {0};
+    char *cluster_path = directory_file(directory, DIRECTORY_CLUSTER);
+    enum exit_code code;
+
+    if (json) {
+        json_made(node->identity, directory->path, node->cluster ? cluster_path : NULL, &text);
+        text_add(&text, "\n");
+    } else {
+        text_print(&text, "made node %s in %s, of %s cluster ",
+                   gossip_identity_name(node->identity), directory->path,
+                   node->cluster ? "the new" : "the");
+        text_add_hex(&text, gossip_identity_cluster(node->identity), 8);
+        text_add(&text, "\n");
+        if (node->cluster)
+            text_print(&text,
+                       "%s admits other nodes: keep it safe, and give it to their init "
+                       "--cluster\n",
+                       cluster_path);
+    }
+    free(cluster_path);
+    if (text.failed) {
+        complain("%s: the node was made, but there is no memory to tell of it", node->verb);
+        return EXIT_MEMORY;
+    }
+    code = output_write(&output, text.data, text.size);
+    text_clear(&text);
+    return code;
+}
+
+enum exit_code new_node_begin(struct new_node *node, const char *path)
+{
+    enum exit_code code;
+
+    node->directory.descriptor = -1;
+    code = make_directory(path, &node->has_made_directory, &node->directory);
+    if (code == EXIT_OK)
+        code = check_empty(node->verb, &node->directory);
+    if (code == EXIT_OK && faccessat(node->directory.descriptor, ".", W_OK, AT_EACCESS) < 0)
+        code = complain_of_system("cannot write to", path, "check who may write there");
+    if (code != EXIT_OK && node->directory.descriptor >= 0)
+        directory_close(&node->directory);
+    return code;
+}
+
+enum exit_code new_node_finish(struct new_node *node, bool json)
+{
+    enum exit_code code = fill_directory(node);
+
+    if (code == EXIT_OK)
+        code = tell(node, json);
+    directory_close(&node->directory);
+    return code;
+}
+
+void new_node_give_up(struct new_node *node)
+{
+    if (node->has_made_directory && rmdir(node->directory.path) < 0)
+        complain_of_system("cannot remove the empty", node->directory.path, "remove it");
+    directory_close(&node->directory);
+}

@@ -1,0 +1,398 @@
+#include "cmd/command.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/files.h"
+#include "cmd/invite/guest.h"
+#include "cmd/json.h"
+#include "cmd/output.h"
+#include "cmd/verbs/ask.h"
+#include "gossip/library/renew.h"
+
+enum { EXPLANATION_SIZE = 1024 };
+
+struct renew_options {
+    const char *cluster;
+    const char *invitation;
+    bool force;
+};
+
+static enum exit_code print(struct text *text)
+{
+    enum exit_code code = EXIT_MEMORY;
+
+    if (text->failed)
+        complain("renew: it is done, but there is no memory to tell of it");
+    else
+        code = output_write(&(struct output){0}, text->data, text->size);
+    text_clear(text);
+    return code;
+}
+
+/* Reads the cluster's key from --cluster, or else from the node's directory. *ret_path is the
+ * caller's to free. It is the real file, not a link to it. */
+static enum exit_code read_cluster(const struct directory *directory, const char *given,
+                                   char **ret_path, struct gossip_cluster **ret_cluster)
+{
+    bool has_file = true;
+    enum exit_code code = given ? EXIT_OK : directory_has(directory, DIRECTORY_CLUSTER, &has_file);
+    char *path = given ? NULL : directory_file(directory, DIRECTORY_CLUSTER);
+
+    if (code == EXIT_OK && !has_file) {
+        complain("renew: %s has no " DIRECTORY_CLUSTER "; name the cluster's key with --cluster, "
+                 "or renew a node's key with --invitation",
+                 directory->path);
+        code = EXIT_CONFIGURATION;
+    }
+    if (code == EXIT_OK)
+        code = directory_cluster(given ? given : path, ret_cluster);
+    *ret_path = code == EXIT_OK ? realpath(given ? given : path, NULL) : NULL;
+    if (code == EXIT_OK && !*ret_path)
+        code = complain_of_system("cannot find", given ? given : path, "name it by its full path");
+    free(path);
+    return code;
+}
+
+/* ---- The cluster's key. ---- */
+
+/* The new key is saved as KEYFILE.next before any node hears of it, and replaces KEYFILE last. So
+ * no crash loses it, and the same command completes an interrupted renewal. */
+struct cluster_renewal {
+    char *path;
+    struct text next_path;
+    struct gossip_cluster *present;
+    struct gossip_cluster *next;
+    char text[GOSSIP_IDENTITY_TEXT_MAX];
+};
+
+static enum exit_code find_next(struct cluster_renewal *renewal)
+{
+    struct complaint complaint;
+    int error;
+
+    text_print(&renewal->next_path, "%s.next", renewal->path);
+    error = renewal->next_path.failed
+                ? GOSSIP_ERR_NOMEM
+                : node_files_cluster(renewal->next_path.data, &complaint, &renewal->next);
+    if (error >= 0 && memcmp(renewal->next->renewal.signer, renewal->present->renewal.key,
+                             GOSSIP_KEY_SIZE) != 0) {
+        complain("renew: %s does not follow %s; move it away", renewal->next_path.data,
+                 renewal->path);
+        return EXIT_CONFIGURATION;
+    }
+    if (error < 0 && error != GOSSIP_ERR_NOT_FOUND && !renewal->next_path.failed) {
+        complain("renew: %s", complaint.text);
+        return exit_for(error);
+    }
+    if (error == GOSSIP_ERR_NOT_FOUND)
+        error = gossip_cluster_create_next(renewal->present, gossip_system_time(), &renewal->next);
+    if (error == GOSSIP_ERR_LIMIT)
+        complain("renew: the key has been renewed %d times, and no more are possible",
+                 GOSSIP_RENEWALS_MAX);
+    else if (error < 0)
+        complain_of_making_key("renew", error);
+    else
+        gossip_cluster_to_text(renewal->next, renewal->text);
+    return exit_for(error);
+}
+
+/* Writes the new key to a file of any directory, for the owner of the old file. */
+static enum exit_code save_as(const struct cluster_renewal *renewal, const char *path)
+{
+    const char *name = strrchr(path, '/') + 1;
+    char *parent = strndup(path, (size_t)(name - path));
+    struct directory directory;
+    enum exit_code code = parent ? directory_open(parent, EXIT_CONFIGURATION, &directory)
+                                 : complain_of_system("cannot write", path, "free some memory");
+
+    if (code == EXIT_OK) {
+        directory.owner = owner_of(renewal->path);
+        if (!directory_replace(&directory, name, renewal->text, strlen(renewal->text)))
+            code = complain_of_system("cannot write", path,
+                                      "check the disk and who may write there, and repeat the "
+                                      "command");
+        directory_close(&directory);
+    }
+    free(parent);
+    return code;
+}
+
+static enum exit_code ask_node(const struct cluster_renewal *renewal, const char *directory,
+                               bool force, bool is_check)
+{
+    struct text answer = {0};
+    enum exit_code code = ask(
+        &(struct ask){.method = "POST",
+                      .path = "/v1/renew",
+                      .arguments = {{"force", force ? "1" : "0"}, {"check", is_check ? "1" : "0"}},
+                      .body = renewal->text,
+                      .size = strlen(renewal->text),
+                      .retry_ms = ASK_RETRY_MS,
+                      .answer = &answer,
+                      .unsure = "the key may be renewed: repeat the command, which completes it"},
+        directory);
+
+    text_clear(&answer);
+    return code;
+}
+
+static enum exit_code tell_cluster(const struct cluster_renewal *renewal, bool json)
+{
+    uint32_t generation = renewal->next->renewal.generation;
+    struct text text = {0};
+
+    if (json) {
+        text_print(&text, "{\"renewals\":%" PRIu32 ",\"cluster_key\":\"", generation);
+        text_add_json(&text, renewal->path, strlen(renewal->path), SIZE_MAX);
+        text_add(&text, "\"}\n");
+    } else {
+        text_print(&text, "the cluster has a new key and a new secret (renewal %" PRIu32 ")\n",
+                   generation);
+        text_add_escaped(&text, renewal->path, strlen(renewal->path), TEXT_ESCAPE_TERMINAL);
+        text_add(&text, " has them: replace your other copies, which admit nobody any more\n");
+    }
+    return print(&text);
+}
+
+static enum exit_code renew_cluster(const struct command_line *line,
+                                    const struct directory *directory,
+                                    const struct renew_options *options)
+{
+    struct cluster_renewal renewal = {0};
+    enum exit_code code =
+        read_cluster(directory, options->cluster, &renewal.path, &renewal.present);
+
+    if (code == EXIT_OK)
+        code = find_next(&renewal);
+    if (code == EXIT_OK)
+        code = ask_node(&renewal, directory->path, options->force, true);
+    if (code == EXIT_OK)
+        code = save_as(&renewal, renewal.next_path.data);
+    if (code == EXIT_OK)
+        code = ask_node(&renewal, directory->path, options->force, false);
+    if (code == EXIT_OK && rename(renewal.next_path.data, renewal.path) < 0)
+        code = complain_of_system("the key is renewed, but its new file cannot replace",
+                                  renewal.path, "move the file that ends in .next there");
+    if (code == EXIT_OK)
+        code = tell_cluster(&renewal, line->json);
+    gossip_wipe(renewal.text, sizeof(renewal.text));
+    gossip_cluster_destroy(renewal.next);
+    gossip_cluster_destroy(renewal.present);
+    text_clear(&renewal.next_path);
+    free(renewal.path);
+    return code;
+}
+
+/* ---- The node's key. ---- */
+
+static enum exit_code complain_of_node(const struct directory *directory, const struct files *files,
+                                       int error)
+{
+    const char *path = directory->path;
+
+    if (error == GOSSIP_ERR_SET_BACK)
+        complain("renew: the node on %s was restored, moved or has forked, and may lack events of "
+                 "its own; start it, publish an event, wait until it is in step, and stop it",
+                 path);
+    else if (error == GOSSIP_ERR_RENEWED || error == GOSSIP_ERR_FOREIGN)
+        complain("renew: the file does not have the current key of the cluster, as the node on %s "
+                 "knows it; name the newest file, or start the node so that it catches up",
+                 path);
+    else if (error == GOSSIP_ERR_LIMIT)
+        complain("renew: the key of %s has more than %d epochs, so an eviction would lose events; "
+                 "add a new node, and let this one leave",
+                 path, GOSSIP_EVICTION_EPOCHS_MAX);
+    else if (error == GOSSIP_ERR_LEFT)
+        complain("renew: the node on %s has left its cluster; make a new one", path);
+    else
+        complain("renew: cannot renew the key of %s: %s: %s; look at the disk, and try again", path,
+                 gossip_strerror(error), files->store->ops->explain(files->store));
+    return error == GOSSIP_ERR_SET_BACK ? EXIT_NO : exit_for(error);
+}
+
+static enum exit_code get_by_key(const struct directory *directory, const struct files *files,
+                                 const char *given, struct gossip_identity **ret_identity)
+{
+    struct gossip_cluster *cluster = NULL;
+    char *path;
+    enum exit_code code = read_cluster(directory, given, &path, &cluster);
+    int error = code == EXIT_OK ? gossip_renew_identity(files->gossip, cluster, ret_identity) : 0;
+
+    gossip_cluster_destroy(cluster);
+    free(path);
+    return error < 0 ? complain_of_node(directory, files, error) : code;
+}
+
+static enum exit_code get_by_invitation(const struct directory *directory,
+                                        const struct files *files, const char *invitation,
+                                        struct gossip_identity **ret_identity)
+{
+    const struct gossip_identity *old = files->identity;
+    struct guest guest = {.verb = "renew",
+                          .name = gossip_identity_name(old),
+                          .old = old,
+                          .old_events = renew_count_events(files->gossip, old->key),
+                          .timeout_ms = GUEST_TIMEOUT_MS};
+    enum exit_code code = invite_line_take("renew", invitation, &guest.line);
+    int error = renew_check_node(files->gossip);
+
+    if (code != EXIT_OK || error < 0)
+        return code != EXIT_OK ? code : complain_of_node(directory, files, error);
+    if (memcmp(guest.line.cluster, old->cluster, sizeof(guest.line.cluster)) != 0) {
+        complain("renew: the invitation is for another cluster; ask a member of this node's");
+        return EXIT_CONFIGURATION;
+    }
+    return guest_ask(&guest, ret_identity);
+}
+
+static enum exit_code save_identity(const struct directory *directory,
+                                    const struct gossip_identity *identity)
+{
+    char text[GOSSIP_IDENTITY_TEXT_MAX];
+    enum exit_code code = EXIT_OK;
+
+    gossip_identity_to_text(identity, text);
+    /* Open invitations name the old key, so nobody can use them any more. */
+    if ((unlinkat(directory->descriptor, DIRECTORY_INVITATIONS, 0) < 0 && errno != ENOENT) ||
+        !directory_replace(directory, DIRECTORY_KEY, text, strlen(text)))
+        code = complain_of_system("the old key is evicted, but the new one cannot be written to",
+                                  directory->path, "check the disk, and renew again");
+    gossip_wipe(text, sizeof(text));
+    return code;
+}
+
+static enum exit_code tell_node(const struct gossip_identity *identity, bool json)
+{
+    struct text text = {0};
+
+    if (json) {
+        json_identity(identity, &text);
+        text_add(&text, "\n");
+    } else {
+        text_print(&text, "%s has the new key ", gossip_identity_name(identity));
+        text_add_hex(&text, identity->key, 8);
+        text_add(&text, "; its old key ");
+        text_add_hex(&text, identity->previous[0], 8);
+        text_add(&text,
+                 " ends with its last event\nstart the node, so that the others hear of it\n");
+    }
+    return print(&text);
+}
+
+static enum exit_code renew_node(const struct command_line *line, const struct directory *directory,
+                                 const struct renew_options *options)
+{
+    char explanation[EXPLANATION_SIZE];
+    struct gossip_identity *identity = NULL;
+    struct files files;
+    enum exit_code code = files_open(directory, explanation, sizeof(explanation), &files);
+
+    if (code == EXIT_LOCKED)
+        complain("%s", explanation);
+    if (code != EXIT_OK)
+        return code;
+    code = options->invitation
+               ? get_by_invitation(directory, &files, options->invitation, &identity)
+               : get_by_key(directory, &files, options->cluster, &identity);
+    if (code == EXIT_OK)
+        code = save_identity(directory, identity);
+    files_close(&files);
+    /* The new key takes the store over when it first opens it. */
+    if (code == EXIT_OK && files_open(directory, explanation, sizeof(explanation), &files) == 0)
+        files_close(&files);
+    if (code == EXIT_OK)
+        code = tell_node(identity, line->json);
+    gossip_identity_destroy(identity);
+    return code;
+}
+
+/* Returns whether the cluster's key is meant. */
+static bool read_options(struct command_line *line, struct renew_options *options)
+{
+    bool is_cluster;
+    int option;
+
+    while ((option = command_line_next(line)) != -1) {
+        if (option == 'C')
+            options->cluster = optarg;
+        else if (option == 'I')
+            options->invitation = optarg;
+        else
+            options->force = true;
+    }
+    if (!command_line_check(line, 1, 1))
+        return false;
+    is_cluster = strcmp(line->argv[optind], "cluster") == 0;
+    if (!is_cluster && strcmp(line->argv[optind], "node") != 0)
+        command_line_refuse(line, "say whose key: node or cluster, not \"%s\"", line->argv[optind]);
+    else if (options->invitation && (is_cluster || options->cluster))
+        command_line_refuse(line, "--invitation is for `renew node`, in place of --cluster");
+    else if (options->force && !is_cluster)
+        command_line_refuse(line, "--force is for `renew cluster`");
+    return is_cluster;
+}
+
+static enum exit_code run(const struct command *command, int argc, char **argv)
+{
+    struct renew_options options = {0};
+    struct directory directory;
+    struct command_line line;
+    enum exit_code code;
+    bool is_cluster;
+
+    command_line_start(&line, command, argc, argv);
+    is_cluster = read_options(&line, &options);
+    if (line.ended)
+        return line.code;
+    code = directory_open(line.directory, EXIT_CONFIGURATION, &directory);
+    if (code != EXIT_OK)
+        return code;
+    code = is_cluster ? renew_cluster(&line, &directory, &options)
+                      : renew_node(&line, &directory, &options);
+    directory_close(&directory);
+    return code;
+}
+
+static const struct command_option options[] = {
+    {.name = "cluster",
+     .id = 'C',
+     .value = "KEYFILE",
+     .offers = OFFER_FILE,
+     .text = "the cluster's secret key (cluster.key in the node's directory)"},
+    {.name = "invitation",
+     .id = 'I',
+     .value = "LINE",
+     .text = "for a node: get the new key admitted by an invitation; - is standard input"},
+    {.name = "force",
+     .id = 'F',
+     .text = "for the cluster: trust that no member which does not answer runs 0.1.0"},
+    {.name = NULL},
+};
+
+const struct command command_renew = {
+    .name = "renew",
+    .group = GROUP_RUN,
+    .offers = OFFER_WORDS,
+    .words = "node cluster",
+    .summary = "replace the key of a node, or of the cluster",
+    .usage = "node [--dir D] [--cluster KEYFILE | --invitation LINE] [--json]\n"
+             "       gossip renew cluster [--dir D] [--cluster KEYFILE] [--force] [--json]",
+    .text =
+        "`renew node` gives a stopped node a new key. The node keeps its name and its store, and\n"
+        "goes on as a new author. The old key is evicted at its last event.\n"
+        "\n"
+        "`renew cluster` has a running node replace the cluster's signing key and secret, and\n"
+        "writes them to KEYFILE. All members go on running. The old file then admits nobody.\n",
+    .notes = "If a renewal is interrupted, repeat the command.\n",
+    .json = "for a node, as key; for the cluster, {\"renewals\":1,\"cluster_key\":...}",
+    .options = options,
+    .examples = "  gossip renew cluster --dir n1\n"
+                "  gossip renew node --dir n2 --cluster n1/cluster.key\n"
+                "  gossip renew node --dir n2 --invitation gossip1_...\n",
+    .run = run,
+};

@@ -1,0 +1,87 @@
+#include "gossip/library/admit.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "gossip/library/service.h"
+#include "gossip/members/renewals.h"
+#include "gossip/sync/door.h"
+
+int admit_check(const struct gossip *gossip, const struct gossip_cluster *cluster, unsigned rights)
+{
+    const struct gossip_node *node = gossip->node;
+    const struct certificate *own = &node->identity->certificate;
+    int error = check_writable(gossip);
+
+    if (error < 0)
+        return error;
+    if (node->end != NULL || node->has_left)
+        return node->has_left ? GOSSIP_ERR_LEFT : GOSSIP_ERR_EVICTED;
+    if (cluster != NULL)
+        return renewals_check(node, cluster);
+    /* Rights count only in a certificate of the cluster's key. */
+    return !own->has_issuer && (own->rights & GOSSIP_RIGHT_ADMIT) != 0 && rights == 0
+               ? GOSSIP_OK
+               : GOSSIP_ERR_PERMISSION;
+}
+
+/* The new node trusts one renewal, so it gets the one whose key has signed our certificate. */
+static void grant_as_issuer(const struct gossip_node *node, struct grant *grant)
+{
+    struct wire_hello own = {0};
+    const struct keyring_entry *entry = door_show(node, door_newest(node), &own);
+    struct wire_arena arena;
+    bool is_read = certificate_read(node->crypto, &arena, own.certificate.data,
+                                    own.certificate.size, &grant->issuer);
+
+    assert(is_read);
+    memcpy(grant->gate, entry->secret, sizeof(grant->gate));
+    grant->renewal = entry->renewal;
+}
+
+void admit_grant(const struct gossip *gossip, const struct gossip_cluster *cluster,
+                 const uint8_t key[GOSSIP_KEY_SIZE], const char *name, unsigned rights,
+                 struct grant *ret_grant)
+{
+    const struct gossip_node *node = gossip->node;
+    struct signer signer =
+        cluster != NULL ? cluster_signer(cluster) : identity_signer(node->identity);
+
+    *ret_grant = (struct grant){0};
+    memcpy(ret_grant->cluster, node->identity->cluster, GOSSIP_KEY_SIZE);
+    certificate_make(node->crypto, &signer, key, name, rights, &ret_grant->certificate);
+    if (cluster == NULL) {
+        grant_as_issuer(node, ret_grant);
+        return;
+    }
+    memcpy(ret_grant->gate, cluster->gate, sizeof(ret_grant->gate));
+    ret_grant->renewal = cluster->renewal;
+}
+
+bool admit_has(const struct gossip *gossip, const struct grant *grant)
+{
+    return records_find(&gossip->node->records, grant->certificate.id) != NULL &&
+           gossip_standing(gossip, grant->certificate.key) == GOSSIP_STANDING_MEMBER;
+}
+
+int admit_take(struct gossip *gossip, const struct gossip_cluster *cluster,
+               const struct grant *grant)
+{
+    int error = cluster != NULL ? service_take_cluster(gossip, cluster) : GOSSIP_OK;
+
+    return error < 0
+               ? error
+               : service_take_record(gossip, grant->certificate.bytes, grant->certificate.size);
+}
+
+bool admit_accept(const struct gossip_crypto *crypto, const struct grant *grant,
+                  struct gossip_identity *identity)
+{
+    memcpy(identity->cluster, grant->cluster, sizeof(identity->cluster));
+    memcpy(identity->gate, grant->gate, sizeof(identity->gate));
+    identity->renewal = grant->renewal;
+    identity->certificate = grant->certificate;
+    identity->has_issuer = grant->certificate.has_issuer;
+    identity->issuer = grant->issuer;
+    return identity_is_sound(crypto, identity);
+}

@@ -1,0 +1,40 @@
+/*
+ * Admits a key whose secret this node never sees: for invitations.
+ */
+#ifndef GOSSIP_ADMIT_H
+#define GOSSIP_ADMIT_H
+
+#include "gossip/format/identity.h"
+
+/* What makes a key pair a member's identity. */
+struct grant {
+    uint8_t cluster[GOSSIP_KEY_SIZE];
+    uint8_t gate[GOSSIP_CLUSTER_SECRET_SIZE];
+    struct renewal renewal; /* As in an identity. */
+    struct certificate certificate;
+    struct certificate issuer; /* If the certificate has one. */
+};
+
+/* Whether this node can admit with these rights: by the cluster's key, or by its own right if
+ * cluster is NULL. PERMISSION, RENEWED, FOREIGN, EVICTED, LEFT, FULL, NOMEM. */
+int admit_check(const struct gossip *gossip, const struct gossip_cluster *cluster, unsigned rights);
+
+/* Signs, and changes nothing. admit_check() must have agreed, and the name must be valid. The same
+ * arguments give the same certificate. */
+void admit_grant(const struct gossip *gossip, const struct gossip_cluster *cluster,
+                 const uint8_t key[GOSSIP_KEY_SIZE], const char *name, unsigned rights,
+                 struct grant *ret_grant);
+
+/* Whether the node has this certificate already, and its key is not out. */
+bool admit_has(const struct gossip *gossip, const struct grant *grant);
+
+/* Makes the key a member. The next run saves that. LIMIT (the budget of certificates), and the
+ * errors of a step. */
+int admit_take(struct gossip *gossip, const struct gossip_cluster *cluster,
+               const struct grant *grant);
+
+/* Completes an identity of identity_begin(). Returns whether everything fits. */
+bool admit_accept(const struct gossip_crypto *crypto, const struct grant *grant,
+                  struct gossip_identity *identity);
+
+#endif
