@@ -61,6 +61,7 @@ enum checker_excuse {
     EXCUSE_NO_COPY,      /* An event that follows a pruned fork is not written again. */
     EXCUSE_APART,        /* Nodes stay apart, with two branches of a fork that nobody can prove. */
     EXCUSE_UNNOTICED,    /* The same, but a cut below a floor hides the difference from them. */
+    EXCUSE_RECEIPT,      /* A member with the other branch counts as having an event. */
     EXCUSE_ONE_PRUNER, /* Nodes ignore a floor that only one member still has, until another joins.
                         */
     EXCUSES,

@@ -426,6 +426,7 @@ const char *checker_excuse_name(enum checker_excuse excuse)
         [EXCUSE_NO_COPY] = "pruned fork, no copy",
         [EXCUSE_APART] = "pruned fork, nodes apart",
         [EXCUSE_UNNOTICED] = "pruned fork, hidden by a cut",
+        [EXCUSE_RECEIPT] = "pruned fork, false receipt",
         [EXCUSE_DAMAGED] = "value lost to bad bits",
         [EXCUSE_COPY_SPARES] = "pruned fork, copy spares",
         [EXCUSE_ONE_PRUNER] = "one pruner is left",

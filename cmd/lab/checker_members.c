@@ -93,10 +93,22 @@ static bool is_evicted(const struct checker *checker, const uint8_t *key)
     return false;
 }
 
+/* Whether member has another event with this name, and a floor keeps node from seeing that: node
+ * has no hash left to compare with, or member shows the hash of a cut's record. */
+static bool is_fork_hidden(const struct checker *checker, const struct node_record *node,
+                           const struct node_record *member, uint32_t number)
+{
+    const struct history_event *event = &checker->history.events[number];
+    uint32_t held = checker_held_event(member, event->author, event->seq);
+
+    return held != HISTORY_NONE && held != number &&
+           (event->seq < counts_get(&node->floors, event->author) ||
+            checker_is_cut(member, event->author, counts_get(&member->floors, event->author)));
+}
+
 /* Whether node may believe that member has an event: the member or its clone has it, or has lost
  * it and node cannot know that yet. The rogue can claim anything. */
-static bool may_believe(const struct checker *checker, unsigned number, unsigned member,
-                        uint32_t event)
+static bool may_believe(struct checker *checker, unsigned number, unsigned member, uint32_t event)
 {
     const struct history_event *asked = &checker->history.events[event];
 
@@ -111,6 +123,10 @@ static bool may_believe(const struct checker *checker, unsigned number, unsigned
         if (event_set_has(&other->lost, event) &&
             pair_of(checker, number, i)->heard_ms <= other->set_back_ms + LATE_MS)
             return true;
+        if (is_fork_hidden(checker, &checker->nodes[number], other, event)) {
+            checker->stats.excuses[EXCUSE_RECEIPT]++;
+            return true;
+        }
     }
     return false;
 }
