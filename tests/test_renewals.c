@@ -185,10 +185,36 @@ static bool is_settled(struct world *world)
     return story_in_step(world);
 }
 
+/* Shows each node's renewals (* with the secret), and how it sees the others. */
+static void describe(struct world *world)
+{
+    for (unsigned i = 0; i < world_nodes(world); i++) {
+        const struct gossip_node *node = world_gossip(world, i)->node;
+
+        print_error("n%u has %zu records and the renewals", i + 1, node->records.count);
+        for (size_t j = 0; j < node->keyring.count; j++) {
+            const struct keyring_entry *entry = node->keyring.items[j];
+
+            print_error(" %" PRIu32 ":%02x%s", entry->renewal.generation, entry->renewal.key[0],
+                        entry->has_secret ? "*" : "");
+        }
+        for (unsigned j = 0; j < world_nodes(world); j++) {
+            uint32_t peer = peers_find_key(&node->peers, world_identity(world, j)->key);
+
+            if (peer != NO_PEER)
+                print_error(", n%u in state %d", j + 1, node->peers.items[peer]->state);
+        }
+        print_error("\n");
+    }
+}
+
 static void settle(struct world *world)
 {
     world_heal(world);
-    assert_true(world_run_until(world, is_settled, PATIENCE_MS));
+    if (world_run_until(world, is_settled, PATIENCE_MS))
+        return;
+    describe(world);
+    fail_msg("the nodes do not come to agree");
 }
 
 static void restart_all(struct world *world)
@@ -593,8 +619,10 @@ static void reunite(struct world *world)
         is_explained = is_explained || is_locked_out(world, i);
     assert_true(is_explained);
     done.imports++;
-    for (unsigned i = 1; i < world_nodes(world); i++)
+    for (unsigned i = 1; i < world_nodes(world); i++) {
+        import_records(world, 0, i);
         import_records(world, i, 0);
+    }
     for (unsigned i = 1; i < world_nodes(world); i++)
         import_records(world, 0, i);
     settle(world);
