@@ -6,10 +6,11 @@ usage: cli_renew.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose test
 
 import os
 import shutil
+import socket
 import sys
 import unittest
 
-from cli import CONFIGURATION, LOCKED, NO, OK, TIMED_OUT, gossip, wait_until
+from cli import CONFIGURATION, LOCKED, NO, OK, TIMED_OUT, VECTORS, gossip, wait_until
 from members import MembersFixture
 
 
@@ -141,6 +142,25 @@ class RenewTest(MembersFixture):
         self.up("b")
         self.do("b", "publish", "fourth")
         self.all_have("a", texts + ["fourth"])
+
+    def test_golden_files(self):
+        """The node of vectors/renewed has renewed both keys and taken an invitation back. Its files,
+        and a request with that invitation, must be read by every later version."""
+        directory = shutil.copytree(os.path.join(VECTORS, "renewed"), self.path("golden"))
+        for name in os.listdir(directory):
+            os.chmod(os.path.join(directory, name), 0o600)
+        self.check(gossip("import", "--check", self.path("golden/archive")), OK)
+        self.do("golden", "verify")
+        host, port = self.up("golden").address.split(":")
+        self.assertEqual(self.texts("golden"), ["first", "second"])
+        with open(self.path("golden/request"), "rb") as file, \
+                socket.socket(type=socket.SOCK_DGRAM) as sender:
+            sender.sendto(file.read(), (host, int(port)))
+        self.assertRegex(self.running["golden"].wait_line("event=invitation-refused"),
+                         "node=b .*reason=revoked")
+        with open(self.path("golden/line"), encoding="ascii") as file:
+            self.do("golden", "invite", "--revoke", file.read())
+        self.assertEqual(self.lines("golden", "renew", "cluster")[0]["renewals"], 2)
 
     def test_backup_from_before(self):
         self.add("b")
