@@ -45,11 +45,10 @@ static enum exit_code look_up(struct visit *visit)
     return exit_for(found);
 }
 
-static enum exit_code prepare(struct visit *visit)
+static enum exit_code make_request(struct visit *visit)
 {
     const struct guest *guest = visit->guest;
     struct gossip_time *time = gossip_system_time();
-    char explanation[EXPLANATION_SIZE];
     uint8_t seed[GOSSIP_SEED_SIZE];
     int error = time->ops->random(time, seed, sizeof(seed));
 
@@ -59,14 +58,9 @@ static enum exit_code prepare(struct visit *visit)
     if (error >= 0)
         error = invite_write_request(&guest->line, visit->identity, guest->name, guest->old,
                                      guest->old_events, visit->request);
-    if (error < 0) {
-        complain_of_making_key(guest->verb, error);
-        return exit_for(error);
-    }
-    error = gossip_udp_open(":0", explanation, sizeof(explanation), &visit->transport);
     if (error < 0)
-        complain("%s: %s", guest->verb, explanation);
-    return error < 0 ? exit_for(error) : look_up(visit);
+        complain_of_making_key(guest->verb, error);
+    return exit_for(error);
 }
 
 static void note_address(struct visit *visit, const struct gossip_address *address)
@@ -142,8 +136,17 @@ static enum exit_code ask_again_and_again(struct visit *visit)
 enum exit_code guest_ask(struct guest *guest, struct gossip_identity **ret_identity)
 {
     struct visit visit = {.guest = guest};
-    enum exit_code code = prepare(&visit);
+    char explanation[EXPLANATION_SIZE];
+    int error = gossip_udp_open(":0", explanation, sizeof(explanation), &visit.transport);
+    enum exit_code code;
 
+    if (error < 0) {
+        complain("%s: %s", guest->verb, explanation);
+        return exit_for(error);
+    }
+    code = make_request(&visit);
+    if (code == EXIT_OK)
+        code = look_up(&visit);
     if (code == EXIT_OK)
         code = ask_again_and_again(&visit);
     gossip_transport_close(visit.transport);
