@@ -537,8 +537,9 @@ static void draw_renewal(struct world *world, unsigned node)
     done.clusters += error == GOSSIP_OK;
     if (error == GOSSIP_OK)
         return;
-    /* A member has not answered, or another renewal has come first. */
-    assert_true(error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_RENEWED);
+    /* A member has not answered, or so rarely that it seems old, or another renewal came first. */
+    assert_true(error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_OLD ||
+                error == GOSSIP_ERR_RENEWED);
     gossip_cluster_destroy(people.files[--people.file_count]);
 }
 

@@ -28,7 +28,9 @@ static void answer_members(const struct view *view, int error, bool force,
     if (message.failed)
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
     else if (is_old)
-        api_answer_error(response, 409, EXIT_NO, message.data, "upgrade or evict them first");
+        api_answer_error(
+            response, 409, EXIT_NO, message.data,
+            "upgrade or evict them first; if they are newer, try again in five minutes");
     else
         api_answer_error(response, 503, EXIT_TIMED_OUT, message.data,
                          "start or evict them; if you know that no silent member runs 0.1.0, add "
