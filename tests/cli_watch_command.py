@@ -17,7 +17,7 @@ from members import MembersFixture
 
 class WatchCommandTest(MembersFixture):
     def words(self, script, *options):
-        return ["watch", "--dir", self.path("a"), "--cursor", self.path("seen"), *options,
+        return ["watch", "--dir", "a", "--cursor", self.path("seen"), *options,
                 "--", "sh", "-c", script]
 
     def watch(self, *words):
@@ -44,7 +44,7 @@ class WatchCommandTest(MembersFixture):
                 told = dict(one[7:].split("=", 1) for one in file.read().split("\0")
                             if one.startswith("GOSSIP_"))
             event = events[seq - 1]
-            wanted = {"DIR": self.path("a"), "DOT": "a:%d" % seq, "AUTHOR": "a", "SEQ": str(seq),
+            wanted = {"DIR": os.path.realpath(self.path("a")), "DOT": "a:%d" % seq, "AUTHOR": "a", "SEQ": str(seq),
                       "CLOCK": '{"a":%d}' % seq, "TIME": event["time"], "HASH": event["hash"],
                       "CURSOR": event["cursor"], "TRY": "1", "KEY": None, **more}
             self.assertEqual({name: told.get(name) for name in wanted}, wanted)
@@ -67,9 +67,10 @@ class WatchCommandTest(MembersFixture):
         self.publish("one")
         self.check(self.watch("true", "--count", "1"), OK)
         self.publish("two")
-        for number, code in (signal.SIGTERM, OK), (signal.SIGKILL, -signal.SIGKILL):
-            with subprocess.Popen([GOSSIP, *self.words("cat; exec sleep 100")],
-                                  stdout=subprocess.PIPE, env=environment()) as process:
+        for number, code, script in ((signal.SIGTERM, OK, "(cat; exec sleep 100); true"),
+                                     (signal.SIGKILL, -signal.SIGKILL, "cat; exec sleep 100")):
+            with subprocess.Popen([GOSSIP, *self.words(script)],
+                                  cwd=self.root, stdout=subprocess.PIPE, env=environment()) as process:
                 self.assertEqual(process.stdout.read(3), b"two")
                 process.send_signal(number)
                 self.assertEqual(process.communicate(timeout=PATIENCE)[0], b"")
@@ -80,7 +81,7 @@ class WatchCommandTest(MembersFixture):
         self.publish("one")
         self.check(self.call("a", "watch", "--", "no-such-program"), CONFIGURATION,
                    err="cannot start no-such-program")
-        for words in ["--tries", "2"], ["--json", "--", "true"]:
+        for words in ["--tries", "2"], ["--json", "--", "true"], ["--"]:
             self.check(self.call("a", "watch", *words), USAGE)
 
 

@@ -684,7 +684,7 @@ static void close_watch(struct watch *watch)
 /* Takes what follows "--" as the command. Returns how many words stand before it. */
 static int split_command(int argc, char **argv, struct watch_command *command)
 {
-    for (int i = 1; i + 1 < argc; i++) {
+    for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--") == 0) {
             command->words = argv + i + 1;
             return i;
@@ -699,6 +699,8 @@ static bool check_command(struct command_line *line, struct watch *watch)
 
     if (!command->words && (command->pause_ms > 0 || command->tries > 0))
         command_line_refuse(line, "--pause and --tries are for a command: add -- COMMAND");
+    else if (command->words && !command->words[0])
+        command_line_refuse(line, "no command follows --");
     else if (command->words && (watch->confirms || line->json))
         command_line_refuse(line, "with a command, no events are printed: leave out %s",
                             watch->confirms ? "--confirm" : "--json");
@@ -830,8 +832,9 @@ const struct command command_watch = {
         "\n"
         "With COMMAND it shows nothing, and runs that program for each event, one at a time. The\n"
         "payload is its standard input. GOSSIP_DOT, GOSSIP_AUTHOR, GOSSIP_SEQ, GOSSIP_CLOCK,\n"
-        "GOSSIP_TIME, GOSSIP_HASH, GOSSIP_KIND, GOSSIP_KEY, GOSSIP_CURSOR and GOSSIP_TRY tell the\n"
-        "rest. The cursor moves when the program has exited with 0; else it runs again.\n",
+        "GOSSIP_TIME, GOSSIP_HASH, GOSSIP_KIND, GOSSIP_KEY, GOSSIP_CURSOR, GOSSIP_SUPERSEDES,\n"
+        "GOSSIP_TRY and GOSSIP_DIR tell the rest. The cursor moves when the program has exited\n"
+        "with 0; else it runs again.\n",
     .notes =
         "With --cursor each event is written to standard output at least once, even if this\n"
         "command or the node is killed, or the node's store is restored.\n"

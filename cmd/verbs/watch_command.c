@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +20,8 @@
 
 enum {
     PAUSE_MAX_MS = 60000,
-    /* Linux starts no program with a variable of 128 KiB. Only a clock can be that long. */
+    /* Linux starts no program with a variable of 128 KiB. Only a clock or a cursor can be that
+       long. */
     VARIABLE_MAX = 100000,
 };
 
@@ -67,16 +69,19 @@ static bool set_environment(const struct watch_command *command, const struct jo
     const struct json_event *event = &job->logged.event;
     char hash[2 * GOSSIP_HASH_SIZE + 1];
     char supersedes[2 * GOSSIP_HASH_SIZE + 1] = "";
+    char directory[PATH_MAX]; /* The program may change its working directory. */
 
     hex_write(event->hash, GOSSIP_HASH_SIZE, hash);
     if (event->has_supersedes)
         hex_write(event->supersedes, GOSSIP_HASH_SIZE, supersedes);
-    return set("GOSSIP_DIR", command->directory) && set("GOSSIP_DOT", job->dot.data) &&
-           set("GOSSIP_AUTHOR", event->author) && set_number("GOSSIP_SEQ", event->seq) &&
-           set("GOSSIP_CLOCK", job->clock.data) && set("GOSSIP_TIME", job->time.data) &&
-           set("GOSSIP_HASH", hash) && set("GOSSIP_SUPERSEDES", supersedes) &&
-           set("GOSSIP_KIND", job->logged.kind) && set("GOSSIP_KEY", job->logged.key) &&
-           set("GOSSIP_CURSOR", event->cursor) && set_number("GOSSIP_TRY", job->try);
+    return set("GOSSIP_DIR",
+               realpath(command->directory, directory) ? directory : command->directory) &&
+           set("GOSSIP_DOT", job->dot.data) && set("GOSSIP_AUTHOR", event->author) &&
+           set_number("GOSSIP_SEQ", event->seq) && set("GOSSIP_CLOCK", job->clock.data) &&
+           set("GOSSIP_TIME", job->time.data) && set("GOSSIP_HASH", hash) &&
+           set("GOSSIP_SUPERSEDES", supersedes) && set("GOSSIP_KIND", job->logged.kind) &&
+           set("GOSSIP_KEY", job->logged.key) && set("GOSSIP_CURSOR", event->cursor) &&
+           set_number("GOSSIP_TRY", job->try);
 }
 
 /* Makes the payload standard input. It is a file, so the program need not read it. */
@@ -101,6 +106,7 @@ static void be_program(const struct watch_command *command, const struct job *jo
 {
     int error;
 
+    setpgid(0, 0); /* So that it and its children get each signal once, from wait_for(). */
     signal(SIGPIPE, SIG_DFL);
     signal(SIGXFSZ, SIG_DFL);
     prctl(PR_SET_PDEATHSIG, SIGTERM); /* The next watch runs the same event again. */
@@ -117,13 +123,14 @@ static int wait_for(struct watch_command *command, pid_t pid)
     sigset_t signals;
     int status = -1;
 
+    setpgid(pid, pid); /* The child may not have run yet. */
     child_signals(&signals);
     while (waitpid(pid, &status, WNOHANG) == 0) {
         int number = sigwaitinfo(&signals, NULL);
 
         if (number < 0 || number == SIGCHLD)
             continue;
-        kill(pid, command->is_interrupted ? SIGKILL : number);
+        kill(-pid, command->is_interrupted ? SIGKILL : number);
         command->is_interrupted = true;
     }
     return child_code(status);
