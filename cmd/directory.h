@@ -19,6 +19,8 @@
 #define DIRECTORY_SOCKET      "api.sock"
 #define DIRECTORY_INVITATIONS "invitations" /* Those that the node has given out. */
 #define DIRECTORY_INVITER     "inviter"     /* The address at which the node was admitted. */
+#define DIRECTORY_NEXT_KEY                                                                         \
+    "node.key.next" /* The seed of a key that an inviter may have admitted. */
 
 struct directory {
     const char *path; /* As the user wrote it, lent. */

@@ -141,6 +141,17 @@ class InviteTest(MembersFixture):
         for secret in secrets:
             self.assertNotIn(bytes.fromhex(secret)[:16], request + answer)
 
+    def test_repeated_after_no_answer(self):
+        """The inviter wakes up and admits the node after `join` has given up."""
+        line = self.do("a", "invite")
+        self.running["a"].process.send_signal(signal.SIGSTOP)
+        self.check(self.join("b", line, *BRIEFLY), TIMED_OUT, err="repeat this command")
+        self.running["a"].process.send_signal(signal.SIGCONT)
+        self.running["a"].wait_line("event=invited")
+        self.check(self.join("b", line), OK)
+        self.assertEqual(self.states(), [("used-up", 1)])
+        self.assertNotIn("node.key.next", os.listdir(self.path("b")))
+
     def test_rights(self):
         self.add("plain")
         self.check(self.call("plain", "invite"), PERMISSION, err="may not admit")

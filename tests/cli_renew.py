@@ -6,11 +6,14 @@ usage: cli_renew.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose test
 
 import os
 import shutil
+import signal
 import socket
+import subprocess
 import sys
 import unittest
 
-from cli import CONFIGURATION, LOCKED, NO, OK, TIMED_OUT, VECTORS, gossip, wait_until
+from cli import (CONFIGURATION, GOSSIP, LOCKED, NO, OK, PATIENCE, TIMED_OUT, VECTORS, gossip,
+                 wait_until)
 from members import MembersFixture
 
 
@@ -116,6 +119,45 @@ class RenewTest(MembersFixture):
         self.do("b", "renew", "node", "--cluster", self.key)
         self.up("b")
         self.all_have("ab", ["only here"])
+
+    def test_inviter_lacks_a_member(self):
+        """An eviction of the old key there would make an orphan of c."""
+        self.add("b", "--rights", "admit")
+        self.down("a")
+        self.check(self.join("c", self.do("b", "invite")), OK)
+        self.down("b")
+        self.up("a")
+        line = self.do("a", "invite")
+        self.check(self.call("b", "renew", "node", "--invitation", line), NO, err="or members")
+        self.up("b")
+        self.renew_b("--invitation", line)
+        self.up("c")
+        self.do("c", "publish", "still here")
+        self.all_have("ab", ["still here"])
+
+    def test_node_is_interrupted(self):
+        self.add("b")
+        self.do("b", "publish", "first")
+        self.all_have("a", ["first"])
+        self.down("b")
+        host, port = self.running["a"].address.split(":")
+        with socket.socket(type=socket.SOCK_DGRAM) as between:
+            between.bind(("127.0.0.1", 0))
+            between.settimeout(PATIENCE)
+            line = self.do("a", "invite", "--address", "127.0.0.1:%d" % between.getsockname()[1],
+                           "--address", self.running["a"].address)
+            self.running["a"].process.send_signal(signal.SIGSTOP)
+            with subprocess.Popen([GOSSIP, "renew", "node", "--dir", self.path("b"),
+                                   "--invitation", line]) as process:
+                request = between.recv(2000)
+                process.kill()
+            between.sendto(request, (host, int(port)))
+            self.running["a"].process.send_signal(signal.SIGCONT)
+            between.recv(2000)
+        self.do("b", "renew", "node", "--invitation", line)
+        self.up("b")
+        self.do("b", "publish", "second")
+        self.all_have("a", ["first", "second"])
 
     def test_files_after_renewals(self):
         """verify, export, import, backup and recover know the keys that have been."""

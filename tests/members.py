@@ -3,7 +3,7 @@
 import json
 import os
 
-from cli import OK, CommandFixture, gossip, wait_until
+from cli import OK, TIMED_OUT, CommandFixture, gossip, wait_until
 
 
 class MembersFixture(CommandFixture):
@@ -46,10 +46,13 @@ class MembersFixture(CommandFixture):
         self.up(name).wait_line("event=peer-alive")
 
     def refuse(self, name, line, code, err, *options):
-        """The line admits nobody, and leaves no directory."""
+        """The line admits nobody, and leaves no node."""
         before = self.lines("a", "members")
         self.check(self.join(name, line, *options), code, out=b"", err=err)
         self.assertEqual(self.lines("a", "members"), before)
+        if code == TIMED_OUT:
+            os.remove(self.path(name + "/node.key.next"))
+            os.rmdir(self.path(name))
         self.assertFalse(os.path.exists(self.path(name)))
 
     def texts(self, name):

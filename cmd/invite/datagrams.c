@@ -149,7 +149,7 @@ static struct wire_bytes read_sized(struct reader *reader)
 /* ---- Requests. ---- */
 
 /* What the old key signs. */
-static void write_succession(const uint8_t *cluster, const uint8_t *key, uint64_t events,
+static void write_succession(const uint8_t *cluster, const uint8_t *key, uint64_t count,
                              uint8_t ret_bytes[SUCCESSION_SIZE])
 {
     struct writer writer = {ret_bytes, SUCCESSION_SIZE, 0, false};
@@ -157,11 +157,11 @@ static void write_succession(const uint8_t *cluster, const uint8_t *key, uint64_
     write_bytes(&writer, GOSSIP_DOMAIN_SUCCESSOR, sizeof(GOSSIP_DOMAIN_SUCCESSOR));
     write_bytes(&writer, cluster, GOSSIP_KEY_SIZE);
     write_bytes(&writer, key, GOSSIP_KEY_SIZE);
-    write_fixed(&writer, events, 8);
+    write_fixed(&writer, count, 8);
 }
 
 int invite_write_request(const struct invite_line *line, const struct gossip_identity *joiner,
-                         const char *name, const struct gossip_identity *old, uint64_t old_events,
+                         const char *name, const struct gossip_identity *old, uint64_t old_signed,
                          uint8_t ret_data[INVITE_DATAGRAM_SIZE])
 {
     uint8_t plain[PLAIN_SIZE] = {0};
@@ -174,10 +174,10 @@ int invite_write_request(const struct invite_line *line, const struct gossip_ide
         uint8_t succession[SUCCESSION_SIZE];
         uint8_t signature[GOSSIP_SIGNATURE_SIZE];
 
-        write_succession(old->cluster, joiner->key, old_events, succession);
+        write_succession(old->cluster, joiner->key, old_signed, succession);
         gossip_crypto_sodium()->sign(signature, succession, sizeof(succession), old->secret);
         write_bytes(&writer, old->key, GOSSIP_KEY_SIZE);
-        write_fixed(&writer, old_events, 8);
+        write_fixed(&writer, old_signed, 8);
         write_bytes(&writer, signature, sizeof(signature));
     }
     assert(!writer.failed);
@@ -189,15 +189,15 @@ static bool read_old_key(struct reader *reader, const uint8_t *cluster,
 {
     const struct gossip_crypto *crypto = gossip_crypto_sodium();
     const uint8_t *key = read_bytes(reader, GOSSIP_KEY_SIZE);
-    uint64_t events = read_fixed(reader, 8);
+    uint64_t count = read_fixed(reader, 8);
     const uint8_t *signature = read_bytes(reader, GOSSIP_SIGNATURE_SIZE);
     uint8_t succession[SUCCESSION_SIZE];
 
     if (reader->failed)
         return false;
     memcpy(request->old_key, key, GOSSIP_KEY_SIZE);
-    request->old_events = events;
-    write_succession(cluster, request->key, events, succession);
+    request->old_signed = count;
+    write_succession(cluster, request->key, count, succession);
     return crypto->key_valid(key) && crypto->verify(signature, succession, sizeof(succession), key);
 }
 

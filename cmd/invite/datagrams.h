@@ -32,9 +32,10 @@ const char *invite_outcome_name(enum invite_outcome outcome);
 struct invite_request {
     uint8_t key[GOSSIP_KEY_SIZE];
     char name[GOSSIP_NAME_MAX + 1];
-    bool has_old_key; /* The key replaces this one, which has written so many events. */
+    bool has_old_key; /* The key replaces this one, which has signed so many events and
+                         certificates. */
     uint8_t old_key[GOSSIP_KEY_SIZE];
-    uint64_t old_events;
+    uint64_t old_signed;
 };
 
 /* The public name of an invitation. */
@@ -49,7 +50,7 @@ bool invite_has_tag(const uint8_t *data, const uint8_t secret[INVITE_SECRET_SIZE
 /* joiner has only its key pair. old is the identity that it replaces, or NULL. IO (no randomness).
  */
 int invite_write_request(const struct invite_line *line, const struct gossip_identity *joiner,
-                         const char *name, const struct gossip_identity *old, uint64_t old_events,
+                         const char *name, const struct gossip_identity *old, uint64_t old_signed,
                          uint8_t ret_data[INVITE_DATAGRAM_SIZE]);
 
 /* Checks that the sender has its key, and the old one if it names any. */

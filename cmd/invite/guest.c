@@ -1,8 +1,11 @@
 #include "cmd/invite/guest.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cmd/now.h"
 #include "gossip/format/datagram.h"
@@ -17,6 +20,7 @@ struct visit {
     struct gossip_datagram datagrams[TARGETS_MAX];
     const char *texts[TARGETS_MAX]; /* Where each address stands in the line. */
     size_t count;
+    bool is_key_unused; /* No inviter can have admitted it. */
 };
 
 /* One address that can be looked up is enough. */
@@ -45,19 +49,69 @@ static enum exit_code look_up(struct visit *visit)
     return exit_for(found);
 }
 
-static enum exit_code make_request(struct visit *visit)
+static enum exit_code complain_of_file(const struct guest *guest, const char *what)
+{
+    return complain_of_system(what, guest->directory->path, "check the disk and try again");
+}
+
+/* Takes the key of an earlier try, unless that has become the node's own. */
+static enum exit_code resume_key(struct visit *visit, uint8_t seed[GOSSIP_SEED_SIZE])
+{
+    const struct guest *guest = visit->guest;
+    int file = openat(guest->directory->descriptor, DIRECTORY_NEXT_KEY,
+                      O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    ssize_t size = file < 0 ? -1 : read(file, seed, GOSSIP_SEED_SIZE);
+    enum exit_code code = size < 0 && errno != ENOENT
+                              ? complain_of_file(guest, "cannot read " DIRECTORY_NEXT_KEY " in")
+                              : EXIT_OK;
+    int error;
+
+    if (file >= 0)
+        close(file);
+    if (size != GOSSIP_SEED_SIZE)
+        return code;
+    error = identity_begin(gossip_crypto_sodium(), seed, &visit->identity);
+    if (error < 0) {
+        complain_of_making_key(guest->verb, error);
+    } else if (guest->old && memcmp(guest->old->key, visit->identity->key, GOSSIP_KEY_SIZE) == 0) {
+        gossip_identity_destroy(visit->identity);
+        visit->identity = NULL;
+    }
+    return exit_for(error);
+}
+
+static enum exit_code make_key(struct visit *visit, uint8_t seed[GOSSIP_SEED_SIZE])
 {
     const struct guest *guest = visit->guest;
     struct gossip_time *time = gossip_system_time();
-    uint8_t seed[GOSSIP_SEED_SIZE];
-    int error = time->ops->random(time, seed, sizeof(seed));
+    int error = time->ops->random(time, seed, GOSSIP_SEED_SIZE);
 
     if (error >= 0)
         error = identity_begin(gossip_crypto_sodium(), seed, &visit->identity);
+    if (error < 0) {
+        complain_of_making_key(guest->verb, error);
+        return exit_for(error);
+    }
+    visit->is_key_unused = true;
+    return directory_replace(guest->directory, DIRECTORY_NEXT_KEY, seed, GOSSIP_SEED_SIZE)
+               ? EXIT_OK
+               : complain_of_file(guest, "cannot write to");
+}
+
+static enum exit_code make_request(struct visit *visit)
+{
+    const struct guest *guest = visit->guest;
+    uint8_t seed[GOSSIP_SEED_SIZE];
+    enum exit_code code = resume_key(visit, seed);
+    int error;
+
+    if (code == EXIT_OK && !visit->identity)
+        code = make_key(visit, seed);
     gossip_wipe(seed, sizeof(seed));
-    if (error >= 0)
-        error = invite_write_request(&guest->line, visit->identity, guest->name, guest->old,
-                                     guest->old_events, visit->request);
+    if (code != EXIT_OK)
+        return code;
+    error = invite_write_request(&guest->line, visit->identity, guest->name, guest->old,
+                                 guest->old_signed, visit->request);
     if (error < 0)
         complain_of_making_key(guest->verb, error);
     return exit_for(error);
@@ -108,8 +162,9 @@ static enum exit_code complain_of_refusal(const struct guest *guest, enum invite
         [INVITE_UNABLE] = "the inviter cannot admit nodes now; its log says why",
         [INVITE_MAY_NOT_EVICT] = "the inviter may not evict the old key; invite at a node with "
                                  "that right, or with the cluster's key",
-        [INVITE_BEHIND] = "the inviter lacks events of this node; start this node, run `gossip "
-                          "wait in-step`, stop it, and try again",
+        [INVITE_BEHIND] =
+            "the inviter lacks events or members of this node; start this node, run `gossip "
+            "wait in-step`, stop it, and try again",
     };
 
     complain("%s: %s refuses %s: %s", guest->verb, guest->answered, guest->name, reasons[outcome]);
@@ -127,10 +182,18 @@ static enum exit_code ask_again_and_again(struct visit *visit)
         if (hear(visit, now + AGAIN_MS < end_ms ? now + AGAIN_MS : end_ms, &outcome))
             return outcome == INVITE_ADMITTED ? EXIT_OK : complain_of_refusal(guest, outcome);
     }
+    visit->is_key_unused = false;
     complain("%s: no answer from %s within %g s; check that the inviter runs, that UDP passes "
-             "both ways, and that `gossip invite --list` there shows the invitation",
+             "both ways, and that `gossip invite --list` there shows the invitation; then "
+             "repeat this command",
              guest->verb, guest->line.addresses, guest->timeout_ms / 1000.0);
     return EXIT_TIMED_OUT;
+}
+
+void guest_forget_key(const struct directory *directory)
+{
+    if (unlinkat(directory->descriptor, DIRECTORY_NEXT_KEY, 0) < 0 && errno != ENOENT)
+        complain_of_system("cannot remove " DIRECTORY_NEXT_KEY " in", directory->path, "remove it");
 }
 
 enum exit_code guest_ask(struct guest *guest, struct gossip_identity **ret_identity)
@@ -144,13 +207,15 @@ enum exit_code guest_ask(struct guest *guest, struct gossip_identity **ret_ident
         complain("%s: %s", guest->verb, explanation);
         return exit_for(error);
     }
-    code = make_request(&visit);
+    code = look_up(&visit);
     if (code == EXIT_OK)
-        code = look_up(&visit);
+        code = make_request(&visit);
     if (code == EXIT_OK)
         code = ask_again_and_again(&visit);
     gossip_transport_close(visit.transport);
     if (code != EXIT_OK) {
+        if (visit.is_key_unused)
+            guest_forget_key(guest->directory);
         gossip_identity_destroy(visit.identity);
         return code;
     }

@@ -192,7 +192,7 @@ static bool is_taken(const struct admission *admission)
     return false;
 }
 
-/* This node ends the old key, so it must hold all its events. */
+/* This node ends the old key, so it must hold all its events and know all whom it has admitted. */
 static enum invite_outcome judge_old_key(const struct admission *admission)
 {
     const struct invite_request *request = &admission->request;
@@ -205,7 +205,7 @@ static enum invite_outcome judge_old_key(const struct admission *admission)
     if (error == GOSSIP_ERR_PERMISSION)
         return INVITE_MAY_NOT_EVICT;
     return error < 0 ||
-                   renew_count_events(admission->gossip, request->old_key) < request->old_events
+                   renew_count_signed(admission->gossip, request->old_key) < request->old_signed
                ? INVITE_BEHIND
                : INVITE_ADMITTED;
 }

@@ -15,6 +15,7 @@ static enum exit_code join(const struct command_line *line, struct guest *guest)
 
     if (code != EXIT_OK)
         return code;
+    guest->directory = &node.directory;
     code = guest_ask(guest, &node.identity);
     if (code == EXIT_OK)
         code = new_node_finish(&node, line->json);

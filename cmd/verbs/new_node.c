@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cmd/files.h"
+#include "cmd/invite/guest.h"
 #include "cmd/json.h"
 #include "cmd/output.h"
 #include "cmd/text.h"
@@ -160,7 +161,7 @@ static void unmake(const struct directory *directory, bool made_directory)
         if (unlinkat(directory->descriptor, names[i], 0) < 0 && errno != ENOENT)
             complain_of_system("cannot remove the unfinished", names[i],
                                "remove the directory and try again");
-    if (made_directory && rmdir(directory->path) < 0)
+    if (made_directory && rmdir(directory->path) < 0 && errno != ENOTEMPTY)
         complain_of_system("cannot remove the unfinished", directory->path, "remove it");
 }
 
@@ -248,15 +249,17 @@ enum exit_code new_node_finish(struct new_node *node, bool json)
 {
     enum exit_code code = fill_directory(node);
 
-    if (code == EXIT_OK)
+    if (code == EXIT_OK) {
+        guest_forget_key(&node->directory);
         code = tell(node, json);
+    }
     directory_close(&node->directory);
     return code;
 }
 
 void new_node_give_up(struct new_node *node)
 {
-    if (node->has_made_directory && rmdir(node->directory.path) < 0)
+    if (node->has_made_directory && rmdir(node->directory.path) < 0 && errno != ENOTEMPTY)
         complain_of_system("cannot remove the empty", node->directory.path, "remove it");
     directory_close(&node->directory);
 }

@@ -234,9 +234,10 @@ static enum exit_code get_by_invitation(const struct directory *directory,
 {
     const struct gossip_identity *old = files->identity;
     struct guest guest = {.verb = "renew",
+                          .directory = directory,
                           .name = gossip_identity_name(old),
                           .old = old,
-                          .old_events = renew_count_events(files->gossip, old->key),
+                          .old_signed = renew_count_signed(files->gossip, old->key),
                           .timeout_ms = GUEST_TIMEOUT_MS};
     enum exit_code code = invite_line_take("renew", invitation, &guest.line);
     int error = renew_check_node(files->gossip);
@@ -261,7 +262,9 @@ static enum exit_code save_identity(const struct directory *directory,
     if ((unlinkat(directory->descriptor, DIRECTORY_INVITATIONS, 0) < 0 && errno != ENOENT) ||
         !directory_replace(directory, DIRECTORY_KEY, text, strlen(text)))
         code = complain_of_system("the old key is evicted, but the new one cannot be written to",
-                                  directory->path, "check the disk, and renew again");
+                                  directory->path, "check the disk, and repeat the command");
+    else
+        guest_forget_key(directory);
     gossip_wipe(text, sizeof(text));
     return code;
 }
@@ -278,8 +281,7 @@ static enum exit_code tell_node(const struct gossip_identity *identity, bool jso
         text_add_hex(&text, identity->key, 8);
         text_add(&text, "; its old key ");
         text_add_hex(&text, identity->previous[0], 8);
-        text_add(&text,
-                 " ends with its last event\nstart the node, so that the others hear of it\n");
+        text_add(&text, " is evicted\nstart the node, so that the others hear of it\n");
     }
     return print(&text);
 }
@@ -370,7 +372,7 @@ static const struct command_option options[] = {
      .text = "for a node: get the new key admitted by an invitation; - is standard input"},
     {.name = "force",
      .id = 'F',
-     .text = "for the cluster: trust that no member which does not answer runs 0.1.0"},
+     .text = "for the cluster: assume that unreachable members are newer than 0.1.0"},
     {.name = NULL},
 };
 

@@ -112,14 +112,25 @@ int gossip_renew_cluster(struct gossip *gossip, const struct gossip_cluster *nex
 
 /* ---- The node's key. ---- */
 
-uint64_t renew_count_events(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])
+uint64_t renew_count_signed(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])
 {
-    const struct authors *authors = &gossip->node->authors;
+    const struct gossip_node *node = gossip->node;
+    const struct authors *authors = &node->authors;
     uint64_t count = 0;
 
     for (size_t i = 0; i < authors->count; i++) {
         if (memcmp(authors->items[i]->stored.key, key, GOSSIP_KEY_SIZE) == 0)
             count += author_have(authors->items[i]);
+    }
+    for (size_t i = 0; i < node->records.count; i++) {
+        const struct signed_record *record = node->records.items[i];
+        struct certificate certificate;
+        struct wire_arena arena;
+
+        count +=
+            record->type == GOSSIP_SIGNED_CERTIFICATE &&
+            certificate_read(node->crypto, &arena, record->bytes, record->size, &certificate) &&
+            certificate.has_issuer && memcmp(certificate.issuer, key, GOSSIP_KEY_SIZE) == 0;
     }
     return count;
 }

@@ -16,8 +16,8 @@ int renew_check_member(const struct gossip *gossip, size_t index, bool trusts_si
  * gossip_renew_identity(). */
 int renew_check_node(const struct gossip *gossip);
 
-/* How many events of key count here, in all epochs. */
-uint64_t renew_count_events(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
+/* How many events of key count here, in all epochs, and how many certificates it has issued. */
+uint64_t renew_count_signed(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
 
 /* Like gossip_evict(), for a key that gets a successor. Does nothing if it is evicted already. */
 int renew_retire(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
