@@ -1,0 +1,107 @@
+# Three nodes, each with its own volume. They need the Secret "gossip" with the cluster's key.
+# docs/service.md says how to use this file, and what is checked.
+apiVersion: v1
+kind: Service
+metadata:
+  name: gossip
+spec:
+  clusterIP: None
+  # A node that starts asks its peers before it is ready, so their names must resolve before that.
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: gossip
+  ports:
+    - {name: gossip, port: 7001, protocol: UDP}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: gossip
+spec:
+  serviceName: gossip
+  replicas: 3
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: gossip
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: gossip
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 7001
+        runAsGroup: 7001
+        fsGroup: 7001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      # Only this container sees the cluster's key, and copies it only to memory.
+      initContainers:
+        - name: prepare
+          image: localhost/gossip
+          imagePullPolicy: IfNotPresent
+          command: [/usr/libexec/gossip/prepare-volume, /var/lib/gossip/node, $(POD_NAME), /secret/cluster.key]
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/gossip}
+            - {name: secret, mountPath: /secret, readOnly: true}
+            - {name: memory, mountPath: /tmp}
+      containers:
+        - name: node
+          image: localhost/gossip
+          imagePullPolicy: IfNotPresent
+          # More replicas need no more names: a node learns of the others from any peer.
+          args:
+            - node
+            - --listen=:7001
+            - --join=gossip-0.gossip:7001
+            - --join=gossip-1.gossip:7001
+            - --join=gossip-2.gossip:7001
+          ports:
+            - {name: gossip, containerPort: 7001, protocol: UDP}
+          # The first start after an upgrade may migrate a large store.
+          startupProbe:
+            exec:
+              command: [curl, -fsS, --unix-socket, /var/lib/gossip/node/api.sock, "http://node/healthz"]
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 450
+          livenessProbe:
+            exec:
+              command: [curl, -fsS, --unix-socket, /var/lib/gossip/node/api.sock, "http://node/healthz"]
+            timeoutSeconds: 10
+            failureThreshold: 6
+          readinessProbe:
+            exec:
+              command: [curl, -fsS, --unix-socket, /var/lib/gossip/node/api.sock, "http://node/readyz"]
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            requests: {cpu: 10m, memory: 64Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/gossip}
+      volumes:
+        - name: secret
+          secret: {secretName: gossip, defaultMode: 0440}
+        - name: memory
+          emptyDir: {medium: Memory}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 1Gi}
