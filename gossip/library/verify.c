@@ -520,6 +520,8 @@ int gossip_verify(struct gossip *gossip, gossip_verify_report *report, void *con
         return GOSSIP_ERR_NOMEM;
     if (gossip->node->floor.exists)
         error = begin_at_floor(&verification);
+    else
+        error = verify_no_floor(gossip->node, tell_floor_fault, &verification);
     if (error >= 0 && node_keeps_events(gossip->node))
         error = store->ops->follow(store, 0, check_event, &verification);
     if (error >= 0)

@@ -256,3 +256,26 @@ int verify_floor(struct gossip_node *node, verify_floor_report *report, void *co
     fault(&check, "the kept events cannot be read");
     return GOSSIP_OK;
 }
+
+static int refuse_entry(void *context, const struct gossip_entry *entry)
+{
+    (void)context;
+    (void)entry;
+    return GOSSIP_ERR_DAMAGED;
+}
+
+/* A damaged log of SQLite can set back some pages of the file and not others. */
+int verify_no_floor(struct gossip_node *node, verify_floor_report *report, void *context)
+{
+    static const uint32_t spaces[] = {SPACE_BASES, SPACE_LASTS, SPACE_LASTS_AGAIN, SPACE_KEPT,
+                                      SPACE_LINKS};
+    struct gossip_table *table = node->floor.table;
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < sizeof(spaces) / sizeof(spaces[0]) && table != NULL && error >= 0; i++)
+        error = table->ops->scan(table, spaces[i], (const uint8_t *)"", 0, refuse_entry, NULL);
+    if (error != GOSSIP_ERR_DAMAGED)
+        return error;
+    report(context, NULL, 0, "parts of one are stored, but no author has a floor");
+    return GOSSIP_OK;
+}

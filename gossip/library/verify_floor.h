@@ -14,4 +14,7 @@ typedef void verify_floor_report(void *context, const struct author *author, uin
 /* The node must have a floor. Faults are no errors. IO, NOMEM. */
 int verify_floor(struct gossip_node *node, verify_floor_report *report, void *context);
 
+/* For a node without a floor: the table must have none either. */
+int verify_no_floor(struct gossip_node *node, verify_floor_report *report, void *context);
+
 #endif
