@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "store/node_files.h"
+
 enum {
     /* Somebody may make or remove the file between our two calls of open(). */
     ATTEMPTS = 10,
@@ -124,6 +126,24 @@ static bool is_at_home(const char *path)
     return is_ours;
 }
 
+/* Whether refused is a directory above path that need not be a node's, such as /home. Nobody must
+ * be told to give that away. */
+static bool is_elsewhere(const char *path, const char *refused)
+{
+    static const char *const names[] = {DIRECTORY_KEY, DIRECTORY_CLUSTER, DIRECTORY_STORE,
+                                        DIRECTORY_CLOCK, "api.sock"};
+    const char *rest = path + strlen(refused);
+
+    if (*rest == '\0' || is_at_home(refused))
+        return false;
+    rest += strspn(rest, "/");
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (strncmp(rest, names[i], strlen(names[i])) == 0)
+            return false;
+    }
+    return true;
+}
+
 const char *owner_advice(const char *path, struct explanation *buffer, const char *otherwise)
 {
     char *refused = strdup(path);
@@ -142,7 +162,12 @@ const char *owner_advice(const char *path, struct explanation *buffer, const cha
     snprintf(mend, sizeof(mend), "`chown %s%u %.*s%s` as root repairs it",
              S_ISDIR(status.st_mode) ? "-R " : "", user, (int)store_length(refused), refused,
              refused[store_length(refused)] == '\0' ? "" : "*");
-    if (is_at_home(refused))
+    if (is_elsewhere(path, refused))
+        explanation_set(buffer,
+                        "%s belongs to %s, and this process to user %u; choose a directory that "
+                        "this user may use",
+                        refused, whose, user);
+    else if (is_at_home(refused))
         explanation_set(buffer, "%s belongs to %s, and this process to user %u; %s", refused, whose,
                         user, mend);
     else

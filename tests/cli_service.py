@@ -229,6 +229,16 @@ class ServiceTest(CommandFixture):
                 subprocess.run(["sh", "-c", command], check=True)
                 self.check(as_service("log", "--dir", self.node), OK)
 
+    def test_foreign_directory(self):
+        """Nobody is told to give away a directory that is no node's."""
+        os.mkdir(self.path("home"), 0o700)
+        with self.running(user=SERVICE, group=SERVICE, extra_groups=[]):
+            results = [gossip("backup", "--dir", self.node, self.path("home/copy.db")),
+                       as_service("init", "--dir", self.path("home/n2"), "--name", "n2")]
+        for result in results:
+            self.check(result, PERMISSION, err=self.path("home") + " belongs to root")
+            self.assertNotIn("chown", result.err)
+
     def test_verify(self):
         """It names what the node cannot use, to root too, and says what repairs it."""
         self.check(as_service("log", "--dir", self.node), OK)
