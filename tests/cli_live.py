@@ -83,6 +83,11 @@ class Terminal:
                                       env=environment(TERM=term, NO_COLOR=""))
 
     def close(self):
+        # After a hangup alone, LeakSanitizer can spin for ever while the program exits.
+        job = os.tcgetpgrp(self.master) if self.shell.poll() is None else 0
+        if job > 0:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(job, signal.SIGKILL)
         os.close(self.master)
         os.close(self.slave)
         self.shell.kill()
