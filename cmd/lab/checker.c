@@ -82,6 +82,7 @@ void checker_destroy(struct checker *checker)
         event_set_clear(&node->delivered);
         event_set_clear(&node->regained);
         event_set_clear(&node->copied);
+        event_set_clear(&node->backed_up);
         for (size_t j = 0; j < node->chain_capacity; j++)
             free(node->chains[j].events);
         free(node->chains);
@@ -433,6 +434,21 @@ void checker_deliver(struct checker *checker, struct node_record *node, uint32_t
     checker->stats.deliveries++;
 }
 
+/* A crash has taken a save that the backup has. Who restores that backup brings the event back,
+ * also after the node has written another one in its place. */
+static void keep_for_backup(struct checker *checker, unsigned number, uint32_t event)
+{
+    const struct history_event *lost = &checker->history.events[event];
+    struct node_record *node = &checker->nodes[number];
+
+    node->was_set_back = true;
+    if (lost->node != number)
+        return;
+    checker->history.authors[lost->author].is_lossy = true;
+    node->may_fork = true;
+    node->reasons++;
+}
+
 void checker_forget_deliveries(struct checker *checker, unsigned number, size_t count,
                                bool is_set_back)
 {
@@ -453,6 +469,10 @@ void checker_forget_deliveries(struct checker *checker, unsigned number, size_t 
         if (event_set_has(&node->copied, event) && !node->may_fork) {
             node->may_fork = true;
             node->reasons++;
+        }
+        if (!is_set_back && event_set_has(&node->backed_up, event)) {
+            keep_for_backup(checker, number, event);
+            continue;
         }
         if (forgotten->node != number || is_set_back || forgotten->is_void ||
             event_set_has(&node->regained, event) || event_set_has(&node->copied, event))

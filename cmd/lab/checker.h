@@ -131,6 +131,9 @@ void checker_begin_at(struct checker *checker, uint64_t delivered_before);
 void checker_add_node(struct checker *checker, unsigned node,
                       const struct gossip_identity *identity);
 
+/* The disk of node, which is down, has been copied to a backup, with what was not synced. */
+void checker_backed_up(struct checker *checker, unsigned node);
+
 /* The disk of node is now a copy of the disk of other, which is down. */
 void checker_cloned(struct checker *checker, unsigned node, unsigned other);
 

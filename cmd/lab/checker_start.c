@@ -336,6 +336,17 @@ void checker_rebuilt(struct checker *checker, unsigned number)
     checker->nodes[number].was_set_back = true;
 }
 
+void checker_backed_up(struct checker *checker, unsigned number)
+{
+    struct node_record *node = &checker->nodes[number];
+
+    event_set_clear(&node->backed_up);
+    for (size_t i = node->durable_count; i < node->delivery_count; i++) {
+        if (node->deliveries[i] != HISTORY_NONE)
+            event_set_add(&node->backed_up, node->deliveries[i]);
+    }
+}
+
 void checker_cloned(struct checker *checker, unsigned number, unsigned other)
 {
     struct node_record *original = &checker->nodes[other];

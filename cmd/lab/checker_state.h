@@ -38,7 +38,8 @@ struct node_record {
     struct event_set regained; /* Own events that its disk had lost, and that peers gave back or the
                                   node wrote again with the same bytes. */
     struct event_set copied;   /* Events that a clone has, and that this disk could still lose. */
-    struct held_chain *chains; /* By the history's author numbers, as all counts below. */
+    struct event_set backed_up; /* The same, of a backup. */
+    struct held_chain *chains;  /* By the history's author numbers, as all counts below. */
     size_t chain_capacity;
     struct counts have;         /* All deliveries, also those behind a cut. */
     struct counts durable;      /* Deliveries that would survive a crash. */
@@ -66,7 +67,7 @@ struct node_record {
     uint8_t epoch[GOSSIP_EPOCH_SIZE];
     bool must_open;    /* It was set back, and knows it or can know it: it must open an epoch before
                           its next event. */
-    bool was_set_back; /* At any time. */
+    bool was_set_back; /* At any time. Or a crash has made its disk older than its backup. */
     bool has_forgotten_boots; /* At its last start, its store had a lower boot than its key has
                                  used. */
     bool may_fork;            /* It was set back, and may not know it. */

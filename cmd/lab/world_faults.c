@@ -101,6 +101,8 @@ void world_backup(struct world *world, unsigned number)
     if (node->backup == NULL)
         abort();
     node->is_backup_flipped = node->is_flipped;
+    if (world_checker_of(node) != NULL)
+        checker_backed_up(world->checker, number);
     world->stats.backups++;
     world_narrate(world, "n%u is backed up", number + 1);
 }
