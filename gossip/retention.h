@@ -13,6 +13,11 @@
 extern "C" {
 #endif
 
+/* How long members may need to greet a node that has forgotten them. */
+enum {
+    GOSSIP_ALONE_MS = 5 * GOSSIP_HELLO_MAX_MS,
+};
+
 /* Which events stay. An event goes only if no rule keeps it. 0: there is no such rule. */
 struct gossip_retention {
     size_t size;          /* sizeof(struct gossip_retention) */
@@ -21,6 +26,9 @@ struct gossip_retention {
     uint64_t keep_events; /* The newest so many stay. */
     uint64_t keep_from;   /* Events from this delivery number on stay, for a reader of your own. */
     bool prunes_unread;   /* Else the events stay that gossip_event_pop() has not passed. */
+    /* A node that knows no member prunes nothing for so long after its start: its machine may have
+     * been restored to a time before they came. If you prune all the time, set GOSSIP_ALONE_MS. */
+    uint64_t alone_ms;
 };
 
 /* Why the oldest event that is left stays. All later ones stay with it. */

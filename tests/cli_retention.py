@@ -185,6 +185,12 @@ class RetentionTest(CommandFixture):
             self.assertEqual(len(self.lines(name, "log")), 10)
             self.assertIn("keeps the newest 10 events", self.do(name, "status"))
 
+    def test_keep_waits_for_forgotten_members(self):
+        self.up("a", "--keep", "1")
+        self.write("a", 10)
+        wait_until(lambda: 'gossip_pruning_state{why="busy"} 1' in self.metrics("a"), "a waits")
+        self.assertEqual(self.prune("a", "--keep", "1"), (9, 1, "retained"))
+
     def test_slow_readers_miss_nothing(self):
         self.up("a")
         for target in "/v1/watch?count=100", "/v1/log":

@@ -71,6 +71,23 @@ static void restored_node_waits_before_it_prunes_alone(struct story *story)
     story_end(story);
 }
 
+static void node_alone_waits_if_its_rules_say_so(struct story *story)
+{
+    const struct gossip_retention all = {.size = sizeof(all), .alone_ms = GOSSIP_ALONE_MS};
+    struct gossip_pruned pruned = {.size = sizeof(pruned)};
+    struct world *world = story_begin(story, 1);
+
+    story_tells(world, 0, "kept for others");
+    assert_int_equal(world_prune(world, 0, &all, &pruned), GOSSIP_OK);
+    assert_int_equal(pruned.kept, GOSSIP_KEPT_BUSY);
+    assert_int_equal(pruned.events, 0);
+    world_run(world, GOSSIP_ALONE_MS + STORY_MINUTE_MS);
+    assert_int_equal(world_prune(world, 0, &all, &pruned), GOSSIP_OK);
+    assert_true(pruned.events > 0);
+    story_end(story);
+}
+
+STORY_OF_DISKS(node_alone_waits_if_its_rules_say_so)
 STORY_OF_DISKS(restored_node_waits_before_it_prunes_alone)
 LONG_STORY(member_that_has_left_is_not_silent, 3)
 
@@ -78,6 +95,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         STORY_TEST(member_that_has_left_is_not_silent),
+        STORY_TEST(node_alone_waits_if_its_rules_say_so),
         STORY_TEST(restored_node_waits_before_it_prunes_alone),
     };
 

@@ -21,6 +21,7 @@ int api_create(const struct api_options *options, struct api **ret_api)
                         .keeping = {.rules = options->keep, .kept = GOSSIP_KEPT_FOR_NOW},
                         .start_ms = time->ops->wall_ms(time),
                         .live = live_create()};
+    api->keeping.rules.alone_ms = GOSSIP_ALONE_MS;
     if (!api->live) {
         free(api);
         return GOSSIP_ERR_NOMEM;

@@ -153,6 +153,7 @@ static bool set_back(struct world *world, unsigned number, enum way_back way)
      * judge_disk() finds out at the next start whether it can notice. */
     node->disk_is = way == OTHER_FILES ? CHECKER_SET_BACK_SEEN : CHECKER_SET_BACK_UNSEEN;
     node->is_flipped = node->is_backup_flipped;
+    node->is_restored = node->is_restored || way == IN_PLACE || way == WRITTEN_OVER;
     memset(node->joined, 0, sizeof(node->joined));
     world_narrate(world, "n%u is set back to its backup%s", number + 1, words[way]);
     return true;

@@ -12,12 +12,16 @@ static int prune_once(struct world_node *node, const struct gossip_retention *re
 {
     struct world *world = node->world;
     struct checker *checker = world_checker_of(node);
+    struct gossip_retention rules = *retention;
     int error;
 
+    /* `gossip node --keep` always waits. Here other nodes do not, so that they prune alone too. */
+    if (node->is_restored)
+        rules.alone_ms = GOSSIP_ALONE_MS;
     *ret_pruned = (struct gossip_pruned){.size = sizeof(*ret_pruned)};
     if (checker != NULL)
         checker_set_retention(checker, retention);
-    error = gossip_prune(node->gossip, retention, ret_pruned);
+    error = gossip_prune(node->gossip, &rules, ret_pruned);
     if (checker != NULL)
         checker_set_retention(checker, NULL);
     if (ret_pruned->events > 0)

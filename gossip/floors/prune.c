@@ -12,7 +12,6 @@ enum {
     ROW_BYTES = 72, /* What a stored event takes beside its body and its seal, about. */
     /* An event from further in the future was written by a wrong clock. */
     FUTURE_MS = 60000,
-    FORGOTTEN_MEMBERS_MS = 5 * GOSSIP_HELLO_MAX_MS,
 };
 
 struct slice {
@@ -109,7 +108,7 @@ static bool may_meet_first_member(const struct gossip_node *node)
 {
     return node->peers.count == 0 &&
            (node->peers.target_count > 0 || node->amnesia.awaits_joins ||
-            (node->amnesia.was_set_back && node->now_ms - node->start_ms < FORGOTTEN_MEMBERS_MS));
+            (node->amnesia.was_set_back && node->now_ms - node->start_ms < GOSSIP_ALONE_MS));
 }
 
 /* Finds whether the members let an event go. Notes up to where they let its author's events go.
@@ -243,11 +242,12 @@ static int run(struct slice *slice)
 }
 
 /* Nothing is pruned while a floor is given or taken, or while the node checks whether its store was
- * set back. */
-static bool is_busy(const struct gossip_node *node)
+ * set back, or whether it is alone. */
+static bool is_busy(const struct gossip_node *node, const struct gossip_retention *retention)
 {
     return node->floor.is_taking || node->floor.still_ms > node->now_ms ||
-           !start_is_over(&node->amnesia);
+           !start_is_over(&node->amnesia) ||
+           (node->peers.count == 0 && node->now_ms - node->start_ms < retention->alone_ms);
 }
 
 int prune_slice(struct gossip_node *node, const struct gossip_retention *retention,
@@ -258,7 +258,7 @@ int prune_slice(struct gossip_node *node, const struct gossip_retention *retenti
     int result;
 
     pruned->kept = GOSSIP_KEPT_BUSY;
-    if (is_busy(node))
+    if (is_busy(node, retention))
         return GOSSIP_OK;
     pruned->kept = GOSSIP_KEPT_FOR_NOW;
     /* A slice would read and remove all events that a taken floor has left below it. */
