@@ -251,7 +251,7 @@ static void add_joins(const struct view *view, struct text *ret_text)
 {
     struct join_view join;
 
-    for (size_t i = 0; joins_get(view->joins, i, &join); i++) {
+    for (size_t i = 0; joins_get(view->joins, view->gossip, i, &join); i++) {
         if (!join.trouble)
             continue;
         text_print(ret_text, "--join %s: ", join.text);

@@ -162,6 +162,17 @@ class NetworkTest(unittest.TestCase):
         self.addresses(["10.2.0.1"])
         self.await_agreement(nodes, ["10.2.0.1"], 10)
 
+    def test_join_answers_and_falls_silent(self):
+        one, two = self.node("n1"), self.node("n2", "n1")
+        one.start("--listen", "127.0.0.1:7001", "--period", "50")
+        two.start("--listen", "127.0.0.1:7002", "--period", "50", "--join", "127.0.0.1:7001")
+        two.gossip("wait", "in-step")
+        self.assertNotIn("--join", two.gossip("peers"))
+        one.stop()
+        until(lambda: "--join" in two.gossip("peers"), "n1 is missed")
+        self.assertIn("\n--join 127.0.0.1:7001: the node there no longer answers\n",
+                      two.gossip("peers"))
+
     def test_joined_nobody(self):
         """The key of the cluster was forgotten: the log, peers and status tell."""
         one, two = self.node("n1"), self.node("n2")

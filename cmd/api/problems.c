@@ -41,7 +41,7 @@ static void judge(const struct view *view, struct judged *ret_judged)
         judged.alive += peer.state == GOSSIP_PEER_ALIVE;
         judged.in_step += peer.state == GOSSIP_PEER_ALIVE && peer.in_step;
     }
-    for (size_t i = 0; joins_get(view->joins, i, &join); i++)
+    for (size_t i = 0; joins_get(view->joins, view->gossip, i, &join); i++)
         judged.unanswered += join.trouble != NULL;
     judged.ahead_ms = gossip_stamps_ahead_ms(view->gossip);
     judged.is_evicted = view_is_out(view, gossip_identity_key(view->identity));

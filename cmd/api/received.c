@@ -108,8 +108,8 @@ static bool has_left(const struct view *view, const struct api_wait *wait)
     struct join_view join;
 
     return is_received(view, wait) ||
-           (count_others(view) == 0 &&
-            (gossip_peer_count(view->gossip) > 0 || !joins_get(view->joins, 0, &join)));
+           (count_others(view) == 0 && (gossip_peer_count(view->gossip) > 0 ||
+                                        !joins_get(view->joins, view->gossip, 0, &join)));
 }
 
 static void answer_left(const struct view *view, const struct api_wait *wait,

@@ -43,7 +43,7 @@ struct join {
     /* The log has reported that no node answers. Also true once a node has answered: then the log
      * reports the peer instead. */
     bool is_told;
-    const char *reason; /* What the log has reported; or NULL. */
+    const char *reason; /* What to show while no node answers; NULL: it is too early to tell. */
 };
 
 struct joins {
@@ -98,6 +98,7 @@ static void take_addresses(struct joins *joins, struct join *join,
     join->count = count;
     join->alone_ms = now_ms();
     join->is_told = false;
+    join->reason = NULL;
     joins->is_changed = true;
     gather(joins);
 }
@@ -160,19 +161,23 @@ static void look_up_due(struct joins *joins)
 
 /* ---- Does a node answer? ---- */
 
-/* Asks the gossip at which addresses a node has answered. */
-static void look_for_answers(struct joins *joins, const struct gossip *gossip)
+static bool answers_now(const struct join *join, const struct gossip *gossip)
 {
     struct gossip_join found;
 
+    for (size_t i = 0; gossip_join(gossip, i, &found) == GOSSIP_OK; i++)
+        if ((found.state == GOSSIP_JOIN_ANSWERED || found.state == GOSSIP_JOIN_SELF) &&
+            has_address(join, &found.address))
+            return true;
+    return false;
+}
+
+static void look_for_answers(struct joins *joins, const struct gossip *gossip)
+{
     for (size_t i = 0; i < joins->count; i++) {
         struct join *join = &joins->items[i];
-        bool is_answered = false;
+        bool is_answered = answers_now(join, gossip);
 
-        for (size_t j = 0; gossip_join(gossip, j, &found) == GOSSIP_OK && !is_answered; j++)
-            is_answered =
-                (found.state == GOSSIP_JOIN_ANSWERED || found.state == GOSSIP_JOIN_SELF) &&
-                has_address(join, &found.address);
         if (join->is_answered && !is_answered) {
             join->alone_ms = now_ms();
             join->due_ms = 0;
@@ -180,7 +185,7 @@ static void look_for_answers(struct joins *joins, const struct gossip *gossip)
         }
         join->is_answered = is_answered;
         if (is_answered)
-            join->reason = NULL;
+            join->reason = "the node there no longer answers";
         join->is_told = join->is_told || is_answered;
     }
 }
@@ -460,7 +465,8 @@ int joins_poll_fd(const struct joins *joins)
     return joins->poll;
 }
 
-bool joins_get(const struct joins *joins, size_t index, struct join_view *ret_join)
+bool joins_get(const struct joins *joins, const struct gossip *gossip, size_t index,
+               struct join_view *ret_join)
 {
     const struct join *join;
 
@@ -468,9 +474,9 @@ bool joins_get(const struct joins *joins, size_t index, struct join_view *ret_jo
         return false;
     join = &joins->items[index];
     *ret_join = (struct join_view){.text = join->text};
-    if (!join->is_answered && join->count == 0)
+    if (join->count == 0)
         ret_join->trouble = "the name has no address yet";
-    else if (!join->is_answered)
+    else if (!answers_now(join, gossip))
         ret_join->trouble = join->reason ? join->reason : "nobody has answered there yet";
     return true;
 }

@@ -43,6 +43,7 @@ int joins_run(struct joins *joins, bool is_ready, struct gossip *gossip,
               struct gossip_transport *transport, struct log *log);
 
 /* Shows a join; valid until joins_run(). Returns false past the last one, or if joins is NULL. */
-bool joins_get(const struct joins *joins, size_t index, struct join_view *ret_join);
+bool joins_get(const struct joins *joins, const struct gossip *gossip, size_t index,
+               struct join_view *ret_join);
 
 #endif
