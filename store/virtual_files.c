@@ -658,7 +658,8 @@ static uint64_t mix(uint64_t hash, uint64_t word)
 
 static uint64_t hash_bytes(uint64_t hash, const uint8_t *bytes, uint64_t size)
 {
-    hash = mix(hash, size);
+    uint64_t sum = 0; /* No word waits for the one before it, so the processor mixes several. */
+
     for (uint64_t done = 0; done < size; done += sizeof(uint64_t)) {
         uint64_t left = size - done;
         uint64_t word = 0;
@@ -667,9 +668,9 @@ static uint64_t hash_bytes(uint64_t hash, const uint8_t *bytes, uint64_t size)
             memcpy(&word, bytes + done, sizeof(word));
         else
             memcpy(&word, bytes + done, left);
-        hash = mix(hash, word);
+        sum += mix(done * UINT64_C(0x9e3779b97f4a7c15), word);
     }
-    return hash;
+    return mix(mix(hash, size), sum);
 }
 
 uint64_t virtual_files_hash(const struct virtual_files *files)

@@ -743,7 +743,7 @@ static void test_same_seed_same_disk(void **state)
     (void)state;
     assert_int_equal(ordeal(1), ordeal(1));
     assert_true(ordeal(1) != ordeal(2));
-    assert_int_equal(ordeal(1), UINT64_C(0x98ae21decaec1825));
+    assert_int_equal(ordeal(1), UINT64_C(0xa8ef850531d36cd6));
 }
 
 /* ---- Stores on it. ---- */
