@@ -18,6 +18,7 @@ import readme  # noqa: E402
 import structure  # noqa: E402
 
 ABI = str(HERE.parent / "scripts" / "abi")
+TIDY = str(HERE.parent / "scripts" / "tidy")
 COUNT_TESTS = str(HERE.parent / "scripts" / "count-tests")
 
 
@@ -341,6 +342,45 @@ class Readme(unittest.TestCase):
             # A command in the background may print behind the shell's prompt.
             self.assertTrue(readme.has_in_order(["…42…", "none"], printed), printed)
             self.assertFalse(readme.has_in_order(["none", "42"], printed), printed)
+
+
+@unittest.skipUnless(shutil.which("clang-tidy") and shutil.which("clang"), "no clang-tidy")
+class Tidy(unittest.TestCase):
+    """A file that has passed is checked again after any change that could make it fail."""
+
+    GOOD = {
+        ".clang-tidy": "Checks: -*,clang-analyzer-core.DivideZero\nWarningsAsErrors: '*'\n",
+        "a b.h": "#ifndef PARTS\n#define PARTS 1\n#endif\n",
+        "a.c": '#include "a b.h"\nint share(int all, int unused) { int parts = PARTS; '
+               "return all / parts; }\n",
+    }
+
+    def tidy(self, directory, files, options=""):
+        command = {"directory": directory, "file": "a.c",
+                   "command": f"ccache cc -MD -MQ a.o -MF a.o.d {options} -o a.o -c a.c"}
+        tree(directory, {**self.GOOD, "compile_commands.json": json.dumps([command]), **files})
+        return subprocess.run([sys.executable, TIDY, directory, directory + "/a.c"],
+                              capture_output=True, text=True, check=False)
+
+    def test_changes(self):
+        with tempfile.TemporaryDirectory() as directory:
+            self.assertEqual(self.tidy(directory, {}).returncode, 0)
+            (mark,) = Path(directory, "tidy-passed").iterdir()
+            os.utime(mark, (0, 0))
+            self.assertEqual(self.tidy(directory, {}).returncode, 0)
+            self.assertEqual(mark.stat().st_mtime, 0, "it was checked again")
+            for files, options, found in [
+                    ({"a.c": self.GOOD["a.c"].replace("= PARTS", "= 0")}, "", "by zero"),
+                    ({"a b.h": "#define PARTS 0\n"}, "", "by zero"),
+                    ({}, "-DPARTS=0", "by zero"),
+                    ({"a b.h": '#include "missing.h"\n'}, "", "not found"),
+                    ({".clang-tidy": "Checks: -*,misc-unused-parameters\nWarningsAsErrors: '*'\n"},
+                     "", "is unused"),
+            ] * 2:  # A failure is not remembered.
+                with self.subTest(files=files, options=options):
+                    done = self.tidy(directory, files, options)
+                    self.assertEqual(done.returncode, 1)
+                    self.assertIn(found, done.stdout)
 
 
 class CountTests(unittest.TestCase):
