@@ -164,8 +164,8 @@ class NetworkTest(unittest.TestCase):
 
     def test_join_answers_and_falls_silent(self):
         one, two = self.node("n1"), self.node("n2", "n1")
-        one.start("--listen", "127.0.0.1:7001", "--period", "50")
-        two.start("--listen", "127.0.0.1:7002", "--period", "50", "--join", "127.0.0.1:7001")
+        one.start("--listen", "127.0.0.1:7001", "--period", "300")
+        two.start("--listen", "127.0.0.1:7002", "--period", "300", "--join", "127.0.0.1:7001")
         two.gossip("wait", "in-step")
         self.assertNotIn("--join", two.gossip("peers"))
         one.stop()
