@@ -434,8 +434,8 @@ void checker_deliver(struct checker *checker, struct node_record *node, uint32_t
     checker->stats.deliveries++;
 }
 
-/* A crash has taken a save that the backup has. Who restores that backup brings the event back,
- * also after the node has written another one in its place. */
+/* A crash has taken a save that the backup has. A restore brings the event back, even if the node
+ * has written another one in its place. */
 static void keep_for_backup(struct checker *checker, unsigned number, uint32_t event)
 {
     const struct history_event *lost = &checker->history.events[event];

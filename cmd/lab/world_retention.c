@@ -15,7 +15,7 @@ static int prune_once(struct world_node *node, const struct gossip_retention *re
     struct gossip_retention rules = *retention;
     int error;
 
-    /* `gossip node --keep` always waits. Here other nodes do not, so that they prune alone too. */
+    /* `gossip node --keep` always waits. Only restored nodes do here, so lone pruning is tested. */
     if (node->is_restored)
         rules.alone_ms = GOSSIP_ALONE_MS;
     *ret_pruned = (struct gossip_pruned){.size = sizeof(*ret_pruned)};

@@ -110,7 +110,7 @@ struct world_node {
     struct gossip_result last_result;
     int end_error; /* Why its last process ended by itself; GOSSIP_OK: it did not. */
     bool has_left;
-    bool is_restored;                  /* At any time, and so that it may not notice. */
+    bool is_restored;                  /* It has had a restore that it may not notice. */
     struct gossip_retention retention; /* As in world_keep(); size 0: none. */
     uint64_t prune_every_ms;
     uint64_t prune_ms; /* It does not prune before then. */
