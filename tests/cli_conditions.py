@@ -244,8 +244,8 @@ class ConditionsTest(CommandFixture):
 
     def asked(self, directory):
         """Whether somebody waits for the node to take his connection."""
-        with open("/proc/net/unix", encoding="ascii") as file:
-            return file.read().count(os.path.join(directory, "api.sock")) > 1
+        with open("/proc/net/unix", "rb") as file:
+            return file.read().count(os.fsencode(os.path.join(directory, "api.sock"))) > 1
 
     def test_killed(self):
         self.made("archived")

@@ -796,8 +796,8 @@ def turns_of(pid):
 def connections_of(pid):
     """How many connections to its local socket a node has."""
     links = {os.readlink("/proc/%s/fd/%s" % (pid, name)) for name in os.listdir("/proc/%s/fd" % pid)}
-    with open("/proc/%s/net/unix" % pid, encoding="utf-8") as file:
-        rows = [line.split() for line in file][1:]
+    with open("/proc/%s/net/unix" % pid, "rb") as file:
+        rows = [os.fsdecode(line).split() for line in file][1:]
     connected = "03"
     return sum(row[5] == connected and "socket:[%s]" % row[6] in links for row in rows)
 
