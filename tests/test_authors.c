@@ -245,14 +245,32 @@ static void test_reserved_mentions(void **state)
     authors_clear(&authors);
 }
 
+static void test_dirty_range(void **state)
+{
+    struct authors authors = {0};
+
+    (void)state;
+    for (uint32_t i = 0; i < 6; i++) {
+        struct gossip_author_record record = {.number = i, .id = {(uint8_t)i}};
+
+        assert_int_equal(authors_add(&authors, &record), GOSSIP_OK);
+    }
+    assert_int_equal(authors.dirty_end, 0);
+    authors_mark_dirty(&authors, 3);
+    assert_true(authors.dirty_from == 3 && authors.dirty_end == 4);
+    authors_mark_dirty(&authors, 4);
+    authors_mark_dirty(&authors, 1);
+    assert_true(authors.dirty_from == 1 && authors.dirty_end == 5);
+    assert_true(authors.items[1]->dirty && !authors.items[2]->dirty);
+    authors_clear(&authors);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_find_and_add),
-        cmocka_unit_test(test_as_stored),
-        cmocka_unit_test(test_have),
-        cmocka_unit_test(test_mentions),
-        cmocka_unit_test(test_reserved_mentions),
+        cmocka_unit_test(test_find_and_add), cmocka_unit_test(test_as_stored),
+        cmocka_unit_test(test_dirty_range),  cmocka_unit_test(test_have),
+        cmocka_unit_test(test_mentions),     cmocka_unit_test(test_reserved_mentions),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -127,7 +127,7 @@ int deliver_event(struct gossip_node *node, uint32_t number, const struct chain 
     memcpy(author->stored.head_hash, chain->hash, GOSSIP_HASH_SIZE);
     memcpy(author->stored.mentions_hash, chain->mentions_hash, GOSSIP_HASH_SIZE);
     author->stored.unsealed_size = chain->unsealed_size;
-    author->dirty = true;
+    authors_mark_dirty(&node->authors, author->stored.number);
     author->head_sealed = seal != NULL;
     author_stir(&node->authors, author);
     node->delivery++;

@@ -68,7 +68,7 @@ static int save(struct gossip_node *node, const struct author *author)
 
 int witness_save(struct gossip_node *node)
 {
-    for (uint32_t i = 0; i < node->authors.count; i++) {
+    for (uint32_t i = node->authors.dirty_from; i < node->authors.dirty_end; i++) {
         struct author *author = node->authors.items[i];
         struct proof_half half;
         int result;

@@ -217,7 +217,7 @@ static int lower_floor(struct gossip_node *node, struct author *author)
     author->stored.floor = author->stored.have;
     memcpy(author->stored.head_hash, author->cut_hash, GOSSIP_HASH_SIZE);
     author->tail = author_stored_chain(author); /* Nothing will be appended to it. */
-    author->dirty = true;
+    authors_mark_dirty(&node->authors, author->stored.number);
     return gossip_vclock_set(&node->have, author->stored.number, author->stored.have);
 }
 
@@ -273,7 +273,7 @@ static int cut_author(struct gossip_node *node, struct author *author, uint64_t 
         error = node_save_record(node, proof);
     author->stored.cut = cut;
     author->is_void = cut == 1 && proof == NULL;
-    author->dirty = true;
+    authors_mark_dirty(&node->authors, author->stored.number);
     author->has_cut_link = false;
     if (error >= 0)
         error = settle(node, author);
@@ -323,7 +323,7 @@ int cuts_add_author(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE]
     error = authors_add(&node->authors, &record);
     if (error < 0)
         return error;
-    node->authors.items[record.number]->dirty = true;
+    authors_mark_dirty(&node->authors, record.number);
     *ret_author = record.number;
     return cuts_review(node, record.number);
 }

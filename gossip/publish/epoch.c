@@ -46,7 +46,7 @@ int epoch_open(struct gossip_node *node)
         error = epoch_answered(node);
     if (error < 0)
         return error;
-    node->authors.items[author.number]->dirty = true;
+    authors_mark_dirty(&node->authors, author.number);
     node->self = author.number;
     gossip_vclock_clear(&node->told);
     node->has_told = true;

@@ -77,6 +77,15 @@ static int authors_reserve(struct authors *authors)
     return GOSSIP_OK;
 }
 
+void authors_mark_dirty(struct authors *authors, uint32_t number)
+{
+    authors->items[number]->dirty = true;
+    if (authors->dirty_end == 0 || number < authors->dirty_from)
+        authors->dirty_from = number;
+    if (number >= authors->dirty_end)
+        authors->dirty_end = number + 1;
+}
+
 void author_note_saved(struct author *author)
 {
     author->saved = author->stored.have;

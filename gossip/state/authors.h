@@ -105,9 +105,16 @@ struct authors {
     size_t capacity;
     uint32_t *by_id; /* Numbers, ascending by id. */
     struct trie trie;
+    /* All dirty authors have numbers from dirty_from up to before dirty_end. So a batch that
+     * changes none looks at none. */
+    uint32_t dirty_from;
+    uint32_t dirty_end;
 };
 
 void authors_clear(struct authors *authors);
+
+/* Call this when the stored state of an author has changed. The batch then saves it. */
+void authors_mark_dirty(struct authors *authors, uint32_t number);
 
 /* Call this when the stored state of an author is on disk. */
 void author_note_saved(struct author *author);
