@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
+#include "gossip/base/crypto.h"
 #include "gossip/gossip.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -168,17 +169,15 @@ static void add_line(struct dump *dump, const char *format, ...)
     va_end(arguments);
 }
 
-/* FNV-1a, with the size, and apart from NULL. */
+/* A hash, with the size, and apart from NULL. */
 static const char *digest(char text[64], const uint8_t *bytes, size_t size)
 {
-    uint64_t hash = UINT64_C(0xcbf29ce484222325);
+    static const uint8_t key[GOSSIP_SHORT_KEY_SIZE];
 
-    for (size_t i = 0; bytes != NULL && i < size; i++)
-        hash = (hash ^ bytes[i]) * UINT64_C(0x100000001b3);
     if (bytes == NULL)
         snprintf(text, 64, "none");
     else
-        snprintf(text, 64, "%zu:%016" PRIx64, size, hash);
+        snprintf(text, 64, "%zu:%016" PRIx64, size, gossip_short_hash(key, bytes, size));
     return text;
 }
 

@@ -10,6 +10,8 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "gossip/base/hex.h"
+
 enum { TEXT_MAX = 65536, MEET_MS = 200000, AWAIT_MS = 200000 };
 
 static const struct virtual_link usual = {.latency_ms = 5, .jitter_ms = 35};
@@ -249,12 +251,11 @@ static const char *clock_text(struct gossip *gossip, const struct gossip_vclock 
 static int by_id(void *context, uint32_t author, char *name, size_t size)
 {
     struct gossip_author info;
-    int written = 0;
+    char digits[2 * GOSSIP_ID_SIZE + 1] = "";
 
     assert_int_equal(gossip_author(context, author, &info), GOSSIP_OK);
-    for (size_t i = 0; i < GOSSIP_ID_SIZE; i++)
-        written += snprintf(name + written, size - (size_t)written, "%02x", info.id[i]);
-    return written;
+    hex_write(info.id, GOSSIP_ID_SIZE, digits);
+    return snprintf(name, size, "%s", digits);
 }
 
 bool story_agrees(struct world *world)

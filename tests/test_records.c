@@ -58,22 +58,26 @@ static void naive_hash(const bool *in, uint8_t ret_hash[GOSSIP_HASH_SIZE])
     uint8_t joined[sizeof(GOSSIP_DOMAIN_RECORDS) + RECORDS * GOSSIP_HASH_SIZE];
     size_t size = sizeof(GOSSIP_DOMAIN_RECORDS);
     uint8_t last[GOSSIP_HASH_SIZE] = {0};
+    uint8_t ids[RECORDS][GOSSIP_HASH_SIZE];
+    size_t count = 0;
 
+    for (unsigned i = 0; i < RECORDS; i++) {
+        uint8_t bytes[RECORD_SIZE];
+
+        if (!in[i] || type_of(i) == GOSSIP_SIGNED_PROOF)
+            continue;
+        record_of(i, type_of(i), bytes);
+        record_id(crypto, bytes, sizeof(bytes), ids[count++]);
+    }
     memcpy(joined, GOSSIP_DOMAIN_RECORDS, size);
     for (;;) {
         uint8_t least[GOSSIP_HASH_SIZE];
         bool found = false;
 
-        for (unsigned i = 0; i < RECORDS; i++) {
-            uint8_t bytes[RECORD_SIZE];
-            uint8_t id[GOSSIP_HASH_SIZE];
-
-            if (!in[i] || type_of(i) == GOSSIP_SIGNED_PROOF)
-                continue;
-            record_of(i, type_of(i), bytes);
-            record_id(crypto, bytes, sizeof(bytes), id);
-            if (memcmp(id, last, sizeof(id)) > 0 && (!found || memcmp(id, least, sizeof(id)) < 0)) {
-                memcpy(least, id, sizeof(id));
+        for (size_t i = 0; i < count; i++) {
+            if (memcmp(ids[i], last, sizeof(last)) > 0 &&
+                (!found || memcmp(ids[i], least, sizeof(least)) < 0)) {
+                memcpy(least, ids[i], sizeof(least));
                 found = true;
             }
         }
