@@ -15,6 +15,7 @@
 #include "gossip/format/identity.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
+#include "gossip/values/key_index.h"
 
 enum {
     EXAMINE_EVERY = 1000,
@@ -404,9 +405,12 @@ static void take_notices(struct world_node *node)
 static void check_spin(struct world_node *node)
 {
     struct world *world = node->world;
+    uint64_t backlog = key_index_backlog(node->gossip->node);
 
-    if (node->ran_ms != world->now_ms)
+    /* Catching up with the index takes no virtual time, and as many runs as there are slices. */
+    if (node->ran_ms != world->now_ms || backlog < node->index_backlog)
         node->runs = 0;
+    node->index_backlog = backlog;
     node->ran_ms = world->now_ms;
     if (++node->runs > RUNS_AT_ONCE && world->checker != NULL) {
         checker_report(world->checker, INVARIANT_BOUNDS, "n%u has run %u times in a millisecond",

@@ -204,6 +204,11 @@ bool key_index_is_wanted(const struct gossip_node *node)
     return node->keys != NULL && node->keys->is_wanted;
 }
 
+uint64_t key_index_backlog(const struct gossip_node *node)
+{
+    return node->keys == NULL || node->keys->is_current ? 0 : node->delivery - node->keys->listed;
+}
+
 enum work { WORK_NONE, WORK_OPEN, WORK_FLUSH, WORK_COMPACT, WORK_CATCH_UP };
 
 static enum work next_work(const struct gossip_node *node, bool may_save)

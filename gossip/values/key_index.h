@@ -29,6 +29,9 @@ int key_index_prepare(struct gossip_node *node);
 /* Whether key_index_prepare() was ever called. */
 bool key_index_is_wanted(const struct gossip_node *node);
 
+/* How many delivered events the index has yet to read. */
+uint64_t key_index_backlog(const struct gossip_node *node);
+
 /* Whether there are events to read, or, if may_save, something to save or to compact. */
 bool key_index_has_work(const struct gossip_node *node, bool may_save);
 
