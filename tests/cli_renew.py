@@ -189,6 +189,7 @@ class RenewTest(MembersFixture):
         """The node of vectors/renewed has renewed both keys and taken an invitation back. Its files,
         and a request with that invitation, must be read by every later version."""
         directory = shutil.copytree(os.path.join(VECTORS, "renewed"), self.path("golden"))
+        os.chmod(directory, 0o700)  # In a tarball, the group may write.
         for name in os.listdir(directory):
             os.chmod(os.path.join(directory, name), 0o600)
         self.check(gossip("import", "--check", self.path("golden/archive")), OK)
