@@ -1769,6 +1769,8 @@ class CommandTest(CommandFixture):
         two.wait_line("event=evicted")
         self.check(gossip("publish", "--dir", second, "after"), PERMISSION)
         self.assertIn("evicted: ", gossip("status", "--dir", second, "--exit-code").err)
+        wait_until(lambda: b'"evicted"' in gossip("peers", "--dir", first, "--json").out,
+                   "the eviction at n1")
         self.check(gossip("publish", "--dir", first, "secret"), OK)
         wait_until(lambda: gossip("clock", "--dir", third).out == b"{n1:1 n2:1}\n", "n1:1 at n3")
         peers = [json.loads(line)
