@@ -2,6 +2,9 @@
  * Some tests verify the same signatures thousands of times, and most of their time would go into
  * that. The linker puts this in front of libsodium (--wrap). An answer is used again only for the
  * very same bytes, so a flipped bit is noticed as ever. One thread only.
+ *
+ * cmd/lab/remembering.h does the same for the nodes of a world. But it does not reach nodes that a
+ * test makes itself, nor functions such as gossip_recover().
  */
 #include <sodium.h>
 #include <stdbool.h>
@@ -21,8 +24,8 @@ __typeof__(crypto_core_ed25519_is_valid_point) __real_crypto_core_ed25519_is_val
 __typeof__(crypto_sign_verify_detached) __real_crypto_sign_verify_detached,
     __wrap_crypto_sign_verify_detached;
 
-/* Finds the place of a question, which begins with bytes that are as good as random. If it holds
- * another one, it now holds this, and *ret_is_known is false. */
+/* Finds the answer by the first bytes of the question, which are nearly random. If the question is
+ * new, it replaces the old one there, and the caller must set the result. */
 static struct answer *find(const uint8_t *question, size_t size, bool *ret_is_known)
 {
     static struct answer answers[ANSWERS_MAX];

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
-/* For functions that use headers, which are poisoned. */
+/* Block headers are poisoned, so functions that use them need this. */
 #define UNCHECKED __attribute__((no_sanitize("address")))
 
 enum {

@@ -169,7 +169,7 @@ static void add_line(struct dump *dump, const char *format, ...)
     va_end(arguments);
 }
 
-/* A hash, with the size, and apart from NULL. */
+/* The size and a hash of bytes, as text; "none" for NULL. */
 static const char *digest(char text[64], const uint8_t *bytes, size_t size)
 {
     static const uint8_t key[GOSSIP_SHORT_KEY_SIZE];

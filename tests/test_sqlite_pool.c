@@ -57,7 +57,7 @@ static void leak(char *block)
     block[0] = 1;
 }
 
-/* Runs use in a child. Returns whether that ends well, and the start of its report. */
+/* Calls use() in a child. Returns whether it exits with 0; ret_report gets its stderr. */
 static bool ends_well(void (*use)(char *block), char *ret_report, size_t size)
 {
     FILE *report = tmpfile();
@@ -95,8 +95,10 @@ static void test_mistakes_are_found(void **state)
     char report[4096];
 
     (void)state;
-    if (getenv("GOSSIP_TEST_NO_POOL") != NULL)
+    if (getenv("GOSSIP_TEST_NO_POOL") != NULL) {
+        print_message("GOSSIP_TEST_NO_POOL is set, so there is no pool to test\n");
         skip();
+    }
     assert_true(ends_well(use_well, report, sizeof(report)));
     for (size_t i = 0; i < sizeof(mistakes) / sizeof(mistakes[0]); i++) {
         if (ends_well(mistakes[i].use, report, sizeof(report)) ||

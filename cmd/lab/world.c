@@ -407,7 +407,7 @@ static void check_spin(struct world_node *node)
     struct world *world = node->world;
     uint64_t backlog = key_index_backlog(node->gossip->node);
 
-    /* Catching up with the index takes no virtual time, and as many runs as there are slices. */
+    /* A node that catches up with its index does not spin: its runs only take no virtual time. */
     if (node->ran_ms != world->now_ms || backlog < node->index_backlog)
         node->runs = 0;
     node->index_backlog = backlog;

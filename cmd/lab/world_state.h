@@ -105,7 +105,7 @@ struct world_node {
     size_t heap_place;
     uint64_t ran_ms; /* When it last ran, and (runs) how often within that millisecond. */
     unsigned runs;
-    uint64_t index_backlog; /* When it last ran. */
+    uint64_t index_backlog; /* key_index_backlog() at its last run. */
     struct publication_asked *asked_first;
     struct publication_asked *asked_last;
     struct gossip_result last_result;

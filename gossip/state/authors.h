@@ -105,8 +105,7 @@ struct authors {
     size_t capacity;
     uint32_t *by_id; /* Numbers, ascending by id. */
     struct trie trie;
-    /* All dirty authors have numbers from dirty_from up to before dirty_end. So a batch that
-     * changes none looks at none. */
+    /* Each dirty author has dirty_from <= number < dirty_end. A batch looks only at these. */
     uint32_t dirty_from;
     uint32_t dirty_end;
 };
