@@ -10,8 +10,8 @@
 
 #include "cmd/text_file.h"
 #include "gossip/base/typed.h"
-#include "store/files.h"
-#include "store/owner.h"
+#include "store/base/files.h"
+#include "store/base/owner.h"
 
 enum { CURSOR_MAX = 1 << 20 };
 

@@ -7,9 +7,9 @@
 
 #include "cmd/exit.h"
 #include "gossip/gossip.h"
-#include "store/files.h"
-#include "store/node_files.h"
-#include "store/owner.h"
+#include "store/base/files.h"
+#include "store/base/node_files.h"
+#include "store/base/owner.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -7,7 +7,7 @@
 
 #include "cmd/node/journal.h"
 #include "gossip/gossip.h"
-#include "store/owner.h"
+#include "store/base/owner.h"
 
 enum exit_code exit_for(int error)
 {

@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "gossip/base/options.h"
-#include "store/file.h"
-#include "store/node_files.h"
-#include "store/sqlite.h"
+#include "store/base/node_files.h"
+#include "store/observer/file.h"
+#include "store/sqlite/sqlite.h"
 
 enum {
     ADDRESSES_OF_NAME_MAX = 16,

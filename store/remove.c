@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "gossip/gossip.h"
-#include "store/file.h"
-#include "store/sqlite.h"
+#include "store/observer/file.h"
+#include "store/sqlite/sqlite.h"
 
 int gossip_store_remove(const char *path, char *ret_explanation, size_t size)
 {

@@ -10,7 +10,7 @@
 
 #include "gossip/gossip.h"
 #include "gossip/base/splitmix.h"
-#include "store/sqlite.h"
+#include "store/sqlite/sqlite.h"
 
 enum {
     RECORDS_MAX = 48,

@@ -5,7 +5,7 @@
 #ifndef TESTS_CRASH_H
 #define TESTS_CRASH_H
 
-#include "store/virtual_disk.h"
+#include "store/virtual/virtual_disk.h"
 
 enum {
     CRASH_SAVES = 20, /* In the script. */

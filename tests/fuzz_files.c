@@ -12,9 +12,9 @@
 #include <string.h>
 
 #include "gossip/gossip.h"
-#include "store/file_clock.h"
-#include "store/file_state.h"
-#include "store/side.h"
+#include "store/observer/file_clock.h"
+#include "store/observer/file_state.h"
+#include "store/sqlite/side.h"
 
 enum what { SIDE, MARKER, STATE, STATE_AS_IT_IS, CLOCK, WHATS };
 

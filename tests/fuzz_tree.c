@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "gossip/gossip.h"
-#include "store/sqlite_tree.h"
+#include "store/sqlite/sqlite_tree.h"
 
 enum { ROOTS = 8 };
 

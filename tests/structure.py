@@ -75,13 +75,13 @@ OTHER_USERS = {
     # The owner is http.c, which speaks with the socket.
     "cmd/api/http_tcp.c": r"microhttpd\.h",  # Speaks with a TCP port, of less, and with less trust.
     # The owner is sqlite_database.c, which has the connection.
-    "store/sqlite_backup.c": r"sqlite3\.h",  # Copies a store by another connection to the copy.
-    "store/sqlite_entries.c": r"sqlite3\.h",  # Has the statements of the table entries.
-    "store/sqlite_file.c": r"sqlite3\.h",  # Makes, migrates and judges tables, before there are rows.
-    "store/sqlite_rows.c": r"sqlite3\.h",  # Has the statements.
-    "store/sqlite_salvage.c": r"sqlite3\.h",  # Reads what no store would open.
-    "store/sqlite_tree.c": r"sqlite3\.h",  # Reads pages through SQLite's own file functions.
-    "store/virtual_vfs.c": r"sqlite3\.h",  # What SQLite stands on, where the store stands on SQLite.
+    "store/sqlite/sqlite_backup.c": r"sqlite3\.h",  # Copies a store by another connection to the copy.
+    "store/sqlite/sqlite_entries.c": r"sqlite3\.h",  # Has the statements of the table entries.
+    "store/sqlite/sqlite_file.c": r"sqlite3\.h",  # Makes, migrates and judges tables, before there are rows.
+    "store/sqlite/sqlite_rows.c": r"sqlite3\.h",  # Has the statements.
+    "store/sqlite/sqlite_salvage.c": r"sqlite3\.h",  # Reads what no store would open.
+    "store/sqlite/sqlite_tree.c": r"sqlite3\.h",  # Reads pages through SQLite's own file functions.
+    "store/virtual/virtual_vfs.c": r"sqlite3\.h",  # What SQLite stands on, where the store stands on SQLite.
 }
 
 

@@ -2,7 +2,7 @@
  * Checksums of rows: those of now and those of version 3, each of which tells of any bit that has
  * flipped.
  */
-#include "store/checksum.h"
+#include "store/sqlite/checksum.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -18,7 +18,7 @@
 #include <cmocka.h>
 
 #include "gossip/gossip.h"
-#include "store/sqlite.h"
+#include "store/sqlite/sqlite.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 

@@ -16,7 +16,7 @@
 
 #include "gossip/gossip.h"
 #include "gossip/base/splitmix.h"
-#include "store/virtual_disk.h"
+#include "store/virtual/virtual_disk.h"
 #include "tests/crash_share.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))

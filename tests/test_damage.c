@@ -21,7 +21,7 @@
 #include "cmd/lab/remembering.h"
 #include "gossip/gossip.h"
 #include "gossip/base/splitmix.h"
-#include "store/virtual_disk.h"
+#include "store/virtual/virtual_disk.h"
 
 enum {
     EVENTS = 6,

@@ -16,7 +16,7 @@
 
 #include "cmd/names.h"
 #include "gossip/base/splitmix.h"
-#include "store/virtual_operations.h"
+#include "store/virtual/virtual_operations.h"
 
 enum { OBSERVER = 3, NODES = 4, TURNS = 60, CHECK_EVERY = 6, GIVEN_MAX = 512 };
 

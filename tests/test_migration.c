@@ -12,9 +12,9 @@
 #include <cmocka.h>
 
 #include "gossip/gossip.h"
-#include "store/migration.h"
-#include "store/schema.h"
-#include "store/virtual_operations.h"
+#include "store/sqlite/migration.h"
+#include "store/sqlite/schema.h"
+#include "store/virtual/virtual_operations.h"
 #include "tests/scratch.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))

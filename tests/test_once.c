@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "gossip/library/service.h"
-#include "store/virtual_disk.h"
+#include "store/virtual/virtual_disk.h"
 
 struct lone_node {
     struct gossip_cluster *cluster;

@@ -1,5 +1,5 @@
 /* Root uses a store of another user's, who shall be able to use it afterwards. */
-#include "store/owner.h"
+#include "store/base/owner.h"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "store/sqlite.h"
+#include "store/sqlite/sqlite.h"
 
 enum { NODES = 5, PERIODS = 60 };
 

@@ -7,7 +7,7 @@
  */
 #include "cmd/lab/world.h"
 #include "gossip/limits.h"
-#include "store/virtual_disk.h"
+#include "store/virtual/virtual_disk.h"
 
 #include <inttypes.h>
 #include <setjmp.h>

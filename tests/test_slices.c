@@ -13,7 +13,7 @@
 #include "gossip/floors/raise.h"
 #include "gossip/library/service.h"
 #include "gossip/values.h"
-#include "store/sqlite.h"
+#include "store/sqlite/sqlite.h"
 #include "tests/story.h"
 
 enum { KIB = 1024, MIB = 1024 * KIB, NO_KEY = -1 };

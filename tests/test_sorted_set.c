@@ -12,7 +12,7 @@
 #include "gossip/base/bytes.h"
 #include "gossip/base/splitmix.h"
 #include "gossip/values/sorted_set.h"
-#include "store/virtual_disk.h"
+#include "store/virtual/virtual_disk.h"
 
 enum { ITEMS = 2400 };
 

@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "gossip/gossip.h"
-#include "store/memory.h"
-#include "store/virtual_disk.h"
+#include "store/memory/memory.h"
+#include "store/virtual/virtual_disk.h"
 #include "tests/scratch.h"
 
 struct place {

@@ -20,8 +20,8 @@
 #include "gossip/base/crypto.h"
 #include "gossip/format/fingerprint.h"
 #include "gossip/gossip.h"
-#include "store/file_identity.h"
-#include "store/virtual_disk.h"
+#include "store/base/file_identity.h"
+#include "store/virtual/virtual_disk.h"
 #include "tests/scratch.h"
 
 struct place {

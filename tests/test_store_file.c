@@ -14,7 +14,7 @@
 
 #include "gossip/format/certificate.h"
 #include "gossip/gossip.h"
-#include "store/virtual_operations.h"
+#include "store/virtual/virtual_operations.h"
 #include "tests/scratch.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "gossip/gossip.h"
-#include "store/virtual_disk.h"
+#include "store/virtual/virtual_disk.h"
 
 /* examples/store_custom.c, without its main(). */
 int custom_store_open(struct gossip_store **ret_store);

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "store/virtual_operations.h"
+#include "store/virtual/virtual_operations.h"
 
 enum { OBSERVER = 2 };
 

@@ -15,7 +15,7 @@
 #include "gossip/publish/publish.h"
 #include "gossip/values.h"
 #include "gossip/values/siblings.h"
-#include "store/virtual_disk.h"
+#include "store/virtual/virtual_disk.h"
 #include "tests/allocation.h"
 
 enum { EVERY = 4, TEXT_MAX = 4096 };

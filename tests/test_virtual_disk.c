@@ -1,4 +1,4 @@
-#include "store/virtual_disk.h"
+#include "store/virtual/virtual_disk.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "gossip/gossip.h"
-#include "store/virtual_operations.h"
+#include "store/virtual/virtual_operations.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 

@@ -10,7 +10,7 @@
 
 #include "cmd/lab/checker.h"
 #include "gossip/gossip.h"
-#include "store/virtual_disk.h"
+#include "store/virtual/virtual_disk.h"
 #include "transport/virtual.h"
 
 enum world_store {

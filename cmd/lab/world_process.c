@@ -9,7 +9,7 @@
 
 #include "gossip/format/datagram.h"
 #include "gossip/library/service.h"
-#include "store/sqlite.h"
+#include "store/sqlite/sqlite.h"
 
 static const char FILE_STORE_NAME[] = "clock.json";
 

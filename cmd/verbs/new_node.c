@@ -15,7 +15,7 @@
 #include "cmd/text.h"
 #include "gossip/base/crypto.h"
 #include "gossip/format/certificate.h"
-#include "store/sqlite.h"
+#include "store/sqlite/sqlite.h"
 
 bool new_node_check_name(struct command_line *line, const char *name)
 {

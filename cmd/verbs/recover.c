@@ -18,8 +18,8 @@
 #include "cmd/text.h"
 #include "gossip/base/crypto.h"
 #include "gossip/format/identity.h"
-#include "store/lock.h"
-#include "store/sqlite.h"
+#include "store/base/lock.h"
+#include "store/sqlite/sqlite.h"
 
 enum { EXPLANATION_SIZE = 1024, LOST_KEYS_SIZE = 2000 };
 

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "store/schema.h"
+#include "store/sqlite/schema.h"
 #include "tests/benchmarks/node.h"
 
 enum {

@@ -1,0 +1,55 @@
+#include "store/base/file_identity.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "gossip/gossip.h"
+#include "store/base/files.h"
+
+/* A host name is no id: it changes when a container is made again on the same files. */
+static void identify_machine(struct file_identity *identity)
+{
+    char id[sizeof(identity->machine)];
+    int descriptor = open("/etc/machine-id", O_RDONLY | O_CLOEXEC);
+    ssize_t count = descriptor < 0 ? -1 : read(descriptor, id, sizeof(id) - 1);
+
+    if (descriptor >= 0)
+        close(descriptor);
+    if (count <= 0) {
+        if (gethostname(identity->first_machine, sizeof(identity->first_machine)) < 0)
+            identity->first_machine[0] = '\0';
+        identity->first_machine[sizeof(identity->first_machine) - 1] = '\0';
+        return;
+    }
+    id[count] = '\0';
+    id[strcspn(id, "\n")] = '\0';
+    memcpy(identity->first_machine, id, sizeof(id));
+    /* An image that gets its id at the first start has this text instead: machine-id(5). */
+    if (strcmp(id, "uninitialized") != 0)
+        memcpy(identity->machine, id, sizeof(id));
+}
+
+int file_identity_read(const char *path, struct file_identity *ret_identity,
+                       struct explanation *explanation)
+{
+    struct file_identity identity = {0};
+    struct statx status;
+    struct stat old_status;
+
+    if (statx(AT_FDCWD, path, 0, STATX_INO | STATX_BTIME, &status) == 0) {
+        identity.inode = status.stx_ino;
+        if (status.stx_mask & STATX_BTIME)
+            identity.birth_ns = status.stx_btime.tv_sec * 1000000000 + status.stx_btime.tv_nsec;
+    } else if ((errno == EPERM || errno == ENOSYS) && stat(path, &old_status) == 0) {
+        /* Container runtimes older than statx() refuse it but allow stat(). */
+        identity.inode = old_status.st_ino;
+    } else {
+        return file_failed(explanation, path, "look at it");
+    }
+    identify_machine(&identity);
+    *ret_identity = identity;
+    return GOSSIP_OK;
+}

@@ -1,0 +1,24 @@
+/*
+ * The identity of a file, which no copy of it has, and of this machine.
+ */
+#ifndef GOSSIP_STORE_FILE_IDENTITY_H
+#define GOSSIP_STORE_FILE_IDENTITY_H
+
+#include "store/base/explanation.h"
+
+#include <stdint.h>
+
+/* The device number is left out, because it may change with the next boot. */
+struct file_identity {
+    uint64_t inode;
+    int64_t birth_ns;       /* Birth time since 1970; 0: unknown. */
+    char machine[64];       /* The machine's id; empty if it has none, as in many containers. */
+    char first_machine[64]; /* The id in the first version, which fell back to the host name. */
+};
+
+/* Identifies a real file without opening it, because the file may be SQLite's. NOT_FOUND,
+ * PERMISSION, IO. */
+int file_identity_read(const char *path, struct file_identity *ret_identity,
+                       struct explanation *explanation);
+
+#endif

@@ -1,0 +1,154 @@
+#include "store/base/lock.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "gossip/gossip.h"
+#include "store/base/files.h"
+
+enum {
+    /* Size of "%10ld\n". It is fixed, so that a pid overwrites the last one and needs no new space
+     * on a full disk. */
+    PID_TEXT_SIZE = 11,
+
+    /* Somebody may remove the lock file between our open() and flock(), although nobody should. */
+    ATTEMPTS = 10,
+};
+
+/* Says what to change, because the user cannot know about lock files. */
+static int failed_to_open(struct explanation *explanation, const char *path)
+{
+    int number = errno;
+    struct explanation advice;
+    const char *next = NULL;
+
+    if (number == EROFS)
+        next = "mount its file system for writing, and try again";
+    else if (number == EACCES || number == EPERM)
+        next = owner_advice(path, &advice, "its directory must be one that this user may write to");
+    explanation_set(explanation, "%s: cannot open the lock file: %s%s%s", path, strerror(number),
+                    next == NULL ? "" : "; ", next == NULL ? "" : next);
+    return file_error(number);
+}
+
+/* Finds the pid of the process that holds the lock. False if this process cannot see the holder, or
+ * if the system does not show locks. written is the pid in the lock file. In another container the
+ * holder has another pid there than here. */
+static bool find_holder(int descriptor, long written, long *ret_pid)
+{
+    FILE *locks = fopen("/proc/locks", "re");
+    struct stat status;
+    char line[256];
+    bool is_found = false;
+
+    if (locks == NULL)
+        return false;
+    /* A line is, see proc(5): "1: FLOCK ADVISORY WRITE 4711 fe:00:1234 0 EOF". With some file
+     * systems its device differs from that of stat(). */
+    while (!is_found && fstat(descriptor, &status) == 0 &&
+           fgets(line, sizeof(line), locks) != NULL) {
+        unsigned long long inode;
+        unsigned major_number;
+        unsigned minor_number;
+        long pid;
+
+        is_found = sscanf(line, "%*d: FLOCK %*s %*s %ld %x:%x:%llu", &pid, &major_number,
+                          &minor_number, &inode) == 4 &&
+                   inode == status.st_ino && pid > 0 &&
+                   (pid == written || makedev(major_number, minor_number) == status.st_dev);
+        if (is_found)
+            *ret_pid = pid;
+    }
+    fclose(locks);
+    return is_found;
+}
+
+static int held_by_another(int descriptor, const char *what, struct explanation *explanation)
+{
+    char text[PID_TEXT_SIZE + 1] = "";
+    ssize_t size = pread(descriptor, text, PID_TEXT_SIZE, 0);
+    long written = size > 0 ? strtol(text, NULL, 10) : 0;
+    long pid;
+
+    if (find_holder(descriptor, written, &pid))
+        explanation_set(explanation, "%s is in use by process %ld: end that one first", what, pid);
+    else if (written > 0)
+        explanation_set(
+            explanation,
+            "%s is in use by another process, perhaps in another container or on another "
+            "machine that has the same files (process %ld there): end that one first",
+            what, written);
+    else
+        explanation_set(explanation, "%s is in use by another process: end that one first", what);
+    return GOSSIP_ERR_LOCKED;
+}
+
+/* Writes our pid into the lock file, for people. A full disk is no error here: the node can still
+ * answer others. */
+static int write_pid(int descriptor, const char *path, struct explanation *explanation)
+{
+    char text[32];
+    ssize_t size;
+
+    snprintf(text, sizeof(text), "%10ld\n", (long)getpid());
+    size = pwrite(descriptor, text, PID_TEXT_SIZE, 0);
+    if (size < 0 && file_error(errno) != GOSSIP_ERR_FULL)
+        return file_failed(explanation, path, "write to it");
+    return GOSSIP_OK;
+}
+
+/* Whether path still names the open file. */
+static bool is_still(int descriptor, const char *path)
+{
+    struct stat opened;
+    struct stat named;
+
+    return fstat(descriptor, &opened) == 0 && stat(path, &named) == 0 &&
+           opened.st_dev == named.st_dev && opened.st_ino == named.st_ino;
+}
+
+int lock_acquire(const char *path, const char *what, struct owner owner, int *ret_descriptor,
+                 struct explanation *explanation)
+{
+    int error;
+
+    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+        int descriptor = owner_open(path, O_RDWR | O_NONBLOCK, owner);
+
+        if (descriptor < 0)
+            return failed_to_open(explanation, path);
+        if (flock(descriptor, LOCK_EX | LOCK_NB) < 0) {
+            if (errno == EWOULDBLOCK)
+                error = held_by_another(descriptor, what, explanation);
+            else
+                error = file_failed(explanation, path, "lock it");
+            close(descriptor);
+            return error;
+        }
+        if (is_still(descriptor, path)) {
+            error = write_pid(descriptor, path, explanation);
+            if (error < 0) {
+                close(descriptor);
+                return error;
+            }
+            *ret_descriptor = descriptor;
+            return GOSSIP_OK;
+        }
+        close(descriptor);
+    }
+    explanation_set(explanation, "%s: somebody keeps removing the lock file: end them first", path);
+    return GOSSIP_ERR_LOCKED;
+}
+
+void lock_release(int descriptor)
+{
+    close(descriptor);
+}

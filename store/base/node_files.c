@@ -1,0 +1,220 @@
+#include "store/base/node_files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "gossip/base/crypto.h"
+#include "gossip/base/typed.h"
+#include "store/base/files.h"
+
+enum {
+    /* The largest key file; leaves room for blanks that somebody added. */
+    KEY_FILE_MAX = 2 * GOSSIP_IDENTITY_TEXT_MAX,
+    /* The path of a file in any directory that could be opened. */
+    FILE_PATH_SIZE = PATH_MAX + 1 + NAME_MAX,
+};
+
+int complaint_set(struct complaint *complaint, int error, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    /* clang-tidy 14 overlooks va_start() in all but the first file that it is given. */
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized) */
+    if (vsnprintf(complaint->text, sizeof(complaint->text), format, arguments) < 0)
+        complaint->text[0] = '\0';
+    va_end(arguments);
+    return error;
+}
+
+/* Explains the error in errno. */
+static int refused(struct complaint *complaint, const char *what, const char *path,
+                   const char *next)
+{
+    int number = errno;
+    int error = file_error(number);
+    struct explanation advice;
+
+    if (number == EACCES || number == EPERM)
+        next = owner_advice(path, &advice, next);
+    else if (number == ENOTDIR || number == ENAMETOOLONG || number == ELOOP)
+        error = GOSSIP_ERR_INVALID;
+    else if (number == EMFILE || number == ENFILE)
+        error = GOSSIP_ERR_NOMEM;
+    return complaint_set(complaint, error, "%s %s: %s; %s", what, path, strerror(number), next);
+}
+
+int node_files_open(const char *path, const char *next, struct complaint *complaint)
+{
+    int directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (directory >= 0)
+        return directory;
+    if (errno != ENOENT)
+        return refused(complaint, "cannot open the directory", path, next);
+    return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
+                         "there is no directory %s; `gossip init --dir %s --name NAME` makes one",
+                         path, path);
+}
+
+/* A node belongs to the owner of its key, since only that user may read the key. Without a key it
+ * belongs to the owner of the store, or else of the directory. */
+struct owner node_files_owner(const char *path)
+{
+    static const char *const names[] = {DIRECTORY_KEY, DIRECTORY_STORE, "."};
+    struct owner owner = {.is_known = false};
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && !owner.is_known; i++) {
+        char file[FILE_PATH_SIZE];
+
+        snprintf(file, sizeof(file), "%s/%s", path, names[i]);
+        owner = owner_of(file);
+    }
+    return owner;
+}
+
+int node_files_has(int directory, const char *path, const char *name, struct complaint *complaint)
+{
+    struct stat status;
+
+    if (fstatat(directory, name, &status, AT_SYMLINK_NOFOLLOW) == 0)
+        return 1;
+    if (errno == ENOENT)
+        return 0;
+    return refused(complaint, "cannot look into the directory", path, "check who may read it");
+}
+
+int node_files_check(int directory, const char *path, struct complaint *complaint)
+{
+    int has_key = node_files_has(directory, path, DIRECTORY_KEY, complaint);
+    int has_store =
+        has_key < 0 ? has_key : node_files_has(directory, path, DIRECTORY_STORE, complaint);
+
+    if (has_store < 0)
+        return has_store;
+    if (!has_key && !has_store)
+        return complaint_set(
+            complaint, GOSSIP_ERR_NOT_FOUND,
+            "%s is not the directory of a node; `gossip init --dir %s --name NAME` makes it one",
+            path, path);
+    if (!has_key)
+        return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
+                             "%s has %s but no %s; restore the key from a copy, or if `init` was "
+                             "cut off there, remove the directory and init again",
+                             path, DIRECTORY_STORE, DIRECTORY_KEY);
+    if (!has_store)
+        return complaint_set(
+            complaint, GOSSIP_ERR_NOT_FOUND,
+            "%s has %s but no %s; put a backup there, with no old -wal beside it, or run `gossip "
+            "recover --dir %s`: with an empty store the node would use names of events again",
+            path, DIRECTORY_KEY, DIRECTORY_STORE, path);
+    return GOSSIP_OK;
+}
+
+struct secret {
+    char *text; /* Free it with gossip_secret_free(), also after a failure. */
+    size_t size;
+};
+
+static int read_open_secret(int file, const char *path, struct complaint *complaint,
+                            struct secret *secret)
+{
+    struct stat status;
+    ssize_t count;
+
+    if (fstat(file, &status) < 0 || !S_ISREG(status.st_mode))
+        return complaint_set(complaint, GOSSIP_ERR_INVALID,
+                             "%s is not a file; name a key that `gossip init` has made", path);
+    if (status.st_mode & 077)
+        return complaint_set(complaint, GOSSIP_ERR_PERMISSION,
+                             "%s can be used by others (mode %04o); `chmod 600 %s`, and if they "
+                             "may have read it, make a new one",
+                             path, (unsigned)status.st_mode & 07777, path);
+    secret->text = gossip_secret_alloc(KEY_FILE_MAX);
+    if (secret->text == NULL)
+        return complaint_set(
+            complaint, GOSSIP_ERR_NOMEM,
+            "no memory that could hold the secrets of %s; free some, or raise `ulimit -v`", path);
+    do {
+        count = read(file, secret->text + secret->size, KEY_FILE_MAX - secret->size);
+        if (count > 0)
+            secret->size += (size_t)count;
+    } while ((count > 0 && secret->size < KEY_FILE_MAX) || (count < 0 && errno == EINTR));
+    if (count < 0)
+        return refused(complaint, "cannot read", path, "check the disk");
+    if (typed_is_utf16(secret->text, secret->size))
+        return complaint_set(
+            complaint, GOSSIP_ERR_INVALID,
+            "%s is saved as UTF-16; save it as UTF-8, which `iconv -f UTF-16 -t UTF-8` also does",
+            path);
+    return GOSSIP_OK;
+}
+
+/* Reads a file that only its owner may read. */
+static int read_secret(int at, const char *name, const char *path, struct complaint *complaint,
+                       struct secret *secret)
+{
+    int file = openat(at, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
+    int error;
+
+    if (file < 0)
+        return refused(complaint, "cannot read", path, "check that it is there, and whose it is");
+    error = read_open_secret(file, path, complaint, secret);
+    close(file);
+    return error;
+}
+
+static void explain_key(struct complaint *complaint, const char *path, const char *what, int error,
+                        size_t line)
+{
+    if (error == GOSSIP_ERR_NOMEM)
+        complaint_set(complaint, error, "no memory for %s; free some, or raise `ulimit -v`", path);
+    else if (error == GOSSIP_ERR_FORGED)
+        complaint_set(complaint, error,
+                      "%s is not whole: its key and its certificate do not fit each other; "
+                      "restore it from a copy",
+                      path);
+    else if (error < 0)
+        complaint_set(complaint, error,
+                      "%s is not the key of a %s: line %zu is not of the form `gossip init` "
+                      "writes; restore it from a copy",
+                      path, what, line);
+}
+
+int node_files_identity(int directory, const char *path, struct complaint *complaint,
+                        struct gossip_identity **ret_identity)
+{
+    char file[FILE_PATH_SIZE];
+    struct secret secret = {0};
+    size_t line = 0;
+    int error;
+
+    snprintf(file, sizeof(file), "%s/%s", path, DIRECTORY_KEY);
+    error = read_secret(directory, DIRECTORY_KEY, file, complaint, &secret);
+    if (error == GOSSIP_OK) {
+        error = gossip_identity_from_text(secret.text, secret.size, ret_identity, &line);
+        explain_key(complaint, file, "node", error, line);
+    }
+    gossip_secret_free(secret.text);
+    return error;
+}
+
+int node_files_cluster(const char *path, struct complaint *complaint,
+                       struct gossip_cluster **ret_cluster)
+{
+    struct secret secret = {0};
+    size_t line = 0;
+    int error = read_secret(AT_FDCWD, path, path, complaint, &secret);
+
+    if (error == GOSSIP_OK) {
+        error = gossip_cluster_from_text(secret.text, secret.size, ret_cluster, &line);
+        explain_key(complaint, path, "cluster", error, line);
+    }
+    gossip_secret_free(secret.text);
+    return error;
+}

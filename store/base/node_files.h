@@ -1,0 +1,52 @@
+/*
+ * The files in a node's directory: whether they are there, whose they are, and the keys in them.
+ * The command and gossip_directory_open() share this, so that they accept and refuse the same.
+ *
+ * directory is a descriptor, and path is its name for people. A function that fails returns an enum
+ * gossip_error and fills complaint.
+ */
+#ifndef GOSSIP_STORE_NODE_FILES_H
+#define GOSSIP_STORE_NODE_FILES_H
+
+#include "gossip/gossip.h"
+#include "store/base/owner.h"
+
+#include <limits.h>
+
+#define DIRECTORY_KEY     "node.key"    /* The node's identity, as text. */
+#define DIRECTORY_CLUSTER "cluster.key" /* Only where a new cluster was made. */
+#define DIRECTORY_STORE   "store.db"
+#define DIRECTORY_CLOCK   "clock.json" /* The store of an observer. */
+
+/* What is wrong, where, and what to do next. It has room to name the longest path twice. */
+struct complaint {
+    char text[3 * PATH_MAX];
+};
+
+/* Formats like printf, and returns error. */
+int complaint_set(struct complaint *complaint, int error, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* Opens the directory, and returns its descriptor. NOT_FOUND only if nothing is at path. next
+ * says what the user can do after another error. */
+int node_files_open(const char *path, const char *next, struct complaint *complaint);
+
+/* The user who gets new files in the directory. */
+struct owner node_files_owner(const char *path);
+
+/* Whether there is a file of any type called name: 1 or 0. */
+int node_files_has(int directory, const char *path, const char *name, struct complaint *complaint);
+
+/* NOT_FOUND unless both the key and the SQLite store are there. */
+int node_files_check(int directory, const char *path, struct complaint *complaint);
+
+/* Reads the node's key. PERMISSION (also if others may use it), INVALID (not a key), FORGED,
+ * NOT_FOUND, IO, NOMEM (also if no descriptor is left). */
+int node_files_identity(int directory, const char *path, struct complaint *complaint,
+                        struct gossip_identity **ret_identity);
+
+/* Reads a cluster's key from the file path, with the same checks. */
+int node_files_cluster(const char *path, struct complaint *complaint,
+                       struct gossip_cluster **ret_cluster);
+
+#endif
