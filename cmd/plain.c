@@ -7,7 +7,6 @@
 
 #include "cmd/colour.h"
 #include "gossip/renewal.h"
-#include "cmd/node/joins.h"
 #include "cmd/members.h"
 #include "cmd/full_disk.h"
 #include "cmd/plain_retention.h"
@@ -251,7 +250,7 @@ static void add_joins(const struct view *view, struct text *ret_text)
 {
     struct join_view join;
 
-    for (size_t i = 0; joins_get(view->joins, view->gossip, i, &join); i++) {
+    for (size_t i = 0; view_join(view, i, &join); i++) {
         if (!join.trouble)
             continue;
         text_print(ret_text, "--join %s: ", join.text);

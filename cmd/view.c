@@ -4,6 +4,11 @@
 
 #include "gossip/library/service.h"
 
+bool view_join(const struct view *view, size_t index, struct join_view *ret_join)
+{
+    return view->joins && view->joins->get(view->joins, view->gossip, index, ret_join);
+}
+
 bool view_member(const struct view *view, size_t index, struct gossip_member *ret_member)
 {
     ret_member->size = sizeof(*ret_member);

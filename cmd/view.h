@@ -9,7 +9,17 @@
 #include "gossip/membership.h"
 #include "gossip/retention.h"
 
-struct joins;
+/* One --join, to be shown. */
+struct join_view {
+    const char *text;    /* As the user wrote it. */
+    const char *trouble; /* Why no node has answered yet; NULL: one has. */
+};
+
+/* The nodes to join, as a running node knows them. Call view_join(). */
+struct join_list {
+    bool (*get)(const struct join_list *list, const struct gossip *gossip, size_t index,
+                struct join_view *ret_join);
+};
 
 /* Rules for pruning, and what they have done so far. */
 struct pruning_view {
@@ -25,7 +35,7 @@ struct view {
     const struct gossip_identity *identity;
     struct gossip_transport *transport; /* NULL: the node is not running. */
     const struct names *names;
-    const struct joins *joins;          /* The nodes to join; NULL: the node is not running. */
+    const struct join_list *joins;      /* The nodes to join; NULL: the node is not running. */
     const struct pruning_view *pruning; /* By --keep; or NULL. */
     bool colour;                        /* Use colours in text for people. */
 };
@@ -80,6 +90,9 @@ bool view_is_out(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE]);
 /* The name, as in clocks, of the author as which the key writes now; NULL if none is known. A key
  * has one author for each epoch. */
 const char *view_author_of(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE]);
+
+/* Shows a --join by its number. Returns false past the last one. */
+bool view_join(const struct view *view, size_t index, struct join_view *ret_join);
 
 /* Shows a member by its number. Returns false past the last one. */
 bool view_member(const struct view *view, size_t index, struct gossip_member *ret_member);

@@ -19,7 +19,7 @@ enum { API_BODY_MAX = 1 << 20, API_LINES_MAX = 4096 };
 
 struct api;
 struct inviter;
-struct joins;
+struct join_list;
 struct directory;
 struct api_stream;
 struct api_lines;
@@ -35,8 +35,8 @@ struct api_options {
     const struct gossip_store *counted;
     const struct directory *directory; /* The node's files, for /metrics; may be NULL. */
     uint32_t payload_max;
-    const struct joins *joins; /* The nodes to join; may be NULL. */
-    struct inviter *inviter;   /* NULL: requests about invitations are refused. */
+    const struct join_list *joins; /* The nodes to join; may be NULL. */
+    struct inviter *inviter;       /* NULL: requests about invitations are refused. */
     /* A transport made by faults_open(). NULL: requests for faults are refused. */
     struct gossip_transport *faults;
     struct gossip_retention keep; /* The rules of --keep. All 0: prune only on request. */

@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 
-#include "cmd/node/joins.h"
 #include "cmd/json.h"
 #include "cmd/plain.h"
 #include "cmd/full_disk.h"
@@ -41,7 +40,7 @@ static void judge(const struct view *view, struct judged *ret_judged)
         judged.alive += peer.state == GOSSIP_PEER_ALIVE;
         judged.in_step += peer.state == GOSSIP_PEER_ALIVE && peer.in_step;
     }
-    for (size_t i = 0; joins_get(view->joins, view->gossip, i, &join); i++)
+    for (size_t i = 0; view_join(view, i, &join); i++)
         judged.unanswered += join.trouble != NULL;
     judged.ahead_ms = gossip_stamps_ahead_ms(view->gossip);
     judged.is_evicted = view_is_out(view, gossip_identity_key(view->identity));

@@ -5,7 +5,6 @@
 
 #include "cmd/api/state.h"
 #include "cmd/json.h"
-#include "cmd/node/joins.h"
 #include "gossip/history/departure.h"
 #include "gossip/library/service.h"
 
@@ -108,8 +107,8 @@ static bool has_left(const struct view *view, const struct api_wait *wait)
     struct join_view join;
 
     return is_received(view, wait) ||
-           (count_others(view) == 0 && (gossip_peer_count(view->gossip) > 0 ||
-                                        !joins_get(view->joins, view->gossip, 0, &join)));
+           (count_others(view) == 0 &&
+            (gossip_peer_count(view->gossip) > 0 || !view_join(view, 0, &join)));
 }
 
 static void answer_left(const struct view *view, const struct api_wait *wait,

@@ -47,6 +47,7 @@ struct join {
 };
 
 struct joins {
+    struct join_list list;
     struct join *items;
     size_t count;
     struct gossip_address *addresses; /* Of all items. */
@@ -388,6 +389,23 @@ static int watch(struct joins *joins, int descriptor)
                : GOSSIP_ERR_IO;
 }
 
+static bool get_join(const struct join_list *list, const struct gossip *gossip, size_t index,
+                     struct join_view *ret_join)
+{
+    const struct joins *joins = (const struct joins *)list;
+    const struct join *join;
+
+    if (index >= joins->count)
+        return false;
+    join = &joins->items[index];
+    *ret_join = (struct join_view){.text = join->text};
+    if (join->count == 0)
+        ret_join->trouble = "the name has no address yet";
+    else if (!answers_now(join, gossip))
+        ret_join->trouble = join->reason ? join->reason : "nobody has answered there yet";
+    return true;
+}
+
 enum exit_code joins_open(const char *const *texts, size_t count, struct joins **ret_joins)
 {
     struct joins *joins = calloc(1, sizeof(*joins));
@@ -395,6 +413,7 @@ enum exit_code joins_open(const char *const *texts, size_t count, struct joins *
     int error = GOSSIP_ERR_NOMEM;
 
     if (joins) {
+        joins->list.get = get_join;
         joins->poll = epoll_create1(EPOLL_CLOEXEC);
         joins->own.events = -1;
         joins->items = calloc(count + 1, sizeof(*joins->items));
@@ -465,18 +484,7 @@ int joins_poll_fd(const struct joins *joins)
     return joins->poll;
 }
 
-bool joins_get(const struct joins *joins, const struct gossip *gossip, size_t index,
-               struct join_view *ret_join)
+const struct join_list *joins_list(const struct joins *joins)
 {
-    const struct join *join;
-
-    if (!joins || index >= joins->count)
-        return false;
-    join = &joins->items[index];
-    *ret_join = (struct join_view){.text = join->text};
-    if (join->count == 0)
-        ret_join->trouble = "the name has no address yet";
-    else if (!answers_now(join, gossip))
-        ret_join->trouble = join->reason ? join->reason : "nobody has answered there yet";
-    return true;
+    return &joins->list;
 }

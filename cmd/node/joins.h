@@ -8,16 +8,11 @@
 
 #include "cmd/exit.h"
 #include "cmd/node/log.h"
+#include "cmd/view.h"
 #include "gossip/gossip.h"
 #include "gossip/transport.h"
 
 struct joins;
-
-/* One --join, to be shown. */
-struct join_view {
-    const char *text;    /* As the user wrote it. */
-    const char *trouble; /* Why no node has answered yet; NULL: one has. */
-};
 
 /* Reads texts, which must live as long as the joins. Waits up to two seconds for the addresses of
  * names. Prints an error if a text can never be an address: CONFIGURATION. Also MEMORY. */
@@ -42,8 +37,7 @@ int joins_timeout_ms(const struct joins *joins);
 int joins_run(struct joins *joins, bool is_ready, struct gossip *gossip,
               struct gossip_transport *transport, struct log *log);
 
-/* Shows a join; valid until joins_run(). Returns false past the last one, or if joins is NULL. */
-bool joins_get(const struct joins *joins, const struct gossip *gossip, size_t index,
-               struct join_view *ret_join);
+/* The joins, for a view. What it shows is valid until joins_run(). */
+const struct join_list *joins_list(const struct joins *joins);
 
 #endif

@@ -261,7 +261,7 @@ static enum exit_code open_api(struct node *node, const struct node_options *opt
                                   .counted = node->store,
                                   .directory = &node->directory,
                                   .payload_max = options->payload_max,
-                                  .joins = node->joins,
+                                  .joins = joins_list(node->joins),
                                   .inviter = node->inviter,
                                   .keep = options->keep,
                                   .period_ms = options->period_ms,
