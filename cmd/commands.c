@@ -1,5 +1,5 @@
 /* The list of all verbs. */
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 #include "gossip/gossip.h"
 #include "gossip/state/museum.h"
 

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 #include "gossip/gossip.h"
 
 /* ---- Text for scdoc, which gives a meaning to _ * \ and some others. ---- */

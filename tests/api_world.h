@@ -4,7 +4,7 @@
 #ifndef TESTS_API_WORLD_H
 #define TESTS_API_WORLD_H
 
-#include "cmd/api/api.h"
+#include "cmd/server/api/api.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

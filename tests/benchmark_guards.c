@@ -12,7 +12,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "cmd/lab/world.h"
+#include "cmd/sim/world/world.h"
 #include "gossip/base/crypto.h"
 #include "gossip/library/service.h"
 

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "cmd/lab/remembering.h"
-#include "cmd/lab/world.h"
+#include "cmd/sim/world/remembering.h"
+#include "cmd/sim/world/world.h"
 
 enum {
     ROUNDS = 5,

@@ -4,7 +4,7 @@
  *
  *     build-fuzz/tests/corpus_datagram tests/corpus/datagram
  */
-#include "cmd/lab/world.h"
+#include "cmd/sim/world/world.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
  * typed, the body of a line, or the content of a request or an answer. Checksums and encryption are
  * put right, because no mutation would find them.
  */
-#include "cmd/invite/datagrams.c" /* NOLINT(bugprone-suspicious-include): for seal(). */
+#include "cmd/server/invite/datagrams.c" /* NOLINT(bugprone-suspicious-include): for seal(). */
 
 #include <stddef.h>
 

@@ -133,7 +133,7 @@ class SweepTest(labs.LabTest):
             self.skipTest("there is no git")
         inner = os.path.join(self.place, "inner")
         os.mkdir(inner)
-        script = os.path.join(labs.EXAMPLES, "../../cmd/lab/commit.sh")
+        script = os.path.join(labs.EXAMPLES, "../../cmd/sim/play/commit.sh")
 
         def run(*command):
             return subprocess.check_output(command, cwd=self.place, text=True, env={

@@ -6,7 +6,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "cmd/lab/allocate.h"
+#include "cmd/base/allocate.h"
 
 enum { LARGE = 1024, ANSWERS_MAX = 256 };
 

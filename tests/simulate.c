@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/lab/campaign.h"
-#include "cmd/lab/shrink.h"
-#include "cmd/lab/spreading.h"
+#include "tests/campaign/campaign.h"
+#include "tests/campaign/shrink.h"
+#include "tests/campaign/spreading.h"
 
 enum {
     EXIT_OK = 0,

@@ -70,10 +70,10 @@ OTHER_USERS = {
     "gossip/format/canonical.c": r"protobuf-c/.*",  # Goes through the descriptors of any message.
     "gossip/format/packing.c": r"protobuf-c/.*",  # Gives protobuf-c the arena.
     # The owner is json.c, which writes the answers.
-    "cmd/json_read.c": r"jansson\.h",  # Reads them.
+    "cmd/answers/json_read.c": r"jansson\.h",  # Reads them.
     "cmd/picture/folder.c": r"jansson\.h",  # Reads the results of experiments.
     # The owner is http.c, which speaks with the socket.
-    "cmd/api/http_tcp.c": r"microhttpd\.h",  # Speaks with a TCP port, of less, and with less trust.
+    "cmd/server/api/http_tcp.c": r"microhttpd\.h",  # Speaks with a TCP port, of less, and with less trust.
     # The owner is sqlite_database.c, which has the connection.
     "store/sqlite/sqlite_backup.c": r"sqlite3\.h",  # Copies a store by another connection to the copy.
     "store/sqlite/sqlite_entries.c": r"sqlite3\.h",  # Has the statements of the table entries.
@@ -264,11 +264,11 @@ def limits(root):
 
 
 def said(root):
-    """The log says each message of cmd/node/messages.h somewhere, and nothing else writes events."""
-    header = (root / "cmd/node/messages.h").read_text(encoding="utf-8")
+    """The log says each message of cmd/server/node/messages.h somewhere, and nothing else writes events."""
+    header = (root / "cmd/server/node/messages.h").read_text(encoding="utf-8")
     names = re.findall(r"\bMESSAGE_\w+", re.search(r"enum message \{(.*?)\};", header, re.S)[1])
     if len(names) < 20:
-        yield f"cmd/node/messages.h: only {len(names)} messages could be read"
+        yield f"cmd/server/node/messages.h: only {len(names)} messages could be read"
     used = set()
     for path, text in sources(root, ["cmd"]):
         used.update(re.findall(r"\blog_begin\(\S+ (MESSAGE_\w+)\)", text))
@@ -277,7 +277,7 @@ def said(root):
         if path.name == "log.c":
             used.update(re.findall(r"add_head\(.*?message_row\((MESSAGE_\w+)\)\)", text))
     for name in sorted(set(names) - used):
-        yield f"cmd/node/messages.h: nothing says {name}"
+        yield f"cmd/server/node/messages.h: nothing says {name}"
 
 
 def declared_functions(text):

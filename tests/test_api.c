@@ -1,7 +1,7 @@
 /* The local API: its requests, and its answers. */
 #include "tests/api_world.h"
 
-#include "cmd/token.h"
+#include "cmd/args/token.h"
 
 static void test_publish(void **state)
 {

@@ -12,8 +12,8 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "cmd/lab/standin.h"
-#include "cmd/lab/world.h"
+#include "cmd/sim/world/standin.h"
+#include "cmd/sim/world/world.h"
 #include "gossip/format/datagram.h"
 #include "gossip/clocks/hlc.h"
 

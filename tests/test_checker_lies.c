@@ -10,8 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/lab/standin.h"
-#include "cmd/lab/world.h"
+#include "cmd/sim/world/standin.h"
+#include "cmd/sim/world/world.h"
 #include "gossip/format/event.h"
 #include "gossip/format/frame.h"
 #include "gossip/clocks/hlc.h"

@@ -1,4 +1,4 @@
-#include "cmd/colour.h"
+#include "cmd/base/colour.h"
 
 #include "tests/api_world.h"
 

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/lab/remembering.h"
+#include "cmd/sim/world/remembering.h"
 #include "gossip/gossip.h"
 #include "gossip/base/splitmix.h"
 #include "store/virtual/virtual_disk.h"

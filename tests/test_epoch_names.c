@@ -14,7 +14,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/names.h"
+#include "cmd/answers/names.h"
 #include "gossip/base/splitmix.h"
 #include "store/virtual/virtual_operations.h"
 

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "cmd/api/exposition.h"
+#include "cmd/server/api/exposition.h"
 
 static void assert_shown(struct text *text, const char *expected)
 {

@@ -1,5 +1,5 @@
 /* Faults as they are written, and the request that sets them. */
-#include "cmd/fault_lines.h"
+#include "cmd/args/fault_lines.h"
 
 #include "tests/api_world.h"
 

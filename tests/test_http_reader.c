@@ -1,4 +1,4 @@
-#include "cmd/http_reader.h"
+#include "cmd/client/http_reader.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* The states of docs/live.md in virtual time, and GET /v1/live without memory. */
-#include "cmd/api/lag.h"
+#include "cmd/server/api/lag.h"
 #include "gossip/format/datagram.h"
 #include "tests/allocation.h"
 #include "tests/api_world.h"

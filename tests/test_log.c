@@ -1,4 +1,4 @@
-#include "cmd/node/log.h"
+#include "cmd/server/node/log.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

@@ -4,8 +4,8 @@
 
 #include <inttypes.h>
 
-#include "cmd/log_filter.h"
-#include "cmd/when.h"
+#include "cmd/answers/log_filter.h"
+#include "cmd/args/when.h"
 #include "tests/property.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))

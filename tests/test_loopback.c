@@ -8,7 +8,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-#include "cmd/loopback.h"
+#include "cmd/base/loopback.h"
 #include "transport/address.h"
 
 static void test_read(void **state)

@@ -1,5 +1,5 @@
 /* The page of messages against the table of messages, both ways. */
-#include "cmd/node/messages.h"
+#include "cmd/server/node/messages.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,7 +10,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/text.h"
+#include "cmd/base/text.h"
 
 static char *read_page(void)
 {

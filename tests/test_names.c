@@ -1,4 +1,4 @@
-#include "cmd/names.h"
+#include "cmd/answers/names.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /*
  * Plans: one seed is one plan, and over many seeds everything that is on comes up.
  */
-#include "cmd/lab/plan.h"
+#include "tests/campaign/plan.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,7 +11,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "cmd/lab/trace.h"
+#include "cmd/sim/world/trace.h"
 
 enum { SEEDS = 2000 };
 

@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/lab/world_state.h"
+#include "cmd/sim/world/world_state.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "gossip/renewal.h"

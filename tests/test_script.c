@@ -2,9 +2,9 @@
  * Scripts of experiments: what is read of one that fits, and what is said of one that does not, by
  * its line, what was found there and what was expected.
  */
-#include "cmd/lab/allocate.h"
-#include "cmd/lab/script.h"
-#include "cmd/lab/script_check.h"
+#include "cmd/base/allocate.h"
+#include "cmd/sim/script/script.h"
+#include "cmd/sim/script/script_check.h"
 
 #include <inttypes.h>
 #include <setjmp.h>

@@ -2,7 +2,7 @@
  * Shrinking: of a plan that fails, little is left, and it fails in the same way. A world that ends
  * is a sure failure, which plans are free to make and campaigns do not.
  */
-#include "cmd/lab/shrink.h"
+#include "tests/campaign/shrink.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/lab/standin.h"
+#include "cmd/sim/world/standin.h"
 #include "gossip/format/datagram.h"
 #include "gossip/library/service.h"
 

@@ -1,4 +1,4 @@
-#include "cmd/lab/standin.h"
+#include "cmd/sim/world/standin.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -7,7 +7,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/lab/remembering.h"
+#include "cmd/sim/world/remembering.h"
 #include "gossip/gossip.h"
 #include "gossip/format/identity.h"
 #include "gossip/base/splitmix.h"

@@ -15,8 +15,8 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/lab/standin.h"
-#include "cmd/lab/world_state.h"
+#include "cmd/sim/world/standin.h"
+#include "cmd/sim/world/world_state.h"
 #include "gossip/sync/amnesia.h"
 #include "gossip/format/datagram.h"
 

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/lab/world_state.h"
+#include "cmd/sim/world/world_state.h"
 #include "gossip/state/contexts.h"
 #include "gossip/format/event.h"
 #include "gossip/clocks/hlc.h"

@@ -1,4 +1,4 @@
-#include "cmd/text.h"
+#include "cmd/base/text.h"
 #include "gossip/base/utf8.h"
 
 #include <setjmp.h>

@@ -15,8 +15,8 @@
 #include <malloc.h>
 #include <stdlib.h>
 
-#include "cmd/lab/campaign_writers.h"
-#include "cmd/lab/world_state.h"
+#include "cmd/sim/world/world_state.h"
+#include "tests/campaign/campaign_writers.h"
 
 enum {
     DAY_MS = 10 * STORY_SECOND_MS,

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/lab/standin.h"
+#include "cmd/sim/world/standin.h"
 #include "gossip/format/datagram.h"
 #include "gossip/state/digest.h"
 #include "gossip/format/frame.h"

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cmd/lab/checker.h"
+#include "cmd/sim/checker/checker.h"
 #include "tests/hand_made.h"
 
 enum {

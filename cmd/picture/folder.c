@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/lab/allocate.h"
+#include "cmd/base/allocate.h"
+#include "cmd/base/text_file.h"
 #include "cmd/picture/old_statements.h"
 #include "cmd/picture/sightings.h"
-#include "cmd/text_file.h"
 
 enum {
     NODES_MAX = 1000,

@@ -4,9 +4,9 @@
 #ifndef CMD_PICTURE_FOLDER_H
 #define CMD_PICTURE_FOLDER_H
 
-#include "cmd/exit.h"
+#include "cmd/base/exit.h"
+#include "cmd/base/text.h"
 #include "cmd/picture/picture.h"
-#include "cmd/text.h"
 
 struct folder {
     char *directory;

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "cmd/lab/allocate.h"
+#include "cmd/base/allocate.h"
 
 /* How far the deliveries of one node are in the picture. */
 struct lane {

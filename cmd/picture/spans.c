@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cmd/lab/allocate.h"
+#include "cmd/base/allocate.h"
 
 static struct picture_span *find(const struct spans *spans, const struct counts *open, uint32_t key)
 {

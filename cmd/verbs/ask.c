@@ -7,15 +7,15 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmd/api/api.h"
-#include "cmd/client.h"
-#include "cmd/colour.h"
-#include "cmd/directory.h"
-#include "cmd/files.h"
-#include "cmd/json.h"
-#include "cmd/now.h"
-#include "cmd/output.h"
-#include "cmd/text.h"
+#include "cmd/answers/json.h"
+#include "cmd/base/colour.h"
+#include "cmd/base/now.h"
+#include "cmd/base/output.h"
+#include "cmd/base/text.h"
+#include "cmd/client/client.h"
+#include "cmd/client/directory.h"
+#include "cmd/client/files.h"
+#include "cmd/server/api/api.h"
 
 enum {
     BLOCK_SIZE = 65536,

@@ -5,8 +5,8 @@
 #ifndef CMD_ASK_H
 #define CMD_ASK_H
 
-#include "cmd/exit.h"
-#include "cmd/text.h"
+#include "cmd/base/exit.h"
+#include "cmd/base/text.h"
 
 #include <stdbool.h>
 #include <stddef.h>

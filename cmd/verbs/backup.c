@@ -1,5 +1,5 @@
 /* Copies the store of a running or a stopped node. */
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 #include "cmd/verbs/ask.h"
-#include "cmd/directory.h"
-#include "cmd/json.h"
-#include "cmd/output.h"
-#include "cmd/text.h"
+#include "cmd/client/directory.h"
+#include "cmd/answers/json.h"
+#include "cmd/base/output.h"
+#include "cmd/base/text.h"
 
 enum {
     /* The time between two questions whether the backup is done; it doubles from

@@ -1,5 +1,5 @@
 /* Runs temporary nodes on loopback. They are removed when the command ends. */
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "cmd/verbs/ask.h"
-#include "cmd/child.h"
-#include "cmd/text.h"
+#include "cmd/base/child.h"
+#include "cmd/base/text.h"
 #include "gossip/gossip.h"
 
 enum {

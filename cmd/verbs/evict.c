@@ -1,11 +1,11 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cmd/verbs/ask.h"
-#include "cmd/directory.h"
+#include "cmd/client/directory.h"
 #include "gossip/base/crypto.h"
 
 enum { STEP_MS = 10000, GRACE_MS = 5000 };

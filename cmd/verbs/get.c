@@ -1,4 +1,4 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /* `gossip help` and `gossip version`. */
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/text.h"
+#include "cmd/base/text.h"
 #include "gossip/gossip.h"
 
 static const struct {

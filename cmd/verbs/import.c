@@ -1,4 +1,4 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,13 +8,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/directory.h"
-#include "cmd/files.h"
-#include "cmd/json.h"
-#include "cmd/names.h"
-#include "cmd/output.h"
-#include "cmd/text.h"
-#include "cmd/view.h"
+#include "cmd/answers/json.h"
+#include "cmd/answers/names.h"
+#include "cmd/answers/view.h"
+#include "cmd/base/output.h"
+#include "cmd/base/text.h"
+#include "cmd/client/directory.h"
+#include "cmd/client/files.h"
 
 /* The archive's file. It is read several times. */
 struct source {

@@ -1,8 +1,8 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <stddef.h>
 
-#include "cmd/rights.h"
+#include "cmd/args/rights.h"
 #include "cmd/verbs/new_node.h"
 
 /* Reads the cluster's key from cluster_path, or makes one if that is NULL. */

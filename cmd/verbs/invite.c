@@ -1,12 +1,12 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/amount.h"
-#include "cmd/invite/datagrams.h"
-#include "cmd/rights.h"
+#include "cmd/args/amount.h"
+#include "cmd/args/rights.h"
+#include "cmd/server/invite/datagrams.h"
 #include "cmd/verbs/ask.h"
 #include "gossip/base/hex.h"
 

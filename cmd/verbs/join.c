@@ -1,8 +1,8 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <string.h>
 
-#include "cmd/invite/guest.h"
+#include "cmd/server/invite/guest.h"
 #include "cmd/verbs/new_node.h"
 
 enum { TIMEOUT_MAX_MS = 3600 * 1000 };

@@ -1,12 +1,12 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <stddef.h>
 #include <unistd.h>
 
-#include "cmd/colour.h"
-#include "cmd/directory.h"
-#include "cmd/json.h"
-#include "cmd/output.h"
+#include "cmd/answers/json.h"
+#include "cmd/base/colour.h"
+#include "cmd/base/output.h"
+#include "cmd/client/directory.h"
 #include "gossip/format/identity.h"
 
 static void add_key(struct text *text, bool colour, const char *label, const uint8_t *key,

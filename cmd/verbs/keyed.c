@@ -3,7 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/output.h"
+#include "cmd/base/output.h"
 #include "gossip/format/frame.h"
 
 void keyed_read_timeout(struct command_line *line, struct ask *question)

@@ -4,8 +4,8 @@
 #ifndef CMD_KEYED_H
 #define CMD_KEYED_H
 
-#include "cmd/command.h"
-#include "cmd/json.h"
+#include "cmd/answers/json.h"
+#include "cmd/args/command.h"
 #include "cmd/verbs/ask.h"
 
 /* The option --timeout, and its reader. */

@@ -1,5 +1,5 @@
 /* Experiments: plays a script on the simulator or on real processes, or runs nodes by hand. */
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -10,11 +10,11 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "cmd/lab/hand.h"
-#include "cmd/lab/ready.h"
-#include "cmd/lab/run.h"
-#include "cmd/lab/sweep.h"
-#include "cmd/output.h"
+#include "cmd/base/output.h"
+#include "cmd/lab/hand/hand.h"
+#include "cmd/lab/run/ready.h"
+#include "cmd/lab/run/run.h"
+#include "cmd/lab/run/sweep.h"
 #include "cmd/verbs/lab_report.h"
 
 struct lab {

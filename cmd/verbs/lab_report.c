@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/output.h"
+#include "cmd/base/output.h"
 #include "cmd/picture/page.h"
 
 static enum exit_code announce(const struct run_wish *wish, const char *path, const char *advice)

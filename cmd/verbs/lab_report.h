@@ -4,7 +4,7 @@
 #ifndef CMD_VERBS_LAB_REPORT_H
 #define CMD_VERBS_LAB_REPORT_H
 
-#include "cmd/lab/run.h"
+#include "cmd/lab/run/run.h"
 #include "cmd/picture/export/export.h"
 
 /* Makes a page of the results in wish->name; NULL: of the latest run. file is a new file, or "-"

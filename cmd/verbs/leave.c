@@ -1,4 +1,4 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,11 +1,11 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <stddef.h>
 #include <string.h>
 
+#include "cmd/args/when.h"
 #include "cmd/picture/export/export.h"
 #include "cmd/verbs/ask.h"
-#include "cmd/when.h"
 #include "gossip/gossip.h"
 
 /* The request and the texts that its arguments point to. */

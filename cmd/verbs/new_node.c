@@ -8,11 +8,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/files.h"
-#include "cmd/invite/guest.h"
-#include "cmd/json.h"
-#include "cmd/output.h"
-#include "cmd/text.h"
+#include "cmd/answers/json.h"
+#include "cmd/base/output.h"
+#include "cmd/base/text.h"
+#include "cmd/client/files.h"
+#include "cmd/server/invite/guest.h"
 #include "gossip/base/crypto.h"
 #include "gossip/format/certificate.h"
 #include "store/sqlite/sqlite.h"

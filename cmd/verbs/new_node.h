@@ -5,8 +5,8 @@
 #ifndef CMD_NEW_NODE_H
 #define CMD_NEW_NODE_H
 
-#include "cmd/command.h"
-#include "cmd/directory.h"
+#include "cmd/args/command.h"
+#include "cmd/client/directory.h"
 
 struct new_node {
     const char *verb;

@@ -1,4 +1,4 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -11,24 +11,24 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmd/api/api.h"
-#include "cmd/client.h"
-#include "cmd/directory.h"
-#include "cmd/fault_lines.h"
-#include "cmd/files.h"
-#include "cmd/api/http.h"
-#include "cmd/api/http_tcp.h"
-#include "cmd/node/inviter.h"
-#include "cmd/node/joins.h"
-#include "cmd/api/listener.h"
-#include "cmd/node/log.h"
-#include "cmd/node/notify.h"
-#include "cmd/node/options.h"
-#include "cmd/loopback.h"
-#include "cmd/names.h"
-#include "cmd/plain.h"
-#include "cmd/text_file.h"
-#include "cmd/signals.h"
+#include "cmd/server/api/api.h"
+#include "cmd/client/client.h"
+#include "cmd/client/directory.h"
+#include "cmd/args/fault_lines.h"
+#include "cmd/client/files.h"
+#include "cmd/server/api/http.h"
+#include "cmd/server/api/http_tcp.h"
+#include "cmd/server/node/inviter.h"
+#include "cmd/server/node/joins.h"
+#include "cmd/server/api/listener.h"
+#include "cmd/server/node/log.h"
+#include "cmd/server/node/notify.h"
+#include "cmd/server/node/options.h"
+#include "cmd/base/loopback.h"
+#include "cmd/answers/names.h"
+#include "cmd/answers/plain.h"
+#include "cmd/base/text_file.h"
+#include "cmd/base/signals.h"
 #include "transport/address.h"
 #include "transport/faults.h"
 

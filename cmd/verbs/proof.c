@@ -1,5 +1,5 @@
 /* Shows proofs that an author has forked, from a node or from a file. */
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,11 +8,11 @@
 #include <unistd.h>
 
 #include "cmd/verbs/ask.h"
-#include "cmd/directory.h"
-#include "cmd/json.h"
-#include "cmd/output.h"
-#include "cmd/plain.h"
-#include "cmd/text.h"
+#include "cmd/client/directory.h"
+#include "cmd/answers/json.h"
+#include "cmd/base/output.h"
+#include "cmd/answers/plain.h"
+#include "cmd/base/text.h"
 #include "gossip/format/certificate.h"
 #include "gossip/base/crypto.h"
 

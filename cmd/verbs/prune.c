@@ -1,9 +1,9 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "cmd/amount.h"
+#include "cmd/args/amount.h"
 #include "cmd/verbs/ask.h"
 
 enum {

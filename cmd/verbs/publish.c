@@ -1,10 +1,10 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <stddef.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/input.h"
+#include "cmd/base/input.h"
 #include "cmd/verbs/ask.h"
 #include "cmd/verbs/publish_lines.h"
 #include "gossip/limits.h"

@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/api/api.h"
+#include "cmd/server/api/api.h"
 #include "cmd/verbs/ask.h"
-#include "cmd/json.h"
-#include "cmd/output.h"
+#include "cmd/answers/json.h"
+#include "cmd/base/output.h"
 #include "gossip/base/typed.h"
 
 /* The node keeps a copy of the cursor for each line that waits: so many bytes in one request. */

@@ -4,7 +4,7 @@
 #ifndef CMD_PUBLISH_LINES_H
 #define CMD_PUBLISH_LINES_H
 
-#include "cmd/exit.h"
+#include "cmd/base/exit.h"
 
 #include <stdbool.h>
 #include <stdint.h>

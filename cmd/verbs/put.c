@@ -1,9 +1,9 @@
 /* `gossip put` and `gossip delete`. */
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <string.h>
 
-#include "cmd/input.h"
+#include "cmd/base/input.h"
 #include "cmd/verbs/keyed.h"
 
 struct writing {

@@ -1,5 +1,5 @@
 /* Repairs a node whose store is damaged, missing, or a copy of another node's store. */
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,11 +11,11 @@
 #include <unistd.h>
 
 #include "cmd/verbs/recover_files.h"
-#include "cmd/directory.h"
-#include "cmd/files.h"
-#include "cmd/json.h"
-#include "cmd/output.h"
-#include "cmd/text.h"
+#include "cmd/client/directory.h"
+#include "cmd/client/files.h"
+#include "cmd/answers/json.h"
+#include "cmd/base/output.h"
+#include "cmd/base/text.h"
 #include "gossip/base/crypto.h"
 #include "gossip/format/identity.h"
 #include "store/base/lock.h"

@@ -1,4 +1,4 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -7,10 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/files.h"
-#include "cmd/invite/guest.h"
-#include "cmd/json.h"
-#include "cmd/output.h"
+#include "cmd/answers/json.h"
+#include "cmd/base/output.h"
+#include "cmd/client/files.h"
+#include "cmd/server/invite/guest.h"
 #include "cmd/verbs/ask.h"
 #include "gossip/library/renew.h"
 

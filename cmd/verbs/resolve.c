@@ -1,10 +1,10 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/merge_tool.h"
 #include "cmd/verbs/keyed.h"
+#include "cmd/verbs/merge_tool.h"
 
 struct resolving {
     struct command_line line;

@@ -1,4 +1,4 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -7,12 +7,12 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "cmd/client.h"
-#include "cmd/colour.h"
-#include "cmd/json.h"
-#include "cmd/now.h"
-#include "cmd/screen.h"
-#include "cmd/signals.h"
+#include "cmd/answers/json.h"
+#include "cmd/base/colour.h"
+#include "cmd/base/now.h"
+#include "cmd/base/screen.h"
+#include "cmd/base/signals.h"
+#include "cmd/client/client.h"
 #include "cmd/verbs/ask.h"
 
 enum {

@@ -1,4 +1,4 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -9,14 +9,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/colour.h"
-#include "cmd/directory.h"
-#include "cmd/files.h"
-#include "cmd/json.h"
-#include "cmd/names.h"
-#include "cmd/output.h"
-#include "cmd/text.h"
-#include "cmd/view.h"
+#include "cmd/answers/json.h"
+#include "cmd/answers/names.h"
+#include "cmd/answers/view.h"
+#include "cmd/base/colour.h"
+#include "cmd/base/output.h"
+#include "cmd/base/text.h"
+#include "cmd/client/directory.h"
+#include "cmd/client/files.h"
 
 /* The report. Faults are printed when they are found, since a damaged store may have many. */
 struct report {

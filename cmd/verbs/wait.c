@@ -1,4 +1,4 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -8,13 +8,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmd/api/api.h"
-#include "cmd/now.h"
+#include "cmd/server/api/api.h"
+#include "cmd/base/now.h"
 #include "cmd/verbs/ask.h"
-#include "cmd/client.h"
-#include "cmd/directory.h"
-#include "cmd/output.h"
-#include "cmd/text.h"
+#include "cmd/client/client.h"
+#include "cmd/client/directory.h"
+#include "cmd/base/output.h"
+#include "cmd/base/text.h"
 #include "gossip/transport.h"
 
 enum {

@@ -1,4 +1,4 @@
-#include "cmd/command.h"
+#include "cmd/args/command.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,18 +12,18 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "cmd/api/api.h"
-#include "cmd/now.h"
+#include "cmd/server/api/api.h"
+#include "cmd/base/now.h"
 #include "cmd/verbs/ask.h"
 #include "cmd/verbs/keyed.h"
 #include "cmd/verbs/watch_command.h"
-#include "cmd/client.h"
-#include "cmd/colour.h"
-#include "cmd/cursor_file.h"
-#include "cmd/directory.h"
-#include "cmd/json.h"
-#include "cmd/text.h"
-#include "cmd/signals.h"
+#include "cmd/client/client.h"
+#include "cmd/base/colour.h"
+#include "cmd/client/cursor_file.h"
+#include "cmd/client/directory.h"
+#include "cmd/answers/json.h"
+#include "cmd/base/text.h"
+#include "cmd/base/signals.h"
 #include "gossip/gossip.h"
 
 enum {

@@ -12,10 +12,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cmd/child.h"
-#include "cmd/json.h"
-#include "cmd/now.h"
-#include "cmd/signals.h"
+#include "cmd/answers/json.h"
+#include "cmd/base/child.h"
+#include "cmd/base/now.h"
+#include "cmd/base/signals.h"
 #include "gossip/base/hex.h"
 
 enum {

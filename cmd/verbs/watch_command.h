@@ -4,7 +4,7 @@
 #ifndef CMD_WATCH_COMMAND_H
 #define CMD_WATCH_COMMAND_H
 
-#include "cmd/exit.h"
+#include "cmd/base/exit.h"
 
 #include <signal.h>
 #include <stdbool.h>

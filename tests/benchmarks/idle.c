@@ -6,7 +6,7 @@
  */
 #include <stdio.h>
 
-#include "cmd/lab/world.h"
+#include "cmd/sim/world/world.h"
 #include "tests/benchmarks/node.h"
 
 enum {

@@ -15,8 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmd/child.h"
-#include "cmd/text_file.h"
+#include "cmd/base/child.h"
+#include "cmd/base/text_file.h"
 #include "tests/benchmarks/node.h"
 #include "tests/benchmarks/players.h"
 #include "transport/address.h"
@@ -120,7 +120,7 @@ static unsigned long long number_of(const struct bench *bench, const char *label
     return strtoull(past(&bench->answer, label), NULL, 10);
 }
 
-/* As cmd/api/page/live.js does. */
+/* As cmd/server/api/page/live.js does. */
 static void ask(struct bench *bench)
 {
     union socket_address address;

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cmd/lab/world.h"
+#include "cmd/sim/world/world.h"
 #include "tests/benchmarks/node.h"
 
 enum {

@@ -2,7 +2,7 @@
 # take the place of the usual ones. What is built elsewhere has none, with or without this option.
 museum_defines = '-DGOSSIP_MUSEUM'
 museum_sources = files('../../gossip/state/museum.c', 'choose.c')
-foreach source : library_sources + cmd_sources + lab_sources
+foreach source : library_sources + cmd_sources + lab_sources + campaign_sources
   if import('fs').read(source).contains('MUSEUM')
     museum_sources += source
   endif
@@ -16,7 +16,7 @@ museum_internal = declare_dependency(link_whole: museum_static, dependencies: cm
 gossip_museum = executable('gossip-museum', cmd_main, dependencies: museum_internal)
 
 test_museum = executable('test_museum', 'test_museum.c', 'plans.c', 'scenes.c',
-  dependencies: [museum_internal, cmocka])
+  dependencies: [museum_internal, lab_internal, cmocka])
 test('museum', test_museum, args: files('../../docs/museum.md'), suite: 'museum', timeout: 300)
 
 # The crashes of stores notice it, too.

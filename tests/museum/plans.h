@@ -4,7 +4,7 @@
 #ifndef TESTS_MUSEUM_PLANS_H
 #define TESTS_MUSEUM_PLANS_H
 
-#include "cmd/lab/plan.h"
+#include "tests/campaign/plan.h"
 
 typedef void plan_drawer(struct plan *plan, uint64_t seed);
 

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/lab/allocate.h"
-#include "cmd/lab/standin.h"
-#include "cmd/lab/world_state.h"
+#include "cmd/base/allocate.h"
+#include "cmd/sim/world/standin.h"
+#include "cmd/sim/world/world_state.h"
 #include "gossip/members/cuts.h"
 #include "gossip/format/eviction.h"
 #include "gossip/library/service.h"

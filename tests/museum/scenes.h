@@ -6,7 +6,7 @@
 #ifndef TESTS_MUSEUM_SCENES_H
 #define TESTS_MUSEUM_SCENES_H
 
-#include "cmd/lab/campaign.h"
+#include "tests/campaign/campaign.h"
 
 /* Of the result the violation alone is set. narrator as in world.h, or NULL. */
 typedef void scene_player(uint64_t seed, world_narrator *narrator,

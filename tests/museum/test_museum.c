@@ -16,8 +16,8 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/lab/campaign.h"
 #include "gossip/state/museum.h"
+#include "tests/campaign/campaign.h"
 #include "tests/museum/plans.h"
 #include "tests/museum/scenes.h"
 

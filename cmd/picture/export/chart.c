@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cmd/lab/allocate.h"
+#include "cmd/base/allocate.h"
 #include "cmd/picture/export/svg.h"
 
 enum { WIDTH = 640, MARGIN = 14, LEFT = 76, RIGHT = WIDTH - MARGIN, PLOT_HEIGHT = 280, INSET = 36 };

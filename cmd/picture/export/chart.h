@@ -5,7 +5,7 @@
 #ifndef CMD_PICTURE_EXPORT_CHART_H
 #define CMD_PICTURE_EXPORT_CHART_H
 
-#include "cmd/text.h"
+#include "cmd/base/text.h"
 
 /* One value of the parameter. If all columns have different numbers, they stand on a linear scale,
  * or on a logarithmic one where that is less crowded. Otherwise they stand evenly, in their order.

@@ -4,7 +4,7 @@
 #ifndef CMD_PICTURE_EXPORT_CSV_H
 #define CMD_PICTURE_EXPORT_CSV_H
 
-#include "cmd/text.h"
+#include "cmd/base/text.h"
 
 /* Start with {.text = &text}. */
 struct csv {

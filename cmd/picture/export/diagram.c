@@ -3,7 +3,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "cmd/lab/allocate.h"
+#include "cmd/base/allocate.h"
 
 enum { MARGIN = 14, HEAD_HEIGHT = 42, SYMBOL_WIDTH = 24 };
 

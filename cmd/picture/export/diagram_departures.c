@@ -2,7 +2,7 @@
  * the event and the way is open, so that no arrow goes through a partition. */
 #include <stdlib.h>
 
-#include "cmd/lab/allocate.h"
+#include "cmd/base/allocate.h"
 #include "cmd/picture/export/diagram.h"
 
 struct opening {

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "cmd/lab/allocate.h"
+#include "cmd/base/allocate.h"
 #include "cmd/picture/export/diagram.h"
 
 enum { STATEMENT_ROWS = 4, STATEMENT_HEIGHT = 15 };

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cmd/lab/allocate.h"
+#include "cmd/base/allocate.h"
 #include "cmd/picture/export/diagram.h"
 #include "cmd/picture/export/lack.h"
 

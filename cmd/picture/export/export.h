@@ -4,8 +4,8 @@
 #ifndef CMD_PICTURE_EXPORT_EXPORT_H
 #define CMD_PICTURE_EXPORT_EXPORT_H
 
-#include "cmd/command.h"
-#include "cmd/output.h"
+#include "cmd/args/command.h"
+#include "cmd/base/output.h"
 #include "cmd/picture/picture.h"
 
 enum export_format {

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "cmd/lab/allocate.h"
+#include "cmd/base/allocate.h"
 
 struct lacker {
     struct event_set events;

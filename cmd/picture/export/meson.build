@@ -13,7 +13,6 @@ export_sources = files(
   'export.c',
   'graphviz.c',
   'lack.c',
-  'node_log.c',
   'perfetto.c',
   'shiviz.c',
   'svg.c',

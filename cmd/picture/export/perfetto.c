@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/lab/allocate.h"
+#include "cmd/base/allocate.h"
 #include "cmd/picture/export/lack.h"
 #include "cmd/picture/export/writer.h"
 

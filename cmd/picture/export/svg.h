@@ -5,7 +5,7 @@
 #ifndef CMD_PICTURE_EXPORT_SVG_H
 #define CMD_PICTURE_EXPORT_SVG_H
 
-#include "cmd/text.h"
+#include "cmd/base/text.h"
 
 #define SVG_INK    "#1c2126"
 #define SVG_SOFT   "#646d77"

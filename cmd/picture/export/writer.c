@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/lab/allocate.h"
+#include "cmd/base/allocate.h"
 
 enum { BLOCK_SIZE = 65536 };
 

@@ -4,9 +4,9 @@
 #ifndef CMD_PICTURE_EXPORT_WRITER_H
 #define CMD_PICTURE_EXPORT_WRITER_H
 
+#include "cmd/base/text.h"
 #include "cmd/picture/export/causes.h"
 #include "cmd/picture/export/export.h"
-#include "cmd/text.h"
 
 enum { WRITER_CAPTION_MAX = 1000 }; /* Bytes of a payload. Only CSV has longer ones whole. */
 

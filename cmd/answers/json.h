@@ -1,0 +1,172 @@
+/*
+ * Answers for programs, as described in docs/cli.md. Only json*.c use jansson. Each answer is one
+ * object without white space. Characters outside ASCII are written as \uXXXX, so that no answer can
+ * control a terminal.
+ *
+ * Functions with ret_text add to it; it is marked as failed when memory runs out.
+ */
+#ifndef CMD_JSON_H
+#define CMD_JSON_H
+
+#include "cmd/answers/view.h"
+#include "gossip/retention.h"
+#include "gossip/values.h"
+#include "transport/faults.h"
+
+/* key is NULL if the event has none. */
+void json_event(const struct names *names, const struct gossip_event *event, const char *key,
+                struct text *ret_text);
+/* An event with its delivery number and the cursor after it. from may be NULL. */
+void json_watched(const struct names *names, const struct gossip_event *event, const char *key,
+                  const char *cursor, const struct gossip_address *from, struct text *ret_text);
+
+/* Adds the cursor of a line of json_watched() to ret_text. Returns false if there is none. */
+bool json_read_cursor(const char *data, size_t size, struct text *ret_text);
+
+/* The values of one key, and its context. base may be NULL. *ret_count: how many values it has.
+ * Errors as gossip_values_next(); the text is then of no use. */
+int json_values(const struct names *names, const char *key, struct gossip_values *values,
+                bool only_newest, const struct gossip_event *base, size_t *ret_count,
+                struct text *ret_text);
+/* A key, and how many values it has. */
+void json_key(const char *key, size_t count, struct text *ret_text);
+
+struct json_value {
+    char *dot;
+    char *time;
+    uint8_t *data;
+    size_t size;
+};
+
+struct json_values {
+    struct json_value *items; /* The newest first. */
+    size_t count;
+    struct json_value base; /* All zero: none. */
+    char *context;
+};
+
+/* Reads an answer of json_values(). Returns false if it is not valid, or without memory. Clear
+ * ret_values in either case. */
+bool json_read_values(const char *data, size_t size, struct json_values *ret_values);
+void json_values_clear(struct json_values *values);
+
+/* Called for each entry of a clock. */
+typedef void json_clock_entry(void *context, const char *author, uint64_t count);
+
+/* An event read from a line of json_watched(). */
+struct json_event {
+    char author[GOSSIP_VCLOCK_NAME_MAX];
+    uint64_t seq;
+    uint8_t hash[GOSSIP_HASH_SIZE];
+    uint8_t supersedes[GOSSIP_HASH_SIZE];
+    bool has_supersedes;
+    bool is_payload; /* Published by the application. */
+    bool is_context; /* Written by the node only to carry its clock. */
+    bool is_leave;
+    uint8_t *data; /* NULL: no payload. */
+    size_t size;
+    char *cursor;
+    char from[GOSSIP_ADDRESS_TEXT_MAX]; /* Empty: not known. */
+};
+
+/* Reads a line of json_watched() and passes the event's clock to visit. Returns false if the line
+ * is not valid. Clear ret_event in either case. */
+bool json_read_event(const char *data, size_t size, json_clock_entry *visit, void *context,
+                     struct json_event *ret_event);
+void json_event_clear(struct json_event *event);
+
+/* An event read from a line of json_event(). It has no cursor. */
+struct json_logged {
+    struct json_event event;
+    uint64_t time_ms;
+    char kind[32];                      /* "event", "put", "delete", or as in the line. */
+    char key[GOSSIP_VALUE_KEY_MAX + 1]; /* Empty: none. */
+};
+
+/* As json_read_event(). Clear ret_logged->event in either case. */
+bool json_read_logged(const char *data, size_t size, json_clock_entry *visit, void *context,
+                      struct json_logged *ret_logged);
+
+/* Read an answer: json_read_clock() the clock of json_clock(), json_read_traffic() the datagrams
+ * and bytes sent of json_status(). */
+bool json_read_clock(const char *data, size_t size, json_clock_entry *visit, void *context);
+bool json_read_traffic(const char *data, size_t size, uint64_t *ret_datagrams, uint64_t *ret_bytes);
+
+/* The floor of json_status(); the number and the reason of json_pruned(); a member's state in lines
+ * of json_member(), empty if it is not there. Words are cut to capacity. */
+bool json_read_floor(const char *data, size_t size, json_clock_entry *visit, void *context,
+                     bool *ret_is_taken);
+bool json_read_pruned(const char *data, size_t size, uint64_t *ret_events, char *ret_why,
+                      size_t capacity);
+void json_read_member(const char *data, size_t size, const char *name, char *ret_state,
+                      size_t capacity);
+
+/* token may be NULL. */
+void json_clock(const struct view *view, const char *token, struct text *ret_text);
+void json_relation(const struct view *view, const struct relation_view *relation,
+                   struct text *ret_text);
+/* Errors as view_lack(). */
+int json_peer(const struct view *view, size_t index, const struct gossip_peer *peer,
+              struct text *ret_text);
+void json_member(const struct view *view, const struct gossip_member *member,
+                 struct text *ret_text);
+/* An event, and how many other members have it. */
+void json_received(const struct names *names, struct gossip_dot dot, uint64_t count,
+                   struct text *ret_text);
+/* What a request to prune has removed, and why the rest stays. */
+void json_pruned(const struct view *view, const struct pruning_view *pruning,
+                 struct text *ret_text);
+void json_start(const struct gossip_start *start, struct text *ret_text);
+void json_status(const struct view *view, struct text *ret_text);
+/* The result of an eviction. repeated: the member was evicted before. */
+void json_evicted(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE], bool repeated,
+                  struct text *ret_text);
+/* view is NULL if the proof comes from a file and there is no node. */
+void json_proof(const struct view *view, const struct proof_view *proof, struct text *ret_text);
+/* repeated: an earlier request with the same key has written the event. */
+void json_dot(const struct names *names, struct gossip_dot dot, bool repeated,
+              struct text *ret_text);
+/* An archive that was checked, or imported if imported is not NULL. */
+void json_archive(const struct gossip_archive *archive, const struct gossip_imported *imported,
+                  const struct gossip_archive_floor *floor, struct text *ret_text);
+
+/* The result of `gossip recover`. kept: the ending of the old files' names, or NULL. archive: the
+ * file with events that wait for others, or NULL. */
+void json_recovered(const char *directory, const struct gossip_recovered *recovered,
+                    const struct gossip_floor_recovery *floor, uint64_t unreadable,
+                    const char *kept, bool cloned, const char *archive, struct text *ret_text);
+
+/* The state of a backup. */
+void json_backup(const char *path, bool done, struct text *ret_text);
+
+/* Whether the backup to path has ended, by a node's answer. *ret_is_other: the answer is about a
+ * later one, and does not tell whether this one was made. */
+bool json_backup_has_ended(const char *data, size_t size, const char *path, bool *ret_is_other);
+
+/* The number of faults that are set, and what they have done so far. */
+void json_faults(size_t count, const struct faults_stats *stats, struct text *ret_text);
+void json_stopping(struct text *ret_text);
+
+/* The result of `gossip init`. cluster_key is NULL if the cluster existed before. */
+void json_made(const struct gossip_identity *identity, const char *directory,
+               const char *cluster_key, struct text *ret_text);
+
+/* The output of `gossip verify`: a fault, a note, and the summary. */
+void json_fault(const char *fault, struct text *ret_text);
+void json_note(const char *note, struct text *ret_text);
+void json_verified(uint64_t events, uint64_t faults, uint64_t forks, struct text *ret_text);
+
+/* hint may be NULL. */
+void json_error(const char *error, const char *hint, struct text *ret_text);
+/* The list of the node's problems; words as in problems.h. */
+void json_problems(const char *const *words, size_t count, struct text *ret_text);
+/* The public part of an identity. */
+void json_identity(const struct gossip_identity *identity, struct text *ret_text);
+/* The error of one line in a request with many. */
+void json_line_error(const char *error, const char *hint, size_t line, struct text *ret_text);
+
+/* Reads an error of json_error() as "error; hint" in printable ASCII. Returns false if
+ * data[size] is not one. */
+bool json_read_error(const char *data, size_t size, struct text *ret_text);
+
+#endif

@@ -1,0 +1,291 @@
+/* Reads events, clocks and values from the answers of a node. */
+#include "cmd/answers/json.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/args/when.h"
+#include "gossip/base/base64.h"
+
+bool json_read_cursor(const char *data, size_t size, struct text *ret_text)
+{
+    json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
+    const char *cursor = json_string_value(json_object_get(object, "cursor"));
+
+    if (cursor)
+        text_add(ret_text, cursor);
+    json_decref(object);
+    return cursor != NULL;
+}
+
+static bool read_clock(const json_t *object, json_clock_entry *visit, void *context)
+{
+    /* json_object_foreach() wants a non-const pointer, but here it only reads. */
+    union {
+        const json_t *constant;
+        json_t *variable;
+    } same = {object};
+    const char *author;
+    json_t *count;
+
+    if (!json_is_object(object))
+        return false;
+    json_object_foreach(same.variable, author, count)
+        visit(context, author, (uint64_t)json_integer_value(count));
+    return true;
+}
+
+static int digit_value(char digit)
+{
+    if (digit >= '0' && digit <= '9')
+        return digit - '0';
+    return digit >= 'a' && digit <= 'f' ? digit - 'a' + 10 : -1;
+}
+
+static bool read_hex(const json_t *value, uint8_t *ret_bytes, size_t size)
+{
+    const char *text = json_string_value(value);
+
+    if (!text || strlen(text) != 2 * size)
+        return false;
+    for (size_t i = 0; i < size; i++) {
+        int high = digit_value(text[2 * i]);
+        int low = digit_value(text[2 * i + 1]);
+
+        if (high < 0 || low < 0)
+            return false;
+        ret_bytes[i] = (uint8_t)(high << 4 | low);
+    }
+    return true;
+}
+
+static bool read_data(const json_t *object, struct json_event *event)
+{
+    const json_t *text = json_object_get(object, "data");
+    const char *encoded = json_string_value(json_object_get(object, "data_base64"));
+
+    if (json_is_string(text)) {
+        event->size = json_string_length(text);
+        event->data = malloc(event->size + 1);
+        if (event->data)
+            memcpy(event->data, json_string_value(text), event->size);
+        return event->data != NULL;
+    }
+    if (!encoded)
+        return json_is_null(text);
+    event->data = malloc(strlen(encoded) + 1);
+    return event->data && base64_read(encoded, strlen(encoded), BASE64_PADDED, event->data,
+                                      strlen(encoded), &event->size);
+}
+
+static bool read_event(const json_t *object, json_clock_entry *visit, void *context,
+                       struct json_event *ret_event)
+{
+    const char *author = json_string_value(json_object_get(object, "author"));
+    const char *from = json_string_value(json_object_get(object, "from"));
+    const json_t *supersedes = json_object_get(object, "supersedes");
+    const json_t *kind = json_object_get(object, "kind");
+    bool is_whole;
+
+    *ret_event = (struct json_event){
+        .has_supersedes = supersedes != NULL,
+        .is_payload = kind == NULL,
+        .is_context = json_is_string(kind) && strcmp(json_string_value(kind), "context") == 0,
+        .is_leave = json_is_string(kind) && strcmp(json_string_value(kind), "leave") == 0};
+    is_whole = author && strlen(author) < sizeof(ret_event->author) &&
+               read_hex(json_object_get(object, "hash"), ret_event->hash, GOSSIP_HASH_SIZE) &&
+               (!supersedes || read_hex(supersedes, ret_event->supersedes, GOSSIP_HASH_SIZE)) &&
+               read_data(object, ret_event) &&
+               read_clock(json_object_get(object, "clock"), visit, context);
+    if (is_whole) {
+        memcpy(ret_event->author, author, strlen(author) + 1);
+        ret_event->seq = (uint64_t)json_integer_value(json_object_get(object, "seq"));
+        snprintf(ret_event->from, sizeof(ret_event->from), "%s", from ? from : "");
+    }
+    return is_whole;
+}
+
+bool json_read_event(const char *data, size_t size, json_clock_entry *visit, void *context,
+                     struct json_event *ret_event)
+{
+    json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
+    const char *cursor = json_string_value(json_object_get(object, "cursor"));
+
+    *ret_event = (struct json_event){0};
+    if (cursor && read_event(object, visit, context, ret_event))
+        ret_event->cursor = strdup(cursor);
+    json_decref(object);
+    return ret_event->cursor != NULL;
+}
+
+bool json_read_logged(const char *data, size_t size, json_clock_entry *visit, void *context,
+                      struct json_logged *ret_logged)
+{
+    json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
+    const char *time = json_string_value(json_object_get(object, "time"));
+    const char *key = json_string_value(json_object_get(object, "key"));
+    const json_t *kind = json_object_get(object, "kind");
+    bool is_whole = read_event(object, visit, context, &ret_logged->event) && time &&
+                    when_read(time, 0, &ret_logged->time_ms);
+    const char *usual = !key ? "event" : ret_logged->event.data ? "put" : "delete";
+
+    snprintf(ret_logged->key, sizeof(ret_logged->key), "%s", key ? key : "");
+    if (json_is_integer(kind))
+        snprintf(ret_logged->kind, sizeof(ret_logged->kind), "%" JSON_INTEGER_FORMAT,
+                 json_integer_value(kind));
+    else
+        snprintf(ret_logged->kind, sizeof(ret_logged->kind), "%s",
+                 json_is_string(kind) ? json_string_value(kind) : usual);
+    json_decref(object);
+    return is_whole;
+}
+
+void json_event_clear(struct json_event *event)
+{
+    free(event->data);
+    free(event->cursor);
+    *event = (struct json_event){0};
+}
+
+bool json_read_clock(const char *data, size_t size, json_clock_entry *visit, void *context)
+{
+    json_t *object = json_loadb(data, size, 0, NULL);
+    bool is_clock = read_clock(json_object_get(object, "clock"), visit, context);
+
+    json_decref(object);
+    return is_clock;
+}
+
+bool json_read_floor(const char *data, size_t size, json_clock_entry *visit, void *context,
+                     bool *ret_is_taken)
+{
+    json_t *object = json_loadb(data, size, 0, NULL);
+    const json_t *floor = json_object_get(object, "floor");
+    bool is_there = read_clock(json_object_get(floor, "clock"), visit, context);
+
+    if (is_there)
+        *ret_is_taken = json_integer_value(json_object_get(floor, "taken")) > 0;
+    json_decref(object);
+    return is_there;
+}
+
+bool json_read_pruned(const char *data, size_t size, uint64_t *ret_events, char *ret_why,
+                      size_t capacity)
+{
+    json_t *object = json_loadb(data, size, 0, NULL);
+    json_int_t events;
+    const char *why;
+    bool is_there = json_unpack(object, "{sI ss}", "pruned", &events, "why", &why) == 0;
+
+    if (is_there) {
+        *ret_events = (uint64_t)events;
+        snprintf(ret_why, capacity, "%s", why);
+    }
+    json_decref(object);
+    return is_there;
+}
+
+void json_read_member(const char *data, size_t size, const char *name, char *ret_state,
+                      size_t capacity)
+{
+    const char *end;
+
+    ret_state[0] = '\0';
+    while (size > 0 && !ret_state[0] && (end = memchr(data, '\n', size)) != NULL) {
+        json_t *object = json_loadb(data, (size_t)(end - data), 0, NULL);
+        const char *found;
+        const char *state;
+
+        if (json_unpack(object, "{ss ss}", "name", &found, "state", &state) == 0 &&
+            strcmp(found, name) == 0)
+            snprintf(ret_state, capacity, "%s", state);
+        json_decref(object);
+        size -= (size_t)(end + 1 - data);
+        data = end + 1;
+    }
+}
+
+bool json_read_traffic(const char *data, size_t size, uint64_t *ret_datagrams, uint64_t *ret_bytes)
+{
+    json_t *object = json_loadb(data, size, 0, NULL);
+    const json_t *transport = json_object_get(object, "transport");
+    const json_t *datagrams = json_object_get(transport, "sent");
+    const json_t *bytes = json_object_get(transport, "sent_bytes");
+    bool is_there = json_is_integer(datagrams) && json_is_integer(bytes);
+
+    if (is_there) {
+        *ret_datagrams = (uint64_t)json_integer_value(datagrams);
+        *ret_bytes = (uint64_t)json_integer_value(bytes);
+    }
+    json_decref(object);
+    return is_there;
+}
+
+static char *copy_string(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text ? strdup(text) : NULL;
+}
+
+static bool read_value(const json_t *object, struct json_value *ret_value)
+{
+    struct json_event event = {0};
+    bool is_whole = read_data(object, &event);
+
+    *ret_value = (struct json_value){copy_string(object, "dot"), copy_string(object, "time"),
+                                     event.data, event.size};
+    return is_whole && ret_value->dot && ret_value->time && ret_value->data;
+}
+
+bool json_read_values(const char *data, size_t size, struct json_values *ret_values)
+{
+    json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
+    const json_t *list = json_object_get(object, "values");
+    struct json_values values = {.context = copy_string(object, "context"),
+                                 .items = calloc(json_array_size(list) + 1, sizeof(*values.items))};
+    bool is_whole = json_is_array(list) && values.context && values.items;
+
+    for (; is_whole && values.count < json_array_size(list); values.count++)
+        is_whole = read_value(json_array_get(list, values.count), &values.items[values.count]);
+    if (is_whole && json_object_get(object, "base"))
+        is_whole = read_value(json_object_get(object, "base"), &values.base);
+    json_decref(object);
+    *ret_values = values;
+    return is_whole;
+}
+
+static void clear_value(struct json_value *value)
+{
+    free(value->dot);
+    free(value->time);
+    free(value->data);
+}
+
+void json_values_clear(struct json_values *values)
+{
+    for (size_t i = 0; i < values->count; i++)
+        clear_value(&values->items[i]);
+    clear_value(&values->base);
+    free(values->items);
+    free(values->context);
+    *values = (struct json_values){0};
+}
+
+bool json_read_error(const char *data, size_t size, struct text *ret_text)
+{
+    json_t *object = json_loadb(data, size, 0, NULL);
+    const char *error = json_string_value(json_object_get(object, "error"));
+    const char *hint = json_string_value(json_object_get(object, "hint"));
+
+    if (error)
+        text_add_escaped(ret_text, error, strlen(error), TEXT_ESCAPE_ASCII);
+    if (error && hint) {
+        text_add(ret_text, "; ");
+        text_add_escaped(ret_text, hint, strlen(hint), TEXT_ESCAPE_ASCII);
+    }
+    json_decref(object);
+    return error != NULL;
+}

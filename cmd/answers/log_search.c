@@ -1,0 +1,163 @@
+#include "cmd/answers/log_search.h"
+
+#include <stdlib.h>
+
+#include "gossip/library/newest.h"
+
+enum {
+    /* Events to look at in one turn, a few milliseconds' work. Then other requests are served. */
+    LOOK_AT_ONCE = 256,
+
+    /* A search from the end must find all events before it can show the first one. If it finds more
+     * than this and there is no limit, we read the log from the start instead. */
+    FOUND_MAX = 100000,
+};
+
+struct log_search {
+    struct gossip *gossip;
+    enum gossip_log_kind kind;
+    struct log_filter filter;
+    struct gossip_vclock ends;
+    struct newest *newest;  /* Searches from the end; NULL if done or not used. */
+    struct gossip_log *log; /* Reads from the start; NULL if not used. */
+    size_t limit;           /* 0: no limit. */
+    struct log_found found;
+    bool has_shown;
+};
+
+/* Sets ends to the last event of each author that can match the filter. */
+static int find_ends(struct log_search *search)
+{
+    const struct log_filter *filter = &search->filter;
+    const struct log_anchor *before = &filter->before;
+    size_t count = gossip_author_count(search->gossip);
+    int error = gossip_vclock_reserve(&search->ends, count);
+
+    for (uint32_t i = 0; i < count && error >= 0; i++) {
+        uint64_t end = GOSSIP_COUNTER_MAX;
+
+        if (before->dot.seq != 0) {
+            end = gossip_vclock_get(&before->clock, i);
+            end -= i == before->dot.author; /* Without the event itself. */
+        }
+        if (log_filter_is_of(filter, i))
+            error = gossip_vclock_set(&search->ends, i, end);
+    }
+    return error;
+}
+
+static int open_newest(struct log_search *search)
+{
+    const struct log_filter *filter = &search->filter;
+    int error = find_ends(search);
+
+    if (error < 0)
+        return error;
+    return newest_open(
+        search->gossip, search->kind,
+        &(struct newest_bounds){.ends = &search->ends,
+                                .starts = filter->apart.dot.seq != 0 ? &filter->apart.clock : NULL,
+                                .since_ms = filter->since_ms,
+                                .after = filter->after.dot},
+        &search->newest);
+}
+
+int log_search_open(struct gossip *gossip, enum gossip_log_kind kind, struct log_filter *filter,
+                    size_t limit, struct log_search **ret_search)
+{
+    struct log_search *search = malloc(sizeof(*search));
+    int error;
+
+    if (!search)
+        return GOSSIP_ERR_NOMEM;
+    *search =
+        (struct log_search){.gossip = gossip, .kind = kind, .filter = *filter, .limit = limit};
+    error = limit > 0 || log_filter_is_narrow(filter) ? open_newest(search)
+                                                      : gossip_log_open(gossip, kind, &search->log);
+    if (error < 0) {
+        search->filter = (struct log_filter){0}; /* On an error the caller keeps the filter. */
+        log_search_close(search);
+        return error;
+    }
+    *filter = (struct log_filter){0};
+    *ret_search = search;
+    return GOSSIP_OK;
+}
+
+void log_search_close(struct log_search *search)
+{
+    if (!search)
+        return;
+    newest_close(search->newest);
+    if (search->log)
+        gossip_log_close(search->log);
+    log_filter_clear(&search->filter);
+    log_found_clear(&search->found);
+    gossip_vclock_clear(&search->ends);
+    free(search);
+}
+
+/* Searches from the newest event back. Returns 0 when all matching events are found. */
+static int look_back(struct log_search *search)
+{
+    size_t most = search->limit > 0 ? search->limit : FOUND_MAX;
+    struct gossip_event event;
+
+    for (int i = 0; i < LOOK_AT_ONCE; i++) {
+        int result = search->found.count < most ? newest_next(search->newest, &event) : 0;
+
+        if (result < 0)
+            return result;
+        if (result == 0) {
+            newest_close(search->newest);
+            search->newest = NULL;
+            if (search->limit > 0 || search->found.count < most)
+                return 0;
+            log_found_clear(&search->found);
+            return gossip_log_open(search->gossip, search->kind, &search->log);
+        }
+        if (log_filter_shows(&search->filter, &event) &&
+            log_found_add(&search->found, event.dot) < 0)
+            return GOSSIP_ERR_NOMEM;
+    }
+    return LOG_SEARCH_AGAIN;
+}
+
+static int read_on(struct log_search *search, struct gossip_event *ret_event)
+{
+    for (int i = 0; i < LOOK_AT_ONCE; i++) {
+        int result = gossip_log_next(search->log, ret_event);
+
+        if (result <= 0 || log_filter_shows(&search->filter, ret_event))
+            return result;
+    }
+    return LOG_SEARCH_AGAIN;
+}
+
+static int find_next(struct log_search *search, struct gossip_event *ret_event)
+{
+    struct gossip_dot dot;
+    int result = search->newest ? look_back(search) : 0;
+
+    if (result < 0)
+        return result;
+    if (search->log)
+        return read_on(search, ret_event);
+    if (!log_found_take(&search->found, &dot))
+        return 0;
+    result = gossip_event_get(search->gossip, dot, ret_event);
+    if (result == GOSSIP_ERR_NOT_FOUND)
+        return GOSSIP_ERR_DAMAGED; /* It was there a moment ago. */
+    return result < 0 ? result : 1;
+}
+
+int log_search_next(struct log_search *search, struct gossip_event *ret_event)
+{
+    int result = find_next(search, ret_event);
+
+    /* Events that are pruned before the first one is shown leave no hole in the answer. */
+    while (result == GOSSIP_ERR_PRUNED && !search->has_shown)
+        result = find_next(search, ret_event);
+    search->has_shown = search->has_shown || result == 1;
+    return result;
+}

@@ -1,0 +1,165 @@
+#include "cmd/answers/members.h"
+
+#include <string.h>
+
+#include "cmd/answers/names.h"
+#include "gossip/format/certificate.h"
+
+enum {
+    DIGITS_LEAST = 8,
+    /* Bytes of a key to show if several members have one name. The log shows as many. */
+    SHOWN = 8,
+};
+
+struct member {
+    const char *name;
+    uint8_t key[GOSSIP_KEY_SIZE];
+    const char *state;
+    bool is_out;
+};
+
+/* Index 0 is this node. */
+static bool get_member(const struct view *view, size_t index, struct member *ret_member)
+{
+    struct gossip_peer peer;
+
+    if (index == 0) {
+        ret_member->name = gossip_identity_name(view->identity);
+        memcpy(ret_member->key, gossip_identity_key(view->identity), GOSSIP_KEY_SIZE);
+        ret_member->state = "this node";
+        ret_member->is_out = view_is_out(view, ret_member->key);
+        return true;
+    }
+    if (gossip_peer(view->gossip, index - 1, &peer) < 0)
+        return false;
+    ret_member->name = peer.name;
+    memcpy(ret_member->key, peer.key, GOSSIP_KEY_SIZE);
+    ret_member->state = view_state_name(view_peer_state(view, index - 1, &peer));
+    ret_member->is_out = view_is_out(view, ret_member->key);
+    return true;
+}
+
+static bool has_name(const struct member *member, const char *text)
+{
+    return strcmp(member->name, text) == 0;
+}
+
+/* A node that has renewed its key shares its name with the old one. */
+static bool is_present_as(const struct member *member, const char *text)
+{
+    return !member->is_out && has_name(member, text);
+}
+
+static bool has_digits(const struct member *member, const char *text)
+{
+    struct text digits = {0};
+    size_t size = strlen(text);
+    bool fits;
+
+    text_add_hex(&digits, member->key, GOSSIP_KEY_SIZE);
+    fits = size >= DIGITS_LEAST && !digits.failed && size <= digits.size &&
+           memcmp(digits.data, text, size) == 0;
+    text_clear(&digits);
+    return fits;
+}
+
+typedef bool member_test(const struct member *member, const char *text);
+
+static void explain_several(const struct view *view, const char *text, member_test *fits,
+                            struct text *ret_explanation)
+{
+    const char *separator = "";
+    struct member member;
+
+    text_print(ret_explanation, "%s may be more than one member: ", text);
+    for (size_t i = 0; get_member(view, i, &member); i++) {
+        if (!fits(&member, text))
+            continue;
+        text_add(ret_explanation, separator);
+        text_add_hex(ret_explanation, member.key, SHOWN);
+        text_print(ret_explanation, " (%s)", member.state);
+        separator = ", ";
+    }
+}
+
+/* Counts the members that fit. ret_key is the key of the last one. */
+static size_t count_members(const struct view *view, const char *text, member_test *fits,
+                            uint8_t ret_key[GOSSIP_KEY_SIZE])
+{
+    struct member member;
+    size_t count = 0;
+
+    for (size_t i = 0; get_member(view, i, &member); i++) {
+        if (!fits(&member, text))
+            continue;
+        memcpy(ret_key, member.key, GOSSIP_KEY_SIZE);
+        count++;
+    }
+    return count;
+}
+
+static int find_author(const struct view *view, const char *text, uint8_t ret_key[GOSSIP_KEY_SIZE],
+                       struct text *ret_explanation)
+{
+    struct gossip_author author;
+    uint32_t number;
+    int error = names_find(view->names, text, strlen(text), &number, ret_explanation);
+
+    if (error >= 0)
+        error = gossip_author(view->gossip, number, &author);
+    if (error >= 0)
+        memcpy(ret_key, author.key, GOSSIP_KEY_SIZE);
+    return error;
+}
+
+int members_find(const struct view *view, const char *text, uint8_t ret_key[GOSSIP_KEY_SIZE],
+                 struct text *ret_explanation)
+{
+    static member_test *const tests[] = {is_present_as, has_name, has_digits};
+
+    if (strpbrk(text, "#?"))
+        return find_author(view, text, ret_key, ret_explanation);
+    for (size_t i = 0; i < sizeof(tests) / sizeof(tests[0]); i++) {
+        size_t count = count_members(view, text, tests[i], ret_key);
+
+        if (count == 1)
+            return GOSSIP_OK;
+        if (count > 1) {
+            explain_several(view, text, tests[i], ret_explanation);
+            return GOSSIP_ERR_INVALID;
+        }
+    }
+    text_add(ret_explanation, "no member is called ");
+    text_add_escaped(ret_explanation, text, strlen(text), TEXT_ESCAPE_ASCII);
+    return GOSSIP_ERR_NOT_FOUND;
+}
+
+const char *members_name(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    struct member member;
+
+    for (size_t i = 0; get_member(view, i, &member); i++)
+        if (memcmp(member.key, key, GOSSIP_KEY_SIZE) == 0)
+            return member.name;
+    return NULL;
+}
+
+bool members_next_admitted(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE],
+                           size_t *index, char ret_name[GOSSIP_NAME_MAX + 1])
+{
+    struct gossip_signed record;
+
+    while (gossip_signed(view->gossip, (*index)++, &record) == GOSSIP_OK) {
+        struct wire_arena arena;
+        struct certificate certificate;
+
+        if (!certificate_read(gossip_crypto_sodium(), &arena, record.bytes, record.size,
+                              &certificate) ||
+            !certificate.has_issuer || memcmp(certificate.issuer, key, GOSSIP_KEY_SIZE) != 0 ||
+            gossip_standing(view->gossip, certificate.key) != GOSSIP_STANDING_MEMBER)
+            continue;
+        memcpy(ret_name, certificate.name, sizeof(certificate.name));
+        return true;
+    }
+    return false;
+}

@@ -1,0 +1,653 @@
+#include "cmd/answers/plain.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/base/colour.h"
+#include "gossip/renewal.h"
+#include "cmd/answers/members.h"
+#include "cmd/base/full_disk.h"
+#include "cmd/answers/plain_retention.h"
+
+enum {
+    TIME_WIDTH = 24, /* 2026-01-02T03:04:05.678Z */
+    /* A longer clock does not widen its column: such a line is not aligned. */
+    CLOCK_WIDTH_MAX = 40,
+    /* Bytes to show of a key. */
+    KEY_DIGITS = 8,
+};
+
+static void add_dot(const struct names *names, struct gossip_dot dot, struct text *ret_text)
+{
+    text_print(ret_text, "%s:%" PRIu64, names_get(names, dot.author), dot.seq);
+}
+
+void plain_clock(const struct names *names, const struct gossip_vclock *clock,
+                 struct text *ret_text)
+{
+    char *text;
+
+    /* gossip_vclock_to_text() only reads the names. */
+    if (gossip_vclock_to_text(clock, names_write, (void *)(uintptr_t)names, &text) < 0) {
+        ret_text->failed = true;
+        return;
+    }
+    text_add(ret_text, text);
+    free(text);
+}
+
+void plain_columns(const struct view *view, struct plain_columns *ret_columns)
+{
+    const struct gossip_vclock *clock = gossip_clock(view->gossip);
+    struct text text = {0};
+    size_t widest = 0;
+
+    ret_columns->colour = view->colour;
+    for (size_t i = 0; i < clock->count; i++) {
+        text.size = 0;
+        add_dot(view->names, (struct gossip_dot){clock->authors[i], clock->counters[i]}, &text);
+        widest = text.size > widest ? text.size : widest;
+    }
+    ret_columns->clock = TIME_WIDTH + 2 + widest + 2;
+    text.size = 0;
+    plain_clock(view->names, clock, &text);
+    ret_columns->data =
+        ret_columns->clock + (text.size < CLOCK_WIDTH_MAX ? text.size : CLOCK_WIDTH_MAX) + 2;
+    text_clear(&text);
+}
+
+void plain_event(const struct names *names, const struct gossip_event *event, const char *key,
+                 const struct plain_columns *columns, struct text *ret_text)
+{
+    size_t start = ret_text->size;
+    const char *kind = view_event_kind(event->kind);
+
+    text_add_time(ret_text, event->time_ms);
+    text_add(ret_text, "  ");
+    add_dot(names, event->dot, ret_text);
+    text_pad(ret_text, start + columns->clock);
+    plain_clock(names, event->clock, ret_text);
+    text_pad(ret_text, start + columns->data);
+    if (event->contested) {
+        colour_add(ret_text, columns->colour, COLOUR_BAD, "<contested>", 0);
+        text_add(ret_text, " ");
+    }
+    if (event->kind != GOSSIP_EVENT_APPLICATION) {
+        if (kind)
+            text_print(ret_text, "<%s>", kind);
+        else
+            text_print(ret_text, "<kind %" PRIu64 ", of a later version>", event->kind);
+        if (event->size > 0)
+            text_add(ret_text, " ");
+    } else if (key) {
+        text_add(ret_text, event->data ? "<put " : "<delete ");
+        text_add_escaped(ret_text, key, strlen(key), TEXT_ESCAPE_TERMINAL);
+        text_add(ret_text, event->size > 0 ? "> " : ">");
+    } else if (!event->data) {
+        text_add(ret_text, "<no readable payload>");
+    }
+    text_add_escaped(ret_text, event->data, event->size, TEXT_ESCAPE_TERMINAL);
+    text_add(ret_text, "\n");
+}
+
+static enum colour relation_colour(enum gossip_relation relation)
+{
+    switch (relation) {
+    case GOSSIP_CONTESTED:
+        return COLOUR_BAD;
+    case GOSSIP_PRUNED:
+        return COLOUR_UNSURE;
+    default:
+        return COLOUR_HEADING;
+    }
+}
+
+void plain_relation(const struct view *view, const struct relation_view *relation,
+                    struct text *ret_text)
+{
+    struct text a = {0};
+    struct text b = {0};
+
+    add_dot(view->names, relation->a, &a);
+    add_dot(view->names, relation->b, &b);
+    if (a.failed || b.failed) {
+        ret_text->failed = true;
+    } else {
+        text_print(ret_text, "%s ", a.data);
+        colour_add(ret_text, view->colour, relation_colour(relation->relation),
+                   gossip_relation_name(relation->relation), 0);
+        text_print(ret_text, " %s: ", b.data);
+        switch (relation->relation) {
+        case GOSSIP_EQUAL:
+            text_add(ret_text, "they are the same event");
+            break;
+        case GOSSIP_BEFORE:
+        case GOSSIP_AFTER: {
+            bool before = relation->relation == GOSSIP_BEFORE;
+            struct gossip_dot seen = {before ? relation->a.author : relation->b.author,
+                                      relation->seen};
+
+            if (relation->a.author == relation->b.author) {
+                text_print(ret_text, "both are of one author, who wrote %s first",
+                           before ? a.data : b.data);
+                break;
+            }
+            text_print(ret_text, "when %s was written, its author had seen ",
+                       before ? b.data : a.data);
+            add_dot(view->names, seen, ret_text);
+            break;
+        }
+        case GOSSIP_CONCURRENT:
+            text_add(ret_text, "neither author had seen the other's event");
+            break;
+        case GOSSIP_PRUNED:
+            text_add(ret_text, "one of them is no longer stored here");
+            break;
+        case GOSSIP_CONTESTED:
+            text_add(ret_text, "one of them no longer counts");
+            break;
+        }
+        text_add(ret_text, "\n");
+    }
+    text_clear(&a);
+    text_clear(&b);
+}
+
+static void add_duration(struct text *text, uint64_t ms)
+{
+    if (ms == UINT64_MAX)
+        text_add(text, "never");
+    else if (ms < 120000)
+        text_print(text, "%" PRIu64 ".%" PRIu64 " s ago", ms / 1000, ms % 1000 / 100);
+    else if (ms < UINT64_C(2) * 3600 * 1000)
+        text_print(text, "%" PRIu64 " min ago", ms / 60000);
+    else
+        text_print(text, "%" PRIu64 " h ago", ms / 3600000);
+}
+
+enum { PEER_COLUMNS = 9 };
+
+/* A cell in the table of peers. */
+struct cell {
+    const char *word;
+    enum colour colour;
+};
+
+static void add_row(const struct cell cells[PEER_COLUMNS], size_t name_width, bool colour,
+                    struct text *ret_text)
+{
+    const size_t widths[PEER_COLUMNS] = {name_width, 16, 22, 9, 8, 7, 12, 14, 0};
+
+    for (int i = 0; i < PEER_COLUMNS; i++) {
+        colour_add(ret_text, colour, cells[i].colour, cells[i].word, widths[i]);
+        text_add(ret_text, i + 1 < PEER_COLUMNS ? "  " : "\n");
+    }
+}
+
+static enum colour state_colour(enum view_state state)
+{
+    static const enum colour colours[VIEW_STATES] = {
+        [VIEW_UNREACHED] = COLOUR_NONE,  [VIEW_ALIVE] = COLOUR_GOOD, [VIEW_SILENT] = COLOUR_UNSURE,
+        [VIEW_INDIRECT] = COLOUR_UNSURE, [VIEW_LEFT] = COLOUR_NONE,
+    };
+
+    return colours[state];
+}
+
+/* The author's name, as in clocks, because several nodes may share the name
+ * in their certificates. */
+static const char *peer_name(const struct view *view, const struct gossip_peer *peer)
+{
+    const char *author = view_author_of(view, peer->key);
+
+    if (author)
+        return author;
+    return peer->name ? peer->name : "?";
+}
+
+static int add_peer(const struct view *view, size_t index, const struct gossip_peer *peer,
+                    size_t name_width, struct text *ret_text)
+{
+    enum view_state state = view_peer_state(view, index, peer);
+    const char *standing = view_standing(view, peer->key);
+    char address[GOSSIP_ADDRESS_TEXT_MAX] = "unknown";
+    struct text key = {0};
+    struct text heard = {0};
+    struct text answered = {0};
+    struct text lack = {0};
+    bool is_sound = state == VIEW_LEFT || strcmp(standing, "member") == 0;
+    int error = plain_lack(view, index, &lack);
+
+    if (peer->address.port != 0)
+        gossip_address_to_text(&peer->address, address);
+    text_add_hex(&key, peer->key, KEY_DIGITS);
+    add_duration(&heard, peer->heard_ms);
+    text_print(&answered, "%" PRIu64 " of %" PRIu64, peer->answered, peer->exchanges);
+    if (error < 0 || key.failed || heard.failed || answered.failed || lack.failed)
+        ret_text->failed = true;
+    else
+        add_row((struct cell[]){{peer_name(view, peer), COLOUR_NONE},
+                                {key.data, COLOUR_NONE},
+                                {address, COLOUR_NONE},
+                                {view_state_name(state), state_colour(state)},
+                                {standing, is_sound ? COLOUR_NONE : COLOUR_BAD},
+                                {peer->in_step ? "yes" : "no", COLOUR_NONE},
+                                {heard.data, COLOUR_NONE},
+                                {answered.data, COLOUR_NONE},
+                                {lack.data, COLOUR_NONE}},
+                name_width, view->colour, ret_text);
+    text_clear(&key);
+    text_clear(&heard);
+    text_clear(&answered);
+    text_clear(&lack);
+    return error;
+}
+
+/* Addresses to join where no node has answered. */
+static void add_joins(const struct view *view, struct text *ret_text)
+{
+    struct join_view join;
+
+    for (size_t i = 0; view_join(view, i, &join); i++) {
+        if (!join.trouble)
+            continue;
+        text_print(ret_text, "--join %s: ", join.text);
+        colour_add(ret_text, view->colour, COLOUR_UNSURE, join.trouble, 0);
+        text_add(ret_text, "\n");
+    }
+}
+
+int plain_peers(const struct view *view, struct text *ret_text)
+{
+    static const struct cell headings[PEER_COLUMNS] = {
+        {"NAME", COLOUR_HEADING},  {"KEY", COLOUR_HEADING},      {"ADDRESS", COLOUR_HEADING},
+        {"STATE", COLOUR_HEADING}, {"STANDING", COLOUR_HEADING}, {"IN STEP", COLOUR_HEADING},
+        {"HEARD", COLOUR_HEADING}, {"ANSWERED", COLOUR_HEADING}, {"LACKS", COLOUR_HEADING},
+    };
+    size_t count = gossip_peer_count(view->gossip);
+    size_t name_width = strlen("NAME");
+    struct gossip_peer peer;
+    int error = GOSSIP_OK;
+
+    if (count == 0) {
+        text_add(ret_text, "no peers are known\n");
+        add_joins(view, ret_text);
+        return GOSSIP_OK;
+    }
+    for (size_t i = 0; i < count; i++)
+        if (gossip_peer(view->gossip, i, &peer) == GOSSIP_OK &&
+            strlen(peer_name(view, &peer)) > name_width)
+            name_width = strlen(peer_name(view, &peer));
+    add_row(headings, name_width, view->colour, ret_text);
+    for (size_t i = 0; i < count && error >= 0; i++)
+        if (gossip_peer(view->gossip, i, &peer) == GOSSIP_OK)
+            error = add_peer(view, i, &peer, name_width, ret_text);
+    add_joins(view, ret_text);
+    return error;
+}
+
+static void add_line(struct text *text, bool colour, const char *label, const uint8_t *data,
+                     size_t size, const char *end)
+{
+    colour_add_label(text, colour, label);
+    text_add_hex(text, data, size);
+    text_print(text, "%s\n", end);
+}
+
+/* A number, in colour only if it is not 0. */
+static void add_count(struct text *text, bool on, enum colour colour, uint64_t count)
+{
+    char number[24];
+
+    snprintf(number, sizeof(number), "%" PRIu64, count);
+    colour_add(text, on, count > 0 ? colour : COLOUR_NONE, number, 0);
+}
+
+void plain_proof(const struct view *view, const struct proof_view *shown, struct text *ret_text)
+{
+    const struct gossip_proof *proof = &shown->proof;
+    bool colour = view && view->colour;
+    struct text author = {0};
+
+    if (view)
+        view_add_author(view, proof->author, &author);
+    else
+        text_add_hex(&author, proof->author, GOSSIP_ID_SIZE);
+    if (author.failed) {
+        ret_text->failed = true;
+        text_clear(&author);
+        return;
+    }
+    add_line(ret_text, colour, "proof", shown->record.id, GOSSIP_HASH_SIZE, "");
+    colour_add_label(ret_text, colour, "that");
+    text_print(ret_text, "%s:%" PRIu64 " was written twice\n", author.data, proof->seq);
+    add_line(ret_text, colour, "by key", proof->key, GOSSIP_KEY_SIZE, "");
+    add_line(ret_text, colour, "in epoch", proof->epoch, GOSSIP_EPOCH_SIZE, "");
+    for (int i = 0; i < 2; i++)
+        add_line(ret_text, colour, i == 0 ? "once as" : "and as", proof->hashes[i],
+                 GOSSIP_HASH_SIZE, view && shown->held == i ? ", held here" : "");
+    colour_add_label(ret_text, colour, "so");
+    text_print(ret_text, "from %s:%" PRIu64 " on its events do not count\n", author.data,
+               proof->cut);
+    if (view) {
+        colour_add_label(ret_text, colour, "contested");
+        add_count(ret_text, colour, COLOUR_BAD, shown->contested);
+        text_add(ret_text,
+                 " of them were delivered here before that was known (`gossip log --contested`)\n");
+    }
+    text_clear(&author);
+}
+
+static void add_held(const struct view *view, const struct gossip_stats *stats,
+                     struct text *ret_text)
+{
+    struct gossip_held held[VIEW_HELD_MAX];
+    size_t count;
+
+    colour_add_label(ret_text, view->colour, "held back");
+    add_count(ret_text, view->colour, COLOUR_UNSURE, stats->held_events);
+    text_print(ret_text, " events, %" PRIu64 " bytes\n", stats->held_bytes);
+    count = gossip_held(view->gossip, held, VIEW_HELD_MAX);
+    for (size_t i = 0; i < count && i < VIEW_HELD_MAX; i++) {
+        text_add(ret_text, "             ");
+        add_dot(view->names, held[i].dot, ret_text);
+        text_add(ret_text, " waits for ");
+        view_add_author(view, held[i].waits_id, ret_text);
+        text_print(ret_text, ":%" PRIu64 "\n", held[i].waits_seq);
+    }
+    if (count > VIEW_HELD_MAX)
+        text_print(ret_text, "             and the next of %zu other authors\n",
+                   count - VIEW_HELD_MAX);
+}
+
+void plain_evicted(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE],
+                   struct text *ret_text)
+{
+    const char *separator = "; nothing that it writes counts from ";
+    char name[GOSSIP_NAME_MAX + 1];
+    struct gossip_author author;
+    size_t index = 0;
+
+    text_print(ret_text, "%s is out of the cluster", members_name(view, key));
+    for (uint32_t i = 0; i < names_count(view->names); i++) {
+        if (gossip_author(view->gossip, i, &author) < 0 || author.cut == 0 ||
+            memcmp(author.key, key, GOSSIP_KEY_SIZE) != 0)
+            continue;
+        text_print(ret_text, "%s%s:%" PRIu64, separator, names_get(view->names, i), author.cut);
+        separator = ", ";
+    }
+    text_add(ret_text, *separator == ',' ? " on\n" : "\n");
+    while (members_next_admitted(view, key, &index, name))
+        text_print(ret_text,
+                   "%s, which it had admitted, stays; evict it too if you do not trust it\n", name);
+}
+
+/* Adds a line for each author that is cut; usually there is none. */
+static void add_cuts(const struct view *view, struct text *ret_text)
+{
+    const char *label = "cuts";
+    struct gossip_author author;
+
+    for (uint32_t i = 0; i < names_count(view->names); i++) {
+        if (gossip_author(view->gossip, i, &author) < 0 || author.cut == 0)
+            continue;
+        colour_add_label(ret_text, view->colour, label);
+        text_print(ret_text, "%s: nothing counts from %" PRIu64 " on, by %s; ",
+                   names_get(view->names, i), author.cut,
+                   author.is_forked ? "a fork" : "an eviction");
+        add_count(ret_text, view->colour, COLOUR_BAD, author.contested);
+        text_add(ret_text, " of its events here are contested\n");
+        label = "";
+    }
+}
+
+/* Adds the earlier epochs of this node's key. */
+static void add_epochs(const struct view *view, struct text *ret_text)
+{
+    const char *label = "before";
+    struct gossip_author author;
+
+    for (uint32_t i = 0; i < names_count(view->names); i++) {
+        if (gossip_author(view->gossip, i, &author) < 0 || !author.is_own || author.is_self)
+            continue;
+        colour_add_label(ret_text, view->colour, label);
+        text_print(ret_text, "%s, epoch ", names_get(view->names, i));
+        text_add_hex(ret_text, author.epoch, GOSSIP_EPOCH_SIZE);
+        text_print(ret_text, ", %" PRIu64 " events\n", author.have);
+        label = "";
+    }
+}
+
+static void add_peers(const struct view *view, struct text *ret_text)
+{
+    size_t count = 0;
+    size_t alive = 0;
+    size_t in_step = 0;
+
+    for (size_t i = 0; i < gossip_peer_count(view->gossip); i++) {
+        struct gossip_peer peer;
+
+        if (gossip_peer(view->gossip, i, &peer) < 0 || view_peer_state(view, i, &peer) == VIEW_LEFT)
+            continue;
+        count++;
+        alive += peer.state == GOSSIP_PEER_ALIVE;
+        in_step += peer.in_step;
+    }
+    colour_add_label(ret_text, view->colour, "peers");
+    text_print(ret_text, "%zu known, %zu ", count, alive);
+    colour_add(ret_text, view->colour,
+               alive > 0   ? COLOUR_GOOD
+               : count > 0 ? COLOUR_UNSURE
+                           : COLOUR_NONE,
+               "alive", 0);
+    text_print(ret_text, ", %zu in step\n", in_step);
+}
+
+static void add_datagrams(const struct view *view, const struct gossip_stats *stats,
+                          struct text *ret_text)
+{
+    uint64_t received = 0;
+
+    for (unsigned i = 0; i < GOSSIP_DATAGRAM_VERDICTS; i++)
+        received += stats->datagrams[i];
+    colour_add_label(ret_text, view->colour, "sent");
+    text_print(ret_text, "%" PRIu64 " datagrams, %" PRIu64 " bytes\n", stats->datagrams_sent,
+               stats->bytes_sent);
+    colour_add_label(ret_text, view->colour, "received");
+    text_print(ret_text, "%" PRIu64 " datagrams, %" PRIu64 " bytes\n", received,
+               stats->bytes_received);
+    for (unsigned i = 0; i < GOSSIP_DATAGRAM_VERDICTS; i++)
+        if (stats->datagrams[i] > 0)
+            text_print(ret_text, "             %" PRIu64 " %s\n", stats->datagrams[i],
+                       gossip_verdict_name((enum gossip_verdict)i));
+}
+
+/* Adds the budgets that any member has used up since the start. */
+static void add_budgets(const struct view *view, struct text *ret_text)
+{
+    struct gossip_budget_use use;
+
+    for (int i = 0; gossip_budget_use(view->gossip, (enum gossip_budget)i, &use) == GOSSIP_OK;
+         i++) {
+        if (use.above == 0)
+            continue;
+        colour_add_label(ret_text, view->colour, "budget");
+        text_print(ret_text,
+                   "%s, %" PRIu64 " for each member: ", gossip_budget_name((enum gossip_budget)i),
+                   use.limit);
+        add_count(ret_text, view->colour, COLOUR_UNSURE, use.above);
+        text_print(ret_text, " times above it, %" PRIu64 " members now\n", use.members);
+    }
+}
+
+void plain_start(const struct gossip_start *start, struct text *ret_text)
+{
+    uint64_t seconds = (start->left_ms + 999) / 1000;
+
+    text_add(ret_text, view_start_state(start->state));
+    switch (start->state) {
+    case GOSSIP_START_READY:
+        break;
+    case GOSSIP_START_ASKING:
+        if (start->asked == 0)
+            text_print(ret_text,
+                       ": no other node has answered yet which of this node's events it has; in "
+                       "%" PRIu64 " s this node goes on without an answer",
+                       seconds);
+        else if (start->answered == start->asked)
+            text_add(ret_text, ": other nodes have answered; this node still listens for another "
+                               "process with its key");
+        else
+            text_print(ret_text,
+                       ": %u of %u nodes have answered which of this node's events they have; in "
+                       "%" PRIu64 " s this node goes on without the others",
+                       start->answered, start->asked, seconds);
+        break;
+    case GOSSIP_START_FETCHING:
+        text_print(ret_text,
+                   ": this node gets events that its store has lost from other nodes; in "
+                   "%" PRIu64 " s it goes on without the rest",
+                   seconds);
+        break;
+    }
+}
+
+/* Adds the signs that the store was set back, if there are any. */
+static void add_evidence(const struct view *view, const struct gossip_start *start,
+                         struct text *ret_text)
+{
+    static const char *const texts[] = {"it is a copy made by a backup",
+                                        "its file was copied, restored or moved",
+                                        "the side file knows of more, or is missing or damaged",
+                                        "another node holds more of this one's events",
+                                        "another node has heard of a later start of this one"};
+    const char *separator = " (";
+
+    if (start->evidence == 0)
+        return;
+    colour_add_label(ret_text, view->colour, "evidence");
+    colour_add(ret_text, view->colour, COLOUR_UNSURE, "the store was set back", 0);
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        if ((start->evidence & 1U << i) == 0)
+            continue;
+        text_print(ret_text, "%s%s", separator, texts[i]);
+        separator = "; ";
+    }
+    text_add(ret_text, "): the next event opens a new epoch\n");
+    if ((start->evidence & (GOSSIP_EVIDENCE_MOVED | GOSSIP_EVIDENCE_BACKUP)) != 0)
+        text_add(ret_text,
+                 "             if it is a copy of a node that runs elsewhere, stop it and "
+                 "run `gossip recover --new-key`\n");
+}
+
+/* Adds whether this node can write, and if not, the reason. */
+static void add_writing(const struct view *view, const struct gossip_author *self,
+                        const struct gossip_stats *stats, struct text *ret_text)
+{
+    struct gossip_start start;
+
+    gossip_start_state(view->gossip, &start);
+    colour_add_label(ret_text, view->colour, "writing");
+    if (view_is_out(view, self->key)) {
+        colour_add(ret_text, view->colour, COLOUR_BAD, "no", 0);
+        text_print(ret_text, ": the cluster has evicted %s",
+                   strcmp(view_standing(view, self->key), "evicted") == 0
+                       ? "this node's key"
+                       : "whoever had admitted this node");
+    } else if (view_has_left(view)) {
+        colour_add(ret_text, view->colour, COLOUR_BAD, "no", 0);
+        text_add(ret_text, ": this node has left the cluster");
+    } else if (stats->read_only) {
+        colour_add(ret_text, view->colour, COLOUR_BAD, "no", 0);
+        text_add(ret_text, ": " FULL_DISK "; " FULL_DISK_REMEDY);
+    } else if (start.state != GOSSIP_START_READY) {
+        colour_add(ret_text, view->colour, COLOUR_UNSURE, "not yet", 0);
+        text_add(ret_text, "; ");
+        plain_start(&start, ret_text);
+    } else {
+        colour_add(ret_text, view->colour, COLOUR_GOOD, "yes", 0);
+    }
+    text_add(ret_text, "\n");
+    add_evidence(view, &start, ret_text);
+}
+
+static void add_stamps(const struct view *view, struct text *ret_text)
+{
+    uint64_t ahead_ms = gossip_stamps_ahead_ms(view->gossip);
+
+    if (ahead_ms < GOSSIP_AHEAD_TOLD_MS)
+        return;
+    colour_add_label(ret_text, view->colour, "stamps");
+    text_print(ret_text, "%" PRIu64 " s", ahead_ms / 1000);
+    colour_add(ret_text, view->colour, COLOUR_UNSURE, " ahead of the clock", 0);
+    text_add(ret_text,
+             ", which was set back: the time of events is right, but they come last in the log\n"
+             "             `gossip recover --force` ends that, with a new epoch\n");
+}
+
+void plain_status(const struct view *view, struct text *ret_text)
+{
+    char address[GOSSIP_ADDRESS_TEXT_MAX] = "none: not running";
+    struct gossip_author self;
+    struct gossip_stats stats;
+
+    gossip_stats(view->gossip, &stats);
+    if (gossip_author(view->gossip, gossip_self(view->gossip), &self) < 0) {
+        ret_text->failed = true;
+        return;
+    }
+    if (view->transport) {
+        struct gossip_address bound;
+
+        view->transport->ops->address(view->transport, &bound);
+        gossip_address_to_text(&bound, address);
+    }
+    colour_add_label(ret_text, view->colour, "node");
+    text_print(ret_text, "%s\n", gossip_identity_name(view->identity));
+    colour_add_label(ret_text, view->colour, "cluster");
+    text_add_hex(ret_text, gossip_identity_cluster(view->identity), GOSSIP_KEY_SIZE);
+    if (gossip_generation(view->gossip) > 0)
+        text_print(ret_text, ", renewal %" PRIu32, gossip_generation(view->gossip));
+    text_add(ret_text, "\n");
+    colour_add_label(ret_text, view->colour, "author");
+    text_print(ret_text, "%s, epoch ", names_get(view->names, self.number));
+    text_add_hex(ret_text, self.epoch, GOSSIP_EPOCH_SIZE);
+    text_add(ret_text, ", id ");
+    text_add_hex(ret_text, self.id, GOSSIP_ID_SIZE);
+    text_add(ret_text, "\n");
+    add_epochs(view, ret_text);
+    colour_add_label(ret_text, view->colour, "address");
+    text_print(ret_text, "%s\n", address);
+    colour_add_label(ret_text, view->colour, "boot");
+    text_print(ret_text, "%" PRIu64 "\n", stats.boot);
+    colour_add_label(ret_text, view->colour, "clock");
+    plain_clock(view->names, gossip_clock(view->gossip), ret_text);
+    text_add(ret_text, "\n");
+    add_writing(view, &self, &stats, ret_text);
+    add_stamps(view, ret_text);
+    if (stats.poisonous > 0) {
+        colour_add_label(ret_text, view->colour, "poisonous");
+        add_count(ret_text, view->colour, COLOUR_BAD, stats.poisonous);
+        text_add(ret_text, " events that have ended the process, skipped\n");
+    }
+    if (stats.reissued > 0) {
+        colour_add_label(ret_text, view->colour, "re-issued");
+        text_print(ret_text, "%" PRIu64 " events of a fork, under the present epoch\n",
+                   stats.reissued);
+    }
+    add_cuts(view, ret_text);
+    add_held(view, &stats, ret_text);
+    add_peers(view, ret_text);
+    plain_retention(view, ret_text);
+    add_datagrams(view, &stats, ret_text);
+    add_budgets(view, ret_text);
+    colour_add_label(ret_text, view->colour, "counters");
+    text_print(ret_text,
+               "%" PRIu64 " published, %" PRIu64 " delivered, %" PRIu64 " commits, %" PRIu64
+               " exchanges (%" PRIu64 " in step), %" PRIu64 " pulls (%" PRIu64 " whole), %" PRIu64
+               " dropped, %" PRIu64 " stamps ahead of time\n",
+               stats.published, stats.delivered, stats.commits, stats.exchanges, stats.in_step,
+               stats.pulls, stats.pulls_whole, stats.dropped, stats.ahead_stamps);
+}

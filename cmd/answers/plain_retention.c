@@ -1,0 +1,222 @@
+#include "cmd/answers/plain_retention.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "cmd/args/amount.h"
+#include "cmd/base/colour.h"
+
+enum { KEY_BYTES = 8, HOLDERS_MAX = 5 };
+
+static void add_events(struct text *text, uint64_t count)
+{
+    text_print(text, "%" PRIu64 " event%s", count, count == 1 ? "" : "s");
+}
+
+void plain_members(const struct view *view, struct text *ret_text)
+{
+    size_t width = strlen("NAME");
+    struct gossip_member member;
+
+    for (size_t i = 0; view_member(view, i, &member); i++)
+        if (strlen(member.name) > width)
+            width = strlen(member.name);
+    colour_add(ret_text, view->colour, COLOUR_HEADING, "NAME", width + 2);
+    colour_add(ret_text, view->colour, COLOUR_HEADING, "KEY", 2 * KEY_BYTES + 2);
+    colour_add(ret_text, view->colour, COLOUR_HEADING, "STATE", 0);
+    text_add(ret_text, "\n");
+    for (size_t i = 0; view_member(view, i, &member); i++) {
+        text_print(ret_text, "%-*s  ", (int)width, member.name);
+        text_add_hex(ret_text, member.key, KEY_BYTES);
+        text_add(ret_text, "  ");
+        colour_add(ret_text, view->colour,
+                   member.state == GOSSIP_MEMBER_EVICTED ? COLOUR_BAD : COLOUR_NONE,
+                   view_member_state(member.state), 0);
+        if (member.is_self)
+            text_add(ret_text, " (this node)");
+        else if (member.is_absent && view->transport)
+            text_add(ret_text, " (absent: no events are kept for it)");
+        text_add(ret_text, "\n");
+    }
+}
+
+int plain_lack(const struct view *view, size_t index, struct text *ret_text)
+{
+    struct lack_view lack;
+    int error = view_lack(view, index, &lack);
+
+    if (error < 0)
+        return error;
+    if (lack.member.state != GOSSIP_MEMBER_ACTIVE)
+        text_add(ret_text, "-");
+    else if (!lack.is_known)
+        text_add(ret_text, "unknown");
+    else
+        text_print(ret_text, "%" PRIu64, lack.member.lacks);
+    if (lack.has_since) {
+        text_add(ret_text, " since ");
+        text_add_time(ret_text, lack.since_ms);
+    }
+    return GOSSIP_OK;
+}
+
+static void add_hold(const struct gossip_member *member, struct text *text)
+{
+    text_add(text, member->name);
+    switch (member->hold) {
+    case GOSSIP_HOLD_NONE:
+        break;
+    case GOSSIP_HOLD_LACKS:
+        text_add(text, " has not confirmed ");
+        add_events(text, member->lacks);
+        break;
+    case GOSSIP_HOLD_UNKNOWN:
+        text_add(text, " has not told which events it has, so nothing is pruned");
+        break;
+    case GOSSIP_HOLD_OLD:
+        text_add(text, ": a node of the first version takes part, so nothing is pruned; upgrade it "
+                       "(or its custom store)");
+        break;
+    }
+}
+
+/* Adds a line for each member that holds pruning back. Those that stop it altogether come first. */
+static void add_holders(const struct view *view, struct text *text)
+{
+    struct gossip_member member;
+    size_t count = 0;
+
+    for (enum gossip_hold hold = GOSSIP_HOLD_OLD; hold != GOSSIP_HOLD_NONE; hold--) {
+        for (size_t i = 0; view_member(view, i, &member); i++) {
+            if (member.hold != hold || count++ >= HOLDERS_MAX)
+                continue;
+            colour_add_label(text, view->colour, count == 1 ? "waits for" : "");
+            add_hold(&member, text);
+            text_add(text, "\n");
+        }
+    }
+    if (count <= HOLDERS_MAX)
+        return;
+    colour_add_label(text, view->colour, "");
+    text_print(text, "and %zu more: see `gossip peers`\n", count - HOLDERS_MAX);
+}
+
+/* Why events stay that the rules would let go; NULL: there are none. */
+static const char *obstacle(enum gossip_kept kept)
+{
+    switch (kept) {
+    case GOSSIP_KEPT_NOTHING:
+    case GOSSIP_KEPT_FOR_NOW:
+    case GOSSIP_KEPT_RETAINED:
+        break;
+    case GOSSIP_KEPT_UNREAD:
+        return "an open watch, log, keys or export still needs the oldest event; let it read on, "
+               "or end it";
+    case GOSSIP_KEPT_MEMBER:
+        return "a member may still need the oldest event; evict that member only if it will not "
+               "return";
+    case GOSSIP_KEPT_ONLY_COPY:
+        return "no other member is known to have the oldest event; look at `gossip peers`";
+    case GOSSIP_KEPT_BUSY:
+        return "the node is starting, or gives or takes a floor; it can prune afterwards";
+    case GOSSIP_KEPT_UNSEALED:
+        return "the signature for the oldest events has not arrived; they can go afterwards";
+    }
+    return NULL;
+}
+
+static const char *gap_sentence(enum gossip_gap gap)
+{
+    switch (gap) {
+    case GOSSIP_GAP_NONE:
+        break;
+    case GOSSIP_GAP_WAITING:
+        return "unless another peer brings them, this node will take its floor: wait";
+    case GOSSIP_GAP_TAKING:
+        return "this node is taking its floor, with the values: wait";
+    case GOSSIP_GAP_IGNORED:
+        return "that peer pruned them too early, so this node ignores its floor: start a node that "
+               "has them, or let a new node join if you trust that peer; use the same "
+               "--absent-after everywhere";
+    case GOSSIP_GAP_FORKED:
+        return "a fork below a floor keeps the two apart: choose the side to keep; save the events "
+               "of the other side's nodes with `gossip export`, evict them, and add new nodes";
+    case GOSSIP_GAP_UNABLE:
+        return "this node's store cannot take a floor: replace this node by a new one";
+    }
+    return "";
+}
+
+static void add_floor(const struct view *view, struct text *text)
+{
+    struct gossip_floor floor = {.size = sizeof(floor)};
+    struct gossip_member member;
+
+    if (gossip_floor(view->gossip, &floor) < 0) {
+        text->failed = true;
+        return;
+    }
+    colour_add_label(text, view->colour, "floor");
+    add_events(text, floor.events);
+    text_add(text, " pruned in all");
+    if (floor.kept > 0)
+        text_print(text, ", %" PRIu64 " of them kept for values or after forks", floor.kept);
+    if (floor.taken > 0)
+        text_print(text, "; floors taken from peers: %" PRIu64, floor.taken);
+    text_add(text, "\n");
+    if (floor.gap == GOSSIP_GAP_NONE || !view_member(view, floor.member, &member))
+        return;
+    colour_add_label(text, view->colour, "gap");
+    colour_add(text, view->colour, view_gap_lasts(floor.gap) ? COLOUR_BAD : COLOUR_UNSURE,
+               view_gap(floor.gap), 0);
+    text_print(text, ": %s has %s\n", member.name,
+               floor.gap == GOSSIP_GAP_FORKED ? "other events under the same names"
+                                              : "pruned events that this node lacks");
+    colour_add_label(text, view->colour, "");
+    text_print(text, "%s\n", gap_sentence(floor.gap));
+}
+
+void plain_retention(const struct view *view, struct text *ret_text)
+{
+    const struct pruning_view *pruning = view->pruning;
+
+    add_floor(view, ret_text);
+    colour_add_label(ret_text, view->colour, "pruning");
+    if (pruning) {
+        text_add(ret_text, "keeps ");
+        amount_add_rules(ret_text, &pruning->rules);
+        if (pruning->error < 0)
+            text_print(ret_text, "; the last try failed: %s", gossip_strerror(pruning->error));
+        else if (obstacle(pruning->kept))
+            text_print(ret_text, ", and more: %s", obstacle(pruning->kept));
+    } else {
+        text_add(ret_text, "only by `gossip prune`: the node runs without --keep");
+    }
+    text_add(ret_text, "\n");
+    add_holders(view, ret_text);
+}
+
+void plain_pruned(const struct view *view, const struct pruning_view *pruning,
+                  struct text *ret_text)
+{
+    colour_add_label(ret_text, view->colour, "pruned");
+    add_events(ret_text, pruning->events);
+    if (pruning->events > 0)
+        text_print(ret_text, ", about %" PRIu64 " kB; new events will use that room in the file",
+                   (pruning->bytes + 999) / 1000);
+    text_add(ret_text, "\n");
+    colour_add_label(ret_text, view->colour, "kept");
+    add_events(ret_text, view_events_kept(view));
+    if (obstacle(pruning->kept)) {
+        text_print(ret_text, ": %s", obstacle(pruning->kept));
+    } else if (pruning->kept == GOSSIP_KEPT_RETAINED && amount_has_rule(&pruning->rules)) {
+        text_add(ret_text, ": you asked to keep ");
+        amount_add_rules(ret_text, &pruning->rules);
+    } else if (pruning->kept == GOSSIP_KEPT_RETAINED) {
+        text_add(ret_text, ": newer than this request");
+    }
+    text_add(ret_text, "\n");
+    if (pruning->kept == GOSSIP_KEPT_MEMBER)
+        add_holders(view, ret_text);
+    add_floor(view, ret_text);
+}

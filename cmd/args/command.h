@@ -1,0 +1,135 @@
+/*
+ * The commands of `gossip` ("verbs"): their descriptions, and what they share on the command line.
+ */
+#ifndef CMD_COMMAND_H
+#define CMD_COMMAND_H
+
+#include "cmd/base/exit.h"
+#include "gossip/limits.h"
+
+#include <getopt.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* What shells offer as completion for a value or an argument. */
+enum command_offer {
+    OFFER_NOTHING,
+    OFFER_FILE,
+    OFFER_DIRECTORY, /* A node's directory. */
+    OFFER_DOT,
+    OFFER_AUTHOR,
+    OFFER_KEY,
+    OFFER_WORDS, /* The words in the field words. */
+    OFFER_VERB,
+    OFFER_WORDS_AND_FILES,
+};
+
+struct command_option {
+    const char *name;  /* NULL ends the list. */
+    int id;            /* 'A' to 'Z': what command_line_next() returns. */
+    bool is_newer;     /* Its verb was released without it: it takes no abbreviation from others. */
+    const char *value; /* What help calls the option's value; NULL: it has none. */
+    enum command_offer offers;
+    const char *words; /* Separated by spaces. */
+    const char *text;  /* What the option does, in one line of any length. */
+};
+
+/* Groups of verbs, in the order of help. Each has a page in the manual. */
+enum command_group {
+    GROUP_RUN,
+    GROUP_EVENTS,
+    GROUP_VALUES,
+    GROUP_STATE,
+    GROUP_FILES,
+    GROUP_LAB,
+    GROUP_HELP,
+    GROUPS,
+};
+
+/* A verb. Help, manual pages and shell completions are made from these tables. */
+struct command {
+    const char *name;
+    enum command_group group;
+    enum command_offer offers; /* For its arguments. */
+    const char *words;
+    const char *summary;                  /* One line, for `gossip help`. */
+    const char *usage;                    /* The usage line without "gossip" and the verb. */
+    const char *text;                     /* The description, in paragraphs. */
+    const struct command_option *options; /* Its own options; NULL: none. */
+    bool nowhere;                         /* It does not take --dir. */
+    const char *json;     /* What --json prints, in one line; NULL: it does not take --json. */
+    const char *notes;    /* More text after the options, in paragraphs; NULL: none. */
+    const char *examples; /* Example command lines. */
+    enum exit_code (*run)(const struct command *command, int argc, char **argv);
+};
+
+enum { COMMAND_OPTIONS_MAX = 24, COMMAND_ABBREVIATIONS_MAX = 16 };
+
+/* All verbs, in the order in which a new user needs them, and their number. */
+extern const struct command *const commands[];
+extern const size_t command_count;
+
+const struct command *command_find(const char *name); /* Returns NULL if there is none. */
+
+/* The title of a group, such as "Nodes", and one line about its verbs. */
+const char *command_group_title(enum command_group group);
+const char *command_group_summary(enum command_group group);
+
+/* Returns the text of `gossip help` on a topic; NULL if there is no such topic. */
+const char *command_topic(const char *name);
+
+struct command_line {
+    const struct command *command;
+    /* For getopt_long(): option_count options, then abbreviations that older options keep. */
+    struct option options[COMMAND_OPTIONS_MAX + COMMAND_ABBREVIATIONS_MAX + 4];
+    size_t option_count;
+    char abbreviations[COMMAND_ABBREVIATIONS_MAX][16];
+    int argc;
+    char **argv;
+    const char *directory; /* From --dir or GOSSIP_DIR; NULL if neither is given. */
+    bool json;
+    bool ended; /* Do nothing more: exit with code. */
+    enum exit_code code;
+};
+
+void command_line_start(struct command_line *line, const struct command *command, int argc,
+                        char **argv);
+
+/* Returns the next of the verb's own options, with its value in optarg. Returns -1 at the end or
+ * after an error; then see line->ended. */
+int command_line_next(struct command_line *line);
+
+/* Call this after the options. Checks that there is a directory and that there are minimum to
+ * maximum arguments, from argv[optind] on. Returns false if line->ended. */
+bool command_line_check(struct command_line *line, int minimum, int maximum);
+
+/* The same without the directory. */
+bool command_line_check_arguments(struct command_line *line, int minimum, int maximum);
+
+/* Checks only the directory. */
+bool command_line_check_directory(struct command_line *line);
+
+/* Prints an error about the command line and sets line->ended. */
+void command_line_refuse(struct command_line *line, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Reads a public key, 64 hex digits. If text is not one, sets line->ended and returns false. */
+bool command_line_read_key(struct command_line *line, const char *option, const char *text,
+                           uint8_t ret_key[GOSSIP_KEY_SIZE]);
+
+/* Reads optarg as a time, such as 500ms, 10s, 10, 2m or 1h. If it is not a time from minimum_ms to
+ * maximum_ms, sets line->ended and returns false. */
+bool command_line_read_duration(struct command_line *line, const char *option, uint32_t minimum_ms,
+                                uint32_t maximum_ms, uint32_t *ret_ms);
+
+/* Reads optarg as a number from 1 on. If it is none, sets line->ended and returns false. */
+bool command_line_read_count(struct command_line *line, const char *option, uint64_t *ret_count);
+
+/* Prints that there is no verb called name. */
+enum exit_code command_refuse_verb(const char *name);
+
+/* Prints the help of a verb. */
+void command_help(const struct command *command);
+
+#endif

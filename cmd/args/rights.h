@@ -1,0 +1,18 @@
+/*
+ * The rights of a certificate as people write them: admit, evict, or both with a comma.
+ */
+#ifndef CMD_RIGHTS_H
+#define CMD_RIGHTS_H
+
+#include "cmd/args/command.h"
+
+/* Sets bits of enum gossip_right. Returns false if text is no such list. */
+bool rights_read(const char *text, unsigned *ret_rights);
+
+/* The same for optarg. After an error it sets line->ended. */
+void rights_read_option(struct command_line *line, unsigned *ret_rights);
+
+/* What rights_read() reads; "none" for none. */
+const char *rights_text(unsigned rights);
+
+#endif

@@ -1,0 +1,52 @@
+/*
+ * Runs nodes as child processes in a temporary directory, for `dev` and `lab`. Functions that
+ * return an enum exit_code print an error unless it is EXIT_OK.
+ */
+#ifndef CMD_CHILD_H
+#define CMD_CHILD_H
+
+#include "cmd/base/exit.h"
+
+#include <signal.h>
+#include <sys/types.h>
+
+enum { CHILD_PATH_SIZE = 4096 };
+
+/* SIGINT, SIGTERM and SIGHUP, which end the command, and SIGCHLD, which reports an ended child. A
+ * process that starts children must block them; the children unblock them. */
+void child_signals(sigset_t *ret_signals);
+
+/* Starts this program with arguments (NULL ends the list). Its output goes to the file log. Ctrl-C
+ * in the terminal does not reach the child. If this process ends, the child gets the signal death.
+ * Returns -1 on failure, see errno. */
+pid_t child_start(const char *const *arguments, const char *log, int death);
+
+/* Starts a program by its path, or one in PATH or /usr/sbin; NULL: this one. space is the
+ * descriptor of its network namespace; -1: that of this process. */
+pid_t child_start_program(const char *program, const char *const *arguments, int space,
+                          const char *log);
+
+/* Waits until the process has ended. Returns its exit code as a shell shows it. */
+int child_wait(pid_t pid);
+
+/* Turns a status of waitpid() into an exit code as a shell shows it. */
+int child_code(int status);
+
+/* Prints an error and the contents of the file log. Returns EXIT_NO. */
+enum exit_code child_complain(const char *verb, const char *what, const char *log);
+
+/* Makes a node called name in directory. cluster is the path of its cluster's key;
+ * NULL: make a new cluster. */
+enum exit_code child_init(const char *verb, const char *directory, const char *name,
+                          const char *cluster, const char *log);
+
+/* The same by another gossip program; NULL: this one. */
+enum exit_code child_init_with(const char *program, const char *verb, const char *directory,
+                               const char *name, const char *cluster, const char *log);
+
+/* Makes a directory in $TMPDIR or /tmp; its name starts with prefix. Pass *ret_path to
+ * child_remove_place(), which removes the directory with all its files and frees the path. */
+enum exit_code child_make_place(const char *verb, const char *prefix, char **ret_path);
+enum exit_code child_remove_place(char *path);
+
+#endif

@@ -1,0 +1,29 @@
+/*
+ * Writes results to standard output or to a new file. If the reader closes the pipe early (`| head
+ * -1`), that is not an error.
+ */
+#ifndef CMD_OUTPUT_H
+#define CMD_OUTPUT_H
+
+#include "cmd/base/exit.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct output {
+    bool closed;      /* The reader has closed the pipe. */
+    const char *path; /* The file's path, lent; NULL: standard output. */
+    int file;
+};
+
+/* Creates the file path with mode 0600. EXIT_NO if it exists. */
+enum exit_code output_create(const char *path, struct output *ret_output);
+
+/* Writes all of data[size]. On failure prints an error and returns EXIT_INPUT_OUTPUT. */
+enum exit_code output_write(struct output *output, const char *data, size_t size);
+
+/* Closes the file: if code is EXIT_OK, makes it durable, else removes it. Returns code, or the exit
+ * code of a failure here. Does nothing to standard output. */
+enum exit_code output_finish(struct output *output, enum exit_code code);
+
+#endif

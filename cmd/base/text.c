@@ -1,0 +1,255 @@
+#include "cmd/base/text.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "gossip/base/utf8.h"
+
+void text_clear(struct text *text)
+{
+    free(text->data);
+    *text = (struct text){0};
+}
+
+/* Makes room for size more bytes and a zero byte. */
+static bool text_reserve(struct text *text, size_t size)
+{
+    size_t capacity = text->capacity ? text->capacity : 128;
+    char *data;
+
+    if (text->failed)
+        return false;
+    if (size >= SIZE_MAX / 2 - text->size) {
+        text->failed = true;
+        return false;
+    }
+    while (capacity <= text->size + size)
+        capacity *= 2;
+    if (capacity == text->capacity)
+        return true;
+    data = realloc(text->data, capacity);
+    if (!data) {
+        text->failed = true;
+        return false;
+    }
+    text->data = data;
+    text->capacity = capacity;
+    return true;
+}
+
+void text_add_bytes(struct text *text, const void *data, size_t size)
+{
+    if (!text_reserve(text, size))
+        return;
+    if (size > 0)
+        memcpy(text->data + text->size, data, size);
+    text->size += size;
+    text->data[text->size] = '\0';
+}
+
+void text_add(struct text *text, const char *string)
+{
+    text_add_bytes(text, string, strlen(string));
+}
+
+void text_print(struct text *text, const char *format, ...)
+{
+    va_list arguments;
+    int size;
+
+    va_start(arguments, format);
+    size = vsnprintf(NULL, 0, format, arguments);
+    va_end(arguments);
+    if (size < 0 || !text_reserve(text, (size_t)size)) {
+        text->failed = true;
+        return;
+    }
+    va_start(arguments, format);
+    vsnprintf(text->data + text->size, (size_t)size + 1, format, arguments);
+    va_end(arguments);
+    text->size += (size_t)size;
+}
+
+void text_add_hex(struct text *text, const uint8_t *data, size_t size)
+{
+    static const char digits[] = "0123456789abcdef";
+
+    for (size_t i = 0; i < size; i++)
+        text_add_bytes(text, (char[]){digits[data[i] >> 4], digits[data[i] & 15]}, 2);
+}
+
+void text_pad(struct text *text, size_t column)
+{
+    do
+        text_add(text, " ");
+    while (!text->failed && text->size < column);
+}
+
+/* Control characters, also C1, which xterm obeys even in UTF-8. And characters that are invisible
+ * or change the direction of text, since with them a line could look like another one. */
+static bool steers_terminal(uint32_t point)
+{
+    static const struct {
+        uint32_t first;
+        uint32_t last;
+    } ranges[] = {
+        {0x00, 0x1f},     {0x7f, 0x9f},     {0xad, 0xad},       {0x61c, 0x61c},
+        {0x180e, 0x180e}, {0x200b, 0x200f}, {0x2028, 0x202e},   {0x2060, 0x206f},
+        {0xfeff, 0xfeff}, {0xfff0, 0xffff}, {0xe0000, 0xe0fff},
+    };
+
+    for (size_t i = 0; i < sizeof(ranges) / sizeof(ranges[0]); i++)
+        if (point >= ranges[i].first && point <= ranges[i].last)
+            return true;
+    return false;
+}
+
+static void add_escaped_byte(struct text *text, uint8_t byte)
+{
+    switch (byte) {
+    case '\n':
+        text_add(text, "\\n");
+        break;
+    case '\t':
+        text_add(text, "\\t");
+        break;
+    case '\r':
+        text_add(text, "\\r");
+        break;
+    case '\\':
+        text_add(text, "\\\\");
+        break;
+    default:
+        text_print(text, "\\x%02x", byte);
+    }
+}
+
+void text_add_escaped(struct text *text, const void *data, size_t size, enum text_escape escape)
+{
+    const uint8_t *bytes = data;
+    size_t length;
+
+    for (size_t i = 0; i < size; i += length) {
+        uint32_t point = 0;
+
+        length = utf8_decode(bytes + i, size - i, &point);
+        if (length == 0 || steers_terminal(point) ||
+            (point == '\\' && escape != TEXT_ESCAPE_SCRIPT) ||
+            (escape == TEXT_ESCAPE_ASCII && point > 0x7e)) {
+            length = length ? length : 1;
+            for (size_t j = 0; j < length; j++)
+                add_escaped_byte(text, bytes[i + j]);
+        } else {
+            text_add_bytes(text, bytes + i, length);
+        }
+    }
+}
+
+static bool is_printable(const char *word, size_t size)
+{
+    size_t length;
+
+    for (size_t i = 0; i < size; i += length) {
+        uint32_t point = 0;
+
+        length = utf8_decode((const uint8_t *)word + i, size - i, &point);
+        if (length == 0 || steers_terminal(point))
+            return false;
+    }
+    return true;
+}
+
+void text_add_quoted(struct text *text, const char *word)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:-";
+    size_t size = strlen(word);
+    bool escapes = !is_printable(word, size);
+
+    if (size > 0 && strspn(word, plain) == size) {
+        text_add(text, word);
+        return;
+    }
+    text_add(text, escapes ? "$'" : "'");
+    for (; *word; word++) {
+        if (escapes && !strchr(plain, *word))
+            text_print(text, "\\%03o", (unsigned char)*word);
+        else if (*word == '\'' || *word == '\\') /* fish obeys a backslash even in quotes. */
+            text_print(text, "'\\%c'", *word);
+        else
+            text_add_bytes(text, word, 1);
+    }
+    text_add(text, "'");
+}
+
+/* Writes a code point as text_add_json() describes. Returns the number of bytes written. */
+static size_t json_escape(uint32_t point, char ret_text[16])
+{
+    switch (point) {
+    case '\n':
+        return (size_t)snprintf(ret_text, 16, "\\n");
+    case '\t':
+        return (size_t)snprintf(ret_text, 16, "\\t");
+    case '\r':
+        return (size_t)snprintf(ret_text, 16, "\\r");
+    case '"':
+    case '\\':
+        return (size_t)snprintf(ret_text, 16, "\\%c", (char)point);
+    default:
+        break;
+    }
+    if (point >= ' ' && point <= '~') {
+        ret_text[0] = (char)point;
+        return 1;
+    }
+    if (point <= 0xffff)
+        return (size_t)snprintf(ret_text, 16, "\\u%04x", (unsigned)point);
+    return (size_t)snprintf(ret_text, 16, "\\u%04x\\u%04x",
+                            (unsigned)(0xd800 + ((point - 0x10000) >> 10)),
+                            (unsigned)(0xdc00 + ((point - 0x10000) & 0x3ff)));
+}
+
+bool text_add_json(struct text *text, const void *data, size_t size, size_t maximum)
+{
+    const uint8_t *bytes = data;
+    size_t added = 0;
+    size_t length;
+
+    for (size_t i = 0; i < size; i += length) {
+        char escape[16];
+        size_t escape_size;
+        uint32_t point;
+
+        length = utf8_decode(bytes + i, size - i, &point);
+        if (length > 0) {
+            escape_size = json_escape(point, escape);
+        } else {
+            length = 1;
+            escape_size = (size_t)snprintf(escape, sizeof(escape), "\\\\x%02x", bytes[i]);
+        }
+        if (escape_size > maximum - added)
+            return false;
+        text_add_bytes(text, escape, escape_size);
+        added += escape_size;
+    }
+    return true;
+}
+
+void text_add_time(struct text *text, uint64_t time_ms)
+{
+    static const uint64_t last_ms = UINT64_C(253402300799999); /* 9999-12-31T23:59:59.999Z */
+    uint64_t shown_ms = time_ms < last_ms ? time_ms : last_ms;
+    time_t seconds = (time_t)(shown_ms / 1000);
+    char buffer[32];
+    struct tm parts;
+
+    if (!gmtime_r(&seconds, &parts) ||
+        strftime(buffer, sizeof(buffer), "%Y-%m-%dT%H:%M:%S", &parts) == 0) {
+        text->failed = true;
+        return;
+    }
+    text_print(text, "%s.%03uZ", buffer, (unsigned)(shown_ms % 1000));
+}

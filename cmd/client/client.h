@@ -1,0 +1,53 @@
+/*
+ * Sends requests to a running node over the Unix socket in its directory.
+ */
+#ifndef CMD_CLIENT_H
+#define CMD_CLIENT_H
+
+#include "cmd/base/text.h"
+#include "cmd/client/directory.h"
+#include "cmd/client/http_reader.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct client {
+    int socket;
+    int process; /* A pidfd of the node's process; -1 if the system gives none. */
+    struct http_reader reader;
+    int patience_ms; /* Timeout for an answer; 0: 60 s, since a disk may stall. */
+
+    /* For requests that may take long: the node's directory. After each timeout we ask the node
+     * whether it still answers, and if so, wait again. NULL: one timeout is the limit. */
+    const struct directory *lives;
+    bool timed_out; /* The last read or write failed because of the timeout. */
+};
+
+/* Connects to the node. Returns EXIT_NO_NODE, without an error message, if no node listens. */
+enum exit_code client_connect(const struct directory *directory, struct client *ret_client);
+void client_close(struct client *client);
+
+/* A token or cursor of thousands of authors is too long for an argument. If it is longer than this,
+ * send it as the body. */
+enum { CLIENT_ARGUMENT_MAX = 4096 };
+
+/* Adds an argument to target, percent-encoded. */
+void client_add_argument(struct text *target, const char *name, const char *value);
+
+/* Sends a request; target is path and query. Returns false if it could not send everything. There
+ * may still be an answer, so read it. */
+bool client_send(struct client *client, const char *method, const char *target, bool plain,
+                 const void *body, size_t size);
+
+/* Whether the answer begins, or the connection ends, within ms milliseconds. */
+bool client_answers_within(struct client *client, int ms);
+
+/* Read the answer; see http_reader.h. */
+int client_head(struct client *client, struct http_head *ret_head);
+int client_body(struct client *client, void *buffer, size_t capacity);
+
+/* Waits until the node's process has ended, if process is known. On a timeout, prints an error and
+ * returns EXIT_TIMED_OUT. */
+enum exit_code client_wait_end(struct client *client, const struct directory *directory);
+
+#endif

@@ -1,0 +1,17 @@
+/*
+ * Keeps a cursor in a file. The file is always replaced as a whole, so after a power cut it has the
+ * old cursor or the new one.
+ */
+#ifndef CMD_CURSOR_FILE_H
+#define CMD_CURSOR_FILE_H
+
+#include "cmd/base/exit.h"
+#include "cmd/base/text.h"
+
+/* Reads a cursor. If there is no file, ret_cursor stays empty. Prints errors. */
+enum exit_code cursor_file_read(const char *path, struct text *ret_cursor);
+
+/* Writes a cursor durably. Prints errors. */
+enum exit_code cursor_file_write(const char *path, const char *cursor);
+
+#endif

@@ -1,0 +1,238 @@
+#include "cmd/client/directory.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "store/sqlite/sqlite.h"
+
+enum { EXPLANATION_SIZE = 1024 };
+
+/* Prints the complaint if result, from a function of node_files.h, is an error. */
+static enum exit_code report(int result, const struct complaint *complaint)
+{
+    if (result >= 0)
+        return EXIT_OK;
+    complain("%s", complaint->text);
+    return exit_for(result);
+}
+
+enum exit_code directory_open(const char *path, enum exit_code missing,
+                              struct directory *ret_directory)
+{
+    struct complaint complaint;
+    int descriptor = node_files_open(path, "name the directory of a node with --dir", &complaint);
+    enum exit_code code = report(descriptor, &complaint);
+
+    if (code != EXIT_OK)
+        return descriptor == GOSSIP_ERR_NOT_FOUND ? missing : code;
+    *ret_directory =
+        (struct directory){.path = path, .descriptor = descriptor, .owner = node_files_owner(path)};
+    return EXIT_OK;
+}
+
+void directory_close(struct directory *directory)
+{
+    close(directory->descriptor);
+    directory->descriptor = -1;
+}
+
+enum exit_code directory_has(const struct directory *directory, const char *name, bool *ret_has)
+{
+    struct complaint complaint;
+    int has = node_files_has(directory->descriptor, directory->path, name, &complaint);
+
+    if (has >= 0)
+        *ret_has = has == 1;
+    return report(has, &complaint);
+}
+
+char *directory_file(const struct directory *directory, const char *name)
+{
+    size_t size = strlen(directory->path) + 1 + strlen(name) + 1;
+    char *path = malloc(size);
+
+    if (!path) {
+        complain("no memory for a path; free some and try again");
+        exit(EXIT_MEMORY);
+    }
+    snprintf(path, size, "%s/%s", directory->path, name);
+    return path;
+}
+
+void directory_address(const struct directory *directory, const char *name,
+                       struct sockaddr_un *ret_address, socklen_t *ret_size)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int length =
+        snprintf(address.sun_path, sizeof(address.sun_path), "%s/%s", directory->path, name);
+
+    if (length < 0 || (size_t)length >= sizeof(address.sun_path)) {
+        length = snprintf(address.sun_path, sizeof(address.sun_path), "/proc/self/fd/%d/%s",
+                          directory->descriptor, name);
+        assert(length > 0 && (size_t)length < sizeof(address.sun_path));
+    }
+    *ret_address = address;
+    *ret_size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + (size_t)length + 1);
+}
+
+struct file_system *directory_files(const struct directory *directory)
+{
+    static struct file_system_owned files;
+
+    return file_system_own(&files, directory->owner);
+}
+
+int directory_create(const struct directory *directory, const char *name)
+{
+    int file = openat(directory->descriptor, name,
+                      O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+    if (file >= 0)
+        owner_give(file, directory->owner);
+    return file;
+}
+
+bool directory_rename(const struct directory *directory, const char *from, const char *to)
+{
+    int at = directory->descriptor;
+    struct stat status;
+
+    if (renameat2(at, from, at, to, RENAME_NOREPLACE) == 0)
+        return true;
+    if (errno != EINVAL && errno != ENOSYS)
+        return false;
+    /* The file system lacks RENAME_NOREPLACE (NFS, many of FUSE, older ones). A link does not
+     * replace a file either. If the process dies between the two calls, both names exist; the next
+     * attempt removes the old one. */
+    if (linkat(at, from, at, to, 0) == 0)
+        return unlinkat(at, from, 0) == 0;
+    if (errno == EEXIST || errno == ENOENT)
+        return false;
+    /* It has no links either, so check and rename in two steps. In between, only another `init` on
+     * the same directory could make the file. */
+    if (fstatat(at, to, &status, AT_SYMLINK_NOFOLLOW) == 0) {
+        errno = EEXIST;
+        return false;
+    }
+    return errno == ENOENT && renameat(at, from, at, to) == 0;
+}
+
+static bool write_all(int descriptor, const char *data, size_t size)
+{
+    while (size > 0) {
+        ssize_t written = write(descriptor, data, size);
+
+        if (written < 0 && errno == EINTR)
+            continue;
+        if (written < 0)
+            return false;
+        data += written;
+        size -= (size_t)written;
+    }
+    return true;
+}
+
+/* Writes NAME.new and renames it. Returns what has failed, or NULL; see errno. */
+static const char *write_file(const struct directory *directory, const char *name, const void *data,
+                              size_t size, bool replaces)
+{
+    int at = directory->descriptor;
+    char temporary[NAME_MAX + sizeof(".new")];
+    bool written;
+    int error;
+    int file;
+
+    snprintf(temporary, sizeof(temporary), "%s.new", name);
+    if (unlinkat(at, temporary, 0) < 0 && errno != ENOENT)
+        return "cannot replace the unfinished";
+    file = directory_create(directory, temporary);
+    if (file < 0)
+        return "cannot create";
+    /* The umask may have removed rights that the owner needs. */
+    written = fchmod(file, 0600) == 0 && write_all(file, data, size) && fsync(file) == 0;
+    if (close(file) == 0 && written &&
+        (replaces ? renameat(at, temporary, at, name) == 0
+                  : directory_rename(directory, temporary, name)) &&
+        file_sync_names(at))
+        return NULL;
+    error = errno;
+    unlinkat(at, temporary, 0);
+    errno = error;
+    return "cannot write";
+}
+
+enum exit_code directory_write(const struct directory *directory, const char *name,
+                               const void *data, size_t size)
+{
+    char *path = directory_file(directory, name);
+    const char *failure = write_file(directory, name, data, size, false);
+    enum exit_code code =
+        failure ? complain_of_system(failure, path,
+                                     "check the disk and who may write there, and try again")
+                : EXIT_OK;
+
+    free(path);
+    return code;
+}
+
+bool directory_replace(const struct directory *directory, const char *name, const void *data,
+                       size_t size)
+{
+    return write_file(directory, name, data, size, true) == NULL;
+}
+
+enum exit_code directory_key(const struct directory *directory,
+                             struct gossip_identity **ret_identity)
+{
+    struct complaint complaint;
+    int error =
+        node_files_identity(directory->descriptor, directory->path, &complaint, ret_identity);
+
+    return report(error, &complaint);
+}
+
+enum exit_code directory_identity(const struct directory *directory,
+                                  struct gossip_identity **ret_identity)
+{
+    struct complaint complaint;
+    int error = node_files_check(directory->descriptor, directory->path, &complaint);
+
+    return error < 0 ? report(error, &complaint) : directory_key(directory, ret_identity);
+}
+
+enum exit_code directory_cluster(const char *path, struct gossip_cluster **ret_cluster)
+{
+    struct complaint complaint;
+
+    return report(node_files_cluster(path, &complaint, ret_cluster), &complaint);
+}
+
+enum exit_code directory_try_store(const struct directory *directory, char *ret_explanation,
+                                   size_t size, struct gossip_store **ret_store)
+{
+    char *path = directory_file(directory, DIRECTORY_STORE);
+    int error = sqlite_store_open(directory_files(directory), path, GOSSIP_SQLITE_OPEN,
+                                  ret_explanation, size, ret_store);
+
+    free(path);
+    if (error < 0 && error != GOSSIP_ERR_LOCKED)
+        complain("%s", ret_explanation);
+    return exit_for(error);
+}
+
+enum exit_code directory_store(const struct directory *directory, struct gossip_store **ret_store)
+{
+    char explanation[EXPLANATION_SIZE];
+    enum exit_code code =
+        directory_try_store(directory, explanation, sizeof(explanation), ret_store);
+
+    if (code == EXIT_LOCKED)
+        complain("%s", explanation);
+    return code;
+}

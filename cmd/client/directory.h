@@ -1,0 +1,88 @@
+/*
+ * A node's directory and its files. Functions that return an enum exit_code print an error unless
+ * it is EXIT_OK.
+ */
+#ifndef CMD_DIRECTORY_H
+#define CMD_DIRECTORY_H
+
+#include "cmd/base/exit.h"
+#include "gossip/gossip.h"
+#include "store/base/files.h"
+#include "store/base/node_files.h"
+#include "store/base/owner.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#define DIRECTORY_SOCKET      "api.sock"
+#define DIRECTORY_INVITATIONS "invitations" /* Those that the node has given out. */
+#define DIRECTORY_INVITER     "inviter"     /* The address at which the node was admitted. */
+#define DIRECTORY_NEXT_KEY                                                                         \
+    "node.key.next" /* The seed of a key that an inviter may have admitted. */
+
+struct directory {
+    const char *path; /* As the user wrote it, lent. */
+    int descriptor;
+    struct owner owner; /* The node's owner. New files get this owner. */
+};
+
+/* Returns missing if there is no directory at path. */
+enum exit_code directory_open(const char *path, enum exit_code missing,
+                              struct directory *ret_directory);
+void directory_close(struct directory *directory);
+
+/* Whether there is a file of any type called name. */
+enum exit_code directory_has(const struct directory *directory, const char *name, bool *ret_has);
+
+/* Returns the path of a file; the caller frees it. Never NULL: without
+ * memory, the process exits. */
+char *directory_file(const struct directory *directory, const char *name);
+
+/* The address of a Unix socket in the directory. Such addresses have room for 107 bytes of path; if
+ * the path is longer, the address uses /proc/self/fd. */
+void directory_address(const struct directory *directory, const char *name,
+                       struct sockaddr_un *ret_address, socklen_t *ret_size);
+
+/* The file system for opening the directory's stores and their locks. It gives new files to the
+ * node's owner. Shared by all calls: a verb opens only one node's stores. */
+struct file_system *directory_files(const struct directory *directory);
+
+/* Creates the file name with mode 0600; it must not exist. Returns what open() returns. */
+int directory_create(const struct directory *directory, const char *name);
+
+/* Renames a file, but never replaces another one. On failure returns false, see errno. */
+bool directory_rename(const struct directory *directory, const char *from, const char *to);
+
+/* Creates a file with data[size], mode 0600, durably: after a crash the file is complete or
+ * missing. It must not exist yet. */
+enum exit_code directory_write(const struct directory *directory, const char *name,
+                               const void *data, size_t size);
+
+/* The same, but it replaces a file of this name, and prints nothing. On failure returns false, see
+ * errno. */
+bool directory_replace(const struct directory *directory, const char *name, const void *data,
+                       size_t size);
+
+/* Reads the node's key. Fails if the key or the store is missing, or if the key is damaged or
+ * can be used by others. */
+enum exit_code directory_identity(const struct directory *directory,
+                                  struct gossip_identity **ret_identity);
+
+/* The same, but the store may be missing. */
+enum exit_code directory_key(const struct directory *directory,
+                             struct gossip_identity **ret_identity);
+
+/* Reads a cluster's key from any path, with the same checks. */
+enum exit_code directory_cluster(const char *path, struct gossip_cluster **ret_cluster);
+
+/* Opens the store. */
+enum exit_code directory_store(const struct directory *directory, struct gossip_store **ret_store);
+
+/* The same, but if another process uses the store, prints no error: returns EXIT_LOCKED and writes
+ * the message to ret_explanation. */
+enum exit_code directory_try_store(const struct directory *directory, char *ret_explanation,
+                                   size_t size, struct gossip_store **ret_store);
+
+#endif

@@ -1,0 +1,42 @@
+/*
+ * Opens the files of a stopped node without a network, for verbs such as `log`, `clock`, `relation`
+ * and `verify`. This does not count as a start of the node.
+ */
+#ifndef CMD_FILES_H
+#define CMD_FILES_H
+
+#include "cmd/base/exit.h"
+#include "cmd/base/text.h"
+#include "cmd/client/directory.h"
+#include "gossip/gossip.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct files {
+    struct gossip_identity *identity;
+    struct gossip_store *store;
+    struct gossip *gossip;
+};
+
+/* If another process uses the store, returns EXIT_LOCKED and writes the message to ret_explanation.
+ * Prints all other errors. */
+enum exit_code files_open(const struct directory *directory, char *ret_explanation, size_t size,
+                          struct files *ret_files);
+void files_close(struct files *files);
+
+/* Whether the node has stopped because another process used its key. Such a node does not
+ * go on until `gossip recover` has told it whether it is the original or the copy. Returns
+ * an error of the store. */
+int files_has_double(struct gossip_store *store, bool *ret_has_double);
+
+/* Finds the address at which the node was admitted, if it has not met any node since. Else
+ * ret_address stays empty. Prints an error. */
+enum exit_code files_find_inviter(const struct directory *directory, struct gossip_store *store,
+                                  struct text *ret_address);
+
+/* Prints why gossip_create() has failed, and returns the exit code. */
+enum exit_code files_complain_of_start(const struct directory *directory,
+                                       struct gossip_store *store, int error);
+
+#endif

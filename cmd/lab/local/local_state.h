@@ -1,0 +1,195 @@
+/*
+ * What the parts of the stage of real processes share. Only local_*.c and stage_local.c use it.
+ */
+#ifndef GOSSIP_LAB_LOCAL_STATE_H
+#define GOSSIP_LAB_LOCAL_STATE_H
+
+#include "cmd/client/client.h"
+#include "cmd/client/directory.h"
+#include "cmd/sim/play/stage.h"
+
+#include <signal.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
+#include <time.h>
+
+struct local;
+
+/* The network between the nodes. */
+struct local_network {
+    /* Makes the network, and gives each node its address. Complains on an error. */
+    enum exit_code (*open)(struct local *local);
+
+    /* Makes the network cut the links to node and lose datagrams on them, whether the node runs or
+     * not. NULL: the transport in each node does that. */
+    bool (*fence)(struct local *local, unsigned node);
+
+    /* Gives an address to a node that was added later. False if that address is not free; NULL: no
+     * node can be added. */
+    bool (*add)(struct local *local, unsigned node);
+};
+
+extern const struct local_network local_loopback;   /* On 127.77.1.1 and so on. */
+extern const struct local_network local_namespaces; /* Each node in its own namespace. */
+
+struct publication {
+    struct publication *next;
+    struct text target; /* The request for a put, a delete or leaving; empty for any other event. */
+    const char *method; /* Of that request. */
+    struct text body;
+};
+
+struct local_node {
+    char *path;    /* Its directory. */
+    char *log;     /* What it prints. */
+    char *faults;  /* The faults of its links at its start. */
+    char *kept;    /* The backup of its files. */
+    char *program; /* The path of its program; NULL: this program. */
+    char address[GOSSIP_ADDRESS_TEXT_MAX];
+    char certified[SCRIPT_NAME_MAX + 1]; /* In its certificate; a clone has its original's. */
+    pid_t pid;                           /* 0: it does not run. */
+    bool is_paused;
+    bool is_double;        /* It has ended with EXIT_CONFIGURATION. */
+    bool is_stale;         /* The node has not been told its present links. */
+    bool is_fence_stale;   /* The network has not been told them. */
+    int space;             /* Its network namespace; -1: the same as this process. */
+    struct directory home; /* Descriptor -1: it has no files. */
+
+    int watch; /* The stream of events that it delivers; -1: none. */
+    bool has_head;
+    bool is_overtaken; /* By a floor: open the stream again. */
+    struct text input; /* Of the stream: an incomplete line, or head. */
+    struct text cursor;
+    struct text kept_cursor;
+
+    struct publication *first; /* Publications that are not sent yet. */
+    struct publication *last;
+    size_t queued;
+    size_t asked; /* Publications in the present request; 0: there is none. */
+    struct client post;
+    uint64_t answered; /* Own events that were answered since its start. */
+    uint64_t shown;    /* Own events that it has shown since its start. */
+
+    uint64_t datagrams; /* Traffic of its earlier processes. */
+    uint64_t bytes;
+    uint64_t process_datagrams; /* Traffic of this process, when last asked. */
+    uint64_t process_bytes;
+};
+
+struct local {
+    struct stage base;
+    const struct script *script;
+    const struct local_network *network;
+    char *place;
+    int place_lock; /* Held while place is in use. */
+    unsigned count;
+    int signals;
+    int wake; /* During advance(), the stage's; else -1. */
+    bool is_awake;
+    sigset_t signals_before;
+    struct timespec began;
+    struct local_node nodes[SCRIPT_PROCESSES_MAX];
+    struct script_link links[SCRIPT_PROCESSES_MAX][SCRIPT_PROCESSES_MAX];
+    bool is_cut[SCRIPT_PROCESSES_MAX][SCRIPT_PROCESSES_MAX];
+};
+
+struct local *local_of(const struct stage *stage);
+
+/* Milliseconds since the stage was opened. */
+uint64_t local_now(const struct stage *stage);
+
+const char *local_name(const struct local *local, unsigned node);
+
+/* Sets the explanation, unless a signal has ended the run. Returns false. */
+bool local_fail(struct local *local, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* The same, for a call that has changed nothing. */
+bool local_refuse(struct local *local, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Whether no signal has ended the run. */
+bool local_is_sound(struct local *local);
+
+/* ---- Events and requests (local_watch.c). ---- */
+
+/* A clock while it is read, entry by entry. */
+struct seen_clock {
+    struct local *local;
+    struct counts counts;
+    bool failed;
+};
+
+void local_see_entry(void *context, const char *author, uint64_t count);
+
+/* Asks for the stream of events that a node delivers, and takes over client's socket. */
+bool local_open_watch(struct local *local, unsigned number, struct client *client);
+
+/* Opens the stream again if a floor has ended it. */
+bool local_renew_watch(struct local *local, unsigned number);
+
+/* Reads what has arrived on the stream, without waiting. Closes the stream at its end. */
+bool local_read_watch(struct local *local, unsigned number);
+
+/* Sends a request and waits for its answer. False if there is none, or if it is an error. */
+bool local_ask(struct local *local, unsigned number, const char *method, const char *target,
+               const struct text *body, struct text *ret_answer);
+
+/* As read_values() of a stage. */
+bool local_get(struct local *local, struct reading *reading);
+
+/* Publications: local_queue() adds one, local_post() sends those that wait, local_read_post() reads
+ * the answer, and local_drop_publications() drops them all. */
+void local_queue(struct local_node *node, const struct gossip_publication *given);
+void local_queue_leave(struct local_node *node);
+bool local_post(struct local *local, unsigned number);
+void local_read_post(struct local *local, unsigned number);
+void local_drop_publications(struct local_node *node);
+
+/* ---- Members and floors (local_members.c). ---- */
+
+/* As in stage_ops. */
+bool local_prune(struct stage *stage, unsigned number, const struct gossip_retention *rules,
+                 uint32_t patience_ms, struct stage_pruned *pruned);
+bool local_evict(struct stage *stage, unsigned number, unsigned by);
+bool local_read_members(struct stage *stage, unsigned number);
+
+/* Writes the floor of a running node to the journal. */
+bool local_read_floor(struct local *local, unsigned number);
+
+/* ---- Processes and links (local_process.c). ---- */
+
+/* Notes that a process has ended, after reading the last events that it has shown. */
+bool local_see_end(struct local *local, unsigned number, unsigned line, int code, const char *text);
+
+/* Notes all processes that have ended by themselves. */
+bool local_see_ends(struct local *local);
+
+/* Whether a node that does not answer has ended. Waits up to two seconds for that: a node stops
+ * answering before its process ends. */
+bool local_has_ended(struct local *local, unsigned number);
+
+void local_read_signals(struct local *local);
+
+/* Waits up to ms until something happens, and reads everything that has arrived. */
+bool local_look(struct local *local, uint64_t ms);
+
+/* Adds what the links of node do, in the form that `gossip node --faults` reads. */
+void local_add_faults(const struct local *local, unsigned node, struct text *ret_text);
+
+/* Tells the network and the nodes what their links do, if that has changed. */
+bool local_tell_links(struct local *local);
+
+/* ---- Files (local_place.c, local_files.c). ---- */
+
+/* Makes the temporary directory of this run, after removing those of runs that were killed.
+ * Complains on an error. */
+enum exit_code local_make_place(char **ret_path, int *ret_lock);
+void local_remove_place(char *path, int lock);
+
+/* Replaces the files in the directory `to` by copies of those in `from`. If there is no room for
+ * the copies, `to` stays as it was. */
+bool local_put_files(struct local *local, const char *from, const char *to);
+
+#endif

@@ -1,0 +1,445 @@
+/*
+ * Talks to the nodes over the local API. Each node has one socket for the stream of events that it
+ * delivers, one for publications, and one for each short question.
+ */
+#include "cmd/lab/local/local_state.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "cmd/answers/json.h"
+#include "cmd/base/allocate.h"
+#include "cmd/server/api/api.h"
+
+enum {
+    ANSWER_MS = 10000,
+    BATCH_MAX = 1000, /* Publications in one request. */
+    BATCH_SIZE = 512 * 1024,
+    BLOCK_SIZE = 65536,
+};
+
+/* ---- Events. ---- */
+
+/* name is an author's name in full: "n1#", and epoch and id in hexadecimal. */
+static bool find_author(struct local *local, const char *name, uint32_t *ret_author,
+                        const char **ret_end)
+{
+    const char *mark = strchr(name, '#');
+    size_t length = mark ? (size_t)(mark - name) : 0;
+    uint8_t id[GOSSIP_ID_SIZE];
+
+    if (!mark || strlen(mark + 1) != 2 * (GOSSIP_EPOCH_SIZE + GOSSIP_ID_SIZE))
+        return false;
+    for (size_t i = 0; i < sizeof(id); i++) {
+        unsigned byte;
+
+        if (sscanf(mark + 1 + 2 * (GOSSIP_EPOCH_SIZE + i), "%2x", &byte) != 1)
+            return false;
+        id[i] = (uint8_t)byte;
+    }
+    for (unsigned i = 0; i < local->count; i++) {
+        if (strlen(local_name(local, i)) != length ||
+            memcmp(local_name(local, i), name, length) != 0)
+            continue;
+        *ret_author = journal_author(local->base.journal, id, i);
+        *ret_end = mark;
+        return true;
+    }
+    return false;
+}
+
+void local_see_entry(void *context, const char *name, uint64_t count)
+{
+    struct seen_clock *clock = context;
+    const char *end;
+    uint32_t author;
+
+    if (find_author(clock->local, name, &author, &end))
+        counts_set(&clock->counts, author, count);
+    else
+        clock->failed = true;
+}
+
+/* As in struct journal_shown. */
+static unsigned find_sender(const struct local *local, const char *address)
+{
+    for (unsigned i = 0; i < local->count && *address; i++)
+        if (strcmp(local->nodes[i].address, address) == 0)
+            return i + 1;
+    return 0;
+}
+
+/* Notes the event in one line of the stream. */
+static bool see_event(struct local *local, unsigned number, const char *line, size_t size)
+{
+    struct local_node *node = &local->nodes[number];
+    struct journal *journal = local->base.journal;
+    struct seen_clock clock = {.local = local};
+    struct json_event event;
+    const char *end = NULL;
+    uint32_t author = 0;
+    bool is_whole = json_read_event(line, size, local_see_entry, &clock, &event);
+    bool is_own;
+
+    is_whole = is_whole && !clock.failed && find_author(local, event.author, &author, &end);
+    if (is_whole) {
+        is_own = strncmp(event.author, node->certified, (size_t)(end - event.author)) == 0 &&
+                 node->certified[end - event.author] == '\0';
+        text_clear(&node->cursor);
+        text_add(&node->cursor, event.cursor);
+        node->shown += is_own && (event.is_payload || event.is_leave) && !event.has_supersedes;
+        if (!event.is_context)
+            journal_shown(journal, local_now(&local->base), number,
+                          &(struct journal_shown){
+                              .id = journal->authors[author].id,
+                              .author_node = journal->authors[author].node,
+                              .is_own = is_own,
+                              .sender = find_sender(local, event.from),
+                              .seq = event.seq,
+                              .hash = event.hash,
+                              .supersedes = event.has_supersedes ? event.supersedes : NULL,
+                              .is_payload = event.is_payload,
+                              .data = event.data,
+                              .size = event.size,
+                              .clock = &clock.counts,
+                          });
+    }
+    json_event_clear(&event);
+    counts_clear(&clock.counts);
+    return is_whole ||
+           local_fail(local, "%s shows what is no event: %.200s", local_name(local, number), line);
+}
+
+/* Drops the rest of the stream. The next one begins at the cursor. */
+static bool postpone(struct local_node *node)
+{
+    close(node->watch);
+    node->watch = -1;
+    node->is_overtaken = true;
+    return true;
+}
+
+/* Reads the lines that are complete. */
+static bool see_lines(struct local *local, unsigned number)
+{
+    struct local_node *node = &local->nodes[number];
+    size_t used = 0;
+    char *stop;
+
+    if (node->input.failed)
+        abort(); /* No memory. */
+    if (!node->has_head) {
+        char *end = node->input.data ? strstr(node->input.data, "\r\n\r\n") : NULL;
+
+        if (!end)
+            return true;
+        if (strncmp(node->input.data, "HTTP/1.1 200 ", 13) != 0 &&
+            strncmp(node->input.data, "HTTP/1.0 200 ", 13) != 0) {
+            close(node->watch);
+            node->watch = -1;
+            return local_has_ended(local, number) ||
+                   local_fail(local, "%s does not show its events: %.200s",
+                              local_name(local, number), node->input.data);
+        }
+        /* The journal must know a floor before the events that follow it. */
+        if (local->base.journal->may_have_floors &&
+            (node->pid == 0 || node->is_paused || !local_read_floor(local, number)))
+            return postpone(node);
+        node->has_head = true;
+        used = (size_t)(end + 4 - node->input.data);
+    }
+    while (used < node->input.size &&
+           (stop = memchr(node->input.data + used, '\n', node->input.size - used)) != NULL) {
+        *stop = '\0';
+        if (strncmp(node->input.data + used, API_OVERTAKEN, strlen(API_OVERTAKEN)) == 0)
+            return postpone(node);
+        if (!see_event(local, number, node->input.data + used,
+                       (size_t)(stop - node->input.data) - used))
+            return false;
+        used = (size_t)(stop + 1 - node->input.data);
+    }
+    if (used > 0) {
+        struct text rest = {0};
+
+        text_add_bytes(&rest, node->input.data + used, node->input.size - used);
+        text_clear(&node->input);
+        node->input = rest;
+    }
+    return true;
+}
+
+/* Reads what has arrived, without waiting. Closes the stream at its end. */
+bool local_read_watch(struct local *local, unsigned number)
+{
+    struct local_node *node = &local->nodes[number];
+    char *block = room_new(BLOCK_SIZE);
+    bool is_good = true;
+
+    while (node->watch >= 0 && is_good) {
+        ssize_t count = recv(node->watch, block, BLOCK_SIZE, MSG_DONTWAIT);
+
+        if (count < 0 && errno == EINTR)
+            continue;
+        if (count < 0 && (errno == EAGAIN || errno == EWOULDBLOCK))
+            break;
+        if (count <= 0) {
+            close(node->watch);
+            node->watch = -1;
+            break;
+        }
+        text_add_bytes(&node->input, block, (size_t)count);
+        is_good = see_lines(local, number);
+    }
+    free(block);
+    return is_good;
+}
+
+bool local_open_watch(struct local *local, unsigned number, struct client *client)
+{
+    struct local_node *node = &local->nodes[number];
+    struct text request = {0};
+    bool is_sent;
+
+    text_clear(&node->input);
+    node->has_head = node->is_overtaken = false;
+    node->watch = client->socket;
+    client->socket = -1;
+    /* HTTP/1.0, because then the stream is not sent in chunks. */
+    /* all=1, because scripts also name the event that opens an epoch. */
+    text_add(&request, "GET /v1/watch?full=1&all=1&senders=1");
+    if (node->cursor.size > 0)
+        text_print(&request, "&after=%s", node->cursor.data);
+    text_add(&request, " HTTP/1.0\r\nHost: gossip\r\n\r\n");
+    is_sent = !request.failed &&
+              send(node->watch, request.data, request.size, MSG_NOSIGNAL) == (ssize_t)request.size;
+    text_clear(&request);
+    return is_sent || local_fail(local, "%s takes no request", local_name(local, number));
+}
+
+bool local_renew_watch(struct local *local, unsigned number)
+{
+    struct local_node *node = &local->nodes[number];
+    struct client client;
+    bool is_good;
+
+    if (!node->is_overtaken || node->is_paused || client_connect(&node->home, &client) != EXIT_OK)
+        return true;
+    is_good = local_open_watch(local, number, &client);
+    if (client.process >= 0)
+        close(client.process);
+    return is_good || local_has_ended(local, number);
+}
+
+/* ---- Requests. ---- */
+
+/* Sends a request and waits for its answer. False if there is none, or if it is an error. */
+bool local_ask(struct local *local, unsigned number, const char *method, const char *target,
+               const struct text *body, struct text *ret_answer)
+{
+    struct local_node *node = &local->nodes[number];
+    struct client client;
+    struct http_head head = {0};
+    char block[4096];
+    int count;
+
+    if (client_connect(&node->home, &client) != EXIT_OK)
+        return local_fail(local, "%s does not answer %s", local_name(local, number), target);
+    client.patience_ms = ANSWER_MS;
+    count =
+        client_send(&client, method, target, false, body ? body->data : NULL, body ? body->size : 0)
+            ? client_head(&client, &head)
+            : HTTP_ERR_READ;
+    while (count >= 0 && (count = client_body(&client, block, sizeof(block))) > 0)
+        text_add_bytes(ret_answer, block, (size_t)count);
+    client_close(&client);
+    if (count == 0 && head.status == 200 && !ret_answer->failed)
+        return true;
+    return local_fail(local, "%s answers %s with: %.300s", local_name(local, number), target,
+                      ret_answer->data ? ret_answer->data : "nothing");
+}
+
+static void start_value_target(const char *key, struct text *ret_target)
+{
+    text_add(ret_target, "/v1/value");
+    client_add_argument(ret_target, "key", key);
+    if (ret_target->failed)
+        abort(); /* No memory. */
+}
+
+bool local_get(struct local *local, struct reading *reading)
+{
+    struct json_values values = {0};
+    struct text target = {0};
+    struct text answer = {0};
+    struct text fault = {0};
+    bool is_good = true;
+
+    start_value_target(reading->key, &target);
+    if (!local_ask(local, reading->node, "GET", target.data, NULL, &answer)) {
+        if (answer.data && json_read_error(answer.data, answer.size, &fault) && fault.data)
+            reading_fail(reading, fault.data);
+        else if (local_has_ended(local, reading->node))
+            reading_fail(reading, "it has ended");
+        else
+            is_good = false;
+    } else if (json_read_values(answer.data, answer.size, &values)) {
+        for (size_t i = 0; i < values.count; i++)
+            reading_add(reading, values.items[i].data, values.items[i].size);
+        reading->context = room_copy(values.context, strlen(values.context));
+    } else {
+        is_good = local_fail(local, "%s shows values that cannot be read: %.200s",
+                             local_name(local, reading->node), answer.data ? answer.data : "");
+    }
+    json_values_clear(&values);
+    text_clear(&target);
+    text_clear(&answer);
+    text_clear(&fault);
+    return is_good;
+}
+
+void local_queue(struct local_node *node, const struct gossip_publication *given)
+{
+    struct publication *publication = room_new(sizeof(*publication));
+
+    publication->method = given->deletes ? "DELETE" : "PUT";
+    if (given->key)
+        start_value_target(given->key, &publication->target);
+    if (given->context) { /* It can be too long for an argument. */
+        text_print(&publication->target, "&context_size=%zu", strlen(given->context));
+        text_add(&publication->body, given->context);
+    }
+    if (given->data_size > 0)
+        text_add_bytes(&publication->body, given->data, given->data_size);
+    if (publication->target.failed || publication->body.failed)
+        abort(); /* No memory. */
+    if (node->last)
+        node->last->next = publication;
+    else
+        node->first = publication;
+    node->last = publication;
+    node->queued++;
+}
+
+void local_queue_leave(struct local_node *node)
+{
+    local_queue(node, &(struct gossip_publication){0});
+    node->last->method = "POST";
+    text_add(&node->last->target, "/v1/leave");
+    if (node->last->target.failed)
+        abort(); /* No memory. */
+}
+
+static void drop_first(struct local_node *node)
+{
+    struct publication *publication = node->first;
+
+    node->first = publication->next;
+    if (!node->first)
+        node->last = NULL;
+    node->queued--;
+    text_clear(&publication->target);
+    text_clear(&publication->body);
+    free(publication);
+}
+
+void local_drop_publications(struct local_node *node)
+{
+    while (node->first)
+        drop_first(node);
+    if (node->asked > 0)
+        client_close(&node->post);
+    node->asked = 0;
+}
+
+/* Whether the publication can share a request with others, as one of its lines. */
+static bool is_line(const struct publication *publication)
+{
+    return !publication->target.data && publication->body.size > 0 &&
+           !memchr(publication->body.data, '\n', publication->body.size);
+}
+
+static bool send_lines(struct local_node *node)
+{
+    struct text body = {0};
+    bool is_sent;
+
+    do {
+        text_add_bytes(&body, node->first->body.data, node->first->body.size);
+        text_add(&body, "\n");
+        drop_first(node);
+        node->asked++;
+    } while (node->first && is_line(node->first) && node->asked < BATCH_MAX &&
+             body.size + node->first->body.size < BATCH_SIZE);
+    if (body.failed)
+        abort(); /* No memory. */
+    is_sent = client_send(&node->post, "POST", "/v1/events?lines=1", false, body.data, body.size);
+    text_clear(&body);
+    return is_sent;
+}
+
+static bool send_one(struct local_node *node)
+{
+    const struct publication *first = node->first;
+    const char *target = first->target.data;
+    bool is_sent =
+        client_send(&node->post, target ? first->method : "POST", target ? target : "/v1/events",
+                    false, first->body.data ? first->body.data : "", first->body.size);
+
+    drop_first(node);
+    node->asked++;
+    return is_sent;
+}
+
+/* Sends the publications that wait. Those in one request share a commit. */
+bool local_post(struct local *local, unsigned number)
+{
+    struct local_node *node = &local->nodes[number];
+    bool is_sent;
+
+    if (node->queued == 0 || node->asked > 0 || node->is_paused || node->watch < 0)
+        return true;
+    if (client_connect(&node->home, &node->post) != EXIT_OK)
+        return true; /* The node is ending. */
+    node->post.patience_ms = ANSWER_MS;
+    is_sent = is_line(node->first) ? send_lines(node) : send_one(node);
+    return is_sent || local_has_ended(local, number) ||
+           local_fail(local, "%s does not take an event", local_name(local, number));
+}
+
+static void see_refusal(struct local *local, unsigned number, const char *reason)
+{
+    char line[STAGE_EXPLANATION_MAX];
+
+    snprintf(line, sizeof(line), "a write was refused: %s", reason);
+    journal_notice(local->base.journal, local_now(&local->base), number, line);
+}
+
+void local_read_post(struct local *local, unsigned number)
+{
+    struct local_node *node = &local->nodes[number];
+    struct text answer = {0};
+    struct text fault = {0};
+    struct http_head head;
+    char block[4096];
+    int count = client_head(&node->post, &head);
+
+    while (count >= 0 && (count = client_body(&node->post, block, sizeof(block))) > 0)
+        text_add_bytes(&answer, block, (size_t)count);
+    client_close(&node->post);
+    node->asked = 0;
+    for (const char *line = answer.data; line && *line;) {
+        size_t length = strcspn(line, "\n");
+
+        if (strncmp(line, "{\"dot\":", 7) == 0)
+            node->answered += !memmem(line, length, "\"repeated\"", 10);
+        else if (!fault.data && json_read_error(line, length, &fault))
+            see_refusal(local, number, fault.data);
+        line += length + (line[length] == '\n');
+    }
+    text_clear(&fault);
+    text_clear(&answer);
+}

@@ -1,0 +1,141 @@
+/*
+ * Runs of scripts: from the user's request to the results on screen and in files.
+ *
+ * A function that returns an enum exit_code has complained, unless it returns EXIT_OK, or EXIT_NO
+ * because a check failed.
+ */
+#ifndef GOSSIP_LAB_RUN_H
+#define GOSSIP_LAB_RUN_H
+
+#include <signal.h>
+
+#include "cmd/base/exit.h"
+#include "cmd/base/text.h"
+#include "cmd/sim/judge/figures.h"
+#include "cmd/sim/judge/journal.h"
+#include "cmd/sim/play/play.h"
+#include "cmd/sim/play/report.h"
+#include "cmd/sim/play/results.h"
+#include "cmd/sim/play/stage.h"
+#include "cmd/sim/script/script.h"
+
+/* What the user asks for. */
+struct run_wish {
+    const struct stage_place *place;
+    const char *out;  /* Where the directories of results are made. */
+    const char *name; /* The script's name, as it was typed. */
+    uint64_t seed;    /* The first seed. */
+    uint64_t last;    /* The last seed. */
+    bool is_shrinking;
+    bool is_json;
+    bool is_csv;
+    struct parameters *parameters; /* Of --set. */
+    const char *plot;              /* The column that a sweep draws; NULL: the first. */
+};
+
+struct run {
+    struct journal journal;
+    struct outcome outcome;
+    struct figures figures;
+    struct text repeat; /* The command that repeats the run. */
+    struct report report;
+    struct text logs[SCRIPT_NODES_MAX]; /* Of each node; empty: it has none. */
+};
+
+/* The verdicts of many runs, until their script is saved. Two lines for each run: its JSON without
+ * `again`, and the options that repeat it. */
+struct verdicts {
+    struct text lines;
+};
+
+/* ---- Scripts (load.c). ---- */
+
+/* NULL: no script of this name comes with the command. */
+const struct ready_script *ready_find(const char *name);
+
+/* Reads the file of this name. If there is none, takes the script that comes with the command. */
+enum exit_code run_read(const char *name, struct text *ret_text);
+
+/* Reads and checks source, with the present values of the parameters. An error in it is reported
+ * with file and line. Clear script in either case. */
+enum exit_code run_load(const struct run_wish *wish, const struct text *source,
+                        struct script *ret_script);
+
+/* ---- One run (run.c). ---- */
+
+/* Play the script between run_open() and run_close(), with run's journal and outcome. run_close()
+ * closes the stage. If a signal has ended the run, it then ends this process by that signal. */
+void run_open(struct run *run, const struct script *script);
+void run_close(const struct run_wish *wish, const struct script *script, uint64_t seed,
+               struct stage *stage, struct run *run);
+void run_clear(struct run *run);
+
+/* Opens a run, plays the whole script and closes it. On false there is no stage, and this has
+ * complained. Clear run in either case. */
+bool run_play(const struct run_wish *wish, const struct script *script, uint64_t seed,
+              struct run *ret_run);
+
+/* Writes the results to a new directory: those of run, unless it is NULL, and seeds, unless it is
+ * NULL. On an error writes what there is room for; ret_results says where, if anywhere. Signals are
+ * blocked meanwhile. */
+enum exit_code run_write(const struct run_wish *wish, const struct script *script, struct run *run,
+                         const struct verdicts *seeds, struct results *ret_results);
+
+/* Writes the files that are made at the end of a run, to a directory that exists. On an error goes
+ * on with the other files. */
+enum exit_code run_write_files(const struct run_wish *wish, const struct script *script,
+                               struct run *run, const struct results *results);
+
+/* Shows and clears summary. If wish asks for it and run, which may be NULL, has failed, also
+ * removes the statements that the failure does not need, saves the rest in results, and shows it:
+ * after a text, or inside a JSON object (run_shrink.c). */
+enum exit_code run_conclude(const struct run_wish *wish, const struct run *run,
+                            const struct results *results, struct text *summary);
+void run_end_progress(void);
+
+/* Plays the script with one seed, and shows the results. */
+enum exit_code run_once(const struct run_wish *wish, const struct script *script);
+
+/* Plays the script with every seed (run_many.c). */
+enum exit_code run_many(const struct run_wish *wish, const struct script *script);
+
+/* Plays source with every case of the parameters and every seed (run_sweep.c). */
+enum exit_code run_sweep(const struct run_wish *wish, const struct text *source);
+
+/* ---- What they share. ---- */
+
+/* Makes a directory of results with script.lab in it. Signals are blocked until run_end_results(),
+ * which must follow in either case, and returns code or its own error. */
+enum exit_code run_begin_results(const struct run_wish *wish, const struct text *script,
+                                 sigset_t *ret_signals, struct results *ret_results);
+enum exit_code run_end_results(struct results *results, enum exit_code code,
+                               const sigset_t *signals);
+
+/* Writes one file, and clears text. Returns the first error: code, or that of this file. */
+enum exit_code run_write_file(const struct results *results, enum exit_code code, const char *name,
+                              struct text *text);
+
+/* Adds the verdict of run, and shows it if wish asks for JSON. with_parameters: the saved script
+ * will still have them. */
+enum exit_code run_add_verdict(const struct run_wish *wish, const struct run *run,
+                               bool with_parameters, struct verdicts *verdicts);
+enum exit_code run_write_verdicts(const struct run_wish *wish, const struct results *results,
+                                  enum exit_code code, const struct verdicts *verdicts);
+
+/* Adds "gossip lab run DIRECTORY/FILE --on PLACE". directory may be NULL. */
+void run_print_command(const struct run_wish *wish, const char *directory, const char *file,
+                       struct text *ret_text);
+
+/* Adds a string to the JSON object in the last line of text. */
+void run_add_field(struct text *text, const char *name, const char *value);
+
+/* Writes text to standard output, and clears it. */
+enum exit_code run_show(struct text *text);
+
+/* Quotes word for a shell. */
+void run_quote(const char *word, char *ret_text, size_t size);
+
+/* Ends this process by the signal, as if nothing had caught it. Clean up before this call. */
+void run_end_by(int signal);
+
+#endif

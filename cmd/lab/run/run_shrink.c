@@ -1,0 +1,91 @@
+/* Shrinks the script of a failed run, and saves and shows what is left. */
+#include "cmd/lab/run/run.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/lab/run/reduce.h"
+
+static void tell_progress(void *context, const char *line)
+{
+    (void)context;
+    if (isatty(STDERR_FILENO))
+        fprintf(stderr, "\r%-60s", line);
+}
+
+static void shrink(const struct run *run, struct text *ret_text)
+{
+    const struct script *whole = run->report.script;
+    char error[SCRIPT_ERROR_MAX];
+    struct script script;
+    unsigned tries;
+
+    if (!script_read(&script, whole->name, whole->text, whole->size, error))
+        abort(); /* It was read before. */
+    tries = reduce(&script, run->report.seed, outcome_failure(&run->outcome), tell_progress, NULL);
+    run_end_progress();
+    if (tries == 0) {
+        text_print(ret_text, "# It cannot be made shorter, and fails with --seed %" PRIu64 ":\n%s",
+                   run->report.seed, whole->text);
+    } else {
+        text_print(ret_text,
+                   "# The least of it that still fails with --seed %" PRIu64
+                   ", found in %u runs:\n",
+                   run->report.seed, tries);
+        script_print(&script, ret_text);
+    }
+    script_clear(&script);
+}
+
+static void print_shrunk(const char *script, const char *again, struct text *text)
+{
+    text_add(text, "\n");
+    if (again)
+        text_print(text, "# Saved; to play it: %s\n", again);
+    while (script && *script) {
+        size_t length = strcspn(script, "\t\r\n");
+        size_t blanks = strspn(script + length, "\t\r\n");
+
+        text_add_escaped(text, script, length, TEXT_ESCAPE_SCRIPT);
+        text_add_bytes(text, script + length, blanks);
+        script += length + blanks;
+    }
+}
+
+enum exit_code run_conclude(const struct run_wish *wish, const struct run *run,
+                            const struct results *results, struct text *summary)
+{
+    struct text shrunk = {0};
+    struct text again = {0};
+    enum exit_code written = EXIT_OK;
+    enum exit_code code;
+
+    if (!wish->is_shrinking || !run || run->outcome.passed)
+        return run_show(summary);
+    code = wish->is_json ? EXIT_OK : run_show(summary);
+    if (code != EXIT_OK)
+        return code;
+    shrink(run, &shrunk);
+    if (results->directory)
+        written = results_write(results, "shrunk.lab", &shrunk);
+    if (results->directory && written == EXIT_OK) {
+        run_print_command(wish, results->directory, "shrunk.lab", &again);
+        text_print(&again, " --seed %" PRIu64, run->report.seed);
+    }
+    if (wish->is_json) {
+        run_add_field(summary, "shrunk", shrunk.data);
+        if (again.data)
+            run_add_field(summary, "shrunk_again", again.data);
+    } else if (!wish->is_csv) {
+        print_shrunk(shrunk.data, again.data, summary);
+    } else if (again.data) {
+        fprintf(stderr, "shrunk:  %s\n", again.data);
+    }
+    code = run_show(summary);
+    text_clear(&shrunk);
+    text_clear(&again);
+    return code == EXIT_OK ? written : code;
+}

@@ -1,0 +1,235 @@
+/* Plays one script with every case of its parameters and every seed. */
+#include "cmd/lab/run/run.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/base/allocate.h"
+#include "cmd/lab/run/sweep.h"
+
+/* A run with the script that was made for it. */
+struct trial {
+    struct script script;
+    struct run run;
+    size_t case_index;
+};
+
+struct study {
+    const struct run_wish *wish;
+    const struct text *source;
+    struct sweep sweep;
+    struct verdicts verdicts;
+    struct results results;
+    bool has_script; /* In results. */
+    bool has_figure;
+    size_t failed;
+    struct trial *first; /* That failed; NULL: none. */
+    struct results first_results;
+};
+
+static void destroy_trial(struct trial *trial)
+{
+    if (!trial)
+        return;
+    run_clear(&trial->run);
+    script_clear(&trial->script);
+    free(trial);
+}
+
+static enum exit_code play_one(struct study *study, size_t case_index, uint64_t seed)
+{
+    const struct run_wish *wish = study->wish;
+    struct trial *trial = room_new(sizeof(*trial));
+    enum exit_code code;
+
+    if (isatty(STDERR_FILENO))
+        fprintf(stderr, "\rcase %zu of %zu, seed %" PRIu64 ", %zu failed    ", case_index + 1,
+                parameters_cases(wish->parameters), seed, study->failed);
+    trial->case_index = case_index;
+    parameters_choose(wish->parameters, case_index);
+    code = run_load(wish, study->source, &trial->script);
+    if (code == EXIT_OK && !run_play(wish, &trial->script, seed, &trial->run))
+        code = EXIT_NO;
+    if (code == EXIT_OK) {
+        sweep_add(&study->sweep, case_index, &trial->run.report);
+        code = run_add_verdict(wish, &trial->run, true, &study->verdicts);
+        if (!trial->run.outcome.passed && study->failed++ == 0) {
+            study->first = trial;
+            return code;
+        }
+    }
+    destroy_trial(trial);
+    return code;
+}
+
+static void print_title(const struct run_wish *wish, struct text *text)
+{
+    text_add_escaped(text, wish->name, strlen(wish->name), TEXT_ESCAPE_TERMINAL);
+    text_print(text, " on %s, seed%s %" PRIu64, wish->place->ops->name,
+               wish->last > wish->seed ? "s" : "", wish->seed);
+    if (wish->last > wish->seed)
+        text_print(text, " to %" PRIu64, wish->last);
+}
+
+static void print_again(const struct study *study, struct text *text)
+{
+    const struct run_wish *wish = study->wish;
+
+    run_print_command(wish, study->has_script ? study->results.directory : NULL,
+                      study->has_script ? "script.lab" : wish->name, text);
+    if (wish->last > wish->seed)
+        text_print(text, " --seeds %" PRIu64 "..%" PRIu64, wish->seed, wish->last);
+    else
+        text_print(text, " --seed %" PRIu64, wish->seed);
+    parameters_print(wish->parameters, true, text);
+    if (wish->plot)
+        text_print(text, " --plot %s", wish->plot);
+    if (wish->is_csv)
+        text_add(text, " --csv");
+}
+
+static void print_path(const struct study *study, const char *label, const char *file,
+                       struct text *text)
+{
+    text_add(text, label);
+    text_add_escaped(text, study->results.directory, strlen(study->results.directory),
+                     TEXT_ESCAPE_TERMINAL);
+    text_print(text, "%s\n", file);
+}
+
+static void print_summary(const struct study *study, struct text *text)
+{
+    print_title(study->wish, text);
+    text_print(text, ": %zu passed, %zu failed\n\n", study->sweep.count - study->failed,
+               study->failed);
+    sweep_print_table(&study->sweep, text);
+    if (study->first) {
+        const struct report *report = &study->first->run.report;
+
+        text_print(text, "\nThe first failure, with --seed %" PRIu64, report->seed);
+        parameters_choose(study->wish->parameters, study->first->case_index);
+        parameters_print(study->wish->parameters, false, text);
+        text_add(text, "\n");
+        report_print_failures(report, text);
+        text_print(text, "  alone:  %s\n", report->repeat);
+    }
+    text_add(text, "\n");
+    if (study->results.directory)
+        print_path(study, "results: ", "", text);
+    if (study->results.directory && study->has_figure)
+        print_path(study, "figure:  ", "/figure.svg", text);
+    text_add(text, "again:   ");
+    print_again(study, text);
+    text_add(text, "\n");
+}
+
+static void print_json(const struct study *study, struct text *text)
+{
+    struct text again = {0};
+
+    text_print(text, "{\"seeds\":[%" PRIu64 ",%" PRIu64 "],\"passed\":%zu,\"failed\":%zu}\n",
+               study->wish->seed, study->wish->last, study->sweep.count - study->failed,
+               study->failed);
+    if (study->results.directory)
+        run_add_field(text, "results", study->results.directory);
+    print_again(study, &again);
+    run_add_field(text, "again", again.data);
+    text_clear(&again);
+}
+
+static enum exit_code first_error(enum exit_code a, enum exit_code b)
+{
+    return a == EXIT_OK ? b : a;
+}
+
+static enum exit_code write_figure(struct study *study)
+{
+    struct text title = {0};
+    struct text text = {0};
+    enum exit_code code;
+
+    print_title(study->wish, &title);
+    sweep_print_chart(&study->sweep, title.data, &text);
+    text_clear(&title);
+    code = run_write_file(&study->results, EXIT_OK, "figure.svg", &text);
+    study->has_figure = code == EXIT_OK;
+    return code;
+}
+
+static enum exit_code write_sweep(struct study *study)
+{
+    struct results *results = &study->results;
+    struct text text = {0};
+    sigset_t signals;
+    enum exit_code code = run_begin_results(study->wish, study->source, &signals, results);
+
+    study->has_script = code == EXIT_OK;
+    if (results->directory) {
+        code = first_error(code, run_write_files(study->wish, NULL, NULL, results));
+        sweep_print_csv(&study->sweep, &text);
+        code = run_write_file(results, code, "runs.csv", &text);
+        code = first_error(code, write_figure(study));
+        print_summary(study, &text);
+        code = run_write_file(results, code, "summary.txt", &text);
+        code = run_write_verdicts(study->wish, results, code, &study->verdicts);
+    }
+    return run_end_results(results, code, &signals);
+}
+
+/* The first failure gets a directory of its own, like any single run. */
+static enum exit_code write_results(struct study *study)
+{
+    struct trial *first = study->first;
+    enum exit_code code = EXIT_OK;
+
+    if (first) {
+        parameters_choose(study->wish->parameters, first->case_index);
+        code = run_write(study->wish, &first->script, &first->run, NULL, &study->first_results);
+    }
+    return first_error(code, write_sweep(study));
+}
+
+static enum exit_code show(const struct study *study)
+{
+    struct text text = {0};
+
+    if (study->wish->is_json)
+        print_json(study, &text);
+    else
+        print_summary(study, &text);
+    if (study->wish->is_csv && !text.failed) {
+        fputs(text.data, stderr);
+        text_clear(&text);
+        sweep_print_csv(&study->sweep, &text);
+    }
+    return run_conclude(study->wish, study->first ? &study->first->run : NULL,
+                        &study->first_results, &text);
+}
+
+enum exit_code run_sweep(const struct run_wish *wish, const struct text *source)
+{
+    struct study study = {.wish = wish, .source = source, .sweep.parameters = wish->parameters};
+    enum exit_code written = EXIT_OK;
+    enum exit_code code = EXIT_OK;
+
+    if (wish->plot)
+        study.sweep.measure = (size_t)sweep_find_measure(wish->plot);
+    for (size_t i = 0; i < parameters_cases(wish->parameters); i++)
+        for (uint64_t j = 0; j <= wish->last - wish->seed && code == EXIT_OK; j++)
+            code = play_one(&study, i, wish->seed + j);
+    run_end_progress();
+    /* After an error too, the runs that were played have results. */
+    if (study.sweep.count > 0)
+        written = write_results(&study);
+    if (code == EXIT_OK)
+        code = first_error(show(&study), written);
+    destroy_trial(study.first);
+    results_clear(&study.first_results);
+    results_clear(&study.results);
+    text_clear(&study.verdicts.lines);
+    sweep_clear(&study.sweep);
+    return first_error(code, study.failed > 0 ? EXIT_NO : EXIT_OK);
+}

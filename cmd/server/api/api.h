@@ -1,0 +1,169 @@
+/*
+ * The local API: answers requests. It does not know how a request arrives: over HTTP (http.c), or
+ * from a command that reads the files of a stopped node. docs/api.md lists the requests.
+ */
+#ifndef CMD_API_H
+#define CMD_API_H
+
+#include "cmd/base/exit.h"
+#include "cmd/base/text.h"
+#include "gossip/gossip.h"
+#include "gossip/retention.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* Limits of a request's body: its size in bytes, and its lines. The largest payload fits. */
+enum { API_BODY_MAX = 1 << 20, API_LINES_MAX = 4096 };
+
+struct api;
+struct inviter;
+struct join_list;
+struct directory;
+struct api_stream;
+struct api_lines;
+struct api_wait;
+
+struct api_options {
+    struct gossip *gossip;
+    const struct gossip_identity *identity;
+    struct gossip_transport *transport; /* NULL: the node is not running. */
+    struct gossip_store *store;         /* For backups. NULL: none can be made. */
+    /* For /metrics: a store made by gossip_metrics_open(), with times in microseconds. NULL:
+     * /metrics does not show the store's calls. */
+    const struct gossip_store *counted;
+    const struct directory *directory; /* The node's files, for /metrics; may be NULL. */
+    uint32_t payload_max;
+    const struct join_list *joins; /* The nodes to join; may be NULL. */
+    struct inviter *inviter;       /* NULL: requests about invitations are refused. */
+    /* A transport made by faults_open(). NULL: requests for faults are refused. */
+    struct gossip_transport *faults;
+    struct gossip_retention keep; /* The rules of --keep. All 0: prune only on request. */
+    uint32_t period_ms;           /* How often to apply them. */
+};
+
+/* Copies options. What they point to must live as long as the api. NOMEM. */
+int api_create(const struct api_options *options, struct api **ret_api);
+
+/* Close all streams first. NULL is allowed. */
+void api_destroy(struct api *api);
+
+struct api_request {
+    const char *method; /* "GET", "POST" ... */
+    const char *path;   /* "/v1/clock" */
+
+    /* Returns the value of the query argument name, unescaped, and its size. A zero byte follows
+     * the value. NULL: there is no such argument. */
+    const char *(*argument)(void *context, const char *name, size_t *ret_size);
+    void *context;
+    const char *with_zero; /* An argument other than once whose value has a zero byte; or NULL. */
+
+    const void *body; /* May be NULL if size is above API_BODY_MAX. */
+    size_t size;
+    bool plain; /* Answer in text for people, not in JSON. Errors are always JSON. */
+};
+
+struct api_response {
+    /* True: the answer comes later, and the fields from status on are empty. For publications,
+     * api_result() makes the answer from ticket_count results, whose tickets start at ticket. */
+    bool pending;
+    uint64_t ticket;
+    size_t ticket_count;
+    struct api_lines *lines; /* Of a request with many lines: the results so far. */
+    bool full;               /* Show authors with all their digits. */
+
+    /* Set if the request waits for a condition, not for tickets. Then api_wait_look() makes the
+     * answer, after timeout_ms at the latest. */
+    struct api_wait *wait;
+    uint32_t timeout_ms;
+
+    int status;               /* The HTTP status. */
+    enum exit_code exit_code; /* The exit code for the `gossip` command. */
+    const char *type;         /* "application/json" ... */
+    const char *allow;        /* With status 405: the methods that the path takes. */
+    struct text notice;       /* A hint for the reader beside the answer; usually empty. */
+    struct text body;
+    struct api_stream *stream; /* If not NULL, read the body from here. */
+};
+
+/* Answers a request. The caller clears *ret_response. */
+void api_handle(struct api *api, const struct api_request *request,
+                struct api_response *ret_response);
+
+/* Answers only /healthz, /readyz and /metrics; any other path gets 404. */
+void api_handle_probe(struct api *api, const struct api_request *request,
+                      struct api_response *ret_response);
+
+/* Answers only GET and HEAD, of the live page's files and of /v1/live. */
+void api_handle_page(struct api *api, const struct api_request *request,
+                     struct api_response *ret_response);
+
+/* Answers a request whose Host header names another machine. */
+void api_refuse_host(const char *hint, struct api_response *ret_response);
+
+/* Adds a result from gossip_result_pop() to a pending publication. Returns true if
+ * the answer is complete. */
+bool api_result(struct api *api, const struct gossip_result *result, bool plain,
+                struct api_response *response);
+
+/* Answers a pending publication when the node ends before all its results are there. */
+void api_give_up(struct api_response *response, bool plain);
+
+/* Answers a waiting request if its condition is true, or if is_late. Returns whether it did. */
+bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
+                   struct api_response *ret_response);
+
+/* Answers a waiting request when the node ends. */
+void api_wait_give_up(struct api_response *ret_response);
+
+/* api_stream_read() found nothing to show yet, but has more to search. Serve other requests
+ * first, then read again. */
+enum { API_STREAM_AGAIN = -1000 };
+
+/* api_stream_read() has nothing to show now. Read again when api_stream_is_ready(). */
+enum { API_STREAM_WAITS = -1001 };
+
+/* The last line of a watch begins like this if the node has taken a floor over unread events. */
+#define API_OVERTAKEN "{\"error\":\"pruned\""
+
+/* Writes the next bytes of a stream to buffer. Returns their number, 0 at the end,
+ * API_STREAM_AGAIN, API_STREAM_WAITS, or an error of enum gossip_error. After an error, every
+ * further read returns the same error. */
+int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity);
+void api_stream_close(struct api_stream *stream); /* NULL is allowed. */
+
+/* False if api_stream_read() would return API_STREAM_WAITS. */
+bool api_stream_is_ready(const struct api_stream *stream);
+
+/* Frees what the response owns, also its stream. */
+void api_response_clear(struct api_response *response);
+
+/* Whether a backup is running. If so, call api_back_up() between the node's turns:
+ * each call copies a part. */
+bool api_backs_up(const struct api *api);
+void api_back_up(struct api *api);
+
+/* Prunes one slice, if one is due. Call it before gossip_run(), which reports a failed store, and
+ * again after api_prune_timeout_ms() at the latest; -1: no limit. */
+void api_prune(struct api *api);
+int api_prune_timeout_ms(const struct api *api);
+
+/* Call this at the start and after each gossip_run(). It notes rates, and when events arrive. */
+void api_note_turn(struct api *api);
+
+/* Whether a request has asked the node to stop. */
+bool api_stop_asked(const struct api *api);
+
+/* From now on, publications are refused. */
+void api_refuse_publications(struct api *api);
+
+/* Call this when the node ends: streams end instead of waiting for more events, and new requests
+ * to wait are refused. */
+void api_end_streams(struct api *api);
+
+/* Call this when the node has stopped with error (of enum gossip_error). Its memory may then differ
+ * from the store, so every later request gets that error. */
+void api_fail(struct api *api, int error);
+
+#endif

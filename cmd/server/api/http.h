@@ -1,0 +1,52 @@
+/*
+ * Serves the local API over HTTP/1.1 on a Unix socket. Only http.c and http_tcp.c use
+ * libmicrohttpd. There are no threads: the caller's loop calls http_run(). One run handles all
+ * requests that have arrived, so their events share a commit.
+ */
+#ifndef CMD_HTTP_H
+#define CMD_HTTP_H
+
+#include "cmd/server/api/api.h"
+#include "cmd/server/node/log.h"
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+struct http;
+
+/* Serves api on listener, a listening socket. The caller closes listener. All three must live as
+ * long as the http. NOMEM, IO. */
+int http_open(int listener, struct api *api, struct log *log, struct http **ret_http);
+
+/* Allows one more user to ask. Needed if root runs the node: then the owner of
+ * its files may ask too. */
+void http_admit(struct http *http, uid_t owner);
+
+/* Closes all connections. NULL is allowed. */
+void http_close(struct http *http);
+
+int http_poll_fd(struct http *http);
+
+/* The longest time to wait before http_run(), in milliseconds; -1: no limit. */
+int http_timeout_ms(struct http *http);
+
+/* Handles all that has arrived. After IO, http can never work again. */
+int http_run(struct http *http);
+
+/* Answers the request that waits for result, if its client is still connected. */
+void http_finish(struct http *http, const struct gossip_result *result);
+
+/* Call this after each turn of the node. Resumes watches that have new events to show, and answers
+ * requests whose condition is true or whose time is over. */
+void http_wake(struct http *http);
+
+/* Answers all waiting requests: the node ends. Takes no new connections. */
+void http_give_up(struct http *http);
+
+/* Whether there are no connections. */
+bool http_idle(struct http *http);
+
+/* For api_request.argument; context is a connection of the HTTP library. */
+const char *http_argument(void *context, const char *name, size_t *ret_size);
+
+#endif

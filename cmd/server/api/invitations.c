@@ -1,0 +1,234 @@
+/* Giving out invitations, listing them, and taking them back. */
+#include "cmd/server/api/state.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cmd/args/rights.h"
+#include "cmd/base/full_disk.h"
+#include "cmd/server/node/inviter.h"
+#include "cmd/server/node/own_addresses.h"
+#include "gossip/base/hex.h"
+
+enum { FOR_MS = 3600 * 1000, OWN_ADDRESSES_MAX = 4 };
+
+static uint64_t wall_ms(void)
+{
+    struct gossip_time *time = gossip_system_time();
+
+    return time->ops->wall_ms(time);
+}
+
+/* Returns NULL if it has answered with an error. */
+static struct invite_book *book_of(const struct api *api, struct api_response *response)
+{
+    if (api->options.inviter)
+        return inviter_book(api->options.inviter);
+    api_answer_error(response, 501, EXIT_NO_NODE, "only a running node has invitations",
+                     "start it with `gossip node`");
+    return NULL;
+}
+
+static void answer_unsaved(struct api_response *response)
+{
+    char message[128];
+
+    if (errno == ENOBUFS) {
+        api_answer_error(response, 409, EXIT_NO, "256 invitations are open",
+                         "take some back, or make one with more uses");
+        return;
+    }
+    snprintf(message, sizeof(message), "cannot write the file " DIRECTORY_INVITATIONS ": %s",
+             strerror(errno));
+    api_answer_error(response, 500, EXIT_INPUT_OUTPUT, message, "look at the disk, and try again");
+}
+
+static void answer_unable(struct api_response *response, int error)
+{
+    if (error == GOSSIP_ERR_PERMISSION)
+        api_answer_error(response, 403, EXIT_PERMISSION,
+                         "this node may not admit others, or not with rights",
+                         "invite at a node that has cluster.key in its directory, for its owner "
+                         "alone; without --rights, the right to admit is enough");
+    else if (error == GOSSIP_ERR_EVICTED || error == GOSSIP_ERR_LEFT)
+        api_answer_error(response, 403, EXIT_PERMISSION, "this node is out of the cluster",
+                         "invite at a member");
+    else if (error == GOSSIP_ERR_RENEWED || error == GOSSIP_ERR_FOREIGN ||
+             error == GOSSIP_ERR_INVALID)
+        api_answer_error(response, 403, EXIT_CONFIGURATION,
+                         "cluster.key in the node's directory is not the cluster's current key",
+                         "replace the file, or invite where the key was renewed");
+    else if (error == GOSSIP_ERR_FULL)
+        api_answer_error(response, 507, EXIT_NO, FULL_DISK, FULL_DISK_REMEDY);
+    else
+        api_answer_failure(response, error);
+}
+
+/* Adds the fields of JSON without their braces, or a line of text. */
+static void add_invitation(const struct invitation *invitation, bool plain, struct text *text)
+{
+    const char *state = invite_outcome_name(book_state(invitation, wall_ms()));
+    const char *rights = rights_text(invitation->rights);
+    char id[2 * INVITE_ID_SIZE + 1];
+
+    hex_write(invitation->id, INVITE_ID_SIZE, id);
+    if (plain)
+        text_print(text, "%s  %-7s  %5" PRIu32 "  %5" PRIu32 "  %-11s  ", id, state,
+                   invitation->uses, invitation->used, rights);
+    else
+        text_print(text,
+                   "\"id\":\"%s\",\"state\":\"%s\",\"uses\":%" PRIu32 ",\"used\":%" PRIu32
+                   ",\"rights\":\"%s\",\"until\":\"",
+                   id, state, invitation->uses, invitation->used, rights);
+    text_add_time(text, invitation->until_ms);
+    text_add(text, plain ? "\n" : "\"");
+}
+
+static void answer_list(const struct invitation *invitations, size_t count, bool plain,
+                        struct api_response *response)
+{
+    text_add(&response->body,
+             plain ? "ID                STATE     USES   USED  RIGHTS       UNTIL\n" : "");
+    for (size_t i = 0; i < count; i++) {
+        text_add(&response->body, plain ? "" : "{");
+        add_invitation(&invitations[i], plain, &response->body);
+        text_add(&response->body, plain ? "" : "}\n");
+    }
+    api_answer(response, true);
+    if (!plain && response->status == 200)
+        response->type = "application/x-ndjson";
+}
+
+void api_handle_invitations(struct api *api, const struct view *view,
+                            const struct api_request *request, struct api_response *response)
+{
+    const struct invite_book *book = book_of(api, response);
+
+    (void)view;
+    if (book)
+        answer_list(book->items, book->count, request->plain, response);
+}
+
+void api_handle_revoke(struct api *api, const struct view *view, const struct api_request *request,
+                       struct api_response *response)
+{
+    struct invite_book *book = book_of(api, response);
+    const char *digits = api_argument(request, "id");
+    struct invitation *invitation = NULL;
+    uint8_t id[INVITE_ID_SIZE];
+
+    (void)view;
+    if (!book)
+        return;
+    if (digits && strlen(digits) == 2 * sizeof(id) && hex_read(digits, sizeof(id), id))
+        invitation = book_find(book, id);
+    if (!invitation)
+        api_answer_error(response, 404, EXIT_NO, "this node has no such invitation",
+                         "`gossip invite --list` shows their ids");
+    else if (!book_revoke(book, invitation))
+        answer_unsaved(response);
+    else
+        answer_list(invitation, 1, request->plain, response);
+}
+
+/* A node that listens on all addresses names those that other machines can reach. */
+static void find_addresses(struct gossip_transport *transport, struct invite_line *line)
+{
+    struct gossip_address addresses[OWN_ADDRESSES_MAX];
+    struct gossip_address bound;
+    char text[GOSSIP_ADDRESS_TEXT_MAX];
+    size_t count;
+    size_t size = 0;
+
+    transport->ops->address(transport, &bound);
+    count = own_addresses_of(&bound, addresses, OWN_ADDRESSES_MAX);
+    for (size_t i = 0; i < count; i++) {
+        gossip_address_to_text(&addresses[i], text);
+        size += (size_t)snprintf(line->addresses + size, sizeof(line->addresses) - size, "%s%s",
+                                 i > 0 ? "," : "", text);
+    }
+}
+
+/* Returns false if it has answered with an error. */
+static bool read_terms(const struct api_request *request, struct invitation *invitation,
+                       struct api_response *response)
+{
+    const char *rights = api_argument(request, "rights");
+    const char *addresses = api_argument(request, "address");
+    const char *fault = addresses ? invite_check_addresses(addresses) : NULL;
+    uint64_t uses;
+    uint64_t for_ms;
+
+    if (!api_read_count(request, "uses", &uses, response) ||
+        !api_read_count(request, "for_ms", &for_ms, response))
+        return false;
+    uses = uses == UINT64_MAX ? 1 : uses;
+    for_ms = for_ms == UINT64_MAX ? FOR_MS : for_ms;
+    if (fault)
+        api_answer_error(response, 400, EXIT_USAGE, "the address does not fit", fault);
+    else if (uses > INVITE_USES_MAX || for_ms > INVITE_FOR_MAX_MS)
+        api_answer_error(response, 400, EXIT_USAGE, "the invitation has too many uses or days",
+                         "at most 10000 uses and 366 days are allowed");
+    else if (rights && !rights_read(rights, &invitation->rights))
+        api_answer_error(response, 400, EXIT_USAGE, "the rights are not known",
+                         "write admit, evict or admit,evict");
+    invitation->uses = (uint32_t)uses;
+    invitation->made_ms = wall_ms();
+    invitation->until_ms = invitation->made_ms + for_ms;
+    return response->status == 0;
+}
+
+static void answer_line(const struct invite_line *line, const struct invitation *invitation,
+                        bool plain, struct api_response *response)
+{
+    struct text *body = &response->body;
+
+    text_add(body, plain ? "" : "{\"invitation\":\"");
+    invite_line_write(line, body);
+    if (plain) {
+        text_add(body, "\n");
+    } else {
+        text_add(body, "\",\"address\":\"");
+        text_add_json(body, line->addresses, strlen(line->addresses), SIZE_MAX);
+        text_add(body, "\",");
+        add_invitation(invitation, false, body);
+        text_add(body, "}");
+    }
+    api_answer(response, plain);
+}
+
+void api_handle_invite(struct api *api, const struct view *view, const struct api_request *request,
+                       struct api_response *response)
+{
+    struct gossip_time *time = gossip_system_time();
+    struct invite_book *book = book_of(api, response);
+    const char *addresses = api_argument(request, "address");
+    struct invitation invitation = {.state = INVITE_ADMITTED};
+    struct invite_line line = {0};
+    int error;
+
+    if (!book || !read_terms(request, &invitation, response))
+        return;
+    error = inviter_check(api->options.inviter, view->gossip, invitation.rights);
+    if (error >= 0)
+        error = time->ops->random(time, invitation.secret, sizeof(invitation.secret));
+    if (error < 0) {
+        answer_unable(response, error);
+        return;
+    }
+    invite_id(invitation.secret, invitation.id);
+    if (!book_add(book, &invitation)) {
+        answer_unsaved(response);
+        return;
+    }
+    memcpy(line.cluster, gossip_identity_cluster(view->identity), sizeof(line.cluster));
+    memcpy(line.inviter, gossip_identity_key(view->identity), sizeof(line.inviter));
+    memcpy(line.secret, invitation.secret, sizeof(line.secret));
+    if (addresses)
+        snprintf(line.addresses, sizeof(line.addresses), "%s", addresses);
+    else
+        find_addresses(view->transport, &line);
+    answer_line(&line, &invitation, request->plain, response);
+}

@@ -1,0 +1,366 @@
+#include "cmd/server/api/lag.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/format/frame.h"
+
+enum {
+    /* One update reads the newest event of at most so many authors. The next one goes on. */
+    CLOCKS_MAX = 64,
+    /* An exact age takes one read for each member and author. Past this number we read, for each
+     * member, only the author of which it lacks the most. */
+    AGES_MAX = 256,
+    /* Two of n nodes meet in an exchange every n / 2 periods on average. After 3 n periods, all but
+     * one pair in 400 have met. */
+    GRACE_ROUNDS = 3,
+    GRACE_LEAST_MS = 2000,
+    /* Fewer exchanges say nothing about the link. */
+    EXCHANGES_LEAST = 8,
+};
+
+/* What one update works with. */
+struct survey {
+    const struct view *view;
+    struct gossip_store *store;
+    uint64_t wall_ms;
+    uint64_t grace_ms; /* A sound peer confirms an event within this time. */
+    struct gossip_author *authors;
+    uint32_t author_count;
+    struct gossip_vclock has; /* The events of the member that is being judged. */
+};
+
+static int list_authors(struct lags *lags, struct survey *survey)
+{
+    uint32_t count = (uint32_t)gossip_author_count(survey->view->gossip);
+    int error = GOSSIP_OK;
+
+    if (count > lags->newest_count) {
+        struct gossip_vclock *newest = reallocarray(lags->newest, count, sizeof(*newest));
+
+        if (!newest)
+            return GOSSIP_ERR_NOMEM;
+        lags->newest = newest;
+        while (lags->newest_count < count)
+            newest[lags->newest_count++] = (struct gossip_vclock){0};
+    }
+    survey->authors = calloc((size_t)count + 1, sizeof(*survey->authors));
+    if (!survey->authors)
+        return GOSSIP_ERR_NOMEM;
+    survey->author_count = count;
+    for (uint32_t i = 0; i < count && error == GOSSIP_OK; i++)
+        error = gossip_author(survey->view->gossip, i, &survey->authors[i]);
+    return error;
+}
+
+static int read_newest(struct lags *lags, const struct survey *survey)
+{
+    unsigned reads = 0;
+    int error = GOSSIP_OK;
+
+    for (uint32_t i = 0; i < survey->author_count && reads < CLOCKS_MAX && error >= 0; i++) {
+        uint32_t number = lags->next_author++ % survey->author_count;
+        const struct gossip_author *author = &survey->authors[number];
+        struct gossip_event event;
+
+        if (author->is_own || author->have <= author->floor ||
+            gossip_vclock_get(&lags->newest[number], number) == author->have)
+            continue;
+        reads++;
+        error = gossip_event_get(survey->view->gossip, (struct gossip_dot){number, author->have},
+                                 &event);
+        if (error == GOSSIP_OK)
+            error = gossip_vclock_copy(&lags->newest[number], event.clock);
+    }
+    return error;
+}
+
+/* Puts all that the member is known to have into survey->has. */
+static int gather(const struct lags *lags, struct survey *survey,
+                  const struct gossip_member *member)
+{
+    int error =
+        gossip_vclock_copy(&survey->has, member->has ? member->has : &(struct gossip_vclock){0});
+
+    for (uint32_t i = 0; i < survey->author_count && error == GOSSIP_OK; i++)
+        if (memcmp(survey->authors[i].key, member->key, GOSSIP_KEY_SIZE) == 0)
+            error = gossip_vclock_merge(&survey->has, &lags->newest[i]);
+    return error;
+}
+
+static int note_oldest(void *context, const struct gossip_record *record)
+{
+    uint64_t *oldest_ms = context;
+    struct frame frame;
+
+    if (record->as.event.is_damaged ||
+        !frame_read(record->as.event.body, record->as.event.body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    if (frame_time_ms(&frame) < *oldest_ms)
+        *oldest_ms = frame_time_ms(&frame);
+    return 1;
+}
+
+/* Reads the time of the author's first event that the member lacks. gossip_event_get() would also
+ * work out its clock, from up to 64 events. */
+static int read_oldest(const struct survey *survey, uint32_t author, uint64_t *oldest_ms)
+{
+    uint64_t has = gossip_vclock_get(&survey->has, author);
+    uint64_t floor = survey->authors[author].floor;
+    uint64_t seq = (has > floor ? has : floor) + 1;
+
+    if (!survey->store)
+        return GOSSIP_OK;
+    return survey->store->ops->read(survey->store, author, seq, seq, note_oldest, oldest_ms);
+}
+
+static uint64_t age_of(const struct survey *survey, uint64_t time_ms)
+{
+    if (time_ms == UINT64_MAX)
+        return UINT64_MAX;
+    return survey->wall_ms > time_ms ? survey->wall_ms - time_ms : 0;
+}
+
+static int measure(const struct survey *survey, struct lag *lag)
+{
+    bool reads_all = gossip_peer_count(survey->view->gossip) * survey->author_count <= AGES_MAX;
+    uint64_t oldest_ms = UINT64_MAX;
+    uint64_t most = 0;
+    uint32_t most_author = 0;
+    int error = GOSSIP_OK;
+
+    for (uint32_t i = 0; i < survey->author_count && error >= 0; i++) {
+        uint64_t has = gossip_vclock_get(&survey->has, i);
+        uint64_t lacks = survey->authors[i].have > has ? survey->authors[i].have - has : 0;
+
+        lag->lacks += lacks;
+        lag->lacks_pruned |= lacks > 0 && has < survey->authors[i].floor;
+        if (lacks > most) {
+            most = lacks;
+            most_author = i;
+        }
+        if (lacks > 0 && reads_all)
+            error = read_oldest(survey, i, &oldest_ms);
+    }
+    if (most > 0 && !reads_all)
+        error = read_oldest(survey, most_author, &oldest_ms);
+    lag->behind_ms = age_of(survey, oldest_ms);
+    return error < 0 ? error : GOSSIP_OK;
+}
+
+/* Of a peer that was never in step, the library tells only how many events it lacks. At best these
+ * are the newest ones. */
+static int measure_by_count(const struct survey *survey, uint64_t lacks, struct lag *lag)
+{
+    uint64_t last = gossip_last_delivery(survey->view->gossip);
+    uint64_t oldest_ms = UINT64_MAX;
+    int error = GOSSIP_OK;
+
+    if (survey->store)
+        error = survey->store->ops->follow(survey->store, last > lacks ? last - lacks : 0,
+                                           note_oldest, &oldest_ms);
+    lag->is_known = true;
+    lag->lacks = lacks;
+    lag->lacks_pruned = lag->lacks_pruned && lacks > view_events_kept(survey->view);
+    lag->behind_ms = age_of(survey, oldest_ms);
+    return error < 0 ? error : GOSSIP_OK;
+}
+
+static void say(struct lag *lag, enum lag_level level, const char *state, const char *why)
+{
+    lag->level = level;
+    lag->state = state;
+    text_add(&lag->why, why);
+}
+
+static void explain_alive(const struct survey *survey, const struct gossip_peer *peer,
+                          struct lag *lag)
+{
+    bool is_late = lag->behind_ms != UINT64_MAX && lag->behind_ms > survey->grace_ms;
+
+    if (!lag->is_known) {
+        say(lag, LAG_GOOD, "unknown", "answers; has not told yet what it has");
+    } else if (lag->lacks == 0) {
+        say(lag, LAG_GOOD, "in-step", "has all events");
+    } else if (lag->lacks_pruned) {
+        say(lag, LAG_UNSURE, "behind", "answers, but pruned events are unconfirmed");
+    } else if (!is_late || peer->in_step) {
+        say(lag, LAG_GOOD, "following", "has yet to confirm the newest");
+    } else if (peer->exchanges >= EXCHANGES_LEAST && peer->answered < peer->exchanges / 4 * 3) {
+        say(lag, LAG_UNSURE, "lossy", "has answered only ");
+        text_print(&lag->why, "%" PRIu64 " of %" PRIu64 " exchanges", peer->answered,
+                   peer->exchanges);
+    } else {
+        say(lag, LAG_UNSURE, "behind", "answers, but old events are unconfirmed");
+    }
+}
+
+static void explain_peer(const struct survey *survey, size_t index,
+                         const struct gossip_member *member, const struct gossip_peer *peer,
+                         struct lag *lag)
+{
+    enum view_state state = view_peer_state(survey->view, index, peer);
+
+    if (state == VIEW_ALIVE)
+        explain_alive(survey, peer, lag);
+    else if (state == VIEW_INDIRECT)
+        say(lag, LAG_UNSURE, "indirect", "does not answer; others heard it lately");
+    else if (member->is_absent)
+        say(lag, LAG_BAD, "absent", "is long away; nothing is kept for it");
+    else if (state == VIEW_SILENT)
+        say(lag, LAG_BAD, "silent", "does not answer: it is down or cut off");
+    else
+        say(lag, LAG_BAD, "unreached", "was not heard since this node started");
+}
+
+static int judge_peer(const struct lags *lags, struct survey *survey, size_t index,
+                      const struct gossip_member *member, struct lag *lag)
+{
+    struct gossip_peer peer;
+    int error = gossip_peer(survey->view->gossip, index, &peer);
+
+    if (error == GOSSIP_OK)
+        error = gather(lags, survey, member);
+    if (error == GOSSIP_OK)
+        error = measure(survey, lag);
+    lag->is_known = member->has || survey->has.count > 0;
+    if (error == GOSSIP_OK && member->lacks < lag->lacks)
+        error = measure_by_count(survey, member->lacks, lag);
+    if (error < 0)
+        return error;
+    lag->address = peer.address;
+    lag->heard_ms = peer.heard_ms;
+    if (!lag->is_known)
+        lag->behind_ms = UINT64_MAX;
+    explain_peer(survey, index, member, &peer, lag);
+    return GOSSIP_OK;
+}
+
+static void judge_self(const struct view *view, struct lag *lag)
+{
+    struct gossip_floor floor = {.size = sizeof(floor)};
+    struct gossip_stats stats;
+    struct gossip_held held;
+
+    gossip_stats(view->gossip, &stats);
+    if (view->transport)
+        view->transport->ops->address(view->transport, &lag->address);
+    lag->is_known = true;
+    lag->lacks = stats.held_events;
+    if (stats.read_only) {
+        say(lag, LAG_BAD, "read-only", "takes no events: its disk is full");
+    } else if (gossip_floor(view->gossip, &floor) == GOSSIP_OK && floor.gap != GOSSIP_GAP_NONE) {
+        say(lag, view_gap_lasts(floor.gap) ? LAG_BAD : LAG_UNSURE, "gap",
+            floor.gap == GOSSIP_GAP_FORKED ? "differs from a peer: a fork below a floor"
+                                           : "lacks events that a peer has pruned");
+    } else if (gossip_held(view->gossip, &held, 1) > 0) {
+        say(lag, LAG_UNSURE, "waiting", "holds events back until it gets ");
+        view_add_author(view, held.waits_id, &lag->why);
+        text_print(&lag->why, ":%" PRIu64, held.waits_seq);
+    } else {
+        say(lag, LAG_GOOD, "self", "is this node");
+    }
+}
+
+static int judge(const struct lags *lags, struct survey *survey, size_t index, struct lag *lag)
+{
+    struct gossip_member member = {.size = sizeof(member)};
+    int error = gossip_member_get(survey->view->gossip, index, &member);
+
+    if (error < 0)
+        return error;
+    *lag = (struct lag){.is_self = member.is_self, .behind_ms = UINT64_MAX, .heard_ms = UINT64_MAX};
+    memcpy(lag->key, member.key, sizeof(lag->key));
+    snprintf(lag->name, sizeof(lag->name), "%s", member.name);
+    if (member.state == GOSSIP_MEMBER_LEFT)
+        say(lag, LAG_GONE, "left", "has left the cluster");
+    else if (member.state == GOSSIP_MEMBER_EVICTED)
+        say(lag, LAG_GONE, "evicted", "is out of the cluster");
+    else if (member.is_self)
+        judge_self(survey->view, lag);
+    else
+        error = judge_peer(lags, survey, index, &member, lag);
+    return lag->why.failed ? GOSSIP_ERR_NOMEM : error;
+}
+
+/* Does not sort by the number of lacked events: the rows would change places each second. */
+static int compare_lags(const void *a, const void *b)
+{
+    const struct lag *first = a;
+    const struct lag *second = b;
+    int order = (int)first->level - (int)second->level;
+
+    if (order == 0)
+        order = (int)second->is_self - (int)first->is_self;
+    if (order == 0)
+        order = strverscmp(first->name, second->name);
+    return order != 0 ? order : memcmp(first->key, second->key, GOSSIP_KEY_SIZE);
+}
+
+static void clear_items(struct lags *lags)
+{
+    for (size_t i = 0; i < lags->count; i++)
+        text_clear(&lags->items[i].why);
+    free(lags->items);
+    lags->items = NULL;
+    lags->count = 0;
+}
+
+int lags_update(struct lags *lags, const struct view *view, struct gossip_store *store,
+                uint32_t period_ms, uint64_t wall_ms)
+{
+    size_t count = gossip_member_count(view->gossip);
+    struct survey survey = {.view = view,
+                            .store = store,
+                            .wall_ms = wall_ms,
+                            .grace_ms = GRACE_LEAST_MS + GRACE_ROUNDS * count * period_ms};
+    int error;
+
+    clear_items(lags);
+    lags->items = calloc(count, sizeof(*lags->items));
+    if (!lags->items)
+        return GOSSIP_ERR_NOMEM;
+    lags->count = count;
+    error = list_authors(lags, &survey);
+    if (error == GOSSIP_OK)
+        error = read_newest(lags, &survey);
+    for (size_t i = 0; i < count && error == GOSSIP_OK; i++)
+        error = judge(lags, &survey, i, &lags->items[i]);
+    qsort(lags->items, count, sizeof(*lags->items), compare_lags);
+    gossip_vclock_clear(&survey.has);
+    free(survey.authors);
+    return error;
+}
+
+void lags_clear(struct lags *lags)
+{
+    clear_items(lags);
+    for (size_t i = 0; i < lags->newest_count; i++)
+        gossip_vclock_clear(&lags->newest[i]);
+    free(lags->newest);
+    *lags = (struct lags){0};
+}
+
+void lags_add_summary(const struct lags *lags, struct text *ret_text)
+{
+    size_t peers = 0;
+    size_t troubled = 0;
+
+    for (size_t i = 0; i < lags->count; i++) {
+        peers += !lags->items[i].is_self && lags->items[i].level != LAG_GONE;
+        troubled += !lags->items[i].is_self && lags->items[i].level < LAG_GOOD;
+    }
+    if (peers == 0)
+        text_add(ret_text, "no peers");
+    else if (peers == 1)
+        text_add(ret_text, troubled > 0 ? "its peer lags or does not answer" : "its peer answers");
+    else if (peers == 2 && troubled == 0)
+        text_add(ret_text, "both peers answer");
+    else if (troubled == 0)
+        text_print(ret_text, "all %zu peers answer", peers);
+    else
+        text_print(ret_text, "%zu of %zu peers %s not answer", troubled, peers,
+                   troubled == 1 ? "lags or does" : "lag or do");
+}

@@ -1,0 +1,16 @@
+/*
+ * The Unix socket in a node's directory, on which the node listens for requests.
+ */
+#ifndef CMD_LISTENER_H
+#define CMD_LISTENER_H
+
+#include "cmd/client/directory.h"
+
+/* Makes the socket with mode 0600 and replaces one from an earlier node. The caller must have
+ * opened the store: its lock ensures that no other node listens. */
+enum exit_code listener_open(const struct directory *directory, int *ret_socket);
+
+/* Closes and removes the socket. */
+void listener_close(const struct directory *directory, int socket);
+
+#endif

@@ -1,0 +1,168 @@
+/* GET /v1/live for people: the text of `gossip top`. */
+#include "cmd/server/api/live.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cmd/base/colour.h"
+#include "cmd/server/api/problems.h"
+
+enum { STATE_WIDTH = 9, CELL_SIZE = 128 };
+
+static enum colour colour_of(enum lag_level level)
+{
+    static const enum colour colours[] = {[LAG_BAD] = COLOUR_BAD,
+                                          [LAG_UNSURE] = COLOUR_UNSURE,
+                                          [LAG_GOOD] = COLOUR_GOOD,
+                                          [LAG_GONE] = COLOUR_NONE};
+
+    return colours[level];
+}
+
+static void add_time_of_day(struct text *text, uint64_t time_ms)
+{
+    unsigned seconds = (unsigned)(time_ms / 1000 % 86400);
+
+    text_print(text, "%02u:%02u:%02uZ", seconds / 3600, seconds / 60 % 60, seconds % 60);
+}
+
+/* Adds a cell of 7 columns. */
+static void add_span(struct text *text, uint64_t ms)
+{
+    uint64_t seconds = ms / 1000;
+
+    if (ms == UINT64_MAX)
+        text_print(text, "%7s", "-");
+    else if (seconds < 10)
+        text_print(text, "%6.1fs", (double)ms / 1000);
+    else if (seconds < 120)
+        text_print(text, "%6" PRIu64 "s", seconds);
+    else if (seconds < 7200)
+        text_print(text, "%6" PRIu64 "m", seconds / 60);
+    else if (seconds < 172800)
+        text_print(text, "%6" PRIu64 "h", seconds / 3600);
+    else
+        text_print(text, "%6" PRIu64 "d", seconds / 86400);
+}
+
+static void add_rate(struct text *text, double rate, const char *words)
+{
+    text_print(text, "%.*f%s", rate > 0 && rate < 10, rate, words);
+}
+
+static void add_health(const struct view *view, struct text *text)
+{
+    struct problem problems[PROBLEMS];
+    size_t size = text->size;
+
+    problems_look(view, problems);
+    for (enum problem_kind i = 0; i < PROBLEMS; i++) {
+        if (!problems[i].is_there)
+            continue;
+        colour_add(text, view->colour, COLOUR_BAD, "problem", 9);
+        problem_text(i, text);
+        text_add(text, "\n");
+    }
+    if (text->size > size)
+        return;
+    colour_add(text, view->colour, COLOUR_HEADING, "health", 9);
+    colour_add(text, view->colour, COLOUR_GOOD, "ok", 0);
+    text_add(text, "\n");
+}
+
+static void add_node(const struct live *live, const struct view *view, struct text *text)
+{
+    colour_add(text, view->colour, COLOUR_HEADING, gossip_identity_name(view->identity), 0);
+    text_add(text, " at ");
+    add_time_of_day(text, live->wall_ms);
+    text_add(text, ": ");
+    lags_add_summary(&live->lags, text);
+    text_add(text, "\n");
+    add_health(view, text);
+    colour_add(text, view->colour, COLOUR_HEADING, "events", 9);
+    add_rate(text, live->rates[RATE_PUBLISHED], "/s written, ");
+    add_rate(text, live->rates[RATE_DELIVERED], "/s received, in ");
+    add_rate(text, live->rates[RATE_COMMITS], " commits/s; ");
+    text_print(text, "%" PRIu64 " kept\n", view_events_kept(view));
+    colour_add(text, view->colour, COLOUR_HEADING, "network", 9);
+    add_rate(text, live->rates[RATE_BYTES_RECEIVED] / 1000, " kB/s in, ");
+    add_rate(text, live->rates[RATE_BYTES_SENT] / 1000, " kB/s out; ");
+    add_rate(text, live->rates[RATE_DATAGRAMS_RECEIVED], " and ");
+    add_rate(text, live->rates[RATE_DATAGRAMS_SENT], " datagrams/s\n");
+}
+
+static void add_member(const struct lag *lag, bool colour, size_t width, bool is_narrow,
+                       struct text *text)
+{
+    colour_add(text, colour, COLOUR_NONE, lag->name, width + 2);
+    colour_add(text, colour, colour_of(lag->level), lag->state, STATE_WIDTH);
+    if (lag->is_known)
+        text_print(text, " %7" PRIu64, lag->lacks);
+    else
+        text_print(text, " %7s", lag->level == LAG_GONE ? "-" : "?");
+    add_span(text, lag->behind_ms);
+    if (!is_narrow) {
+        add_span(text, lag->heard_ms);
+        text_print(text, "  %s", lag->why.data);
+    }
+    text_add(text, "\n");
+}
+
+static void add_members(const struct lags *lags, bool colour, bool is_narrow, struct text *text)
+{
+    size_t width = strlen("NAME");
+
+    for (size_t i = 0; i < lags->count; i++)
+        if (strlen(lags->items[i].name) > width)
+            width = strlen(lags->items[i].name);
+    colour_add(text, colour, COLOUR_HEADING, "NAME", width + 2);
+    colour_add(text, colour, COLOUR_HEADING, "STATE       LACKS BEHIND", 0);
+    colour_add(text, colour, COLOUR_HEADING, is_narrow ? "" : "  HEARD  WHY", 0);
+    text_add(text, "\n");
+    for (size_t i = 0; i < lags->count; i++)
+        add_member(&lags->items[i], colour, width, is_narrow, text);
+}
+
+static int write_dot(const struct view *view, struct gossip_dot dot, char ret_text[CELL_SIZE])
+{
+    return snprintf(ret_text, CELL_SIZE, "%s:%" PRIu64, names_get(view->names, dot.author),
+                    dot.seq);
+}
+
+static void add_events(const struct recent *recent, const struct view *view, size_t limit,
+                       struct text *text)
+{
+    const struct recent_event *events[RECENT_KEPT];
+    size_t count = recent_find(recent, view->gossip, 0, events, limit);
+    int width = (int)strlen("EVENT");
+    char cell[CELL_SIZE];
+
+    for (size_t i = 0; i < count; i++) {
+        int size = write_dot(view, events[i]->dot, cell);
+
+        width = size > width ? size : width;
+    }
+    colour_add(text, view->colour, COLOUR_HEADING, "WRITTEN", 11);
+    colour_add(text, view->colour, COLOUR_HEADING, "EVENT", (size_t)width + 2);
+    colour_add(text, view->colour, COLOUR_HEADING, "DATA", 0);
+    if (count > 0 && recent->skipped > events[count - 1]->delivery)
+        text_add(text, " (a sample of the events)");
+    text_add(text, "\n");
+    for (size_t i = 0; i < count; i++) {
+        add_time_of_day(text, events[i]->time_ms);
+        write_dot(view, events[i]->dot, cell);
+        text_print(text, "  %-*s  %s\n", width, cell,
+                   events[i]->text.data ? events[i]->text.data : "");
+    }
+}
+
+void live_plain(const struct live *live, const struct view *view, size_t limit, bool is_narrow,
+                struct text *ret_text)
+{
+    add_node(live, view, ret_text);
+    text_add(ret_text, "\n");
+    add_members(&live->lags, view->colour, is_narrow, ret_text);
+    text_add(ret_text, "\n");
+    add_events(&live->recent, view, limit, ret_text);
+}

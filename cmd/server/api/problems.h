@@ -1,0 +1,40 @@
+/*
+ * The problems that a node can find in itself, for `gossip status --exit-code` and for metrics.
+ */
+#ifndef CMD_PROBLEMS_H
+#define CMD_PROBLEMS_H
+
+#include "cmd/answers/view.h"
+#include "cmd/base/text.h"
+
+/* Add all current problems: problems_plain() one line each (word, colon, sentence), problems_json()
+ * one JSON object. Without problems: no line, or an empty list. */
+void problems_plain(const struct view *view, struct text *ret_text);
+void problems_json(const struct view *view, struct text *ret_text);
+
+enum problem_kind {
+    PROBLEM_READ_ONLY,
+    PROBLEM_WAITING,
+    PROBLEM_SET_BACK,
+    PROBLEM_EVICTED,
+    PROBLEM_ALONE,
+    PROBLEM_HELD,
+    PROBLEM_POISONOUS,
+    PROBLEM_STAMPS_AHEAD,
+    PROBLEM_LEFT,
+    PROBLEM_GAP,
+    PROBLEMS,
+};
+
+/* Adds the word, a colon and the sentence of a problem. */
+void problem_text(enum problem_kind kind, struct text *ret_text);
+
+struct problem {
+    const char *word;
+    bool is_there;
+};
+
+/* Tells for every possible problem whether the node has it. */
+void problems_look(const struct view *view, struct problem ret_problems[PROBLEMS]);
+
+#endif

@@ -1,0 +1,317 @@
+/* Publishing. The answer comes after the commit. */
+#include "cmd/server/api/state.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cmd/answers/json.h"
+#include "cmd/answers/names.h"
+#include "cmd/base/full_disk.h"
+#include "gossip/format/token.h"
+
+static const struct api_fault stopping = {503, EXIT_NO_NODE,
+                                          "the node is stopping; the event was not written",
+                                          "start it again and publish then"};
+
+struct api_fault api_size_fault(const struct api *api, char message[96])
+{
+    snprintf(message, 96, "the payload is larger than %" PRIu32 " bytes", api->options.payload_max);
+    return (struct api_fault){
+        413, EXIT_NO, message,
+        "publish less at once, or start the node with a greater --payload-max"};
+}
+
+struct api_fault api_publish_fault(int error)
+{
+    switch (error) {
+    case GOSSIP_ERR_FULL:
+        return (struct api_fault){507, EXIT_NO, FULL_DISK "; the event was not written",
+                                  FULL_DISK_REMEDY};
+    case GOSSIP_ERR_EVICTED:
+        return (struct api_fault){403, EXIT_PERMISSION,
+                                  "the cluster has evicted this node; the event was not written",
+                                  "ask whoever looks after the cluster"};
+    case GOSSIP_ERR_LEFT:
+        return (struct api_fault){
+            409, EXIT_NO, "this node has left the cluster; the event was not written",
+            "write at another node, or make a new one with `gossip init --cluster`"};
+    case GOSSIP_ERR_LIMIT:
+        return (struct api_fault){507, EXIT_NO,
+                                  "a limit of the protocol was reached; the event was not written",
+                                  "look at `gossip status`"};
+    case GOSSIP_ERR_NOT_FOUND:
+        return (struct api_fault){
+            503, EXIT_TIMED_OUT,
+            "the context or cursor names an event that is not here yet; nothing was written",
+            "try again when it has arrived, or read again at this node"};
+    case GOSSIP_ERR_INDEXING:
+        return (struct api_fault){503, EXIT_TIMED_OUT,
+                                  "the node is still indexing its keys; nothing was written",
+                                  "try again in a moment"};
+    case GOSSIP_ERR_STALE:
+        return (struct api_fault){
+            409, EXIT_NO, "the key was written too often since it was read; nothing was written",
+            "read it again, and write with the new context"};
+    case GOSSIP_ERR_INVALID:
+        return (struct api_fault){400, EXIT_USAGE,
+                                  "the context belongs to another key; nothing was written",
+                                  "take the context from `gossip get --json` of this key"};
+    default:
+        return (struct api_fault){500, EXIT_NO, gossip_strerror(error),
+                                  "the event was not written"};
+    }
+}
+
+static void answer_fault(struct api_response *response, struct api_fault fault)
+{
+    api_answer_error(response, fault.status, fault.exit_code, fault.error, fault.hint);
+}
+
+/* An argument that says what the writer had been shown. */
+struct shown {
+    enum token_kind kind;
+    const char *name;
+    const char *size_name; /* This argument says instead that the body begins with the token. */
+    const char *hint;
+};
+
+static const struct shown seen_argument = {TOKEN_CURSOR, "seen", "seen_size",
+                                           "a cursor is copied whole, from a line of `gossip watch "
+                                           "--json` or from `gossip clock --token`"};
+static const struct shown context_argument = {
+    TOKEN_CONTEXT, "context", "context_size",
+    "a context is copied whole, from `gossip get --json`"};
+
+/* The library checks tokens too, but does not say which one is wrong, or why. */
+static bool check_token(const struct api *api, const struct shown *shown, const struct text *text,
+                        struct api_response *response)
+{
+    static const char *const reasons[] = {
+        [TOKEN_OTHER_KIND] = "does not begin like one",
+        [TOKEN_NEWER] = "was made by a newer version, or altered",
+        [TOKEN_ALTERED] = "is damaged: it was cut short or altered",
+        [TOKEN_OTHER_CLUSTER] = "is of another cluster",
+        [TOKEN_MALFORMED] = "is damaged: no node writes one like this",
+    };
+    enum token_fault fault = TOKEN_SOUND;
+    struct token token = {0};
+    char message[96];
+    int error = GOSSIP_ERR_NOMEM;
+
+    if (!text->failed && strlen(text->data) != text->size)
+        fault = TOKEN_ALTERED;
+    else if (!text->failed)
+        error = token_decode(shown->kind, gossip_identity_cluster(api->options.identity),
+                             text->data, &token, &fault);
+    token_clear(&token);
+    if (fault != TOKEN_SOUND) {
+        snprintf(message, sizeof(message), "the %s %s",
+                 shown->kind == TOKEN_CURSOR ? "cursor" : "context", reasons[fault]);
+        api_answer_error(response, 400, EXIT_USAGE, message, shown->hint);
+    } else if (error < 0) {
+        api_answer_failure(response, error);
+    }
+    return error >= 0;
+}
+
+/* Reads a token from its argument, or takes it off the front of the publication's data. Returns
+ * false if it has answered with an error. */
+static bool read_shown(const struct api *api, const struct api_request *request,
+                       const struct shown *shown, struct gossip_publication *publication,
+                       struct text *ret_text, struct api_response *response)
+{
+    const char *value = api_argument(request, shown->name);
+    char message[96];
+    uint64_t size;
+
+    if (!api_read_count(request, shown->size_name, &size, response))
+        return false;
+    if (size == UINT64_MAX) {
+        if (!value)
+            return true;
+        text_add(ret_text, value);
+    } else if (request->size > API_BODY_MAX) {
+        api_answer_error(response, 413, EXIT_NO, "the body is larger than 1048576 bytes",
+                         "send less at once");
+        return false;
+    } else if (value || size > publication->data_size) {
+        snprintf(message, sizeof(message), "%s is %s", shown->size_name,
+                 value ? "given together with the token" : "larger than the body");
+        api_answer_error(response, 400, EXIT_USAGE, message,
+                         "send the token as an argument, or at the start of the body");
+        return false;
+    } else {
+        text_add_bytes(ret_text, publication->data, size);
+        publication->data = (const char *)publication->data + size;
+        publication->data_size -= size;
+    }
+    return check_token(api, shown, ret_text, response);
+}
+
+/* Which arguments do not go together. Status 0: they all do. */
+static struct api_fault misfit_of(const struct api_request *request,
+                                  const struct gossip_publication *publication)
+{
+    if (api_is_set(request, "lines") && publication->once)
+        return (struct api_fault){400, EXIT_USAGE, "a key is for one event, not for lines",
+                                  "leave out lines, or once"};
+    if (api_is_set(request, "lines") && publication->key)
+        return (struct api_fault){400, EXIT_USAGE, "a value is one event, not lines",
+                                  "leave out lines"};
+    if (publication->once &&
+        (publication->once_size == 0 || publication->once_size > GOSSIP_ONCE_MAX))
+        return (struct api_fault){400, EXIT_USAGE,
+                                  publication->key ? "once has 1 to 64 bytes"
+                                                   : "a key has 1 to 64 bytes",
+                                  "choose a shorter one, such as a random number"};
+    if (publication->context && !publication->key)
+        return (struct api_fault){400, EXIT_USAGE, "a context is for a value, not for an event",
+                                  "use PUT /v1/value, or seen with a cursor"};
+    if (publication->deletes && publication->data_size > 0)
+        return (struct api_fault){400, EXIT_USAGE, "a delete has no value", "leave out the body"};
+    return (struct api_fault){0};
+}
+
+/* Lets the response wait for the ticket, unless the library has refused with error. */
+static void await_result(const struct api_request *request, int error, uint64_t ticket,
+                         struct api_response *response)
+{
+    if (error == GOSSIP_ERR_LIMIT) {
+        api_answer_error(response, 503, EXIT_NO, "too many events wait to be written",
+                         "try again in a moment");
+        return;
+    }
+    if (error < 0) {
+        api_answer_failure(response, error);
+        return;
+    }
+    response->pending = true;
+    response->full = api_is_set(request, "full");
+    response->ticket = ticket;
+    response->ticket_count = 1;
+}
+
+static void publish(struct api *api, const struct api_request *request,
+                    const struct gossip_publication *publication, struct api_response *response)
+{
+    struct api_fault misfit = misfit_of(request, publication);
+    char message[96];
+    uint64_t ticket = 0;
+    int error;
+
+    if (misfit.status != 0) {
+        answer_fault(response, misfit);
+        return;
+    }
+    if (api_is_set(request, "lines")) {
+        api_handle_lines(api, request, publication, response);
+        return;
+    }
+    if (publication->data_size > api->options.payload_max) {
+        answer_fault(response, api_size_fault(api, message));
+        return;
+    }
+    error = gossip_publish_with(api->options.gossip, publication, &ticket);
+    await_result(request, error, ticket, response);
+}
+
+void api_handle_leave(struct api *api, const struct view *view, const struct api_request *request,
+                      struct api_response *response)
+{
+    uint64_t ticket = 0;
+    int error;
+
+    if (api->refuses_publications) {
+        answer_fault(response, stopping);
+        return;
+    }
+    error = gossip_leave(view->gossip, &ticket);
+    await_result(request, error, ticket, response);
+}
+
+void api_handle_publish(struct api *api, const struct api_request *request,
+                        struct api_response *response)
+{
+    struct gossip_publication publication = {.size = sizeof(publication),
+                                             .data = request->body,
+                                             .data_size = request->size,
+                                             .deletes = strcmp(request->method, "DELETE") == 0};
+    struct text context = {0};
+    struct text seen = {0};
+
+    if (api->refuses_publications) {
+        answer_fault(response, stopping);
+        return;
+    }
+    if (strcmp(request->method, "POST") != 0 && !api_read_key(request, &publication.key, response))
+        return;
+    publication.once = api_argument_bytes(request, "once", &publication.once_size);
+    if (read_shown(api, request, &seen_argument, &publication, &seen, response) &&
+        read_shown(api, request, &context_argument, &publication, &context, response)) {
+        publication.seen = seen.data;
+        publication.context = context.data;
+        publish(api, request, &publication, response);
+    }
+    text_clear(&seen);
+    text_clear(&context);
+}
+
+/* The key belongs to an event with another payload. */
+static void answer_other(struct api_response *response, const char *name, uint64_t seq)
+{
+    char message[160];
+
+    snprintf(message, sizeof(message),
+             "the key stands for another event, %s:%" PRIu64 "; nothing was written", name, seq);
+    api_answer_error(response, 409, EXIT_NO, message, "use a new key for each event");
+}
+
+bool api_result(struct api *api, const struct gossip_result *result, bool plain,
+                struct api_response *response)
+{
+    bool full = response->full;
+    struct names *names;
+
+    if (response->lines)
+        return api_lines_result(result, plain, response);
+    *response = (struct api_response){0};
+    if (result->error < 0 && result->error != GOSSIP_ERR_EXISTS) {
+        answer_fault(response, api_publish_fault(result->error));
+        return true;
+    }
+    if (names_of(api->options.gossip, &names) < 0) {
+        /* The event is written. Only its name cannot be shown. */
+        api_answer_error(response, 500, EXIT_INPUT_OUTPUT,
+                         "the event is there, but there is no memory to name it",
+                         "find it with `gossip log`");
+        return true;
+    }
+    if (full)
+        names_show_all(names);
+    if (result->error == GOSSIP_ERR_EXISTS) {
+        answer_other(response, names_get(names, result->dot.author), result->dot.seq);
+        names_destroy(names);
+        return true;
+    }
+    if (plain)
+        text_print(&response->body, "%s:%" PRIu64 "\n", names_get(names, result->dot.author),
+                   result->dot.seq);
+    else
+        json_dot(names, result->dot, result->repeated, &response->body);
+    api_answer(response, plain);
+    names_destroy(names);
+    return true;
+}
+
+void api_give_up(struct api_response *response, bool plain)
+{
+    if (response->lines) {
+        api_lines_give_up(response, plain);
+        return;
+    }
+    *response = (struct api_response){0};
+    api_answer_error(response, 500, EXIT_INPUT_OUTPUT,
+                     "the node ended before it could tell whether the event was written",
+                     "start it again and look with `gossip log`");
+}

@@ -1,0 +1,113 @@
+/* Reads names, keys and numbers in requests, and answers if one is wrong. */
+#include "cmd/server/api/state.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/answers/names.h"
+#include "gossip/format/frame.h"
+
+/* Answers why a name could not be read. */
+static void answer_name(int error, const struct text *explanation, const char *hint,
+                        struct api_response *response)
+{
+    if (explanation->failed)
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+    else if (error == GOSSIP_ERR_NOT_FOUND)
+        api_answer_error(response, 404, EXIT_NO, explanation->data,
+                         "`gossip clock` shows the authors that are known");
+    else
+        api_answer_error(response, 400, EXIT_USAGE, explanation->data, hint);
+}
+
+bool api_read_node(const struct view *view, const char *text, size_t size, uint32_t *ret_authors,
+                   size_t *ret_count, struct api_response *response)
+{
+    struct text explanation = {0};
+    int error = names_find_node(view->names, text, size, ret_authors, ret_count, &explanation);
+
+    if (error < 0)
+        answer_name(error, &explanation, "`gossip clock` shows the authors that are known",
+                    response);
+    text_clear(&explanation);
+    return error >= 0;
+}
+
+bool api_read_dot(const struct view *view, const char *text, struct gossip_dot *ret_dot,
+                  struct api_response *response)
+{
+    struct text explanation = {0};
+    int error = names_read_dot(view->names, text, ret_dot, &explanation);
+
+    if (error < 0)
+        answer_name(error, &explanation, "`gossip log` shows the names of events", response);
+    text_clear(&explanation);
+    return error >= 0;
+}
+
+void api_answer_absent(const struct view *view, struct gossip_dot dot,
+                       struct api_response *response)
+{
+    const char *name = names_get(view->names, dot.author);
+    struct gossip_author author;
+    char message[256];
+
+    if (gossip_author(view->gossip, dot.author, &author) == GOSSIP_OK && dot.seq <= author.floor) {
+        snprintf(message, sizeof(message),
+                 "%s:%" PRIu64 " is pruned: the events of %s up to %" PRIu64
+                 " are no longer held here",
+                 name, dot.seq, name, author.floor);
+        api_answer_error(response, 404, EXIT_NO, message, "name one that `gossip log` shows");
+        return;
+    }
+    snprintf(message, sizeof(message), "%s:%" PRIu64 " is not here: of %s this node has %" PRIu64,
+             name, dot.seq, name, gossip_vclock_get(gossip_clock(view->gossip), dot.author));
+    api_answer_error(response, 404, EXIT_NO, message, "ask again when it has arrived");
+}
+
+bool api_read_key(const struct api_request *request, const char **ret_key,
+                  struct api_response *response)
+{
+    *ret_key = api_argument(request, "key");
+    if (*ret_key && key_is_valid(*ret_key, strlen(*ret_key)))
+        return true;
+    api_answer_error(response, 400, EXIT_USAGE,
+                     *ret_key ? "a key has 1 to 256 bytes of UTF-8" : "the argument key is missing",
+                     "ask as /v1/value?key=cart/ann");
+    return false;
+}
+
+bool api_read_prefix(const struct api_request *request, const char *name, const char **ret_prefix,
+                     struct api_response *response)
+{
+    char message[96];
+
+    *ret_prefix = api_argument(request, name);
+    if (!*ret_prefix || strlen(*ret_prefix) <= GOSSIP_VALUE_KEY_MAX)
+        return true;
+    snprintf(message, sizeof(message), "%s is longer than a key can be", name);
+    api_answer_error(response, 400, EXIT_USAGE, message, "give at most 256 bytes");
+    return false;
+}
+
+bool api_read_count(const struct api_request *request, const char *name, uint64_t *ret_count,
+                    struct api_response *response)
+{
+    const char *text = api_argument(request, name);
+    char message[96];
+    char hint[96];
+    char *end;
+
+    *ret_count = UINT64_MAX;
+    if (!text)
+        return true;
+    *ret_count = strtoull(text, &end, 10);
+    if (text[0] >= '1' && text[0] <= '9' && !*end && strlen(text) <= 18)
+        return true;
+    snprintf(message, sizeof(message), "%s is not a number from 1 on", name);
+    snprintf(hint, sizeof(hint), "ask as %s?%s=10", request->path, name);
+    api_answer_error(response, 400, EXIT_USAGE, message, hint);
+    return false;
+}

@@ -1,0 +1,153 @@
+/* Waits until other members have an event: any event, or the one by which this node leaves. */
+#include "cmd/server/api/wait.h"
+
+#include <inttypes.h>
+
+#include "cmd/answers/json.h"
+#include "cmd/server/api/state.h"
+#include "gossip/history/departure.h"
+#include "gossip/library/service.h"
+
+enum { NAMED_MAX = 3 };
+
+/* An event that has not arrived here, or no longer counts, has no receipts. */
+static uint64_t count_receipts(const struct view *view, const struct api_wait *wait)
+{
+    int count = gossip_received_by(view->gossip, wait->dot);
+
+    return count < 0 ? 0 : (uint64_t)count;
+}
+
+static size_t count_others(const struct view *view)
+{
+    struct gossip_member member;
+    size_t count = 0;
+
+    for (size_t i = 0; view_member(view, i, &member); i++)
+        count += !member.is_self && member.state == GOSSIP_MEMBER_ACTIVE;
+    return count;
+}
+
+static void add_receipts(const struct view *view, const struct api_wait *wait, struct text *text)
+{
+    uint64_t count = count_receipts(view, wait);
+
+    text_print(text, "%s:%" PRIu64 " was received by %" PRIu64 " other member%s",
+               names_get(view->names, wait->dot.author), wait->dot.seq, count,
+               count == 1 ? "" : "s");
+}
+
+static bool is_received(const struct view *view, const struct api_wait *wait)
+{
+    return count_receipts(view, wait) >= wait->by;
+}
+
+static void answer_received(const struct view *view, const struct api_wait *wait,
+                            struct api_response *response)
+{
+    if (wait->plain) {
+        add_receipts(view, wait, &response->body);
+        text_add(&response->body, "\n");
+    } else {
+        json_received(view->names, wait->dot, count_receipts(view, wait), &response->body);
+    }
+    api_answer(response, wait->plain);
+}
+
+static void explain_received(const struct view *view, const struct api_wait *wait,
+                             struct text *ret_text)
+{
+    struct gossip_member member;
+    size_t named = 0;
+
+    add_receipts(view, wait, ret_text);
+    text_print(ret_text, ", not %" PRIu64, wait->by);
+    if (count_others(view) < wait->by)
+        text_print(ret_text, " (this node knows of only %zu)", count_others(view));
+    for (size_t i = 0; view_member(view, i, &member); i++) {
+        if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE ||
+            (member.has && gossip_vclock_covers_dot(member.has, wait->dot.author, wait->dot.seq)))
+            continue;
+        if (named++ < NAMED_MAX)
+            text_print(ret_text, "%s %s", named == 1 ? ": no receipt from" : ",", member.name);
+    }
+    if (named > NAMED_MAX)
+        text_print(ret_text, " and %zu more", named - NAMED_MAX);
+}
+
+bool api_await_received(const struct view *view, const struct api_request *request,
+                        struct api_wait *wait, struct api_response *response)
+{
+    static const struct api_condition received = {
+        .is_met = is_received, .answer = answer_received, .explain = explain_received};
+    const char *dot = api_argument(request, "dot");
+
+    if (!dot) {
+        api_answer_error(response, 400, EXIT_USAGE, "the argument dot is missing",
+                         "ask as /v1/wait?for=received&dot=n1:7&by=2");
+        return false;
+    }
+    if (!api_read_count(request, "by", &wait->by, response) ||
+        !api_read_dot(view, dot, &wait->dot, response))
+        return false;
+    if (gossip_received_by(view->gossip, wait->dot) < 0) {
+        api_answer_absent(view, wait->dot, response);
+        return false;
+    }
+    if (wait->by == UINT64_MAX)
+        wait->by = 1;
+    wait->condition = &received;
+    gossip_members_ask(view->gossip);
+    return true;
+}
+
+/* The last member has nobody to tell. A node that has not met its cluster yet is not the last. */
+static bool has_left(const struct view *view, const struct api_wait *wait)
+{
+    struct join_view join;
+
+    return is_received(view, wait) ||
+           (count_others(view) == 0 &&
+            (gossip_peer_count(view->gossip) > 0 || !view_join(view, 0, &join)));
+}
+
+static void answer_left(const struct view *view, const struct api_wait *wait,
+                        struct api_response *response)
+{
+    if (wait->plain)
+        text_print(&response->body,
+                   "%s has left the cluster%s: ", gossip_identity_name(view->identity),
+                   is_received(view, wait) ? "" : ", as the last member that it knows");
+    answer_received(view, wait, response);
+}
+
+bool api_await_left(const struct view *view, struct api_wait *wait, struct api_response *response)
+{
+    static const struct api_condition left = {
+        .is_met = has_left,
+        .answer = answer_left,
+        .explain = explain_received,
+        .hint = "the node has left, but runs on to pass that event on: repeat `gossip leave` when "
+                "another member is up"};
+    uint32_t author = departure_find(view->gossip->node, gossip_identity_key(view->identity));
+
+    if (!view->transport) {
+        api_answer_error(
+            response, 503, EXIT_NO_NODE,
+            author == NO_AUTHOR ? "no node is running, and only a running one can leave"
+                                : "this node has left already, and is not running",
+            author == NO_AUTHOR ? "start it with `gossip node`, or evict it at another node"
+                                : "if `gossip members` at another node does not show that, start "
+                                  "this one and repeat the command");
+        return false;
+    }
+    if (author == NO_AUTHOR) {
+        api_answer_error(response, 409, EXIT_NO, "this node has not left", "POST /v1/leave first");
+        return false;
+    }
+    wait->dot = (struct gossip_dot){author, gossip_vclock_get(gossip_clock(view->gossip), author)};
+    wait->by = 1;
+    wait->condition = &left;
+    gossip_members_ask(view->gossip);
+    return true;
+}

@@ -1,0 +1,97 @@
+/* Renewing the cluster's key. */
+#include "cmd/server/api/state.h"
+
+#include <inttypes.h>
+
+#include "cmd/base/full_disk.h"
+#include "gossip/library/renew.h"
+#include "gossip/library/service.h"
+#include "gossip/membership.h"
+
+enum { NAMED_MAX = 8 };
+
+/* Answers with the names of the members that cause error. */
+static void answer_members(const struct view *view, int error, bool force,
+                           struct api_response *response)
+{
+    bool is_old = error == GOSSIP_ERR_OLD;
+    struct text message = {0};
+    struct gossip_peer peer;
+    size_t count = 0;
+
+    text_add(&message, is_old ? "nodes of 0.1.0 cannot follow a renewal, and these take part:"
+                              : "these members have not told their version:");
+    for (size_t i = 0; gossip_peer(view->gossip, i, &peer) == GOSSIP_OK; i++) {
+        if (renew_check_member(view->gossip, i, force) == error && count++ <= NAMED_MAX)
+            text_print(&message, " %s", count > NAMED_MAX ? "..." : peer.name);
+    }
+    if (message.failed)
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+    else if (is_old)
+        api_answer_error(
+            response, 409, EXIT_NO, message.data,
+            "upgrade or evict them first; if they are newer, try again in five minutes");
+    else
+        api_answer_error(response, 503, EXIT_TIMED_OUT, message.data,
+                         "start or evict them; if you know that no silent member runs 0.1.0, add "
+                         "--force");
+    text_clear(&message);
+}
+
+static void answer_refusal(struct api_response *response, int error)
+{
+    if (error == GOSSIP_ERR_INVALID)
+        api_answer_error(response, 400, EXIT_CONFIGURATION, "the body is no renewed cluster key",
+                         "`gossip renew cluster` makes one");
+    else if (error == GOSSIP_ERR_FOREIGN || error == GOSSIP_ERR_RENEWED)
+        api_answer_error(response, 403, EXIT_CONFIGURATION,
+                         "the file does not have this cluster's current key; nothing was changed",
+                         "name the file that the last `gossip renew cluster` has written");
+    else if (error == GOSSIP_ERR_EVICTED || error == GOSSIP_ERR_LEFT)
+        api_answer_error(response, 403, EXIT_PERMISSION,
+                         "this node is out of the cluster; nothing was changed", "ask a member");
+    else if (error == GOSSIP_ERR_FULL)
+        api_answer_error(response, 507, EXIT_NO, FULL_DISK "; nothing was changed",
+                         FULL_DISK_REMEDY);
+    else
+        api_answer_failure(response, error);
+}
+
+static int renew(struct gossip *gossip, const struct api_request *request, bool force)
+{
+    struct gossip_cluster *next;
+    int error = request->size > API_BODY_MAX
+                    ? GOSSIP_ERR_INVALID
+                    : gossip_cluster_from_text(request->body, request->size, &next, NULL);
+
+    if (error < 0)
+        return error;
+    if (api_is_set(request, "check")) {
+        error = renew_check_cluster(gossip, next, force);
+    } else {
+        error = gossip_renew_cluster(gossip, next, force);
+        if (error >= 0)
+            error = service_save(gossip);
+    }
+    gossip_cluster_destroy(next);
+    return error;
+}
+
+void api_handle_renew(struct api *api, const struct view *view, const struct api_request *request,
+                      struct api_response *response)
+{
+    bool force = api_is_set(request, "force");
+    int error = renew(view->gossip, request, force);
+
+    (void)api;
+    if (error == GOSSIP_ERR_OLD || error == GOSSIP_ERR_NOT_FOUND) {
+        gossip_members_ask(view->gossip);
+        answer_members(view, error, force, response);
+    } else if (error < 0) {
+        answer_refusal(response, error);
+    } else {
+        text_print(&response->body, request->plain ? "%" PRIu32 "\n" : "{\"renewals\":%" PRIu32 "}",
+                   gossip_generation(view->gossip));
+        api_answer(response, request->plain);
+    }
+}

@@ -1,0 +1,190 @@
+/*
+ * What the files of cmd/api share: the API's state, functions for answers, and the handlers. Only
+ * for cmd/api.
+ */
+#ifndef CMD_API_STATE_H
+#define CMD_API_STATE_H
+
+#include "cmd/answers/plain.h"
+#include "cmd/answers/view.h"
+#include "cmd/server/api/api.h"
+#include "gossip/values.h"
+
+/* A backup of the store, made while the node runs. */
+struct backup {
+    char *path; /* NULL: no backup was started. */
+    bool running;
+    int error; /* Why the backup failed. */
+    struct text explanation;
+};
+
+/* A request to prune. There is at most one at a time. */
+struct prune_request {
+    bool is_open;    /* Its client waits for the answer. */
+    bool is_running; /* More slices follow. */
+    struct pruning_view pruning;
+    uint64_t end;         /* Events from this delivery number on came later, and stay. */
+    uint64_t moved_ms;    /* When it last got on. */
+    uint32_t patience_ms; /* It ends if it is held back for so long. */
+};
+
+enum { WATCHERS_MAX = 128 };
+
+struct api {
+    struct api_options options;
+    struct backup backup;
+    struct prune_request prune;
+    struct pruning_view keeping; /* By --keep. */
+    uint64_t prune_due_ms;
+    struct api_stream *streams; /* The list of open logs, keys, watches and exports. */
+    size_t watchers; /* Requests without an end: watches and waits. At most WATCHERS_MAX. */
+    bool ends;       /* The node ends; see api_end_streams(). */
+    int failed;      /* The error that has stopped the node. */
+    bool stop_asked;
+    bool refuses_publications;
+    uint64_t start_ms; /* About when the process started, by the wall clock. */
+    struct live *live;
+};
+
+/* What --keep does; NULL without it. */
+const struct pruning_view *api_keeping(const struct api *api);
+
+/* The first delivery number that an open stream needs; UINT64_MAX: none. */
+uint64_t api_first_unread(const struct api *api);
+
+/* ---- Answers. ---- */
+
+/* Answers with an error. Without memory for the text, the answer has only the status. */
+void api_answer_error(struct api_response *response, int status, enum exit_code exit_code,
+                      const char *error, const char *hint);
+
+/* Answers with an error of the library (enum gossip_error). */
+void api_answer_failure(struct api_response *response, int error);
+
+/* Answers that the path takes only the methods in allow. */
+void api_refuse_method(const char *allow, struct api_response *response);
+
+/* Completes an answer with status 200. In JSON, adds the last newline; pass plain = true if the
+ * body has it already. */
+void api_answer(struct api_response *response, bool plain);
+
+/* Returns the query argument name as text; NULL if there is none. */
+const char *api_argument(const struct api_request *request, const char *name);
+
+/* Reads a token or cursor into ret_text: from the argument name, or else from the body, which
+ * has room for long ones. ret_text stays empty if there is neither. Returns false if it has
+ * answered with an error. */
+bool api_read_token(const struct api_request *request, const char *name, struct text *ret_text,
+                    struct api_response *response);
+
+/* Like api_argument(), for a value that may contain any bytes. */
+const char *api_argument_bytes(const struct api_request *request, const char *name,
+                               size_t *ret_size);
+
+/* Whether the argument name is "1". */
+bool api_is_set(const struct api_request *request, const char *name);
+
+/* Reads text[size], the name of a node (all its epochs) or of one author. ret_authors must have
+ * room for names_count() authors. Returns false if it has answered with an error. */
+bool api_read_node(const struct view *view, const char *text, size_t size, uint32_t *ret_authors,
+                   size_t *ret_count, struct api_response *response);
+
+/* Reads the name of an event. Returns false if it has answered with an error. */
+bool api_read_dot(const struct view *view, const char *text, struct gossip_dot *ret_dot,
+                  struct api_response *response);
+
+/* Read an argument: key, which must be there; the start of a key, NULL if it is missing; a number
+ * from 1 on, UINT64_MAX if it is missing. They return false if they have answered with an error. */
+bool api_read_key(const struct api_request *request, const char **ret_key,
+                  struct api_response *response);
+bool api_read_prefix(const struct api_request *request, const char *name, const char **ret_prefix,
+                     struct api_response *response);
+bool api_read_count(const struct api_request *request, const char *name, uint64_t *ret_count,
+                    struct api_response *response);
+
+/* Like gossip_values_open(). Returns NULL if it has answered with an error. */
+struct gossip_values *api_open_values(struct api *api, const struct gossip_query *query,
+                                      struct api_response *response);
+
+/* Answers that this node does not have the event. */
+void api_answer_absent(const struct view *view, struct gossip_dot dot,
+                       struct api_response *response);
+
+/* Whether there is room for one more watch or wait. Returns false if it has
+ * answered with an error. */
+bool api_has_room(const struct api *api, struct api_response *response);
+
+/* ---- Handlers. ---- */
+
+typedef void api_view_handler(struct api *api, const struct view *view,
+                              const struct api_request *request, struct api_response *response);
+
+api_view_handler api_handle_clock;
+api_view_handler api_handle_relation;
+api_view_handler api_handle_peers;
+api_view_handler api_handle_proofs;
+api_view_handler api_handle_proof;
+api_view_handler api_handle_proof_record;
+api_view_handler api_handle_status;
+api_view_handler api_handle_live;
+api_view_handler api_handle_start;
+api_view_handler api_handle_problems;
+api_view_handler api_handle_evict;
+api_view_handler api_handle_invite;
+api_view_handler api_handle_invitations;
+api_view_handler api_handle_revoke;
+api_view_handler api_handle_renew;
+api_view_handler api_handle_leave;
+api_view_handler api_handle_members;
+api_view_handler api_handle_prune;
+api_view_handler api_handle_stop;
+api_view_handler api_handle_faults;
+api_view_handler api_handle_backup_begin;
+api_view_handler api_handle_backup;
+api_view_handler api_handle_log;
+api_view_handler api_handle_export;
+api_view_handler api_handle_watch;
+api_view_handler api_handle_wait;
+api_view_handler api_handle_value;
+api_view_handler api_handle_keys;
+
+/* Probes are answered even after the node has failed. */
+typedef void api_probe_handler(struct api *api, struct api_response *response);
+
+api_probe_handler api_handle_healthz;
+api_probe_handler api_handle_readyz;
+api_probe_handler api_handle_metrics;
+
+/* Whether the node can write events: it has finished its start, has not failed, is not stopping,
+ * has room on its disk and is a member. */
+bool api_is_ready(const struct api *api);
+
+/* Writes an event (POST), a value (PUT) or a delete (DELETE). This needs no view. */
+void api_handle_publish(struct api *api, const struct api_request *request,
+                        struct api_response *response);
+
+/* Why an event was not written. */
+struct api_fault {
+    int status;
+    enum exit_code exit_code;
+    const char *error;
+    const char *hint;
+};
+
+/* How to answer an error of gossip_publish() or of its result. */
+struct api_fault api_publish_fault(int error);
+
+/* How to answer a payload that is too large. Writes the error's text to message. */
+struct api_fault api_size_fault(const struct api *api, char message[96]);
+
+/* Publishes each line of the data of all as one event. */
+void api_handle_lines(struct api *api, const struct api_request *request,
+                      const struct gossip_publication *all, struct api_response *response);
+bool api_lines_result(const struct gossip_result *result, bool plain,
+                      struct api_response *response);
+void api_lines_give_up(struct api_response *response, bool plain);
+void api_lines_destroy(struct api_lines *lines); /* NULL is allowed. */
+
+void api_forget_backup(struct backup *backup);
+
+#endif

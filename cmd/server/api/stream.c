@@ -1,0 +1,358 @@
+/* Answers that are read in parts: the log, watches and keys line by line, exports block by block.
+ */
+#include "cmd/server/api/state.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/answers/json.h"
+#include "cmd/answers/log_search.h"
+#include "cmd/answers/names.h"
+#include "cmd/answers/plain.h"
+#include "cmd/server/api/filter.h"
+#include "cmd/server/api/keys.h"
+#include "cmd/server/api/watch.h"
+#include "gossip/format/archive.h"
+
+struct api_stream {
+    struct api *api;
+    struct api_stream *next; /* In api.streams. */
+    uint64_t needs_from; /* Unless it is a watch: events from this delivery number on must stay. */
+    uint64_t floors_taken;     /* By the node, when the stream was opened. */
+    struct log_search *search; /* Only one of search, archive, watch and keys is set. */
+    struct gossip_export *archive;
+    struct api_watch *watch;
+    struct api_keys *keys;
+    struct names *names; /* Of the time when the log was opened. */
+    struct plain_columns columns;
+    bool plain;
+    struct text line; /* The text to hand out next, from offset on. */
+    size_t offset;
+    int error; /* Why the stream ended; GOSSIP_OK if it is complete. */
+    bool ended;
+};
+
+/* All zero if the node has failed. The stream's next read reports that. */
+static struct gossip_floor floor_of(const struct api *api)
+{
+    struct gossip_floor floor = {.size = sizeof(floor)};
+
+    return gossip_floor(api->options.gossip, &floor) < 0 ? (struct gossip_floor){0} : floor;
+}
+
+static void enlist(struct api_stream *stream)
+{
+    struct api *api = stream->api;
+
+    /* Keys are shown as of now, and pruning keeps the values as of the floor. */
+    stream->needs_from = stream->keys ? gossip_last_delivery(api->options.gossip) + 1 : 1;
+    stream->floors_taken = floor_of(api).taken;
+    stream->next = api->streams;
+    api->streams = stream;
+}
+
+static void delist(struct api_stream *stream)
+{
+    struct api_stream **link = &stream->api->streams;
+
+    while (*link != stream)
+        link = &(*link)->next;
+    *link = stream->next;
+}
+
+uint64_t api_first_unread(const struct api *api)
+{
+    uint64_t first = UINT64_MAX;
+
+    for (const struct api_stream *stream = api->streams; stream; stream = stream->next) {
+        uint64_t needs = stream->watch ? api_watch_unread(stream->watch) : stream->needs_from;
+
+        if (!stream->ended && needs < first)
+            first = needs;
+    }
+    return first;
+}
+
+/* The node's own pruning waits for streams. Taking a peer's floor does not. */
+static bool is_overtaken(const struct api_stream *stream)
+{
+    return floor_of(stream->api).taken > stream->floors_taken;
+}
+
+/* Says that events are pruned, unless the request asks only for newer ones. */
+static int note_floor(const struct api *api, const struct view *view,
+                      const struct log_filter *filter, size_t limit, struct text *ret_notice)
+{
+    uint64_t pruned = floor_of(api).events;
+    struct gossip_event oldest;
+
+    if (pruned == 0 || filter->after.dot.seq != 0 ||
+        (limit > 0 && !log_filter_is_narrow(filter) && limit <= view_events_kept(view)))
+        return GOSSIP_OK;
+    if (filter->since_ms > 0) {
+        int found = gossip_event_after(view->gossip, 0, &oldest);
+
+        if (found < 0)
+            return found;
+        if (found > 0 && oldest.time_ms < filter->since_ms)
+            return GOSSIP_OK;
+    }
+    text_print(ret_notice, "%" PRIu64 " older event%s pruned, and not shown", pruned,
+               pruned == 1 ? " is" : "s are");
+    return ret_notice->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+}
+
+static int open_log(struct api *api, const struct view *view, const struct api_request *request,
+                    struct log_filter *filter, size_t limit, struct api_stream **ret_stream)
+{
+    bool contested = api_is_set(request, "contested");
+    struct api_stream *stream = malloc(sizeof(*stream));
+    int error = stream ? GOSSIP_OK : GOSSIP_ERR_NOMEM;
+
+    if (!stream)
+        return error;
+    *stream = (struct api_stream){.api = api, .plain = request->plain};
+    plain_columns(view, &stream->columns);
+    error = names_of(api->options.gossip, &stream->names);
+    if (error == GOSSIP_OK)
+        error = log_search_open(api->options.gossip,
+                                contested ? GOSSIP_LOG_CONTESTED : GOSSIP_LOG_EVENTS, filter, limit,
+                                &stream->search);
+    if (error < 0) {
+        names_destroy(stream->names);
+        free(stream);
+        return error;
+    }
+    enlist(stream);
+    *ret_stream = stream;
+    return GOSSIP_OK;
+}
+
+void api_handle_log(struct api *api, const struct view *view, const struct api_request *request,
+                    struct api_response *response)
+{
+    struct log_filter filter;
+    size_t limit;
+    int error;
+
+    if (!api_read_filter(view, request, &filter, &limit, response))
+        return;
+    error = api_is_set(request, "contested")
+                ? GOSSIP_OK
+                : note_floor(api, view, &filter, limit, &response->notice);
+    if (error == GOSSIP_OK)
+        error = open_log(api, view, request, &filter, limit, &response->stream);
+    if (error < 0) {
+        log_filter_clear(&filter);
+        api_answer_failure(response, error);
+        return;
+    }
+    response->status = 200;
+    response->exit_code = EXIT_OK;
+    response->type = request->plain ? "text/plain; charset=utf-8" : "application/x-ndjson";
+}
+
+/* Reads the next block of the archive into stream->line. Returns 1, 0 at the end, or an error. */
+static int next_block(struct api_stream *stream)
+{
+    const uint8_t *bytes;
+    size_t size;
+    int result = gossip_export_next(stream->archive, &bytes, &size);
+
+    if (result <= 0)
+        return result;
+    text_add_bytes(&stream->line, bytes, size);
+    return stream->line.failed ? GOSSIP_ERR_NOMEM : 1;
+}
+
+/* Reads the next event's line into stream->line. Returns 1, 0 at the end,
+ * API_STREAM_AGAIN, or an error. */
+static int next_line(struct api_stream *stream)
+{
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    struct gossip_event event;
+    int result = log_search_next(stream->search, &event);
+
+    if (result == LOG_SEARCH_AGAIN)
+        return API_STREAM_AGAIN;
+    if (result <= 0)
+        return result;
+    result = gossip_event_key(stream->api->options.gossip, event.dot, key);
+    if (result < 0)
+        return result;
+    if (stream->plain) {
+        plain_event(stream->names, &event, result ? key : NULL, &stream->columns, &stream->line);
+    } else {
+        json_event(stream->names, &event, result ? key : NULL, &stream->line);
+        text_add(&stream->line, "\n");
+    }
+    return stream->line.failed ? GOSSIP_ERR_NOMEM : 1;
+}
+
+/* Replaces stream->line with the next part of the answer. */
+static int next_part(struct api_stream *stream, bool was_overtaken)
+{
+    stream->offset = 0;
+    stream->line.size = 0;
+    if (was_overtaken)
+        return stream->watch ? api_watch_overtake(stream->watch, &stream->line) : GOSSIP_ERR_PRUNED;
+    if (stream->watch)
+        return api_watch_next(stream->watch, &stream->line);
+    if (stream->keys)
+        return api_keys_next(stream->keys, &stream->line);
+    return stream->archive ? next_block(stream) : next_line(stream);
+}
+
+int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity)
+{
+    bool was_overtaken = is_overtaken(stream);
+    char *out = buffer;
+    size_t size = 0;
+
+    while (size < capacity) {
+        size_t left = stream->line.size - stream->offset;
+        size_t part = left < capacity - size ? left : capacity - size;
+
+        if (left == 0) {
+            int result = stream->ended ? stream->error : next_part(stream, was_overtaken);
+
+            if (result == API_STREAM_AGAIN || result == API_STREAM_WAITS)
+                return size > 0 ? (int)size : result;
+            if (result <= 0) {
+                stream->ended = true;
+                stream->error = result;
+                stream->line.size = 0; /* Without memory, it has only a part of the line. */
+            }
+            /* First hand out what is in the buffer already. */
+            if (stream->ended)
+                return size > 0 ? (int)size : stream->error;
+            continue;
+        }
+        memcpy(out + size, stream->line.data + stream->offset, part);
+        stream->offset += part;
+        size += part;
+    }
+    return (int)size;
+}
+
+bool api_stream_is_ready(const struct api_stream *stream)
+{
+    return !stream->watch || stream->ended || stream->offset < stream->line.size ||
+           api_watch_is_ready(stream->watch) || is_overtaken(stream);
+}
+
+void api_stream_close(struct api_stream *stream)
+{
+    if (!stream)
+        return;
+    delist(stream);
+    log_search_close(stream->search);
+    gossip_export_close(stream->archive);
+    api_watch_close(stream->watch);
+    api_keys_close(stream->keys);
+    names_destroy(stream->names);
+    text_clear(&stream->line);
+    free(stream);
+}
+
+static void note_export(const struct api *api, bool is_whole, struct text *ret_notice)
+{
+    struct gossip_floor floor = floor_of(api);
+
+    if (floor.events == 0)
+        return;
+    text_print(ret_notice, "%" PRIu64 " older event%s pruned; ", floor.events,
+               floor.events == 1 ? " is" : "s are");
+    if (is_whole)
+        text_print(ret_notice, "the archive carries the floor, with %" PRIu64 " kept as values",
+                   floor.kept);
+    else
+        text_add(ret_notice, "an archive of one author has no values from below the floor");
+}
+
+void api_handle_export(struct api *api, const struct view *view, const struct api_request *request,
+                       struct api_response *response)
+{
+    const char *name = api_argument(request, "author");
+    uint32_t *authors = malloc((names_count(view->names) + 1) * sizeof(*authors));
+    struct api_stream *stream = malloc(sizeof(*stream));
+    size_t count = 0;
+    int error = GOSSIP_ERR_NOMEM;
+
+    if (authors && stream) {
+        if (name && !api_read_node(view, name, strlen(name), authors, &count, response)) {
+            free(authors);
+            free(stream);
+            return;
+        }
+        *stream = (struct api_stream){.api = api};
+        error = name
+                    ? archive_export(api->options.gossip, authors, count, &stream->archive)
+                    : gossip_export_open(api->options.gossip, GOSSIP_ALL_AUTHORS, &stream->archive);
+    }
+    free(authors);
+    if (error < 0) {
+        free(stream);
+        api_answer_failure(response, error);
+        return;
+    }
+    enlist(stream);
+    response->stream = stream;
+    response->status = 200;
+    response->exit_code = EXIT_OK;
+    response->type = "application/octet-stream";
+    note_export(api, name == NULL, &response->notice);
+}
+
+void api_handle_watch(struct api *api, const struct view *view, const struct api_request *request,
+                      struct api_response *response)
+{
+    struct text notice = {0};
+    struct api_stream *stream;
+    struct api_watch *watch;
+
+    if (!api_has_room(api, response))
+        return;
+    watch = api_watch_open(api, view, request, response, &notice);
+    if (!watch) {
+        text_clear(&notice);
+        return;
+    }
+    stream = malloc(sizeof(*stream));
+    if (!stream) {
+        text_clear(&notice);
+        api_watch_close(watch);
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+        return;
+    }
+    *stream = (struct api_stream){.api = api, .watch = watch};
+    enlist(stream);
+    response->stream = stream;
+    response->notice = notice;
+    response->status = 200;
+    response->exit_code = EXIT_OK;
+    response->type = request->plain ? "text/plain; charset=utf-8" : "application/x-ndjson";
+}
+
+void api_handle_keys(struct api *api, const struct view *view, const struct api_request *request,
+                     struct api_response *response)
+{
+    struct api_keys *keys = api_keys_open(api, request, response);
+
+    (void)view;
+    if (!keys)
+        return;
+    response->stream = malloc(sizeof(*response->stream));
+    if (!response->stream) {
+        api_keys_close(keys);
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+        return;
+    }
+    *response->stream = (struct api_stream){.api = api, .keys = keys};
+    enlist(response->stream);
+    response->status = 200;
+    response->exit_code = EXIT_OK;
+    response->type = request->plain ? "text/plain; charset=utf-8" : "application/x-ndjson";
+}

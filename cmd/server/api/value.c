@@ -1,0 +1,86 @@
+/* Reads the values of one key. */
+#include "cmd/server/api/state.h"
+
+#include "gossip/library/ancestor.h"
+#include "cmd/answers/json.h"
+
+struct gossip_values *api_open_values(struct api *api, const struct gossip_query *query,
+                                      struct api_response *response)
+{
+    struct gossip_values *values = NULL;
+    int error = gossip_values_open(api->options.gossip, query, &values);
+
+    /* A stopped node has no loop that would go on with the index. */
+    while (error == GOSSIP_ERR_INDEXING && !api->options.transport) {
+        error = gossip_run(api->options.gossip);
+        if (error >= 0)
+            error = gossip_values_open(api->options.gossip, query, &values);
+    }
+    if (error < 0)
+        api_answer_failure(response, error);
+    return values;
+}
+
+/* Answers with the bytes of one value. None and several are errors, so that no client takes
+ * something else for the value. */
+static void answer_bytes(struct gossip_values *values, bool only_newest,
+                         struct api_response *response)
+{
+    struct gossip_value value = {.size = sizeof(value)};
+    int found = gossip_values_next(values, &value);
+
+    if (found < 0) {
+        api_answer_failure(response, found);
+    } else if (found == 0) {
+        api_answer_error(response, 404, EXIT_NO, "the key has no value",
+                         "/v1/keys lists those that have one");
+    } else if (value.count > 1 && !only_newest) {
+        api_answer_error(response, 409, EXIT_CONFLICT, "the key has several values",
+                         "ask for JSON to get them all, or add newest=1");
+    } else {
+        text_add_bytes(&response->body, value.data, value.data_size);
+        api_answer(response, true);
+        if (response->status == 200)
+            response->type = "application/octet-stream";
+    }
+}
+
+static void answer_json(const struct view *view, const char *key, struct gossip_values *values,
+                        const struct api_request *request, struct api_response *response)
+{
+    bool only_newest = api_is_set(request, "newest");
+    struct gossip_event base = {0};
+    size_t count = 0;
+    int error = api_is_set(request, "base") ? ancestor_find(view->gossip, key, &base) : GOSSIP_OK;
+
+    if (error >= 0)
+        error = json_values(view->names, key, values, only_newest, base.data ? &base : NULL, &count,
+                            &response->body);
+    if (error < 0) {
+        api_answer_failure(response, error);
+        return;
+    }
+    api_answer(response, false);
+    if (response->status == 200 && count == 0)
+        response->exit_code = EXIT_NO;
+    else if (response->status == 200 && count > 1 && !only_newest)
+        response->exit_code = EXIT_CONFLICT;
+}
+
+void api_handle_value(struct api *api, const struct view *view, const struct api_request *request,
+                      struct api_response *response)
+{
+    struct gossip_query query = {.size = sizeof(query)};
+    struct gossip_values *values;
+
+    if (!api_read_key(request, &query.key, response))
+        return;
+    values = api_open_values(api, &query, response);
+    if (!values)
+        return;
+    if (request->plain)
+        answer_bytes(values, api_is_set(request, "newest"), response);
+    else
+        answer_json(view, query.key, values, request, response);
+    gossip_values_close(values);
+}

@@ -1,0 +1,337 @@
+#include "cmd/server/api/wait.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/answers/json.h"
+#include "cmd/answers/names.h"
+#include "cmd/answers/plain.h"
+#include "cmd/args/token.h"
+#include "cmd/server/api/state.h"
+
+enum {
+    DEFAULT_MS = 60000,
+    /* An error names at most so many missing nodes or authors. */
+    NAMED_MAX = 3,
+};
+
+void api_wait_close(struct api_wait *wait)
+{
+    if (!wait)
+        return;
+    if (wait->condition && wait->condition->end)
+        wait->condition->end(wait->api);
+    wait->api->watchers--;
+    token_clear(&wait->token);
+    free(wait);
+}
+
+/* ---- In step. ---- */
+
+static void count_peers(const struct view *view, size_t *ret_alive, size_t *ret_in_step)
+{
+    const struct gossip *gossip = view->gossip;
+    struct gossip_peer peer;
+
+    *ret_alive = *ret_in_step = 0;
+    for (size_t i = 0; i < gossip_peer_count(gossip); i++) {
+        if (gossip_peer(gossip, i, &peer) < 0 || view_peer_state(view, i, &peer) != VIEW_ALIVE)
+            continue;
+        (*ret_alive)++;
+        *ret_in_step += peer.still_in_step;
+    }
+}
+
+static void explain_step(const struct view *view, const struct api_wait *wait,
+                         struct text *ret_text)
+{
+    const struct gossip *gossip = view->gossip;
+    struct gossip_peer peer;
+    size_t alive;
+    size_t in_step;
+    size_t named = 0;
+
+    (void)wait;
+    count_peers(view, &alive, &in_step);
+    if (alive == 0) {
+        text_add(ret_text, "not in step: no other node answers");
+        return;
+    }
+    text_print(ret_text,
+               "not in step: of %zu node%s that answer%s, %zu %s not known to hold the same:",
+               alive, alive == 1 ? "" : "s", alive == 1 ? "s" : "", alive - in_step,
+               alive - in_step == 1 ? "is" : "are");
+    for (size_t i = 0; i < gossip_peer_count(gossip) && named < NAMED_MAX; i++) {
+        if (gossip_peer(gossip, i, &peer) < 0 || view_peer_state(view, i, &peer) != VIEW_ALIVE ||
+            peer.still_in_step)
+            continue;
+        text_print(ret_text, "%s %s", named > 0 ? "," : "", peer.name ? peer.name : "?");
+        named++;
+    }
+    if (named < alive - in_step)
+        text_add(ret_text, " ...");
+}
+
+static bool is_in_step(const struct view *view, const struct api_wait *wait)
+{
+    size_t alive;
+    size_t in_step;
+
+    (void)wait;
+    count_peers(view, &alive, &in_step);
+    return alive > 0 && in_step == alive;
+}
+
+static void answer_step(const struct view *view, const struct api_wait *wait,
+                        struct api_response *response)
+{
+    size_t alive;
+    size_t in_step;
+
+    count_peers(view, &alive, &in_step);
+    if (wait->plain)
+        text_print(&response->body, "in step with %zu node%s\n", alive, alive == 1 ? "" : "s");
+    else
+        text_print(&response->body, "{\"in_step\":%zu}", alive);
+    api_answer(response, wait->plain);
+}
+
+static const struct api_condition step_reached = {
+    .is_met = is_in_step, .answer = answer_step, .explain = explain_step};
+
+/* ---- The clock. ---- */
+
+/* An event behind a cut never counts. The clock needs to reach only the cut. */
+static bool is_covered(const struct gossip_author *author, uint64_t seq)
+{
+    return author->have >= seq ||
+           (author->cut != 0 && seq >= author->cut && author->have + 1 >= author->cut);
+}
+
+/* Counts the entries of the token that the clock covers. */
+static size_t count_covered(const struct gossip *gossip, const struct token *token)
+{
+    struct gossip_author author;
+    size_t count = 0;
+
+    for (uint32_t i = 0; gossip_author(gossip, i, &author) == GOSSIP_OK; i++) {
+        const struct token_entry *entry = token_find(token, author.id);
+
+        count += entry && is_covered(&author, entry->seq);
+    }
+    return count;
+}
+
+static void explain_clock(const struct view *view, const struct api_wait *wait,
+                          struct text *ret_text)
+{
+    const struct gossip *gossip = view->gossip;
+    const struct names *names = view->names;
+    const struct token *token = &wait->token;
+    struct gossip_author author;
+    size_t known = 0;
+    size_t named = 0;
+
+    text_add(ret_text, "the clock does not cover the token:");
+    for (uint32_t i = 0; i < names_count(names) && gossip_author(gossip, i, &author) == GOSSIP_OK;
+         i++) {
+        const struct token_entry *entry = token_find(token, author.id);
+
+        known += entry != NULL;
+        if (!entry || is_covered(&author, entry->seq) || named++ >= NAMED_MAX)
+            continue;
+        text_print(ret_text, "%s it has %" PRIu64 " events of %s and needs %" PRIu64,
+                   named > 1 ? "," : "", author.have, names_get(names, i), entry->seq);
+    }
+    if (named > NAMED_MAX)
+        text_print(ret_text, ", and %zu more", named - NAMED_MAX);
+    if (known < token->count)
+        text_print(ret_text, "%s it knows nothing of %zu author%s", named > 0 ? "," : "",
+                   token->count - known, token->count - known == 1 ? "" : "s");
+}
+
+static bool has_clock(const struct view *view, const struct api_wait *wait)
+{
+    return count_covered(view->gossip, &wait->token) == wait->token.count;
+}
+
+static void answer_clock(const struct view *view, const struct api_wait *wait,
+                         struct api_response *response)
+{
+    if (wait->plain) {
+        plain_clock(view->names, gossip_clock(view->gossip), &response->body);
+        text_add(&response->body, "\n");
+    } else {
+        json_clock(view, NULL, &response->body);
+    }
+    api_answer(response, wait->plain);
+}
+
+static const struct api_condition clock_reached = {
+    .is_met = has_clock, .answer = answer_clock, .explain = explain_clock};
+
+/* ---- Requests. ---- */
+
+static void answer_late(const struct view *view, const struct api_wait *wait,
+                        struct api_response *response)
+{
+    const char *hint = wait->condition->hint;
+    struct text explanation = {0};
+
+    wait->condition->explain(view, wait, &explanation);
+    if (explanation.failed)
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+    else
+        api_answer_error(
+            response, 504, EXIT_TIMED_OUT, explanation.data,
+            hint ? hint
+                 : "`gossip peers` shows which nodes answer; wait again, or with a longer "
+                   "--timeout");
+    text_clear(&explanation);
+}
+
+bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
+                   struct api_response *ret_response)
+{
+    struct api_response response = {0};
+    struct view view = {.gossip = api->options.gossip,
+                        .joins = api->options.joins,
+                        .identity = api->options.identity,
+                        .transport = api->options.transport};
+    struct names *names;
+    bool done = api->failed == GOSSIP_OK && wait->condition->is_met(&view, wait);
+    int error = api->failed;
+
+    if (!done && !is_late && error == GOSSIP_OK)
+        return false;
+    if (error == GOSSIP_OK)
+        error = names_of(api->options.gossip, &names);
+    if (error < 0) {
+        api_answer_failure(&response, error);
+    } else {
+        view.names = names;
+        if (done)
+            wait->condition->answer(&view, wait, &response);
+        else
+            answer_late(&view, wait, &response);
+        names_destroy(names);
+    }
+    *ret_response = response;
+    return true;
+}
+
+void api_wait_give_up(struct api_response *ret_response)
+{
+    *ret_response = (struct api_response){0};
+    api_answer_error(ret_response, 503, EXIT_NO_NODE, "the node ends",
+                     "start it again and wait then");
+}
+
+bool api_read_timeout(const struct api_request *request, uint32_t *ms,
+                      struct api_response *response)
+{
+    const char *text = api_argument(request, "timeout_ms");
+    char *end;
+    unsigned long long number;
+
+    if (!text)
+        return true;
+    number = strtoull(text, &end, 10);
+    if (text[0] >= '0' && text[0] <= '9' && !*end && strlen(text) <= 10 &&
+        number <= API_WAIT_LAST_MS) {
+        *ms = (uint32_t)number;
+        return true;
+    }
+    api_answer_error(response, 400, EXIT_USAGE, "timeout_ms is not a number from 0 to 86400000",
+                     "ask as /v1/wait?for=in-step&timeout_ms=60000");
+    return false;
+}
+
+/* Reads what to wait for. Returns false if it has answered with an error. */
+static bool read_condition(const struct view *view, const struct api_request *request,
+                           struct api_wait *wait, struct api_response *response)
+{
+    const char *step = api_argument(request, "for");
+    struct text clock = {0};
+    struct text explanation = {0};
+    int error;
+
+    if (step && !api_argument(request, "clock")) {
+        if (strcmp(step, "received") == 0)
+            return api_await_received(view, request, wait, response);
+        if (strcmp(step, "left") == 0)
+            return api_await_left(view, wait, response);
+        wait->condition = &step_reached;
+        if (strcmp(step, "in-step") == 0)
+            return true;
+    }
+    if (!step && !api_read_token(request, "clock", &clock, response)) {
+        text_clear(&clock);
+        return false;
+    }
+    if (step || (clock.size == 0 && !api_argument(request, "clock"))) {
+        api_answer_error(
+            response, 400, EXIT_USAGE, "the request does not say what to wait for",
+            "ask as /v1/wait?for=in-step, /v1/wait?for=received&dot=DOT or /v1/wait?clock=TOKEN");
+        return false;
+    }
+    wait->condition = &clock_reached;
+    error = token_read(gossip_identity_cluster(view->identity), clock.size > 0 ? clock.data : "",
+                       &wait->token, &explanation);
+    text_clear(&clock);
+    if (error == GOSSIP_ERR_NOMEM || explanation.failed)
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+    else if (error < 0)
+        api_answer_error(response, 400, EXIT_USAGE, explanation.data,
+                         "a token is copied whole, from `gossip clock --token`");
+    text_clear(&explanation);
+    return error == GOSSIP_OK;
+}
+
+struct api_wait *api_wait_open(struct api *api, const struct api_request *request,
+                               struct api_response *response)
+{
+    struct api_wait *wait;
+
+    if (!api_has_room(api, response))
+        return NULL;
+    wait = calloc(1, sizeof(*wait));
+    if (!wait) {
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+        return NULL;
+    }
+    wait->api = api;
+    wait->plain = request->plain;
+    api->watchers++;
+    return wait;
+}
+
+void api_wait_begin(struct api_wait *wait, const struct view *view, uint32_t timeout_ms,
+                    struct api_response *response)
+{
+    if (wait->condition->is_met(view, wait)) {
+        wait->condition->answer(view, wait, response);
+        api_wait_close(wait);
+    } else if (wait->api->ends) {
+        api_wait_give_up(response);
+        api_wait_close(wait);
+    } else {
+        response->pending = true;
+        response->wait = wait;
+        response->timeout_ms = timeout_ms;
+    }
+}
+
+void api_handle_wait(struct api *api, const struct view *view, const struct api_request *request,
+                     struct api_response *response)
+{
+    struct api_wait *wait = api_wait_open(api, request, response);
+    uint32_t timeout_ms = DEFAULT_MS;
+
+    if (wait && api_read_timeout(request, &timeout_ms, response) &&
+        read_condition(view, request, wait, response))
+        api_wait_begin(wait, view, timeout_ms, response);
+    else
+        api_wait_close(wait);
+}

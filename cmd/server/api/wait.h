@@ -1,0 +1,53 @@
+/*
+ * Requests that wait for a condition: they are answered when it becomes true or when their time is
+ * over. The caller watches the time. Only for cmd/api; api.h declares the rest.
+ */
+#ifndef CMD_API_WAIT_H
+#define CMD_API_WAIT_H
+
+#include "cmd/answers/view.h"
+#include "cmd/args/token.h"
+#include "cmd/server/api/api.h"
+
+enum { API_WAIT_LAST_MS = 24 * 3600 * 1000 };
+
+struct api_condition {
+    /* Runs in every turn of the node, with a view that has no names. */
+    bool (*is_met)(const struct view *view, const struct api_wait *wait);
+    void (*answer)(const struct view *view, const struct api_wait *wait,
+                   struct api_response *response);
+    /* Says what is missing when the time is over. */
+    void (*explain)(const struct view *view, const struct api_wait *wait, struct text *ret_text);
+    const char *hint;             /* What to do then; NULL: look at the peers, and wait again. */
+    void (*end)(struct api *api); /* Runs when the request ends, in whatever way; or NULL. */
+};
+
+struct api_wait {
+    struct api *api;
+    const struct api_condition *condition;
+    struct token token;    /* The clock to wait for. */
+    struct gossip_dot dot; /* The event that others are to have, */
+    uint64_t by;           /* and how many of them. */
+    bool plain;
+};
+
+/* Makes a wait without a condition. Returns NULL if it has answered with an error. */
+struct api_wait *api_wait_open(struct api *api, const struct api_request *request,
+                               struct api_response *response);
+
+/* Takes over a wait that has its condition: answers at once, or lets the response wait. */
+void api_wait_begin(struct api_wait *wait, const struct view *view, uint32_t timeout_ms,
+                    struct api_response *response);
+
+/* NULL is allowed. */
+void api_wait_close(struct api_wait *wait);
+
+/* These return false if they have answered with an error. The first reads timeout_ms, if it is
+ * there. The others set the conditions for=received and for=left. */
+bool api_read_timeout(const struct api_request *request, uint32_t *ms,
+                      struct api_response *response);
+bool api_await_received(const struct view *view, const struct api_request *request,
+                        struct api_wait *wait, struct api_response *response);
+bool api_await_left(const struct view *view, struct api_wait *wait, struct api_response *response);
+
+#endif

@@ -1,0 +1,317 @@
+#include "cmd/server/api/watch.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/answers/json.h"
+#include "cmd/answers/log_filter.h"
+#include "cmd/answers/names.h"
+#include "cmd/answers/plain.h"
+#include "cmd/args/token.h"
+#include "cmd/server/api/state.h"
+#include "gossip/library/progress.h"
+
+/* Events to look at in one turn, a few milliseconds' work. Then other requests are served. */
+enum { LOOK_AT_ONCE = 256 };
+
+/* A notice is an HTTP header, so it must be short. Past this size it only
+ * says that there is more. */
+enum { NOTICE_MAX = 400 };
+
+struct api_watch {
+    struct api *api;
+    uint64_t after; /* The delivery number of the last event looked at. */
+    uint64_t left;  /* Events still to show. */
+    bool plain;
+    bool all;        /* Also show events that nodes write for themselves. */
+    bool full;       /* Show authors with all their digits. */
+    bool cursors;    /* In text, begin each line with its cursor. */
+    bool senders;    /* In JSON, say which peer brought the event. */
+    bool only_keyed; /* Show only puts and deletes whose key begins with prefix. */
+    char prefix[GOSSIP_VALUE_KEY_MAX + 1];
+    struct progress progress;
+    size_t looked;        /* Events that were looked at and not shown in this turn. */
+    struct names *names;  /* Valid while the next two numbers do not change. */
+    size_t named_authors; /* Authors known when names was made. */
+    size_t named_records; /* Signed records known then. */
+    struct plain_columns columns;
+};
+
+void api_watch_close(struct api_watch *watch)
+{
+    if (!watch)
+        return;
+    watch->api->watchers--;
+    names_destroy(watch->names);
+    progress_clear(&watch->progress);
+    free(watch);
+}
+
+/* Updates the names: a new author or certificate can change them. */
+static int name_authors(struct api_watch *watch)
+{
+    const struct gossip *gossip = watch->api->options.gossip;
+    size_t authors = gossip_author_count(gossip);
+    size_t records = gossip_signed_count(gossip);
+    struct names *names;
+    int error;
+
+    if (watch->names && watch->named_authors == authors && watch->named_records == records)
+        return GOSSIP_OK;
+    error = names_of(gossip, &names);
+    if (error < 0)
+        return error;
+    if (watch->full)
+        names_show_all(names);
+    names_destroy(watch->names);
+    watch->names = names;
+    watch->named_authors = authors;
+    watch->named_records = records;
+    return GOSSIP_OK;
+}
+
+/* ---- Where to begin. ---- */
+
+/* Starts the next message of the notice. Returns false if the notice is full. */
+static bool begin_notice(struct text *ret_notice)
+{
+    static const char more[] = "; and more that does not fit";
+
+    if (ret_notice->size > NOTICE_MAX) {
+        if (strcmp(ret_notice->data + ret_notice->size - strlen(more), more) != 0)
+            text_add(ret_notice, more);
+        return false;
+    }
+    if (ret_notice->size > 0)
+        text_add(ret_notice, "; ");
+    return true;
+}
+
+struct notice {
+    const struct names *names;
+    struct text *text;
+};
+
+/* A progress_report; context is a struct notice. */
+static void tell_misfit(void *context, enum misfit misfit, struct gossip_dot dot)
+{
+    const struct notice *notice = context;
+
+    if (!begin_notice(notice->text))
+        return;
+    switch (misfit) {
+    case MISFIT_LOST:
+    case MISFIT_OTHER:
+        text_print(notice->text,
+                   "the cursor is past %s:%" PRIu64
+                   ", %s. All events of that author are shown again",
+                   names_get(notice->names, dot.author), dot.seq,
+                   misfit == MISFIT_LOST ? "which this node does not have: its store was set back"
+                                         : "but this node has another event of that name");
+        break;
+    case MISFIT_UNKNOWN:
+        text_print(notice->text,
+                   "the cursor is past events of %" PRIu64 " author%s that this node does not "
+                   "know. They are shown again when they arrive",
+                   dot.seq, dot.seq == 1 ? "" : "s");
+        break;
+    case MISFIT_PRUNED:
+        text_print(notice->text,
+                   "events of %s up to %" PRIu64 " are pruned: no longer held here, and not shown",
+                   names_get(notice->names, dot.author), dot.seq);
+        break;
+    }
+}
+
+/* Marks all events that were delivered up to dot, and dot itself, as passed. */
+static int apply_dot(struct api_watch *watch, const struct view *view, struct gossip_dot dot)
+{
+    struct gossip_event event;
+    int error = gossip_event_get(view->gossip, dot, &event);
+
+    return error < 0 ? error : progress_pass_until(&watch->progress, view->gossip, event.delivery);
+}
+
+/* Starts the watch after the event or cursor in `after`. Returns false if it has
+ * answered with an error. */
+static bool place(struct api_watch *watch, const struct view *view, const char *after,
+                  struct api_response *response, struct text *ret_notice)
+{
+    struct text explanation = {0};
+    struct token token = {0};
+    struct gossip_dot dot;
+    int error;
+
+    if (!token_is(after)) {
+        if (!api_read_dot(view, after, &dot, response))
+            return false;
+        error = apply_dot(watch, view, dot);
+        if (error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_PRUNED) {
+            api_answer_absent(view, dot, response);
+            return false;
+        }
+    } else {
+        error = token_read(gossip_identity_cluster(view->identity), after, &token, &explanation);
+        if (error == GOSSIP_ERR_INVALID || error == GOSSIP_ERR_FOREIGN) {
+            if (explanation.failed)
+                api_answer_failure(response, GOSSIP_ERR_NOMEM);
+            else
+                api_answer_error(
+                    response, 400, EXIT_USAGE, explanation.data,
+                    "a cursor is copied whole, from a line of `gossip watch --json` or "
+                    "from `gossip clock --token`");
+            text_clear(&explanation);
+            return false;
+        }
+        if (error == GOSSIP_OK)
+            error = progress_resume(&watch->progress, view->gossip, &token, tell_misfit,
+                                    &(struct notice){view->names, ret_notice});
+        token_clear(&token);
+    }
+    if (error < 0)
+        api_answer_failure(response, error);
+    return error == GOSSIP_OK;
+}
+
+struct api_watch *api_watch_open(struct api *api, const struct view *view,
+                                 const struct api_request *request, struct api_response *response,
+                                 struct text *ret_notice)
+{
+    struct text after = {0};
+    struct api_watch *watch;
+    bool is_placed = true;
+    const char *prefix;
+    uint64_t count;
+    int error;
+
+    if (!api_read_count(request, "count", &count, response) ||
+        !api_read_prefix(request, "key", &prefix, response) ||
+        !api_read_token(request, "after", &after, response)) {
+        text_clear(&after);
+        return NULL;
+    }
+    watch = malloc(sizeof(*watch));
+    if (!watch) {
+        text_clear(&after);
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+        return NULL;
+    }
+    *watch = (struct api_watch){.api = api,
+                                .left = count,
+                                .only_keyed = prefix != NULL,
+                                .plain = request->plain,
+                                .all = api_is_set(request, "all"),
+                                .full = api_is_set(request, "full"),
+                                .senders = api_is_set(request, "senders"),
+                                .cursors = api_is_set(request, "cursors")};
+    api->watchers++;
+    plain_columns(view, &watch->columns);
+    if (prefix)
+        memcpy(watch->prefix, prefix, strlen(prefix) + 1);
+    if (after.size > 0)
+        is_placed = place(watch, view, after.data, response, ret_notice);
+    text_clear(&after);
+    if (!is_placed) {
+        api_watch_close(watch);
+        return NULL;
+    }
+    error = progress_find_start(&watch->progress, view->gossip, tell_misfit,
+                                &(struct notice){view->names, ret_notice}, &watch->after);
+    if (error == GOSSIP_OK && ret_notice->failed)
+        error = GOSSIP_ERR_NOMEM;
+    if (error < 0) {
+        api_watch_close(watch);
+        api_answer_failure(response, error);
+        return NULL;
+    }
+    return watch;
+}
+
+/* ---- The next event. ---- */
+
+static int add_line(struct api_watch *watch, const struct gossip_event *event, const char *key,
+                    struct text *ret_line)
+{
+    char *cursor = NULL;
+    int error = name_authors(watch);
+
+    if (error < 0)
+        return error;
+    if (!watch->plain || watch->cursors) {
+        cursor = progress_cursor(&watch->progress, watch->api->options.gossip);
+        if (!cursor)
+            return GOSSIP_ERR_NOMEM;
+    }
+    if (watch->plain) {
+        if (cursor)
+            text_print(ret_line, "%s ", cursor);
+        plain_event(watch->names, event, key, &watch->columns, ret_line);
+    } else {
+        const struct gossip_address *from =
+            watch->senders ? view_sender(watch->api->options.gossip, event->delivery) : NULL;
+
+        json_watched(watch->names, event, key, cursor, from, ret_line);
+        text_add(ret_line, "\n");
+    }
+    free(cursor);
+    return ret_line->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+}
+
+uint64_t api_watch_unread(const struct api_watch *watch)
+{
+    return watch->after + 1;
+}
+
+int api_watch_overtake(struct api_watch *watch, struct text *ret_line)
+{
+    if (watch->left == 0)
+        return 0;
+    watch->left = 0;
+    text_add(ret_line,
+             API_OVERTAKEN ",\"hint\":\"the node has skipped events that its peers have pruned; "
+                           "read your values again, and watch again from your cursor\"}\n");
+    return ret_line->failed ? GOSSIP_ERR_NOMEM : 1;
+}
+
+bool api_watch_is_ready(const struct api_watch *watch)
+{
+    return watch->left == 0 || watch->api->ends || watch->api->failed < 0 ||
+           watch->after < gossip_last_delivery(watch->api->options.gossip);
+}
+
+int api_watch_next(struct api_watch *watch, struct text *ret_line)
+{
+    struct gossip_event event;
+
+    if (watch->left == 0 || watch->api->ends)
+        return 0;
+    for (; watch->looked < LOOK_AT_ONCE; watch->looked++) {
+        char key[GOSSIP_VALUE_KEY_MAX + 1];
+        int found = gossip_event_after(watch->api->options.gossip, watch->after, &event);
+
+        if (found == 0)
+            return API_STREAM_WAITS;
+        if (found == 1)
+            found = progress_reserve(&watch->progress, watch->api->options.gossip);
+        if (found < 0)
+            return found;
+        watch->after = event.delivery;
+        if (progress_has_passed(&watch->progress, event.dot))
+            continue;
+        progress_pass(&watch->progress, &event);
+        if (event.contested || (!watch->all && !log_is_published(&event)))
+            continue;
+        found = gossip_event_key(watch->api->options.gossip, event.dot, key);
+        if (found < 0)
+            return found;
+        if (watch->only_keyed &&
+            (!found || strncmp(key, watch->prefix, strlen(watch->prefix)) != 0))
+            continue;
+        found = add_line(watch, &event, found ? key : NULL, ret_line);
+        watch->left--;
+        return found < 0 ? found : 1;
+    }
+    watch->looked = 0;
+    return API_STREAM_AGAIN;
+}

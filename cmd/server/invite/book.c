@@ -1,0 +1,186 @@
+#include "cmd/server/invite/book.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/base/text_file.h"
+#include "gossip/base/hex.h"
+#include "gossip/base/typed.h"
+
+#define TITLE "gossip-invitations 1"
+
+enum { LINE_SIZE = 128, CLOCK_BEHIND_MS = 3600 * 1000 };
+
+/* A line has: secret, state, uses, used, rights, made_ms, until_ms. */
+static void write_line(const struct invitation *invitation, char ret_line[LINE_SIZE])
+{
+    char secret[2 * INVITE_SECRET_SIZE + 1];
+
+    hex_write(invitation->secret, INVITE_SECRET_SIZE, secret);
+    snprintf(ret_line, LINE_SIZE, "%s %s %" PRIu32 " %" PRIu32 " %" PRIu32 " %" PRIu64 " %" PRIu64,
+             secret, invite_outcome_name(invitation->state), invitation->uses, invitation->used,
+             invitation->rights, invitation->made_ms, invitation->until_ms);
+}
+
+/* Accepts only what write_line() writes. */
+static bool read_line(const char *text, size_t size, struct invitation *invitation)
+{
+    char line[LINE_SIZE];
+    char again[LINE_SIZE];
+    char *at = line + 2 * (size_t)INVITE_SECRET_SIZE + 1;
+
+    snprintf(line, sizeof(line), "%.*s", (int)size, text);
+    if (strlen(line) <= (size_t)(at - line) ||
+        !hex_read(line, INVITE_SECRET_SIZE, invitation->secret))
+        return false;
+    invite_id(invitation->secret, invitation->id);
+    invitation->state = INVITE_REVOKED;
+    while (invitation->state > INVITE_ADMITTED &&
+           strncmp(at, invite_outcome_name(invitation->state), strcspn(at, " ")) != 0)
+        invitation->state--;
+    at += strcspn(at, " ");
+    invitation->uses = (uint32_t)strtoull(at, &at, 10);
+    invitation->used = (uint32_t)strtoull(at, &at, 10);
+    invitation->rights = (uint32_t)strtoull(at, &at, 10);
+    invitation->made_ms = strtoull(at, &at, 10);
+    invitation->until_ms = strtoull(at, &at, 10);
+    write_line(invitation, again);
+    return strlen(again) == size && memcmp(again, text, size) == 0 &&
+           invitation->used + (invitation->state == INVITE_ADMITTED) <= invitation->uses &&
+           invitation->used <= INVITE_USES_MAX;
+}
+
+static bool read_lines(struct typed *typed, struct invite_book *book)
+{
+    const char *line;
+    size_t size;
+
+    if (!typed_next(typed, &line, &size) || size != strlen(TITLE) || memcmp(line, TITLE, size) != 0)
+        return false;
+    while (typed_next(typed, &line, &size)) {
+        if (book->count == INVITATIONS_MAX || !read_line(line, size, &book->items[book->count++]))
+            return false;
+    }
+    return true;
+}
+
+enum exit_code book_read(const struct directory *directory, struct invite_book *ret_book)
+{
+    char *path = directory_file(directory, DIRECTORY_INVITATIONS);
+    struct text text = {0};
+    struct typed typed;
+    bool has_file;
+    enum exit_code code = directory_has(directory, DIRECTORY_INVITATIONS, &has_file);
+
+    ret_book->directory = directory;
+    ret_book->count = 0;
+    if (code == EXIT_OK && has_file)
+        code = text_file_read(path, (size_t)(INVITATIONS_MAX + 1) * LINE_SIZE,
+                              "check who may read it", &text);
+    typed_begin(&typed, text.data, text.size);
+    if (code == EXIT_OK && has_file && !read_lines(&typed, ret_book)) {
+        complain("%s is damaged in line %zu; remove it, which takes all invitations back", path,
+                 typed.line);
+        code = EXIT_DAMAGED;
+    }
+    text_clear(&text);
+    free(path);
+    return code;
+}
+
+static bool save(const struct invite_book *book)
+{
+    struct text text = {0};
+    char line[LINE_SIZE];
+    bool is_saved;
+
+    text_add(&text, TITLE "\n");
+    for (size_t i = 0; i < book->count; i++) {
+        write_line(&book->items[i], line);
+        text_print(&text, "%s\n", line);
+    }
+    errno = ENOMEM;
+    is_saved = !text.failed &&
+               directory_replace(book->directory, DIRECTORY_INVITATIONS, text.data, text.size);
+    text_clear(&text);
+    return is_saved;
+}
+
+struct invitation *book_find(struct invite_book *book, const uint8_t id[INVITE_ID_SIZE])
+{
+    for (size_t i = 0; i < book->count; i++) {
+        if (memcmp(book->items[i].id, id, INVITE_ID_SIZE) == 0)
+            return &book->items[i];
+    }
+    return NULL;
+}
+
+bool book_add(struct invite_book *book, const struct invitation *invitation)
+{
+    for (size_t i = 0; i < book->count && book->count == INVITATIONS_MAX; i++) {
+        if (book->items[i].state != INVITE_ADMITTED)
+            memmove(&book->items[i], &book->items[i + 1],
+                    (--book->count - i) * sizeof(*invitation));
+    }
+    if (book->count == INVITATIONS_MAX) {
+        errno = ENOBUFS;
+        return false;
+    }
+    book->items[book->count++] = *invitation;
+    if (save(book))
+        return true;
+    book->count--;
+    return false;
+}
+
+bool book_use(struct invite_book *book, struct invitation *invitation)
+{
+    const struct invitation before = *invitation;
+
+    if (++invitation->used == invitation->uses)
+        invitation->state = INVITE_USED_UP;
+    if (save(book))
+        return true;
+    *invitation = before;
+    return false;
+}
+
+bool book_revoke(struct invite_book *book, struct invitation *invitation)
+{
+    if (invitation->state == INVITE_ADMITTED)
+        invitation->state = INVITE_REVOKED;
+    return save(book);
+}
+
+bool book_expire(struct invite_book *book, uint64_t wall_ms)
+{
+    if (book_next_end_ms(book) > wall_ms)
+        return true;
+    for (size_t i = 0; i < book->count; i++) {
+        if (book->items[i].state == INVITE_ADMITTED && book->items[i].until_ms <= wall_ms)
+            book->items[i].state = INVITE_LATE;
+    }
+    return save(book);
+}
+
+enum invite_outcome book_state(const struct invitation *invitation, uint64_t wall_ms)
+{
+    bool is_late =
+        invitation->until_ms <= wall_ms || wall_ms + CLOCK_BEHIND_MS < invitation->made_ms;
+
+    return invitation->state == INVITE_ADMITTED && is_late ? INVITE_LATE : invitation->state;
+}
+
+uint64_t book_next_end_ms(const struct invite_book *book)
+{
+    uint64_t next_ms = UINT64_MAX;
+
+    for (size_t i = 0; i < book->count; i++) {
+        if (book->items[i].state == INVITE_ADMITTED && book->items[i].until_ms < next_ms)
+            next_ms = book->items[i].until_ms;
+    }
+    return next_ms;
+}

@@ -1,0 +1,226 @@
+#include "cmd/server/invite/guest.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/base/now.h"
+#include "gossip/format/datagram.h"
+
+enum { TARGETS_MAX = 16, AGAIN_MS = 500, EXPLANATION_SIZE = 1024 };
+
+struct visit {
+    struct guest *guest;
+    struct gossip_identity *identity;
+    struct gossip_transport *transport;
+    uint8_t request[INVITE_DATAGRAM_SIZE];
+    struct gossip_datagram datagrams[TARGETS_MAX];
+    const char *texts[TARGETS_MAX]; /* Where each address stands in the line. */
+    size_t count;
+    bool is_key_unused; /* No inviter can have admitted it. */
+};
+
+/* One address that can be looked up is enough. */
+static enum exit_code look_up(struct visit *visit)
+{
+    char explanation[EXPLANATION_SIZE] = "";
+    const char *at = visit->guest->line.addresses;
+    int found = GOSSIP_ERR_NOT_FOUND;
+
+    for (; *at && visit->count < TARGETS_MAX; at += strcspn(at, ","), at += *at == ',') {
+        struct gossip_address addresses[TARGETS_MAX];
+        char text[INVITE_ADDRESSES_SIZE];
+
+        snprintf(text, sizeof(text), "%.*s", (int)strcspn(at, ","), at);
+        found = gossip_udp_resolve(text, addresses, TARGETS_MAX - visit->count, explanation,
+                                   sizeof(explanation));
+        for (int i = 0; i < found; i++) {
+            visit->texts[visit->count] = at;
+            visit->datagrams[visit->count++] = (struct gossip_datagram){
+                .address = addresses[i], .data = visit->request, .size = sizeof(visit->request)};
+        }
+    }
+    if (visit->count > 0)
+        return EXIT_OK;
+    complain("%s: the invitation's address: %s", visit->guest->verb, explanation);
+    return exit_for(found);
+}
+
+static enum exit_code complain_of_file(const struct guest *guest, const char *what)
+{
+    return complain_of_system(what, guest->directory->path, "check the disk and try again");
+}
+
+/* Takes the key of an earlier try, unless that has become the node's own. */
+static enum exit_code resume_key(struct visit *visit, uint8_t seed[GOSSIP_SEED_SIZE])
+{
+    const struct guest *guest = visit->guest;
+    int file = openat(guest->directory->descriptor, DIRECTORY_NEXT_KEY,
+                      O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    ssize_t size = file < 0 ? -1 : read(file, seed, GOSSIP_SEED_SIZE);
+    enum exit_code code = size < 0 && errno != ENOENT
+                              ? complain_of_file(guest, "cannot read " DIRECTORY_NEXT_KEY " in")
+                              : EXIT_OK;
+    int error;
+
+    if (file >= 0)
+        close(file);
+    if (size != GOSSIP_SEED_SIZE)
+        return code;
+    error = identity_begin(gossip_crypto_sodium(), seed, &visit->identity);
+    if (error < 0) {
+        complain_of_making_key(guest->verb, error);
+    } else if (guest->old && memcmp(guest->old->key, visit->identity->key, GOSSIP_KEY_SIZE) == 0) {
+        gossip_identity_destroy(visit->identity);
+        visit->identity = NULL;
+    }
+    return exit_for(error);
+}
+
+static enum exit_code make_key(struct visit *visit, uint8_t seed[GOSSIP_SEED_SIZE])
+{
+    const struct guest *guest = visit->guest;
+    struct gossip_time *time = gossip_system_time();
+    int error = time->ops->random(time, seed, GOSSIP_SEED_SIZE);
+
+    if (error >= 0)
+        error = identity_begin(gossip_crypto_sodium(), seed, &visit->identity);
+    if (error < 0) {
+        complain_of_making_key(guest->verb, error);
+        return exit_for(error);
+    }
+    visit->is_key_unused = true;
+    return directory_replace(guest->directory, DIRECTORY_NEXT_KEY, seed, GOSSIP_SEED_SIZE)
+               ? EXIT_OK
+               : complain_of_file(guest, "cannot write to");
+}
+
+static enum exit_code make_request(struct visit *visit)
+{
+    const struct guest *guest = visit->guest;
+    uint8_t seed[GOSSIP_SEED_SIZE];
+    enum exit_code code = resume_key(visit, seed);
+    int error;
+
+    if (code == EXIT_OK && !visit->identity)
+        code = make_key(visit, seed);
+    gossip_wipe(seed, sizeof(seed));
+    if (code != EXIT_OK)
+        return code;
+    error = invite_write_request(&guest->line, visit->identity, guest->name, guest->old,
+                                 guest->old_signed, visit->request);
+    if (error < 0)
+        complain_of_making_key(guest->verb, error);
+    return exit_for(error);
+}
+
+static void note_address(struct visit *visit, const struct gossip_address *address)
+{
+    const char *text = visit->texts[0];
+
+    for (size_t i = visit->count; i-- > 0;) {
+        if (address_equal(&visit->datagrams[i].address, address))
+            text = visit->texts[i];
+    }
+    snprintf(visit->guest->answered, sizeof(visit->guest->answered), "%.*s",
+             (int)strcspn(text, ","), text);
+}
+
+/* Waits for the inviter's answer until end_ms. Returns whether it has come. */
+static bool hear(struct visit *visit, uint64_t end_ms, enum invite_outcome *ret_outcome)
+{
+    struct gossip_transport *transport = visit->transport;
+    struct gossip_datagram datagram;
+    struct grant grant;
+    bool is_heard = false;
+
+    for (uint64_t now = now_ms(); now < end_ms && !is_heard; now = now_ms()) {
+        poll(&(struct pollfd){transport->ops->poll_fd(transport), POLLIN, 0}, 1,
+             (int)(end_ms - now));
+        is_heard = transport->ops->receive(transport, &datagram, 1) == 1 &&
+                   invite_read_answer(&datagram, &visit->guest->line, visit->identity, ret_outcome,
+                                      &grant) &&
+                   (*ret_outcome != INVITE_ADMITTED ||
+                    admit_accept(gossip_crypto_sodium(), &grant, visit->identity));
+    }
+    gossip_wipe(&grant, sizeof(grant));
+    if (is_heard)
+        note_address(visit, &datagram.address);
+    return is_heard;
+}
+
+static enum exit_code complain_of_refusal(const struct guest *guest, enum invite_outcome outcome)
+{
+    static const char *const reasons[INVITE_OUTCOMES] = {
+        [INVITE_USED_UP] = "the invitation is used up; ask for a new one",
+        [INVITE_LATE] = "the invitation's time is over; ask for a new one",
+        [INVITE_REVOKED] = "the invitation was taken back; ask for a new one",
+        [INVITE_NAME_TAKEN] = "a member has this name; choose another, or evict that member first",
+        [INVITE_UNABLE] = "the inviter cannot admit nodes now; its log says why",
+        [INVITE_MAY_NOT_EVICT] = "the inviter may not evict the old key; invite at a node with "
+                                 "that right, or with the cluster's key",
+        [INVITE_BEHIND] =
+            "the inviter lacks events or members of this node; start this node, run `gossip "
+            "wait in-step`, stop it, and try again",
+    };
+
+    complain("%s: %s refuses %s: %s", guest->verb, guest->answered, guest->name, reasons[outcome]);
+    return outcome <= INVITE_REVOKED ? EXIT_PERMISSION : EXIT_NO;
+}
+
+static enum exit_code ask_again_and_again(struct visit *visit)
+{
+    const struct guest *guest = visit->guest;
+    uint64_t end_ms = now_ms() + guest->timeout_ms;
+    enum invite_outcome outcome;
+
+    for (uint64_t now = now_ms(); now < end_ms; now = now_ms()) {
+        visit->transport->ops->send(visit->transport, visit->datagrams, visit->count);
+        if (hear(visit, now + AGAIN_MS < end_ms ? now + AGAIN_MS : end_ms, &outcome))
+            return outcome == INVITE_ADMITTED ? EXIT_OK : complain_of_refusal(guest, outcome);
+    }
+    visit->is_key_unused = false;
+    complain("%s: no answer from %s within %g s; check that the inviter runs, that UDP passes "
+             "both ways, and that `gossip invite --list` there shows the invitation; then "
+             "repeat this command",
+             guest->verb, guest->line.addresses, guest->timeout_ms / 1000.0);
+    return EXIT_TIMED_OUT;
+}
+
+void guest_forget_key(const struct directory *directory)
+{
+    if (unlinkat(directory->descriptor, DIRECTORY_NEXT_KEY, 0) < 0 && errno != ENOENT)
+        complain_of_system("cannot remove " DIRECTORY_NEXT_KEY " in", directory->path, "remove it");
+}
+
+enum exit_code guest_ask(struct guest *guest, struct gossip_identity **ret_identity)
+{
+    struct visit visit = {.guest = guest};
+    char explanation[EXPLANATION_SIZE];
+    int error = gossip_udp_open(":0", explanation, sizeof(explanation), &visit.transport);
+    enum exit_code code;
+
+    if (error < 0) {
+        complain("%s: %s", guest->verb, explanation);
+        return exit_for(error);
+    }
+    code = look_up(&visit);
+    if (code == EXIT_OK)
+        code = make_request(&visit);
+    if (code == EXIT_OK)
+        code = ask_again_and_again(&visit);
+    gossip_transport_close(visit.transport);
+    if (code != EXIT_OK) {
+        if (visit.is_key_unused)
+            guest_forget_key(guest->directory);
+        gossip_identity_destroy(visit.identity);
+        return code;
+    }
+    if (guest->old)
+        identity_succeed(visit.identity, guest->old);
+    *ret_identity = visit.identity;
+    return EXIT_OK;
+}

@@ -1,0 +1,29 @@
+/*
+ * Uses an invitation: asks the inviter to admit a new key.
+ */
+#ifndef CMD_INVITE_GUEST_H
+#define CMD_INVITE_GUEST_H
+
+#include "cmd/client/directory.h"
+#include "cmd/server/invite/datagrams.h"
+
+enum { GUEST_TIMEOUT_MS = 10000 };
+
+struct guest {
+    const char *verb; /* For errors. */
+    struct invite_line line;
+    const struct directory *directory;
+    const char *name;
+    const struct gossip_identity *old; /* The identity that the new one replaces; or NULL. */
+    uint64_t old_signed;
+    uint32_t timeout_ms;
+    char answered[INVITE_ADDRESSES_SIZE]; /* Is set to the address at which the inviter is. */
+};
+
+/* Makes a key and has it admitted. *ret_identity is the caller's. Prints an error. While the
+ * inviter may have admitted the key, it stays in DIRECTORY_NEXT_KEY, and the next call asks for the
+ * same one. Call guest_forget_key() after the identity is saved. */
+enum exit_code guest_ask(struct guest *guest, struct gossip_identity **ret_identity);
+void guest_forget_key(const struct directory *directory);
+
+#endif

@@ -1,0 +1,116 @@
+#include "cmd/server/invite/line.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cmd/base/input.h"
+#include "gossip/base/base64.h"
+#include "gossip/base/bytes.h"
+#include "gossip/base/crypto.h"
+#include "gossip/base/typed.h"
+#include "transport/address.h"
+
+#define PREFIX "gossip1_"
+
+enum {
+    FIXED_SIZE = INVITE_CLUSTER_SIZE + GOSSIP_KEY_SIZE + INVITE_SECRET_SIZE,
+    CHECK_SIZE = 4,
+    BYTES_MAX = FIXED_SIZE + INVITE_ADDRESSES_SIZE - 1 + CHECK_SIZE,
+};
+
+const char *invite_check_addresses(const char *addresses)
+{
+    char one[INVITE_ADDRESSES_SIZE];
+    struct address_parts parts;
+    const char *reason;
+
+    if (strlen(addresses) >= sizeof(one))
+        return "the addresses are too long";
+    for (const char *at = addresses;; at++) {
+        size_t size = strcspn(at, ",");
+
+        snprintf(one, sizeof(one), "%.*s", (int)size, at);
+        if (address_parse(one, &parts, &reason) < 0)
+            return reason;
+        if (parts.host == ADDRESS_HOST_EMPTY || parts.port == 0)
+            return "it needs a host and a port, as n1.example.org:7001";
+        at += size;
+        if (*at == '\0')
+            return NULL;
+    }
+}
+
+static void check_of(const uint8_t *bytes, size_t size, uint8_t ret_hash[GOSSIP_HASH_SIZE])
+{
+    gossip_crypto_sodium()->hash(ret_hash, &(struct gossip_piece){bytes, size}, 1);
+}
+
+void invite_line_write(const struct invite_line *line, struct text *ret_text)
+{
+    uint8_t bytes[BYTES_MAX];
+    struct writer writer = {bytes, sizeof(bytes), 0, false};
+    uint8_t check[GOSSIP_HASH_SIZE];
+    char encoded[2 * BYTES_MAX];
+
+    write_bytes(&writer, line->cluster, sizeof(line->cluster));
+    write_bytes(&writer, line->inviter, sizeof(line->inviter));
+    write_bytes(&writer, line->secret, sizeof(line->secret));
+    write_bytes(&writer, line->addresses, strlen(line->addresses));
+    check_of(bytes, writer.size, check);
+    write_bytes(&writer, check, CHECK_SIZE);
+    base64_write(bytes, writer.size, BASE64_URL, encoded);
+    text_print(ret_text, PREFIX "%s", encoded);
+}
+
+const char *invite_line_read(const char *text, size_t size, struct invite_line *ret_line)
+{
+    static const char altered[] = "the invitation was altered or cut off";
+    const size_t prefix_size = strlen(PREFIX);
+    struct invite_line line = {0};
+    uint8_t check[GOSSIP_HASH_SIZE];
+    uint8_t bytes[BYTES_MAX];
+    struct typed typed;
+    const char *word;
+    const char *rest;
+    size_t rest_size;
+
+    if (typed_is_utf16(text, size))
+        return "the invitation is in UTF-16, and must be in UTF-8";
+    typed_begin(&typed, text, size);
+    if (!typed_next(&typed, &word, &size) || size < prefix_size ||
+        memcmp(word, PREFIX, prefix_size) != 0)
+        return "this is no invitation, which begins with " PREFIX;
+    if (typed_next(&typed, &rest, &rest_size))
+        return "the invitation has more than one line";
+    if (!base64_read(word + prefix_size, size - prefix_size, BASE64_URL, bytes, sizeof(bytes),
+                     &size) ||
+        size <= FIXED_SIZE + CHECK_SIZE)
+        return altered;
+    size -= CHECK_SIZE;
+    check_of(bytes, size, check);
+    memcpy(line.cluster, bytes, sizeof(line.cluster));
+    memcpy(line.inviter, bytes + sizeof(line.cluster), sizeof(line.inviter));
+    memcpy(line.secret, bytes + sizeof(line.cluster) + sizeof(line.inviter), sizeof(line.secret));
+    memcpy(line.addresses, bytes + FIXED_SIZE, size - FIXED_SIZE);
+    if (memcmp(check, bytes + size, CHECK_SIZE) != 0 || invite_check_addresses(line.addresses) ||
+        !gossip_crypto_sodium()->key_valid(line.inviter))
+        return altered;
+    *ret_line = line;
+    return NULL;
+}
+
+enum exit_code invite_line_take(const char *verb, const char *argument,
+                                struct invite_line *ret_line)
+{
+    struct text input = {0};
+    bool is_input = strcmp(argument, "-") == 0;
+    enum exit_code code = is_input ? input_read(verb, "-", &input) : EXIT_OK;
+    const char *fault = is_input ? invite_line_read(input.data, input.size, ret_line)
+                                 : invite_line_read(argument, strlen(argument), ret_line);
+
+    text_clear(&input);
+    if (code != EXIT_OK || !fault)
+        return code;
+    complain("%s: %s; copy the whole line that `gossip invite` has printed", verb, fault);
+    return EXIT_USAGE;
+}

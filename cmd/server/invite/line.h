@@ -1,0 +1,37 @@
+/*
+ * An invitation as people pass it on: one word that is safe in a shell. docs/protocol.md,
+ * "Invitations".
+ */
+#ifndef CMD_INVITE_LINE_H
+#define CMD_INVITE_LINE_H
+
+#include "cmd/base/exit.h"
+#include "cmd/base/text.h"
+#include "gossip/limits.h"
+
+enum {
+    INVITE_CLUSTER_SIZE = 8,
+    INVITE_SECRET_SIZE = 16,
+    INVITE_ADDRESSES_SIZE = 512,
+};
+
+struct invite_line {
+    uint8_t cluster[INVITE_CLUSTER_SIZE]; /* The beginning of its id. */
+    uint8_t inviter[GOSSIP_KEY_SIZE];
+    uint8_t secret[INVITE_SECRET_SIZE];
+    char addresses[INVITE_ADDRESSES_SIZE]; /* HOST:PORT, several separated by commas. */
+};
+
+/* Why addresses cannot stand in an invitation; NULL: they can. */
+const char *invite_check_addresses(const char *addresses);
+
+void invite_line_write(const struct invite_line *line, struct text *ret_text);
+
+/* Reads text[size], which may have blanks around it. Returns what is wrong, or NULL. */
+const char *invite_line_read(const char *text, size_t size, struct invite_line *ret_line);
+
+/* Reads an argument of verb: the line itself, or - for standard input. Prints an error. */
+enum exit_code invite_line_take(const char *verb, const char *argument,
+                                struct invite_line *ret_line);
+
+#endif

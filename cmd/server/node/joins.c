@@ -1,0 +1,490 @@
+#include "cmd/server/node/joins.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <unistd.h>
+
+#include "cmd/base/now.h"
+#include "cmd/server/node/own_addresses.h"
+#include "cmd/server/node/resolver.h"
+#include "transport/address.h"
+
+enum {
+    /* How long the start waits for addresses of names, so that the node can begin with them. It
+     * does not wait longer for a resolver that does not answer. */
+    START_WAIT_MS = 2000,
+    /* The time between two look-ups of a name where no node answers; it doubles up to
+     * LOOKUP_MAX_MS. Two such look-ups and a hello take less than ten seconds, as fast as people
+     * expect after a move. */
+    LOOKUP_MS = 1000,
+    LOOKUP_MAX_MS = 4000,
+    /* After this machine has moved to another network, look up all names for so long: peers still
+     * count as alive though we may no longer reach them. */
+    MOVED_MS = 60000,
+    CHECK_MS = 250,
+    /* Report a join without an answer only after this time: nodes are often started together. */
+    ALONE_MS = 10000,
+};
+
+struct join {
+    const char *text;
+    bool is_name;
+    struct gossip_address addresses[RESOLVER_ADDRESSES_MAX];
+    size_t count;
+    bool is_asked; /* A look-up is running. */
+    uint64_t due_ms;
+    uint64_t interval_ms;
+    char trouble[RESOLVER_EXPLANATION_SIZE]; /* The last error that the log has shown. */
+    bool is_answered;
+    uint64_t alone_ms; /* Since when no node has answered. */
+    /* The log has reported that no node answers. Also true once a node has answered: then the log
+     * reports the peer instead. */
+    bool is_told;
+    const char *reason; /* What to show while no node answers; NULL: it is too early to tell. */
+};
+
+struct joins {
+    struct join_list list;
+    struct join *items;
+    size_t count;
+    struct gossip_address *addresses; /* Of all items. */
+    size_t address_count;
+    struct resolver *resolver; /* NULL: no item is a name. */
+    struct own_addresses own;
+    int poll; /* An epoll descriptor for resolver and own. */
+    uint64_t moved_ms;
+    bool has_moved;
+    bool is_changed; /* The gossip does not have the new addresses yet. */
+    uint64_t check_ms;
+    bool is_unchecked; /* joins_run() was called since the last check. */
+};
+
+static bool is_same(const struct gossip_address *a, const struct gossip_address *b)
+{
+    return a->port == b->port && memcmp(a->ip, b->ip, sizeof(a->ip)) == 0;
+}
+
+static bool has_address(const struct join *join, const struct gossip_address *address)
+{
+    for (size_t i = 0; i < join->count; i++)
+        if (is_same(&join->addresses[i], address))
+            return true;
+    return false;
+}
+
+/* ---- Looking up names. ---- */
+
+static void gather(struct joins *joins)
+{
+    joins->address_count = 0;
+    for (size_t i = 0; i < joins->count; i++)
+        for (size_t j = 0; j < joins->items[i].count; j++)
+            joins->addresses[joins->address_count++] = joins->items[i].addresses[j];
+}
+
+static void take_addresses(struct joins *joins, struct join *join,
+                           const struct gossip_address *addresses, size_t count)
+{
+    bool is_new = count != join->count;
+
+    for (size_t i = 0; i < count; i++)
+        is_new = is_new || !has_address(join, &addresses[i]);
+    join->trouble[0] = '\0';
+    if (!is_new)
+        return;
+    memcpy(join->addresses, addresses, count * sizeof(*addresses));
+    join->count = count;
+    join->alone_ms = now_ms();
+    join->is_told = false;
+    join->reason = NULL;
+    joins->is_changed = true;
+    gather(joins);
+}
+
+static void complain_of_name(struct join *join, const char *explanation, struct log *log)
+{
+    if (strcmp(join->trouble, explanation) == 0)
+        return;
+    snprintf(join->trouble, sizeof(join->trouble), "%s", explanation);
+    log_begin(log, MESSAGE_JOIN_UNRESOLVED);
+    log_add(log, FIELD_JOIN, join->text);
+    log_add(log, FIELD_REASON, explanation);
+    log_add(log, FIELD_NEXT,
+            "the node goes on, and looks the name up again until it has an address");
+    log_end(log);
+}
+
+/* If a look-up fails, keeps the addresses that the name had: they may still be right. */
+static void take_answers(struct joins *joins, struct log *log)
+{
+    struct resolver_answer answer;
+
+    while (joins->resolver && resolver_take(joins->resolver, &answer)) {
+        struct join *join = &joins->items[answer.number];
+
+        join->is_asked = false;
+        join->due_ms = now_ms() + join->interval_ms;
+        if (join->interval_ms < LOOKUP_MAX_MS)
+            join->interval_ms *= 2;
+        if (answer.count > 0)
+            take_addresses(joins, join, answer.addresses, (size_t)answer.count);
+        else if (log)
+            complain_of_name(join, answer.explanation, log);
+        else
+            join->due_ms = 0; /* Ask again as soon as there is a log to report the error. */
+    }
+}
+
+static void ask(struct joins *joins, struct join *join)
+{
+    size_t number = (size_t)(join - joins->items);
+
+    join->is_asked = resolver_ask(joins->resolver, number, join->text) == GOSSIP_OK;
+    if (!join->is_asked)
+        join->due_ms = now_ms() + LOOKUP_MAX_MS; /* No memory or no thread now. */
+}
+
+static void look_up_due(struct joins *joins)
+{
+    bool has_moved = joins->has_moved && now_ms() - joins->moved_ms < MOVED_MS;
+
+    for (size_t i = 0; i < joins->count; i++) {
+        struct join *join = &joins->items[i];
+
+        if (join->is_name && !join->is_asked && (!join->is_answered || has_moved) &&
+            join->due_ms <= now_ms())
+            ask(joins, join);
+    }
+}
+
+/* ---- Does a node answer? ---- */
+
+static bool answers_now(const struct join *join, const struct gossip *gossip)
+{
+    struct gossip_join found;
+
+    for (size_t i = 0; gossip_join(gossip, i, &found) == GOSSIP_OK; i++)
+        if ((found.state == GOSSIP_JOIN_ANSWERED || found.state == GOSSIP_JOIN_SELF) &&
+            has_address(join, &found.address))
+            return true;
+    return false;
+}
+
+static void look_for_answers(struct joins *joins, const struct gossip *gossip)
+{
+    for (size_t i = 0; i < joins->count; i++) {
+        struct join *join = &joins->items[i];
+        bool is_answered = answers_now(join, gossip);
+
+        if (join->is_answered && !is_answered) {
+            join->alone_ms = now_ms();
+            join->due_ms = 0;
+            join->interval_ms = LOOKUP_MS;
+        }
+        join->is_answered = is_answered;
+        if (is_answered)
+            join->reason = "the node there no longer answers";
+        join->is_told = join->is_told || is_answered;
+    }
+}
+
+/* A socket that is bound to an IPv4 address cannot reach IPv6 addresses, and the reverse. */
+static bool is_out_of_family(const struct join *join, struct gossip_transport *transport)
+{
+    static const uint8_t everywhere[16];
+    struct gossip_address bound;
+
+    transport->ops->address(transport, &bound);
+    if (memcmp(bound.ip, everywhere, sizeof(everywhere)) == 0)
+        return false;
+    for (size_t i = 0; i < join->count; i++)
+        if (address_is_ipv4(&join->addresses[i]) == address_is_ipv4(&bound))
+            return false;
+    return true;
+}
+
+static bool is_foreign(const struct join *join, const struct gossip *gossip)
+{
+    struct gossip_join found;
+
+    for (size_t i = 0; gossip_join(gossip, i, &found) == GOSSIP_OK; i++)
+        if (found.state == GOSSIP_JOIN_FOREIGN && has_address(join, &found.address))
+            return true;
+    return false;
+}
+
+/* Nodes of another cluster usually do not answer. So we guess the likely cause
+ * from what else we know. */
+static void tell_alone(struct join *join, const struct gossip *gossip,
+                       struct gossip_transport *transport, struct log *log)
+{
+    static const char forgotten[] =
+        "did you forget --cluster? Without it gossip init starts a new cluster: make this node "
+        "again, with --cluster and the key of the other's cluster";
+    const char *reason = "nobody answers there";
+    const char *next = "check that the node there runs, that the address is right, and that "
+                       "firewalls let UDP through";
+
+    if (is_out_of_family(join, transport)) {
+        reason = "one address is IPv4 and the other IPv6";
+        next = "listen on :PORT for both, or join an address of the same kind";
+    } else if (is_foreign(join, gossip)) {
+        reason = "a node of another cluster is there";
+        next = forgotten;
+    } else if (gossip_peer_count(gossip) == 0) {
+        reason = "nobody of this node's cluster answers there, and it has never met another member";
+        next = forgotten;
+    }
+    join->reason = reason;
+    log_begin(log, MESSAGE_JOIN_UNANSWERED);
+    log_add(log, FIELD_JOIN, join->text);
+    log_add(log, FIELD_REASON, reason);
+    log_add(log, FIELD_NEXT, next);
+    log_end(log);
+}
+
+static void tell_all_alone(struct joins *joins, const struct gossip *gossip,
+                           struct gossip_transport *transport, struct log *log)
+{
+    for (size_t i = 0; i < joins->count; i++) {
+        struct join *join = &joins->items[i];
+
+        if (join->is_told || join->count == 0 || now_ms() - join->alone_ms < ALONE_MS)
+            continue;
+        join->is_told = true;
+        tell_alone(join, gossip, transport, log);
+    }
+}
+
+static void note_move(struct joins *joins)
+{
+    if (!own_addresses_changed(&joins->own))
+        return;
+    joins->has_moved = true;
+    joins->moved_ms = now_ms();
+    joins->is_changed = true; /* Say hello to all addresses, so that peers learn our new one. */
+    for (size_t i = 0; i < joins->count; i++) {
+        joins->items[i].due_ms = 0;
+        joins->items[i].interval_ms = LOOKUP_MS;
+    }
+}
+
+int joins_run(struct joins *joins, bool is_ready, struct gossip *gossip,
+              struct gossip_transport *transport, struct log *log)
+{
+    int error;
+
+    if (is_ready) {
+        note_move(joins);
+        take_answers(joins, log);
+    }
+    joins->is_unchecked = true;
+    if (joins->is_changed) {
+        error = gossip_joins_set(gossip, joins->addresses, joins->address_count);
+        if (error < 0 && error != GOSSIP_ERR_NOMEM)
+            return error;
+        joins->is_changed = error < 0;
+    }
+    if (now_ms() < joins->check_ms)
+        return GOSSIP_OK;
+    joins->check_ms = now_ms() + CHECK_MS;
+    joins->is_unchecked = false;
+    look_for_answers(joins, gossip);
+    look_up_due(joins);
+    tell_all_alone(joins, gossip, transport, log);
+    return GOSSIP_OK;
+}
+
+int joins_timeout_ms(const struct joins *joins)
+{
+    uint64_t now = now_ms();
+    bool has_moved = joins->has_moved && now - joins->moved_ms < MOVED_MS;
+    uint64_t due = UINT64_MAX;
+
+    for (size_t i = 0; i < joins->count; i++) {
+        const struct join *join = &joins->items[i];
+
+        if (join->is_name && !join->is_asked && (!join->is_answered || has_moved) &&
+            join->due_ms < due)
+            due = join->due_ms;
+        if (!join->is_told && join->count > 0 && join->alone_ms + ALONE_MS < due)
+            due = join->alone_ms + ALONE_MS;
+    }
+    if (joins->count == 0)
+        return joins->is_changed ? CHECK_MS : -1;
+    if (joins->is_unchecked || (due != UINT64_MAX && due < joins->check_ms))
+        due = joins->check_ms;
+    if (due == UINT64_MAX)
+        return -1;
+    return due <= now ? 0 : (int)(due - now);
+}
+
+/* ---- Opening. ---- */
+
+static enum exit_code read_text(struct joins *joins, const char *text)
+{
+    struct join *join = &joins->items[joins->count];
+    char explanation[RESOLVER_EXPLANATION_SIZE];
+    struct address_parts parts;
+    const char *reason;
+    int count;
+
+    *join = (struct join){.text = text, .interval_ms = LOOKUP_MS, .alone_ms = now_ms()};
+    joins->count++;
+    if (address_parse(text, &parts, &reason) == GOSSIP_OK && parts.host == ADDRESS_HOST_NAME &&
+        parts.port != 0) {
+        join->is_name = true;
+        return EXIT_OK;
+    }
+    /* This is an address in digits, or an error: no look-up is needed. */
+    count = gossip_udp_resolve(text, join->addresses, RESOLVER_ADDRESSES_MAX, explanation,
+                               sizeof(explanation));
+    if (count < 0) {
+        complain("%s", explanation);
+        return exit_for(count);
+    }
+    join->count = (size_t)count;
+    return EXIT_OK;
+}
+
+static bool is_asking(const struct joins *joins)
+{
+    for (size_t i = 0; i < joins->count; i++)
+        if (joins->items[i].is_asked)
+            return true;
+    return false;
+}
+
+static int ask_all(struct joins *joins)
+{
+    uint64_t end_ms = now_ms() + START_WAIT_MS;
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < joins->count && error == GOSSIP_OK; i++) {
+        if (!joins->items[i].is_name)
+            continue;
+        if (!joins->resolver)
+            error = resolver_open(&joins->resolver);
+        if (error == GOSSIP_OK)
+            ask(joins, &joins->items[i]);
+    }
+    while (error == GOSSIP_OK && is_asking(joins) && now_ms() < end_ms) {
+        struct pollfd wait = {.fd = resolver_poll_fd(joins->resolver), .events = POLLIN};
+
+        poll(&wait, 1, (int)(end_ms - now_ms()));
+        take_answers(joins, NULL);
+    }
+    return error;
+}
+
+static int watch(struct joins *joins, int descriptor)
+{
+    struct epoll_event event = {.events = EPOLLIN};
+
+    return descriptor < 0 || epoll_ctl(joins->poll, EPOLL_CTL_ADD, descriptor, &event) == 0
+               ? GOSSIP_OK
+               : GOSSIP_ERR_IO;
+}
+
+static bool get_join(const struct join_list *list, const struct gossip *gossip, size_t index,
+                     struct join_view *ret_join)
+{
+    const struct joins *joins = (const struct joins *)list;
+    const struct join *join;
+
+    if (index >= joins->count)
+        return false;
+    join = &joins->items[index];
+    *ret_join = (struct join_view){.text = join->text};
+    if (join->count == 0)
+        ret_join->trouble = "the name has no address yet";
+    else if (!answers_now(join, gossip))
+        ret_join->trouble = join->reason ? join->reason : "nobody has answered there yet";
+    return true;
+}
+
+enum exit_code joins_open(const char *const *texts, size_t count, struct joins **ret_joins)
+{
+    struct joins *joins = calloc(1, sizeof(*joins));
+    enum exit_code code = EXIT_OK;
+    int error = GOSSIP_ERR_NOMEM;
+
+    if (joins) {
+        joins->list.get = get_join;
+        joins->poll = epoll_create1(EPOLL_CLOEXEC);
+        joins->own.events = -1;
+        joins->items = calloc(count + 1, sizeof(*joins->items));
+        joins->addresses = calloc(count * RESOLVER_ADDRESSES_MAX + 1, sizeof(*joins->addresses));
+        if (joins->items && joins->addresses)
+            error = joins->poll < 0 ? GOSSIP_ERR_IO : GOSSIP_OK;
+    }
+    for (size_t i = 0; i < count && error == GOSSIP_OK && code == EXIT_OK; i++)
+        code = read_text(joins, texts[i]);
+    if (code == EXIT_OK && error == GOSSIP_OK) {
+        own_addresses_open(&joins->own);
+        error = watch(joins, joins->own.events);
+        if (error == GOSSIP_OK)
+            error = ask_all(joins);
+        if (error == GOSSIP_OK && joins->resolver)
+            error = watch(joins, resolver_poll_fd(joins->resolver));
+    }
+    if (error < 0) {
+        complain("cannot look after the nodes to join: %s; close something and try again",
+                 gossip_strerror(error));
+        code = exit_for(error);
+    }
+    if (!joins || code != EXIT_OK) {
+        joins_close(joins);
+        return code;
+    }
+    gather(joins);
+    joins->is_changed = false; /* The caller passes them to gossip_create(). */
+    *ret_joins = joins;
+    return EXIT_OK;
+}
+
+void joins_close(struct joins *joins)
+{
+    if (!joins)
+        return;
+    resolver_close(joins->resolver);
+    own_addresses_close(&joins->own);
+    if (joins->poll >= 0)
+        close(joins->poll);
+    free(joins->addresses);
+    free(joins->items);
+    free(joins);
+}
+
+const struct gossip_address *joins_addresses(const struct joins *joins, size_t *ret_count)
+{
+    *ret_count = joins->address_count;
+    return joins->addresses;
+}
+
+bool joins_have_names(const struct joins *joins)
+{
+    return joins->resolver != NULL;
+}
+
+size_t joins_awaited(const struct joins *joins)
+{
+    size_t awaited = 0;
+
+    for (size_t i = 0; i < joins->count; i++)
+        awaited += joins->items[i].count == 0;
+    return awaited;
+}
+
+int joins_poll_fd(const struct joins *joins)
+{
+    return joins->poll;
+}
+
+const struct join_list *joins_list(const struct joins *joins)
+{
+    return &joins->list;
+}

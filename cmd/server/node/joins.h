@@ -1,0 +1,43 @@
+/*
+ * The nodes to join: the values of --join, and whether a node has answered there. Names are looked
+ * up in other threads, so the loop does not wait. They are looked up again until a node answers,
+ * because a name may get its address late, or a new one.
+ */
+#ifndef CMD_JOINS_H
+#define CMD_JOINS_H
+
+#include "cmd/answers/view.h"
+#include "cmd/base/exit.h"
+#include "cmd/server/node/log.h"
+#include "gossip/gossip.h"
+#include "gossip/transport.h"
+
+struct joins;
+
+/* Reads texts, which must live as long as the joins. Waits up to two seconds for the addresses of
+ * names. Prints an error if a text can never be an address: CONFIGURATION. Also MEMORY. */
+enum exit_code joins_open(const char *const *texts, size_t count, struct joins **ret_joins);
+void joins_close(struct joins *joins); /* NULL is allowed. */
+
+/* All addresses known so far. Valid until joins_run(). */
+const struct gossip_address *joins_addresses(const struct joins *joins, size_t *ret_count);
+
+/* Whether any join is a name, and how many joins have no address yet. */
+bool joins_have_names(const struct joins *joins);
+size_t joins_awaited(const struct joins *joins);
+
+/* The descriptor is readable if a look-up has ended or this machine's addresses have changed. The
+ * timeout is the longest time to wait before joins_run(); -1: no limit. */
+int joins_poll_fd(const struct joins *joins);
+int joins_timeout_ms(const struct joins *joins);
+
+/* Call this in each turn of the loop; is_ready: joins_poll_fd() is readable. Takes the results of
+ * look-ups, starts those that are due, passes new addresses to the gossip, and logs where no node
+ * answers. Returns an error of gossip_joins_set(). */
+int joins_run(struct joins *joins, bool is_ready, struct gossip *gossip,
+              struct gossip_transport *transport, struct log *log);
+
+/* The joins, for a view. What it shows is valid until joins_run(). */
+const struct join_list *joins_list(const struct joins *joins);
+
+#endif

@@ -1,0 +1,320 @@
+#include "cmd/server/node/options.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "cmd/args/amount.h"
+#include "cmd/base/loopback.h"
+#include "transport/address.h"
+
+enum {
+    PERIOD_MIN_MS = 10,
+    PERIOD_LAST_MS = 60000,
+    ALONE_AFTER_MIN_MS = 1,
+    ALONE_AFTER_LAST_MS = 3600 * 1000,
+};
+
+static bool read_number(struct command_line *line, const char *option, uint32_t minimum,
+                        uint32_t maximum, uint32_t *ret_number)
+{
+    uint64_t number = 0;
+    const char *digit = optarg;
+
+    for (; *digit >= '0' && *digit <= '9' && number <= maximum; digit++)
+        number = number * 10 + (uint64_t)(*digit - '0');
+    if (digit != optarg && !*digit && number >= minimum && number <= maximum) {
+        *ret_number = (uint32_t)number;
+        return true;
+    }
+    command_line_refuse(line, "%s is a whole number from %" PRIu32 " to %" PRIu32 ", not \"%s\"",
+                        option, minimum, maximum, optarg);
+    return false;
+}
+
+static bool read_choice(struct command_line *line, enum gossip_peer_choice *ret_choice)
+{
+    static const char *const names[] = {
+        [GOSSIP_CHOOSE_RANDOM] = "random",
+        [GOSSIP_CHOOSE_ROUND_ROBIN] = "round-robin",
+        [GOSSIP_CHOOSE_LEAST_RECENT] = "least-recent",
+        [GOSSIP_CHOOSE_MOST_RELIABLE] = "most-reliable",
+    };
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (strcmp(optarg, names[i]) != 0)
+            continue;
+        *ret_choice = (enum gossip_peer_choice)i;
+        return true;
+    }
+    command_line_refuse(
+        line, "--choice is random, round-robin, least-recent or most-reliable, not \"%s\"", optarg);
+    return false;
+}
+
+static void read_log_format(struct command_line *line, enum log_format *ret_format)
+{
+    if (strcmp(optarg, "logfmt") == 0)
+        *ret_format = LOG_LOGFMT;
+    else if (strcmp(optarg, "json") == 0)
+        *ret_format = LOG_JSON;
+    else
+        command_line_refuse(line, "--log-format is logfmt or json, not \"%s\"", optarg);
+}
+
+/* Reads NAME=N; N has at most 18 digits. */
+static void read_budget(struct command_line *line, uint64_t budgets[GOSSIP_BUDGETS_ROOM])
+{
+    for (int i = 0; i < GOSSIP_BUDGETS; i++) {
+        const char *name = gossip_budget_name((enum gossip_budget)i);
+        size_t size = strlen(name);
+        const char *digits = optarg + size + 1;
+        size_t digit_count;
+
+        if (strncmp(optarg, name, size) != 0 || optarg[size] != '=')
+            continue;
+        digit_count = strspn(digits, "0123456789");
+        if (digit_count == 0 || digit_count > 18 || digits[digit_count] != '\0')
+            break;
+        budgets[i] = strtoull(digits, NULL, 10);
+        if (budgets[i] == 0)
+            break;
+        return;
+    }
+    command_line_refuse(line,
+                        "--budget is NAME=N, where NAME is events, bytes, epochs, certificates, "
+                        "held-bytes or seals, and N a whole number from 1, not \"%s\"",
+                        optarg);
+}
+
+static void read_http(struct command_line *line, struct node_options *options)
+{
+    const char *reason = loopback_read(optarg, &options->http);
+
+    options->has_http = reason == NULL;
+    if (reason)
+        command_line_refuse(line, "--http \"%s\": %s", optarg, reason);
+}
+
+/* A port alone, :PORT and localhost:PORT mean 127.0.0.1. */
+static void read_page(struct command_line *line, struct node_options *options)
+{
+    static const uint8_t loopback[16] = {[10] = 0xff, [11] = 0xff, [12] = 127, [15] = 1};
+    bool is_port = *optarg && optarg[strspn(optarg, "0123456789")] == '\0';
+    struct address_parts parts;
+    const char *reason;
+    char port[16];
+
+    snprintf(port, sizeof(port), ":%s", optarg);
+    if (address_parse(is_port ? port : optarg, &parts, &reason) == GOSSIP_OK &&
+        parts.host == ADDRESS_HOST_NAME && strcasecmp(parts.name, "localhost") != 0)
+        reason = "write the address in digits, as 127.0.0.1:8080 or [::1]:8080";
+    if (reason) {
+        command_line_refuse(line, "--page \"%s\": %s", optarg, reason);
+        return;
+    }
+    options->has_page = true;
+    options->page.port = parts.port;
+    memcpy(options->page.ip, parts.host == ADDRESS_HOST_NUMERIC ? parts.ip : loopback,
+           sizeof(loopback));
+}
+
+static void read_page_host(struct command_line *line, struct node_options *options)
+{
+    char with_port[ADDRESS_NAME_MAX + 8];
+    struct address_parts parts;
+    const char *reason;
+
+    snprintf(with_port, sizeof(with_port), "%s:1", optarg);
+    if (address_parse(with_port, &parts, &reason) < 0 || parts.host == ADDRESS_HOST_EMPTY)
+        command_line_refuse(line,
+                            "--page-host is a name or an address without a port, as "
+                            "n1.example.org, 192.0.2.1 or [2001:db8::1], not \"%s\"",
+                            optarg);
+    else if (options->page_host_count == PAGE_HOSTS_MAX)
+        command_line_refuse(line, "more than %d times --page-host", PAGE_HOSTS_MAX);
+    else
+        options->page_hosts[options->page_host_count++] = optarg;
+}
+
+static bool check_page(struct command_line *line, const struct node_options *options)
+{
+    bool has_hosts = options->page_host_count > 0;
+
+    if (has_hosts && !options->has_page)
+        command_line_refuse(line, "--page-host needs --page ADDR:PORT");
+    else if (options->has_page && !has_hosts && !address_is_loopback(&options->page))
+        command_line_refuse(line, "--page: other machines could read events there, without a "
+                                  "password; use 127.0.0.1:PORT, or allow it with --page-host "
+                                  "NAME, the name by which they call this machine");
+    return !line->ended;
+}
+
+static void read_option(struct command_line *line, int option, struct node_options *options)
+{
+    switch (option) {
+    case 'L':
+        options->listen = optarg;
+        break;
+    case 'J':
+        if (options->join_count == JOINS_MAX)
+            command_line_refuse(line, "more than %d times --join", JOINS_MAX);
+        else
+            options->joins[options->join_count++] = optarg;
+        break;
+    case 'P':
+        read_number(line, "--period", PERIOD_MIN_MS, PERIOD_LAST_MS, &options->period_ms);
+        break;
+    case 'F':
+        read_number(line, "--fanout", 1, GOSSIP_FANOUT_MAX, &options->fanout);
+        break;
+    case 'M':
+        read_number(line, "--payload-max", 1, GOSSIP_PAYLOAD_MAX, &options->payload_max);
+        break;
+    case 'A':
+        command_line_read_duration(line, "--alone-after", ALONE_AFTER_MIN_MS, ALONE_AFTER_LAST_MS,
+                                   &options->alone_after_ms);
+        break;
+    case 'K':
+        amount_read_keep(line, &options->keep);
+        break;
+    case 'S':
+        if (amount_read_time(line, "--absent-after", &options->absent_ms) &&
+            options->absent_ms == 0)
+            command_line_refuse(line, "--absent-after is a time above 0, such as 30d");
+        break;
+    case 'H':
+        read_http(line, options);
+        break;
+    case 'G':
+        read_page(line, options);
+        break;
+    case 'T':
+        read_page_host(line, options);
+        break;
+    case 'X':
+        options->allow_faults = true;
+        break;
+    case 'Y':
+        options->faults = optarg;
+        break;
+    case 'B':
+        read_budget(line, options->budgets);
+        break;
+    case 'O':
+        read_log_format(line, &options->log_format);
+        break;
+    default:
+        read_choice(line, &options->choice);
+        break;
+    }
+}
+
+bool node_options_read(struct command_line *line, struct node_options *ret_options)
+{
+    struct node_options options = {.period_ms = GOSSIP_PERIOD_MS,
+                                   .fanout = 1,
+                                   .payload_max = GOSSIP_PAYLOAD_DEFAULT,
+                                   .alone_after_ms = GOSSIP_ALONE_AFTER_MS,
+                                   .choice = GOSSIP_CHOOSE_RANDOM};
+    int option;
+
+    while (!line->ended && (option = command_line_next(line)) != -1)
+        read_option(line, option, &options);
+    if (!command_line_check(line, 0, 0) || !check_page(line, &options))
+        return false;
+    if (!options.listen) {
+        command_line_refuse(line, "the node needs an address to listen on: --listen ADDR:PORT");
+        return false;
+    }
+    if (options.faults && !options.allow_faults) {
+        command_line_refuse(line, "--faults needs --allow-faults: it is for experiments only");
+        return false;
+    }
+    *ret_options = options;
+    return true;
+}
+
+const struct command_option node_option_table[] = {
+    {.name = "listen",
+     .id = 'L',
+     .value = "ADDR:PORT",
+     .text = "where to receive datagrams; an IPv6 address in brackets; :PORT for all addresses; "
+             "with port 0 the system chooses"},
+    {.name = "join",
+     .id = 'J',
+     .value = "ADDR:PORT",
+     .text = "a node to contact, by address or name; may be repeated"},
+    {.name = "period",
+     .id = 'P',
+     .value = "MS",
+     .text = "milliseconds between exchanges, 10 to 60000 (1000)"},
+    {.name = "fanout", .id = 'F', .value = "N", .text = "nodes asked in each period, 1 to 3 (1)"},
+    {.name = "payload-max",
+     .id = 'M',
+     .value = "BYTES",
+     .text = "the largest event to publish, 1 to 1000000 (65536)"},
+    {.name = "choice",
+     .id = 'C',
+     .value = "HOW",
+     .offers = OFFER_WORDS,
+     .words = "random round-robin least-recent most-reliable",
+     .text = "whom to ask: random, round-robin, least-recent or most-reliable (random)"},
+    {.name = "alone-after",
+     .id = 'A',
+     .value = "TIME",
+     .text = "how long the first event after a start waits for answers of other nodes, 1ms to 1h "
+             "(10s)"},
+    {.name = "keep",
+     .id = 'K',
+     .is_newer = true,
+     .value = "AMOUNT",
+     .text = "prune all but the newest events: keep a time (30d), a size (10GB) or a number (1e6); "
+             "with several rules, an event stays if any of them keeps it (keep all)"},
+    {.name = "absent-after",
+     .id = 'S',
+     .is_newer = true,
+     .value = "TIME",
+     .text = "keep no events for a member that was not heard for this long; use the same at all "
+             "nodes (30d)"},
+    {.name = "budget",
+     .id = 'B',
+     .is_newer = true,
+     .value = "NAME=N",
+     .text = "what one member may cost this node: events, bytes or seals a minute, epochs or "
+             "certificates a day, held-bytes; may be repeated"},
+    {.name = "log-format",
+     .id = 'O',
+     .value = "FORMAT",
+     .offers = OFFER_WORDS,
+     .words = "logfmt json",
+     .text = "log lines as key=value (logfmt) or as JSON (json) (logfmt)"},
+    {.name = "http",
+     .id = 'H',
+     .value = "ADDR:PORT",
+     .text = "serve /healthz, /readyz and /metrics on a loopback address too; with port 0 the "
+             "system chooses"},
+    {.name = "page",
+     .id = 'G',
+     .is_newer = true,
+     .value = "ADDR:PORT",
+     .text = "serve a read-only page for browsers: who lags, rates, the last events; a port alone "
+             "is on 127.0.0.1; all users of this machine can read it"},
+    {.name = "page-host",
+     .id = 'T',
+     .is_newer = true,
+     .value = "NAME",
+     .text = "serve the page under this host name too, and allow an address that other machines "
+             "reach; may be repeated"},
+    {.name = "allow-faults",
+     .id = 'X',
+     .text = "for experiments: accept requests to lose, delay and duplicate datagrams"},
+    {.name = "faults",
+     .id = 'Y',
+     .value = "FILE",
+     .offers = OFFER_FILE,
+     .text = "faults from the start, as POST /v1/faults takes them; with --allow-faults"},
+    {.name = NULL},
+};

@@ -1,0 +1,308 @@
+/*
+ * The checker judges every step of a world by what the world itself has seen, never by the clocks
+ * under test. docs/testing.md names the invariants.
+ *
+ * The world tells the checker of every save, start, end, datagram, result and delivery. The checker
+ * records what each disk holds for certain, what each node has shown to others, and which
+ * deliveries came before each event was written. It keeps the first violation with its witness, and
+ * ignores later ones.
+ */
+#ifndef GOSSIP_LAB_CHECKER_H
+#define GOSSIP_LAB_CHECKER_H
+
+#include "cmd/sim/checker/history.h"
+#include "gossip/retention.h"
+#include "gossip/values.h"
+#include "gossip/base/splitmix.h"
+
+enum invariant {
+    INVARIANT_NONE,
+    INVARIANT_NO_REUSE,  /* I1 All bytes that were ever sent have one content for each dot. */
+    INVARIANT_DURABLE,   /* I2 A node shows nothing that its disk could still lose. */
+    INVARIANT_MONOTONIC, /* I3 A node's own seq, clock entries, boots and stamps never go back. */
+    INVARIANT_CAUSAL,    /* I4 VC(a) < VC(b) exactly when a happened before b. */
+    INVARIANT_CLOSED, /* I5 A node delivers an event after all its causes, and each author's events
+                         in order. */
+    INVARIANT_AGREEMENT, /* I6 After faults end, all nodes agree within a bounded time, and then
+                            fall quiet. */
+    INVARIANT_BYTES,     /* I7 Every event is stored and sent as its author wrote it. */
+    INVARIANT_BOUNDS,    /* I8 No node crashes or spins, and everything has a limit. */
+    INVARIANT_ORDER,     /* I9 What nodes accept does not depend on the order of arrival. */
+    INVARIANT_VALUES, /* I10 Nodes show the puts that nothing replaces, and a put replaces what its
+                         writer was shown. */
+    INVARIANT_RETENTION, /* I11 A node prunes only what may go, and knows who has what and who has
+                            left. */
+    INVARIANTS,
+};
+
+/* "no-reuse" ... and "I1" ...; never NULL. */
+const char *invariant_name(enum invariant invariant);
+const char *invariant_letter(enum invariant invariant);
+
+/* Takes a name or a letter; INVARIANT_NONE if it is neither. */
+enum invariant invariant_from_name(const char *name);
+
+enum { WITNESS_MAX = 8192 };
+
+struct violation {
+    enum invariant invariant; /* NONE: none was found. */
+    uint64_t time_ms;
+    char witness[WITNESS_MAX]; /* Lines for a person: what, where, and what was seen. */
+};
+
+/* The limits of pruning that the checker lets pass: docs/testing.md. */
+enum checker_excuse {
+    EXCUSE_CUT_VALUE, /* A value is missing. An event had replaced it, was pruned, and is contested.
+                       */
+    EXCUSE_FORKED_VALUE, /* A value is missing that follows a pruned fork of its author. */
+    EXCUSE_WITHHELD,     /* A value is missing that the rogue has left out of a floor. */
+    EXCUSE_DAMAGED,      /* A value is missing that a recovery has reported as lost. */
+    EXCUSE_COPY_SPARES,  /* The copy of a pruned put spares a value of another author. */
+    EXCUSE_NO_COPY,      /* An event that follows a pruned fork is not written again. */
+    EXCUSE_APART,        /* Nodes stay apart, with two branches of a fork that nobody can prove. */
+    EXCUSE_UNNOTICED,    /* The same, but a cut below a floor hides the difference from them. */
+    EXCUSE_RECEIPT,      /* A member with the other branch counts as having an event. */
+    EXCUSE_ONE_PRUNER, /* Nodes ignore a floor that only one member still has, until another joins.
+                        */
+    EXCUSES,
+};
+
+const char *checker_excuse_name(enum checker_excuse excuse);
+
+struct checker_stats {
+    uint64_t checks; /* Comparisons that could have failed. */
+    uint64_t events;
+    uint64_t deliveries; /* Events that were saved as delivered, at all nodes. */
+    uint64_t popped;     /* Events that nodes have shown their programs. */
+    uint64_t pairs;
+    uint64_t pairs_exact;
+    uint64_t datagrams;
+    uint64_t boxes;    /* Of those, opened and read. */
+    uint64_t claims;   /* Clock entries in digests, compared with the sender's disk. */
+    uint64_t streamed; /* Bytes of events in datagrams, compared with what their authors wrote. */
+    uint64_t restarts; /* Stores that were compared with the record at a start. */
+    uint64_t set_back_seen;   /* Of those, set back in a way that the node notices, */
+    uint64_t set_back_unseen; /* and in a way that it may not notice. */
+    uint64_t epochs;          /* Epochs that nodes opened after their first. */
+    uint64_t
+        forks; /* Dots that got a second content, from a node that could not know of the first. */
+    uint64_t cuts;      /* Cuts that were saved, at all nodes. */
+    uint64_t contested; /* Events that were delivered and later cut off, at all nodes. */
+    uint64_t reissued;  /* Events that write again what was cut off. */
+    uint64_t excused;   /* Causes behind a cut that were missing at a delivery, as they may be. */
+    uint64_t unknown;   /* Of restarts, those after a save whose outcome was unknown, */
+    uint64_t returned;  /* and of these, those after which the store held that save. */
+    uint64_t relations;
+    uint64_t puts; /* Without copies, as the next four. */
+    uint64_t deletes;
+    uint64_t with_context;
+    uint64_t with_seen;
+    uint64_t with_beside;
+    uint64_t reissued_puts;
+    uint64_t reissued_deletes;
+    uint64_t keys_lost; /* Copies without the key of their original, which had too many siblings. */
+    uint64_t keys_read;
+    uint64_t conflicts_read;
+    uint64_t refused_early;      /* Publications that ended with NOT_FOUND, */
+    uint64_t refused_stale;      /* STALE, */
+    uint64_t refused_indexing;   /* and INDEXING. */
+    uint64_t pruned;             /* Events, at all nodes. */
+    uint64_t pruned_past_absent; /* Of those, how many an absent member lacked. */
+    uint64_t floors_taken;
+    uint64_t floors_unknown;  /* Commits of unknown outcome, */
+    uint64_t floors_returned; /* and those that had raised a floor. */
+    uint64_t values_found;    /* Below floors, by comparing with peers. */
+    uint64_t left;            /* Events that say so. */
+    uint64_t excuses[EXCUSES];
+};
+
+struct checker;
+
+/* node_max: the numbers of all nodes are below it. checker_add_node() tells their identities. */
+struct checker *checker_create(const struct gossip_crypto *crypto, uint64_t seed,
+                               unsigned node_max);
+void checker_destroy(struct checker *checker);
+
+/* Sets the number before a new node's first delivery; it is 0 without this call. */
+void checker_begin_at(struct checker *checker, uint64_t delivered_before);
+
+/* identity is lent for the life of the checker. If several nodes have one identity, the first of
+ * them counts as the owner of its authors. */
+void checker_add_node(struct checker *checker, unsigned node,
+                      const struct gossip_identity *identity);
+
+/* The disk of node, which is down, has been copied to a backup, with what was not synced. */
+void checker_backed_up(struct checker *checker, unsigned node);
+
+/* The disk of node is now a copy of the disk of other, which is down. */
+void checker_cloned(struct checker *checker, unsigned node, unsigned other);
+
+/* node, which is down, never starts again. Events that only this node had are lost. */
+void checker_put_away(struct checker *checker, unsigned node);
+
+/* Gives node one more reason to open an epoch: somebody has told it that it is a clone, or has one.
+ */
+void checker_allow_epoch(struct checker *checker, unsigned node);
+
+/* Somebody has issued an eviction: the record as it was signed. */
+void checker_evicted(struct checker *checker, const uint8_t *bytes, size_t size);
+
+/* Adds the rogue, which is no node of the world, and may lie. It has a number like a node. */
+void checker_add_liar(struct checker *checker, unsigned node,
+                      const struct gossip_identity *identity);
+
+/* The rogue has opened this epoch. Returns the author's number. */
+uint32_t checker_opened(struct checker *checker, unsigned node, const uint8_t id[GOSSIP_ID_SIZE],
+                        const uint8_t epoch[GOSSIP_EPOCH_SIZE]);
+
+/* The rogue has written an event after the event before; HISTORY_NONE: it is the author's first.
+ * The event depends only on the earlier events of its author. Returns the event's number. */
+uint32_t checker_wrote(struct checker *checker, uint32_t author, uint32_t before,
+                       const struct gossip_event_record *record);
+
+void checker_set_time(struct checker *checker, uint64_t time_ms);
+
+/* What was done to a disk since the node's last process. */
+enum checker_disk {
+    CHECKER_AS_IT_WAS,
+    CHECKER_SET_BACK_SEEN, /* It was made older in a way that the node notices. The node opens a new
+                              epoch before its next event, and never gives a dot two contents. */
+    CHECKER_SET_BACK_UNSEEN, /* It was made older in a way that perhaps only peers notice. */
+    CHECKER_REBUILT, /* It was rebuilt from what could be verified, in another order. The node
+                        notices. */
+};
+
+/* node is about to start from this store. Compares all that is stored with the record, and finds
+ * out which saves of unknown outcome it holds. If the disk was set back, the record follows it. If
+ * the store cannot be read, returns its error and changes nothing else. */
+int checker_started(struct checker *checker, unsigned node, struct gossip_store *store,
+                    enum checker_disk disk);
+void checker_ended(struct checker *checker, unsigned node);
+
+/* The store of node has its events in another order from now on, and so has each backup of it. */
+void checker_rebuilt(struct checker *checker, unsigned node);
+
+/* A recovery has made this store, and reports lost values. Notes which these are. Returns the
+ * store's error. */
+int checker_lost_values(struct checker *checker, struct gossip_store *store);
+
+/* Call this before each save: what the node's wall clock shows. */
+void checker_set_wall(struct checker *checker, unsigned node, uint64_t wall_ms);
+
+/* A publication, and the dot that its node gives it. */
+struct checker_request {
+    struct gossip_dot dot;
+    const struct gossip_publication *publication;
+};
+
+/* Call this before a save that has publications with a key or a cursor. requests is lent until the
+ * next call. */
+void checker_set_requests(struct checker *checker, const struct checker_request *requests,
+                          size_t count);
+
+/* A save has returned result. is_durable: all of it would survive a crash now. */
+void checker_saved(struct checker *checker, unsigned node, const struct gossip_record *records,
+                   size_t count, int result, bool is_durable);
+
+/* The same for a commit of the table. */
+void checker_committed(struct checker *checker, unsigned node, const struct gossip_commit *commit,
+                       int result, bool is_durable);
+
+/* Call this before gossip_prune(), and with NULL after it. */
+void checker_set_retention(struct checker *checker, const struct gossip_retention *retention);
+
+/* Sets gossip_options.absent_ms of all nodes. */
+void checker_set_absence(struct checker *checker, uint64_t absent_ms);
+
+/* Call this before each run: for how long all processes of node have run, by its own clock. */
+void checker_set_running(struct checker *checker, unsigned node, uint64_t running_ms);
+
+/* The rogue has left the value with this dot out of a floor. */
+void checker_withheld(struct checker *checker, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq);
+
+/* Checks who has left and who has the newest events, as the node shows it. */
+void checker_ask_members(struct checker *checker, unsigned node, struct gossip *gossip);
+
+/* A node sends a datagram. to is the node at that address, or UINT_MAX. */
+void checker_sent(struct checker *checker, unsigned from, unsigned to,
+                  const struct gossip_datagram *datagram);
+
+/* A node has run, and its program has taken all events. Checks its clock and its limits, and that
+ * the program has got everything. */
+void checker_stepped(struct checker *checker, unsigned node, struct gossip *gossip);
+
+/* The result of a publication, and what was to be published. payload is NULL for a delete. */
+void checker_result(struct checker *checker, unsigned node, const struct gossip_result *result,
+                    const void *payload, size_t size);
+void checker_notice(struct checker *checker, unsigned node, const struct gossip_notice *notice);
+
+/* Whether node holds all events that the cursor and the context of a publication name. */
+bool checker_holds_seen(struct checker *checker, unsigned node,
+                        const struct gossip_publication *publication);
+
+/* A publication has ended with an error. held_seen: checker_holds_seen() when it was asked for. */
+void checker_refused(struct checker *checker, unsigned node,
+                     const struct gossip_publication *publication, int error, bool held_seen);
+
+/* Reads values, which node has just opened for query, to their end, and compares them and their
+ * contexts with the record. Returns the node's error, if any. */
+int checker_read_values(struct checker *checker, unsigned node, const struct gossip_query *query,
+                        struct gossip_values *values);
+
+/* Checks that a cursor covers exactly the events that the node's program has got. */
+void checker_read_cursor(struct checker *checker, unsigned node, const char *cursor);
+
+/* checker_cursor(): the program gets the deliveries after this number. checker_popped(): it has got
+ * this event. */
+void checker_cursor(struct checker *checker, unsigned node, uint64_t after);
+void checker_popped(struct checker *checker, unsigned node, const struct gossip_event *event);
+
+/* Checks everything that a running node can be asked: every stored byte, every clock, and the
+ * relations of some pairs. NULL for store: nothing was saved since it was last compared. */
+void checker_examine(struct checker *checker, unsigned node, struct gossip *gossip,
+                     struct gossip_store *store);
+
+/* Checks one event of a node that holds any, and its author, as the node shows them when asked. */
+void checker_ask(struct checker *checker, unsigned node, struct gossip *gossip);
+
+/* Lets the node verify all that it holds: hashes, seals and contexts. */
+void checker_verify(struct checker *checker, unsigned node, struct gossip *gossip);
+
+/* Checks the order of a node's log: it has every event once, and always goes on with the least
+ * stamp and author among the events whose causes were shown. */
+void checker_read_log(struct checker *checker, unsigned node, struct gossip *gossip);
+
+/* Whether these nodes agree. They must hold the same chain of every author, as far as it counts,
+ * and have cut it at the same seq. They must hold all of it, unless a disk of its author was set
+ * back or its key was evicted. */
+bool checker_agree(const struct checker *checker, const unsigned *nodes, size_t count);
+
+void checker_floor_text(const struct checker *checker, unsigned node,
+                        char ret_text[HISTORY_TEXT_MAX]);
+
+/* Whether EXCUSE_ONE_PRUNER, EXCUSE_APART or EXCUSE_UNNOTICED explains that these nodes do not
+ * agree. They count it. */
+bool checker_excuse_one_pruner(struct checker *checker, const unsigned *nodes, size_t count);
+bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count);
+bool checker_excuse_unnoticed(struct checker *checker, const unsigned *nodes, size_t count);
+
+/* Tells which node lacks what, one line each. */
+void checker_disagreement(const struct checker *checker, const unsigned *nodes, size_t count,
+                          char *ret_text, size_t size);
+
+/* Call this when these nodes agree. Checks events behind the cut of a fork that one of the nodes
+ * holds, and one that can still write has written: each must have been written again, once. */
+void checker_reissues(struct checker *checker, const unsigned *nodes, size_t count);
+
+/* Reports a violation that the caller has seen. Only the first one counts. */
+void checker_report(struct checker *checker, enum invariant invariant, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+const struct violation *checker_violation(const struct checker *checker);
+void checker_stats(const struct checker *checker, struct checker_stats *ret_stats);
+const struct history *checker_history(const struct checker *checker);
+
+/* The number of the node's last delivery, whether it is up or down. */
+uint64_t checker_held(const struct checker *checker, unsigned node);
+
+#endif

@@ -1,0 +1,436 @@
+/*
+ * Checks what goes below a floor, and keeps the record of floors. In the record a node still holds
+ * the events below its floor. Only their deliveries are gone.
+ */
+#include "cmd/sim/checker/checker_state.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "cmd/base/allocate.h"
+#include "gossip/floors/floor_store.h"
+
+enum { ROW_BYTES_MOST = 200 }; /* What a node may count for an event beside its body. */
+
+bool checker_is_below(const struct node_record *node, const struct history_event *event)
+{
+    return counts_include(&node->floors, event);
+}
+
+/* Makes the chain that ends with last the node's chain of that author. */
+static void take_chain(struct checker *checker, struct node_record *node, uint32_t last)
+{
+    const struct history_event *events = checker->history.events;
+    uint32_t author = events[last].author;
+
+    checker_note_losses(checker, node);
+    for (uint64_t seq = counts_get(&node->have, author); seq > 0; seq--)
+        event_set_remove(&node->delivered, checker_held_event(node, author, seq));
+    for (uint32_t event = last; event != HISTORY_NONE; event = events[event].before) {
+        checker_hold(checker, node, event);
+        event_set_add(&node->regained, event);
+    }
+    counts_set(&node->have, author, events[last].seq);
+}
+
+void checker_raise_floor(struct checker *checker, unsigned number, uint32_t last)
+{
+    struct node_record *node = &checker->nodes[number];
+    const struct history_event *events = checker->history.events;
+
+    if (!event_set_has(&node->delivered, last))
+        take_chain(checker, node, last);
+    counts_set(&node->floors, events[last].author, events[last].seq);
+    node->had_floor = true;
+    for (size_t i = 0; i < node->delivery_count; i++) {
+        if (node->deliveries[i] != HISTORY_NONE &&
+            checker_is_below(node, &events[node->deliveries[i]]))
+            node->deliveries[i] = HISTORY_NONE;
+    }
+}
+
+void checker_floor_text(const struct checker *checker, unsigned number,
+                        char ret_text[HISTORY_TEXT_MAX])
+{
+    history_counts_text(&checker->history, &checker->nodes[number].floors, ret_text,
+                        HISTORY_TEXT_MAX);
+}
+
+int checker_read_marks(struct gossip_table *table, struct floor_marks *ret_marks)
+{
+    struct writer blob = {0};
+    int found = blob_get(table, (struct blob_key){SPACE_MARKS, (const uint8_t *)"floor", 5}, &blob);
+    struct reader reader = {blob.data, blob.size, 0, false};
+
+    *ret_marks = (struct floor_marks){.passed = read_varint(&reader)};
+    ret_marks->last_gone = read_varint(&reader);
+    ret_marks->side = read_varint(&reader);
+    free(blob.data);
+    return found < 0 ? found : GOSSIP_OK;
+}
+
+int checker_load_floors(struct checker *checker, unsigned number, const struct counts *stored,
+                        bool is_anew)
+{
+    struct node_record *node = &checker->nodes[number];
+    struct base base = {0};
+    uint32_t *lasts;
+    size_t count = 0;
+    int error = GOSSIP_OK;
+
+    if (counts_equal(stored, &node->floors))
+        return GOSSIP_OK;
+    if (!is_anew && !(node->is_unknown && counts_cover(stored, &node->floors) &&
+                      counts_equal(stored, &node->floors_tried))) {
+        checker_report(checker, INVARIANT_DURABLE, "n%u holds another floor than it has saved",
+                       number + 1);
+        return GOSSIP_OK;
+    }
+    checker->stats.floors_returned += !is_anew;
+    lasts = room_new(stored->capacity * sizeof(*lasts) + 1);
+    for (uint32_t i = 0; i < stored->capacity && error >= 0; i++) {
+        if (stored->items[i] == 0)
+            continue;
+        error =
+            floor_read_base(node->table, checker->history.authors[i].id, node->number_count, &base);
+        lasts[count++] =
+            history_find_content(&checker->history, i, stored->items[i], base.chain.hash);
+    }
+    for (size_t i = 0; i < count && error >= 0; i++) {
+        if (lasts[i] == HISTORY_NONE)
+            checker_report(checker, INVARIANT_BYTES,
+                           "n%u holds a floor at an event that nobody wrote", number + 1);
+        else
+            checker_raise_floor(checker, number, lasts[i]);
+    }
+    gossip_vclock_clear(&base.context);
+    free(lasts);
+    return error;
+}
+
+/* ---- Pruning. ---- */
+
+static void report(struct checker *checker, unsigned number, const char *what, uint32_t event)
+{
+    char text[HISTORY_TEXT_MAX];
+
+    checker_report(checker, INVARIANT_RETENTION, "n%u %s\n  %s", number + 1, what,
+                   checker_event_text(checker, event, text));
+}
+
+void checker_set_retention(struct checker *checker, const struct gossip_retention *retention)
+{
+    checker->retention = retention;
+}
+
+/* What the deliveries from one on have in sum. */
+struct newer {
+    uint64_t bytes;
+    uint64_t oldest_ms;
+};
+
+static void check_retention(struct checker *checker, unsigned number, size_t place,
+                            const struct newer *newer)
+{
+    const struct gossip_retention *retention = checker->retention;
+    const struct node_record *node = &checker->nodes[number];
+    uint32_t event = node->deliveries[place];
+    uint64_t wall_ms = checker->history.events[event].wall_ms;
+
+    if (wall_ms > node->wall_ms)
+        wall_ms = newer->oldest_ms; /* Its writer's clock was wrong. */
+    if (node->delivery_count - place <= retention->keep_events ||
+        newer->bytes <= retention->keep_bytes ||
+        (retention->keep_ms > 0 && wall_ms + retention->keep_ms > node->wall_ms))
+        report(checker, number, "prunes an event that its retention keeps", event);
+    if ((retention->keep_from > 0 && node->delivered_before + place + 1 >= retention->keep_from) ||
+        (!retention->prunes_unread && place >= checker_next_shown(checker, node, node->next_pop)))
+        report(checker, number, "prunes an event that its reader has not got", event);
+}
+
+static void check_pruned(struct checker *checker, unsigned number)
+{
+    const struct node_record *node = &checker->nodes[number];
+    struct newer newer = {.oldest_ms = UINT64_MAX};
+
+    for (size_t i = node->delivery_count; i-- > 0;) {
+        struct history_event *event;
+
+        if (node->deliveries[i] == HISTORY_NONE)
+            continue;
+        event = &checker->history.events[node->deliveries[i]];
+        newer.bytes += event->size + ROW_BYTES_MOST;
+        if (event->wall_ms < newer.oldest_ms)
+            newer.oldest_ms = event->wall_ms;
+        if (!counts_include(&node->floors_tried, event))
+            continue;
+        checker->stats.checks += 4;
+        checker->stats.pruned++;
+        if (checker_is_cut(node, event->author, event->seq))
+            report(checker, number, "prunes an event behind a cut", node->deliveries[i]);
+        check_retention(checker, number, i, &newer);
+        checker_check_holders(checker, number, node->deliveries[i]);
+        event->is_pruned = true;
+    }
+}
+
+/* ---- Commits. ---- */
+
+/* The event at the floor of a record; HISTORY_NONE: there is none. */
+static uint32_t last_of(const struct checker *checker, const struct node_record *node,
+                        const struct gossip_author_record *record)
+{
+    uint32_t author = checker_author(node, record->number);
+
+    return record->floor == record->have
+               ? history_find_content(&checker->history, author, record->floor, record->head_hash)
+               : checker_held_event(node, author, record->floor);
+}
+
+/* An event is pruned only if each member that lacks it is new, set back, absent or gone. So only
+ * such a member finds a floor to take whose events were all rightly pruned. */
+static void check_last(struct checker *checker, unsigned number,
+                       const struct gossip_author_record *record)
+{
+    const struct node_record *node = &checker->nodes[number];
+    const struct history *history = &checker->history;
+    uint32_t last = last_of(checker, node, record);
+    const struct history_event *event = &history->events[last];
+    uint64_t have = counts_get(&node->have, event->author);
+
+    checker->stats.checks += 3;
+    if (record->floor < counts_get(&node->floors, event->author) ||
+        record->have != (have > record->floor ? have : record->floor) ||
+        record->cut != counts_get(&node->cuts, event->author))
+        report(checker, number, "lowers its floor, or saves a wrong clock with it", last);
+    if (!event->is_pruned && !history_is_contested(history, event->author, event->seq))
+        report(checker, number, "takes a floor over an event that all members had to keep for it",
+               last);
+    for (uint32_t i = 0; i < history->author_count; i++) {
+        uint64_t floor = counts_get(&node->floors_tried, i);
+
+        if (counts_get(&event->truth, i) > floor && !history_is_contested(history, i, floor + 1))
+            report(checker, number, "has an event below its floor, and a cause of it above", last);
+    }
+}
+
+/* Fills floors_tried. Returns whether the commit brings events that the node lacks. */
+static bool read_floors(struct checker *checker, unsigned number,
+                        const struct gossip_commit *commit)
+{
+    struct node_record *node = &checker->nodes[number];
+    bool skips = false;
+
+    counts_copy(&node->floors_tried, &node->floors);
+    for (size_t i = 0; i < commit->record_count; i++) {
+        const struct gossip_author_record *record = &commit->records[i].as.author;
+        uint32_t last;
+
+        if (commit->records[i].kind != GOSSIP_RECORD_AUTHOR)
+            continue;
+        last = last_of(checker, node, record);
+        if (last == HISTORY_NONE) {
+            checker_report(checker, INVARIANT_BYTES,
+                           "n%u saves a floor at an event that nobody wrote", number + 1);
+            return false;
+        }
+        skips = skips || !event_set_has(&node->delivered, last);
+        counts_set(&node->floors_tried, checker_author(node, record->number), record->floor);
+    }
+    for (size_t i = 0; i < commit->removal_count; i++) {
+        if (commit->removals[i].last >
+            counts_get(&node->floors_tried, checker_author(node, commit->removals[i].author)))
+            checker_report(checker, INVARIANT_RETENTION, "n%u removes events above its floor",
+                           number + 1);
+    }
+    return skips;
+}
+
+void checker_committed(struct checker *checker, unsigned number, const struct gossip_commit *commit,
+                       int result, bool is_durable)
+{
+    struct node_record *node = &checker->nodes[number];
+    bool skips;
+
+    if (node->is_unknown || (result == GOSSIP_OK && !is_durable))
+        checker_report(checker, INVARIANT_DURABLE, "n%u saves a floor that a crash could undo",
+                       number + 1);
+    if (result == GOSSIP_ERR_FULL || result == GOSSIP_ERR_NOMEM)
+        return;
+    skips = read_floors(checker, number, commit);
+    node->had_floor = true;
+    if (checker->retention != NULL)
+        check_pruned(checker, number);
+    else if (!skips && !counts_equal(&node->floors, &node->floors_tried))
+        checker_report(checker, INVARIANT_RETENTION, "n%u prunes, and nobody has asked it to",
+                       number + 1);
+    for (size_t i = 0; i < commit->record_count && checker->violation.invariant == INVARIANT_NONE;
+         i++) {
+        if (commit->records[i].kind != GOSSIP_RECORD_AUTHOR)
+            continue;
+        check_last(checker, number, &commit->records[i].as.author);
+        if (result == GOSSIP_OK)
+            checker_raise_floor(checker, number,
+                                last_of(checker, node, &commit->records[i].as.author));
+    }
+    checker->stats.floors_taken += skips;
+    checker->stats.floors_unknown += result != GOSSIP_OK;
+    checker_saved(checker, number, NULL, 0, result, is_durable);
+}
+
+/* ---- What the limits of pruning excuse. ---- */
+
+void checker_withheld(struct checker *checker, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq)
+{
+    struct history *history = &checker->history;
+
+    for (uint32_t i = history_find(history, history_find_author(history, id), seq);
+         i != HISTORY_NONE; i = history->events[i].other)
+        history->events[i].is_withheld = true;
+}
+
+enum checker_excuse checker_may_lack(const struct checker *checker, unsigned number,
+                                     const struct history_event *value)
+{
+    const struct history *history = &checker->history;
+
+    if (!checker_is_below(&checker->nodes[number], value))
+        return EXCUSES;
+    if (value->is_withheld)
+        return EXCUSE_WITHHELD;
+    if (value->is_damaged)
+        return EXCUSE_DAMAGED;
+    if (checker_is_fork_buried(checker, value->author) &&
+        history_is_contested(history, value->author, value->seq))
+        return EXCUSE_FORKED_VALUE;
+    for (size_t i = 0; i < history->event_count; i++) {
+        const struct history_event *other = &history->events[i];
+
+        if (other->is_pruned && history_is_contested(history, other->author, other->seq) &&
+            history_has_key(other, value->key) && history_replaces(other, value))
+            return EXCUSE_CUT_VALUE;
+    }
+    return EXCUSES;
+}
+
+bool checker_is_fork_buried(const struct checker *checker, uint32_t author)
+{
+    const struct history *history = &checker->history;
+
+    for (uint32_t i = history_find(history, author, history->authors[author].fork);
+         i != HISTORY_NONE; i = history->events[i].other) {
+        if (history->events[i].is_pruned)
+            return true;
+    }
+    return false;
+}
+
+/* Whether a has pruned where its chain of author parts from that of b, and b cannot take the floor
+ * of a, because its own branch is not shorter. */
+static bool is_apart(const struct node_record *a, const struct node_record *b, uint32_t author)
+{
+    uint64_t floor = checker_counted(counts_get(&a->floors, author), counts_get(&a->cuts, author));
+
+    return checker_have(b, author) >= floor &&
+           checker_held_event(a, author, floor) != checker_held_event(b, author, floor);
+}
+
+/* The same, and a has pruned the event before the author's cut. So it cannot notice. */
+static bool is_apart_unnoticed(const struct node_record *a, const struct node_record *b,
+                               uint32_t author)
+{
+    return checker_is_cut(a, author, counts_get(&a->floors, author)) && is_apart(a, b, author);
+}
+
+static bool has_pair(const struct checker *checker, const unsigned *nodes, size_t count,
+                     bool (*fits)(const struct node_record *, const struct node_record *, uint32_t))
+{
+    for (uint32_t author = 0; author < checker->history.author_count; author++) {
+        for (size_t i = 0; i < count * count; i++) {
+            if (fits(&checker->nodes[nodes[i / count]], &checker->nodes[nodes[i % count]], author))
+                return true;
+        }
+    }
+    return false;
+}
+
+bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count)
+{
+    bool is_excused = has_pair(checker, nodes, count, is_apart);
+
+    checker->stats.excuses[EXCUSE_APART] += is_excused;
+    return is_excused;
+}
+
+bool checker_excuse_unnoticed(struct checker *checker, const unsigned *nodes, size_t count)
+{
+    bool is_excused = has_pair(checker, nodes, count, is_apart_unnoticed);
+
+    checker->stats.excuses[EXCUSE_UNNOTICED] += is_excused;
+    return is_excused;
+}
+
+bool checker_excuse_one_pruner(struct checker *checker, const unsigned *nodes, size_t count)
+{
+    for (uint32_t author = 0; author < checker->history.author_count && count > 2; author++) {
+        for (size_t i = 0; i < count; i++) {
+            const struct node_record *pruner = &checker->nodes[nodes[i]];
+            uint64_t floor = checker_counted(counts_get(&pruner->floors, author),
+                                             counts_get(&pruner->cuts, author));
+            size_t lacking = 0;
+
+            for (size_t j = 0; j < count; j++)
+                lacking += checker_have(&checker->nodes[nodes[j]], author) < floor;
+            if (lacking + 1 == count) {
+                checker->stats.excuses[EXCUSE_ONE_PRUNER]++;
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+int checker_is_kept(const struct checker *checker, struct gossip_table *table,
+                    const struct history_event *value)
+{
+    struct floor_marks marks;
+    struct place place;
+    int error = checker_read_marks(table, &marks);
+
+    place_make(value->key, checker->history.authors[value->author].id, value->seq, &place);
+    return error < 0 ? error : kept_has((struct kept){table, (uint32_t)marks.side}, &place);
+}
+
+int checker_lost_values(struct checker *checker, struct gossip_store *store)
+{
+    for (size_t i = 0; i < checker->history.event_count; i++) {
+        struct history_event *event = &checker->history.events[i];
+        int is_kept;
+
+        if (!event->is_pruned || event->key == NULL)
+            continue;
+        is_kept = checker_is_kept(checker, gossip_store_table(store), event);
+        if (is_kept < 0)
+            return is_kept;
+        event->is_damaged = event->is_damaged || !is_kept;
+    }
+    return GOSSIP_OK;
+}
+
+const char *checker_excuse_name(enum checker_excuse excuse)
+{
+    static const char *const names[EXCUSES] = {
+        [EXCUSE_CUT_VALUE] = "value gone before a cut",
+        [EXCUSE_FORKED_VALUE] = "value of a pruned fork",
+        [EXCUSE_WITHHELD] = "value left out of a floor",
+        [EXCUSE_NO_COPY] = "pruned fork, no copy",
+        [EXCUSE_APART] = "pruned fork, nodes apart",
+        [EXCUSE_UNNOTICED] = "pruned fork, hidden by a cut",
+        [EXCUSE_RECEIPT] = "pruned fork, false receipt",
+        [EXCUSE_DAMAGED] = "value lost to bad bits",
+        [EXCUSE_COPY_SPARES] = "pruned fork, copy spares",
+        [EXCUSE_ONE_PRUNER] = "one pruner is left",
+    };
+
+    return names[excuse];
+}

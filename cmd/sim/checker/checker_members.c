@@ -1,0 +1,204 @@
+/*
+ * Checks what a node believes of its members: which events they have, and who has left.
+ */
+#include "cmd/sim/checker/checker_state.h"
+
+#include <string.h>
+
+#include "gossip/membership.h"
+
+/* For so long, datagrams of a member's earlier process can be on their way. */
+enum { LATE_MS = 120000 };
+
+static struct pair *pair_of(const struct checker *checker, unsigned number, unsigned member)
+{
+    return &checker->pairs[number * checker->node_max + member];
+}
+
+void checker_set_absence(struct checker *checker, uint64_t absent_ms)
+{
+    checker->absent_ms = absent_ms == 0 ? ABSENT_MS : absent_ms;
+}
+
+void checker_set_running(struct checker *checker, unsigned number, uint64_t running_ms)
+{
+    checker->nodes[number].running_ms = running_ms;
+}
+
+void checker_note_heard(struct checker *checker, unsigned number, unsigned member)
+{
+    struct pair *pair = pair_of(checker, number, member);
+
+    pair->present_ms = checker->nodes[number].running_ms + checker->absent_ms;
+    pair->heard_ms = checker->time_ms;
+}
+
+void checker_learn_member(struct checker *checker, unsigned number,
+                          const struct gossip_record *record, bool is_saved)
+{
+    for (unsigned i = 0; record->kind == GOSSIP_RECORD_SIGNED && i < checker->node_max; i++) {
+        const struct gossip_identity *identity = checker->nodes[i].identity;
+        struct pair *pair = pair_of(checker, number, i);
+
+        if (identity == NULL || identity == checker->nodes[number].identity ||
+            memcmp(identity->certificate.id, record->as.signed_record.id, GOSSIP_HASH_SIZE) != 0)
+            continue;
+        if (is_saved && !pair->is_member)
+            pair->present_ms = checker->nodes[number].running_ms + checker->absent_ms;
+        pair->is_member = true;
+        return;
+    }
+}
+
+void checker_note_losses(const struct checker *checker, struct node_record *node)
+{
+    for (uint32_t i = 0; (i = event_set_missing(&node->delivered, &node->lost, i)) != HISTORY_NONE;)
+        event_set_add(&node->lost, i);
+    node->set_back_ms = checker->time_ms;
+}
+
+void checker_forget_members(struct checker *checker, unsigned number)
+{
+    for (unsigned i = 0; i < checker->node_max; i++) {
+        pair_of(checker, number, i)->is_member = false;
+        pair_of(checker, number, i)->present_ms = 0;
+    }
+    checker_note_losses(checker, &checker->nodes[number]);
+}
+
+/* Whether node holds an event that counts, is the last of its author, and says that key leaves. */
+static bool has_left(const struct checker *checker, unsigned number, const uint8_t *key)
+{
+    const struct node_record *node = &checker->nodes[number];
+    const struct history *history = &checker->history;
+
+    for (uint32_t i = 0; history->has_leavers && i < history->author_count; i++) {
+        uint32_t last = checker_held_event(node, i, counts_get(&node->have, i));
+
+        if (last != HISTORY_NONE && history->events[last].kind == GOSSIP_EVENT_LEAVE &&
+            counts_get(&node->cuts, i) == 0 &&
+            memcmp(checker->nodes[history->authors[i].node].identity->key, key, GOSSIP_KEY_SIZE) ==
+                0)
+            return true;
+    }
+    return false;
+}
+
+static bool is_evicted(const struct checker *checker, const uint8_t *key)
+{
+    for (size_t i = 0; i < checker->eviction_count; i++) {
+        if (memcmp(checker->evictions[i].key, key, GOSSIP_KEY_SIZE) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Whether member has another event with this name, and a floor keeps node from seeing that: node
+ * has no hash left to compare with, or member shows the hash of a cut's record. */
+static bool is_fork_hidden(const struct checker *checker, const struct node_record *node,
+                           const struct node_record *member, uint32_t number)
+{
+    const struct history_event *event = &checker->history.events[number];
+    uint32_t held = checker_held_event(member, event->author, event->seq);
+
+    return held != HISTORY_NONE && held != number &&
+           (event->seq < counts_get(&node->floors, event->author) ||
+            checker_is_cut(member, event->author, counts_get(&member->floors, event->author)));
+}
+
+/* Whether node may believe that member has an event: the member or its clone has it, or has lost
+ * it and node cannot know that yet. The rogue can claim anything. */
+static bool may_believe(struct checker *checker, unsigned number, unsigned member, uint32_t event)
+{
+    const struct history_event *asked = &checker->history.events[event];
+
+    for (unsigned i = member; i < checker->node_max; i++) {
+        const struct node_record *other = &checker->nodes[i];
+
+        if (other->identity != checker->nodes[member].identity)
+            continue;
+        if (other->is_liar ||
+            (event_set_has(&other->delivered, event) && counts_include(&other->durable, asked)))
+            return true;
+        if (event_set_has(&other->lost, event) &&
+            pair_of(checker, number, i)->heard_ms <= other->set_back_ms + LATE_MS)
+            return true;
+        if (is_fork_hidden(checker, &checker->nodes[number], other, event)) {
+            checker->stats.excuses[EXCUSE_RECEIPT]++;
+            return true;
+        }
+    }
+    return false;
+}
+
+void checker_check_holders(struct checker *checker, unsigned number, uint32_t event)
+{
+    char text[HISTORY_TEXT_MAX];
+    bool is_alone = true;
+    bool is_held = false;
+
+    for (unsigned i = 0; i < checker->node_max; i++) {
+        const struct node_record *member = &checker->nodes[i];
+        const struct pair *pair = pair_of(checker, number, i);
+
+        /* The checker never sees the store of an observer. */
+        if (!pair->is_member || (member->boot_most == 0 && !member->is_liar) ||
+            has_left(checker, number, member->identity->key))
+            continue;
+        if (may_believe(checker, number, i, event)) {
+            is_held = true;
+        } else if (!is_evicted(checker, member->identity->key)) {
+            is_alone = false;
+            if (pair->present_ms > checker->nodes[number].running_ms)
+                checker_report(checker, INVARIANT_RETENTION,
+                               "n%u prunes an event that n%u lacks, which is present\n  %s",
+                               number + 1, i + 1, checker_event_text(checker, event, text));
+        }
+    }
+    checker->stats.pruned_past_absent += !is_alone;
+    if (!is_alone && !is_held)
+        checker_report(checker, INVARIANT_RETENTION,
+                       "n%u prunes an event that no other member has\n  %s", number + 1,
+                       checker_event_text(checker, event, text));
+}
+
+/* Asks about the newest event of an author, which members are most likely to lack. */
+static void check_received(struct checker *checker, unsigned number, struct gossip *gossip,
+                           uint32_t local)
+{
+    const struct node_record *node = &checker->nodes[number];
+    uint32_t author = checker_author(node, local);
+    struct gossip_dot dot = {local, checker_have(node, author)};
+    uint32_t event = checker_held_event(node, author, dot.seq);
+    char text[HISTORY_TEXT_MAX];
+    int holders = 0;
+    int said;
+
+    if (event == HISTORY_NONE)
+        return;
+    said = gossip_received_by(gossip, dot);
+    for (unsigned i = 0; i < checker->node_max && holders < said; i++)
+        holders += checker->nodes[i].identity != NULL &&
+                   checker->nodes[i].identity != node->identity &&
+                   may_believe(checker, number, i, event);
+    checker->stats.checks++;
+    if (said != holders)
+        checker_report(checker, INVARIANT_RETENTION,
+                       "n%u says that %d members have an event, and %d have\n  %s", number + 1,
+                       said, holders, checker_event_text(checker, event, text));
+}
+
+void checker_ask_members(struct checker *checker, unsigned number, struct gossip *gossip)
+{
+    struct gossip_member member = {.size = sizeof(member)};
+
+    for (uint32_t i = 0; i < checker->nodes[number].number_count; i++)
+        check_received(checker, number, gossip, i);
+    for (size_t i = 0; gossip_member_get(gossip, i, &member) == GOSSIP_OK; i++) {
+        checker->stats.checks++;
+        if (member.state != GOSSIP_MEMBER_EVICTED &&
+            (member.state == GOSSIP_MEMBER_LEFT) != has_left(checker, number, member.key))
+            checker_report(checker, INVARIANT_RETENTION, "n%u is wrong about whether %s has left",
+                           number + 1, member.name);
+    }
+}

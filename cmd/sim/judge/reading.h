@@ -1,0 +1,42 @@
+/*
+ * A reading: the values of one key, as one node has shown them. If there is no memory, the process
+ * ends.
+ */
+#ifndef GOSSIP_LAB_READING_H
+#define GOSSIP_LAB_READING_H
+
+#include "cmd/base/text.h"
+#include "cmd/sim/script/script.h"
+
+struct reading {
+    unsigned node;
+    char *key;
+    struct script_text *values; /* The newest first; without deletes. */
+    size_t count;
+    size_t capacity;
+    char *context;
+    char *problem; /* Why the node has shown nothing, safe for a terminal. NULL: it has answered. */
+};
+
+/* Makes a reading without values. key is copied. reading_destroy() takes NULL. */
+struct reading *reading_create(unsigned node, const char *key);
+void reading_destroy(struct reading *reading);
+
+/* Both copy their argument. */
+void reading_add(struct reading *reading, const void *data, size_t size);
+void reading_fail(struct reading *reading, const char *problem);
+
+/* Whether reading has exactly these values, each as often, in any order. */
+bool reading_has(const struct reading *reading, const struct script_text *values, size_t count);
+
+/* Whether its first values are these, in this order. */
+bool reading_starts_with(const struct reading *reading, const struct script_text *values,
+                         size_t count);
+
+/* Adds the values as a script would have them: "pen" "book", or none. Safe for a terminal. */
+void reading_print(const struct reading *reading, struct text *ret_text);
+
+/* Adds one key or value in the same way. */
+void reading_quote(const char *data, size_t size, struct text *ret_text);
+
+#endif

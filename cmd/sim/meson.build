@@ -1,0 +1,73 @@
+# Virtual worlds, for the command and the tests. The library has none of it.
+lab_sources = virtual_sources + files(
+  '../base/allocate.c',
+  'checker/checker.c',
+  'checker/checker_floors.c',
+  'checker/checker_members.c',
+  'checker/checker_seen.c',
+  'checker/checker_start.c',
+  'checker/checker_values.c',
+  'checker/checker_written.c',
+  'checker/history.c',
+  'checker/overheard.c',
+  'checker/shown.c',
+  'world/remembering.c',
+  'world/rogue.c',
+  'world/rogue_floors.c',
+  'world/rogue_speech.c',
+  'world/rogue_values.c',
+  'world/standin.c',
+  'world/trace.c',
+  'world/world.c',
+  'world/world_age.c',
+  'world/world_clock.c',
+  'world/world_evictions.c',
+  'world/world_faults.c',
+  'world/world_flips.c',
+  'world/world_process.c',
+  'world/world_retention.c',
+  'world/world_values.c',
+  'world/world_watch.c',
+)
+lab_static = static_library('gossip-lab', lab_sources, dependencies: gossip_internal)
+lab_internal = declare_dependency(link_with: lab_static, dependencies: gossip_internal)
+
+# What it takes to read a script.
+script_sources = files(
+  'script/node_set.c',
+  'script/parameters.c',
+  'script/script.c',
+  'script/script_characters.c',
+  'script/script_check.c',
+  'script/script_expect.c',
+  'script/script_keys.c',
+  'script/script_statements.c',
+  'script/script_tokens.c',
+  'script/script_values.c',
+  'script/topology.c',
+  'script/wiring.c',
+)
+
+# What it takes to read a script, play it and judge it.
+sim_sources = script_sources + files(
+  'judge/figures.c',
+  'judge/journal.c',
+  'judge/judge.c',
+  'judge/reading.c',
+  'play/lines.c',
+  'play/play.c',
+  'play/play_asks.c',
+  'play/play_deeds.c',
+  'play/play_members.c',
+  'play/play_nodes.c',
+  'play/report.c',
+  'play/results.c',
+  'play/stage.c',
+  'play/stage_sim.c',
+)
+
+# Runs at each build, but its output is replaced only if it differs.
+commit_command = [find_program('sh'), files('play/commit.sh'), meson.project_source_root()]
+commit_source = custom_target('commit.c', output: 'commit.c', command: commit_command,
+  capture: true, build_always_stale: true)
+meson.add_dist_script(commit_command, 'dist')

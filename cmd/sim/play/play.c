@@ -1,0 +1,389 @@
+#include "cmd/sim/play/play.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/base/exit.h"
+#include "cmd/sim/judge/judge.h"
+#include "cmd/base/allocate.h"
+#include "cmd/sim/play/play_state.h"
+
+uint64_t play_now(const struct play *play)
+{
+    return play->stage->ops->now_ms(play->stage);
+}
+
+struct check *play_add_check(struct play *play, unsigned line)
+{
+    struct outcome *outcome = play->outcome;
+    struct check *check;
+
+    outcome->checks =
+        room_for(outcome->checks, &outcome->capacity, outcome->count + 1, sizeof(*check));
+    check = &outcome->checks[outcome->count++];
+    *check = (struct check){.line = line, .time_ms = play_now(play)};
+    for (size_t i = 0; i < play->script->count; i++)
+        if (line > 0 && play->script->statements[i].line == line)
+            script_words(play->script, &play->script->statements[i], check->title,
+                         sizeof(check->title));
+    return check;
+}
+
+void play_require(struct play *play, unsigned line, bool is_done)
+{
+    struct check *check;
+
+    if (is_done || play->failed)
+        return;
+    play->failed = true;
+    check = play_add_check(play, line);
+    if (line == 0)
+        snprintf(check->title, sizeof(check->title), "the run can go on");
+    text_print(&check->witness, "%s\n", play->stage->explanation);
+}
+
+bool play_runs(const struct play *play, unsigned node)
+{
+    return play->stage->journal->nodes[node].is_up && !play->stage->journal->nodes[node].is_paused;
+}
+
+bool play_is_at(const struct play *play, const struct statement *statement, unsigned node)
+{
+    return node_set_has(&statement->nodes, node) && play_runs(play, node) &&
+           !(statement->is_all && play->stage->journal->nodes[node].is_out);
+}
+
+void play_note(struct play *play, const struct statement *statement)
+{
+    char line[512];
+
+    script_words(play->script, statement, line, sizeof(line));
+    journal_done(play->stage->journal, play_now(play), statement->line, line);
+}
+
+/* ---- Time. ---- */
+
+static uint64_t next_due(const struct play *play, const struct repeated *repeated)
+{
+    const struct statement *statement = &play->script->statements[repeated->index];
+    uint64_t due;
+
+    if (statement->kind == STATEMENT_LOAD)
+        due = repeated->began_ms + repeated->count * statement->time_ms / statement->number;
+    else
+        due = repeated->began_ms + repeated->count * statement->every_ms;
+    return due <= repeated->until_ms ? due : UINT64_MAX;
+}
+
+/* A user at the keyboard is told of the first turn that was left out. The journal tells of each. */
+static void tell_left_out(struct play *play, struct repeated *repeated)
+{
+    const struct statement *statement = &play->script->statements[repeated->index];
+    char words[512];
+
+    if (!play->script->by_hand || repeated->is_told || (!play->is_refused && !play->has_left_out))
+        return;
+    script_words(play->script, statement, words, sizeof(words));
+    complain("lab: `%s` is left out for now: %s", words,
+             play->is_refused ? play->stage->explanation : "a node runs");
+    repeated->is_told = true;
+}
+
+static void do_due(struct play *play)
+{
+    play_end_faults(play, 0);
+    for (size_t i = 0; i < play->repeated_count && !play->failed; i++) {
+        struct repeated *repeated = &play->repeated[i];
+        const struct statement *statement = &play->script->statements[repeated->index];
+
+        while (next_due(play, repeated) <= play_now(play) && !play->failed) {
+            play_end_faults(play, next_due(play, repeated));
+            if (statement->kind == STATEMENT_LOAD) {
+                play_publish_in_turn(play, repeated);
+            } else {
+                play_perform(play, repeated->index, next_due(play, repeated));
+                tell_left_out(play, repeated);
+            }
+            repeated->count++;
+        }
+    }
+    if (play_now(play) >= play->sample_ms && !play->failed) {
+        play_require(play, 0, play->stage->ops->read_clocks(play->stage));
+        play_require(play, 0, play->stage->ops->count_traffic(play->stage));
+        play->sample_ms = play_now(play) + SAMPLE_MS;
+    }
+}
+
+static void pass(struct play *play, uint64_t until_ms)
+{
+    uint64_t due = play->sample_ms < until_ms ? play->sample_ms : until_ms;
+
+    for (size_t i = 0; i < play->repeated_count; i++)
+        if (next_due(play, &play->repeated[i]) < due)
+            due = next_due(play, &play->repeated[i]);
+    for (size_t i = 0; i < play->ending_count; i++)
+        if (play->endings[i].due_ms < due)
+            due = play->endings[i].due_ms;
+    play_require(play, 0, play->stage->ops->advance(play->stage, due));
+    if (!play->failed)
+        do_due(play);
+}
+
+static void wait_until(struct play *play, uint64_t until_ms)
+{
+    do_due(play); /* The last statement may have taken so long that repeated ones are due. */
+    while (play_now(play) < until_ms && !play->failed)
+        pass(play, until_ms);
+}
+
+/* Waits until published events are on disk. */
+static void settle(struct play *play)
+{
+    uint64_t end_ms = play_now(play) + ANSWER_MS;
+
+    while (!play->failed && play_now(play) < end_ms &&
+           play->stage->ops->waiting(play->stage, true) > 0)
+        pass(play, play_now(play) + LOOK_MS);
+}
+
+/* ---- The whole script. ---- */
+
+/* Whether the statement holds before any node starts: no time has passed, and it sets links, clocks
+ * or slow disks. */
+static bool is_early(const struct statement *statement)
+{
+    return !statement->is_at && statement->every_ms == 0 &&
+           (statement->kind == STATEMENT_LINK || statement->kind == STATEMENT_PARTITION ||
+            statement->kind == STATEMENT_CUT || statement->kind == STATEMENT_SKEW ||
+            statement->kind == STATEMENT_TOPOLOGY || statement->kind == STATEMENT_DRIFT ||
+            statement_is_setting(statement) ||
+            (statement->kind == STATEMENT_DISK && statement->disk == DISK_SLOW));
+}
+
+/* A repetition begins at the script's time, not at the time that this place has reached. Otherwise
+ * its last turn would come after the end in real time, and before it in virtual time. */
+static void begin_repeating(struct play *play, size_t index)
+{
+    const struct statement *statement = &play->script->statements[index];
+    uint64_t began_ms = play_now(play) - play->late_ms;
+
+    play->repeated = room_for(play->repeated, &play->repeated_capacity, play->repeated_count + 1,
+                              sizeof(*play->repeated));
+    play->repeated[play->repeated_count++] =
+        (struct repeated){.index = index,
+                          .began_ms = began_ms,
+                          .until_ms = statement->until_ms + (statement->is_lasting ? began_ms : 0)};
+    if (statement->kind == STATEMENT_LOAD)
+        play_note(play, statement);
+    do_due(play);
+    play->is_refused = false; /* The journal tells it of a single turn; the others still come. */
+}
+
+static void finish(struct play *play)
+{
+    struct stage *stage = play->stage;
+    struct text witness = {0};
+    struct check *check;
+    char found[STAGE_WITNESS_MAX] = "";
+    char title[sizeof(check->title)];
+    bool passed;
+
+    check = play_add_check(play, 0);
+    snprintf(check->title, sizeof(check->title), "no node ended by itself");
+    check->passed = judge_ends(stage->journal, play->script, &witness);
+    check->witness = witness;
+    if (!stage->ops->verdict(stage, title, sizeof(title), &passed, found, sizeof(found)))
+        return;
+    check = play_add_check(play, 0);
+    snprintf(check->title, sizeof(check->title), "%s", title);
+    check->passed = passed;
+    if (!passed)
+        text_add(&check->witness, found);
+}
+
+struct play *play_begin(const struct script *script, uint64_t seed, struct stage *stage,
+                        struct outcome *ret_outcome)
+{
+    struct play *play = room_new(sizeof(*play));
+    struct splitmix lots = {~seed}; /* Other numbers than those of the stage. */
+
+    *ret_outcome = (struct outcome){0};
+    *play = (struct play){.script = script, .stage = stage, .outcome = ret_outcome};
+    play->wiring = wiring_create(script);
+    for (size_t i = 0; i < STATEMENTS; i++)
+        play->lots[i] = splitmix_split(&lots);
+    return play;
+}
+
+void play_start(struct play *play)
+{
+    const struct script *script = play->script;
+
+    if (play->has_started)
+        return;
+    play->has_started = true;
+    for (unsigned i = 0; i < script->node_count; i++)
+        if (!script->nodes[i].is_down && !script->nodes[i].is_copy)
+            play_require(play, 0, play->stage->ops->start(play->stage, 0, i));
+}
+
+void play_statement(struct play *play, size_t index)
+{
+    const struct statement *statement = &play->script->statements[index];
+
+    if (statement_settles(statement) && statement->every_ms == 0)
+        settle(play);
+    play->is_refused = false;
+    if (play->failed && statement->kind == STATEMENT_EXPECT)
+        play_add_check(play, statement->line)->was_not_reached = true;
+    else if (play->failed)
+        return;
+    else if (statement->every_ms > 0 || statement->kind == STATEMENT_LOAD)
+        begin_repeating(play, index);
+    else if (statement_asks(statement))
+        play_ask(play, index);
+    else
+        play_perform(play, index, play_now(play) - play->late_ms);
+}
+
+bool play_is_waiting(struct play *play)
+{
+    if (play->asked.is_waiting)
+        play_look(play);
+    return play->asked.is_waiting;
+}
+
+void play_pass(struct play *play, uint64_t until_ms)
+{
+    if (play->asked.is_waiting && play_look_ms(play) < until_ms)
+        until_ms = play_look_ms(play);
+    pass(play, until_ms);
+}
+
+void play_give_up(struct play *play)
+{
+    play->asked.is_waiting = false;
+}
+
+const struct reading *play_reading(const struct play *play, size_t index)
+{
+    assert(index < play->read_capacity && play->reads[index]);
+    return play->reads[index];
+}
+
+struct node_set play_chosen(const struct play *play)
+{
+    return play->chosen;
+}
+
+const char *play_failure(const struct play *play)
+{
+    return play->failed ? play->stage->explanation : NULL;
+}
+
+const char *play_refusal(const struct play *play)
+{
+    return play->is_refused ? play->stage->explanation : NULL;
+}
+
+unsigned play_part(const struct play *play, unsigned node)
+{
+    return wiring_part(play->wiring, node);
+}
+
+bool play_is_cut(const struct play *play, unsigned from, unsigned to)
+{
+    return wiring_is_cut(play->wiring, from, to);
+}
+
+const struct script_link *play_link(const struct play *play, unsigned from, unsigned to)
+{
+    return wiring_link(play->wiring, from, to);
+}
+
+void play_end(struct play *play)
+{
+    struct outcome *outcome = play->outcome;
+
+    if (!play->failed) {
+        play_require(play, 0, play->stage->ops->read_clocks(play->stage));
+        play_require(play, 0, play->stage->ops->count_traffic(play->stage));
+    }
+    finish(play);
+    outcome->end_ms = play_now(play);
+    outcome->passed = outcome_failure(outcome) == NULL;
+    wiring_destroy(play->wiring);
+    free(play->endings);
+    free(play->settings);
+    free(play->repeated);
+    free(play->reads);
+    free(play);
+}
+
+/* Adds the time that the statement took, because a script assumes that it takes none. An
+ * expectation that had to be waited for does not count. */
+static void note_lateness(struct play *play, const struct statement *statement, uint64_t began_ms)
+{
+    uint64_t took_ms = play_now(play) - began_ms;
+
+    if (!statement_asks(statement) || took_ms < MOMENT_MS)
+        play->late_ms += took_ms;
+}
+
+static void wait_for(struct play *play, const struct statement *statement)
+{
+    uint64_t at_ms = statement->at_ms + (statement->is_relative ? play_now(play) : 0);
+
+    wait_until(play, at_ms);
+    if (!statement->is_relative)
+        play_end_faults(play, at_ms);
+    play->late_ms = play_now(play) > at_ms ? play_now(play) - at_ms : 0;
+}
+
+void play(const struct script *script, uint64_t seed, struct stage *stage,
+          struct outcome *ret_outcome)
+{
+    struct play *play = play_begin(script, seed, stage, ret_outcome);
+
+    for (size_t i = 0; i < script->count; i++) {
+        const struct statement *statement = &script->statements[i];
+        uint64_t began_ms = play_now(play);
+
+        if (statement->is_dropped)
+            continue;
+        if (!is_early(statement))
+            play_start(play);
+        play->late_ms += play_now(play) - began_ms;
+        if (statement->is_at)
+            wait_for(play, statement);
+        began_ms = play_now(play);
+        play_statement(play, i);
+        while (play_is_waiting(play))
+            play_pass(play, UINT64_MAX);
+        note_lateness(play, statement, began_ms);
+    }
+    play_start(play);
+    for (size_t i = 0; i < play->repeated_count; i++)
+        wait_until(play, play->repeated[i].until_ms);
+    while (play->ending_count > 0 && !play->failed)
+        wait_until(play, play->endings[0].due_ms);
+    play_end(play);
+}
+
+const struct check *outcome_failure(const struct outcome *outcome)
+{
+    for (size_t i = 0; i < outcome->count; i++)
+        if (!outcome->checks[i].passed && !outcome->checks[i].was_not_reached)
+            return &outcome->checks[i];
+    return NULL;
+}
+
+void outcome_clear(struct outcome *outcome)
+{
+    for (size_t i = 0; i < outcome->count; i++)
+        text_clear(&outcome->checks[i].witness);
+    free(outcome->checks);
+    *outcome = (struct outcome){0};
+}

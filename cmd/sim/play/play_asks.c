@@ -1,0 +1,181 @@
+/* Waits for expectations and gets. */
+#include "cmd/sim/play/play_state.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cmd/base/allocate.h"
+#include "cmd/sim/judge/judge.h"
+#include "cmd/sim/play/play_members.h"
+
+/* ---- Values. ---- */
+
+/* The reading is the caller's. */
+static struct reading *read_at(struct play *play, unsigned line, unsigned node, const char *key)
+{
+    struct reading *reading = reading_create(node, key);
+
+    if (play_runs(play, node) && !play->failed)
+        play_require(play, line, play->stage->ops->read_values(play->stage, reading));
+    else
+        reading_fail(reading, "it does not run");
+    if (reading->problem)
+        play->asked.is_unanswered = true;
+    return reading;
+}
+
+/* Reads key at the nodes of an expectation, unless the journal has it already. */
+static void read_key(struct play *play, const struct statement *statement, const char *key)
+{
+    struct journal *journal = play->stage->journal;
+
+    for (size_t i = 0; i < journal->reading_count; i++)
+        if (strcmp(journal->readings[i]->key, key) == 0)
+            return;
+    for (unsigned i = 0; i < play->script->node_count; i++)
+        if (play_is_at(play, statement, i))
+            journal_add_reading(journal, read_at(play, statement->line, i, key));
+}
+
+/* Reads the key of an expectation; if it has none, all keys that were written. */
+static void read_keys(struct play *play, const struct statement *statement)
+{
+    journal_forget_readings(play->stage->journal);
+    if (statement->key) {
+        read_key(play, statement, statement->key);
+        return;
+    }
+    for (const struct statement *before = play->script->statements; before < statement; before++)
+        if (statement_writes_key(before) && !before->is_dropped)
+            read_key(play, statement, before->key);
+}
+
+/* Carries out a get. False if the node must be asked again. */
+static bool get(struct play *play, const struct statement *statement)
+{
+    struct stage *stage = play->stage;
+    unsigned node = node_set_first(&statement->nodes);
+    struct reading *reading = read_at(play, statement->line, node, statement->key);
+    bool is_over = play->failed || !play_runs(play, node) || play_now(play) >= play->asked.end_ms;
+
+    play->is_refused = false;
+    if (!play->failed && !reading->problem) {
+        play_note(play, statement);
+        journal_read(stage->journal, play_now(play), statement->line, reading);
+        play->reads = room_for(play->reads, &play->read_capacity, play->asked.index + 1,
+                               sizeof(struct reading *));
+        play->reads[play->asked.index] = reading;
+        return true;
+    }
+    if (is_over && !play->failed) {
+        snprintf(stage->explanation, sizeof(stage->explanation), "%s cannot show the key: %s",
+                 play->script->nodes[node].name, reading->problem);
+        if (play->script->by_hand)
+            play->is_refused = true;
+        else
+            play_require(play, statement->line, false);
+    }
+    reading_destroy(reading);
+    return is_over;
+}
+
+/* ---- Expectations. ---- */
+
+static bool needs_clocks(const struct statement *statement)
+{
+    return statement->expectation == EXPECT_CONVERGED || statement->expectation == EXPECT_CLOCK;
+}
+
+static bool judge_now(struct play *play, const struct statement *statement, struct text *witness)
+{
+    if (statement->expectation == EXPECT_VALUES || statement->expectation == EXPECT_SAME_VALUES) {
+        read_keys(play, statement);
+        if (play->failed || !judge(play->stage->journal, play->script, statement, witness))
+            return false;
+        /* A real node can show a value before the journal has its event. The next expectation may
+         * count that event, so let the journal catch up. */
+        play_require(play, statement->line, play->stage->ops->read_clocks(play->stage));
+        return !play->failed;
+    }
+    if (statement->expectation == EXPECT_PRUNED || statement->expectation == EXPECT_MEMBER) {
+        play_require(play, statement->line, play_read_members(play->stage, statement->nodes));
+        play->asked.is_unanswered = true; /* No event shows a change. */
+    }
+    if (statement->expectation == EXPECT_DATAGRAMS)
+        play_require(play, statement->line, play->stage->ops->count_traffic(play->stage));
+    if (needs_clocks(statement))
+        play_require(play, statement->line, play->stage->ops->read_clocks(play->stage));
+    return !play->failed && judge(play->stage->journal, play->script, statement, witness);
+}
+
+void play_ask(struct play *play, size_t index)
+{
+    play->asked = (struct asked){.is_waiting = true,
+                                 .index = index,
+                                 .is_settling = true,
+                                 .settle_ms = play_now(play) + ANSWER_MS};
+}
+
+static void add_judgement(struct play *play, bool passed, const struct text *witness)
+{
+    const struct statement *statement = &play->script->statements[play->asked.index];
+    struct check *check = play_add_check(play, statement->line);
+    char line[320];
+
+    check->passed = passed;
+    check->took_ms = play_now(play) - play->asked.began_ms;
+    check->witness = *witness;
+    snprintf(line, sizeof(line), "%s: %s", passed ? "ok" : "FAILED", check->title);
+    journal_checked(play->stage->journal, play_now(play), statement->line, line,
+                    !passed || check->took_ms > 0);
+}
+
+void play_look(struct play *play)
+{
+    struct asked *asked = &play->asked;
+    const struct statement *statement = &play->script->statements[asked->index];
+    struct text witness = {0};
+    bool passed;
+
+    /* An expectation with its own time does not wait for slow disks. */
+    if (asked->is_settling && !play->failed &&
+        play->stage->ops->waiting(play->stage, !statement->is_at) > 0 &&
+        play_now(play) < asked->settle_ms)
+        return;
+    if (asked->is_settling) {
+        asked->is_settling = false;
+        asked->began_ms = play_now(play);
+        asked->end_ms = play_now(play) + (statement->is_within ? statement->within_ms : 0);
+        if (statement->kind == STATEMENT_GET)
+            asked->end_ms += ANSWER_MS;
+    } else if (!play->failed && !asked->is_unanswered &&
+               play->stage->journal->version == asked->version && play_now(play) < asked->end_ms) {
+        return;
+    }
+    asked->is_unanswered = false;
+    if (statement->kind == STATEMENT_GET) {
+        asked->is_waiting = !get(play, statement);
+        return;
+    }
+    passed = judge_now(play, statement, &witness);
+    if (!passed && play_now(play) < asked->end_ms && !play->failed) {
+        text_clear(&witness);
+        asked->version = play->stage->journal->version;
+        return;
+    }
+    asked->is_waiting = false;
+    if (play->failed)
+        text_clear(&witness);
+    else
+        add_judgement(play, passed, &witness);
+}
+
+uint64_t play_look_ms(const struct play *play)
+{
+    const struct asked *asked = &play->asked;
+    uint64_t soon_ms = play_now(play) + LOOK_MS;
+
+    if (asked->is_settling || (asked->is_unanswered && soon_ms < asked->end_ms))
+        return soon_ms;
+    return asked->end_ms;
+}

@@ -1,0 +1,121 @@
+/*
+ * What the parts of the player share. Only play.c and play_*.c use it.
+ */
+#ifndef GOSSIP_LAB_PLAY_STATE_H
+#define GOSSIP_LAB_PLAY_STATE_H
+
+#include "cmd/sim/play/play.h"
+#include "cmd/sim/script/wiring.h"
+#include "gossip/base/splitmix.h"
+
+enum {
+    SAMPLE_MS = 1000,
+    LOOK_MS = 10,
+    /* A node that has just started asks its peers what they know of it. Until then, for up to ten
+     * seconds, it writes nothing. */
+    ANSWER_MS = 15000,
+    /* An expectation that took less than this was not waited for: a real place needs a moment to
+     * judge it, a virtual one does not. */
+    MOMENT_MS = 100,
+};
+
+/* A repeated statement or a load, which goes on while later statements are carried out. */
+struct repeated {
+    size_t index; /* Of the statement. */
+    uint64_t began_ms;
+    uint64_t until_ms;
+    uint64_t count; /* How often it has happened. */
+    bool is_told;   /* Its user was told that a turn was left out. */
+};
+
+/* The present expectation or get, until it is judged or answered. */
+struct asked {
+    bool is_waiting;
+    size_t index;       /* Of the statement. */
+    bool is_settling;   /* First wait until what was published is on disk, ... */
+    uint64_t settle_ms; /* ... but not past this time. */
+    uint64_t began_ms;  /* When that wait was over. */
+    uint64_t end_ms;
+    uint64_t version;   /* Of the journal, when it was last judged. */
+    bool is_unanswered; /* A node could not show its values: ask again soon. */
+};
+
+/* A fault with `for` that has yet to end. */
+struct ending {
+    struct deed deed;
+    uint64_t due_ms;
+    uint64_t script_ms; /* The same by the script's time, which real time can be behind. */
+};
+
+struct play {
+    const struct script *script;
+    struct stage *stage;
+    struct outcome *outcome;
+    struct repeated *repeated;
+    size_t repeated_count;
+    size_t repeated_capacity;
+    struct asked asked;
+    const struct reading **reads; /* What each get has shown, by the index of its statement. */
+    size_t read_capacity;
+    uint64_t sample_ms; /* When to read the clocks next. */
+    uint64_t late_ms;   /* How far real time is behind the script; 0 in virtual time. */
+    struct wiring *wiring;
+    struct splitmix lots[STATEMENTS]; /* By kind, so that shrinking changes few choices. */
+    struct node_set chosen;           /* By the last deed. */
+    uint64_t deed_count;
+    struct ending *endings;
+    size_t ending_count;
+    size_t ending_capacity;
+    struct deed *settings; /* Of clocks and disks, in order, without those that have ended. */
+    size_t setting_count;
+    size_t setting_capacity;
+    uint64_t holders[SCRIPT_NODES_MAX]; /* The deed that has last changed each process. */
+    uint64_t published;                 /* How many made-up events were published. */
+    bool has_started;                   /* play_start() was called. */
+    bool failed;                        /* The run cannot go on; a check says why. */
+    bool is_refused;   /* The last statement was not carried out, and the run can go on. */
+    bool has_left_out; /* The last turn of a repeated statement has left out a node. */
+};
+
+/* ---- play.c ---- */
+
+uint64_t play_now(const struct play *play);
+struct check *play_add_check(struct play *play, unsigned line);
+
+/* Ends the run if the stage could not do what it was told. */
+void play_require(struct play *play, unsigned line, bool is_done);
+
+bool play_runs(const struct play *play, unsigned node);
+
+/* Whether a statement writes or reads at node. A star leaves out nodes that are no members now. */
+bool play_is_at(const struct play *play, const struct statement *statement, unsigned node);
+
+/* Writes a load or a get to the journal. */
+void play_note(struct play *play, const struct statement *statement);
+
+/* ---- Choosing nodes, and ending faults (play_deeds.c). ---- */
+
+/* Carries out one turn of a statement, which the script has at script_ms. */
+void play_perform(struct play *play, size_t index, uint64_t script_ms);
+
+/* Ends the faults that are due, and those that the script has ended by script_ms. */
+void play_end_faults(struct play *play, uint64_t script_ms);
+
+/* ---- What is done to one node (play_nodes.c). ---- */
+
+void play_at_node(struct play *play, const struct statement *statement, unsigned node);
+
+/* A load publishes at one node after the other; those that do not run are left out. */
+void play_publish_in_turn(struct play *play, const struct repeated *repeated);
+
+/* ---- Expectations and gets (play_asks.c). ---- */
+
+void play_ask(struct play *play, size_t index);
+
+/* Judges the expectation if there is something new to judge, or tries the get. */
+void play_look(struct play *play);
+
+/* When to look again if nothing happens before. */
+uint64_t play_look_ms(const struct play *play);
+
+#endif

@@ -1,0 +1,33 @@
+/*
+ * The directories of results: one for each run, and the link `latest` to the newest. What cannot be
+ * written is missing there; the rest is kept.
+ */
+#ifndef GOSSIP_LAB_RESULTS_H
+#define GOSSIP_LAB_RESULTS_H
+
+#include "cmd/base/exit.h"
+#include "cmd/base/text.h"
+
+struct results {
+    const char *base; /* Lent. */
+    char *directory;  /* base/name-N; NULL: not made. */
+};
+
+/* Makes base if needed, and in it a directory with the first free number. Complains on an error. */
+enum exit_code results_make(const char *base, const char *name, struct results *ret_results);
+
+/* Writes text to a file in the directory. Complains on an error, also if text has failed. */
+enum exit_code results_write(const struct results *results, const char *name,
+                             const struct text *text);
+
+/* Makes latest point to the directory, and complains on an error. If the directory is empty because
+ * nothing could be written, removes it instead, and then there is no results->directory any more.
+ * Returns code, which is the error of a write, or else the new error. */
+enum exit_code results_finish(struct results *results, enum exit_code code);
+
+/* Removes the directory with all that is in it. */
+void results_remove(struct results *results);
+
+void results_clear(struct results *results);
+
+#endif

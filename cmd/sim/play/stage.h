@@ -1,0 +1,154 @@
+/*
+ * A stage is the place where a script is played: real processes or a virtual world. It does what it
+ * is told and writes what it sees to the journal; it does not read the script's statements.
+ *
+ * All times are in milliseconds since the stage was opened.
+ */
+#ifndef GOSSIP_LAB_STAGE_H
+#define GOSSIP_LAB_STAGE_H
+
+#include "cmd/base/text.h"
+#include "cmd/sim/judge/journal.h"
+#include "cmd/sim/script/script.h"
+#include "cmd/sim/script/script_check.h"
+#include "gossip/retention.h"
+#include "gossip/transport.h"
+#include "gossip/values.h"
+
+enum { STAGE_EXPLANATION_MAX = 1024, STAGE_WITNESS_MAX = 9000 };
+
+struct stage {
+    const struct stage_ops *ops;
+    struct journal *journal; /* Lent. */
+    char explanation[STAGE_EXPLANATION_MAX];
+    bool is_unchanged; /* The call that set explanation has changed nothing: the run can go on. */
+    int signal;        /* The signal that ended the run; 0: none. */
+    int wake;          /* In real time: advance() returns when this can be read from; -1: none. */
+};
+
+/* Where a user finds a node. */
+struct stage_node {
+    char address[GOSSIP_ADDRESS_TEXT_MAX]; /* Where the node listens. */
+    const char *directory;                 /* Lent by the stage. */
+    long process;                          /* 0: it does not run. */
+};
+
+struct stage_pruned {
+    uint64_t events;
+    char why[16]; /* The rest stays: a word of view_kept(). */
+};
+
+/* Functions that return bool return false if the place cannot do it, and then set explanation. The
+ * stage also writes to the journal what happens by itself, and each event that a node shows. */
+struct stage_ops {
+    const char *name;
+    unsigned abilities; /* Bits of enum ability. */
+
+    uint64_t (*now_ms)(const struct stage *stage);
+
+    /* Lets time pass until until_ms, or until the journal has something new. False if the run
+     * cannot go on. A violated invariant does not stop the run; verdict() reports it. */
+    bool (*advance)(struct stage *stage, uint64_t until_ms);
+
+    /* line: the statement that asks for it, for the journal. */
+    bool (*start)(struct stage *stage, unsigned line, unsigned node);
+    bool (*stop)(struct stage *stage, unsigned line, unsigned node);
+    bool (*kill)(struct stage *stage, unsigned line, unsigned node);
+    bool (*pause)(struct stage *stage, unsigned node);
+    bool (*resume)(struct stage *stage, unsigned node);
+
+    /* Each of these three is NULL if the place lacks its ability. install() sets the program for
+     * all later starts of node; "" is this one. */
+    bool (*lose_power)(struct stage *stage, unsigned line, unsigned node,
+                       enum script_damage damage);
+    bool (*drift)(struct stage *stage, unsigned node, int32_t ppm);
+    void (*install)(struct stage *stage, unsigned node, const char *program);
+
+    /* Asks for an event, a put or a delete; once and seen are not set. If the node refuses a put or
+     * a delete, the journal gets a notice. */
+    bool (*publish)(struct stage *stage, unsigned node,
+                    const struct gossip_publication *publication);
+
+    /* Asks the node of reading, which runs, for the values of its key. Fills in the values and
+     * their context, or the problem if the node cannot show them now. */
+    bool (*read_values)(struct stage *stage, struct reading *reading);
+
+    /* How many publications at running nodes are not done yet. In virtual time, those at a node
+     * that waits for a slow disk count only if with_disks. */
+    size_t (*waiting)(struct stage *stage, bool with_disks);
+
+    /* Sets what the link does in this direction from now on; NULL: nothing passes. */
+    bool (*set_link)(struct stage *stage, unsigned from, unsigned to,
+                     const struct script_link *link);
+
+    /* The node must be down. */
+    bool (*backup)(struct stage *stage, unsigned node);
+    bool (*restore)(struct stage *stage, unsigned node, bool is_machine);
+    bool (*clone)(struct stage *stage, unsigned node, unsigned copy);
+
+    bool (*skew)(struct stage *stage, unsigned node, int64_t ms);
+    bool (*disk)(struct stage *stage, unsigned node, enum script_disk disk, uint64_t number);
+
+    /* The node that acts must run. prune() has one rule at most, waits up to patience_ms while it
+     * is held back, and leaves *pruned alone if the node fails. leave() asks like publish(). */
+    bool (*prune)(struct stage *stage, unsigned node, const struct gossip_retention *rules,
+                  uint32_t patience_ms, struct stage_pruned *pruned);
+    bool (*leave)(struct stage *stage, unsigned node);
+    bool (*evict)(struct stage *stage, unsigned node, unsigned by);
+
+    /* Writes the floor of a running node to the journal, and what it knows of the others. */
+    bool (*read_members)(struct stage *stage, unsigned node);
+
+    /* Writes the clocks of all running nodes to the journal. */
+    bool (*read_clocks)(struct stage *stage);
+
+    /* Writes to the journal how much was sent so far. */
+    bool (*count_traffic)(struct stage *stage);
+
+    /* Reports the place's own check: its title, whether it passed, and if not, a witness for the
+     * user. False if there is no such check. */
+    bool (*verdict)(struct stage *stage, char *ret_title, size_t title_size, bool *ret_passed,
+                    char *ret_witness, size_t witness_size);
+
+    /* Adds the log of a node's processes; NULL: there are no logs. */
+    void (*read_log)(struct stage *stage, unsigned node, struct text *ret_text);
+
+    /* Tells where a user finds a node during the run; NULL: nowhere. */
+    void (*locate)(const struct stage *stage, unsigned node, struct stage_node *ret_node);
+
+    /* Makes room for the last node of the script, which was added during the run and will be a
+     * clone. If the clone fails, the next one gets that room. NULL: all nodes must be there when
+     * the stage is opened. */
+    bool (*add)(struct stage *stage);
+
+    void (*close)(struct stage *stage);
+};
+
+/* A place by its name. open() makes a stage for script. script and journal are lent until the stage
+ * is closed; start the journal before. On an error open() complains and returns NULL. */
+struct stage_place {
+    const struct stage_ops *ops;
+    struct stage *(*open)(const struct script *script, uint64_t seed, struct journal *journal);
+};
+
+/* A virtual world. The seed decides everything, and the checker judges every step. */
+extern const struct stage_place stage_sim;
+
+/* Processes of this program on 127.77.1.1, 127.77.1.2 and so on, with their files in a temporary
+ * directory. SIGINT, SIGTERM and SIGHUP end the run; they are blocked until the stage is closed. */
+extern const struct stage_place stage_local;
+
+/* Like stage_local, but each node is in its own network namespace, on 10.77.1.1 and so on, and the
+ * kernel cuts links and loses datagrams. This process moves to a namespace too, and stays there. */
+extern const struct stage_place stage_netns;
+
+/* Removes the temporary directories of runs that were killed, and says so. */
+void stage_clear_killed(void);
+
+/* NULL: there is no place of this name. */
+const struct stage_place *stage_find(const char *name);
+
+/* "sim, local or netns". */
+const char *stage_names(void);
+
+#endif

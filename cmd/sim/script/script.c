@@ -1,0 +1,494 @@
+#include "cmd/sim/script/script.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/base/allocate.h"
+#include "cmd/base/text.h"
+#include "cmd/sim/script/script_check.h"
+#include "cmd/sim/script/script_reader.h"
+#include "gossip/base/utf8.h"
+
+enum {
+    PERIOD_DEFAULT_MS = 1000,
+    /* An hour less than a script may last, for what its last statement has to wait for. */
+    PAUSES_MAX_MS = SCRIPT_TIME_MAX - 3600 * 1000,
+};
+
+const char *const statement_names[STATEMENTS] = {
+    [STATEMENT_NODES] = "nodes",
+    [STATEMENT_PERIOD] = "period",
+    [STATEMENT_LINK] = "link",
+    [STATEMENT_PUBLISH] = "publish",
+    [STATEMENT_LOAD] = "load",
+    [STATEMENT_PARTITION] = "partition",
+    [STATEMENT_CUT] = "cut",
+    [STATEMENT_HEAL] = "heal",
+    [STATEMENT_KILL] = "kill",
+    [STATEMENT_STOP] = "stop",
+    [STATEMENT_START] = "start",
+    [STATEMENT_PAUSE] = "pause",
+    [STATEMENT_RESUME] = "resume",
+    [STATEMENT_BACKUP] = "backup",
+    [STATEMENT_RESTORE] = "restore",
+    [STATEMENT_CLONE] = "clone",
+    [STATEMENT_SKEW] = "skew",
+    [STATEMENT_DISK] = "disk",
+    [STATEMENT_EXPECT] = "expect",
+    [STATEMENT_PUT] = "put",
+    [STATEMENT_DELETE] = "delete",
+    [STATEMENT_GET] = "get",
+    [STATEMENT_ABSENT_AFTER] = "absent-after",
+    [STATEMENT_PRUNE] = "prune",
+    [STATEMENT_LEAVE] = "leave",
+    [STATEMENT_EVICT] = "evict",
+    [STATEMENT_TOPOLOGY] = "topology",
+    [STATEMENT_POWER_LOSS] = "power-loss",
+    [STATEMENT_DRIFT] = "drift",
+};
+
+const char *const expectation_names[EXPECTATIONS] = {
+    [EXPECT_CONVERGED] = "converged",
+    [EXPECT_NO_LOSS] = "no-loss",
+    [EXPECT_NO_DUPLICATES] = "no-duplicates",
+    [EXPECT_CAUSAL] = "causal",
+    [EXPECT_MONOTONIC] = "monotonic",
+    [EXPECT_CLOCK] = "clock",
+    [EXPECT_RELATION] = "relation",
+    [EXPECT_EVENTS] = "events",
+    [EXPECT_DELIVERIES] = "deliveries",
+    [EXPECT_CONCURRENT] = "concurrent",
+    [EXPECT_EXIT] = "exit",
+    [EXPECT_VALUES] = "values",
+    [EXPECT_SAME_VALUES] = "same-values",
+    [EXPECT_PRUNED] = "pruned",
+    [EXPECT_MEMBER] = "member",
+    [EXPECT_LATENCY] = "latency",
+    [EXPECT_DATAGRAMS] = "datagrams",
+};
+
+const char *const relation_words[RELATIONS] = {
+    [RELATION_BEFORE] = "before",
+    [RELATION_AFTER] = "after",
+    [RELATION_EQUAL] = "equal",
+    [RELATION_CONCURRENT] = "concurrent",
+};
+
+const char *const member_words[MEMBER_STATES] = {
+    [MEMBER_UNKNOWN] = "unknown",
+    [MEMBER_ACTIVE] = "active",
+    [MEMBER_LEFT] = "left",
+    [MEMBER_EVICTED] = "evicted",
+};
+
+const char *statement_name(enum statement_kind kind)
+{
+    return statement_names[kind];
+}
+
+const char *expectation_name(enum expectation expectation)
+{
+    return expectation_names[expectation];
+}
+
+const char *relation_word(enum script_relation relation)
+{
+    return relation_words[relation];
+}
+
+const char *member_word(enum script_member member)
+{
+    return member_words[member];
+}
+
+enum script_member member_of_word(const char *word)
+{
+    for (enum script_member member = MEMBER_ACTIVE; member < MEMBER_STATES; member++)
+        if (strcmp(word, member_words[member]) == 0)
+            return member;
+    return MEMBER_UNKNOWN;
+}
+
+bool statement_is_setting(const struct statement *statement)
+{
+    return statement->kind == STATEMENT_NODES || statement->kind == STATEMENT_PERIOD ||
+           statement->kind == STATEMENT_ABSENT_AFTER;
+}
+
+bool statement_settles(const struct statement *statement)
+{
+    return statement->kind == STATEMENT_PRUNE || statement->kind == STATEMENT_LEAVE ||
+           statement->kind == STATEMENT_EVICT;
+}
+
+bool statement_is_about_links(const struct statement *statement)
+{
+    return statement->kind == STATEMENT_LINK || statement->kind == STATEMENT_PARTITION ||
+           statement->kind == STATEMENT_CUT || statement->kind == STATEMENT_HEAL ||
+           statement->kind == STATEMENT_TOPOLOGY;
+}
+
+bool statement_is_about_processes(const struct statement *statement)
+{
+    return statement->kind == STATEMENT_KILL || statement->kind == STATEMENT_POWER_LOSS ||
+           statement->kind == STATEMENT_STOP || statement->kind == STATEMENT_START ||
+           statement->kind == STATEMENT_PAUSE || statement->kind == STATEMENT_RESUME;
+}
+
+bool script_is_random(const struct script *script)
+{
+    for (size_t i = 0; i < script->count; i++)
+        if (script->statements[i].is_random)
+            return true;
+    return false;
+}
+
+bool statement_writes_key(const struct statement *statement)
+{
+    return statement->kind == STATEMENT_PUT || statement->kind == STATEMENT_DELETE;
+}
+
+bool statement_asks(const struct statement *statement)
+{
+    return statement->kind == STATEMENT_EXPECT || statement->kind == STATEMENT_GET;
+}
+
+static void read_when(struct reader *reader, struct statement *statement)
+{
+    if (reader_take_word(reader, "at")) {
+        statement->is_at = true;
+        statement->is_relative = reader_take_plus(reader);
+        statement->at_ms = reader_need_time(reader, "when", 0, SCRIPT_TIME_MAX);
+    }
+    if (!reader->failed && reader_take_word(reader, "every")) {
+        statement->every_ms = reader_need_time(reader, "how often", 1, SCRIPT_TIME_MAX);
+        if (!reader->failed)
+            reader_need_until(reader, statement);
+    }
+}
+
+static void clear_statement(struct statement *statement)
+{
+    free(statement->parts);
+    free(statement->text);
+    free(statement->clock);
+    free(statement->key);
+    free(statement->name);
+    free(statement->program);
+    for (size_t i = 0; i < statement->value_count; i++)
+        free(statement->values[i].data);
+    free(statement->values);
+}
+
+/* A time alone in a line holds for the next statement; *time keeps it until then. */
+static void read_line(struct reader *reader, struct statement *time)
+{
+    struct script *script = reader->script;
+    struct statement statement = {.line = reader->line};
+    const struct token *token;
+    int kind;
+
+    if (reader_peek(reader)->kind == TOKEN_END)
+        return;
+    read_when(reader, &statement);
+    token = reader_peek(reader);
+    if (reader->failed)
+        return;
+    if (token->kind == TOKEN_END && statement.every_ms == 0) {
+        if (time->is_at) {
+            reader_fail(reader, "found a second time, expected a statement for that of line %u",
+                        time->line);
+            return;
+        }
+        *time = statement;
+        return;
+    }
+    if (time->is_at && statement.is_at) {
+        reader_fail(reader, "found a second time, expected a statement for that of line %u",
+                    time->line);
+        return;
+    }
+    if (time->is_at) {
+        statement.is_at = true;
+        statement.is_relative = time->is_relative;
+        statement.at_ms = time->at_ms;
+        time->is_at = false;
+    }
+    kind = token_find_word(token, statement_names, STATEMENTS);
+    if (token_is_word(token, "for")) {
+        reader_refuse(reader, token, "it after its fault, as in: kill n1 for 5s");
+        return;
+    }
+    if (kind < 0) {
+        reader_refuse(
+            reader, token,
+            "a statement: nodes, period, link, publish, load, partition, cut, heal, kill, stop, "
+            "start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, "
+            "leave, evict, topology, power-loss, drift, absent-after or expect");
+        return;
+    }
+    reader_take(reader);
+    statement.kind = (enum statement_kind)kind;
+    statement.words = (size_t)(token->start - script->text);
+    reader_read_statement(reader, &statement);
+    reader_read_for(reader, &statement);
+    if (!reader->failed && reader_peek(reader)->kind != TOKEN_END)
+        reader_refuse(reader, reader_peek(reader), "the end of the line");
+    if (!reader->failed && script->count == SCRIPT_STATEMENTS_MAX)
+        reader_fail(reader, "found one statement more than %d, expected no more",
+                    SCRIPT_STATEMENTS_MAX);
+    if (reader->failed) {
+        clear_statement(&statement);
+        return;
+    }
+    script->statements =
+        room_for(script->statements, &script->capacity, script->count + 1, sizeof(statement));
+    script->statements[script->count++] = statement;
+}
+
+bool script_read(struct script *script, const char *name, const char *text, size_t size,
+                 char ret_error[SCRIPT_ERROR_MAX])
+{
+    struct reader *reader = room_new(sizeof(*reader));
+    struct text escaped = {0};
+    struct statement time = {0};
+    bool failed;
+
+    *script =
+        (struct script){.period_ms = PERIOD_DEFAULT_MS, .size = size, .by_hand = name == NULL};
+    name = name ? name : "by hand";
+    text_add_escaped(&escaped, name, strlen(name), TEXT_ESCAPE_TERMINAL);
+    script->name = room_new(escaped.size + 1);
+    if (escaped.data)
+        memcpy(script->name, escaped.data, escaped.size);
+    text_clear(&escaped);
+    script->text = room_new(size + 1);
+    if (size > 0)
+        memcpy(script->text, text, size);
+    *reader = (struct reader){
+        .script = script, .at = script->text, .end = script->text + size, .error = ret_error};
+    if (size > SCRIPT_SIZE_MAX) {
+        reader->line = 1;
+        reader_fail(reader, "found a file of %zu bytes, expected at most %d", size,
+                    SCRIPT_SIZE_MAX);
+    }
+    while (reader->at < reader->end && !reader->failed) {
+        reader->line++;
+        reader_next_line(reader);
+        if (!reader->failed)
+            read_line(reader, &time);
+    }
+    if (!reader->failed && time.is_at) {
+        reader->line = time.line;
+        reader_fail(reader, "found a time and the end of the file, expected a statement for it");
+    }
+    if (!reader->failed && script->node_count == 0) {
+        reader->line = reader->line > 0 ? reader->line : 1;
+        reader_fail(reader, "found the end of the file, expected nodes as the first statement");
+    }
+    reader_clear(reader);
+    failed = reader->failed;
+    free(reader);
+    return !failed && script_check(script, ret_error);
+}
+
+static unsigned count_lines(const struct script *script)
+{
+    unsigned count = 0;
+
+    for (size_t i = 0; i < script->size; i++)
+        count += script->text[i] == '\n';
+    return count;
+}
+
+/* Removes everything that was added since the script had these sizes. */
+static void shorten(struct script *script, size_t size, size_t count, unsigned node_count)
+{
+    while (script->count > count)
+        clear_statement(&script->statements[--script->count]);
+    for (unsigned i = node_count; i < script->node_count; i++)
+        script->nodes[i] = (struct script_node){0};
+    script->node_count = node_count;
+    script->size = size;
+    script->text[size] = '\0';
+}
+
+bool script_add(struct script *script, const char *line, char ret_error[SCRIPT_ERROR_MAX])
+{
+    struct reader *reader = room_new(sizeof(*reader));
+    struct statement time = {0};
+    size_t length = strlen(line);
+    size_t size = script->size;
+    size_t count = script->count;
+    unsigned node_count = script->node_count;
+    uint32_t period_ms = script->period_ms;
+    uint64_t absent_ms = script->absent_ms;
+    uint64_t end_ms = script->end_ms;
+    bool failed;
+
+    script->text = realloc(script->text, size + length + 2);
+    if (!script->text)
+        abort(); /* No memory. */
+    memcpy(script->text + size, line, length);
+    memcpy(script->text + size + length, "\n", 2);
+    script->size = size + length + 1;
+    *reader = (struct reader){.script = script,
+                              .at = script->text + size,
+                              .end = script->text + script->size,
+                              .line = count_lines(script),
+                              .error = ret_error};
+    if (strchr(line, '\n'))
+        reader_fail(reader, "found the byte 0x0a, expected text");
+    else if (script->size > SCRIPT_SIZE_MAX)
+        reader_fail(reader, "found a line too many for %d bytes, expected no more",
+                    SCRIPT_SIZE_MAX);
+    if (!reader->failed)
+        reader_next_line(reader);
+    if (!reader->failed)
+        read_line(reader, &time);
+    if (!reader->failed && script->count == count)
+        reader_fail(reader, "found no statement, expected one");
+    reader_clear(reader);
+    failed = reader->failed;
+    free(reader);
+    if (!failed && script_check(script, ret_error))
+        return true;
+    shorten(script, size, count, node_count);
+    script->period_ms = period_ms;
+    script->absent_ms = absent_ms;
+    script->end_ms = end_ms;
+    return false;
+}
+
+uint64_t script_pause(const struct script *script, uint64_t ms)
+{
+    uint64_t left_ms = PAUSES_MAX_MS;
+
+    for (size_t i = 0; i < script->count && left_ms > 0; i++)
+        left_ms -= script->statements[i].at_ms < left_ms ? script->statements[i].at_ms : left_ms;
+    return ms < left_ms ? ms : left_ms;
+}
+
+void script_take_back(struct script *script)
+{
+    const struct statement *last = &script->statements[script->count - 1];
+    size_t size = script->size - 1; /* Without the end of the line. */
+
+    assert(script->count > 0);
+    while (size > 0 && script->text[size - 1] != '\n')
+        size--;
+    shorten(script, size, script->count - 1,
+            last->kind == STATEMENT_CLONE ? last->copy : script->node_count);
+}
+
+int script_fault(const struct script *script, unsigned line, char ret_error[SCRIPT_ERROR_MAX])
+{
+    if (script->by_hand)
+        return 0;
+    return snprintf(ret_error, SCRIPT_ERROR_MAX, "%s:%u: ", script->name, line);
+}
+
+void script_clear(struct script *script)
+{
+    for (size_t i = 0; i < script->count; i++)
+        clear_statement(&script->statements[i]);
+    free(script->statements);
+    free(script->name);
+    free(script->text);
+    *script = (struct script){0};
+}
+
+/* Length of the rest of the line, from `at` on, without a comment and the white space before it. */
+static size_t line_length(const char *at, const char *end)
+{
+    bool is_quoted = false;
+    size_t length = 0;
+
+    for (; at + length < end && at[length] != '\n'; length++) {
+        if (at[length] == '#' && !is_quoted)
+            break;
+        if (at[length] == '\\' && is_quoted && at + length + 1 < end && at[length + 1] != '\n')
+            length++;
+        else if (at[length] == '"')
+            is_quoted = !is_quoted;
+    }
+    while (length > 0 && strchr(" \t\r", at[length - 1]))
+        length--;
+    return length;
+}
+
+void script_line(const struct script *script, unsigned line, char *ret_text, size_t size)
+{
+    const char *at = script->text;
+    const char *end = script->text + script->size;
+
+    for (unsigned i = 1; i < line && at < end; i++) {
+        const char *next = memchr(at, '\n', (size_t)(end - at));
+
+        at = next ? next + 1 : end;
+    }
+    while (at < end && (*at == ' ' || *at == '\t'))
+        at++;
+    snprintf(ret_text, size, "%.*s", (int)line_length(at, end), at);
+}
+
+void script_words(const struct script *script, const struct statement *statement, char *ret_text,
+                  size_t size)
+{
+    const char *at = script->text + statement->words;
+    size_t length = line_length(at, script->text + script->size);
+
+    if (length >= size) {
+        length = size - 1;
+        while (!utf8_is_valid(at, length))
+            length--; /* Do not cut a character in two. */
+    }
+    snprintf(ret_text, size, "%.*s", (int)length, at);
+}
+
+void script_print_chosen(const struct script *script, const struct statement *statement,
+                         struct node_set chosen, struct text *ret_text)
+{
+    text_add(ret_text, node_set_is_empty(chosen) ? ": no node" : ":");
+    for (unsigned i = 0; i < script->node_count; i++)
+        if (node_set_has(&chosen, i))
+            text_print(ret_text, " %s", script->nodes[i].name);
+    if (statement->kind == STATEMENT_PARTITION)
+        text_add(ret_text, " | *");
+}
+
+static void add_time(struct text *text, uint64_t ms)
+{
+    if (ms % 1000 == 0)
+        text_print(text, "%" PRIu64 "s", ms / 1000);
+    else
+        text_print(text, "%" PRIu64 "ms", ms);
+}
+
+void script_print(const struct script *script, struct text *ret_text)
+{
+    for (size_t i = 0; i < script->count; i++) {
+        const struct statement *statement = &script->statements[i];
+        char words[SCRIPT_LINE_MAX + 1];
+
+        if (statement->is_dropped)
+            continue;
+        if (statement->is_at) {
+            text_add(ret_text, statement->is_relative ? "at +" : "at ");
+            add_time(ret_text, statement->at_ms);
+            text_add(ret_text, " ");
+        }
+        if (statement->every_ms > 0) {
+            text_add(ret_text, "every ");
+            add_time(ret_text, statement->every_ms);
+            text_add(ret_text, statement->is_lasting ? " until +" : " until ");
+            add_time(ret_text, statement->until_ms);
+            text_add(ret_text, " ");
+        }
+        script_words(script, statement, words, sizeof(words));
+        text_print(ret_text, "%s\n", words);
+    }
+}

@@ -1,0 +1,328 @@
+/*
+ * Scripts of experiments: text in, data out. docs/lab.md has the grammar.
+ *
+ * A script does not know where it is played: nodes are numbers from 0, times are milliseconds from
+ * the start of the run. An error names the file and the line, and says what was found there and
+ * what was expected.
+ */
+#ifndef GOSSIP_LAB_SCRIPT_H
+#define GOSSIP_LAB_SCRIPT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "cmd/base/text.h"
+#include "cmd/sim/script/node_set.h"
+
+enum {
+    SCRIPT_NODES_MAX = NODE_SET_MAX,
+    SCRIPT_PROCESSES_MAX = 64, /* The most nodes that are real processes. */
+    SCRIPT_NAME_MAX = 32,      /* The same limit as in certificates. */
+    SCRIPT_LINE_MAX = 4096,
+    SCRIPT_SIZE_MAX = 1 << 20,
+    SCRIPT_STATEMENTS_MAX = 10000,
+    SCRIPT_EVENTS_MAX = 100000, /* In a whole script. */
+    SCRIPT_PAYLOAD_MAX = 65536,
+    SCRIPT_TIME_MAX = 24 * 3600 * 1000,
+    SCRIPT_PARTS_MAX = SCRIPT_NODES_MAX,
+    SCRIPT_ERROR_MAX = 768,
+};
+
+enum statement_kind {
+    STATEMENT_NODES,
+    STATEMENT_PERIOD,
+    STATEMENT_ABSENT_AFTER,
+    STATEMENT_LINK,
+    STATEMENT_PUBLISH,
+    STATEMENT_PUT,
+    STATEMENT_DELETE,
+    STATEMENT_GET,
+    STATEMENT_LOAD,
+    STATEMENT_PARTITION,
+    STATEMENT_CUT,
+    STATEMENT_HEAL,
+    STATEMENT_KILL,
+    STATEMENT_STOP,
+    STATEMENT_START,
+    STATEMENT_PAUSE,
+    STATEMENT_RESUME,
+    STATEMENT_BACKUP,
+    STATEMENT_RESTORE,
+    STATEMENT_CLONE,
+    STATEMENT_SKEW,
+    STATEMENT_DISK,
+    STATEMENT_PRUNE,
+    STATEMENT_LEAVE,
+    STATEMENT_EVICT,
+    STATEMENT_TOPOLOGY,
+    STATEMENT_POWER_LOSS,
+    STATEMENT_DRIFT,
+    STATEMENT_EXPECT,
+    STATEMENTS,
+};
+
+/* What a link does to each datagram. */
+struct script_link {
+    uint32_t latency_ms;
+    uint32_t jitter_ms; /* Longest random delay on top of latency_ms. */
+    uint32_t loss_ppm;
+    uint32_t duplicate_ppm;
+    uint32_t reorder_ppm; /* This share is late by up to reorder_ms more. */
+    uint32_t reorder_ms;
+    uint32_t bandwidth; /* Bytes a second; 0: no limit. */
+};
+
+enum script_topology {
+    TOPOLOGY_FULL,
+    TOPOLOGY_RING,
+    TOPOLOGY_LINE,
+    TOPOLOGY_GRID,
+    TOPOLOGY_TREE, /* Each node has up to `number` children. */
+};
+
+/* What happens to writes that are not synced when a node dies. */
+enum script_damage {
+    DAMAGE_NONE,
+    DAMAGE_LOST,
+    DAMAGE_TORN,
+    DAMAGE_SHUFFLED,
+};
+
+/* What a number of datagrams is divided by. */
+enum script_per {
+    PER_RUN,
+    PER_EVENT,
+    PER_DELIVERY,
+};
+
+enum script_disk {
+    DISK_OK,
+    DISK_FULL,       /* size bytes are left. */
+    DISK_SLOW,       /* A sync takes time_ms. */
+    DISK_FAIL_READ,  /* Every read fails with an I/O error. */
+    DISK_FAIL_WRITE, /* Every write fails with an I/O error. */
+    DISK_FAIL_SYNC,  /* Every sync fails with an I/O error. */
+};
+
+enum expectation {
+    EXPECT_CONVERGED,     /* The nodes have the same clock and the same events. */
+    EXPECT_NO_LOSS,       /* They have every published event. */
+    EXPECT_NO_DUPLICATES, /* No node has shown an event twice. */
+    EXPECT_CAUSAL,        /* No node has shown an event before its causes. */
+    EXPECT_MONOTONIC,     /* No clock has gone back. */
+    EXPECT_CLOCK,         /* The nodes, or the event dots[0], have this clock. */
+    EXPECT_RELATION,      /* The two events in dots have this relation. */
+    EXPECT_EVENTS,        /* Each of the nodes has shown `number` events. */
+    EXPECT_DELIVERIES,    /* The nodes together have shown `number` events. */
+    EXPECT_CONCURRENT,    /* So many pairs of events are concurrent. */
+    EXPECT_EXIT,          /* The last process of each node has ended with `number`. */
+    EXPECT_VALUES,        /* Each of the nodes shows these values of key. */
+    EXPECT_SAME_VALUES,   /* They show the same values of every key that was written. */
+    EXPECT_PRUNED,        /* Each of the nodes has `number` events below its floor. */
+    EXPECT_MEMBER,        /* Each of them knows the node in others in this state. */
+    EXPECT_LATENCY,       /* This percentile of all deliveries took `number` ms. */
+    EXPECT_DATAGRAMS,     /* `number` thousandths of a datagram were sent. */
+    EXPECTATIONS,
+};
+
+/* What one node knows of another. */
+enum script_member {
+    MEMBER_UNKNOWN,
+    MEMBER_ACTIVE,
+    MEMBER_LEFT,
+    MEMBER_EVICTED,
+    MEMBER_STATES,
+};
+
+enum script_comparison {
+    COMPARE_EQUAL,
+    COMPARE_AT_LEAST,
+    COMPARE_AT_MOST,
+};
+
+enum script_relation {
+    RELATION_BEFORE,
+    RELATION_AFTER,
+    RELATION_EQUAL,
+    RELATION_CONCURRENT,
+    RELATIONS,
+};
+
+/* n3:17 is event 17 of n3; n3'2:17 is of its second epoch. In a clock, seq is how many events of
+ * that author it counts. */
+struct script_dot {
+    unsigned node;
+    unsigned epoch; /* The first is 1. */
+    uint64_t seq;
+};
+
+/* Any bytes, with a NUL after them. */
+struct script_text {
+    char *data;
+    size_t size;
+};
+
+struct statement {
+    enum statement_kind kind;
+    unsigned line;
+    size_t words;    /* Where the statement's name begins in the script's text. */
+    bool is_dropped; /* Left out while a failing script is reduced. */
+
+    /* With is_at, the statement happens at at_ms; with is_relative too, at_ms after the end of the
+     * statement before. Without is_at, it happens right after that one. */
+    bool is_at;
+    bool is_relative;
+    uint64_t at_ms;
+    uint64_t every_ms; /* 0: it happens once. */
+    uint64_t until_ms; /* End of a repetition or of a load. */
+    bool is_lasting;   /* until_ms counts from where it begins. */
+    uint64_t for_ms;   /* The fault ends after this time; 0: it stays. */
+
+    struct node_set nodes; /* The nodes that the statement is about. */
+    bool is_all; /* The script says *: of nodes, those for which the statement makes sense. */
+    struct node_set others; /* The nodes after the arrow or `by`. */
+    bool is_random;         /* The seed chooses `any` of nodes; of a partition, the first part. */
+    unsigned any;           /* 0: the seed also chooses how many. */
+    bool has_arrow;
+    bool is_both_ways;
+    struct node_set *parts; /* Of a partition: the nodes of each part. */
+    size_t part_count;
+    unsigned copy; /* The node that a clone makes. */
+    struct script_link link;
+
+    char *text;  /* To publish or put, size bytes. NULL: publish number made-up events. */
+    size_t size; /* Of text, or of each made-up event (0: as short as possible); room on a disk. */
+    uint64_t number;  /* Of events, also expected ones; for a load, of events per time_ms. */
+    uint64_t time_ms; /* Of a load, a setting, a prune, a skew or a slow disk. */
+    bool is_negative; /* The skew sets the clock back, or the drift slows it. */
+    bool is_machine;  /* Restore the whole machine, so that the node cannot notice. */
+    enum script_disk disk;
+    enum script_topology topology;
+    enum script_damage damage;
+    uint32_t drift_ppm;
+    char *program; /* The path after `with`; "": this program; NULL: the same as before. */
+
+    char *key;   /* NULL: the statement is not about one key. */
+    char *name;  /* Of a get; NULL: none. */
+    size_t read; /* The index of the get whose context a put or delete uses; 0: none. */
+    struct script_text *values; /* Those that are expected. */
+    size_t value_count;
+    bool is_newest; /* Only the newest value is compared. */
+
+    enum expectation expectation;
+    bool is_within;
+    uint64_t within_ms;
+    struct script_dot dots[2]; /* seq 0: not given. */
+    struct script_dot *clock;
+    size_t clock_count;
+    enum script_comparison comparison;
+    enum script_relation relation;
+    enum script_member member;
+    unsigned percentile;
+    enum script_per per;
+};
+
+/* One turn of a statement as it was carried out, or the end of its `for`. */
+struct deed {
+    size_t index;          /* Of the statement. */
+    uint64_t number;       /* From 1. An ending has the number of the deed that it ends. */
+    struct node_set nodes; /* In place of the statement's: those that were chosen. */
+    bool is_ending;
+};
+
+struct script_node {
+    char name[SCRIPT_NAME_MAX + 1];
+    bool is_down; /* Not started at first. */
+    bool is_copy; /* A clone statement makes this node. */
+};
+
+struct script {
+    char *name; /* For errors. */
+    char *text; /* As it was read. */
+    size_t size;
+    struct script_node nodes[SCRIPT_NODES_MAX];
+    unsigned node_count;
+    uint32_t period_ms; /* Between a node's exchanges. */
+    uint64_t absent_ms; /* As in gossip_options. */
+    struct statement *statements;
+    size_t count;
+    size_t capacity;
+    uint64_t end_ms; /* The latest time at which the run ends. */
+    bool by_hand;    /* Typed while it is played, so errors name no file and no line. */
+};
+
+/* The words of the language, such as "kill" or "converged"; never NULL. */
+const char *statement_name(enum statement_kind kind);
+const char *expectation_name(enum expectation expectation);
+const char *relation_word(enum script_relation relation);
+const char *member_word(enum script_member member);
+enum script_member member_of_word(const char *word); /* Any other word: MEMBER_UNKNOWN. */
+
+/* Whether it is nodes, period or absent-after. These stand before all that happens. */
+bool statement_is_setting(const struct statement *statement);
+
+/* Whether it is prune, leave or evict. These first wait until published events are on disk. */
+bool statement_settles(const struct statement *statement);
+
+/* Whether it is link, partition, cut, heal or topology. */
+bool statement_is_about_links(const struct statement *statement);
+
+/* Whether it ends, starts, pauses or resumes processes. */
+bool statement_is_about_processes(const struct statement *statement);
+
+/* Whether the seed chooses nodes for any statement. */
+bool script_is_random(const struct script *script);
+
+/* Whether it is a put or a delete. */
+bool statement_writes_key(const struct statement *statement);
+
+/* Whether it is an expectation or a get. These change nothing, and may have to be waited for. */
+bool statement_asks(const struct statement *statement);
+
+/* Reads and checks text[size] (script_check.h). name is for errors; NULL: typed by hand. On an
+ * error returns false and sets ret_error. Clear script in either case. */
+bool script_read(struct script *script, const char *name, const char *text, size_t size,
+                 char ret_error[SCRIPT_ERROR_MAX]);
+void script_clear(struct script *script);
+
+/* Adds a line with one statement, and checks the whole script again. On an error returns false,
+ * sets ret_error and leaves script as it was. */
+bool script_add(struct script *script, const char *line, char ret_error[SCRIPT_ERROR_MAX]);
+
+/* How much of a pause of ms milliseconds fits before the next statement. A script lasts at most a
+ * day, and nodes can be up for longer: then the rest of the pauses is left out. */
+uint64_t script_pause(const struct script *script, uint64_t ms);
+
+/* Removes the last line, which script_add() has added. */
+void script_take_back(struct script *script);
+
+/* Writes how an error in this line begins (FILE:LINE); returns its length. */
+int script_fault(const struct script *script, unsigned line, char ret_error[SCRIPT_ERROR_MAX]);
+
+/* Writes a line without its comment and without white space around it. ret_text is cut short if it
+ * does not fit, and always ends with a NUL. */
+void script_line(const struct script *script, unsigned line, char *ret_text, size_t size);
+
+/* Like script_line(), for one statement without its time. */
+void script_words(const struct script *script, const struct statement *statement, char *ret_text,
+                  size_t size);
+
+/* What a unit such as ms, KiB or Mbit/s is in the smallest of its kind; 0: word is no such unit. */
+uint64_t script_unit_size(const char *word);
+
+/* Whether the character at `at` only looks like a sign of the language. If so, sets ret_error to
+ * "found ..., expected ...". */
+bool script_is_lookalike(const char *at, const char *end, char *ret_error, size_t size);
+
+/* "n1 n2 n5" */
+void script_names(const struct script *script, struct node_set nodes, char *ret_text, size_t size);
+
+/* Adds the nodes that the seed has chosen for statement: ": n1 n4". */
+void script_print_chosen(const struct script *script, const struct statement *statement,
+                         struct node_set chosen, struct text *ret_text);
+
+/* Adds the statements that are not dropped, as a script. */
+void script_print(const struct script *script, struct text *ret_text);
+
+#endif

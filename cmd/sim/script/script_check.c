@@ -1,0 +1,457 @@
+#include "cmd/sim/script/script_check.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cmd/base/text.h"
+
+enum { OVERLAPS_MAX = 100 }; /* Turns of one repeated fault that last at the same time. */
+
+struct check {
+    const struct script *script;
+    enum process processes[SCRIPT_NODES_MAX]; /* As far as the script itself tells. */
+    unsigned changed[SCRIPT_NODES_MAX];       /* The line that last changed it; 0: none. */
+    bool has_backup[SCRIPT_NODES_MAX];
+    bool has_double[SCRIPT_NODES_MAX]; /* Two nodes have this key, so one of them will end. */
+    uint64_t earliest_ms;              /* Earliest time of the present statement. */
+    uint64_t latest_ms;
+    uint64_t end_ms; /* The latest time at which the run ends. */
+    uint64_t events;
+    char *error;
+};
+
+static bool fail(const struct check *check, unsigned line, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+static bool fail(const struct check *check, unsigned line, const char *format, ...)
+{
+    va_list arguments;
+    int length = script_fault(check->script, line, check->error);
+
+    if (length >= 0 && length < SCRIPT_ERROR_MAX) {
+        va_start(arguments, format);
+        vsnprintf(check->error + length, SCRIPT_ERROR_MAX - (size_t)length, format, arguments);
+        va_end(arguments);
+    }
+    return false;
+}
+
+static void time_text(uint64_t ms, char ret_text[24])
+{
+    if (ms % 1000 == 0)
+        snprintf(ret_text, 24, "%" PRIu64 "s", ms / 1000);
+    else
+        snprintf(ret_text, 24, "%" PRIu64 "ms", ms);
+}
+
+/* ---- Time. ---- */
+
+/* When a statement that begins at begin_ms is over, with its repetitions and its `for`. */
+static uint64_t end_of(const struct statement *statement, uint64_t begin_ms)
+{
+    bool is_fixed = statement->until_ms > 0 && !statement->is_lasting;
+
+    return (is_fixed ? 0 : begin_ms) + statement->until_ms + statement->for_ms;
+}
+
+/* Whether the statement can be over within a day. Earlier expectations count as true at once:
+ * mostly they are, and a script can have many. */
+static bool fits_in_a_day(const struct check *check, const struct statement *statement)
+{
+    return check->earliest_ms + statement->within_ms <= SCRIPT_TIME_MAX &&
+           end_of(statement, check->earliest_ms) <= SCRIPT_TIME_MAX;
+}
+
+static bool check_time(struct check *check, const struct statement *statement)
+{
+    char at[24];
+    char latest[24];
+
+    if (statement->is_at && statement->is_relative) {
+        check->earliest_ms += statement->at_ms;
+        check->latest_ms += statement->at_ms;
+    } else if (statement->is_at) {
+        time_text(statement->at_ms, at);
+        time_text(check->latest_ms, latest);
+        if (statement->at_ms < check->latest_ms)
+            return fail(check, statement->line,
+                        "found at %s, expected a time from %s on, where the lines before may end",
+                        at, latest);
+        check->earliest_ms = check->latest_ms = statement->at_ms;
+    }
+    if (statement->until_ms > 0 && !statement->is_lasting &&
+        statement->until_ms < check->latest_ms) {
+        time_text(statement->until_ms, at);
+        time_text(check->latest_ms, latest);
+        return fail(check, statement->line,
+                    "found until %s, expected a time from %s on, where it "
+                    "begins",
+                    at, latest);
+    }
+    if (end_of(statement, check->latest_ms) > check->end_ms)
+        check->end_ms = end_of(statement, check->latest_ms);
+    if (statement->kind == STATEMENT_EXPECT && statement->is_within)
+        check->latest_ms += statement->within_ms;
+    if (!fits_in_a_day(check, statement))
+        return fail(check, statement->line,
+                    "found a script that may take longer, expected at most "
+                    "24h");
+    if (check->latest_ms > check->end_ms)
+        check->end_ms = check->latest_ms;
+    return true;
+}
+
+/* How often the statement happens. */
+static uint64_t times(const struct check *check, const struct statement *statement)
+{
+    uint64_t ms = statement->until_ms - (statement->is_lasting ? 0 : check->earliest_ms);
+
+    if (statement->kind == STATEMENT_LOAD)
+        return ms * statement->number / statement->time_ms + 1;
+    return statement->every_ms == 0 ? 1 : ms / statement->every_ms + 1;
+}
+
+static bool check_amount(struct check *check, const struct statement *statement)
+{
+    uint64_t nodes = statement->is_random ? statement->any : node_set_count(statement->nodes);
+
+    if (statement->every_ms > 0 && times(check, statement) > SCRIPT_EVENTS_MAX)
+        return fail(check, statement->line,
+                    "found what happens %" PRIu64 " times, expected at most "
+                    "%d",
+                    times(check, statement), SCRIPT_EVENTS_MAX);
+    if (statement->kind == STATEMENT_PUBLISH || statement_writes_key(statement))
+        check->events += times(check, statement) * statement->number * nodes;
+    else if (statement->kind == STATEMENT_LOAD)
+        check->events += times(check, statement);
+    if (check->events > SCRIPT_EVENTS_MAX)
+        return fail(check, statement->line,
+                    "found %" PRIu64 " events up to here, expected at most "
+                    "%d in a script",
+                    check->events, SCRIPT_EVENTS_MAX);
+    return true;
+}
+
+/* ---- Processes. ---- */
+
+bool statement_fits(enum statement_kind kind, enum process process)
+{
+    switch (kind) {
+    case STATEMENT_PUBLISH:
+    case STATEMENT_PUT:
+    case STATEMENT_DELETE:
+    case STATEMENT_GET:
+    case STATEMENT_PRUNE:
+    case STATEMENT_LEAVE:
+    case STATEMENT_STOP:
+    case STATEMENT_PAUSE:
+        return process == PROCESS_UP;
+    case STATEMENT_KILL:
+    case STATEMENT_POWER_LOSS:
+        return process == PROCESS_UP || process == PROCESS_PAUSED;
+    case STATEMENT_RESUME:
+        return process == PROCESS_PAUSED;
+    case STATEMENT_START:
+    case STATEMENT_BACKUP:
+    case STATEMENT_RESTORE:
+    case STATEMENT_CLONE:
+        return process == PROCESS_DOWN;
+    default:
+        return true;
+    }
+}
+
+/* The state of a node's process after the statement. */
+static enum process after(const struct statement *statement, enum process process)
+{
+    if (statement_is_about_processes(statement) &&
+        (statement->every_ms > 0 || statement->for_ms > 0 || statement->is_random))
+        return PROCESS_UNKNOWN;
+    switch (statement->kind) {
+    case STATEMENT_KILL:
+    case STATEMENT_POWER_LOSS:
+    case STATEMENT_STOP:
+        return PROCESS_DOWN;
+    case STATEMENT_START:
+    case STATEMENT_RESUME:
+        return PROCESS_UP;
+    case STATEMENT_PAUSE:
+        return PROCESS_PAUSED;
+    case STATEMENT_DISK:
+        return statement->disk == DISK_OK || statement->disk == DISK_SLOW ? process
+                                                                          : PROCESS_UNKNOWN;
+    default:
+        return process;
+    }
+}
+
+static const char *process_text(enum process process)
+{
+    switch (process) {
+    case PROCESS_UP:
+        return "runs";
+    case PROCESS_PAUSED:
+        return "is paused";
+    case PROCESS_DOWN:
+        return "does not run";
+    case PROCESS_ABSENT:
+        return "does not exist yet";
+    case PROCESS_UNKNOWN:
+        return "may run";
+    }
+    return "may run";
+}
+
+static const char *needed_text(enum statement_kind kind)
+{
+    switch (kind) {
+    case STATEMENT_KILL:
+    case STATEMENT_POWER_LOSS:
+        return "one that runs or is paused";
+    case STATEMENT_RESUME:
+        return "one that is paused";
+    case STATEMENT_START:
+    case STATEMENT_BACKUP:
+    case STATEMENT_RESTORE:
+    case STATEMENT_CLONE:
+        return "one that does not run: stop or kill it first";
+    default:
+        return "one that runs: start or resume it first";
+    }
+}
+
+static bool fail_process(const struct check *check, const struct statement *statement,
+                         unsigned node, enum process process, const char *since)
+{
+    return fail(check, statement->line, "found %s, which %s%s, expected %s",
+                check->script->nodes[node].name, process_text(process), since,
+                needed_text(statement->kind));
+}
+
+static bool check_processes(struct check *check, const struct statement *statement)
+{
+    const struct script *script = check->script;
+
+    for (unsigned i = 0; i < script->node_count; i++) {
+        enum process process = check->processes[i];
+        char since[48] = "";
+
+        if (statement->kind == STATEMENT_EVICT && node_set_has(&statement->others, i) &&
+            process != PROCESS_UP && process != PROCESS_UNKNOWN)
+            return fail_process(check, statement, i, process, "");
+        if (!node_set_has(&statement->nodes, i))
+            continue;
+        if (check->changed[i] > 0)
+            snprintf(since, sizeof(since), " since line %u", check->changed[i]);
+        if (!statement->is_all && process != PROCESS_UNKNOWN && statement->every_ms == 0 &&
+            !statement_fits(statement->kind, process))
+            return fail_process(check, statement, i, process, since);
+        if (statement->kind == STATEMENT_RESTORE && !check->has_backup[i] && !statement->is_all)
+            return fail(check, statement->line,
+                        "found %s, of which there is no backup, expected "
+                        "one that a line before backs up",
+                        script->nodes[i].name);
+        if (process == PROCESS_ABSENT ||
+            (statement->is_all && !statement_fits(statement->kind, process)))
+            continue;
+        if (after(statement, process) != process) {
+            check->processes[i] = after(statement, process);
+            check->changed[i] = statement->line;
+        }
+        if (statement->kind == STATEMENT_BACKUP)
+            check->has_backup[i] = true;
+        /* Two processes have one key now, so either may end by itself. */
+        check->has_double[i] = check->has_double[i] || statement->kind == STATEMENT_CLONE;
+        if (check->has_double[i])
+            check->processes[i] = PROCESS_UNKNOWN;
+    }
+    if (statement->kind == STATEMENT_CLONE) {
+        check->processes[statement->copy] = PROCESS_UNKNOWN;
+        check->has_double[statement->copy] = true;
+    }
+    return true;
+}
+
+bool script_check_process(const struct script *script, const struct statement *statement,
+                          unsigned node, enum process process, char ret_error[SCRIPT_ERROR_MAX])
+{
+    const struct check check = {.script = script, .error = ret_error};
+
+    return statement_fits(statement->kind, process) ||
+           fail_process(&check, statement, node, process, "");
+}
+
+static bool check_repeat(const struct check *check, const struct statement *statement)
+{
+    if (statement->every_ms == 0)
+        return true;
+    if (statement->for_ms > OVERLAPS_MAX * statement->every_ms)
+        return fail(check, statement->line,
+                    "found a fault that lasts more than %d of its turns, expected a shorter one",
+                    OVERLAPS_MAX);
+    switch (statement->kind) {
+    case STATEMENT_NODES:
+    case STATEMENT_PERIOD:
+    case STATEMENT_ABSENT_AFTER:
+    case STATEMENT_LEAVE:
+    case STATEMENT_EVICT:
+    case STATEMENT_LOAD:
+    case STATEMENT_CLONE:
+    case STATEMENT_GET:
+    case STATEMENT_EXPECT:
+        return fail(check, statement->line, "found every before %s, expected it once",
+                    statement_name(statement->kind));
+    default:
+        return true;
+    }
+}
+
+/* Settings must come before all other statements, and without a time. */
+static bool check_shape(const struct check *check, const struct statement *statement,
+                        bool has_begun)
+{
+    if (!statement_is_setting(statement))
+        return true;
+    if (statement->is_at)
+        return fail(check, statement->line, "found %s at a time, expected it without one",
+                    statement_name(statement->kind));
+    if (has_begun)
+        return fail(check, statement->line, "found %s, expected it before all that happens",
+                    statement_name(statement->kind));
+    return true;
+}
+
+/* The reader has found the get, but it may have been dropped since. */
+static bool check_read(const struct check *check, const struct statement *statement)
+{
+    const struct statement *get = &check->script->statements[statement->read];
+
+    return statement->read == 0 || !get->is_dropped ||
+           fail(check, statement->line, "found %s, expected a read that is not left out",
+                get->name);
+}
+
+bool script_check(struct script *script, char ret_error[SCRIPT_ERROR_MAX])
+{
+    struct check check = {.script = script, .error = ret_error};
+    bool has_begun = false;
+
+    for (unsigned i = 0; i < script->node_count; i++) {
+        check.processes[i] = script->nodes[i].is_copy   ? PROCESS_ABSENT
+                             : script->nodes[i].is_down ? PROCESS_DOWN
+                                                        : PROCESS_UP;
+    }
+    for (size_t i = 0; i < script->count; i++) {
+        const struct statement *statement = &script->statements[i];
+
+        if (statement->is_dropped)
+            continue;
+        if (!check_shape(&check, statement, has_begun) || !check_repeat(&check, statement) ||
+            !check_time(&check, statement) || !check_amount(&check, statement) ||
+            !check_processes(&check, statement) || !check_read(&check, statement))
+            return false;
+        has_begun = has_begun || !statement_is_setting(statement);
+    }
+    script->end_ms = check.end_ms;
+    return true;
+}
+
+/* ---- Places. ---- */
+
+static const char *const ability_names[ABILITIES] = {
+    [ABILITY_PROCESSES] = "processes",
+    [ABILITY_LINKS] = "links that are cut, slow or lossy",
+    [ABILITY_FILES] = "copies of a node's files",
+    [ABILITY_MACHINE] = "machines set back as a whole",
+    [ABILITY_CLOCKS] = "clocks that are wrong",
+    [ABILITY_DISKS] = "disks that are full, slow or fail",
+    [ABILITY_POWER] = "machines that lose power",
+    [ABILITY_QUEUES] = "links with reorder or bandwidth",
+    [ABILITY_MANY] = "more than 64 nodes",
+    [ABILITY_PROGRAMS] = "real processes for the program after with",
+};
+
+const char *ability_name(enum ability ability)
+{
+    return ability_names[ability];
+}
+
+enum ability statement_ability(const struct statement *statement)
+{
+    switch (statement->kind) {
+    case STATEMENT_NODES:
+        return node_set_count(statement->nodes) > SCRIPT_PROCESSES_MAX ? ABILITY_MANY
+                                                                       : ABILITY_PROCESSES;
+    case STATEMENT_START:
+        return statement->program && *statement->program ? ABILITY_PROGRAMS : ABILITY_PROCESSES;
+    case STATEMENT_POWER_LOSS:
+        return ABILITY_POWER;
+    case STATEMENT_LINK:
+        return statement->link.reorder_ppm > 0 || statement->link.bandwidth > 0 ? ABILITY_QUEUES
+                                                                                : ABILITY_LINKS;
+    case STATEMENT_TOPOLOGY:
+    case STATEMENT_PARTITION:
+    case STATEMENT_CUT:
+    case STATEMENT_HEAL:
+        return ABILITY_LINKS;
+    case STATEMENT_RESTORE:
+        return statement->is_machine ? ABILITY_MACHINE : ABILITY_FILES;
+    case STATEMENT_BACKUP:
+    case STATEMENT_CLONE:
+        return statement->copy >= SCRIPT_PROCESSES_MAX ? ABILITY_MANY : ABILITY_FILES;
+    case STATEMENT_DRIFT:
+    case STATEMENT_SKEW:
+        return ABILITY_CLOCKS;
+    case STATEMENT_DISK:
+        return ABILITY_DISKS;
+    default:
+        return ABILITY_PROCESSES;
+    }
+}
+
+static bool check_program(const struct check *check, const struct statement *statement)
+{
+    const char *problem = "not a file";
+    struct text path = {0};
+    struct stat file;
+
+    if (stat(statement->program, &file) < 0 || access(statement->program, X_OK) < 0)
+        problem = strerror(errno);
+    else if (S_ISREG(file.st_mode))
+        return true;
+    text_add_quoted(&path, statement->program);
+    fail(check, statement->line, "found %.400s (%s), expected the path of a gossip program",
+         path.data ? path.data : "", problem);
+    text_clear(&path);
+    return false;
+}
+
+bool script_check_place(const struct script *script, const char *place, unsigned abilities,
+                        char ret_error[SCRIPT_ERROR_MAX])
+{
+    const struct check check = {.script = script, .error = ret_error};
+
+    for (size_t i = 0; i < script->count; i++) {
+        const struct statement *statement = &script->statements[i];
+        enum ability ability = statement_ability(statement);
+        const char *hint =
+            ability == ABILITY_PROGRAMS ? ": play it with --on local" : ": play it with --on sim";
+        bool is_done = script->by_hand && i + 1 < script->count;
+
+        if (statement->is_dropped)
+            continue;
+        if ((abilities >> ability & 1) == 0)
+            return fail(&check, statement->line,
+                        "found %s, which needs %s, expected what --on %s can do%s",
+                        statement_name(statement->kind), ability_name(ability), place,
+                        script->by_hand ? "" : hint);
+        if (ability == ABILITY_PROGRAMS && !is_done && !check_program(&check, statement))
+            return false;
+    }
+    return true;
+}

@@ -1,0 +1,112 @@
+/* Reads what scripts say about keys: put, delete, get, and expect values. */
+#include "cmd/sim/script/script_reader.h"
+
+#include <string.h>
+
+#include "cmd/base/allocate.h"
+#include "gossip/base/utf8.h"
+#include "gossip/limits.h"
+
+/* what and example are for the error. The text is the caller's to free; NULL after an error. */
+static struct script_text need_text(struct reader *reader, const char *what, const char *example)
+{
+    const struct token *token = reader_take(reader);
+    /* By hand, the shell removes the outer quotes. */
+    const char *quote = reader->script->by_hand ? "'" : "";
+
+    if (token->kind == TOKEN_STRING)
+        return (struct script_text){room_copy(token->string, token->size), token->size};
+    reader_refuse(reader, token, "%s in quotes, such as %s\"%s\"%s", what, quote, example, quote);
+    return (struct script_text){0};
+}
+
+static void need_key(struct reader *reader, struct statement *statement)
+{
+    const struct token *token = reader_peek(reader);
+    bool takes_nodes = statement->kind != STATEMENT_GET && !statement->is_all;
+    struct script_text key =
+        need_text(reader, takes_nodes ? "another node, or a key" : "a key", "cart");
+
+    statement->key = key.data;
+    if (key.data && (key.size == 0 || key.size > GOSSIP_VALUE_KEY_MAX ||
+                     strlen(key.data) != key.size || !utf8_is_valid(key.data, key.size)))
+        reader_refuse(reader, token, "a key: 1 to %d bytes of UTF-8, without \\x00",
+                      GOSSIP_VALUE_KEY_MAX);
+}
+
+/* A name can be given again; it means the last get that has it. */
+static void need_read(struct reader *reader, struct statement *statement)
+{
+    const struct token *token = reader_take(reader);
+
+    for (size_t i = reader->script->count; i-- > 0;) {
+        const struct statement *get = &reader->script->statements[i];
+
+        if (!get->name || !token_is_exactly(token, get->name))
+            continue;
+        if (strcmp(get->key, statement->key) != 0)
+            reader_fail(reader, "found %s, a read of another key, expected a read of this key",
+                        get->name);
+        statement->read = i;
+        return;
+    }
+    reader_refuse(reader, token, "the name of an earlier read: get NODE \"KEY\" as NAME");
+}
+
+/* Whether the line goes on with word. If not, it must end. */
+static bool goes_on_with(struct reader *reader, const char *word)
+{
+    if (reader->failed || reader_peek(reader)->kind == TOKEN_END)
+        return false;
+    if (reader_take_word(reader, word))
+        return true;
+    reader_refuse(reader, reader_peek(reader), "%s and the name of a read, or the end of the line",
+                  word);
+    return false;
+}
+
+void reader_read_write(struct reader *reader, struct statement *statement)
+{
+    reader_need_choice(reader, statement);
+    statement->number = 1;
+    need_key(reader, statement);
+    if (statement->kind == STATEMENT_PUT) {
+        struct script_text value = need_text(reader, "a value", "pen");
+
+        statement->text = value.data;
+        statement->size = value.size;
+    }
+    if (statement->key && goes_on_with(reader, "after"))
+        need_read(reader, statement);
+}
+
+void reader_read_get(struct reader *reader, struct statement *statement)
+{
+    const struct token *token;
+
+    statement->nodes = node_set_of(reader_need_node(reader));
+    need_key(reader, statement);
+    if (!goes_on_with(reader, "as"))
+        return;
+    token = reader_take(reader);
+    if (reader_check_name(reader, token, "a read"))
+        statement->name = room_copy(token->start, token->length);
+}
+
+void reader_read_values(struct reader *reader, struct statement *statement)
+{
+    size_t capacity = 0;
+
+    statement->is_all = false;
+    statement->nodes = reader_need_nodes(reader, &statement->is_all);
+    need_key(reader, statement);
+    if (reader_take_word(reader, "none"))
+        return;
+    statement->is_newest = reader_take_word(reader, "newest");
+    do {
+        statement->values = room_for(statement->values, &capacity, statement->value_count + 1,
+                                     sizeof(*statement->values));
+        statement->values[statement->value_count++] =
+            need_text(reader, statement->is_newest ? "a value" : "none, newest, or values", "pen");
+    } while (!statement->is_newest && reader_peek(reader)->kind == TOKEN_STRING);
+}

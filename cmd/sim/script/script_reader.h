@@ -1,0 +1,166 @@
+/*
+ * What the parts of the script reader share. Only script.c and script_*.c use it.
+ *
+ * A function that finds an error reports it to the reader, which has then failed; ignore what the
+ * function returns. Only the first error is reported.
+ */
+#ifndef GOSSIP_LAB_SCRIPT_READER_H
+#define GOSSIP_LAB_SCRIPT_READER_H
+
+#include "cmd/sim/script/script.h"
+
+enum { TOKENS_MAX = 512 };
+
+#define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
+
+/* ---- Tokens (script_tokens.c). ---- */
+
+enum token_kind {
+    TOKEN_WORD,
+    TOKEN_STRING, /* The text between quotes, without its escapes. */
+    TOKEN_CLOCK,  /* The text from { to }. */
+    TOKEN_ARROW,
+    TOKEN_ARROWS, /* <-> */
+    TOKEN_BAR,
+    TOKEN_END,
+};
+
+struct token {
+    enum token_kind kind;
+    const char *start; /* In the script's text. */
+    size_t length;
+    char *string; /* Of a string; the reader frees it. */
+    size_t size;
+    bool is_node; /* It is exactly the name of a node, so its capitals count. */
+};
+
+struct reader {
+    struct script *script;
+    const char *at; /* The text that is not read yet. */
+    const char *end;
+    unsigned line;
+    struct token tokens[TOKENS_MAX + 1]; /* Of the present line. */
+    size_t token_count;
+    size_t next;
+    char *error;
+    bool failed;
+};
+
+void reader_fail(struct reader *reader, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Reports what was found and what was expected in its place. */
+void reader_refuse(struct reader *reader, const struct token *token, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* Splits the next line into tokens. */
+void reader_next_line(struct reader *reader);
+void reader_clear(struct reader *reader);
+
+/* Both return the next token. take also moves past it, except at the end of the line. */
+const struct token *reader_peek(const struct reader *reader);
+const struct token *reader_take(struct reader *reader);
+bool reader_take_word(struct reader *reader, const char *word);
+void reader_need_word(struct reader *reader, const char *word);
+
+/* Whether the statement is over, except for a `for`. */
+bool reader_is_at_end(const struct reader *reader);
+
+/* Words of the language may have capitals; names must be exact. */
+bool token_is_word(const struct token *token, const char *word);
+bool token_is_exactly(const struct token *token, const char *word);
+
+/* The index of token in words; -1: it is none of them. */
+int token_find_word(const struct token *token, const char *const *words, size_t count);
+
+/* ---- Typographic characters (script_characters.c). ---- */
+
+/* Reports the first character from at to end that looks like a sign of the language, with its name
+ * and what to type. With only_quotes, it looks for quotation marks alone. */
+void reader_refuse_lookalike(struct reader *reader, const char *at, const char *end,
+                             bool only_quotes);
+
+/* ---- Values (script_values.c). ---- */
+
+struct unit {
+    const char *word;
+    uint64_t size;
+};
+
+/* Reads a number and its unit. False if text[length] is something else, or above maximum. */
+bool read_number_in_units(const char *text, size_t length, const struct unit *units, size_t count,
+                          uint64_t maximum, uint64_t *ret_number);
+
+/* Whether token is a unit, which belongs to a number before it. */
+bool token_is_unit(const struct token *token);
+
+/* Reads a size a second, such as 64KiB/s; returns bytes. */
+uint32_t reader_need_bandwidth(struct reader *reader);
+
+/* Removes a + or - at the start of the next word; returns whether it was a -. */
+bool reader_take_sign(struct reader *reader);
+
+/* what names the value in an error. */
+uint64_t reader_need_time(struct reader *reader, const char *what, uint64_t minimum_ms,
+                          uint64_t maximum_ms);
+uint64_t reader_need_number(struct reader *reader, const char *what, uint64_t minimum,
+                            uint64_t maximum);
+size_t reader_need_size(struct reader *reader, uint64_t minimum, uint64_t maximum);
+
+/* Removes a + at the start of the next word; returns whether there was one. */
+bool reader_take_plus(struct reader *reader);
+
+/* Reads `until TIME`, `until +TIME`, or `for TIME`, which means the same as the second. */
+void reader_need_until(struct reader *reader, struct statement *statement);
+
+/* Reads a share such as 5% or 0.25%; returns it in millionths. */
+uint32_t reader_need_percent(struct reader *reader);
+
+/* All nodes that the script has so far. */
+struct node_set script_everybody(const struct script *script);
+
+/* Whether token can be a name. what is for the error: "a node". */
+bool reader_check_name(struct reader *reader, const struct token *token, const char *what);
+
+/* Adds a node with this name; returns its number. */
+unsigned reader_add_node(struct reader *reader, const struct token *token);
+
+/* The node with exactly this name; -1: there is none. */
+int script_find_node(const struct script *script, const char *name, size_t length);
+
+/* Takes word, unless a node has this name. */
+bool reader_take_free_word(struct reader *reader, const char *word);
+
+bool reader_names_node(const struct reader *reader, const struct token *token);
+void reader_refuse_node(struct reader *reader, const struct token *token);
+unsigned reader_need_node(struct reader *reader);
+
+/* Reads one or more nodes, or *. Sets *ret_is_all for *, unless it is NULL. */
+struct node_set reader_need_nodes(struct reader *reader, bool *ret_is_all);
+
+/* Reads the nodes of statement: as above, or `any COUNT [of NODES]`. */
+void reader_need_choice(struct reader *reader, struct statement *statement);
+
+/* Reads NODES -> NODES. is_needed: an error asks only for the arrow, not for another node. */
+void reader_need_arrow(struct reader *reader, struct statement *statement, bool is_needed);
+
+bool token_looks_like_dot(const struct token *token);
+struct script_dot reader_need_dot(struct reader *reader);
+void reader_need_clock(struct reader *reader, struct statement *statement);
+
+/* ---- Statements (script_statements.c, script_expect.c, script_keys.c). ---- */
+
+extern const char *const statement_names[STATEMENTS];
+extern const char *const expectation_names[EXPECTATIONS];
+extern const char *const relation_words[RELATIONS];
+extern const char *const member_words[MEMBER_STATES];
+
+/* Reads what follows the name of a statement; kind is set already. */
+void reader_read_statement(struct reader *reader, struct statement *statement);
+void reader_read_for(struct reader *reader, struct statement *statement);
+void reader_read_expectation(struct reader *reader, struct statement *statement);
+void reader_read_write(struct reader *reader, struct statement *statement); /* put, delete */
+void reader_read_get(struct reader *reader, struct statement *statement);
+void reader_read_values(struct reader *reader, struct statement *statement); /* expect values */
+
+#endif

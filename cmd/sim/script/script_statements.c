@@ -1,0 +1,556 @@
+/* Reads what follows the name of each statement. */
+#include "cmd/sim/script/script_reader.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cmd/base/allocate.h"
+
+enum {
+    PERIOD_MIN_MS = 10,
+    PERIOD_MAX_MS = 60000,
+    LATENCY_MAX_MS = 60000,
+    REORDER_DEFAULT_MS = 100,
+    DRIFT_MAX_PPM = 900000,
+};
+
+/* Whether token is a range such as n1-n5 or n1..n5. Its writer means five nodes, but it would be
+ * the name of one. */
+static bool is_range(const struct token *token)
+{
+    size_t stem = 0;
+    size_t rest;
+
+    if (token->kind != TOKEN_WORD)
+        return false;
+    while (stem < token->length && !isdigit((unsigned char)token->start[stem]))
+        stem++;
+    for (rest = stem; rest < token->length && isdigit((unsigned char)token->start[rest]);)
+        rest++;
+    if (stem == 0 || rest == stem)
+        return false;
+    while (rest < token->length && (token->start[rest] == '-' || token->start[rest] == '.'))
+        rest++;
+    if (token->length - rest <= stem || memcmp(token->start + rest, token->start, stem) != 0)
+        return false;
+    for (rest += stem; rest < token->length && isdigit((unsigned char)token->start[rest]);)
+        rest++;
+    return rest == token->length;
+}
+
+static void add_named(struct reader *reader, const struct token *token)
+{
+    if (is_range(token))
+        reader_refuse(reader, token,
+                      "how many nodes (5 makes n1 to n5), or the name of each: n1 n2 n3");
+    else
+        reader_add_node(reader, token);
+}
+
+static void read_nodes(struct reader *reader, struct statement *statement)
+{
+    struct script *script = reader->script;
+    const struct token *token = reader_peek(reader);
+    uint64_t count;
+
+    if (script->node_count > 0) {
+        reader_fail(reader, "found nodes again, expected it once, as the first statement");
+        return;
+    }
+    if (token->kind == TOKEN_WORD && isdigit((unsigned char)token->start[0])) {
+        count = reader_need_number(reader, "how many nodes", 1, SCRIPT_NODES_MAX);
+        for (unsigned i = 0; i < count && !reader->failed; i++)
+            snprintf(script->nodes[i].name, sizeof(script->nodes[i].name), "n%u", i + 1);
+        script->node_count = reader->failed ? 0 : (unsigned)count;
+    } else {
+        do
+            add_named(reader, reader_take(reader));
+        while (!reader->failed && reader_peek(reader)->kind != TOKEN_END &&
+               !token_is_exactly(reader_peek(reader), "down"));
+    }
+    statement->nodes = script_everybody(script);
+    if (!reader->failed && reader_take_word(reader, "down")) {
+        struct node_set down = reader_need_nodes(reader, NULL);
+
+        for (unsigned i = 0; i < script->node_count; i++)
+            script->nodes[i].is_down = node_set_has(&down, i);
+    }
+}
+
+enum quality { LATENCY, JITTER, LOSS, DUPLICATE, REORDER, BANDWIDTH };
+
+static void read_quality(struct reader *reader, enum quality quality, struct script_link *link)
+{
+    switch (quality) {
+    case LATENCY:
+        link->latency_ms = (uint32_t)reader_need_time(reader, "latency", 0, LATENCY_MAX_MS);
+        break;
+    case JITTER:
+        link->jitter_ms = (uint32_t)reader_need_time(reader, "jitter", 0, LATENCY_MAX_MS);
+        break;
+    case LOSS:
+        link->loss_ppm = reader_need_percent(reader);
+        break;
+    case DUPLICATE:
+        link->duplicate_ppm = reader_need_percent(reader);
+        break;
+    case REORDER:
+        link->reorder_ppm = reader_need_percent(reader);
+        link->reorder_ms = REORDER_DEFAULT_MS;
+        if (reader_take_word(reader, "by"))
+            link->reorder_ms = (uint32_t)reader_need_time(reader, "how late", 1, LATENCY_MAX_MS);
+        break;
+    case BANDWIDTH:
+        link->bandwidth = reader_need_bandwidth(reader);
+        break;
+    }
+}
+
+static bool has_arrow(const struct reader *reader)
+{
+    for (const struct token *token = reader_peek(reader); token->kind != TOKEN_END; token++)
+        if (token->kind == TOKEN_ARROW || token->kind == TOKEN_ARROWS)
+            return true;
+    return false;
+}
+
+static void read_link(struct reader *reader, struct statement *statement)
+{
+    static const char *const words[] = {"latency",   "jitter",  "loss",
+                                        "duplicate", "reorder", "bandwidth"};
+    bool is_said[COUNT_OF(words)] = {false};
+
+    statement->nodes = statement->others = script_everybody(reader->script);
+    statement->is_all = true;
+    if (reader->script->node_count == 0) {
+        reader_refuse_node(reader, reader_peek(reader));
+        return;
+    }
+    if (reader_peek(reader)->is_node ||
+        token_find_word(reader_peek(reader), words, COUNT_OF(words)) < 0) {
+        statement->is_all = false;
+        if (!reader_peek(reader)->is_node && !has_arrow(reader) &&
+            !token_is_word(reader_peek(reader), "*")) {
+            reader_refuse(reader, reader_peek(reader),
+                          "two sides such as * -> *, or latency, jitter, loss, duplicate, reorder "
+                          "or bandwidth");
+            return;
+        }
+        reader_need_arrow(reader, statement, false);
+    }
+    do {
+        const struct token *token = reader_take(reader);
+        int word = token_find_word(token, words, COUNT_OF(words));
+
+        if (reader->failed)
+            return;
+        if (word < 0 || is_said[word]) {
+            reader_refuse(reader, token,
+                          "latency, jitter, loss, duplicate, reorder or bandwidth, each once");
+            return;
+        }
+        is_said[word] = true;
+        read_quality(reader, (enum quality)word, &statement->link);
+    } while (!reader->failed && !reader_is_at_end(reader));
+}
+
+static void read_publish(struct reader *reader, struct statement *statement)
+{
+    const struct token *token;
+
+    reader_need_choice(reader, statement);
+    statement->number = 1;
+    token = reader_peek(reader);
+    if (reader->failed || token->kind == TOKEN_END)
+        return;
+    if (token->kind == TOKEN_STRING) {
+        struct token *string = &reader->tokens[reader->next];
+
+        reader_take(reader);
+        statement->text = string->string;
+        statement->size = string->size;
+        string->string = NULL;
+        return;
+    }
+    if (!token_is_word(token, "of")) {
+        if (token->kind != TOKEN_WORD || !isdigit((unsigned char)token->start[0])) {
+            reader_refuse(reader, token, "a text such as %s, how many events, or a node",
+                          /* By hand, the shell removes the outer quotes. */
+                          reader->script->by_hand ? "'\"hello\"'" : "\"hello\"");
+            return;
+        }
+        statement->number = reader_need_number(reader, "how many events", 1, SCRIPT_EVENTS_MAX);
+    }
+    if (!reader->failed && reader_take_word(reader, "of"))
+        statement->size = reader_need_size(reader, 1, SCRIPT_PAYLOAD_MAX);
+}
+
+static void read_load(struct reader *reader, struct statement *statement)
+{
+    static const struct unit per[] = {{"/s", 1}, {"/m", 1}, {"/h", 1}};
+    static const uint64_t per_ms[] = {1000, 60000, 3600000};
+    const struct token *token = reader_take(reader);
+
+    statement->nodes = script_everybody(reader->script);
+    statement->is_all = true;
+    if (reader->script->node_count == 0) {
+        reader_refuse_node(reader, token);
+        return;
+    }
+    for (size_t i = 0; i < COUNT_OF(per) && statement->time_ms == 0; i++)
+        if (token->kind == TOKEN_WORD &&
+            read_number_in_units(token->start, token->length, &per[i], 1, 1000, &statement->number))
+            statement->time_ms = per_ms[i];
+    if (statement->time_ms == 0 || statement->number == 0) {
+        reader_refuse(reader, token,
+                      "how many events in a time, such as 20/s or 5/m, from 1 to 1000");
+        return;
+    }
+    if (reader_take_word(reader, "of"))
+        statement->size = reader_need_size(reader, 1, SCRIPT_PAYLOAD_MAX);
+    if (!reader->failed && reader_take_word(reader, "on")) {
+        statement->is_all = false;
+        statement->nodes = reader_need_nodes(reader, &statement->is_all);
+    }
+    if (!reader->failed)
+        reader_need_until(reader, statement);
+}
+
+/* Reads `random` or `any COUNT | *`. False if the partition names its parts. */
+static bool read_random_partition(struct reader *reader, struct statement *statement)
+{
+    const struct token *token = reader_peek(reader);
+
+    if (reader_take_free_word(reader, "random")) {
+        statement->is_random = statement->is_all = true;
+        statement->nodes = script_everybody(reader->script);
+    } else if (token_is_word(token, "any") && !reader_names_node(reader, token)) {
+        reader_need_choice(reader, statement);
+        token = reader_take(reader);
+        if (token->kind != TOKEN_BAR)
+            reader_refuse(reader, token, "| *");
+        reader_need_word(reader, "*");
+    } else {
+        return false;
+    }
+    if (reader->script->node_count < 2 || statement->any == reader->script->node_count)
+        reader_fail(reader, "found too few nodes, expected enough for two parts");
+    return true;
+}
+
+static void read_partition(struct reader *reader, struct statement *statement)
+{
+    struct node_set seen = {0};
+    size_t capacity = 0;
+    char names[256];
+
+    do {
+        const struct token *token = reader_peek(reader);
+        bool is_rest = false;
+        struct node_set part = reader_need_nodes(reader, &is_rest);
+
+        if (reader->failed)
+            return;
+        if (is_rest)
+            part = node_set_without(part, seen); /* Here * means all others. */
+        if (!node_set_is_empty(node_set_common(part, seen))) {
+            script_names(reader->script, node_set_common(part, seen), names, sizeof(names));
+            reader_fail(reader, "found %s in two parts, expected each node in one", names);
+            return;
+        }
+        if (node_set_is_empty(part)) {
+            reader_refuse(reader, token, "a part with a node in it: all are in another");
+            return;
+        }
+        seen = node_set_union(seen, part);
+        statement->parts = room_for(statement->parts, &capacity, statement->part_count + 1,
+                                    sizeof(*statement->parts));
+        statement->parts[statement->part_count++] = part;
+        if (reader_is_at_end(reader))
+            break;
+        token = reader_take(reader);
+        if (token->kind != TOKEN_BAR) {
+            reader_refuse(reader, token, is_rest ? "|, or the end of the line" : "a node, or |");
+            return;
+        }
+    } while (!reader->failed);
+    if (statement->part_count < 2) {
+        reader_fail(reader, "found one part, expected two or more with | between them");
+    } else if (node_set_count(seen) != reader->script->node_count) {
+        script_names(reader->script, node_set_without(script_everybody(reader->script), seen),
+                     names, sizeof(names));
+        reader_fail(reader,
+                    "found no part for %s, expected every node in one: write * for all others",
+                    names);
+    }
+    statement->nodes = seen;
+}
+
+static void read_disk(struct reader *reader, struct statement *statement)
+{
+    static const char *const words[] = {"ok", "full", "slow", "fail"};
+    static const char *const operations[] = {"read", "write", "sync"};
+    const struct token *token;
+    int operation;
+
+    reader_need_choice(reader, statement);
+    token = reader_take(reader);
+    if (reader->failed)
+        return;
+    switch (token_find_word(token, words, COUNT_OF(words))) {
+    case 0:
+        statement->disk = DISK_OK;
+        break;
+    case 1:
+        statement->disk = DISK_FULL;
+        if (!reader_is_at_end(reader))
+            statement->size = reader_need_size(reader, 0, 1 << 30);
+        break;
+    case 2:
+        statement->disk = DISK_SLOW;
+        statement->time_ms = reader_need_time(reader, "how long a sync takes", 1, 60000);
+        break;
+    case 3:
+        operation = token_find_word(reader_peek(reader), operations, COUNT_OF(operations));
+        if (operation >= 0)
+            reader_take(reader);
+        statement->disk = operation == 0   ? DISK_FAIL_READ
+                          : operation == 2 ? DISK_FAIL_SYNC
+                                           : DISK_FAIL_WRITE;
+        break;
+    default:
+        reader_refuse(reader, token, "another node, or full, slow, fail or ok");
+    }
+}
+
+static void read_skew(struct reader *reader, struct statement *statement)
+{
+    reader_need_choice(reader, statement);
+    statement->is_negative = reader_take_sign(reader);
+    statement->time_ms =
+        reader_need_time(reader, "another node, or how far its clock is off", 0, SCRIPT_TIME_MAX);
+}
+
+static void read_prune(struct reader *reader, struct statement *statement)
+{
+    reader_need_choice(reader, statement);
+    if (reader->failed || reader_peek(reader)->kind == TOKEN_END)
+        return;
+    if (reader_take_word(reader, "keep"))
+        statement->number = reader_need_number(reader, "how many events", 1, SCRIPT_EVENTS_MAX);
+    else if (reader_take_word(reader, "older-than"))
+        statement->time_ms = reader_need_time(reader, "how old", 0, SCRIPT_TIME_MAX);
+    else
+        reader_refuse(reader, reader_peek(reader),
+                      "another node, keep, older-than, or the end of the line");
+}
+
+static void read_evict(struct reader *reader, struct statement *statement)
+{
+    statement->nodes = node_set_of(reader_need_node(reader));
+    if (!reader->failed)
+        reader_need_word(reader, "by");
+    if (!reader->failed)
+        statement->others = node_set_of(reader_need_node(reader));
+    if (!reader->failed && node_set_first(&statement->others) == node_set_first(&statement->nodes))
+        reader_fail(reader, "found a node that evicts itself, expected another one, or leave");
+}
+
+static void read_drift(struct reader *reader, struct statement *statement)
+{
+    static const struct unit units[] = {{"%", 10000}, {"ppm", 1}};
+    const struct token *token;
+    uint64_t ppm = 0;
+
+    reader_need_choice(reader, statement);
+    statement->is_negative = reader_take_sign(reader);
+    token = reader_take(reader);
+    if (!read_number_in_units(token->start, token->length, units, COUNT_OF(units), DRIFT_MAX_PPM,
+                              &ppm))
+        reader_refuse(reader, token,
+                      "another node, or a drift such as +1%% or -200ppm, at most 90%%");
+    statement->drift_ppm = (uint32_t)ppm;
+}
+
+static void read_topology(struct reader *reader, struct statement *statement)
+{
+    static const char *const words[] = {"full", "ring", "line", "grid", "tree"};
+    const struct token *token = reader_take(reader);
+    int found = token_find_word(token, words, COUNT_OF(words));
+
+    if (reader->script->node_count == 0)
+        reader_refuse_node(reader, token);
+    else if (found < 0)
+        reader_refuse(reader, token, "ring, line, grid, tree or full");
+    else
+        statement->topology = (enum script_topology)found;
+    if (statement->topology == TOPOLOGY_TREE)
+        statement->number =
+            reader_need_number(reader, "how many children a node has", 1, SCRIPT_NODES_MAX);
+}
+
+static void read_power_loss(struct reader *reader, struct statement *statement)
+{
+    reader_need_choice(reader, statement);
+    statement->damage = DAMAGE_LOST;
+    if (reader_take_word(reader, "torn"))
+        statement->damage = DAMAGE_TORN;
+    else if (reader_take_word(reader, "shuffled"))
+        statement->damage = DAMAGE_SHUFFLED;
+    else if (!reader_is_at_end(reader))
+        reader_refuse(reader, reader_peek(reader),
+                      "another node, torn, shuffled, for, or the end of the line");
+}
+
+static void read_start(struct reader *reader, struct statement *statement)
+{
+    const struct token *token;
+
+    reader_need_choice(reader, statement);
+    if (!reader_take_word(reader, "with"))
+        return;
+    token = reader_take(reader);
+    if (token->kind == TOKEN_WORD)
+        statement->program =
+            room_copy(token->start, token_is_word(token, "this") ? 0 : token->length);
+    else if (token->kind == TOKEN_STRING && token->size > 0 && strlen(token->string) == token->size)
+        statement->program = room_copy(token->string, token->size);
+    else
+        reader_refuse(reader, token, "the path of a gossip program, or this");
+}
+
+static bool can_end(const struct statement *statement)
+{
+    switch (statement->kind) {
+    case STATEMENT_LINK:
+    case STATEMENT_PARTITION:
+    case STATEMENT_CUT:
+    case STATEMENT_TOPOLOGY:
+    case STATEMENT_KILL:
+    case STATEMENT_POWER_LOSS:
+    case STATEMENT_STOP:
+    case STATEMENT_PAUSE:
+    case STATEMENT_SKEW:
+    case STATEMENT_DRIFT:
+        return true;
+    case STATEMENT_DISK:
+        return statement->disk != DISK_OK;
+    default:
+        return false;
+    }
+}
+
+void reader_read_for(struct reader *reader, struct statement *statement)
+{
+    if (reader->failed || !reader_take_word(reader, "for"))
+        return;
+    if (can_end(statement))
+        statement->for_ms = reader_need_time(reader, "for how long", 1, SCRIPT_TIME_MAX);
+    else
+        reader_fail(reader,
+                    "found for, expected it only after a fault, such as kill, partition or link");
+}
+
+void reader_read_statement(struct reader *reader, struct statement *statement)
+{
+    switch (statement->kind) {
+    case STATEMENT_NODES:
+        read_nodes(reader, statement);
+        break;
+    case STATEMENT_PERIOD:
+        statement->time_ms =
+            reader_need_time(reader, "the time between exchanges", PERIOD_MIN_MS, PERIOD_MAX_MS);
+        reader->script->period_ms = (uint32_t)statement->time_ms;
+        break;
+    case STATEMENT_ABSENT_AFTER:
+        statement->time_ms = reader_need_time(reader, "the limit of absence", 1, SCRIPT_TIME_MAX);
+        reader->script->absent_ms = statement->time_ms;
+        break;
+    case STATEMENT_PRUNE:
+        read_prune(reader, statement);
+        break;
+    case STATEMENT_EVICT:
+        read_evict(reader, statement);
+        break;
+    case STATEMENT_LINK:
+        read_link(reader, statement);
+        break;
+    case STATEMENT_PUBLISH:
+        read_publish(reader, statement);
+        break;
+    case STATEMENT_PUT:
+    case STATEMENT_DELETE:
+        reader_read_write(reader, statement);
+        break;
+    case STATEMENT_GET:
+        reader_read_get(reader, statement);
+        break;
+    case STATEMENT_LOAD:
+        read_load(reader, statement);
+        break;
+    case STATEMENT_PARTITION:
+        if (!read_random_partition(reader, statement))
+            read_partition(reader, statement);
+        break;
+    case STATEMENT_TOPOLOGY:
+        read_topology(reader, statement);
+        break;
+    case STATEMENT_POWER_LOSS:
+        read_power_loss(reader, statement);
+        break;
+    case STATEMENT_DRIFT:
+        read_drift(reader, statement);
+        break;
+    case STATEMENT_START:
+        read_start(reader, statement);
+        break;
+    case STATEMENT_CUT:
+        reader_need_arrow(reader, statement, true);
+        break;
+    case STATEMENT_HEAL:
+        statement->nodes = statement->others = script_everybody(reader->script);
+        statement->is_all = true;
+        if (reader_peek(reader)->kind != TOKEN_END) {
+            statement->is_all = false;
+            reader_need_arrow(reader, statement, true);
+        }
+        break;
+    case STATEMENT_KILL:
+    case STATEMENT_STOP:
+    case STATEMENT_PAUSE:
+    case STATEMENT_RESUME:
+        reader_need_choice(reader, statement);
+        break;
+    case STATEMENT_BACKUP:
+    case STATEMENT_LEAVE:
+        statement->nodes = reader_need_nodes(reader, &statement->is_all);
+        break;
+    case STATEMENT_RESTORE:
+        statement->nodes = reader_need_nodes(reader, &statement->is_all);
+        statement->is_machine = !reader->failed && reader_take_word(reader, "machine");
+        break;
+    case STATEMENT_CLONE:
+        statement->nodes = node_set_of(reader_need_node(reader));
+        if (!reader->failed)
+            reader_need_word(reader, "as");
+        if (!reader->failed)
+            statement->copy = reader_add_node(reader, reader_take(reader));
+        if (!reader->failed) {
+            reader->script->nodes[statement->copy].is_copy = true;
+            reader->script->nodes[statement->copy].is_down = true;
+        }
+        break;
+    case STATEMENT_SKEW:
+        read_skew(reader, statement);
+        break;
+    case STATEMENT_DISK:
+        read_disk(reader, statement);
+        break;
+    case STATEMENT_EXPECT:
+        reader_read_expectation(reader, statement);
+        break;
+    case STATEMENTS:
+        break;
+    }
+}

@@ -1,0 +1,525 @@
+/* What the words of a script mean: numbers with units, nodes, events, clocks. */
+#include "cmd/sim/script/script_reader.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "cmd/base/allocate.h"
+
+enum { CHANCE_CERTAIN = 1000000 };
+
+/* ---- Numbers with units. ---- */
+
+static const struct unit *find_unit(const char *text, size_t length, const struct unit *units,
+                                    size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (length == strlen(units[i].word) && strncasecmp(text, units[i].word, length) == 0)
+            return &units[i];
+    return NULL;
+}
+
+/* Reads digits with at most one point between them; the value is *ret_digits / *ret_scale. Returns
+ * their length; 0 if there are none, or too many. */
+static size_t read_decimal(const char *text, size_t length, uint64_t *ret_digits,
+                           uint64_t *ret_scale)
+{
+    bool has_point = false;
+    size_t i = 0;
+
+    *ret_digits = 0;
+    *ret_scale = 1;
+    for (; i < length; i++) {
+        if (text[i] == '.' && i > 0 && !has_point) {
+            has_point = true;
+            continue;
+        }
+        if (!isdigit((unsigned char)text[i]))
+            break;
+        *ret_digits = *ret_digits * 10 + (uint64_t)(text[i] - '0');
+        *ret_scale *= has_point ? 10 : 1;
+        if (*ret_digits > UINT32_MAX || *ret_scale > UINT32_MAX)
+            return 0;
+    }
+    return has_point && *ret_scale == 1 ? 0 : i;
+}
+
+/* A fraction must come out even. The smallest unit takes none: 1.000 events may mean a thousand. */
+bool read_number_in_units(const char *text, size_t length, const struct unit *units, size_t count,
+                          uint64_t maximum, uint64_t *ret_number)
+{
+    uint64_t digits;
+    uint64_t scale;
+    size_t used = read_decimal(text, length, &digits, &scale);
+    const struct unit *unit;
+
+    if (used == 0)
+        return false;
+    while (used < length && isblank((unsigned char)text[used]))
+        used++;
+    unit = find_unit(text + used, length - used, units, count);
+    if (!unit || (scale > 1 && unit->size == 1) || digits * unit->size % scale != 0)
+        return false;
+    *ret_number = digits * unit->size / scale;
+    return *ret_number <= maximum;
+}
+
+static const struct unit time_units[] = {
+    {"ms", 1},         {"s", 1000},       {"", 1000},        {"sec", 1000},     {"second", 1000},
+    {"seconds", 1000}, {"m", 60000},      {"min", 60000},    {"minute", 60000}, {"minutes", 60000},
+    {"h", 3600000},    {"hour", 3600000}, {"hours", 3600000}};
+static const struct unit bandwidth_units[] = {
+    {"B/s", 1},      {"KiB/s", 1024},    {"MiB/s", 1 << 20},
+    {"kbit/s", 125}, {"Mbit/s", 125000}, {"Gbit/s", 125000000},
+    {"kbps", 125},   {"Mbps", 125000},   {"Gbps", 125000000}};
+static const struct unit size_units[] = {{"B", 1}, {"", 1}, {"KiB", 1024}, {"MiB", 1024 * 1024}};
+static const struct unit no_units[] = {{"", 1}};
+
+bool token_is_unit(const struct token *token)
+{
+    /* Those from kB on are refused, but together with their number. */
+    static const char *const others[] = {"%",  "ppm", "/s",   "/m",   "/h",
+                                         "kB", "MB",  "kB/s", "MB/s", "d"};
+
+    return find_unit(token->start, token->length, time_units, COUNT_OF(time_units)) ||
+           find_unit(token->start, token->length, size_units, COUNT_OF(size_units)) ||
+           find_unit(token->start, token->length, bandwidth_units, COUNT_OF(bandwidth_units)) ||
+           token_find_word(token, others, COUNT_OF(others)) >= 0;
+}
+
+uint64_t script_unit_size(const char *word)
+{
+    size_t length = strlen(word);
+    const struct unit *unit = find_unit(word, length, time_units, COUNT_OF(time_units));
+
+    if (!unit)
+        unit = find_unit(word, length, size_units, COUNT_OF(size_units));
+    if (!unit)
+        unit = find_unit(word, length, bandwidth_units, COUNT_OF(bandwidth_units));
+    return unit && length > 0 ? unit->size : 0;
+}
+
+uint32_t reader_need_bandwidth(struct reader *reader)
+{
+    const struct token *token = reader_take(reader);
+    uint64_t bytes = 0;
+
+    if (!read_number_in_units(token->start, token->length, bandwidth_units,
+                              COUNT_OF(bandwidth_units), 1 << 30, &bytes) ||
+        bytes == 0 || memmem(token->start, token->length, "Bps", 3)) /* That may mean bytes. */
+        reader_refuse(reader, token,
+                      "a bandwidth such as 64KiB/s or 2Mbit/s, from 1B/s to 1024MiB/s");
+    return (uint32_t)bytes;
+}
+
+uint64_t reader_need_time(struct reader *reader, const char *what, uint64_t minimum_ms,
+                          uint64_t maximum_ms)
+{
+    const struct token *token = reader_take(reader);
+    uint64_t ms = 0;
+
+    if (token->kind != TOKEN_WORD ||
+        !read_number_in_units(token->start, token->length, time_units, COUNT_OF(time_units),
+                              maximum_ms, &ms) ||
+        ms < minimum_ms) {
+        if (maximum_ms == SCRIPT_TIME_MAX)
+            reader_refuse(reader, token, "%s, a time such as 500ms, 10s, 2m or 1h, at most 24h%s",
+                          what, minimum_ms > 0 ? ", and not 0" : "");
+        else
+            reader_refuse(reader, token, "%s, a time from %" PRIu64 "ms to %" PRIu64 "ms", what,
+                          minimum_ms, maximum_ms);
+    }
+    return ms;
+}
+
+bool reader_take_plus(struct reader *reader)
+{
+    struct token *token = &reader->tokens[reader->next];
+
+    if (token->kind != TOKEN_WORD || token->length < 2 || token->start[0] != '+')
+        return false;
+    token->start++;
+    token->length--;
+    return true;
+}
+
+bool reader_take_sign(struct reader *reader)
+{
+    struct token *token = &reader->tokens[reader->next];
+
+    if (reader_take_plus(reader) || token->kind != TOKEN_WORD || token->length < 2 ||
+        token->start[0] != '-')
+        return false;
+    token->start++;
+    token->length--;
+    return true;
+}
+
+void reader_need_until(struct reader *reader, struct statement *statement)
+{
+    if (reader_take_word(reader, "for")) {
+        statement->is_lasting = true;
+        statement->until_ms = reader_need_time(reader, "for how long", 1, SCRIPT_TIME_MAX);
+        return;
+    }
+    reader_need_word(reader, "until");
+    statement->is_lasting = reader_take_plus(reader);
+    statement->until_ms = reader_need_time(reader, "until when", 1, SCRIPT_TIME_MAX);
+}
+
+uint64_t reader_need_number(struct reader *reader, const char *what, uint64_t minimum,
+                            uint64_t maximum)
+{
+    const struct token *token = reader_take(reader);
+    uint64_t number = 0;
+
+    if (token->kind != TOKEN_WORD ||
+        !read_number_in_units(token->start, token->length, no_units, 1, maximum, &number) ||
+        number < minimum)
+        reader_refuse(reader, token, "%s, a number from %" PRIu64 " to %" PRIu64, what, minimum,
+                      maximum);
+    return number;
+}
+
+size_t reader_need_size(struct reader *reader, uint64_t minimum, uint64_t maximum)
+{
+    const struct token *token = reader_take(reader);
+    uint64_t size = 0;
+
+    if (token->kind != TOKEN_WORD ||
+        !read_number_in_units(token->start, token->length, size_units, COUNT_OF(size_units),
+                              maximum, &size) ||
+        size < minimum)
+        reader_refuse(reader, token,
+                      "a size such as 100B or 4KiB, from %" PRIu64 " to %" PRIu64 " bytes", minimum,
+                      maximum);
+    return (size_t)size;
+}
+
+/* 5% or 0.25%, in millionths. */
+uint32_t reader_need_percent(struct reader *reader)
+{
+    const struct token *token = reader_take(reader);
+    uint64_t ppm = 0;
+    uint64_t unit = CHANCE_CERTAIN / 100;
+    size_t i = 0;
+    bool fits = token->kind == TOKEN_WORD && token->length > 1 &&
+                token->start[token->length - 1] == '%' && isdigit((unsigned char)token->start[0]);
+
+    for (; fits && i < token->length - 1 && isdigit((unsigned char)token->start[i]); i++) {
+        ppm = ppm * 10 + (uint64_t)(token->start[i] - '0') * unit;
+        fits = ppm <= CHANCE_CERTAIN;
+    }
+    if (fits && token->start[i] == '.' && isdigit((unsigned char)token->start[i + 1])) {
+        for (i++; i < token->length - 1 && isdigit((unsigned char)token->start[i]); i++) {
+            unit /= 10;
+            ppm += (uint64_t)(token->start[i] - '0') * unit;
+        }
+    }
+    while (fits && isblank((unsigned char)token->start[i]))
+        i++;
+    if (!fits || i != token->length - 1 || ppm > CHANCE_CERTAIN) {
+        reader_refuse(reader, token, "a share from 0%% to 100%%, such as 5%% or 0.5%%");
+        return 0;
+    }
+    return (uint32_t)ppm;
+}
+
+/* ---- Names. ---- */
+
+/* These words may follow the names of nodes, so no node can have such a name. */
+static const char *const other_words[] = {
+    "at",      "every",  "until", "within", "on",      "of",    "as",       "down",
+    "latency", "jitter", "loss",  "full",   "machine", "slow",  "fail",     "ok",
+    "read",    "write",  "sync",  "before", "after",   "equal", "duplicate"};
+
+/* Scripts that are older than these words may use them as names. */
+static const char *const free_words[] = {
+    "put",   "delete", "get",    "values",   "same-values", "absent-after", "prune",    "pruned",
+    "leave", "evict",  "member", "topology", "power-loss",  "drift",        "datagrams"};
+
+static bool has_capitals(const char *text, size_t length)
+{
+    for (size_t i = 0; i < length; i++)
+        if (isupper((unsigned char)text[i]))
+            return true;
+    return false;
+}
+
+static bool is_reserved(const struct token *token)
+{
+    if (has_capitals(token->start, token->length) ||
+        token_find_word(token, free_words, COUNT_OF(free_words)) >= 0)
+        return false;
+    return token_find_word(token, statement_names, STATEMENTS) >= 0 ||
+           token_find_word(token, expectation_names, EXPECTATIONS) >= 0 ||
+           token_find_word(token, other_words, COUNT_OF(other_words)) >= 0;
+}
+
+static bool is_name(const struct token *token)
+{
+    if (token->kind != TOKEN_WORD || token->length > SCRIPT_NAME_MAX ||
+        !isalpha((unsigned char)token->start[0]))
+        return false;
+    for (size_t i = 0; i < token->length; i++) {
+        unsigned char byte = (unsigned char)token->start[i];
+
+        if (!isalnum(byte) && byte != '.' && byte != '_' && byte != '-')
+            return false;
+    }
+    return !is_reserved(token);
+}
+
+bool reader_check_name(struct reader *reader, const struct token *token, const char *what)
+{
+    if (is_name(token))
+        return true;
+    reader_refuse(reader, token,
+                  "a name for %s: a letter, then letters, digits and . _ -, at most %d, and no "
+                  "word of the language",
+                  what, SCRIPT_NAME_MAX);
+    return false;
+}
+
+int script_find_node(const struct script *script, const char *name, size_t length)
+{
+    for (unsigned i = 0; i < script->node_count; i++)
+        if (strlen(script->nodes[i].name) == length &&
+            memcmp(script->nodes[i].name, name, length) == 0)
+            return (int)i;
+    return -1;
+}
+
+/* N1 also finds n1. A word without capitals must be exact: it may be a word of the language. */
+static int find_node(const struct script *script, const char *name, size_t length)
+{
+    char lower[SCRIPT_NAME_MAX];
+    int node = script_find_node(script, name, length);
+
+    if (node >= 0 || length > sizeof(lower) || !has_capitals(name, length))
+        return node;
+    for (size_t i = 0; i < length; i++)
+        lower[i] = (char)tolower((unsigned char)name[i]);
+    return script_find_node(script, lower, length);
+}
+
+void script_names(const struct script *script, struct node_set nodes, char *ret_text, size_t size)
+{
+    size_t used = 0;
+
+    ret_text[0] = '\0';
+    for (unsigned i = 0; i < script->node_count && used < size; i++) {
+        if (node_set_has(&nodes, i))
+            used += (size_t)snprintf(ret_text + used, size - used, "%s%s", used > 0 ? " " : "",
+                                     script->nodes[i].name);
+    }
+}
+
+bool reader_names_node(const struct reader *reader, const struct token *token)
+{
+    return token->kind == TOKEN_WORD && find_node(reader->script, token->start, token->length) >= 0;
+}
+
+bool reader_take_free_word(struct reader *reader, const char *word)
+{
+    return !reader_names_node(reader, reader_peek(reader)) && reader_take_word(reader, word);
+}
+
+void reader_refuse_node(struct reader *reader, const struct token *token)
+{
+    const struct script *script = reader->script;
+    char names[256];
+
+    if (script->node_count == 0) {
+        reader_refuse(reader, &reader->tokens[0], "nodes as the first statement");
+        return;
+    }
+    script_names(script, script_everybody(script), names, 120);
+    reader_refuse(reader, token, "a node: %s%s", names, strlen(names) >= 119 ? "..." : "");
+}
+
+unsigned reader_need_node(struct reader *reader)
+{
+    const struct token *token = reader_take(reader);
+    int node =
+        token->kind == TOKEN_WORD ? find_node(reader->script, token->start, token->length) : -1;
+
+    if (node < 0)
+        reader_refuse_node(reader, token);
+    return node < 0 ? 0 : (unsigned)node;
+}
+
+unsigned reader_add_node(struct reader *reader, const struct token *token)
+{
+    struct script *script = reader->script;
+
+    if (!reader_check_name(reader, token, "a node"))
+        return 0;
+    if (script_find_node(script, token->start, token->length) >= 0) {
+        reader_refuse(reader, token, "a name that no other node has");
+        return 0;
+    }
+    if (script->node_count == SCRIPT_NODES_MAX) {
+        reader_refuse(reader, token, "at most %d nodes", SCRIPT_NODES_MAX);
+        return 0;
+    }
+    memcpy(script->nodes[script->node_count].name, token->start, token->length);
+    return script->node_count++;
+}
+
+/* All that have come to be so far. */
+struct node_set script_everybody(const struct script *script)
+{
+    return node_set_below(script->node_count);
+}
+
+/* One or more nodes, or *. */
+struct node_set reader_need_nodes(struct reader *reader, bool *ret_is_all)
+{
+    struct node_set nodes = {0};
+
+    if (reader->script->node_count == 0) {
+        reader_refuse_node(reader, reader_peek(reader));
+        return nodes;
+    }
+    if (reader_take_word(reader, "*")) {
+        if (ret_is_all)
+            *ret_is_all = true;
+        return script_everybody(reader->script);
+    }
+    do {
+        const struct token *token = reader_peek(reader);
+        unsigned node = reader_need_node(reader);
+
+        if (!reader->failed && node_set_has(&nodes, node))
+            reader_refuse(reader, token, "each node once");
+        node_set_add(&nodes, node);
+    } while (!reader->failed && reader_names_node(reader, reader_peek(reader)));
+    return nodes;
+}
+
+void reader_need_choice(struct reader *reader, struct statement *statement)
+{
+    const struct token *token;
+
+    if (reader->script->node_count == 0 || !reader_take_free_word(reader, "any")) {
+        statement->nodes = reader_need_nodes(reader, &statement->is_all);
+        return;
+    }
+    statement->is_random = statement->is_all = true;
+    statement->nodes = script_everybody(reader->script);
+    statement->any =
+        (unsigned)reader_need_number(reader, "how many nodes", 1, reader->script->node_count);
+    token = reader_peek(reader);
+    /* In `publish any 2 of 4KiB` a size follows. */
+    if (!token_is_word(token, "of") || isdigit((unsigned char)token[1].start[0]))
+        return;
+    reader_take(reader);
+    statement->nodes = reader_need_nodes(reader, NULL);
+    if (statement->any > node_set_count(statement->nodes))
+        reader_fail(reader, "found any %u, expected at most the %u after of", statement->any,
+                    node_set_count(statement->nodes));
+}
+
+/* is_needed is false where the script could also name another node. */
+void reader_need_arrow(struct reader *reader, struct statement *statement, bool is_needed)
+{
+    const struct token *token;
+
+    statement->nodes = reader_need_nodes(reader, &statement->is_all);
+    token = reader_take(reader);
+    if (reader->failed)
+        return;
+    if (token->kind != TOKEN_ARROW && token->kind != TOKEN_ARROWS) {
+        reader_refuse(reader, token, is_needed ? "-> or <->" : "another node, -> or <->");
+        return;
+    }
+    statement->has_arrow = true;
+    statement->is_both_ways = token->kind == TOKEN_ARROWS;
+    statement->others = reader_need_nodes(reader, NULL);
+}
+
+/* Reads an event such as n3:17 or n3'2:17 from text[length]. Its number must be at least
+ * minimum. */
+static bool read_dot(const struct reader *reader, const char *text, size_t length, uint64_t minimum,
+                     struct script_dot *ret_dot)
+{
+    const char *colon = memchr(text, ':', length);
+    const char *mark;
+    uint64_t number;
+    int node;
+
+    if (!colon)
+        return false;
+    *ret_dot = (struct script_dot){.epoch = 1};
+    mark = memchr(text, '\'', (size_t)(colon - text));
+    if (mark) {
+        if (!read_number_in_units(mark + 1, (size_t)(colon - mark - 1), no_units, 1, 1000,
+                                  &number) ||
+            number == 0)
+            return false;
+        ret_dot->epoch = (unsigned)number;
+    }
+    node = find_node(reader->script, text, (size_t)((mark ? mark : colon) - text));
+    if (node < 0 ||
+        !read_number_in_units(colon + 1, (size_t)(text + length - colon - 1), no_units, 1,
+                              1000000000, &ret_dot->seq) ||
+        ret_dot->seq < minimum)
+        return false;
+    ret_dot->node = (unsigned)node;
+    return true;
+}
+
+bool token_looks_like_dot(const struct token *token)
+{
+    return token->kind == TOKEN_WORD && memchr(token->start, ':', token->length) != NULL;
+}
+
+struct script_dot reader_need_dot(struct reader *reader)
+{
+    const struct token *token = reader_take(reader);
+    struct script_dot dot = {0};
+
+    if (token->kind != TOKEN_WORD || !read_dot(reader, token->start, token->length, 1, &dot))
+        reader_refuse(reader, token, "an event such as %s:1, or %s'2:1 of its second epoch",
+                      reader->script->nodes[0].name, reader->script->nodes[0].name);
+    return dot;
+}
+
+void reader_need_clock(struct reader *reader, struct statement *statement)
+{
+    const struct token *token = reader_take(reader);
+    const char *at = token->start + 1;
+    const char *end = token->start + token->length - 1;
+    size_t capacity = 0;
+
+    if (token->kind != TOKEN_CLOCK) {
+        reader_refuse(reader, token, "a clock such as {%s:1}", reader->script->nodes[0].name);
+        return;
+    }
+    while (at < end && !reader->failed) {
+        size_t length = 0;
+        struct script_dot dot = {0};
+        struct token entry;
+
+        at += strspn(at, " \t,");
+        length = strcspn(at, " \t,}");
+        if (length == 0)
+            break;
+        entry = (struct token){.kind = TOKEN_WORD, .start = at, .length = length};
+        if (!read_dot(reader, at, length, 0, &dot))
+            reader_refuse(reader, &entry,
+                          "in a clock a node and how many of its events, such as %s:1",
+                          reader->script->nodes[0].name);
+        for (size_t i = 0; i < statement->clock_count && !reader->failed; i++)
+            if (statement->clock[i].node == dot.node && statement->clock[i].epoch == dot.epoch)
+                reader_refuse(reader, &entry, "each node once in a clock");
+        statement->clock = room_for(statement->clock, &capacity, statement->clock_count + 1,
+                                    sizeof(*statement->clock));
+        statement->clock[statement->clock_count++] = dot;
+        at += length;
+    }
+}

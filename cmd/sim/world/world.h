@@ -1,0 +1,355 @@
+/*
+ * A virtual world: any number of nodes run the shipped code unchanged, on a virtual network,
+ * virtual disks and virtual clocks. One seed decides everything, and nothing waits for real time.
+ * The checker (checker.h) watches every step.
+ *
+ * Nodes are numbered from 0 and called n1, n2 ... All times are in milliseconds of the world.
+ */
+#ifndef GOSSIP_LAB_WORLD_H
+#define GOSSIP_LAB_WORLD_H
+
+#include "cmd/sim/checker/checker.h"
+#include "gossip/gossip.h"
+#include "store/virtual/virtual_disk.h"
+#include "transport/virtual.h"
+
+enum world_store {
+    WORLD_MEMORY, /* The memory store. It behaves like a disk that never fails. */
+    WORLD_SQLITE, /* SQLite on a virtual disk. */
+};
+
+enum world_crypto {
+    WORLD_STANDIN,
+    WORLD_SODIUM,
+};
+
+struct world_options {
+    uint64_t seed;
+    unsigned nodes;     /* How many nodes there are at the start. */
+    unsigned nodes_max; /* The most nodes that there can be, clones included. 0: twice nodes, and
+                           one more. */
+    enum world_store store;
+    uint64_t observers; /* Bits by number: these keep no events, use the file store, and are not
+                           watched by the checker. */
+    enum world_crypto crypto;
+    uint32_t period_ms; /* This and the next four are as in gossip_options. */
+    uint32_t payload_max;
+    uint32_t fanout;
+    enum gossip_peer_choice choice;
+    bool unconnected; /* No node is told of another. */
+    bool joins_once; /* A node is not told again to join a node that it has met: its store must know
+                        the address. */
+    uint64_t checkpoint_pages; /* SQLite copies its log into the database once the log has so many
+                                  pages; 0: as shipped. */
+    uint64_t counted;       /* New nodes start with these counts of boots, deliveries and boxes. */
+    bool unchecked;         /* There is no checker. */
+    bool stopped;           /* world_create() does not start the nodes. */
+    uint64_t examine_every; /* Steps between two examinations of all stores; 0: 1000. */
+    bool goes_on; /* The run goes on after a violation; from then on the checker judges nothing. */
+    uint64_t budgets[GOSSIP_BUDGETS_ROOM]; /* As in gossip_options. */
+    uint32_t index_every; /* Most processes save their index of keys after so many events; 0: as
+                             shipped. */
+    unsigned keys;        /* Campaigns and the rogue write the first so many of world_key(). */
+    uint64_t absent_ms;   /* As in gossip_options. */
+    bool has_rogue;       /* There is a rogue member (rogue.h) beside the nodes. */
+};
+
+/* What the rogue can do wrong. */
+enum world_wrong {
+    WRONG_EVENTS,  /* It writes events without end, and sends some to one node and some to another.
+                    */
+    WRONG_EPOCHS,  /* It opens epochs. */
+    WRONG_WAITING, /* It writes events that depend on events that will never exist. */
+    WRONG_SEALS,   /* It sends events that it has not signed, also in the name of others. */
+    WRONG_QUESTIONS, /* It asks for all events of others, and for the start of their chains. */
+    WRONG_CLAIMS,    /* It claims to have the next event of other authors, and never sends it. */
+    WRONG_ADDRESSES, /* It gives false addresses for members, and sends hellos from there. */
+    WRONG_REPLAYS,   /* It repeats datagrams that nodes have sent. */
+    WRONG_RECEIPTS,  /* It confirms all events, and has none. */
+    WRONG_FLOORS, /* It says "pruned" of any event, and gives floors that are broken or leave values
+                     out. */
+    WRONGS,
+};
+
+/* "events", "epochs" ...; never NULL. */
+const char *world_wrong_name(enum world_wrong wrong);
+
+struct world_wrongs {
+    uint32_t kinds;      /* Bits by enum world_wrong; 0: it is silent, and nobody can reach it. */
+    uint32_t every_ms;   /* Time between two acts of each kind. Not 0. */
+    uint32_t size;       /* Payload bytes in each of its events. */
+    uint64_t events_max; /* The most events that it writes, in all epochs together. */
+    uint64_t epochs_max; /* The most epochs that it opens. */
+};
+
+enum world_state {
+    WORLD_DOWN,
+    WORLD_UP,
+    WORLD_PAUSED, /* As by SIGSTOP: nothing runs, and datagrams wait. */
+};
+
+/* How often each thing was done to the world. The network and the disks have their own counts. */
+struct world_stats {
+    uint64_t steps; /* How often a node has run. */
+    uint64_t starts;
+    uint64_t kills;
+    uint64_t stops;
+    uint64_t deaths; /* Processes that ended by themselves, with an error. */
+    uint64_t pauses;
+    uint64_t clock_jumps;
+    uint64_t clock_drifts;
+    uint64_t backups;
+    uint64_t restored;           /* Disks set back as a whole machine is, */
+    uint64_t restored_databases; /* set back except for the side file, */
+    uint64_t copied_back;        /* restored by copying: all files are new ones, */
+    uint64_t copied_over;        /* restored by copying over the files that are there. */
+    uint64_t clones;
+    uint64_t put_away;
+    uint64_t flips;          /* How often bits were flipped. */
+    uint64_t flips_harmless; /* Of those: the store still held the same, */
+    uint64_t flips_set_back; /* the log ended earlier, so the last commits were gone, */
+    uint64_t rebuilt;        /* or the store was rebuilt from what could be verified. */
+    uint64_t moves;
+    uint64_t evictions;
+    uint64_t wrongs[WRONGS]; /* How often the rogue did each. */
+    uint64_t refused;        /* Publications that ended with an error. */
+    uint64_t published;
+    uint64_t table_saves;
+    uint64_t table_saves_failed;
+    uint64_t rogue_pages;   /* Pages of floors that the rogue has given. */
+    uint64_t absence_saves; /* Saves of nothing but how long members are away. */
+};
+
+struct world;
+
+/* Creates the nodes and starts them; each but the first joins the first two. Ends the process if
+ * there is no memory. A node that cannot start is a violation. Only one world with SQLite can exist
+ * at a time, because SQLite's random numbers belong to the process. */
+struct world *world_create(const struct world_options *options);
+void world_destroy(struct world *world);
+
+unsigned world_nodes(const struct world *world);
+uint64_t world_now(const struct world *world);
+enum world_state world_state(const struct world *world, unsigned node);
+struct gossip *world_gossip(struct world *world, unsigned node); /* NULL while it is down. */
+
+/* The error with which the last process of node ended by itself; GOSSIP_OK: it did not. */
+int world_end_error(const struct world *world, unsigned node);
+struct virtual_network *world_network(struct world *world);
+struct virtual_disk *world_disk(struct world *world, unsigned node);  /* NULL: it has none. */
+struct gossip_store *world_store(struct world *world, unsigned node); /* NULL: it is not open. */
+struct checker *world_checker(struct world *world);                   /* NULL if unchecked. */
+struct gossip_address world_address(const struct world *world, unsigned node);
+const struct gossip_identity *world_identity(struct world *world, unsigned node);
+const struct gossip_cluster *world_cluster(const struct world *world);
+
+/* The first violation. Its invariant is NONE as long as there is none. */
+const struct violation *world_violation(const struct world *world);
+bool world_is_sound(const struct world *world);
+
+/* Whether time has stopped: after a violation (unless goes_on), or after a node has run without
+ * end. Calls that let time pass then return at once. */
+bool world_stands_still(const struct world *world);
+
+/* A hash of everything that has happened so far. */
+uint64_t world_trace(const struct world *world);
+
+/* narrator gets a line of text for each thing that is done and each notice; NULL: nobody does. */
+typedef void world_narrator(void *context, uint64_t time_ms, const char *line);
+void world_set_narrator(struct world *world, world_narrator *narrator, void *context);
+
+/* tap gets each datagram before the network does, and returns whether to lose it. The rogue has the
+ * number UINT_MAX. NULL: there is no tap. */
+void world_set_tap(struct world *world, virtual_network_tap *tap, void *context);
+
+/* application gets each event that a node shows its program. The node then counts it as processed.
+ * NULL: nobody gets it. */
+typedef void world_application(void *context, unsigned node, const struct gossip_event *event);
+void world_set_application(struct world *world, world_application *application, void *context);
+
+/* Lets time pass. */
+void world_run(struct world *world, uint64_t ms);
+
+/* Lets time pass until check returns true. Returns false if that takes longer than ms. */
+typedef bool world_check(struct world *world);
+bool world_run_until(struct world *world, world_check *check, uint64_t ms);
+/* Whether all members that are up hold all events that exist, and the same ones. */
+bool world_agrees(struct world *world);
+/* Whether they also have the same records, and each knows from an alive peer that it is in step. */
+bool world_in_step(struct world *world);
+
+/* Asks node to publish. The result comes as time passes. False if node is down or accepts no more.
+ */
+bool world_publish(struct world *world, unsigned node, const void *payload, size_t size);
+
+/* The same for a put, a delete, or an event with a cursor. Everything is copied. */
+bool world_publish_with(struct world *world, unsigned node,
+                        const struct gossip_publication *publication);
+
+/* The result that node has returned last. */
+struct gossip_result world_last_result(const struct world *world, unsigned node);
+
+/* How many publications of node have no result yet. */
+size_t world_asked(const struct world *world, unsigned node);
+
+/* Publishes text and waits for the result. Time passes only if node has just started and still asks
+ * its peers. Returns the seq; 0 if node is not up or has refused the event. */
+uint64_t world_tell(struct world *world, unsigned node, const char *text);
+
+/* The same for any publication. Returns the error of its result; STOPPED if there is no result. */
+int world_tell_with(struct world *world, unsigned node,
+                    const struct gossip_publication *publication);
+
+/* Reads values at node, for the checker to compare. With GOSSIP_MATCH_KEY, *ret_context is the
+ * key's context, the caller's to free; NULL is allowed. False if node is not up or cannot answer
+ * yet. If its store fails, its process ends. */
+bool world_read(struct world *world, unsigned node, const struct gossip_query *query,
+                char **ret_context);
+
+/* Read the context of a key, and the cursor of the node's program. The caller frees them. NULL
+ * where world_read() returns false. */
+char *world_context(struct world *world, unsigned node, const char *key);
+char *world_cursor(struct world *world, unsigned node);
+
+/* Writes the key with this number, and returns it. Some keys begin with others, some are not ASCII,
+ * and some are as long as a key can be. */
+const char *world_key(unsigned number, char ret_key[GOSSIP_VALUE_KEY_MAX + 1]);
+
+/* Reads all keys at every node that is up. Time passes if a node still lists its keys. */
+void world_read_all(struct world *world);
+
+/* Ends the process at once. damage says what happens to writes that are not synced: NONE if only
+ * the process dies, the others if the machine loses power. */
+void world_kill(struct world *world, unsigned node, enum virtual_damage damage);
+void world_stop(struct world *world, unsigned node); /* Ends the process cleanly. */
+void world_start(struct world *world, unsigned node);
+void world_pause(struct world *world, unsigned node);
+void world_resume(struct world *world, unsigned node);
+
+/* The machine loses power just before this file operation, counted from 1 with the next one; 0:
+ * never. The process ends when it notices. Does nothing with WORLD_MEMORY. */
+void world_crash_at(struct world *world, unsigned node, uint64_t operation,
+                    enum virtual_damage damage);
+
+/* Like world_kill(), but a node that has work to do right now gets as far as this file operation.
+ */
+void world_kill_at_work(struct world *world, unsigned node, uint64_t operation,
+                        enum virtual_damage damage);
+
+/* Operations of this kind fail with an I/O error: count of them, from this number on, counted from
+ * 1 with the next one. count 0: none fail any more. */
+void world_fail_disk(struct world *world, unsigned node, enum virtual_operation operation,
+                     uint64_t number, uint64_t count);
+
+/* From now on every save of node fails with this error (FULL, IO or NOMEM) and saves nothing, with
+ * either store. GOSSIP_OK: saves work again. */
+void world_fail_saves(struct world *world, unsigned node, int error);
+
+/* Sets how much room is left on the disk; UINT64_MAX: there is no limit. */
+void world_fill_disk(struct world *world, unsigned node, uint64_t bytes);
+void world_slow_disk(struct world *world, unsigned node, uint32_t sync_ms);
+
+/* The wall clock of node jumps to this distance from the world's time. */
+void world_set_skew(struct world *world, unsigned node, int64_t ms);
+
+/* From now on both clocks of node run fast by so many millionths, or slow if ppm is negative:
+ * -900000 to 900000. */
+void world_set_drift(struct world *world, unsigned node, int32_t ppm);
+
+/* world_backup() copies the disk of node, which must be down. There is one copy of each disk. The
+ * other calls set the disk back to that copy, or return false. world_restore() does it as a whole
+ * machine is set back, which nothing on it can notice; world_restore_database() leaves the side
+ * file as it is; world_copy_back() does it as a person copies files, so that every file is a new
+ * one; world_copy_over() copies over the files that are there, which stay the same files. */
+void world_backup(struct world *world, unsigned node);
+bool world_restore(struct world *world, unsigned node);
+bool world_restore_database(struct world *world, unsigned node);
+bool world_copy_back(struct world *world, unsigned node);
+bool world_copy_over(struct world *world, unsigned node);
+
+/* Flips so many bits in one file of node, which must be down; lot decides which. Before the next
+ * start the node's files are verified, and rebuilt if that finds a fault. */
+bool world_flip(struct world *world, unsigned node, uint64_t lot, unsigned bits);
+
+/* Makes a second machine with the disk and the key of node, at another address, and does not start
+ * it. Returns its number; UINT_MAX if node is up, is an observer or has no disk, or if there are
+ * nodes_max nodes. */
+unsigned world_clone(struct world *world, unsigned node);
+
+/* Puts all clones away and stops their originals, which can then be started again. */
+void world_put_copies_away(struct world *world);
+bool world_is_retired(const struct world *world, unsigned node); /* Or a clone that was put away. */
+
+/* Whether all other nodes are up. */
+bool world_is_all_up(const struct world *world);
+
+/* From its next start on, node also joins other. At most 8 times for a node. */
+void world_introduce(struct world *world, unsigned node, unsigned other);
+
+/* Gives node another address. If node runs, it does not notice, as behind a router that forgets. */
+void world_move(struct world *world, unsigned node);
+
+/* Evicts the key of node with the cluster's key, and tells the node told. lot decides from which
+ * events on the key's authors no longer count. False if told cannot be told now. */
+bool world_evict(struct world *world, unsigned node, unsigned told, uint64_t lot);
+
+/* Evicts the key of node by gossip_evict() at the node told. False if that is refused. */
+bool world_evict_by(struct world *world, unsigned node, unsigned told);
+
+bool world_is_evicted(const struct world *world, unsigned node);
+
+/* Asks node to leave, like world_publish(). The node runs on until it is stopped. */
+bool world_leave(struct world *world, unsigned node);
+
+/* Whether node, when it last ran, knew that it has left. */
+bool world_has_left(const struct world *world, unsigned node);
+
+/* Stops node for good. Events that only this node has are lost. */
+void world_retire(struct world *world, unsigned node);
+
+/* Calls gossip_members_ask() at node, if it is up. The answers come as time passes. */
+void world_ask_members(struct world *world, unsigned node);
+
+/* Prunes at node, a slice each millisecond, until something keeps the rest. *ret_pruned has the
+ * sums and that reason. A node prunes only what its members have confirmed: ask them first. STOPPED
+ * if node is not up, and the errors of gossip_prune(). */
+int world_prune(struct world *world, unsigned node, const struct gossip_retention *retention,
+                struct gossip_pruned *ret_pruned);
+
+/* From now on all processes of node prune when they run, at most every so many ms. retention is
+ * copied; NULL: they do not. */
+void world_keep(struct world *world, unsigned node, const struct gossip_retention *retention,
+                uint64_t every_ms);
+
+/* Whether all members that are up show the same values. False if one cannot answer now. */
+bool world_values_agree(struct world *world);
+
+/* Whether node is up, has not left and was not evicted. */
+bool world_takes_part(const struct world *world, unsigned node);
+
+/* Tells every node that is up of every eviction: the node that was told first may have lost it. */
+void world_tell_evictions(struct world *world);
+
+/* Sets what the rogue (has_rogue) does from now on. */
+void world_go_wrong(struct world *world, const struct world_wrongs *wrongs);
+
+/* Adds a node and starts it. UINT_MAX if there are nodes_max nodes. */
+unsigned world_add(struct world *world);
+
+/* Links: world_cut() cuts one direction, and world_mend() resets it to the default. world_split()
+ * makes two parts. world_heal() undoes all cuts and splits. */
+void world_cut(struct world *world, unsigned from, unsigned to);
+void world_mend(struct world *world, unsigned from, unsigned to);
+void world_split(struct world *world, unsigned first_of_second_part);
+void world_heal(struct world *world);
+
+/* world_isolate() cuts node off from all others until world_rejoin(), whatever heals before. */
+void world_isolate(struct world *world, unsigned node);
+void world_rejoin(struct world *world, unsigned node);
+
+/* Examines the store of every node that is up, now. */
+void world_examine(struct world *world);
+
+void world_stats(const struct world *world, struct world_stats *ret_stats);
+
+#endif

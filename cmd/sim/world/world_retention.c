@@ -1,0 +1,94 @@
+/* A node's program prunes. */
+#include "cmd/sim/world/world_state.h"
+
+#include <inttypes.h>
+
+#include "gossip/library/service.h"
+#include "gossip/membership.h"
+
+/* One call of gossip_prune(). A full disk is no reason to end. */
+static int prune_once(struct world_node *node, const struct gossip_retention *retention,
+                      struct gossip_pruned *ret_pruned)
+{
+    struct world *world = node->world;
+    struct checker *checker = world_checker_of(node);
+    struct gossip_retention rules = *retention;
+    int error;
+
+    /* `gossip node --keep` always waits. Only restored nodes do here, so lone pruning is tested. */
+    if (node->is_restored)
+        rules.alone_ms = GOSSIP_ALONE_MS;
+    *ret_pruned = (struct gossip_pruned){.size = sizeof(*ret_pruned)};
+    if (checker != NULL)
+        checker_set_retention(checker, retention);
+    error = gossip_prune(node->gossip, &rules, ret_pruned);
+    if (checker != NULL)
+        checker_set_retention(checker, NULL);
+    if (ret_pruned->events > 0)
+        world_narrate(world, "n%u prunes %" PRIu64 " events", node->number + 1, ret_pruned->events);
+    if (node->gossip->failed < 0)
+        world_died(node, "cannot prune", error, node->store->ops->explain(node->store));
+    return error;
+}
+
+int world_prune(struct world *world, unsigned number, const struct gossip_retention *retention,
+                struct gossip_pruned *ret_pruned)
+{
+    struct world_node *node = &world->nodes[number];
+    uint64_t events = 0;
+    uint64_t bytes = 0;
+
+    do {
+        int error;
+
+        if (node->state != WORLD_UP || world_stands_still(world))
+            return GOSSIP_ERR_STOPPED;
+        if (virtual_network_is_held(world->network, number)) {
+            *ret_pruned =
+                (struct gossip_pruned){.size = sizeof(*ret_pruned), .kept = GOSSIP_KEPT_BUSY};
+            break;
+        }
+        error = prune_once(node, retention, ret_pruned);
+        if (error < 0)
+            return error;
+        events += ret_pruned->events;
+        bytes += ret_pruned->bytes;
+        world_wake(world, node);
+        if (ret_pruned->kept == GOSSIP_KEPT_FOR_NOW)
+            world_run(world, 1);
+    } while (ret_pruned->kept == GOSSIP_KEPT_FOR_NOW);
+    ret_pruned->events = events;
+    ret_pruned->bytes = bytes;
+    return GOSSIP_OK;
+}
+
+void world_keep(struct world *world, unsigned number, const struct gossip_retention *retention,
+                uint64_t every_ms)
+{
+    struct world_node *node = &world->nodes[number];
+
+    node->retention = retention == NULL ? (struct gossip_retention){0} : *retention;
+    node->prune_every_ms = every_ms;
+    node->prune_ms = 0;
+    world_wake(world, node);
+}
+
+void world_go_on_pruning(struct world_node *node)
+{
+    struct gossip_pruned pruned;
+
+    if (node->retention.size == 0 || node->prune_ms > node->world->now_ms)
+        return;
+    if (prune_once(node, &node->retention, &pruned) < 0 || pruned.kept != GOSSIP_KEPT_FOR_NOW)
+        node->prune_ms = node->world->now_ms + node->prune_every_ms;
+}
+
+void world_ask_members(struct world *world, unsigned number)
+{
+    struct world_node *node = &world->nodes[number];
+
+    if (node->state != WORLD_UP)
+        return;
+    gossip_members_ask(node->gossip);
+    world_wake(world, node);
+}

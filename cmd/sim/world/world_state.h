@@ -1,0 +1,224 @@
+/*
+ * The state of a world, for the files that implement it: world.c (creating, running, agreement),
+ * world_age.c (counts that do not begin at 1), world_clock.c, world_process.c (starts and ends),
+ * world_faults.c (disks, addresses and links), world_evictions.c, world_flips.c (flipped bits, and
+ * the repair), world_retention.c (pruning), world_values.c (reads) and world_watch.c (what nodes
+ * save and send).
+ */
+#ifndef GOSSIP_LAB_WORLD_STATE_H
+#define GOSSIP_LAB_WORLD_STATE_H
+
+#include "cmd/sim/world/rogue.h"
+#include "cmd/sim/world/trace.h"
+#include "cmd/sim/world/world.h"
+#include "gossip/format/eviction.h"
+#include "gossip/base/splitmix.h"
+
+enum {
+    NARRATION_MAX = 512,
+    JOINS = 2, /* All nodes are told to join these first nodes. */
+    INTRODUCED_MAX = 8,
+};
+
+#define WORLD_STORE_NAME "node.db"
+#define WORLD_SIDE_NAME  "node.db.side"
+
+#define WORLD_BEGAN_MS UINT64_C(1800000000000) /* In January 2027. */
+
+/* A node's clocks. At the world's time since_ms, passed_ms of the node's own time had passed. */
+struct world_clock {
+    uint64_t since_ms;
+    uint64_t passed_ms;
+    int32_t drift_ppm;
+    int64_t skew_ms;       /* How far the wall clock is off. */
+    uint64_t monotonic_ms; /* What the monotonic clock showed at time 0, for this process. */
+};
+
+struct publication_asked {
+    struct publication_asked *next;
+    uint64_t ticket;
+    struct gossip_publication publication; /* Without its once key. Points to the members below. */
+    char *key;
+    char *seen;
+    char *context;
+    bool held_seen; /* As checker_refused() needs it. */
+    uint8_t payload[];
+};
+
+/* The store that a node uses. It watches each call and passes it on. */
+struct watched_store {
+    struct gossip_store base;
+    struct world_node *node;
+};
+
+/* The same for its table. */
+struct watched_table {
+    struct gossip_table base;
+    struct world_node *node;
+};
+
+struct world_node {
+    struct gossip_time time;
+    struct watched_store watched;
+    struct watched_table table;
+    struct world *world;
+    unsigned number;
+    enum world_state state;
+    struct gossip_identity *identity;
+    bool owns_identity;
+    bool is_observer;
+    struct gossip_address address;
+    struct gossip_transport *transport;
+    struct gossip_store *store; /* With WORLD_MEMORY it outlives the process. */
+    struct virtual_disk *disk;
+    struct virtual_disk_image *backup;
+    bool is_backup_flipped; /* Bits had been flipped when the backup was made. */
+    struct gossip *gossip;
+    struct splitmix lots;
+    struct world_clock clock;
+    enum virtual_damage damage; /* What the next restart of its machine does to unsynced writes. */
+    unsigned faulted;           /* Bits by operation: these fail now, so it may end with IO. */
+    int save_error;      /* Saves fail with this error and save nothing; GOSSIP_OK: they work. */
+    int save_error_last; /* The last such error: the process may end with it. */
+    bool is_filled;
+    enum checker_disk disk_is; /* What was done to its disk since its last process. */
+    bool is_flipped;           /* Bits of it were flipped since it was last opened. */
+    uint64_t digest;           /* A digest of what the store held before that. */
+    bool was_damaged;          /* Bits were flipped, and no start has read the whole store since. */
+    uint64_t hidden;  /* Digest of what a log held before flipped bits cut it short; 0: none. */
+    bool is_copy;     /* It is a clone of another node. */
+    bool has_double;  /* It is a clone or was cloned, so one of the two has to stop. */
+    bool was_stopped; /* Because of its double. Its next start settles which of the two goes on. */
+    bool is_retired;  /* It never starts again. */
+    bool is_apart;    /* It is cut off from all others, whatever heals. */
+    struct gossip_address
+        joined[JOINS];   /* Where it has met the nodes that it joins, as far as its store knows. */
+    bool has_met[JOINS]; /* Whether this process has met them. */
+    bool has_old_names;  /* While it was paused, nodes that it was told to join have moved. */
+    unsigned introduced[INTRODUCED_MAX]; /* Other nodes that it joins. */
+    unsigned introduced_count;
+    uint64_t cursor;   /* The last delivery that its program has processed. */
+    uint64_t saves;    /* How many it has tried, */
+    uint64_t compared; /* and how many before the checker last read all that is stored. */
+    uint64_t busy_until_ms;
+    uint64_t wake_ms;
+    size_t heap_place;
+    uint64_t ran_ms; /* When it last ran, and (runs) how often within that millisecond. */
+    unsigned runs;
+    uint64_t index_backlog; /* key_index_backlog() at its last run. */
+    struct publication_asked *asked_first;
+    struct publication_asked *asked_last;
+    struct gossip_result last_result;
+    int end_error; /* Why its last process ended by itself; GOSSIP_OK: it did not. */
+    bool has_left;
+    bool is_restored;                  /* It has had a restore that it may not notice. */
+    struct gossip_retention retention; /* As in world_keep(); size 0: none. */
+    uint64_t prune_every_ms;
+    uint64_t prune_ms; /* It does not prune before then. */
+    uint64_t ended_ms; /* By world_passed(): when its last process ended, */
+    uint64_t down_ms;  /* and for how long none has run, in all. */
+};
+
+struct world {
+    struct world_options options;
+    const struct gossip_crypto *crypto;
+    struct splitmix lots;
+    uint64_t now_ms;
+    struct trace trace;
+    struct gossip_cluster *cluster;
+    struct virtual_network *network;
+    struct checker *checker;
+    struct rogue *rogue; /* NULL: there is none. */
+    struct world_node *nodes;
+    unsigned count;
+    unsigned *heap; /* A heap of node numbers: the node that wakes first is at the top. */
+    size_t heap_count;
+    struct eviction *evictions; /* All that were issued. */
+    size_t eviction_count;
+    size_t eviction_capacity;
+    uint16_t next_port;
+    struct world_stats stats;
+    struct violation none;
+    bool is_spinning;     /* A node has run without end, so time stands still. */
+    unsigned last_apart;  /* The node that world_agrees() last found to differ. */
+    unsigned last_behind; /* The node that world_in_step() last found not to be in step. */
+    world_narrator *narrator;
+    void *narrator_context;
+    virtual_network_tap *tap;
+    void *tap_context;
+    world_application *application;
+    void *application_context;
+};
+
+/* world.c */
+void world_narrate(struct world *world, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+void world_set_wake(struct world *world, struct world_node *node, uint64_t wake_ms);
+
+/* Something has arrived for node: it runs as soon as its disk allows. */
+void world_wake(struct world *world, struct world_node *node);
+
+/* Removes the first publication that node was asked for. */
+void world_drop_asked(struct world_node *node);
+
+/* The checker, if it watches node; else NULL. It checks events, and observers keep none. */
+struct checker *world_checker_of(const struct world_node *node);
+
+/* Adds a node, which is down. identity is lent; NULL: the node gets a new one. */
+struct world_node *world_add_node(struct world *world, struct gossip_identity *identity);
+void world_take_address(struct world *world, struct world_node *node);
+
+/* world_age.c, for options.counted: world_age_store() makes the store of a new node as if it had
+ * started that often; world_age_node() raises the other counts before each run. */
+void world_age_store(struct world_node *node);
+void world_age_node(struct world_node *node);
+
+/* world_clock.c: world_passed() is how much of its own time has passed for node. world_time_of() is
+ * how much of the world's time passes while ms pass for node, rounded up. */
+extern const struct gossip_time_ops world_time_ops;
+uint64_t world_passed(const struct world_node *node);
+uint64_t world_time_of(const struct world_node *node, uint64_t ms);
+
+/* world_values.c: a copy of text, the caller's to free; NULL for NULL. */
+char *world_copy_text(const char *text);
+
+/* world_retention.c: prunes a slice if world_keep() says so. The process may end. */
+void world_go_on_pruning(struct world_node *node);
+
+/* world_watch.c */
+extern const struct gossip_store_ops world_watched_ops;      /* Over the memory store, */
+extern const struct gossip_store_ops world_watched_disk_ops; /* over SQLite on a disk, */
+extern const struct gossip_store_ops world_watched_observer_ops;
+extern const struct gossip_table_ops world_watched_table_ops;
+bool world_overhear(void *context, unsigned from, unsigned to,
+                    const struct gossip_datagram *datagram);
+
+/* world_process.c */
+void world_end_process(struct world_node *node);
+
+/* A process has ended by itself, or could not start. That is a violation, unless a fault that was
+ * made on purpose explains the error. */
+void world_died(struct world_node *node, const char *doing, int error, const char *explanation);
+void world_set_deadline(struct world_node *node);
+void world_note_delay(struct world_node *node); /* How long the disk takes. */
+
+/* world_flips.c: world_look_after() verifies and repairs a node before its start if bits were
+ * flipped. world_find_evidence() tells whether the node can find out from its open store that the
+ * store was set back. */
+void world_look_after(struct world_node *node);
+int world_find_evidence(struct world_node *node, bool *ret_any);
+
+/* world_process.c: restarts the machine of a node that is down, if it has lost power. */
+void world_mend_crash(struct world_node *node);
+
+/* world_faults.c: what happens to unsynced writes, in words. */
+const char *world_damage_name(enum virtual_damage damage);
+
+/* The first node that has not left and was not evicted or retired; 0 if there is none. All nodes
+ * are told to join the first two nodes; if both are gone, they are told to join this one too. */
+unsigned world_first_member(const struct world *world);
+
+/* Tells all nodes the present addresses of the nodes that they were told to join. */
+void world_tell_names(struct world *world);
+
+#endif

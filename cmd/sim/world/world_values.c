@@ -1,0 +1,134 @@
+/* A node's program reads values and cursors, and the checker compares them with its record. */
+#include "cmd/sim/world/world_state.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cmd/base/allocate.h"
+#include "gossip/library/service.h"
+
+char *world_copy_text(const char *text)
+{
+    return text == NULL ? NULL : memcpy(room_new(strlen(text) + 1), text, strlen(text) + 1);
+}
+
+const char *world_key(unsigned number, char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
+{
+    size_t size = (size_t)snprintf(ret_key, GOSSIP_VALUE_KEY_MAX + 1, "k%u%s", number / 3,
+                                   number % 3 == 1 ? "\xc3\xa4" : "");
+
+    if (number % 3 == 2) {
+        memset(ret_key + size, '/', GOSSIP_VALUE_KEY_MAX - size);
+        ret_key[GOSSIP_VALUE_KEY_MAX] = '\0';
+    }
+    return ret_key;
+}
+
+/* A node that was told something since its last run has not saved it, so the checker cannot know
+ * it. */
+static bool can_read(const struct world_node *node)
+{
+    return node->state == WORLD_UP && !node->is_observer && !world_stands_still(node->world) &&
+           !node->gossip->is_stale &&
+           (node->gossip->node->taken || node->gossip->node->batch.record_count == 0);
+}
+
+/* Returns whether the read has succeeded. A program ends when it cannot read its store. */
+static bool end_read(struct world_node *node, int error)
+{
+    trace_number(&node->world->trace, (uint64_t)-error);
+    if (error < 0 && error != GOSSIP_ERR_INDEXING)
+        world_died(node, "cannot read", error, node->store->ops->explain(node->store));
+    else if (gossip_timeout_ms(node->gossip) == 0)
+        world_wake(node->world, node);
+    return error >= 0;
+}
+
+bool world_read(struct world *world, unsigned number, const struct gossip_query *query,
+                char **ret_context)
+{
+    struct world_node *node = &world->nodes[number];
+    struct gossip_values *values = NULL;
+    int error;
+
+    if (!can_read(node))
+        return false;
+    error = gossip_values_open(node->gossip, query, &values);
+    if (error >= 0 && world_checker_of(node) != NULL)
+        error = checker_read_values(world->checker, number, query, values);
+    if (error >= 0 && ret_context != NULL)
+        *ret_context = world_copy_text(gossip_values_context(values));
+    gossip_values_close(values);
+    return end_read(node, error);
+}
+
+char *world_context(struct world *world, unsigned number, const char *key)
+{
+    const struct gossip_query query = {.size = sizeof(query), .key = key};
+    char *context = NULL;
+
+    return world_read(world, number, &query, &context) ? context : NULL;
+}
+
+char *world_cursor(struct world *world, unsigned number)
+{
+    struct world_node *node = &world->nodes[number];
+    char *cursor;
+
+    if (!can_read(node) || !end_read(node, gossip_cursor(node->gossip, &cursor)))
+        return NULL;
+    if (world_checker_of(node) != NULL)
+        checker_read_cursor(world->checker, number, cursor);
+    return cursor;
+}
+
+void world_read_all(struct world *world)
+{
+    enum { PATIENCE_MS = 1000 };
+    static const struct gossip_query all = {
+        .size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX, .with_deletes = true};
+
+    for (unsigned i = 0; i < world->count; i++) {
+        if (world->nodes[i].state != WORLD_UP || world_checker_of(&world->nodes[i]) == NULL ||
+            world_read(world, i, &all, NULL))
+            continue;
+        world_run(world, PATIENCE_MS);
+        if (!world_read(world, i, &all, NULL))
+            checker_report(world->checker, INVARIANT_VALUES,
+                           "n%u still shows no values after %d ms", i + 1, PATIENCE_MS);
+    }
+}
+
+static bool trace_values(struct world_node *node, struct trace *trace)
+{
+    static const struct gossip_query all = {
+        .size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX};
+    struct gossip_value value = {.size = sizeof(value)};
+    struct gossip_values *values = NULL;
+    int found = gossip_values_open(node->gossip, &all, &values);
+
+    while (found >= 0 && (found = gossip_values_next(values, &value)) == 1) {
+        trace_bytes(trace, value.key, strlen(value.key));
+        trace_bytes(trace, value.data, value.data_size);
+        trace_number(trace, value.hlc);
+    }
+    gossip_values_close(values);
+    return end_read(node, found);
+}
+
+bool world_values_agree(struct world *world)
+{
+    uint64_t first = 0;
+
+    for (unsigned i = 0, seen = 0; i < world->count; i++) {
+        struct world_node *node = &world->nodes[i];
+        struct trace trace = {0};
+
+        if (!world_takes_part(world, i) || node->is_observer)
+            continue;
+        if (!can_read(node) || !trace_values(node, &trace) || (seen++ > 0 && trace.hash != first))
+            return false;
+        first = trace.hash;
+    }
+    return true;
+}

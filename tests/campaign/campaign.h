@@ -1,0 +1,43 @@
+/*
+ * A campaign carries out a plan in a world and then ends all faults. All nodes must then agree and
+ * fall quiet. It counts what was covered.
+ */
+#ifndef GOSSIP_LAB_CAMPAIGN_H
+#define GOSSIP_LAB_CAMPAIGN_H
+
+#include "tests/campaign/plan.h"
+
+/* The counts of one run, or the sum of many. */
+struct campaign_coverage {
+    uint64_t runs;
+    uint64_t simulated_ms;
+    uint64_t nodes;
+    uint64_t converged_ms_max; /* The longest time that nodes took to agree after the faults had
+                                  ended. */
+    uint64_t actions[ACTIONS];
+    uint64_t above[GOSSIP_BUDGETS]; /* How often something was above a budget. Counts only nodes
+                                       that were up at the end, since their last start. */
+    struct world_stats world;
+    struct virtual_network_stats network;
+    struct virtual_disk_stats disk;
+    struct checker_stats checker;
+};
+
+struct campaign_result {
+    struct violation violation; /* Its invariant is NONE if no violation was found. */
+    uint64_t trace;
+    struct campaign_coverage coverage;
+};
+
+/* Carries out plan. narrator is as in world.h, and may be NULL. */
+void campaign_run(const struct plan *plan, world_narrator *narrator, void *context,
+                  struct campaign_result *ret_result);
+
+void campaign_coverage_add(struct campaign_coverage *sum, const struct campaign_coverage *run);
+
+/* Calls show for every count, in the order of the struct. */
+typedef void campaign_count(void *context, const char *name, uint64_t count);
+void campaign_coverage_show(const struct campaign_coverage *coverage, campaign_count *show,
+                            void *context);
+
+#endif

@@ -1,0 +1,142 @@
+#include "tests/campaign/campaign_writers.h"
+
+#include <stdlib.h>
+
+#include "cmd/base/allocate.h"
+
+enum { KEPT = 4 };
+
+/* Contexts of one key, or cursors. Later places are replaced less often. NULL: none yet. */
+struct tokens {
+    char *texts[KEPT];
+};
+
+struct writers {
+    const struct plan *plan;
+    struct world *world;
+    struct splitmix lots;
+    struct tokens cursors;
+    struct tokens contexts[]; /* By key. */
+};
+
+struct writers *writers_create(const struct plan *plan, struct world *world)
+{
+    struct writers *writers =
+        room_new(sizeof(*writers) + plan->options.keys * sizeof(struct tokens));
+
+    writers->plan = plan;
+    writers->world = world;
+    return writers;
+}
+
+void writers_destroy(struct writers *writers)
+{
+    for (size_t i = 0; i < KEPT; i++) {
+        free(writers->cursors.texts[i]);
+        for (unsigned j = 0; j < writers->plan->options.keys; j++)
+            free(writers->contexts[j].texts[i]);
+    }
+    free(writers);
+}
+
+static unsigned below(struct writers *writers, unsigned bound)
+{
+    return (unsigned)splitmix_below(&writers->lots, bound);
+}
+
+/* Takes text over, and returns it. */
+static const char *keep(struct writers *writers, struct tokens *tokens, char *text)
+{
+    size_t place = 0;
+
+    while (place + 1 < KEPT && below(writers, 3) == 0)
+        place++;
+    if (text != NULL) {
+        free(tokens->texts[place]);
+        tokens->texts[place] = text;
+    }
+    return text;
+}
+
+static const char *read_context(struct writers *writers, unsigned node, unsigned key)
+{
+    char name[GOSSIP_VALUE_KEY_MAX + 1];
+
+    return keep(writers, &writers->contexts[key],
+                world_context(writers->world, node, world_key(key, name)));
+}
+
+static void read_prefix(struct writers *writers, unsigned node)
+{
+    char prefix[GOSSIP_VALUE_KEY_MAX + 1];
+    char after[GOSSIP_VALUE_KEY_MAX + 1];
+    struct gossip_query query = {.size = sizeof(query), .match = GOSSIP_MATCH_PREFIX};
+
+    query.key = world_key(below(writers, writers->plan->options.keys), prefix);
+    prefix[below(writers, 4)] = '\0';
+    query.with_deletes = below(writers, 2) == 0;
+    if (below(writers, 2) == 0)
+        query.after = world_key(below(writers, writers->plan->options.keys), after);
+    world_read(writers->world, node, &query, NULL);
+}
+
+void writers_begin(struct writers *writers, const struct action *action)
+{
+    const struct world_options *options = &writers->plan->options;
+
+    if (options->keys == 0)
+        return;
+    /* Each action has its own random numbers, so that dropping one changes the others little. */
+    writers->lots.state = options->seed ^ (uint64_t)(action - writers->plan->actions + 1) << 44;
+    if (below(writers, 32) == 0)
+        read_prefix(writers, action->node);
+    if (below(writers, 8) == 0)
+        read_context(writers, action->node, below(writers, options->keys));
+    if (below(writers, 8) == 0)
+        keep(writers, &writers->cursors, world_cursor(writers->world, action->node));
+}
+
+static const char *draw_context(struct writers *writers, unsigned node, unsigned key)
+{
+    switch (below(writers, 3)) {
+    case 0:
+        return read_context(writers, node, key);
+    case 1:
+        return writers->contexts[key].texts[below(writers, KEPT)];
+    default:
+        return NULL;
+    }
+}
+
+static const char *draw_cursor(struct writers *writers, unsigned node)
+{
+    switch (below(writers, 8)) {
+    case 0:
+        return keep(writers, &writers->cursors, world_cursor(writers->world, node));
+    case 1:
+        return writers->cursors.texts[below(writers, KEPT)];
+    default:
+        return NULL;
+    }
+}
+
+bool writers_publish(struct writers *writers, unsigned node, const void *payload, size_t size)
+{
+    struct gossip_publication publication = {
+        .size = sizeof(publication), .data = payload, .data_size = size};
+    char name[GOSSIP_VALUE_KEY_MAX + 1];
+
+    if (writers->plan->options.keys == 0)
+        return world_publish(writers->world, node, payload, size);
+    if (below(writers, 100) < writers->plan->keyed_percent) {
+        unsigned key = below(writers, writers->plan->options.keys);
+
+        publication.key = world_key(key, name);
+        publication.context = draw_context(writers, node, key);
+        publication.deletes = below(writers, 5) == 0;
+        if (publication.deletes)
+            publication.data_size = 0;
+    }
+    publication.seen = draw_cursor(writers, node);
+    return world_publish_with(writers->world, node, &publication);
+}

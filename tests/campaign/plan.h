@@ -1,0 +1,121 @@
+/*
+ * A plan says what happens in a run: the options of a world, and a list of actions. It is drawn
+ * from a seed or written by hand. A plan is data, so a failing run can be shrunk by dropping
+ * actions.
+ */
+#ifndef GOSSIP_LAB_PLAN_H
+#define GOSSIP_LAB_PLAN_H
+
+#include "cmd/sim/world/world.h"
+
+enum action_kind {
+    ACTION_PUBLISH,          /* node writes number events of size bytes each. */
+    ACTION_KILL,             /* node; damage */
+    ACTION_STOP,             /* node */
+    ACTION_START,            /* node */
+    ACTION_PAUSE,            /* node */
+    ACTION_RESUME,           /* node */
+    ACTION_STORM,            /* node is killed and started number times, every size ms; damage */
+    ACTION_LINKS,            /* All links get the properties in link. */
+    ACTION_LINK,             /* From node to other; link */
+    ACTION_CUT,              /* From node to other. */
+    ACTION_RING,             /* Each node hears only the one before it. */
+    ACTION_SPLIT,            /* The nodes from node on are apart from those before it. */
+    ACTION_ISOLATE,          /* node is apart from all others, whatever heals, */
+    ACTION_REJOIN,           /* until this. */
+    ACTION_HEAL,             /* Undoes all cuts, rings and splits. */
+    ACTION_SKEW,             /* node; offset in ms */
+    ACTION_DRIFT,            /* node; offset in ppm */
+    ACTION_CRASH_AT,         /* node loses power at file operation number; damage */
+    ACTION_FAIL_DISK,        /* node; operation; from which one on (number), and how many (times) */
+    ACTION_FULL_DISK,        /* node; number of bytes left; UINT64_MAX: there is room again */
+    ACTION_SLOW_DISK,        /* node; number of ms for each sync */
+    ACTION_ADD,              /* A new node joins. */
+    ACTION_MOVE,             /* node stops, and moves to another address. */
+    ACTION_BACKUP,           /* node stops, is backed up, and starts. */
+    ACTION_RESTORE,          /* node is killed, and set back to its backup as a whole machine, */
+    ACTION_RESTORE_DATABASE, /* or except for its side file, */
+    ACTION_COPY_BACK,        /* or by a person who copies the files, */
+    ACTION_COPY_OVER,        /* or by a person who copies over the files that are there. */
+    ACTION_CLONE,  /* node stops, is cloned, and starts. Its clone starts number ms later. */
+    ACTION_FLIP,   /* node ends, and some bits (times) of a file flip; number decides which. */
+    ACTION_EVICT,  /* The key of node is evicted, and other is told first; number decides which of
+                      its events count. */
+    ACTION_WRONG,  /* The rogue does what wrongs says. */
+    ACTION_PRUNE,  /* node prunes now; retention */
+    ACTION_KEEP,   /* node prunes by retention from now on. */
+    ACTION_LEAVE,  /* node leaves, and runs on. */
+    ACTION_RETIRE, /* node stops for good if it has left. */
+    ACTIONS,
+};
+
+/* "publish", "kill" ...; "lost", "torn" ...; "read", "write" ...; never NULL. */
+const char *action_name(enum action_kind kind);
+const char *damage_name(enum virtual_damage damage);
+const char *operation_name(enum virtual_operation operation);
+
+struct action {
+    uint64_t at_ms;
+    enum action_kind kind;
+    unsigned node;
+    unsigned other;
+    uint64_t number;
+    uint64_t size;
+    uint64_t times;
+    int64_t offset;
+    enum virtual_damage damage;
+    enum virtual_operation operation;
+    struct virtual_link link;
+    struct world_wrongs wrongs;
+    struct gossip_retention retention;
+    bool is_early;   /* It happens before any node starts; at_ms is 0. */
+    bool is_dropped; /* Shrinking has dropped it. */
+};
+
+struct plan {
+    struct world_options options;
+    struct virtual_link links; /* What all links are like at first. */
+    struct action *actions;    /* In the order of their times. */
+    size_t action_count;
+    size_t action_capacity;
+    uint64_t wild_ms;  /* How long faults last. */
+    uint64_t quiet_ms; /* How long the nodes may take to agree after that, without the time to fetch
+                          many events. */
+    unsigned keyed_percent; /* With options.keys: how many publications are puts or deletes. */
+    struct gossip_retention retention; /* All nodes prune by it at first; size 0: none does. */
+    uint64_t prune_every_ms;
+    bool late_joiner; /* At the end a node joins over bad links, and must come to the same state. */
+    bool joins_first_only; /* It can reach only the first node, and all others must still learn of
+                              it. */
+};
+
+/* Kinds of faults that plan_draw() can leave out. Without them, a seed gives the plan that it gave
+ * before they existed. */
+struct plan_faults {
+    bool moves;     /* Nodes change their addresses. */
+    bool restores;  /* Nodes are set back to backups. */
+    bool copies;    /* Nodes are cloned. */
+    bool flips;     /* Bits of files flip. */
+    bool evicts;    /* Keys are evicted. */
+    bool nights;    /* Splits last for hours. */
+    bool ages;      /* Nodes begin with high counts. */
+    bool wrongs;    /* There is a rogue. */
+    bool values;    /* Publications have keys and cursors. The actions stay the same. */
+    bool retention; /* Nodes prune, leave, and are absent. */
+};
+
+/* Draws a plan from seed. Every tenth seed uses real cryptography. */
+void plan_draw(struct plan *plan, uint64_t seed, const struct plan_faults *faults);
+void plan_clear(struct plan *plan);
+
+/* The part of plan_draw() for plan_faults.retention. It leaves the actions unsorted. */
+void plan_draw_retention(struct plan *plan, uint64_t seed);
+
+/* Appends an action. Add actions in the order of their times. */
+void plan_add(struct plan *plan, const struct action *action);
+
+/* Writes one line for a person. */
+void action_text(const struct action *action, char *ret_text, size_t size);
+void plan_retention_text(const struct gossip_retention *retention, char *ret_text, size_t size);
+
+#endif

@@ -1,0 +1,168 @@
+/* Adds pruning, leaving, joining and long absences to a plan. */
+#include "tests/campaign/plan.h"
+
+#include "gossip/base/splitmix.h"
+
+enum { SECOND_MS = 1000 };
+
+static bool one_in(struct splitmix *lots, uint64_t number)
+{
+    return splitmix_below(lots, number) == 0;
+}
+
+/* Some node, at some time while the faults last. */
+static struct action draw_action(const struct plan *plan, struct splitmix *lots,
+                                 enum action_kind kind)
+{
+    struct action action = {.kind = kind};
+
+    action.node = (unsigned)splitmix_below(lots, plan->options.nodes);
+    action.at_ms = splitmix_below(lots, plan->wild_ms);
+    return action;
+}
+
+static void add_later(struct plan *plan, struct action action, enum action_kind kind,
+                      uint64_t delay_ms)
+{
+    action.kind = kind;
+    action.at_ms += delay_ms;
+    plan_add(plan, &action);
+}
+
+static struct gossip_retention draw_rules(struct splitmix *lots)
+{
+    struct gossip_retention retention = {.size = sizeof(retention)};
+
+    if (one_in(lots, 3))
+        retention.keep_ms = splitmix_between(lots, 1, 30 * SECOND_MS);
+    if (one_in(lots, 4))
+        retention.keep_bytes = splitmix_between(lots, 1, 10000);
+    if (one_in(lots, 4))
+        retention.keep_events = splitmix_between(lots, 1, 30);
+    if (one_in(lots, 16))
+        retention.keep_from = splitmix_between(lots, 1, 100);
+    return retention;
+}
+
+/* All nodes prune, also those that join. Else nobody would need a floor. */
+static void draw_pruning(struct plan *plan, struct splitmix *lots)
+{
+    plan->retention = draw_rules(lots);
+    plan->prune_every_ms = splitmix_between(lots, SECOND_MS, 8 * SECOND_MS);
+    for (uint64_t i = splitmix_below(lots, 4); i > 0; i--) {
+        struct action action =
+            draw_action(plan, lots, one_in(lots, 2) ? ACTION_KEEP : ACTION_PRUNE);
+
+        action.retention = draw_rules(lots);
+        plan_add(plan, &action);
+    }
+}
+
+/* A node or a part of the network is away for about the limit or longer, while nodes write. */
+static void draw_absence(struct plan *plan, struct splitmix *lots)
+{
+    static const enum action_kind ways[][2] = {{ACTION_STOP, ACTION_START},
+                                               {ACTION_PAUSE, ACTION_RESUME},
+                                               {ACTION_ISOLATE, ACTION_REJOIN},
+                                               {ACTION_SPLIT, ACTION_HEAL}};
+    const enum action_kind *way = ways[splitmix_below(lots, 4)];
+    struct action action = draw_action(plan, lots, way[0]);
+    uint64_t away_ms = splitmix_between(lots, plan->options.absent_ms, 3 * plan->options.absent_ms);
+
+    plan_add(plan, &action);
+    add_later(plan, action, way[1], away_ms);
+    if (plan->wild_ms < action.at_ms + away_ms)
+        plan->wild_ms = action.at_ms + away_ms;
+    for (uint64_t i = splitmix_between(lots, 2, 6); i > 0; i--) {
+        action.node = (unsigned)splitmix_below(lots, plan->options.nodes);
+        action.number = splitmix_between(lots, 1, 4);
+        action.size = splitmix_below(lots, 100);
+        add_later(plan, action, ACTION_PUBLISH, splitmix_below(lots, away_ms));
+    }
+}
+
+/* Some joiners lose power while they take a floor. */
+static void draw_joiner(struct plan *plan, struct splitmix *lots)
+{
+    struct action action = draw_action(plan, lots, ACTION_ADD);
+
+    plan_add(plan, &action);
+    action.node = plan->options.nodes;
+    action.number = splitmix_between(lots, 1, 4);
+    add_later(plan, action, ACTION_PUBLISH, splitmix_below(lots, 20 * SECOND_MS));
+    if (one_in(lots, 2))
+        return;
+    action.number = splitmix_between(lots, 1, 60);
+    action.damage = (enum virtual_damage)splitmix_below(lots, VIRTUAL_DAMAGES);
+    add_later(plan, action, ACTION_CRASH_AT, 2 * SECOND_MS);
+    add_later(plan, action, ACTION_START, 12 * SECOND_MS);
+}
+
+/* Moves action on by up to ms, and adds it as this kind. */
+static void add_next(struct plan *plan, struct splitmix *lots, struct action *action,
+                     enum action_kind kind, uint64_t ms)
+{
+    action->kind = kind;
+    action->at_ms += splitmix_between(lots, ms / 4, ms);
+    action->number = splitmix_between(lots, 1, 8);
+    plan_add(plan, action);
+    if (plan->wild_ms < action->at_ms)
+        plan->wild_ms = action->at_ms;
+}
+
+/* A machine is set back unnoticed and writes on, when others may have pruned what it forgot. */
+static void draw_late_fork(struct plan *plan, struct splitmix *lots)
+{
+    struct action action = draw_action(plan, lots, ACTION_BACKUP);
+
+    plan_add(plan, &action);
+    add_next(plan, lots, &action, ACTION_PUBLISH, 4 * SECOND_MS);
+    add_next(plan, lots, &action, ACTION_ISOLATE, 20 * SECOND_MS);
+    add_next(plan, lots, &action, ACTION_RESTORE, SECOND_MS);
+    add_next(plan, lots, &action, ACTION_START, 0);
+    add_next(plan, lots, &action, ACTION_PUBLISH, SECOND_MS);
+    add_next(plan, lots, &action, ACTION_REJOIN, 30 * SECOND_MS);
+}
+
+/* A node that is cut off evicts a member whose newer events the others may prune. */
+static void draw_lagging_eviction(struct plan *plan, struct splitmix *lots)
+{
+    struct action action = draw_action(plan, lots, ACTION_ISOLATE);
+
+    plan_add(plan, &action);
+    action.other = action.node;
+    action.node = (unsigned)splitmix_below(lots, plan->options.nodes);
+    add_next(plan, lots, &action, ACTION_PUBLISH, SECOND_MS);
+    add_next(plan, lots, &action, ACTION_EVICT, 4 * plan->options.absent_ms);
+    action.node = action.other;
+    add_next(plan, lots, &action, ACTION_REJOIN, SECOND_MS);
+}
+
+void plan_draw_retention(struct plan *plan, uint64_t seed)
+{
+    struct splitmix lots = {seed ^ UINT64_C(0x7072756e)};
+
+    for (size_t i = 0; i < plan->action_count; i++) {
+        for (enum world_wrong j = WRONG_RECEIPTS;
+             plan->actions[i].kind == ACTION_WRONG && j < WRONGS; j++)
+            plan->actions[i].wrongs.kinds |= (uint32_t)!one_in(&lots, 4) << j;
+    }
+    /* With the limit as shipped, no node can wait until it may take a floor. */
+    if (!one_in(&lots, 4))
+        plan->options.absent_ms = splitmix_between(&lots, 10, 40) * SECOND_MS;
+    if (plan->options.absent_ms > 0 && !one_in(&lots, 3))
+        draw_absence(plan, &lots);
+    draw_pruning(plan, &lots);
+    if (one_in(&lots, 2))
+        draw_joiner(plan, &lots);
+    while (one_in(&lots, 4)) {
+        struct action action = draw_action(plan, &lots, ACTION_LEAVE);
+
+        plan_add(plan, &action);
+        add_later(plan, action, ACTION_RETIRE, splitmix_below(&lots, 20 * SECOND_MS));
+    }
+    if (one_in(&lots, 10))
+        draw_late_fork(plan, &lots);
+    if (plan->options.absent_ms > 0 && one_in(&lots, 6))
+        draw_lagging_eviction(plan, &lots);
+}
