@@ -19,5 +19,5 @@ endif
 example_programs = []
 foreach name, dependencies : example_dependencies
   example_programs += executable(name, name + '.c', dependencies: [gossip_public, dependencies])
-  test(name, example_programs[-1], suite: 'example', timeout: 60)
+  test(name, example_programs[-1], suite: ['example', 'quick'], timeout: 60)
 endforeach

@@ -6,8 +6,8 @@
  *
  *     cc store_custom.c $(pkg-config --cflags --libs gossip)
  *
- * docs/stores.md tells how to write your own store. tests/test_store_wrapped.c runs the tests that
- * every store must pass on this one.
+ * docs/stores.md tells how to write your own store. tests/store/test_store_wrapped.c runs the tests
+ * that every store must pass on this one.
  */
 #include "gossip/gossip.h"
 

@@ -3,8 +3,8 @@
  *
  * A store is a table of functions and the implementation behind it. Calls never overlap. Arguments
  * are lent for the call; what a visit shows is lent for that visit. The built-in stores are SQLite,
- * memory and file; tests/store_contract.c tests any other. docs/stores.md tells what each is for,
- * how to write your own, and what wraps them.
+ * memory and file; tests/store/store_contract.c tests any other. docs/stores.md tells what each is
+ * for, how to write your own, and what wraps them.
  */
 #ifndef GOSSIP_STORE_H
 #define GOSSIP_STORE_H

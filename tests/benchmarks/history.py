@@ -98,7 +98,7 @@ def join(giver: Node, taker: Node) -> None:
 
 def measure(arguments: argparse.Namespace, place: Path) -> None:
     build, events = arguments.build.resolve(), arguments.events
-    gossip, benchmark = build / "cmd/gossip", build / "tests/benchmark_prune"
+    gossip, benchmark = build / "cmd/gossip", build / "tests/benchmarks/benchmark_prune"
     small, large = Node(gossip, place / "small"), Node(gossip, place / "large")
     run(benchmark, "fill", small.directory, events // 100, arguments.size)
     run(benchmark, "fill", large.directory, events, arguments.size)

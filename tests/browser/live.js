@@ -1,6 +1,6 @@
 // The live page of real nodes.
 //
-//     GOSSIP_PLAYERS=build/tests/benchmark_page node live.js GOSSIP [PART OF A TEST'S NAME]
+//     GOSSIP_PLAYERS=build/tests/benchmarks/benchmark_page node live.js GOSSIP [PART OF A TEST'S NAME]
 'use strict';
 const assert = require('node:assert/strict');
 const {execFileSync, spawn} = require('node:child_process');

@@ -16,12 +16,12 @@ museum_internal = declare_dependency(link_whole: museum_static, dependencies: cm
 gossip_museum = executable('gossip-museum', cmd_main, dependencies: museum_internal)
 
 test_museum = executable('test_museum', 'test_museum.c', 'plans.c', 'scenes.c',
-  dependencies: [museum_internal, lab_internal, cmocka])
+  dependencies: [museum_internal, campaign, cmocka])
 test('museum', test_museum, args: files('../../docs/museum.md'), suite: 'museum', timeout: 300)
 
 # The crashes of stores notice it, too.
 test('museum_crash',
-  executable('test_crash_normal', 'test_crash_normal.c', '../crash.c',
+  executable('test_crash_normal', 'test_crash_normal.c', '../store/crash.c',
     dependencies: [museum_internal, cmocka]),
   suite: 'museum', timeout: 120)
 

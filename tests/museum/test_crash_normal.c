@@ -1,5 +1,5 @@
 /*
- * That the crashes of tests/crash.h find what they are for: a store that commits with
+ * That the crashes of tests/store/crash.h find what they are for: a store that commits with
  * synchronous=NORMAL loses acknowledged saves when the power fails, and one that does not, does
  * not.
  */
@@ -12,7 +12,7 @@
 
 #include "gossip/gossip.h"
 #include "gossip/state/museum.h"
-#include "tests/crash.h"
+#include "tests/store/crash.h"
 
 /* The power fails at each operation; how many of these crashes cost an acknowledged save. */
 static unsigned crashes_that_lose(enum museum_exhibit mistake)

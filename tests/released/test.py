@@ -16,7 +16,7 @@ import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 FOLLOW = os.path.abspath(sys.argv.pop(2))
-sys.path.insert(0, os.path.dirname(HERE))
+sys.path.insert(0, os.path.join(HERE, "../process"))
 
 from cli import NO, OK, PATIENCE, CommandFixture, gossip  # pylint: disable=wrong-import-position
 

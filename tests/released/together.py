@@ -14,7 +14,7 @@ import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 RELEASE = os.path.abspath(sys.argv.pop(2))
-sys.path.insert(0, os.path.dirname(HERE))
+sys.path.insert(0, os.path.join(HERE, "../process"))
 
 from cli import GOSSIP, OK, CommandFixture, gossip, wait_until  # pylint: disable=wrong-import-position
 from set_back import put_back, set_back  # pylint: disable=wrong-import-position

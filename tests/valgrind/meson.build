@@ -4,11 +4,7 @@ shared_module('outside-valgrind-calls', 'outside_valgrind_calls.c', include_dire
   dependencies: [sodium, threads, cc.find_library('dl', required: false)])
 
 # The tests of the suite `joined`, in a few programs (joined.h).
-foreach group, names : joined
-  sources = []
-  foreach name : names
-    sources += files('../test_' + name + '.c')
-  endforeach
+foreach group, sources : joined
   members = static_library('joined-' + group, sources, dependencies: [cmd_internal, cmocka],
     c_args: [test_paths, '-DJOINED_TEST', '-include', 'tests/valgrind/joined.h'])
   test('joined_' + group,

@@ -1,5 +1,5 @@
 /*
- * All messages of the log, one row each. docs/messages.md explains them; tests/test_messages.c
+ * All messages of the log, one row each. docs/messages.md explains them; tests/cmd/test_messages.c
  * compares that page with these rows.
  */
 #ifndef CMD_MESSAGES_H

@@ -1,0 +1,18 @@
+# Programs that measure. No test judges a figure.
+executable('benchmark_guards', 'benchmark_guards.c', dependencies: campaign)
+executable('benchmark_world', 'benchmark_world.c', dependencies: campaign)
+executable('benchmark_start', 'benchmark_start.c', dependencies: gossip_internal)
+benchmark_page = executable('benchmark_page', 'page.c', 'players.c', 'node.c',
+  dependencies: cmd_internal)
+
+# What scripts/bench runs.
+benchmarks = []
+foreach name : ['publish', 'sqlite', 'catchup', 'spread', 'idle', 'reach', 'values', 'prune']
+  benchmarks += executable('benchmark_' + name, name + '.c', 'node.c',
+    dependencies: name in ['idle', 'reach'] ? campaign : gossip_internal)
+endforeach
+
+# That scripts/bench and history.py run.
+scripts = {
+  'bench': {'args': [tree, meson.project_build_root()], 'depends': [benchmarks, gossip_command]},
+}

@@ -1,0 +1,21 @@
+# Many nodes under random faults, from one seed.
+campaign_sources = files(
+  'campaign.c',
+  'campaign_writers.c',
+  'plan.c',
+  'plan_retention.c',
+  'shrink.c',
+  'spreading.c',
+  'times.c',
+)
+campaign = declare_dependency(dependencies: lab_internal,
+  link_with: static_library('campaign', campaign_sources, dependencies: lab_internal))
+
+links = [campaign, fast_lab]
+simulate = executable('simulate', 'simulate.c', '../support/remembered_checksums.c',
+  dependencies: links)
+
+programs = {
+  'plan': {},
+  'shrink': {'suites': ['processes'], 'timeout': 300, 'quick': false},
+}

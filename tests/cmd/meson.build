@@ -1,0 +1,25 @@
+# The parts of the command, within one process: the API, the log, text for people and programs.
+links = cmd_internal
+programs = {
+  'api': {'joined': 'command'},
+  'api_lines': {'joined': 'command'},
+  'api_probe': {'joined': 'command'},
+  'api_values': {'joined': 'command'},
+  'client': {},
+  'colour': {},
+  'epoch_names': {'with': [support, cmd_internal], 'joined': 'command', 'timeout': 300},
+  'exposition': {'joined': 'command'},
+  'fault_lines': {'joined': 'command'},
+  'http': {},
+  'http_reader': {'joined': 'command'},
+  'live': {'wrap': allocations},
+  'log': {},
+  'log_filter': {'suites': ['long']},
+  'loopback': {},
+  'messages': {'joined': 'command'},
+  'names': {'joined': 'command'},
+  'stream_memory': {'wrap': allocations},
+  'text': {'joined': 'command'},
+  'token': {'joined': 'command'},
+  'watch': {'joined': 'command'},
+}

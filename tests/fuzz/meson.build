@@ -1,0 +1,25 @@
+# Fuzzers of our parsers. Their inputs are in tests/corpus/.
+fuzzers = {
+  'datagram': gossip_internal,
+  'archive': gossip_internal,
+  'files': gossip_internal,
+  'tree': gossip_internal,
+  'script': not get_option('fuzz') ? cmd_internal : declare_dependency(dependencies: gossip_internal,
+    sources: [script_sources, '../../cmd/base/text.c', '../../cmd/base/allocate.c']),
+  'invite': not get_option('fuzz') ? cmd_internal : declare_dependency(dependencies: gossip_internal,
+    sources: ['../../cmd/server/invite/line.c', '../../cmd/base/exit.c',
+      '../../cmd/base/input.c', '../../cmd/base/text.c', '../../cmd/base/text_file.c',
+      '../../cmd/base/journal.c']),
+}
+
+foreach name, dependency : fuzzers
+  if get_option('fuzz')
+    executable('fuzz_' + name, 'fuzz_' + name + '.c', dependencies: dependency,
+      link_args: '-fsanitize=fuzzer')
+  else # Compiled all the same, so that none falls behind what it looks at.
+    static_library('fuzz_' + name, 'fuzz_' + name + '.c', dependencies: dependency)
+  endif
+endforeach
+if get_option('fuzz')
+  executable('corpus_datagram', 'corpus_datagram.c', dependencies: campaign)
+endif

@@ -1,0 +1,45 @@
+# The command as real processes. A test that cannot try everything on a machine, for example without
+# root, namespaces or Graphviz, ends with 77.
+with_scripts = [gossip_command, tree / 'examples/lab']
+scripts = {
+  'cli': {'timeout': 600, 'priority': 20},
+  'cli_colour': {},
+  'cli_conditions': {'timeout': 600},
+  'cli_dev': {'alone': true},
+  'cli_invite': {'quick': true},
+  'cli_json': {'quick': true},
+  'cli_live': {'args': [gossip_command, benchmark_page]},
+  'cli_log': {'args': [gossip_command, tree]},
+  'cli_metrics': {'args': [gossip_command, tree / 'docs/metrics.md']},
+  'cli_recover': {'timeout': 600},
+  'cli_renew': {},
+  'cli_retention': {'timeout': 600},
+  'cli_service': {},
+  'cli_typed': {},
+  'cli_values': {'quick': true},
+  'cli_watch': {'timeout': 600},
+  'cli_watch_command': {'quick': true},
+  'exports': {},
+  'lab': {'args': with_scripts, 'timeout': 1200},
+  'lab_hand': {'args': [gossip_command, tree / 'docs/lab.md'], 'suites': ['long'], 'timeout': 600,
+    'priority': 10},
+  'lab_language': {'args': with_scripts, 'timeout': 600, 'quick': true},
+  'lab_local': {'args': with_scripts, 'suites': ['long'], 'timeout': 600, 'priority': 10},
+  'lab_netns': {'args': with_scripts, 'suites': ['long'], 'timeout': 600, 'priority': 10},
+  'lab_report': {'args': with_scripts, 'quick': true},
+  'lab_sweeps': {'args': with_scripts, 'timeout': 600},
+  'network': {'timeout': 300},
+  'system_faults': {'alone': true},
+}
+
+# Nodes on loopback that are killed, restored and copied.
+foreach name : ['kills', 'restart', 'restart_with_events', 'restored_backup', 'restored_alone',
+    'restored_in_place', 'clone']
+  scripts += {name: {'file': 'cluster.py', 'args': [gossip_command, name],
+    'quick': name not in ['kills', 'clone']}}
+endforeach
+
+# These use strace, and a sanitizer does not go well with another tracer.
+if not is_sanitized
+  scripts += {'cli_file_systems': {}, 'strace_faults': {'timeout': 600, 'priority': 10}}
+endif

@@ -1,0 +1,235 @@
+/*
+ * Relays: in a cluster of more than 32 an author pushes to a few, who push on, and each node gets
+ * one copy after a few links.
+ */
+#include "tests/support/story.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <limits.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "gossip/format/datagram.h"
+#include "gossip/sync/relay.h"
+
+enum {
+    NODES = 60,
+    LATENCY_MS = 10,
+    EVENTS = 10,
+    /* Of 60 nodes no group of the fourth digit has more than one, as a rule. */
+    LINKS_AT_MOST = 5,
+    PUSHED_AT_MOST = NODES / 2,
+};
+
+/* ---- Groups. ---- */
+
+static void test_groups(void **state)
+{
+    static const struct {
+        uint8_t own[2];
+        uint8_t other[2];
+        unsigned group;
+    } rows[] = {
+        {{0x00}, {0x40}, 1},            /* They differ in the first digit, which is 1, */
+        {{0x00}, {0xc0}, 3},            /* 3, */
+        {{0xc0}, {0x3f}, 0},            /* or 0. */
+        {{0xc0}, {0xd0}, 4 + 1},        /* In the second, */
+        {{0xc1}, {0xc2}, 12 + 2},       /* the fourth, */
+        {{0xc1, 0x80}, {0xc1}, 16 + 0}, /* the fifth. */
+        {{0xc1, 0x01}, {0xc1}, 28 + 0},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        uint8_t own[GOSSIP_ID_SIZE] = {rows[i].own[0], rows[i].own[1]};
+        uint8_t other[GOSSIP_ID_SIZE] = {rows[i].other[0], rows[i].other[1]};
+
+        assert_int_equal(relay_group(own, other), rows[i].group);
+    }
+}
+
+/* Ids that differ in their last bits alone have groups too. */
+static void test_last_group(void **state)
+{
+    uint8_t own[GOSSIP_ID_SIZE] = {0};
+    uint8_t other[GOSSIP_ID_SIZE] = {0};
+
+    (void)state;
+    other[GOSSIP_ID_SIZE - 1] = 3;
+    assert_int_equal(relay_group(own, other), RELAY_GROUPS - 1);
+}
+
+/* ---- A cluster. ---- */
+
+static struct {
+    struct world *world;
+    uint64_t old;    /* Nodes that know of no relays, a bit each. */
+    unsigned author; /* Whose datagrams are counted, */
+    uint64_t from_ms;
+    unsigned pushed; /* that leave at once. */
+} wire;
+
+/* A message without fields, which is one of the two about relays. */
+static bool is_of_relays(const struct gossip_datagram *datagram)
+{
+    return datagram->size == GOSSIP_DATAGRAM_MAX - GOSSIP_PLAIN_MAX + 1;
+}
+
+static bool watch(void *context, unsigned from, unsigned to, const struct gossip_datagram *datagram)
+{
+    (void)context;
+    if (from == wire.author && world_now(wire.world) == wire.from_ms)
+        wire.pushed++;
+    return to != UINT_MAX && ((wire.old >> from | wire.old >> to) & 1) != 0 &&
+           is_of_relays(datagram);
+}
+
+static struct world *begin(struct story *story, const struct virtual_link *link)
+{
+    struct world *world =
+        story_begin_with(story, NODES, &(struct world_options){.unchecked = true});
+
+    wire.world = world;
+    wire.author = UINT_MAX;
+    world_set_tap(world, watch, NULL);
+    assert_true(world_run_until(world, story_in_step, 10 * (uint64_t)STORY_MINUTE_MS));
+    world_run(world, 2 * (uint64_t)STORY_MINUTE_MS);
+    virtual_network_set_default(world_network(world), link);
+    return world;
+}
+
+static void end(struct story *story)
+{
+    world_set_tap(story->world, NULL, NULL);
+    story_end(story);
+}
+
+static uint64_t count_duplicates(struct world *world)
+{
+    uint64_t sum = 0;
+
+    for (unsigned i = 0; i < NODES; i++) {
+        if (world_state(world, i) == WORLD_UP)
+            sum += story_stats(world, i).datagrams[GOSSIP_DATAGRAM_DUPLICATE];
+    }
+    return sum;
+}
+
+static bool have_all(struct world *world, unsigned author, uint64_t seq)
+{
+    for (unsigned i = 0; i < NODES; i++) {
+        if (world_state(world, i) == WORLD_UP && story_have(world, i, author) < seq)
+            return false;
+    }
+    return true;
+}
+
+/* An event of author; returns after how long the last of those that are up has it. */
+static uint64_t spread_one(struct world *world, unsigned author)
+{
+    uint64_t seq;
+
+    wire.author = author;
+    wire.from_ms = world_now(world);
+    wire.pushed = 0;
+    seq = story_tells(world, author, "news");
+    while (!have_all(world, author, seq)) {
+        assert_true(world_now(world) - wire.from_ms < 2 * (uint64_t)STORY_MINUTE_MS);
+        world_run(world, LATENCY_MS);
+    }
+    return world_now(world) - wire.from_ms;
+}
+
+/* Few get one that they have just asked for. */
+static void require_one_copy_each(struct world *world, uint64_t duplicates_before)
+{
+    assert_true(count_duplicates(world) - duplicates_before <= EVENTS * NODES / 20);
+}
+
+static const struct virtual_link good = {.latency_ms = LATENCY_MS};
+
+static void one_copy_each(struct story *story)
+{
+    struct world *world = begin(story, &good);
+    uint64_t duplicates = count_duplicates(world);
+
+    for (unsigned i = 0; i < EVENTS; i++) {
+        assert_true(spread_one(world, 7 * i % NODES) <= LINKS_AT_MOST * LATENCY_MS);
+        assert_true(wire.pushed <= PUSHED_AT_MOST);
+        world_run(world, 10 * STORY_SECOND_MS);
+    }
+    require_one_copy_each(world, duplicates);
+    end(story);
+}
+
+/* Nodes of earlier versions pass nothing on, and push to all. */
+static void among_old_nodes(struct story *story)
+{
+    struct world *world;
+    uint64_t duplicates;
+
+    wire.old = UINT64_C(0x1249249249249249); /* Every third. */
+    world = begin(story, &good);
+    duplicates = count_duplicates(world);
+    for (unsigned i = 0; i < EVENTS; i++) {
+        assert_true(spread_one(world, 7 * i % NODES) <= LINKS_AT_MOST * LATENCY_MS);
+        world_run(world, 10 * STORY_SECOND_MS);
+    }
+    require_one_copy_each(world, duplicates);
+    end(story);
+}
+
+/* Some nodes have gone, and nobody has noticed: what was left to them comes within seconds. */
+static void relays_are_gone(struct story *story)
+{
+    struct world *world = begin(story, &good);
+
+    for (unsigned i = 0; i < 6; i++)
+        world_kill(world, 10 * i + 1, VIRTUAL_DAMAGE_NONE);
+    for (unsigned i = 0; i < EVENTS; i++)
+        assert_true(spread_one(world, 10 * i % NODES) <= 5 * STORY_SECOND_MS);
+    world_run(world, STORY_MINUTE_MS);
+    for (unsigned i = 0; i < EVENTS; i++)
+        assert_true(spread_one(world, 10 * i % NODES) <= LINKS_AT_MOST * LATENCY_MS);
+    end(story);
+}
+
+static void over_lossy_links(struct story *story)
+{
+    static const struct virtual_link lossy = {.latency_ms = LATENCY_MS, .loss_ppm = 50000};
+    struct world *world = begin(story, &lossy);
+
+    for (unsigned i = 0; i < EVENTS; i++) {
+        assert_true(spread_one(world, 7 * i % NODES) <= 10 * STORY_SECOND_MS);
+        world_run(world, 10 * STORY_SECOND_MS);
+    }
+    end(story);
+}
+
+LONG_STORY(one_copy_each, 1)
+LONG_STORY(among_old_nodes, 1)
+LONG_STORY(relays_are_gone, 1)
+LONG_STORY(over_lossy_links, 1)
+
+static int setup(void **state)
+{
+    (void)state;
+    memset(&wire, 0, sizeof(wire));
+    return 0;
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(test_##name, setup, story_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_groups), cmocka_unit_test(test_last_group),
+        TEST(one_copy_each),           TEST(among_old_nodes),
+        TEST(relays_are_gone),         TEST(over_lossy_links),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

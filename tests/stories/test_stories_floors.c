@@ -1,0 +1,417 @@
+/*
+ * Leaving, evictions and forks where nodes prune. The checker watches.
+ */
+#include "tests/support/story_values.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <string.h>
+
+#include "gossip/library/service.h"
+#include "gossip/membership.h"
+
+enum { ABSENT = 5 * STORY_MINUTE_MS };
+
+static const struct gossip_retention nothing = {.size = sizeof(nothing)};
+
+static struct world *begin(struct story *story, unsigned nodes, uint64_t observers)
+{
+    struct world *world = story_begin_with(
+        story, nodes, &(struct world_options){.absent_ms = ABSENT, .observers = observers});
+
+    story_meet(world);
+    return world;
+}
+
+static void settle(struct world *world)
+{
+    world_run(world, 2 * STORY_MINUTE_MS);
+}
+
+static void restart(struct world *world, unsigned node)
+{
+    world_kill(world, node, VIRTUAL_DAMAGE_LOST);
+    world_start(world, node);
+}
+
+static enum gossip_kept prune(struct world *world, unsigned node)
+{
+    struct gossip_pruned pruned;
+
+    world_ask_members(world, node);
+    world_run(world, 15 * STORY_SECOND_MS);
+    assert_int_equal(world_prune(world, node, &nothing, &pruned), GOSSIP_OK);
+    return pruned.kept;
+}
+
+static void prunes_all(struct world *world, unsigned node)
+{
+    assert_int_equal(prune(world, node), GOSSIP_KEPT_NOTHING);
+}
+
+static struct checker_stats stats_of(struct world *world)
+{
+    struct checker_stats stats;
+
+    checker_stats(world_checker(world), &stats);
+    return stats;
+}
+
+static enum gossip_member_state state_of(struct world *world, unsigned node, unsigned other)
+{
+    struct gossip_member member = {.size = sizeof(member)};
+
+    for (size_t i = 0; memcmp(member.key, world_identity(world, other)->key, GOSSIP_KEY_SIZE) != 0;
+         i++)
+        assert_int_equal(gossip_member_get(world_gossip(world, node), i, &member), GOSSIP_OK);
+    return member.state;
+}
+
+static void end_with(struct story *story, const char *values)
+{
+    assert_true(world_in_step(story->world));
+    assert_string_equal(story_values(story->world, 0), values);
+    assert_true(world_values_agree(story->world));
+    story_end(story);
+}
+
+/* n5 has gone. The others prune without it. All know its state: the observer n4, a node and an
+ * observer that join from the floor, and all of them after a restart. */
+static void end_without_n5(struct story *story, enum gossip_member_state state, const char *values)
+{
+    struct world *world = story->world;
+
+    world_heal(world);
+    story_tells(world, 0, "n5 never gets this");
+    settle(world);
+    for (unsigned i = 0; i < 3; i++)
+        prunes_all(world, i);
+    world_add(world);
+    world_add(world);
+    settle(world);
+    assert_int_equal(stats_of(world).floors_taken, 1);
+    for (unsigned i = 0; i < world_nodes(world); i++) {
+        if (i == 4)
+            continue;
+        assert_int_equal(state_of(world, i, 4), state);
+        restart(world, i);
+        assert_int_equal(state_of(world, i, 4), state);
+    }
+    world_run(world, 10 * STORY_SECOND_MS);
+    end_with(story, values);
+}
+
+static void leaves(struct story *story)
+{
+    struct world *world = begin(story, 5, 1 << 3 | 1 << 6);
+
+    story_puts(world, 4, "V");
+    for (unsigned i = 0; i < 3; i++) {
+        assert_true(world_leave(world, 4));
+        world_run(world, 10 * STORY_SECOND_MS);
+        assert_int_equal(world_last_result(world, 4).dot.seq, 2);
+        assert_int_equal(world_last_result(world, 4).repeated, i > 0);
+        assert_int_equal(story_try_put(world, 4, "too late", NULL), GOSSIP_ERR_LEFT);
+        if (i == 1)
+            prunes_all(world, 4);
+        restart(world, 4);
+    }
+    world_retire(world, 4);
+    end_without_n5(story, GOSSIP_MEMBER_LEFT, "V");
+}
+
+/* n3 and the observer n4 talk to this node only. */
+static void hear_from(struct world *world, unsigned node, bool restarts)
+{
+    story_part_all(world);
+    story_link(world, 2, node);
+    story_link(world, 3, node);
+    world_run(world, 70 * STORY_SECOND_MS);
+    for (unsigned i = 2; i < 4 && restarts; i++)
+        restart(world, i);
+}
+
+/* n1 knows that n5 has left, and n2 evicts it. The seed's bits choose whether n2 knew, which of the
+ * two the others hear first, and whether they restart. */
+static void leaves_and_is_evicted(struct story *story)
+{
+    struct world *world = begin(story, 5, 1 << 3 | 1 << 6);
+    bool evictor_knows = (story->seed & 1) != 0;
+    unsigned first = story->seed >> 1 & 1;
+
+    story_puts(world, 4, "V");
+    story_meet(world);
+    story_part_all(world);
+    story_link(world, 4, 0);
+    if (evictor_knows)
+        story_link(world, 4, 1);
+    story_puts(world, 4, "last");
+    assert_true(world_leave(world, 4));
+    world_run(world, 10 * STORY_SECOND_MS);
+    world_retire(world, 4);
+    assert_true(world_evict_by(world, 4, 1));
+    hear_from(world, first, (story->seed & 4) != 0);
+    for (unsigned i = 2; i < 4; i++)
+        assert_int_equal(state_of(world, i, 4),
+                         first == 0 ? GOSSIP_MEMBER_LEFT : GOSSIP_MEMBER_EVICTED);
+    hear_from(world, 1 - first, (story->seed & 4) != 0);
+    end_without_n5(story, GOSSIP_MEMBER_EVICTED, evictor_knows ? "last" : "V");
+}
+
+/* The eviction comes when the leaving is below all floors. */
+static void evicted_below_floors(struct story *story)
+{
+    struct world *world = begin(story, 5, 1 << 3 | 1 << 6);
+
+    story_puts(world, 4, "V");
+    assert_true(world_leave(world, 4));
+    for (unsigned i = 0; i < 3; i++)
+        prunes_all(world, i);
+    world_retire(world, 4);
+    assert_true(world_evict_by(world, 4, 1));
+    end_without_n5(story, GOSSIP_MEMBER_EVICTED, "V");
+}
+
+/* V is below all floors, and R above. When R is cut off, V is the value again. */
+static void cut_above_floor(struct story *story)
+{
+    struct world *world = begin(story, 3, 0);
+
+    story_puts(world, 0, "V");
+    for (unsigned i = 0; i < 3; i++)
+        prunes_all(world, i);
+    world_isolate(world, 2);
+    story_puts(world, 1, "R");
+    assert_int_equal(prune(world, 0), GOSSIP_KEPT_MEMBER);
+    assert_string_equal(story_values(world, 0), "R");
+    assert_true(world_evict_by(world, 1, 2));
+    world_rejoin(world, 2);
+    settle(world);
+    assert_int_equal(stats_of(world).values_found, 0);
+    end_with(story, "V");
+}
+
+/* Holds back the long datagrams from n3 to n1, which bring V, and keeps the first. */
+struct held_page {
+    size_t size;
+    uint8_t data[GOSSIP_DATAGRAM_MAX];
+};
+
+static bool hold_page(void *context, unsigned from, unsigned to,
+                      const struct gossip_datagram *datagram)
+{
+    struct held_page *held = context;
+
+    if (from != 2 || to != 0 || datagram->size < 1000)
+        return false;
+    if (held->size == 0) {
+        held->size = datagram->size;
+        memcpy(held->data, datagram->data, datagram->size);
+    }
+    return true;
+}
+
+/* n1 lacks V after a cut below its floor. While V is on its way, it is deleted, and n1 prunes the
+ * delete. */
+static void value_arrives_after_its_delete(struct story *story)
+{
+    struct world *world = begin(story, 3, 0);
+    const struct gossip_address from = world_address(world, 2);
+    struct held_page held = {0};
+    struct gossip_pruned pruned;
+    char value[751] = "";
+
+    story_puts(world, 0, memset(value, 'V', sizeof(value) - 1));
+    story_meet(world);
+    world_isolate(world, 2);
+    story_puts(world, 1, "R");
+    world_run(world, ABSENT);
+    prunes_all(world, 0);
+    assert_true(world_evict_by(world, 1, 2));
+    world_set_tap(world, hold_page, &held);
+    world_rejoin(world, 2);
+    for (unsigned ms = 0; held.size == 0 && ms < ABSENT; ms += 10)
+        world_run(world, 10);
+    assert_int_not_equal(held.size, 0);
+    story_puts(world, 2, NULL);
+    story_await(world, 0, 2, 1);
+    world_ask_members(world, 0);
+    world_run(world, 200);
+    assert_int_equal(world_prune(world, 0, &nothing, &pruned), GOSSIP_OK);
+    assert_int_equal(pruned.events, 1);
+    assert_non_null(world_gossip(world, 0)->node->audit);
+    story_inject(world, 0, &from, held.data, held.size);
+    world_set_tap(world, NULL, NULL);
+    settle(world);
+    end_with(story, "");
+}
+
+/* Only n2 gets "first". n3 is set back, writes "second" with the same dot, and prunes it. n1 does
+ * not prune, so it proves the fork when n2 is back. */
+static void fork_below_floor(struct story *story)
+{
+    struct world *world = begin(story, 3, 0);
+
+    story_tells(world, 2, "before");
+    story_meet(world);
+    story_back_up(world, 2);
+    world_isolate(world, 0);
+    story_tells(world, 2, "first");
+    story_await(world, 1, 2, 2);
+    world_stop(world, 1);
+    story_set_back(world, 2);
+    story_puts(world, 2, "second");
+    world_rejoin(world, 0);
+    world_heal(world);
+    world_run(world, ABSENT);
+    prunes_all(world, 2);
+    world_start(world, 1);
+    settle(world);
+    for (unsigned round = 0; round < 2; round++) {
+        assert_int_equal(stats_of(world).reissued_puts, 1);
+        for (unsigned i = 0; i < 3; i++)
+            prunes_all(world, i);
+        restart(world, 2);
+        settle(world);
+    }
+    world_add(world);
+    settle(world);
+    assert_int_equal(stats_of(world).reissued_puts, 1);
+    end_with(story, "second");
+}
+
+/* n2 and n3 prune before they meet n1, which has pruned too. They are still new. */
+static void joiners_have_floors(struct story *story)
+{
+    struct world *world = story_begin_with(story, 3, &(struct world_options){0});
+
+    world_split(world, 1);
+    story_puts(world, 0, "V");
+    story_tells(world, 1, "elsewhere");
+    for (unsigned i = 0; i < 3; i++)
+        prunes_all(world, i);
+    restart(world, 1);
+    restart(world, 2);
+    world_run(world, 10 * STORY_SECOND_MS);
+    world_heal(world);
+    settle(world);
+    end_with(story, "V");
+}
+
+static enum gossip_gap gap_of(struct world *world, unsigned node)
+{
+    struct gossip_floor floor = {.size = sizeof(floor)};
+
+    assert_int_equal(gossip_floor(world_gossip(world, node), &floor), GOSSIP_OK);
+    return floor.gap;
+}
+
+/* n3 writes more than it forgot, and all others have pruned that. It stays apart and keeps its
+ * events. The others agree once it is evicted. */
+static void fork_without_proof(struct story *story)
+{
+    static const unsigned nodes[] = {0, 1, 2};
+    struct world *world = begin(story, 3, 0);
+
+    story_back_up(world, 2);
+    story_puts(world, 2, "V");
+    story_tells(world, 2, "forgotten");
+    prunes_all(world, 0);
+    prunes_all(world, 1);
+    story_set_back(world, 2);
+    story_puts(world, 2, "W");
+    assert_false(checker_excuse_apart(world_checker(world), nodes, 3));
+    story_puts(world, 2, "X");
+    story_puts(world, 2, "Y");
+    world_heal(world);
+    settle(world);
+    assert_true(checker_excuse_apart(world_checker(world), nodes, 3));
+    assert_false(checker_excuse_unnoticed(world_checker(world), nodes, 3));
+    for (unsigned i = 0; i < 3; i++)
+        assert_int_equal(gap_of(world, i), GOSSIP_GAP_FORKED);
+    assert_int_equal(prune(world, 2), GOSSIP_KEPT_MEMBER);
+    assert_string_equal(story_log(world, 2), "W X Y");
+    assert_true(world_evict_by(world, 2, 0));
+    settle(world);
+    assert_int_equal(gap_of(world, 0), GOSSIP_GAP_NONE);
+    end_with(story, "V");
+}
+
+/* n1 has one branch of n3, and evicts it. n2 has pruned the other branch past the cut, so it knows
+ * no hash there but the one in the eviction. */
+static void eviction_names_other_branch(struct story *story)
+{
+    static const unsigned nodes[] = {0, 1};
+    struct world *world = begin(story, 3, 0);
+
+    story_puts(world, 0, "V");
+    story_meet(world);
+    story_back_up(world, 2);
+    world_isolate(world, 1);
+    story_tells(world, 2, "first branch");
+    story_await(world, 0, 2, 1);
+    world_stop(world, 0);
+    story_set_back(world, 2);
+    world_rejoin(world, 1);
+    world_heal(world);
+    story_tells(world, 2, "second branch");
+    story_tells(world, 2, "and more of it");
+    world_run(world, ABSENT);
+    prunes_all(world, 1);
+    world_isolate(world, 0);
+    world_start(world, 0);
+    assert_true(world_evict_by(world, 2, 0));
+    world_rejoin(world, 0);
+    settle(world);
+    assert_int_equal(story_have(world, 1, 2), 1);
+    assert_int_equal(gap_of(world, 1), GOSSIP_GAP_NONE);
+    assert_true(checker_excuse_unnoticed(world_checker(world), nodes, 2));
+    assert_true(world_values_agree(world));
+    story_end(story);
+}
+
+LONG_STORY(joiners_have_floors, 1)
+LONG_STORY(leaves, 1)
+LONG_STORY(leaves_and_is_evicted, 8)
+LONG_STORY(evicted_below_floors, 1)
+LONG_STORY(cut_above_floor, 2)
+LONG_STORY(value_arrives_after_its_delete, 2)
+
+static void test_fork_below_floor(void **state)
+{
+    (void)state;
+    story_tell_over(fork_below_floor, WORLD_SQLITE, 3);
+}
+
+static void test_fork_without_proof(void **state)
+{
+    (void)state;
+    story_tell_over(fork_without_proof, WORLD_SQLITE, 1);
+}
+
+static void test_eviction_names_other_branch(void **state)
+{
+    (void)state;
+    story_tell_over(eviction_names_other_branch, WORLD_SQLITE, 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(joiners_have_floors),
+        STORY_TEST(leaves),
+        STORY_TEST(leaves_and_is_evicted),
+        STORY_TEST(evicted_below_floors),
+        STORY_TEST(cut_above_floor),
+        STORY_TEST(value_arrives_after_its_delete),
+        STORY_TEST(fork_below_floor),
+        STORY_TEST(fork_without_proof),
+        STORY_TEST(eviction_names_other_branch),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

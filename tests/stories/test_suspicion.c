@@ -1,0 +1,151 @@
+/*
+ * Suspicion: a peer that only one node cannot hear is not called silent; one that has gone is, by
+ * all and soon.
+ */
+#include "tests/support/story.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <cmocka.h>
+
+enum { NODES = 5 };
+
+/* How the nodes stand to each other, as their notices told. */
+static unsigned told_silent[NODES]; /* By how many each was called silent. */
+
+static void narrate(void *context, uint64_t time_ms, const char *line)
+{
+    unsigned teller;
+    unsigned peer;
+
+    (void)context;
+    (void)time_ms;
+    if (sscanf(line, "n%u notices: peer-silent n%u", &teller, &peer) == 2)
+        told_silent[peer - 1]++;
+}
+
+static struct world *begin(struct story *story)
+{
+    struct world *world = story_begin(story, NODES);
+
+    story_tells(world, 0, "x");
+    story_meet(world);
+    memset(told_silent, 0, sizeof(told_silent));
+    world_set_narrator(world, narrate, NULL);
+    return world;
+}
+
+/* Whether node takes other for one that others hear. */
+static bool is_indirect(struct world *world, unsigned node, unsigned other)
+{
+    struct gossip *gossip = world_gossip(world, node);
+    const uint8_t *key = gossip_identity_key(world_identity(world, other));
+    struct gossip_peer peer;
+
+    for (size_t i = 0; gossip_peer(gossip, i, &peer) == GOSSIP_OK; i++) {
+        if (memcmp(peer.key, key, GOSSIP_KEY_SIZE) == 0)
+            return peer.state == GOSSIP_PEER_SILENT && gossip_peer_is_indirect(gossip, i);
+    }
+    return false;
+}
+
+/* For an hour two do not hear each other, and nobody is called silent; then one of them goes. */
+static void only_the_way_is_gone(struct story *story)
+{
+    struct world *world = begin(story);
+
+    story_unlink(world, 0, 1);
+    world_run(world, 10 * (uint64_t)STORY_MINUTE_MS); /* Until they have asked each other. */
+    for (unsigned i = 0; i < 60; i++) {
+        assert_true(is_indirect(world, 0, 1));
+        assert_true(is_indirect(world, 1, 0));
+        world_run(world, STORY_MINUTE_MS);
+    }
+    for (unsigned i = 0; i < NODES; i++)
+        assert_int_equal(told_silent[i], 0);
+    world_kill(world, 1, VIRTUAL_DAMAGE_NONE);
+    world_run(world, 6 * (uint64_t)STORY_MINUTE_MS);
+    assert_false(is_indirect(world, 0, 1));
+    assert_int_equal(told_silent[1], NODES - 1);
+    story_link(world, 0, 1);
+    story_end(story);
+}
+
+static bool is_known_to_all(struct world *world)
+{
+    (void)world;
+    return told_silent[2] == NODES - 1;
+}
+
+/* One that has gone is called silent by all within seconds, while events are written. */
+static void one_has_gone(struct story *story)
+{
+    struct world *world = begin(story);
+    uint64_t gone_ms;
+
+    world_kill(world, 2, VIRTUAL_DAMAGE_NONE);
+    gone_ms = world_now(world);
+    for (unsigned i = 0; i < 200 && !is_known_to_all(world); i++) {
+        story_tells(world, i % 2, "x");
+        world_run(world, 50);
+    }
+    assert_true(world_now(world) - gone_ms < 10 * STORY_SECOND_MS);
+    for (unsigned i = 0; i < NODES; i++)
+        assert_int_equal(told_silent[i], i == 2 ? NODES - 1 : 0);
+    story_end(story);
+}
+
+/* Node 0 does not hear node 1, until it has begun so many exchanges with it. */
+static struct deafness {
+    unsigned exchanges;
+    unsigned asked; /* How often node 0 has asked others where node 1 is. */
+} deafness;
+
+static bool pass(void *context, unsigned from, unsigned to, const struct gossip_datagram *datagram)
+{
+    (void)context;
+    if (from == 0 && to == 1 && deafness.exchanges > 0)
+        deafness.exchanges--;
+    /* In an idle cluster nothing else is as small: a digest has a signature. */
+    if (from == 0 && to != 1 && datagram->size < GOSSIP_BOX_HEADER_SIZE + GOSSIP_SIGNATURE_SIZE)
+        deafness.asked++;
+    return from == 1 && to == 0 && deafness.exchanges > 0;
+}
+
+/* A peer leaves two exchanges without an answer, and answers the third at once: nobody is asked
+ * about it. If it answers none, others are asked. */
+static void answers_at_last(struct story *story)
+{
+    struct world *world = begin(story);
+
+    world_run(world, 10 * (uint64_t)STORY_MINUTE_MS); /* They fall into step. */
+    world_set_tap(world, pass, NULL);
+    deafness = (struct deafness){.exchanges = 3};
+    world_run(world, 20 * (uint64_t)STORY_MINUTE_MS);
+    assert_int_equal(deafness.exchanges, 0);
+    assert_int_equal(deafness.asked, 0);
+    deafness = (struct deafness){.exchanges = 1000};
+    world_run(world, 20 * (uint64_t)STORY_MINUTE_MS);
+    assert_true(deafness.asked > 0);
+    world_set_tap(world, NULL, NULL);
+    story_end(story);
+}
+
+STORY_OF_MEMORY(only_the_way_is_gone)
+STORY_OF_MEMORY(one_has_gone)
+STORY_OF_MEMORY(answers_at_last)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(only_the_way_is_gone),
+        STORY_TEST(one_has_gone),
+        STORY_TEST(answers_at_last),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,13 @@
+# UDP, addresses, clocks, mailboxes, and the virtual network.
+programs = {
+  'address': {'joined': 'library'},
+  'faults': {'with': cmd_internal, 'joined': 'command'},
+  'mailbox': {},
+  'mailbox_memory': {'wrap': allocations},
+  'sources': {'joined': 'library'},
+  'system_time': {},
+  'udp': {},
+  'udp_faults': {},
+  'udp_network': {},
+  'virtual_network': {'with': fast_lab, 'wrap': allocations},
+}

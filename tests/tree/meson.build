@@ -1,0 +1,65 @@
+# The rules of the source tree, what is installed, and the pages against the product.
+
+# Where ccache is installed, meson puts it before the compiler.
+compiler = cc.cmd_array()[cc.cmd_array()[0].endswith('ccache') ? 1 : 0]
+
+# Against the shared library, as a program of somebody else.
+test('symbols_linked',
+  executable('test_symbols', 'test_symbols.c',
+    dependencies: [gossip_public, cmocka, cc.find_library('dl', required: false)]),
+  suite: ['tree', 'unit', 'linked', 'quick'], timeout: 60)
+
+scripts = {
+  'api_page': {'args': [tree / 'cmd/server/api/api.c', tree / 'docs/api.md',
+    tree / 'docs/man/gossip-api.7.scd'], 'suites': ['structure'], 'quick': true},
+  'completion': {'args': [gossip_command, completion_bash], 'quick': true},
+  'deploy': {'args': [tree, gossip_command, meson.project_version()], 'quick': true},
+  'example_watch': {'file': 'examples.py', 'args': ['watch', gossip_command]},
+  'manual': {'args': [gossip_command, man_pages], 'quick': true},
+  'tools': {'file': 'test_tools.py', 'args': [], 'suites': ['structure']},
+}
+
+# The checks of structure.py, and what they look at beside the tree.
+rules = {
+  'arrows': [],
+  'core_symbols': [gossip_static],
+  'rooms': [gossip_static],
+  'documented': [],
+  'headers': [compiler],
+  'layout': [],
+  'lengths': [],
+  'limits': [],
+  'museum': [gossip_static, gossip_command],
+  'owners': [],
+  'said': [],
+  'symbols': [libgossip],
+  'tests': [],
+}
+
+# A program of somebody else would need the sanitizer too.
+if not is_sanitized
+  rules += {'cplusplus': [libgossip]}
+  scripts += {
+    'example_vclock': {'file': 'examples.py', 'args': ['vclock', libgossip]},
+    'install': {'args': [tree, meson.project_build_root(), compiler]},
+    'parent': {'args': tree, 'timeout': 600},
+  }
+endif
+
+foreach name, arguments : rules
+  scripts += {name: {'file': 'structure.py', 'args': [name, tree, arguments],
+    'suites': ['structure'], 'quick': true}}
+endforeach
+
+# Every command that a page shows, with the output that it shows.
+foreach name, page : {
+  'readme': 'README.md',
+  'api_examples': 'docs/api.md',
+  'keys_page': 'docs/keys.md',
+  'live_page': 'docs/live.md',
+  'retention_page': 'docs/retention.md',
+  'values_page': 'docs/values.md',
+}
+  scripts += {name: {'file': 'readme.py', 'args': [tree / page, gossip_command], 'alone': true,
+    'quick': true}}
+endforeach
