@@ -62,7 +62,6 @@ sim_sources = script_sources + files(
   'play/play_nodes.c',
   'play/report.c',
   'play/results.c',
-  'play/stage.c',
   'play/stage_sim.c',
 )
 

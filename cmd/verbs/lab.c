@@ -12,6 +12,7 @@
 
 #include "cmd/base/output.h"
 #include "cmd/lab/hand/hand.h"
+#include "cmd/lab/local/stage_local.h"
 #include "cmd/lab/run/ready.h"
 #include "cmd/lab/run/run.h"
 #include "cmd/lab/run/sweep.h"
@@ -179,14 +180,25 @@ static void read_set(struct lab *lab)
         command_line_refuse(&lab->line, "--set takes %s, not \"%s\"", expected, optarg);
 }
 
+/* NULL: there is no place of this name. */
+static const struct stage_place *find_place(const char *name)
+{
+    static const struct stage_place *const places[] = {&stage_sim, &stage_local, &stage_netns};
+
+    for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++)
+        if (strcmp(places[i]->ops->name, name) == 0)
+            return places[i];
+    return NULL;
+}
+
 static void read_option(struct lab *lab, int option)
 {
     lab->given |= 1U << (option - 'A');
     switch (option) {
     case 'P':
-        lab->wish.place = stage_find(optarg);
+        lab->wish.place = find_place(optarg);
         if (!lab->wish.place)
-            command_line_refuse(&lab->line, "--on is %s, not \"%s\"", stage_names(), optarg);
+            command_line_refuse(&lab->line, "--on is sim, local or netns, not \"%s\"", optarg);
         break;
     case 'S':
         read_seed(lab);

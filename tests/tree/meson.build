@@ -23,12 +23,13 @@ scripts = {
 rules = {
   'arrows': [],
   'core_symbols': [gossip_static],
-  'rooms': [gossip_static],
+  'rooms': [meson.project_build_root()],
   'documented': [],
   'headers': [compiler],
   'layout': [],
   'lengths': [],
   'limits': [],
+  'mapped': [],
   'museum': [gossip_static, gossip_command],
   'owners': [],
   'said': [],
@@ -48,7 +49,7 @@ endif
 
 foreach name, arguments : rules
   scripts += {name: {'file': 'structure.py', 'args': [name, tree, arguments],
-    'suites': ['structure'], 'quick': true}}
+    'depends': name == 'rooms' ? gossip_command : [], 'suites': ['structure'], 'quick': true}}
 endforeach
 
 # Every command that a page shows, with the output that it shows.

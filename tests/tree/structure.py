@@ -7,6 +7,7 @@ Each CHECK is a function below, one test for meson. It prints what breaks the ru
 and exits 1; or it exits 77, with the reason, where it cannot run.
 """
 
+import json
 import os
 import re
 import shutil
@@ -29,10 +30,16 @@ PUBLIC_HEADERS = ["directory.h", "gossip.h", "limits.h", "mailbox.h", "store.h",
 
 LINES_MAX = 900
 
-# The rooms of gossip/, from the lowest to the highest: no function calls one of a higher room. What
-# stands in gossip/ itself, the node, is a room too.
-ROOMS = ["base", "clocks", "format", "state", "values", "history", "members", "publish", "floors",
-         "sync", "", "library"]
+# The rooms of each folder, from the lowest to the highest: nothing calls or includes what is in a
+# higher room. "" is what stands in the folder itself; a room has the folders below it.
+ROOMS = {
+    "gossip": ["base", "clocks", "format", "state", "values", "history", "members", "publish",
+               "floors", "sync", "", "library"],
+    "store": ["base", "memory", "sqlite", "observer", "wrappers", "virtual", ""],
+    "cmd": ["base", "args", "answers", "client", "server/invite", "server/node", "server/api",
+            "sim/checker", "sim/world", "sim/script", "sim/judge", "sim/play", "picture",
+            "lab/local", "lab/run", "lab/hand", "verbs", ""],
+}
 # Headers that a lower room includes for the structs that they declare.
 DECLARED_ABOVE = {
     "gossip/state/peers.h": {"gossip/sync/spread.h"},
@@ -175,39 +182,66 @@ def core_symbols(root, archive, nm="nm"):
 
 
 def room(path):
-    """How high the room of a file in gossip/ is."""
-    return ROOMS.index(path.parts[1] if len(path.parts) > 2 else "")
+    """How high the room of a file is; None if ROOMS does not say."""
+    inside = "/".join(path.parts[1:-1])
+    for height, name in enumerate(ROOMS[path.parts[0]]):
+        if inside == name or (name and inside.startswith(name + "/")):
+            return height
+    return None
 
 
-def rooms(root, archive, nm="nm"):
-    """Nothing in gossip/ calls or includes what is in a higher room."""
-    files = {}
-    for path, text in sources(root, ["gossip"]):
-        if len(path.parts) > 2 and path.parts[1] not in ROOMS:
-            yield f"{path}: ROOMS does not say how high {path.parts[1]}/ is"
-            return
-        if path.suffix == ".c":
-            files["_".join(path.parts) + ".o"] = path
-        for line, _, name in includes(text):
-            other = Path(name)
-            is_ours = other.parts[0] == "gossip" and name not in EXAMPLE_HEADERS
-            if is_ours and room(other) > room(path) and name not in DECLARED_ABOVE.get(str(path), ()):
+def is_above(other, path):
+    return other.parts[0] == path.parts[0] and room(other) > room(path)
+
+
+def linked_files(root, build):
+    """The file of C of each object that the build has made."""
+    for entry in json.loads((Path(build) / "compile_commands.json").read_text(encoding="utf-8")):
+        source = Path(entry["directory"], entry["file"]).resolve()
+        if source.is_relative_to(root) and ".a.p/" in entry["output"]:
+            path = source.relative_to(root)
+            if path.parts[0] in ROOMS and not entry["output"].startswith("tests/"):
+                yield str(Path(entry["directory"], entry["output"])), path
+
+
+def rooms(root, build, nm="nm"):
+    """Nothing in gossip/, store/ or cmd/ calls or includes what is in a higher room."""
+    found = list(sources(root, ROOMS))
+    homeless = sorted({path.parent for path, _ in found if room(path) is None})
+    for folder in homeless:
+        yield f"{folder}/: ROOMS does not say how high it is"
+    if homeless:
+        return
+    for path, text in found:
+        for line, quote, name in includes(text):
+            if (quote == '"' and name not in EXAMPLE_HEADERS and is_above(Path(name), path)
+                    and name not in DECLARED_ABOVE.get(str(path), ())):
                 yield f"{path}:{line}: includes {name}, which is in a higher room"
-    output = subprocess.run([nm, "--portability", "--print-file-name", archive], check=True,
+    files = dict(linked_files(root, build))
+    if len(files) < sum(path.suffix == ".c" for path, _ in found) / 2:
+        yield f"{build}: holds few objects"
+        return
+    output = subprocess.run([nm, "--portability", "--print-file-name", *files], check=True,
                             capture_output=True, text=True).stdout
     defined, used = {}, []
-    for line in output.splitlines():
-        match = re.match(r".*\[(?:\S*/)?([^/\s]+)\]: (\S+) (\w)", line)
-        if match and match[1] in files:
-            if match[3] == "U":
-                used.append((files[match[1]], match[2]))
-            elif match[3].isupper():
-                defined[match[2]] = files[match[1]]
-    if len(set(defined.values())) < len(files) / 2:
-        yield f"{archive}: holds few objects of gossip/"
+    for file, name, kind in re.findall(r"^(.*): (\S+) (\w)", output, re.M):
+        if kind == "U":
+            used.append((files[file], name))
+        elif kind.isupper():
+            defined[name] = files[file]
     for path, name in used:
-        if name in defined and room(defined[name]) > room(path):
+        if name in defined and is_above(defined[name], path):
             yield f"{path}: calls {name}() of {defined[name]}, which is in a higher room"
+
+
+def mapped(root):
+    """The table of docs/architecture.md has every room, the highest first."""
+    text = (root / "docs/architecture.md").read_text(encoding="utf-8")
+    shown = re.findall(r"^\| `(\w+)/([\w/]*)` \|", text, re.M)
+    for folder, names in ROOMS.items():
+        listed = [name.rstrip("/") for top, name in shown if top == folder]
+        if listed != names[::-1]:
+            yield f"docs/architecture.md: has {listed} in {folder}/, and ROOMS has {names[::-1]}"
 
 
 def lengths(root):
@@ -462,8 +496,8 @@ def tests(root):
 
 
 CHECKS = {check.__name__: check
-          for check in (arrows, rooms, lengths, owners, core_symbols, museum, limits, said, symbols, documented,
-                        headers, cplusplus, layout, tests)}
+          for check in (arrows, rooms, mapped, lengths, owners, core_symbols, museum, limits, said, symbols,
+                        documented, headers, cplusplus, layout, tests)}
 
 
 def main():

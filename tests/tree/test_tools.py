@@ -144,18 +144,29 @@ class Structure(unittest.TestCase):
 
     def test_rooms(self):
         """A call and an include from a lower room to a higher one, and the other way round."""
-        high = {"gossip/sync/h.h": "void f(void);\n",
-                "gossip/sync/h.c": '#include "gossip/sync/h.h"\nvoid f(void) {}\n'}
-        user = '#include "gossip/sync/h.h"\nvoid g(void);\nvoid g(void) { f(); }\n'
-        for room, count in [("base", 2), ("library", 0), ("attic", 1)]:
+        for top, high, room, count in [
+                ("gossip", "sync", "base", 2), ("gossip", "sync", "library", 0),
+                ("gossip", "sync", "attic", 1), ("store", "sqlite", "base", 2),
+                ("cmd", "server/api", "server/node", 2), ("cmd", "server/api", "picture/export", 0),
+                ("cmd", "server/api", "server", 1)]:
+            include = f'#include "{top}/{high}/h.h"\n'
+            files = {f"{top}/{high}/h.c": include + "void f(void) {}\n",
+                     f"{top}/{room}/u.c": include + "void g(void);\nvoid g(void) { f(); }\n"}
             with tempfile.TemporaryDirectory() as directory:
-                root = tree(directory, {**high, f"gossip/{room}/u.c": user})
-                for source in ("gossip/sync/h.c", f"gossip/{room}/u.c"):
-                    subprocess.run(["cc", "-I.", "-c", source, "-o", source.replace("/", "_") + ".o"],
-                                   check=True, cwd=root)
-                subprocess.run("ar crs x.a *.o", shell=True, check=True, cwd=root)
-                found = list(structure.rooms(root, str(root / "x.a")))
+                commands = [{"directory": directory, "file": file, "output": f"x.a.p/{number}.o"}
+                            for number, file in enumerate(files)]
+                root = tree(directory, {**files, f"{top}/{high}/h.h": "void f(void);\n", "x.a.p/x": "",
+                                        "compile_commands.json": json.dumps(commands)}).resolve()
+                for each in commands:
+                    subprocess.run(["cc", "-I.", "-c", each["file"], "-o", each["output"]], check=True,
+                                   cwd=root)
+                found = list(structure.rooms(root, root))
                 self.assertEqual(len(found), count, found)
+
+    def test_mapped(self):
+        page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")
+        self.check(structure.mapped, {"docs/architecture.md": page.replace("| `cmd/args/` |", "|")},
+                   "in cmd/")
 
     def test_museum(self):
         self.check(structure.museum, {"gossip/a.c": "#ifdef GOSSIP_MUSEUM\n#endif\n"},

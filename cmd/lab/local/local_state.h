@@ -6,6 +6,7 @@
 
 #include "cmd/client/client.h"
 #include "cmd/client/directory.h"
+#include "cmd/lab/local/stage_local.h"
 #include "cmd/sim/play/stage.h"
 
 #include <signal.h>

@@ -5,7 +5,7 @@
  *
  * While time passes, all nodes are watched. While one node is asked or ends, only that node is.
  */
-#include "cmd/lab/local/local_state.h"
+#include "cmd/lab/local/stage_local.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -23,6 +23,7 @@
 #include "cmd/answers/json.h"
 #include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
+#include "cmd/lab/local/local_state.h"
 #include "cmd/sim/script/topology.h"
 
 enum {
