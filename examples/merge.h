@@ -1,6 +1,6 @@
 /*
  * Four ways to merge concurrent values, over the public calls. Copy what you need.
- * docs/values.md says what each loses, and merges.c shows it.
+ * docs/explanation/values.md says what each loses, and merges.c shows it.
  *
  * Functions return an enum gossip_error if they fail. Those that write give a ticket, as
  * gossip_publish() does: the new value can be read once gossip_result_pop() has brought its result.

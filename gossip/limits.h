@@ -1,6 +1,6 @@
 /*
- * Every limit, size and domain of the protocol, in one place. docs/protocol.md shows the same table
- * and a test compares the two.
+ * Every limit, size and domain of the protocol, in one place. docs/reference/protocol.md shows the
+ * same table and a test compares the two.
  *
  * A constant marked "validity" decides what every node accepts; changing it splits a cluster. The
  * others bound what one node keeps or sends, and may differ between versions.

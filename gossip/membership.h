@@ -1,5 +1,5 @@
 /*
- * Members: who takes part, which events each one has, and leaving. docs/retention.md.
+ * Members: who takes part, which events each one has, and leaving. docs/how-to/retention.md.
  *
  * A node knows only what members have told it themselves, since it and they last started.
  */

@@ -1,5 +1,6 @@
 /*
- * Renewing keys: the cluster's, and a node's own. docs/keys.md tells when, and what it achieves.
+ * Renewing keys: the cluster's, and a node's own. docs/how-to/keys.md tells when, and what it
+ * achieves.
  */
 #ifndef GOSSIP_RENEWAL_H
 #define GOSSIP_RENEWAL_H

@@ -4,7 +4,7 @@
  * A put or a delete is an event with a key. It replaces the values of the key that its writer had
  * been shown. Values that were written without knowing of each other all stay: they are a conflict
  * (siblings), until somebody reads them and writes one value in their place. Nodes that hold the
- * same events show the same values. docs/values.md explains it with examples.
+ * same events show the same values. docs/explanation/values.md explains it with examples.
  *
  * Every struct here begins with its size, also those that the library fills: set it to sizeof
  * before the call. The rules of gossip.h about memory and threads hold here too.

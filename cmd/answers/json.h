@@ -1,7 +1,7 @@
 /*
- * Answers for programs, as described in docs/cli.md. Only json*.c use jansson. Each answer is one
- * object without white space. Characters outside ASCII are written as \uXXXX, so that no answer can
- * control a terminal.
+ * Answers for programs, as described in docs/reference/cli.md. Only json*.c use jansson. Each
+ * answer is one object without white space. Characters outside ASCII are written as \uXXXX, so that
+ * no answer can control a terminal.
  *
  * Functions with ret_text add to it; it is marked as failed when memory runs out.
  */

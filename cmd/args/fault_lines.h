@@ -1,6 +1,6 @@
 /*
- * Reads faults, one a line, such as "in 127.0.0.1:7002 cut". docs/api.md, "POST /v1/faults",
- * explains them.
+ * Reads faults, one a line, such as "in 127.0.0.1:7002 cut". docs/reference/api.md, "POST
+ * /v1/faults", explains them.
  */
 #ifndef CMD_FAULT_LINES_H
 #define CMD_FAULT_LINES_H

@@ -1,6 +1,6 @@
 /*
- * Exit codes. Each means the same for every verb; docs/cli.md lists them. Codes from 65 on are
- * those of sysexits.h, for errors that stop a node.
+ * Exit codes. Each means the same for every verb; docs/reference/cli.md lists them. Codes from 65
+ * on are those of sysexits.h, for errors that stop a node.
  */
 #ifndef CMD_EXIT_H
 #define CMD_EXIT_H

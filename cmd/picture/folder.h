@@ -1,5 +1,6 @@
 /*
- * Reads the results of a run, also those of earlier releases. docs/lab.md describes the files.
+ * Reads the results of a run, also those of earlier releases. docs/reference/lab.md describes the
+ * files.
  */
 #ifndef CMD_PICTURE_FOLDER_H
 #define CMD_PICTURE_FOLDER_H

@@ -90,7 +90,8 @@ static const struct {
      "    RATE         20/s, 5/m, 100/h\n"
      "    SPEED        500B/s, 64KiB/s, 1MiB/s, 56kbit/s, 2Mbit/s\n"
      "\n"
-     "`gossip lab list` shows scripts to start from. docs/lab.md explains each statement.\n"},
+     "`gossip lab list` shows scripts to start from. docs/reference/lab.md explains each "
+     "statement.\n"},
     {"files", "the files in a node's directory",
      "  node.key        the node's secret key and its certificate; 0600\n"
      "  store.db        everything the node knows, an SQLite database; store.db-wal is its log\n"

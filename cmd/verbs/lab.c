@@ -603,7 +603,8 @@ const struct command command_lab = {
             "took_ms, reached, witness. report: file",
     .notes =
         "`gossip help experiments` shows the language. Put statements with | -> * or \" in '...',\n"
-        "because these are also the shell's. docs/lab.md explains expectations and results.\n",
+        "because these are also the shell's. docs/reference/lab.md explains expectations and "
+        "results.\n",
     .examples = "  gossip lab run split-crash\n"
                 "  gossip lab run split-crash --on local\n"
                 "  gossip lab report\n"

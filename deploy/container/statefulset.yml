@@ -1,5 +1,5 @@
 # Three nodes, each with its own volume. They need the Secret "gossip" with the cluster's key.
-# docs/service.md says how to use this file, and what is checked.
+# docs/how-to/service.md says how to use this file, and what is checked.
 apiVersion: v1
 kind: Service
 metadata:

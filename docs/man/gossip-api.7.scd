@@ -100,7 +100,7 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 	The state of the last backup.
 
 *POST /v1/faults*
-	For experiments, with *--allow-faults*: loses, delays and duplicates datagrams. The body has a line for each fault, such as *in 127.0.0.1:7002 cut* (docs/api.md).
+	For experiments, with *--allow-faults*: loses, delays and duplicates datagrams. The body has a line for each fault, such as *in 127.0.0.1:7002 cut* (docs/reference/api.md).
 
 *POST /v1/invitations*
 	Makes an invitation, with *uses*, *for\_ms*, *rights* and *address*.
@@ -140,7 +140,7 @@ curl --unix-socket n1/api.sock --data-binary 'add book' http://node/v1/events
 curl -N --unix-socket n1/api.sock 'http://node/v1/watch?after=n1:3'
 ```
 
-docs/api.md of the sources shows each request with its answer.
+docs/reference/api.md of the sources shows each request with its answer.
 
 # SEE ALSO
 

@@ -6,7 +6,7 @@ gossip-protocol - how nodes exchange events
 
 # DESCRIPTION
 
-This page is for people who look at traffic, firewalls or logs. docs/protocol.md in the sources describes every byte.
+This page is for people who look at traffic, firewalls or logs. docs/reference/protocol.md in the sources describes every byte.
 
 ## Events
 

@@ -30,4 +30,4 @@ To go on after a restart, save the text of *gossip\_cursor*, and pass it to *gos
 
 Calls return GOSSIP\_OK, a count, or a negative error; *gossip\_strerror* has a text for each. Below, errors have no prefix: NOMEM is GOSSIP\_ERR\_NOMEM. One thread at a time may use a gossip; other threads publish through a mailbox (gossip/mailbox.h).
 
-docs/library.md in the sources shows how the calls work together, and explains memory, threads and versions. docs/values.md explains values and their conflicts. There are programs in examples/.
+docs/reference/library.md in the sources shows how the calls work together, and explains memory, threads and versions. docs/explanation/values.md explains values and their conflicts. There are programs in examples/.

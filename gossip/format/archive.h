@@ -1,8 +1,8 @@
 /*
- * Archives: events in a file, with everything that is needed to verify them. docs/protocol.md,
- * "Archives", draws the bytes. A reader gets the bytes of an archive in pieces, from any source. It
- * checks the checksum of each block before it shows the block. If an archive is damaged, the reader
- * reports where and how.
+ * Archives: events in a file, with everything that is needed to verify them.
+ * docs/reference/protocol.md, "Archives", draws the bytes. A reader gets the bytes of an archive in
+ * pieces, from any source. It checks the checksum of each block before it shows the block. If an
+ * archive is damaged, the reader reports where and how.
  */
 #ifndef GOSSIP_ARCHIVE_H
 #define GOSSIP_ARCHIVE_H

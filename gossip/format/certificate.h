@@ -1,6 +1,6 @@
 /*
  * Certificates: who belongs to a cluster, under which name and with which rights. Also the
- * functions that all signed records share. See docs/protocol.md, "Signed records".
+ * functions that all signed records share. See docs/reference/protocol.md, "Signed records".
  */
 #ifndef GOSSIP_CERTIFICATE_H
 #define GOSSIP_CERTIFICATE_H

@@ -1,6 +1,6 @@
 /*
  * The bytes of datagrams: the common header, the hello and the welcome, which are not encrypted,
- * and the box, which is. docs/protocol.md, "Datagrams", draws them.
+ * and the box, which is. docs/reference/protocol.md, "Datagrams", draws them.
  *
  * The functions here judge a single datagram by its bytes and the given keys. Other files decide
  * whether its sender is known and what its message means.

@@ -1,6 +1,6 @@
 /*
  * Events as links of a chain: their hashes, their seals, and which events need a seal.
- * docs/protocol.md, "Events", says what is hashed.
+ * docs/reference/protocol.md, "Events", says what is hashed.
  */
 #ifndef GOSSIP_EVENT_H
 #define GOSSIP_EVENT_H

@@ -1,6 +1,6 @@
 /*
  * Evictions: signed records that exclude a key. An eviction names the last event that counts in
- * each epoch of the key. See docs/protocol.md, "Signed records".
+ * each epoch of the key. See docs/reference/protocol.md, "Signed records".
  */
 #ifndef GOSSIP_EVICTION_H
 #define GOSSIP_EVICTION_H

@@ -1,6 +1,6 @@
 /*
- * An excerpt: one event that proves itself without the events around it. docs/protocol.md,
- * "Floors".
+ * An excerpt: one event that proves itself without the events around it.
+ * docs/reference/protocol.md, "Floors".
  */
 #ifndef GOSSIP_EXCERPT_H
 #define GOSSIP_EXCERPT_H

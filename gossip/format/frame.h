@@ -1,7 +1,7 @@
 /*
  * The frame at the start of an event's body: stamp, kind and context, in a strict form of our own.
- * Every node refuses what is refused here, for ever: see docs/protocol.md, "Body". Also the fields
- * after the frame, for which no event is ever refused.
+ * Every node refuses what is refused here, for ever: see docs/reference/protocol.md, "Body". Also
+ * the fields after the frame, for which no event is ever refused.
  */
 #ifndef GOSSIP_FRAME_H
 #define GOSSIP_FRAME_H

@@ -1,6 +1,6 @@
 /*
  * Pages: the pieces in which a node shows its floor and its values. A query names a page, and each
- * page but the last ends with the query for the next one. docs/protocol.md, "Floors".
+ * page but the last ends with the query for the next one. docs/reference/protocol.md, "Floors".
  */
 #ifndef GOSSIP_PAGE_H
 #define GOSSIP_PAGE_H

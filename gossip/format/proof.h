@@ -1,7 +1,7 @@
 /*
  * Proofs that an author has written two different events with one dot. A proof has two chains
- * without bodies, each from that dot to a seal. See docs/protocol.md, "Signed records". A proof
- * needs no signature besides the author's own seals in it.
+ * without bodies, each from that dot to a seal. See docs/reference/protocol.md, "Signed records". A
+ * proof needs no signature besides the author's own seals in it.
  */
 #ifndef GOSSIP_PROOF_H
 #define GOSSIP_PROOF_H

@@ -1,6 +1,6 @@
 /*
  * Renewals: signed records by which the cluster's signing key names the key and the secret that
- * follow it. See docs/protocol.md, "Renewals".
+ * follow it. See docs/reference/protocol.md, "Renewals".
  */
 #ifndef GOSSIP_RENEWAL_RECORD_H
 #define GOSSIP_RENEWAL_RECORD_H

@@ -1,6 +1,6 @@
 /*
  * Tokens: a set of events as one short word for shells and URLs, which other nodes of the cluster
- * can check. docs/protocol.md, "Tokens", shows the bytes.
+ * can check. docs/reference/protocol.md, "Tokens", shows the bytes.
  */
 #ifndef GOSSIP_TOKEN_H
 #define GOSSIP_TOKEN_H

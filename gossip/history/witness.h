@@ -2,8 +2,8 @@
  * Witnesses: they replace a seal that no event here has. Only the last event of a run has a seal. A
  * node may have delivered the first events of a run, while the others wait, or never come because
  * of a cut or an invalid event. The witness of an event is the chain from the next event to that
- * seal: half a proof (docs/protocol.md), without bodies. With it, the node can pass these events on
- * to others.
+ * seal: half a proof (docs/reference/protocol.md), without bodies. With it, the node can pass these
+ * events on to others.
  */
 #ifndef GOSSIP_WITNESS_H
 #define GOSSIP_WITNESS_H

@@ -1,6 +1,6 @@
 /*
  * Cuts: from which event on an author's events do not count, and what follows from that.
- * docs/protocol.md, "Cuts".
+ * docs/reference/protocol.md, "Cuts".
  */
 #ifndef GOSSIP_CUTS_H
 #define GOSSIP_CUTS_H

@@ -1,6 +1,6 @@
 /*
  * A node's knowledge of the cluster's keys: it takes renewals in, and saves them with their
- * secrets. docs/protocol.md, "Renewals".
+ * secrets. docs/reference/protocol.md, "Renewals".
  */
 #ifndef GOSSIP_RENEWALS_H
 #define GOSSIP_RENEWALS_H

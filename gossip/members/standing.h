@@ -1,6 +1,6 @@
 /*
  * Who takes part. A key is out if it was evicted, or if only evicted members have admitted it.
- * docs/protocol.md, "Members that are out".
+ * docs/reference/protocol.md, "Members that are out".
  */
 #ifndef GOSSIP_STANDING_H
 #define GOSSIP_STANDING_H

@@ -1,7 +1,7 @@
 /*
  * Hashes of what a node holds: the trie over its authors, the root over the trie and the records,
- * and the lists in digests. See docs/protocol.md, "Messages". A digest is only a claim of a peer:
- * nothing here moves a clock.
+ * and the lists in digests. See docs/reference/protocol.md, "Messages". A digest is only a claim of
+ * a peer: nothing here moves a clock.
  */
 #ifndef GOSSIP_DIGEST_H
 #define GOSSIP_DIGEST_H

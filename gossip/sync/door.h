@@ -1,6 +1,7 @@
 /*
  * What a renewed cluster key changes for hellos: which secret and certificate a node shows, whom it
- * lets in, and how a member that has missed a renewal catches up. docs/protocol.md, "Renewals".
+ * lets in, and how a member that has missed a renewal catches up. docs/reference/protocol.md,
+ * "Renewals".
  */
 #ifndef GOSSIP_DOOR_H
 #define GOSSIP_DOOR_H

@@ -1,7 +1,7 @@
 /*
  * Walking the trie: two nodes have more authors than fit into a list, and find those that differ. A
  * message shows the hashes of the children of a trie node. The other side answers with the children
- * of those that differ, or with all authors below a child that has few. docs/protocol.md,
+ * of those that differ, or with all authors below a child that has few. docs/reference/protocol.md,
  * "Messages".
  *
  * Neither side keeps anything from one message to the next. If a message is lost or has no room for

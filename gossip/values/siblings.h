@@ -1,7 +1,7 @@
 /*
  * The siblings of a key: its puts and deletes that nothing replaces. Event e replaces event x if
  * both count, both have the key, x is in the context of e, and the field beside of e does not name
- * x. docs/protocol.md, "Values".
+ * x. docs/reference/protocol.md, "Values".
  *
  * key_index_prepare() must have succeeded before these calls. Their errors: DAMAGED, IO, NOMEM.
  */

@@ -1,6 +1,7 @@
 /*
  * How fast a new node gets all events from one that has them, what memory it takes at most, and how
- * often something was above a budget (docs/metrics.md, "Budgets"): never, up to a million events.
+ * often something was above a budget (docs/reference/metrics.md, "Budgets"): never, up to a million
+ * events.
  *
  *     benchmark_catchup AUTHORS EVENTS
  */

@@ -1,4 +1,4 @@
-/* The states of docs/live.md in virtual time, and GET /v1/live without memory. */
+/* The states of docs/how-to/live.md in virtual time, and GET /v1/live without memory. */
 #include "cmd/server/api/lag.h"
 #include "gossip/format/datagram.h"
 #include "tests/cmd/api_world.h"

@@ -15,7 +15,7 @@
 static char *read_page(void)
 {
     static char page[1 << 17];
-    FILE *file = fopen(DOCS "/messages.md", "re");
+    FILE *file = fopen(DOCS "/reference/messages.md", "re");
     size_t size;
 
     assert_non_null(file);
@@ -131,7 +131,7 @@ static void test_messages_are_in_the_page(void **state)
         snprintf(heading, sizeof(heading), "### `%s`", row->name);
         line = find_line(page, heading);
         if (!line)
-            fail_msg("%s is not in docs/messages.md", row->name);
+            fail_msg("%s is not in docs/reference/messages.md", row->name);
         line = next_line(next_line(line));
         line = check_item(line, row, "priority", level_row(row->level)->name);
         check_fields(line, row);
@@ -184,7 +184,7 @@ static void test_fields_and_levels(void **state)
         snprintf(row, sizeof(row), "\n| `%s` | ", field_row(i)->name);
         line = strstr(page, row);
         if (!line)
-            fail_msg("the field %s is not in docs/messages.md", field_row(i)->name);
+            fail_msg("the field %s is not in docs/reference/messages.md", field_row(i)->name);
         line++;
         if (strncmp(line + strcspn(line, "\n") - strlen(kind), kind, strlen(kind)) != 0)
             fail_msg("%s: a row should end with \"%s\"", field_row(i)->name, kind);

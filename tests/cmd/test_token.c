@@ -40,7 +40,7 @@ static void assert_refused(const uint8_t *key, const char *text, int error, cons
     text_clear(&explanation);
 }
 
-/* The bytes of docs/protocol.md, "Tokens": they never change. */
+/* The bytes of docs/reference/protocol.md, "Tokens": they never change. */
 static void test_golden(void **state)
 {
     static const struct {

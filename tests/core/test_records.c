@@ -51,8 +51,8 @@ static void check_evictions(const struct records *records)
     assert_int_equal(records->eviction_count, count);
 }
 
-/* The hash by docs/protocol.md: ids of certificates and evictions, ascending, found one after
- * another as the least that is greater than the last. */
+/* The hash by docs/reference/protocol.md: ids of certificates and evictions, ascending, found one
+ * after another as the least that is greater than the last. */
 static void naive_hash(const bool *in, uint8_t ret_hash[GOSSIP_HASH_SIZE])
 {
     uint8_t joined[sizeof(GOSSIP_DOMAIN_RECORDS) + RECORDS * GOSSIP_HASH_SIZE];

@@ -18,7 +18,7 @@ programs = {
   'wire': {'sources': vectors},
 }
 
-# The golden bytes are what their encoder makes of docs/protocol.md.
+# The golden bytes are what their encoder makes of docs/reference/protocol.md.
 scripts = {
   'vectors': {'file': '../vectors/encoder.py', 'args': '--check', 'suites': ['unit', 'processes'],
     'quick': true},

@@ -43,7 +43,8 @@ static void test_golden_ids(void **state)
     vectors_close(vectors);
 }
 
-/* Each event of an author, one after another, against what encoder.py makes of docs/protocol.md. */
+/* Each event of an author, one after another, against what encoder.py makes of
+ * docs/reference/protocol.md. */
 static void check_golden_author(const char *author)
 {
     struct vectors *vectors = vectors_open("event");

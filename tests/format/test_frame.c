@@ -54,7 +54,7 @@ static uint8_t *hex(const char *text, size_t *ret_size)
     return bytes_of(bytes, size);
 }
 
-/* docs/protocol.md, "Body": what is refused whatever its author has written before. */
+/* docs/reference/protocol.md, "Body": what is refused whatever its author has written before. */
 static void test_refused(void **state)
 {
     static const struct {
@@ -584,7 +584,7 @@ static void test_golden_events(void **state)
     vectors_close(vectors);
 }
 
-/* The bytes of docs/protocol.md, "Values". */
+/* The bytes of docs/reference/protocol.md, "Values". */
 static void test_key_and_beside(void **state)
 {
     static const struct {

@@ -104,7 +104,7 @@ static size_t write_raw(const struct raw *raw, uint8_t ret_bytes[RAW_MAX])
     return writer.size;
 }
 
-/* The hash of link number index, by the formula of docs/protocol.md and not by ours. */
+/* The hash of link number index, by the formula of docs/reference/protocol.md and not by ours. */
 static void hash_of(const struct raw *raw, const uint8_t *of_cluster,
                     const struct raw_branch *branch, size_t index,
                     uint8_t ret_hash[GOSSIP_HASH_SIZE])

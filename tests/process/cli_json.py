@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The contracts of --json: which fields each verb prints, in which order, and that docs/cli.md tells of
+"""The contracts of --json: which fields each verb prints, in which order, and that docs/reference/cli.md tells of
 each of them.
 
 usage: cli_json.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
@@ -74,8 +74,8 @@ INSIDE = {
 
 
 def section_of(verb):
-    """The part of docs/cli.md that tells of a verb."""
-    text = (TREE / "docs/cli.md").read_text(encoding="utf-8")
+    """The part of docs/reference/cli.md that tells of a verb."""
+    text = (TREE / "docs/reference/cli.md").read_text(encoding="utf-8")
     part = re.search(r"(?ms)^## %s$(.*?)(?=^## )" % verb, text)
     return part[1]
 
@@ -93,7 +93,7 @@ class JsonTest(CommandFixture):
         # What watch prints is what log prints, and more.
         named = named_in(section_of(verb)) | (named_in(section_of("log")) if verb == "watch" else set())
         for line in lines:
-            self.assertLessEqual(set(line), named, "%s: docs/cli.md does not tell of it" % verb)
+            self.assertLessEqual(set(line), named, "%s: docs/reference/cli.md does not tell of it" % verb)
             for name in set(line) & set(INSIDE):
                 if isinstance(line[name], dict):
                     self.assertEqual(" ".join(line[name]), INSIDE[name])
@@ -131,7 +131,7 @@ class JsonTest(CommandFixture):
         self.hold("init", [json.loads(joined.out)], ["node key cluster dir cluster_key"])
         tried |= self.run_all([("leave", "", ["dot received_by"])], self.start(self.init("n5")).directory)
         # The verbs that have --json and are tried elsewhere: what runs on, and what needs a fork.
-        with_json = {verb for verb in re.findall(r"(?m)^## ([a-z]+)$", (TREE / "docs/cli.md").read_text(
+        with_json = {verb for verb in re.findall(r"(?m)^## ([a-z]+)$", (TREE / "docs/reference/cli.md").read_text(
             encoding="utf-8")) if "--json" in section_of_usage(verb)}
         self.assertEqual(with_json - tried, {"init", "join", "dev", "proof", "lab"})
 

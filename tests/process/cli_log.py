@@ -1,4 +1,4 @@
-"""The log of real nodes, in both formats, against what docs/messages.md promises of it.
+"""The log of real nodes, in both formats, against what docs/reference/messages.md promises of it.
 
 usage: cli_log.py GOSSIP ROOT      ROOT is where docs/ is
 """
@@ -31,7 +31,7 @@ def gossip(*arguments):
 def read_page():
     """Of each event its level, the fields it always has and those it may have; and which fields are
     numbers."""
-    with open(os.path.join(ROOT, "docs", "messages.md"), encoding="ascii") as file:
+    with open(os.path.join(ROOT, "docs/reference/messages.md"), encoding="ascii") as file:
         page = file.read()
     events = {}
     for name, level, fields in re.findall(

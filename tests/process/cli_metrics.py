@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Health and figures of a real node: on its socket, and on a TCP port.
 
-usage: cli_metrics.py GOSSIP METRICS [NAME]...    GOSSIP is the command, METRICS is docs/metrics.md;
+usage: cli_metrics.py GOSSIP METRICS [NAME]...    GOSSIP is the command, METRICS is docs/reference/metrics.md;
                                                   NAMEs choose tests
 
 Exit status 77: all that could be tried went well, and what could not is said with the reason.
@@ -77,7 +77,7 @@ def read_kinds(text):
 
 
 def read_document():
-    """What docs/metrics.md says of each metric: its kind, and its labels."""
+    """What docs/reference/metrics.md says of each metric: its kind, and its labels."""
     with open(DOCUMENT, encoding="utf-8") as file:
         rows = re.findall(r"^\| `([a-z_]+)(?:\{([a-z_,]*)\})?` \| (\w+) \| \S", file.read(), re.M)
     document = {}
@@ -88,7 +88,7 @@ def read_document():
 
 
 def read_alerts():
-    """The expressions that docs/metrics.md says to alert on."""
+    """The expressions that docs/reference/metrics.md says to alert on."""
     with open(DOCUMENT, encoding="utf-8") as file:
         table = file.read().split("\n## What to alert on\n")[1].split("\n## ")[0]
     rows = [row.replace("\\|", "\0") for row in table.splitlines() if row.startswith("| `")]
@@ -195,7 +195,7 @@ class MetricsTest(CommandFixture):
         self.assertEqual(after["gossip_events_delivered_total"], 2)
 
     def test_document(self):
-        """docs/metrics.md has every metric with its kind and labels, and no other."""
+        """docs/reference/metrics.md has every metric with its kind and labels, and no other."""
         first, _ = self.cluster()
         text = ask(first, "/metrics").body
         figures = read_figures(text)
@@ -203,7 +203,7 @@ class MetricsTest(CommandFixture):
         self.assertEqual(read_document(), shown)
 
     def test_alerts(self):
-        """What docs/metrics.md says to alert on asks for figures that there are."""
+        """What docs/reference/metrics.md says to alert on asks for figures that there are."""
         first, _ = self.cluster()
         figures = self.figures(first)
         alerts = read_alerts()

@@ -774,7 +774,7 @@ def gossip_token_of_nothing(directory, test):
 
 
 def token_of_many(token, count):
-    """The same with so many more authors, whom nobody knows (docs/protocol.md, "Tokens")."""
+    """The same with so many more authors, whom nobody knows (docs/reference/protocol.md, "Tokens")."""
     data = base64.urlsafe_b64decode(token[2:] + "=" * (-len(token[2:]) % 4))
     # Eight bytes of the id, four of a hash, the number of the event.
     entries = [data[4:-4], *(number.to_bytes(8, "big") + bytes(4) + b"\x01" for number in range(count))]

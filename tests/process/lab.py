@@ -111,7 +111,7 @@ class LabTest(unittest.TestCase):
 
     def test_scenarios(self):
         """Of each of the twenty-eight the page names a script that there is, or what it waits for."""
-        with open(os.path.join(EXAMPLES, "../../docs/lab.md"), encoding="utf-8") as file:
+        with open(os.path.join(EXAMPLES, "../../docs/reference/lab.md"), encoding="utf-8") as file:
             part = file.read().split("\n## Scenarios\n")[1].split("\n## ")[0]
         names = self.names()
         for row in re.findall(r"(?m)^\| S\d.*$", part):
@@ -338,8 +338,8 @@ class LabTest(unittest.TestCase):
         self.assertIn("expected a key: 1 to 256 bytes", self.err)
 
     def test_values_page(self):
-        """The script in docs/lab.md holds."""
-        part = self.read(EXAMPLES, "../../docs/lab.md").split("\n## Values\n")[1].split("\n## ")[0]
+        """The script in docs/reference/lab.md holds."""
+        part = self.read(EXAMPLES, "../../docs/reference/lab.md").split("\n## Values\n")[1].split("\n## ")[0]
         out = self.lab("run", self.write("".join(re.findall(r"(?m)^    .*\n", part))))
         self.assertIn("ok: all 4 checks", out)
 
@@ -355,11 +355,11 @@ class LabTest(unittest.TestCase):
         self.assertEqual(os.listdir(self.place), [])
 
     def test_grammar(self):
-        """The grammar that help shows is that of docs/lab.md, a page of it."""
+        """The grammar that help shows is that of docs/reference/lab.md, a page of it."""
         shown = subprocess.run([GOSSIP, "help", "experiments"], capture_output=True, text=True,
                                check=True).stdout
         grammar = [line for line in shown.splitlines() if line.startswith("    ")]
-        with open(os.path.join(EXAMPLES, "../../docs/lab.md"), encoding="utf-8") as file:
+        with open(os.path.join(EXAMPLES, "../../docs/reference/lab.md"), encoding="utf-8") as file:
             self.assertIn("\n".join(grammar), file.read())
         self.assertLessEqual(len(grammar), 50)
         self.assertLessEqual(max(map(len, shown.splitlines())), 90)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Experiments by hand, as a user types them.
 
-usage: lab_hand.py GOSSIP DOCUMENT [NAME]...    DOCUMENT is docs/lab.md; NAMEs choose tests
+usage: lab_hand.py GOSSIP DOCUMENT [NAME]...    DOCUMENT is docs/reference/lab.md; NAMEs choose tests
 """
 
 import json

@@ -297,7 +297,7 @@ static void test_bad_options_are_explained(void **state)
     is_refused("a", OPTIONS(.listen = join), invalid, join);
 }
 
-/* As docs/library.md tells it, under "Where a program goes on". */
+/* As docs/reference/library.md tells it, under "Where a program goes on". */
 static void test_consumer_misses_nothing_after_a_restore(void **state)
 {
     struct gossip_directory *a;

@@ -1,6 +1,6 @@
 /*
  * Honest work never meets a budget: catching up, restoring, healing and restarting cost nobody what
- * docs/metrics.md, "Budgets", keeps from members gone wrong.
+ * docs/reference/metrics.md, "Budgets", keeps from members gone wrong.
  *
  * What takes a million events takes a tenth of them here, against a tenth of the default rates:
  * that is the same sum. What is held back at a time has no rate, and its default stands.

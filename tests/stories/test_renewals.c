@@ -606,7 +606,7 @@ static bool is_locked_out(struct world *world, unsigned node)
     return false;
 }
 
-/* Lets nodes meet. Those that are locked out get the remedy of docs/keys.md. */
+/* Lets nodes meet. Those that are locked out get the remedy of docs/how-to/keys.md. */
 static void reunite(struct world *world)
 {
     bool is_explained = false;

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/api.md and gossip-api(7) tell of each request that the node answers, and of no other.
+"""docs/reference/api.md and gossip-api(7) tell of each request that the node answers, and of no other.
 
     api_page.py CMD_API_C DOCUMENT [MANUAL]
 

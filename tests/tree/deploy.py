@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What can be told of deploy/, debian/ and docs/service.md without booting a machine.
+"""What can be told of deploy/, debian/ and docs/how-to/service.md without booting a machine.
 scripts/packages checks the rest.
 
     deploy.py ROOT GOSSIP VERSION
@@ -62,7 +62,7 @@ class Units(Case):
 class Texts(unittest.TestCase):
     def test_each_block_of_the_page_is_run_or_marked(self):
         script = runpy.run_path(str(ROOT / "scripts/packages"))
-        found = script["blocks"]((ROOT / "docs/service.md").read_text(encoding="utf-8"))
+        found = script["blocks"]((ROOT / "docs/how-to/service.md").read_text(encoding="utf-8"))
         followed = re.findall(r'self\.follow\("(.*)"\)', (ROOT / "scripts/packages").read_text())
         self.assertTrue(followed)
         self.assertEqual([block.section for block in found if block.machines], followed)

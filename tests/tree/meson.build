@@ -10,7 +10,7 @@ test('symbols_linked',
   suite: ['tree', 'unit', 'linked', 'quick'], timeout: 60)
 
 scripts = {
-  'api_page': {'args': [tree / 'cmd/server/api/api.c', tree / 'docs/api.md',
+  'api_page': {'args': [tree / 'cmd/server/api/api.c', tree / 'docs/reference/api.md',
     tree / 'docs/man/gossip-api.7.scd'], 'suites': ['structure'], 'quick': true},
   'completion': {'args': [gossip_command, completion_bash], 'quick': true},
   'deploy': {'args': [tree, gossip_command, meson.project_version()], 'quick': true},
@@ -29,6 +29,7 @@ rules = {
   'layout': [],
   'lengths': [],
   'limits': [],
+  'links': [],
   'mapped': [],
   'museum': [gossip_static, gossip_command],
   'owners': [],
@@ -55,11 +56,11 @@ endforeach
 # Every command that a page shows, with the output that it shows.
 foreach name, page : {
   'readme': 'README.md',
-  'api_examples': 'docs/api.md',
-  'keys_page': 'docs/keys.md',
-  'live_page': 'docs/live.md',
-  'retention_page': 'docs/retention.md',
-  'values_page': 'docs/values.md',
+  'api_examples': 'docs/reference/api.md',
+  'keys_page': 'docs/how-to/keys.md',
+  'live_page': 'docs/how-to/live.md',
+  'retention_page': 'docs/how-to/retention.md',
+  'values_page': 'docs/tutorials/conflict.md',
 }
   scripts += {name: {'file': 'readme.py', 'args': [tree / page, gossip_command], 'alone': true,
     'quick': true}}

@@ -244,6 +244,31 @@ def mapped(root):
             yield f"docs/architecture.md: has {listed} in {folder}/, and ROOMS has {names[::-1]}"
 
 
+def without_code(text):
+    return re.sub(r"(?ms)^```.*?^```", "", text)
+
+
+def anchors(page):
+    """The names that GitHub gives to the headings of a page."""
+    headings = re.findall(r"(?m)^#+ (.*)", without_code(page.read_text(encoding="utf-8")))
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def links(root):
+    """Each link of a page leads to a file and a heading, and so does each page that code names."""
+    for page in sorted([*root.glob("*.md"), *root.glob("docs/**/*.md")]):
+        text = re.sub(r"`[^`\n]*`", "", without_code(page.read_text(encoding="utf-8")))
+        for link in re.findall(r"\]\(((?!\w+:)[^)\s]+)\)", text):
+            name, _, anchor = link.partition("#")
+            target = page.parent / name if name else page
+            if not target.exists() or (anchor and anchor not in anchors(target)):
+                yield f"{page.relative_to(root)}: {link} leads nowhere"
+    for path, text in sources(root):
+        for name in re.findall(r"\bdocs/[\w/-]+\.md", text):
+            if not (root / name).is_file():
+                yield f"{path}: there is no {name}"
+
+
 def lengths(root):
     """No file outside tests/ is so long that nobody reads it at a sitting."""
     for path, text in sources(root, ("gossip", "transport", "store", "cmd", "examples")):
@@ -267,9 +292,9 @@ def museum(root, *programs, nm="nm"):
 
 
 def limits(root):
-    """gossip/limits.h and docs/protocol.md say the same, in the same order."""
+    """gossip/limits.h and docs/reference/protocol.md say the same, in the same order."""
     header = (root / "gossip/limits.h").read_text(encoding="utf-8")
-    document = (root / "docs/protocol.md").read_text(encoding="utf-8")
+    document = (root / "docs/reference/protocol.md").read_text(encoding="utf-8")
     plain = re.sub(r"/\*.*?\*/", "", header, flags=re.S)
     enum = re.search(r"enum gossip_limit \{(.*?)\};", plain, re.S)[1]
     in_header = re.findall(r"GOSSIP_(\w+) = (\d+)", enum)
@@ -282,17 +307,17 @@ def limits(root):
         yield "gossip/limits.h: a limit is not a plain number"
     for name, value in in_header:
         if (name, value) not in in_document:
-            yield f"docs/protocol.md: lacks {name} = {value}"
+            yield f"docs/reference/protocol.md: lacks {name} = {value}"
     for name, value in in_document:
         if (name, value) not in in_header:
             yield f"gossip/limits.h: lacks GOSSIP_{name} = {value}"
     if sorted(in_header) == sorted(in_document) and in_header != in_document:
-        yield "docs/protocol.md: lists the limits in another order than gossip/limits.h"
+        yield "docs/reference/protocol.md: lists the limits in another order than gossip/limits.h"
 
     domains = set(re.findall(r'GOSSIP_DOMAIN_\w+\s+"([^"]+)"', plain))
     shown = set(re.findall(r'D\("([^"]+)"\)', document))
     for name in sorted(domains - shown):
-        yield f"docs/protocol.md: lacks the domain {name}"
+        yield f"docs/reference/protocol.md: lacks the domain {name}"
     for name in sorted(shown - domains):
         yield f"gossip/limits.h: lacks the domain {name}"
 
@@ -496,8 +521,8 @@ def tests(root):
 
 
 CHECKS = {check.__name__: check
-          for check in (arrows, rooms, mapped, lengths, owners, core_symbols, museum, limits, said, symbols,
-                        documented, headers, cplusplus, layout, tests)}
+          for check in (arrows, rooms, mapped, links, lengths, owners, core_symbols, museum, limits, said,
+                        symbols, documented, headers, cplusplus, layout, tests)}
 
 
 def main():

@@ -88,14 +88,14 @@ class Structure(unittest.TestCase):
     def test_limits(self):
         root = ROOT
         files = {name: (root / name).read_text(encoding="utf-8")
-                 for name in ("gossip/limits.h", "docs/protocol.md")}
+                 for name in ("gossip/limits.h", "docs/reference/protocol.md")}
         self.check(structure.limits, files)
         for name, old, new, pieces in [
                 ("gossip/limits.h", "HELLO_SIZE = 512", "HELLO_SIZE = 513",
                  ["lacks HELLO_SIZE = 513", "lacks GOSSIP_HELLO_SIZE = 512"]),
-                ("docs/protocol.md", "| `FANOUT_MAX` | 3 |", "", ["lacks FANOUT_MAX"]),
-                ("docs/protocol.md", "2^62 |", "2^61 |", ["2^62", "2^61"]),
-                ("docs/protocol.md", 'D("gossip/seal/1")', "", ["gossip/seal/1"]),
+                ("docs/reference/protocol.md", "| `FANOUT_MAX` | 3 |", "", ["lacks FANOUT_MAX"]),
+                ("docs/reference/protocol.md", "2^62 |", "2^61 |", ["2^62", "2^61"]),
+                ("docs/reference/protocol.md", 'D("gossip/seal/1")', "", ["gossip/seal/1"]),
                 ("gossip/limits.h", '"gossip/seal/1"', '"gossip/seal/2"',
                  ["gossip/seal/2", "gossip/seal/1"]),
         ]:
@@ -167,6 +167,14 @@ class Structure(unittest.TestCase):
         page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")
         self.check(structure.mapped, {"docs/architecture.md": page.replace("| `cmd/args/` |", "|")},
                    "in cmd/")
+
+    def test_links(self):
+        good = {"docs/a.md": "# A `b`, c\n[x](#a-b-c) [y](../README.md) [z](https://example.org)\n",
+                "README.md": "`[no](link)`\n", "cmd/c.c": "/* docs/a.md */\n"}
+        self.check(structure.links, good)
+        for name, text in [("README.md", "[x](docs/b.md)"), ("README.md", "[x](docs/a.md#b)"),
+                           ("cmd/c.c", "/* docs/b.md */")]:
+            self.check(structure.links, {**good, name: text}, name)
 
     def test_museum(self):
         self.check(structure.museum, {"gossip/a.c": "#ifdef GOSSIP_MUSEUM\n#endif\n"},

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Golden bytes of every kind, made from docs/protocol.md and from nothing else.
+"""Golden bytes of every kind, made from docs/reference/protocol.md and from nothing else.
 
 It shares no code with the library, so that a mistake must be made twice to stay hidden. All inputs
 are fixed and written beside what was made of them: `field = hex`, one file for each kind. Numbers
@@ -638,7 +638,7 @@ class File:
         self.lines.append(f"{field} = {data.hex()}".rstrip())
 
     def text(self):
-        made_by = "# Made by encoder.py from docs/protocol.md; change that, not this."
+        made_by = "# Made by encoder.py from docs/reference/protocol.md; change that, not this."
         return "\n".join([made_by] + self.lines) + "\n"
 
 

@@ -1,5 +1,6 @@
 /*
- * Writes a run or a node's log in the format of another tool, as described in docs/exports.md.
+ * Writes a run or a node's log in the format of another tool, as described in
+ * docs/how-to/exports.md.
  */
 #ifndef CMD_PICTURE_EXPORT_EXPORT_H
 #define CMD_PICTURE_EXPORT_EXPORT_H

@@ -357,7 +357,7 @@ void api_handle(struct api *api, const struct api_request *request,
         api_refuse_method(allow, &response);
     } else {
         api_answer_error(&response, 404, EXIT_USAGE, "there is nothing at this path",
-                         "docs/api.md, or gossip-api(7), lists all paths");
+                         "docs/reference/api.md, or gossip-api(7), lists all paths");
     }
     *ret_response = response;
 }

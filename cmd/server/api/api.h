@@ -1,6 +1,6 @@
 /*
  * The local API: answers requests. It does not know how a request arrives: over HTTP (http.c), or
- * from a command that reads the files of a stopped node. docs/api.md lists the requests.
+ * from a command that reads the files of a stopped node. docs/reference/api.md lists the requests.
  */
 #ifndef CMD_API_H
 #define CMD_API_H

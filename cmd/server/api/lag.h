@@ -22,7 +22,7 @@ struct lag {
     uint64_t behind_ms; /* The age of the oldest of them. */
     uint64_t heard_ms;  /* How long ago it was heard. */
     enum lag_level level;
-    const char *state; /* One word: docs/live.md. */
+    const char *state; /* One word: docs/how-to/live.md. */
     struct text why;   /* The same as a sentence without its subject. */
 };
 

@@ -1,4 +1,4 @@
-/* A node's metrics for Prometheus. docs/metrics.md explains each. */
+/* A node's metrics for Prometheus. docs/reference/metrics.md explains each. */
 #include "cmd/server/api/state.h"
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /*
  * The two datagrams by which an invitation is used: a request, and the inviter's answer.
- * docs/protocol.md, "Invitations".
+ * docs/reference/protocol.md, "Invitations".
  */
 #ifndef CMD_INVITE_DATAGRAMS_H
 #define CMD_INVITE_DATAGRAMS_H

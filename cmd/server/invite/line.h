@@ -1,5 +1,5 @@
 /*
- * An invitation as people pass it on: one word that is safe in a shell. docs/protocol.md,
+ * An invitation as people pass it on: one word that is safe in a shell. docs/reference/protocol.md,
  * "Invitations".
  */
 #ifndef CMD_INVITE_LINE_H

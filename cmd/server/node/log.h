@@ -1,8 +1,8 @@
 /*
  * The node's log on stderr: one line for each message, in logfmt (key=value) or JSON, as described
- * in docs/messages.md. No call fails, and only log_close() may wait. A line is dropped if there are
- * too many of its kind, or if stderr has no room. A later line tells how many were dropped. Only
- * lines that must not be lost wait for room.
+ * in docs/reference/messages.md. No call fails, and only log_close() may wait. A line is dropped if
+ * there are too many of its kind, or if stderr has no room. A later line tells how many were
+ * dropped. Only lines that must not be lost wait for room.
  */
 #ifndef CMD_LOG_H
 #define CMD_LOG_H

@@ -1,6 +1,6 @@
 /*
- * All messages of the log, one row each. docs/messages.md explains them; tests/cmd/test_messages.c
- * compares that page with these rows.
+ * All messages of the log, one row each. docs/reference/messages.md explains them;
+ * tests/cmd/test_messages.c compares that page with these rows.
  */
 #ifndef CMD_MESSAGES_H
 #define CMD_MESSAGES_H

@@ -1,5 +1,5 @@
 /*
- * A run as JSON, one object a line. docs/lab.md describes it.
+ * A run as JSON, one object a line. docs/reference/lab.md describes it.
  */
 #ifndef GOSSIP_LAB_LINES_H
 #define GOSSIP_LAB_LINES_H

@@ -1,5 +1,5 @@
 /*
- * Scripts of experiments: text in, data out. docs/lab.md has the grammar.
+ * Scripts of experiments: text in, data out. docs/reference/lab.md has the grammar.
  *
  * A script does not know where it is played: nodes are numbers from 0, times are milliseconds from
  * the start of the run. An error names the file and the line, and says what was found there and

@@ -130,7 +130,7 @@ static uint64_t next_stamp(struct rogue *rogue)
     return rogue->stamp;
 }
 
-/* The frame is as docs/protocol.md, "Events", draws it. */
+/* The frame is as docs/reference/protocol.md, "Events", draws it. */
 static size_t write_body(struct rogue *rogue, uint8_t *body, size_t capacity, size_t size,
                          const uint8_t *waits_for)
 {

@@ -346,7 +346,7 @@ void world_start(struct world *world, unsigned number)
     if (world_stands_still(world))
         return;
     error = service_create(&options, index_every(world), &node->gossip);
-    if (error == GOSSIP_ERR_SET_BACK) { /* Then a program starts anew: docs/library.md. */
+    if (error == GOSSIP_ERR_SET_BACK) { /* Then a program starts anew: docs/reference/library.md. */
         node->cursor = options.after = 0;
         if (world_checker_of(node) != NULL)
             checker_cursor(world->checker, number, 0);
