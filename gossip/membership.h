@@ -27,6 +27,9 @@ enum gossip_hold {
     GOSSIP_HOLD_OLD,     /* All events stay: its version or its store cannot take a floor. */
 };
 
+/* A version as one number. Later versions have greater ones. */
+#define GOSSIP_VERSION_NUMBER(major, minor, patch) ((major) << 16 | (minor) << 8 | (patch))
+
 /* What is known of a member. Set size before the call. */
 struct gossip_member {
     size_t size; /* sizeof(struct gossip_member) */
@@ -40,6 +43,8 @@ struct gossip_member {
         *has; /* Lent likewise: the events that it has confirmed as saved. NULL: it has not told. */
     uint64_t lacks;   /* How many of the events delivered here it has not confirmed. */
     uint64_t away_ms; /* For how long this node has run without hearing it, across restarts. */
+    uint64_t version; /* Its GOSSIP_VERSION_NUMBER(); 0: it has not told. A member tells when it is
+                         asked: see GOSSIP_ASK_VERSIONS and gossip_members_ask(). */
 };
 
 /* How many members are known. Their numbers are those of gossip_peer(); the last one is this node.

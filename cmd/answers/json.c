@@ -266,6 +266,7 @@ int json_peer(const struct view *view, size_t index, const struct gossip_peer *p
               struct text *ret_text)
 {
     const char *author = view_author_of(view, peer->key);
+    char version[VIEW_VERSION_SIZE];
     struct lack_view lack = {0};
     int error = view_lack(view, index, &lack);
     json_t *object = json_object();
@@ -282,6 +283,8 @@ int json_peer(const struct view *view, size_t index, const struct gossip_peer *p
     set(&object, "author", author ? json_string(author) : json_null());
     set(&object, "lacks", lack.is_known ? number(lack.member.lacks) : json_null());
     set(&object, "lacks_since", lack.has_since ? time_value(lack.since_ms) : json_null());
+    set(&object, "version",
+        view_version(view, index, version) ? json_string(version) : json_null());
     finish(object, ret_text);
     return error;
 }

@@ -167,7 +167,7 @@ static void add_duration(struct text *text, uint64_t ms)
         text_print(text, "%" PRIu64 " h ago", ms / 3600000);
 }
 
-enum { PEER_COLUMNS = 9 };
+enum { PEER_COLUMNS = 10 };
 
 /* A cell in the table of peers. */
 struct cell {
@@ -175,10 +175,16 @@ struct cell {
     enum colour colour;
 };
 
-static void add_row(const struct cell cells[PEER_COLUMNS], size_t name_width, bool colour,
+/* The columns whose width depends on what they show. */
+struct widths {
+    size_t name;
+    size_t lacks;
+};
+
+static void add_row(const struct cell cells[PEER_COLUMNS], struct widths of, bool colour,
                     struct text *ret_text)
 {
-    const size_t widths[PEER_COLUMNS] = {name_width, 16, 22, 9, 8, 7, 12, 14, 0};
+    const size_t widths[PEER_COLUMNS] = {of.name, 16, 22, 9, 8, 7, 12, 14, of.lacks, 0};
 
     for (int i = 0; i < PEER_COLUMNS; i++) {
         colour_add(ret_text, colour, cells[i].colour, cells[i].word, widths[i]);
@@ -208,11 +214,12 @@ static const char *peer_name(const struct view *view, const struct gossip_peer *
 }
 
 static int add_peer(const struct view *view, size_t index, const struct gossip_peer *peer,
-                    size_t name_width, struct text *ret_text)
+                    struct widths widths, struct text *ret_text)
 {
     enum view_state state = view_peer_state(view, index, peer);
     const char *standing = view_standing(view, peer->key);
     char address[GOSSIP_ADDRESS_TEXT_MAX] = "unknown";
+    char version[VIEW_VERSION_SIZE] = "unknown";
     struct text key = {0};
     struct text heard = {0};
     struct text answered = {0};
@@ -222,6 +229,7 @@ static int add_peer(const struct view *view, size_t index, const struct gossip_p
 
     if (peer->address.port != 0)
         gossip_address_to_text(&peer->address, address);
+    view_version(view, index, version);
     text_add_hex(&key, peer->key, KEY_DIGITS);
     add_duration(&heard, peer->heard_ms);
     text_print(&answered, "%" PRIu64 " of %" PRIu64, peer->answered, peer->exchanges);
@@ -236,8 +244,9 @@ static int add_peer(const struct view *view, size_t index, const struct gossip_p
                                 {peer->in_step ? "yes" : "no", COLOUR_NONE},
                                 {heard.data, COLOUR_NONE},
                                 {answered.data, COLOUR_NONE},
-                                {lack.data, COLOUR_NONE}},
-                name_width, view->colour, ret_text);
+                                {lack.data, COLOUR_NONE},
+                                {version, COLOUR_NONE}},
+                widths, view->colour, ret_text);
     text_clear(&key);
     text_clear(&heard);
     text_clear(&answered);
@@ -262,12 +271,14 @@ static void add_joins(const struct view *view, struct text *ret_text)
 int plain_peers(const struct view *view, struct text *ret_text)
 {
     static const struct cell headings[PEER_COLUMNS] = {
-        {"NAME", COLOUR_HEADING},  {"KEY", COLOUR_HEADING},      {"ADDRESS", COLOUR_HEADING},
-        {"STATE", COLOUR_HEADING}, {"STANDING", COLOUR_HEADING}, {"IN STEP", COLOUR_HEADING},
-        {"HEARD", COLOUR_HEADING}, {"ANSWERED", COLOUR_HEADING}, {"LACKS", COLOUR_HEADING},
+        {"NAME", COLOUR_HEADING},    {"KEY", COLOUR_HEADING},      {"ADDRESS", COLOUR_HEADING},
+        {"STATE", COLOUR_HEADING},   {"STANDING", COLOUR_HEADING}, {"IN STEP", COLOUR_HEADING},
+        {"HEARD", COLOUR_HEADING},   {"ANSWERED", COLOUR_HEADING}, {"LACKS", COLOUR_HEADING},
+        {"VERSION", COLOUR_HEADING},
     };
     size_t count = gossip_peer_count(view->gossip);
-    size_t name_width = strlen("NAME");
+    struct widths widths = {strlen("NAME"), strlen("unknown")};
+    struct gossip_member member;
     struct gossip_peer peer;
     int error = GOSSIP_OK;
 
@@ -276,14 +287,16 @@ int plain_peers(const struct view *view, struct text *ret_text)
         add_joins(view, ret_text);
         return GOSSIP_OK;
     }
-    for (size_t i = 0; i < count; i++)
-        if (gossip_peer(view->gossip, i, &peer) == GOSSIP_OK &&
-            strlen(peer_name(view, &peer)) > name_width)
-            name_width = strlen(peer_name(view, &peer));
-    add_row(headings, name_width, view->colour, ret_text);
+    for (size_t i = 0; gossip_peer(view->gossip, i, &peer) == GOSSIP_OK; i++) {
+        if (strlen(peer_name(view, &peer)) > widths.name)
+            widths.name = strlen(peer_name(view, &peer));
+        if (view_member(view, i, &member) && member.hold == GOSSIP_HOLD_LACKS)
+            widths.lacks = strlen("1000 since 2026-01-02T03:04:05.678Z");
+    }
+    add_row(headings, widths, view->colour, ret_text);
     for (size_t i = 0; i < count && error >= 0; i++)
         if (gossip_peer(view->gossip, i, &peer) == GOSSIP_OK)
-            error = add_peer(view, i, &peer, name_width, ret_text);
+            error = add_peer(view, i, &peer, widths, ret_text);
     add_joins(view, ret_text);
     return error;
 }

@@ -74,8 +74,8 @@ static void add_hold(const struct gossip_member *member, struct text *text)
         text_add(text, " has not told which events it has, so nothing is pruned");
         break;
     case GOSSIP_HOLD_OLD:
-        text_add(text, ": a node of the first version takes part, so nothing is pruned; upgrade it "
-                       "(or its custom store)");
+        text_add(text, ": a node of 0.1.0 takes part, so nothing is pruned; upgrade it (or its "
+                       "custom store)");
         break;
     }
 }

@@ -1,5 +1,6 @@
 #include "cmd/answers/view.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "gossip/library/service.h"
@@ -20,6 +21,17 @@ static bool has_left(const struct view *view, size_t index)
     struct gossip_member member;
 
     return view_member(view, index, &member) && member.state == GOSSIP_MEMBER_LEFT;
+}
+
+bool view_version(const struct view *view, size_t index, char ret_text[VIEW_VERSION_SIZE])
+{
+    struct gossip_member member;
+
+    if (!view_member(view, index, &member) || member.version == 0)
+        return false;
+    snprintf(ret_text, VIEW_VERSION_SIZE, "%u.%u.%u", (uint8_t)(member.version >> 16),
+             (uint8_t)(member.version >> 8), (uint8_t)member.version);
+    return true;
 }
 
 bool view_has_left(const struct view *view)

@@ -97,6 +97,10 @@ bool view_join(const struct view *view, size_t index, struct join_view *ret_join
 /* Shows a member by its number. Returns false past the last one. */
 bool view_member(const struct view *view, size_t index, struct gossip_member *ret_member);
 
+/* Writes a member's version, such as "0.2.0". Returns false if it is not known. */
+enum { VIEW_VERSION_SIZE = 12 };
+bool view_version(const struct view *view, size_t index, char ret_text[VIEW_VERSION_SIZE]);
+
 /* Whether this node has left its cluster. */
 bool view_has_left(const struct view *view);
 

@@ -210,7 +210,7 @@ const struct command command_version = {
     .usage = "[--json]",
     .text = "Prints the version of this command and its library.\n",
     .nowhere = true,
-    .json = "{\"version\":\"0.1.0\"}",
+    .json = "{\"version\":\"" GOSSIP_VERSION "\"}",
     .examples = "  gossip version\n",
     .run = run_version,
 };

@@ -236,6 +236,7 @@ static enum exit_code open_gossip(struct node *node, const struct node_options *
                                       .fanout = options->fanout,
                                       .alone_after_ms = options->alone_after_ms,
                                       .absent_ms = options->absent_ms,
+                                      .flags = GOSSIP_ASK_VERSIONS,
                                       .choice = options->choice};
     int error;
 

@@ -23,7 +23,7 @@ const struct command command_peers = {
             "events at the last exchange. LACKS counts the events that it has not confirmed, and\n"
             "tells when the oldest of them was written. Needs a running node.\n",
     .json = "one object a line: name, key, address, state, standing, in_step, "
-            "heard_ms, exchanges, answered, author, lacks, lacks_since",
+            "heard_ms, exchanges, answered, author, lacks, lacks_since, version",
     .examples = "  gossip peers --dir n1\n"
                 "  gossip peers --dir n1 --json | jq -r 'select(.state==\"silent\").name'\n",
     .run = run_peers,

@@ -30,7 +30,8 @@ int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_m
     struct gossip_member member = {.size = ret_member->size,
                                    .state = state_of(node->end, node->has_left),
                                    .is_self = index == node->peers.count,
-                                   .has = &node->have};
+                                   .has = &node->have,
+                                   .version = node->version};
     int error = member.size < MEMBER_LEAST ? GOSSIP_ERR_INVALID : check_readable(gossip);
 
     if (error < 0)
@@ -46,6 +47,7 @@ int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_m
         member.is_absent = holdings_takes_part(peer) && !holdings_is_present(node, peer);
         member.has = peer->holdings.is_known ? &peer->holdings.clock : NULL;
         member.lacks = holdings_lacks(node, peer);
+        member.version = peer->holdings.version;
         member.away_ms = absence_ms(node, peer);
     }
     member.name = certificate->name;

@@ -23,6 +23,7 @@ enum {
     RETRY_MAX_MS = 60000,
     PERIOD_MIN_MS = 10,
     PERIOD_MAX_MS = 60000,
+    FLAGS_KNOWN = GOSSIP_ASK_VERSIONS,
     /* The options of the first version end here. */
     OPTIONS_LEAST = offsetof(struct gossip_options, poison_crashes) + sizeof(uint32_t),
     TABLE_OPS_LEAST = offsetof(struct gossip_table_ops, scan) + sizeof(void (*)(void)),
@@ -63,6 +64,7 @@ static int make_node(struct gossip *gossip, uint64_t boot_count)
         .table = options->table,
         .index_every = gossip->index_every,
         .absent_ms = options->absent_ms,
+        .asks_versions = (options->flags & GOSSIP_ASK_VERSIONS) != 0,
         /* A node that cannot write need not ask its peers before it writes. */
         .has_waited = gossip->has_waited || gossip->is_uncounted,
         .has_dated = gossip->has_dated,
@@ -84,6 +86,8 @@ static int check_options(const struct gossip_options *options)
         (options->joins == NULL && options->join_count > 0) ||
         options->fanout > GOSSIP_FANOUT_MAX || options->payload_max > GOSSIP_PAYLOAD_MAX ||
         options->choice > GOSSIP_CHOOSE_MOST_RELIABLE || options->absent_ms > GOSSIP_COUNTER_MAX)
+        return GOSSIP_ERR_INVALID;
+    if ((options->flags & ~(uint64_t)FLAGS_KNOWN) != 0)
         return GOSSIP_ERR_INVALID;
     if (options->table != NULL && options->table->ops->size < TABLE_OPS_LEAST)
         return GOSSIP_ERR_INVALID;

@@ -43,6 +43,9 @@ enum receipt_flag {
     RECEIPT_TAKES_VALUES = 16, /* It takes values below its floor on the word of others. */
 };
 
+/* The sender's version stands above the flags. 0.2.0 leaves these bits zero. */
+enum { RECEIPT_VERSION_SHIFT = 16, RECEIPT_VERSION_MASK = 0xffffff };
+
 enum { AUDIT_STAMP_SIZE = 3 * 8 };
 
 /* What a peer has, as far as its present process has told us. */
@@ -53,6 +56,7 @@ struct holdings {
     unsigned flags;
     uint64_t revision;   /* Changes when it may have got values without their events. */
     uint64_t cuts;       /* A sum over the cuts that it knows. */
+    uint32_t version;    /* As in struct gossip_member. */
     unsigned unanswered; /* Requests for a receipt. */
     bool seems_old;      /* Its version knows no receipts. */
     uint64_t asked_ms;
@@ -88,10 +92,11 @@ struct absence {
 
 /* When to ask peers for receipts. */
 struct receipts {
-    bool are_wanted;   /* The program prunes, or has asked. */
-    uint64_t due_ms;   /* When to ask all that lack something; 0: no need. */
-    uint64_t pause_ms; /* From then to the next time. */
-    uint64_t poll_ms;  /* Do not ask a peer without a reason before then. */
+    bool asks_versions; /* Each peer is asked at least once. */
+    bool are_wanted;    /* The program prunes, or has asked. */
+    uint64_t due_ms;    /* When to ask all that lack something; 0: no need. */
+    uint64_t pause_ms;  /* From then to the next time. */
+    uint64_t poll_ms;   /* Do not ask a peer without a reason before then. */
 };
 
 #endif

@@ -122,6 +122,7 @@ struct gossip_node {
     uint32_t watched;                /* The peer that we ask more often than others, or NO_PEER. */
     uint8_t set[GOSSIP_HASH_SIZE];   /* Hash of the set of records. */
 
+    uint32_t version; /* What receipts tell. */
     bool has_left;
     uint64_t absent_ms;
     uint64_t absences_ms; /* When to save for how long members have been away. */

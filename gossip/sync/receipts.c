@@ -19,6 +19,7 @@ enum {
     FIRST_PAUSE_MS = 4,
     /* A peer that sends digests but has left so many requests unanswered does not know them. */
     UNANSWERED_MAX = 12,
+    VERSION_TRIES = 4,  /* Later tries are rare, so that heavy loss makes no peer seem old. */
     POLLS_AN_HOUR = 96, /* Of all peers together, so idle traffic does not grow with the cluster. */
 };
 
@@ -73,6 +74,13 @@ static bool needs_flags(const struct gossip_node *node, const struct peer *peer)
            (!holdings->has_receipt || holdings->cuts != cuts_sum(node));
 }
 
+static bool needs_version(const struct gossip_node *node, const struct holdings *holdings,
+                          bool is_long_ago)
+{
+    return node->receipts.asks_versions && holdings->version == 0 && !holdings->seems_old &&
+           (holdings->unanswered < VERSION_TRIES || is_long_ago);
+}
+
 /* Whether we may ask a peer only to see if its revision has changed. Counts the question. */
 static bool take_poll(struct gossip_node *node)
 {
@@ -92,10 +100,12 @@ int receipts_review(struct gossip_node *node, uint32_t number, bool is_old)
     bool is_due;
 
     holdings->seems_old = holdings->seems_old || is_old || holdings->unanswered >= UNANSWERED_MAX;
+    if (is_old && !holdings->has_receipt)
+        holdings->version = GOSSIP_VERSION_NUMBER(0, 1, 0);
     if (peer->state != GOSSIP_PEER_ALIVE ||
         (holdings->asked_ms != 0 && passed_ms < node->period_ms))
         return GOSSIP_OK;
-    if (needs_flags(node, peer))
+    if (needs_flags(node, peer) || needs_version(node, holdings, is_long_ago))
         is_due = true;
     else if (audit_concerns(node, peer))
         is_due = is_in_doubt(node, holdings) ||
@@ -164,7 +174,7 @@ enum gossip_verdict receipts_answer(struct gossip_node *node, uint32_t peer, str
     serve_note_read(node, peer, message.size / ASKED_SIZE * HASH_COST);
     node->peers.items[peer]->holdings.has_asked = true;
     random_bytes(&node->random, bytes, GOSSIP_NONCE_SIZE);
-    write_varint(&receipt, own_flags(node));
+    write_varint(&receipt, own_flags(node) | (uint64_t)node->version << RECEIPT_VERSION_SHIFT);
     write_varint(&receipt, own_revision(node));
     write_fixed(&receipt, cuts_sum(node), 8);
     while (message.offset < message.size) {
@@ -199,7 +209,10 @@ enum gossip_verdict receipts_receive(struct gossip_node *node, uint32_t number,
     if (message.failed)
         return GOSSIP_DATAGRAM_MALFORMED;
     holdings->is_known = holdings->has_receipt = true;
-    holdings->flags = (unsigned)flags;
+    holdings->flags = flags & ((1U << RECEIPT_VERSION_SHIFT) - 1);
+    holdings->version = flags >> RECEIPT_VERSION_SHIFT & RECEIPT_VERSION_MASK;
+    if (holdings->version == 0)
+        holdings->version = GOSSIP_VERSION_NUMBER(0, 2, 0);
     holdings->revision = revision;
     holdings->cuts = cuts;
     holdings->unanswered--;

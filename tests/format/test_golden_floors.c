@@ -13,6 +13,7 @@
 
 #include "gossip/floors/proving.h"
 #include "gossip/floors/prune.h"
+#include "gossip/membership.h"
 #include "gossip/sync/pages.h"
 #include "gossip/sync/receipts.h"
 #include "tests/format/golden.h"
@@ -159,6 +160,7 @@ static void test_node_asks_for_a_receipt(void **state)
     tell(13, "receipt_other");
     assert_true(gossip_vclock_covers(&holdings->clock, &meeting.node->have));
     assert_int_equal(holdings->flags, RECEIPT_KEEPS_EVENTS | RECEIPT_TAKES_FLOORS);
+    assert_int_equal(holdings->version, GOSSIP_VERSION_NUMBER(0, 2, 0));
     assert_int_equal(holdings->revision, 300);
     assert_int_equal(holdings->cuts, vectors_number(vectors, "cuts"));
 }
@@ -167,6 +169,7 @@ static void test_node_gives_a_receipt(void **state)
 {
     (void)state;
     make_floor();
+    meeting.node->version = GOSSIP_VERSION_NUMBER(1, 2, 3);
     tell(12, "receipt_ask");
     check_sent(13, "receipt");
 }

@@ -41,7 +41,7 @@ RUNNING = [
     ("log", "--limit 2", [EVENT.replace("data", "key data"), EVENT.replace("data", "key deleted data")]),
     ("publish", "x", ["dot"]),
     ("peers", "", ["name key address state standing in_step heard_ms exchanges answered author "
-                   "lacks lacks_since"]),
+                   "lacks lacks_since version"]),
     ("members", "", ["name key state self absent"] * 2),
     ("wait", "received n1:1", ["dot received_by"]),
     ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor"]),

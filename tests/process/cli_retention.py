@@ -78,7 +78,7 @@ class RetentionTest(CommandFixture):
         since = self.lines("a", "log")[1]["time"]
         peer = self.one("a", "peers")
         self.assertEqual((peer["lacks"], peer["lacks_since"]), (3, since))
-        self.assertIn("  3 since %s\n" % since, self.do("a", "peers"))
+        self.assertIn("  3 since %s  " % since, self.do("a", "peers"))
         self.assertIn("b has not confirmed 3 events", self.do("a", "status"))
         self.assertIn('gossip_pruning_holder_lacks_events{member="b",why="lacks"} 3', self.metrics("a"))
         self.check(self.call("a", "wait", "received", "a:2", *AT_ONCE), TIMED_OUT, err="no receipt from b")

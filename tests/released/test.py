@@ -27,13 +27,13 @@ def read_lines(data):
     return [json.loads(line) for line in data.splitlines()]
 
 
-class ReleasedTest(CommandFixture):
-    release = None
+class StoredFixture(CommandFixture):
+    folder = None
 
     def setUp(self):
         super().setUp()
         self.place = self.path("stored")
-        shutil.copytree(os.path.join(HERE, self.release), self.place)
+        shutil.copytree(self.folder, self.place)
         for folder, _, names in os.walk(self.place): # git keeps no modes.
             os.chmod(folder, 0o700)
             for name in names:
@@ -57,6 +57,57 @@ class ReleasedTest(CommandFixture):
                 self.assertEqual(event[field], before[field], before)
             self.assertEqual(sorted(event["clock"].values()), sorted(before["clock"].values()))
 
+    def restore_backup(self):
+        for name in os.listdir(self.node):
+            if name.startswith("store.db"):
+                os.remove(os.path.join(self.node, name))
+        shutil.copy(os.path.join(self.place, "backup.db"), os.path.join(self.node, "store.db"))
+
+    def import_archive(self):
+        other = self.init("n3", cluster=os.path.join(self.node, "cluster.key"))
+        result = gossip("import", "--dir", other, "--json", os.path.join(self.place, "archive"))
+        self.check(result, OK)
+        self.node = other
+
+
+class PrunedTest(StoredFixture):
+    """A store with values, a floor, former members and a renewed key."""
+
+    def check_whole(self):
+        self.check(gossip("verify", "--dir", self.node), OK)
+        result = gossip("log", "--dir", self.node, "--json", "--all")
+        self.assertRegex(result.err, r"\Agossip: \d+ older events are pruned, and not shown\n\Z")
+        self.check_events(read_lines(result.out), read_lines(self.stored("log.json")))
+        old = read_lines(self.stored("values.json"))
+        self.assertGreater(len(old), 100)
+        keys = read_lines(gossip("keys", "--dir", self.node, "--json").out)
+        self.assertEqual([each["key"] for each in keys], [each["key"] for each in old])
+        for before in old:
+            (read,) = read_lines(gossip("get", "--dir", self.node, "--json", before["key"]).out)
+            self.assertEqual(read["context"], before["context"])
+            self.assertEqual([value["data"] for value in read["values"]],
+                             [value["data"] for value in before["values"]])
+        members = read_lines(gossip("members", "--dir", self.node, "--json").out)
+        self.assertLessEqual({(each["key"], each["state"]) for each in read_lines(self.stored("members.json"))},
+                             {(each["key"], each["state"]) for each in members})
+
+    def test_store(self):
+        self.check_whole()
+        node = self.start(self.node, "--alone-after", "1ms")
+        self.assertEqual(json.loads(gossip("status", "--dir", self.node, "--json").out)["renewals"], 1)
+        node.end()
+        self.check_whole()
+
+    def test_backup(self):
+        self.restore_backup()
+        self.check_whole()
+
+    def test_archive(self):
+        self.import_archive()
+        self.check_whole()
+
+
+class ReleasedTest(StoredFixture):
     def test_events(self):
         old = read_lines(self.stored("log.json"))
         self.assertGreater(len(old), 80)
@@ -96,20 +147,14 @@ class ReleasedTest(CommandFixture):
         self.assertEqual(read_lines(result.out)[0]["hash"], after[40]["hash"])
 
     def test_backup(self):
-        for name in os.listdir(self.node):
-            if name.startswith("store.db"):
-                os.remove(os.path.join(self.node, name))
-        shutil.copy(os.path.join(self.place, "backup.db"), os.path.join(self.node, "store.db"))
+        self.restore_backup()
         self.start(self.node, "--alone-after", "1ms")
         self.check(gossip("publish", "--dir", self.node, "after the restore"), OK)
         old = read_lines(self.stored("log.json"))[:-1] # The last was written after the backup.
         self.check_events(self.log("--all")[:len(old)], old)
 
     def test_archive(self):
-        other = self.init("n3", cluster=os.path.join(self.node, "cluster.key"))
-        result = gossip("import", "--dir", other, "--json", os.path.join(self.place, "archive"))
-        self.check(result, OK)
-        self.node = other
+        self.import_archive()
         self.check_events(self.log("--all"), read_lines(self.stored("log.json"))[:-1])
 
     def test_observer(self):
@@ -129,8 +174,11 @@ class ReleasedTest(CommandFixture):
 def load_tests(loader, _tests, _pattern):
     suite = unittest.TestSuite()
     for release in RELEASES:
-        suite.addTests(loader.loadTestsFromTestCase(
-            type("Released_" + release, (ReleasedTest,), {"release": release})))
+        for kind, below in (ReleasedTest, "."), (PrunedTest, "pruned"):
+            folder = os.path.join(HERE, release, below)
+            if os.path.isdir(folder):
+                suite.addTests(loader.loadTestsFromTestCase(
+                    type(f"{kind.__name__}_{release}", (kind,), {"folder": folder})))
     return suite
 
 

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Nodes of a release and of this version form one cluster.
 
-usage: together.py GOSSIP RELEASE [NAME]...    RELEASE is the release's command; NAMEs choose tests
+usage: together.py GOSSIP RELEASE VERSION [NAME]...
+
+RELEASE is the command of the release VERSION. NAMEs choose tests.
 
 Where a test has a `first` and a `second` version, it is told twice, with the two in either place.
 """
@@ -14,6 +16,8 @@ import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 RELEASE = os.path.abspath(sys.argv.pop(2))
+VERSION = sys.argv.pop(2)
+IS_FIRST = VERSION == "0.1.0"
 sys.path.insert(0, os.path.join(HERE, "../process"))
 
 from cli import GOSSIP, OK, CommandFixture, gossip, wait_until  # pylint: disable=wrong-import-position
@@ -157,7 +161,7 @@ class EitherWay:
         wait_until(lambda: other.clock().get(member.name) == 2, "the first content is known")
         member.stop()
         other.stop()
-        (put_back if member.command == RELEASE else set_back)(member.directory, files)
+        (put_back if member.command == RELEASE and IS_FIRST else set_back)(member.directory, files)
         member.start(options=["--alone-after", "1ms"])
         self.assertEqual(member.publish("two"), member.name + ":2")
         other.start(member)
@@ -197,7 +201,7 @@ class ReleaseSecondTest(EitherWay, TogetherFixture):
 
 
 class EvictTest(TogetherFixture):
-    """A release knows no `evict`, but takes an eviction as any other record."""
+    """Even 0.1.0, which knows no `evict`, takes an eviction as any other record."""
 
     def evict(self, command):
         """A member that runs command is removed from among nodes of both versions."""
@@ -270,14 +274,56 @@ class ValuesTest(TogetherFixture):
         old.run("verify")
 
 
+class VersionTest(TogetherFixture):
+    def test_peers(self):
+        a = self.member("a", GOSSIP)
+        old = self.member("old", RELEASE, a)
+        self.member("c", GOSSIP, a)
+        ours = a.lines("status")[0]["version"]
+
+        def versions():
+            return {peer["name"]: peer["version"] for peer in a.lines("peers")}
+
+        wait_until(lambda: versions() == {"old": VERSION, "c": ours}, "a knows both versions")
+        self.assertRegex(a.run("peers"), r"(?m)^old .* %s$" % VERSION)
+        old.stop()
+        old.command = GOSSIP
+        old.start(a)
+        wait_until(lambda: versions()["old"] == ours, "a knows of the upgrade")
+
+
 class RetentionTest(TogetherFixture):
+    def give_floor(self, giver, taker):
+        """Both versions prune side by side, and a new node takes the floor."""
+        a = self.member("a", giver, options=["--period", "50"])
+        b = self.member("b", taker, a, options=["--period", "50"])
+        for value in "old", "new":
+            a.run("put", "key", value)
+        a.publish_many(8)
+        self.assert_agree([a, b], {"a": 10})
+        for member in a, b:
+            self.assertEqual(member.lines("prune", "--keep", "1", "--timeout", "50s")[0]["pruned"], 9)
+        b.stop()
+        c = self.member("c", taker, a, options=["--period", "50"])
+        wait_until(lambda: c.clock() == {"a": 10}, "c has taken the floor")
+        self.assertEqual(c.run("get", "key"), "new")
+
+    @unittest.skipIf(IS_FIRST, "0.1.0 knows no floors")
+    def test_floor_of_release(self):
+        self.give_floor(RELEASE, GOSSIP)
+
+    @unittest.skipIf(IS_FIRST, "0.1.0 knows no floors")
+    def test_floor_for_release(self):
+        self.give_floor(GOSSIP, RELEASE)
+
+    @unittest.skipUnless(IS_FIRST, "later releases take floors")
     def test_nothing_is_pruned(self):
-        """A release cannot take a floor, so all events stay until it is upgraded."""
+        """0.1.0 cannot take a floor, so all events stay until it is upgraded."""
         a = self.member("a", GOSSIP, options=["--period", "50"])
         old = self.member("old", RELEASE, a, options=["--period", "50"])
         a.publish_many(10)
         self.assert_agree([a, old], {"a": 10})
-        wait_until(lambda: "old: a node of the first version takes part, so nothing is pruned"
+        wait_until(lambda: "old: a node of 0.1.0 takes part, so nothing is pruned"
                    in a.run("status"), "status names the old node")
         wait_until(lambda: a.lines("peers")[0]["lacks"] == 0, "a knows that old has all")
         (answer,) = a.lines("prune", "--keep", "1", "--timeout", "0")
@@ -301,8 +347,22 @@ class RetentionTest(TogetherFixture):
 
 
 class RenewalTest(TogetherFixture):
+    @unittest.skipIf(IS_FIRST, "0.1.0 knows no renewals")
+    def test_both_follow(self):
+        a = self.member("a", GOSSIP, options=["--period", "50"])
+        old = self.member("old", RELEASE, a, options=["--period", "50"])
+        old.run("wait", "in-step")
+        for count, member in (1, a), (2, old):
+            member.run("renew", "cluster", "--cluster", self.path("a/cluster.key"))
+            for other in a, old:
+                wait_until(lambda other=other, count=count: other.lines("status")[0]["renewals"] == count,
+                           other.name + " has the renewal")
+            old.publish("goes on")
+            self.assert_agree([a, old], {"old": count})
+
+    @unittest.skipUnless(IS_FIRST, "later releases follow renewals")
     def test_cluster_key(self):
-        """A release cannot follow a renewal, so none is made until it is upgraded."""
+        """0.1.0 cannot follow a renewal, so none is made until it is upgraded."""
         a = self.member("a", GOSSIP, options=["--period", "50"])
         old = self.member("old", RELEASE, a, options=["--period", "50"])
         old.publish("here")

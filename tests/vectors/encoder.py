@@ -1467,11 +1467,12 @@ version of its floor: here it is the number of pruned events, and 0.
     for name, author, last in (("carol1", CAROL1, 3), ("writer", writer, 6)):
         run = run_part_message(author, 1, last, 0, len(author.stream(1, last)), True)
         file.put(f"{name}.part", part_message(run=run))
-    file.note("Messages 12 to 14. receipt_other has the flags 3, the revision 300, and cuts.")
+    file.note("Messages 12 to 14. receipt is of version 1.2.3. receipt_other is of 0.2.0, and has the "
+              "flags 3, the revision 300, and cuts.")
     heads = sorted((a.id, len(a.events), a.events[-1].hash) for a in (CAROL1, writer))
     entries = b"".join(a + varint(2 * seq) + head_hash(EXCHANGE, a, seq, h) for a, seq, h in heads)
     file.put("receipt_ask", b"".join(a + u64(seq) for a, seq, _ in heads))
-    file.put("receipt", EXCHANGE + varint(15) + varint(0) + u64(0) + entries)
+    file.put("receipt", EXCHANGE + varint(15 | 0x010203 << 16) + varint(0) + u64(0) + entries)
     file.put("cuts", REQUEST)
     file.put("receipt_other", EXCHANGE + varint(3) + varint(300) + u64(REQUEST) + entries)
     file.put("pruned", writer.id + u64(5))
