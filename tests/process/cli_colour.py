@@ -13,8 +13,9 @@ import sys
 import termios
 import unittest
 
-import cli
-from cli import OK, PATIENCE, CommandFixture, environment, gossip, wait_until
+import cli_files
+import fixture
+from fixture import OK, PATIENCE, CommandFixture, environment, gossip, wait_until
 
 COLOURS = re.compile(rb"\x1b\[(?:0|1|31|32|33)m")
 BOLD, RED, GREEN, YELLOW, END = b"\x1b[1m", b"\x1b[31m", b"\x1b[32m", b"\x1b[33m", b"\x1b[0m"
@@ -30,7 +31,7 @@ def on_terminal(*arguments, stdout=None, **variables):
     for name in ("TERM", "NO_COLOR"):
         env.pop(name, None)
     env.update(variables)
-    process = subprocess.Popen([cli.GOSSIP, *arguments], stdin=slave, stdout=stdout or slave,
+    process = subprocess.Popen([fixture.GOSSIP, *arguments], stdin=slave, stdout=stdout or slave,
                                stderr=slave, env=env)
     os.close(slave)
     data = b""
@@ -51,7 +52,7 @@ def on_terminal(*arguments, stdout=None, **variables):
 
 
 class ColourTest(CommandFixture):
-    fork = cli.CommandTest.fork
+    fork = cli_files.CommandTest.fork
 
     def shown(self, *arguments):
         """On a terminal; without its colours it is what a pipe gets."""
@@ -121,11 +122,11 @@ class ColourTest(CommandFixture):
             b" checked, " + GREEN + b"0 faults" + END + b" found\n"))
         os.chmod(os.path.join(first, "node.key"), 0o640)
         data, code = on_terminal("verify", "--dir", first, TERM="xterm")
-        self.assertEqual(code, cli.PERMISSION, data)
+        self.assertEqual(code, fixture.PERMISSION, data)
         os.chmod(os.path.join(first, "node.key"), 0o600)
         os.chmod(os.path.join(first, "store.db.side"), 0o640)
         data, code = on_terminal("verify", "--dir", first, TERM="xterm")
-        self.assertEqual(code, cli.DAMAGED, data)
+        self.assertEqual(code, fixture.DAMAGED, data)
         self.assertTrue(data.startswith(RED + b"fault:" + END + b" "), data)
         self.assertIn(RED + b"1 fault" + END + b" found\n", data)
         os.chmod(os.path.join(first, "store.db.side"), 0o600)

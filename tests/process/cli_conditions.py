@@ -17,9 +17,9 @@ import subprocess
 import sys
 import unittest
 
-import cli
-from cli import (CONFIGURATION, INPUT_OUTPUT, LOCKED, NO, NO_NODE, OK, PATIENCE,
-                 PERMISSION, TIMED_OUT, CommandFixture, environment, gossip, wait_until)
+import fixture
+from fixture import (CONFIGURATION, INPUT_OUTPUT, LOCKED, NO, NO_NODE, OK, PATIENCE,
+                     PERMISSION, TIMED_OUT, CommandFixture, environment, gossip, wait_until)
 
 NOBODY = 65534
 SKIPPED = []
@@ -130,7 +130,7 @@ class ConditionsTest(CommandFixture):
                  "KEY": self.path("archived/cluster.key"), "LINE": self.line}
         arguments = [files.get(word, word) for word in ARGUMENTS.get(verb, [])]
         where = [] if verb in NOWHERE else ["--dir", directory]
-        return [cli.GOSSIP, verb, *where, *arguments]
+        return [fixture.GOSSIP, verb, *where, *arguments]
 
     def call(self, verb, directory, **keywords):
         """Runs it to its end; a node that has started is told to stop: (exit code, stderr)."""

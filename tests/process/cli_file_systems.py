@@ -12,9 +12,9 @@ import subprocess
 import sys
 import unittest
 
-import cli
+import fixture
 import strace_faults
-from cli import INPUT_OUTPUT, NO, OK, PATIENCE, CommandFixture, environment
+from fixture import INPUT_OUTPUT, NO, OK, PATIENCE, CommandFixture, environment
 
 # What fails, how, and for which calls it stands in.
 NO_RENAME = "renameat2:error=EINVAL"       # NFS, FUSE, OpenZFS before 2.2.
@@ -34,9 +34,9 @@ class FileSystemsTest(CommandFixture):
                                           for part in ("-e", "inject=" + fault))]
 
     def gossip(self, tracer, *arguments):
-        done = subprocess.run([*tracer, cli.GOSSIP, *arguments], stdin=subprocess.DEVNULL,
+        done = subprocess.run([*tracer, fixture.GOSSIP, *arguments], stdin=subprocess.DEVNULL,
                               capture_output=True, timeout=PATIENCE, env=environment(), check=False)
-        return cli.Result(done.returncode, done.stdout, done.stderr.decode())
+        return fixture.Result(done.returncode, done.stdout, done.stderr.decode())
 
     def injected(self):
         """Whether any call was made to fail."""
@@ -48,7 +48,7 @@ class FileSystemsTest(CommandFixture):
         self.check(self.gossip(tracer, "init", "--dir", directory, "--name", "n1"), OK)
         injected = self.injected()
         self.assertEqual([name for name in os.listdir(directory) if name.endswith(".new")], [])
-        with subprocess.Popen([*tracer, cli.GOSSIP, "node", "--dir", directory, "--listen",
+        with subprocess.Popen([*tracer, fixture.GOSSIP, "node", "--dir", directory, "--listen",
                                "127.0.0.1:0", "--alone-after", "1ms"], stdin=subprocess.DEVNULL,
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
                               env=environment()) as process:

@@ -14,7 +14,7 @@ import socket
 import sys
 import unittest
 
-from cli import (DAMAGED, NO, OK, PATIENCE, PERMISSION, TIMED_OUT, USAGE, gossip, wait_until)
+from fixture import (DAMAGED, NO, OK, PATIENCE, PERMISSION, TIMED_OUT, USAGE, gossip, wait_until)
 from members import MembersFixture
 
 PREFIX = "gossip1_"

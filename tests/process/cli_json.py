@@ -14,8 +14,7 @@ import sys
 import unittest
 from pathlib import Path
 
-import cli
-from cli import GOSSIP, OK, PATIENCE, CommandFixture, environment, gossip, wait_until
+from fixture import GOSSIP, OK, PATIENCE, CommandFixture, environment, gossip, wait_until
 
 TREE = Path(__file__).resolve().parents[2]
 EVENT = "dot author seq clock time hlc hash data"

@@ -21,8 +21,8 @@ import termios
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cli import (CONFIGURATION, GOSSIP, NO_NODE, OK, PATIENCE, USAGE, CommandFixture, Connection,
-                 environment, gossip, wait_until)
+from fixture import (CONFIGURATION, GOSSIP, NO_NODE, OK, PATIENCE, USAGE, CommandFixture, Connection,
+                     environment, gossip, wait_until)
 
 BENCHMARK = os.path.abspath(sys.argv[2])
 ENTER, LEAVE = b"\x1b[?1049h", b"\x1b[?7h\x1b[?25h\x1b[?1049l"

@@ -17,7 +17,7 @@ import tempfile
 import time
 import unittest
 
-from cli import wait_until
+from fixture import wait_until
 
 GOSSIP = ROOT = None
 PATIENCE = 60

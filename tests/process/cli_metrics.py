@@ -16,9 +16,8 @@ import subprocess
 import sys
 import unittest
 
-import cli
-from cli import (CONFIGURATION, OK, PATIENCE, USAGE, CommandFixture, Connection, gossip,
-                 wait_until)
+from fixture import (CONFIGURATION, OK, PATIENCE, USAGE, CommandFixture, Connection, gossip,
+                     wait_until)
 
 DOCUMENT = sys.argv[2]
 SKIPPED = []

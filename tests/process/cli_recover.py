@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Recovery: what becomes of doubles, of recoveries that were cut off, and of events whose causes are
-gone. What it does to damaged files as such: cli.py.
+gone. What it does to damaged files as such: cli_files.py.
 
 usage: cli_recover.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
 """
@@ -15,8 +15,8 @@ import subprocess
 import sys
 import unittest
 
-from cli import (CONFIGURATION, DAMAGED, GOSSIP, LOCKED, NO, OK, PATIENCE, CommandFixture, environment,
-                 gossip, wait_until)
+from fixture import (CONFIGURATION, DAMAGED, GOSSIP, LOCKED, NO, OK, PATIENCE, CommandFixture, environment,
+                     gossip, wait_until)
 
 
 class RecoverTest(CommandFixture):

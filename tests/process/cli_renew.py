@@ -12,8 +12,8 @@ import subprocess
 import sys
 import unittest
 
-from cli import (CONFIGURATION, GOSSIP, LOCKED, NO, OK, PATIENCE, TIMED_OUT, VECTORS, gossip,
-                 wait_until)
+from fixture import (CONFIGURATION, GOSSIP, LOCKED, NO, OK, PATIENCE, TIMED_OUT, VECTORS, gossip,
+                     wait_until)
 from members import MembersFixture
 
 

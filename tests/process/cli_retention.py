@@ -12,8 +12,8 @@ import subprocess
 import sys
 import unittest
 
-from cli import (GOSSIP, NO, NO_NODE, OK, PATIENCE, TIMED_OUT, USAGE, CommandFixture, Connection,
-                 environment, gossip, wait_until)
+from fixture import (GOSSIP, NO, NO_NODE, OK, PATIENCE, TIMED_OUT, USAGE, CommandFixture, Connection,
+                     environment, gossip, wait_until)
 
 ALL = ("--older-than", "0s")
 PATIENTLY = ("--timeout", "50s")

@@ -15,19 +15,19 @@ import subprocess
 import sys
 import unittest
 
-import cli
-from cli import (LOCKED, OK, PATIENCE, PERMISSION, CommandFixture, environment, gossip,
-                 wait_until)
+import fixture
+from fixture import (LOCKED, OK, PATIENCE, PERMISSION, CommandFixture, environment, gossip,
+                     wait_until)
 
 SERVICE = 65534
 
 
 def as_service(*arguments):
     """Runs the command as the service's user."""
-    done = subprocess.run([cli.GOSSIP, *arguments], stdin=subprocess.DEVNULL, capture_output=True,
+    done = subprocess.run([fixture.GOSSIP, *arguments], stdin=subprocess.DEVNULL, capture_output=True,
                           timeout=PATIENCE, env=environment(), user=SERVICE, group=SERVICE,
                           extra_groups=[], check=False)
-    return cli.Result(done.returncode, done.stdout, done.stderr.decode("utf-8"))
+    return fixture.Result(done.returncode, done.stdout, done.stderr.decode("utf-8"))
 
 
 class ContainerTest(CommandFixture):
@@ -37,16 +37,16 @@ class ContainerTest(CommandFixture):
         """The second is not told to end a process of its own."""
         container = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"]
         node = ["node", "--dir", self.init(), "--listen", "127.0.0.1:0"]
-        with subprocess.Popen([*container, cli.GOSSIP, *node], stdin=subprocess.DEVNULL,
+        with subprocess.Popen([*container, fixture.GOSSIP, *node], stdin=subprocess.DEVNULL,
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
                               env=environment()) as first:
             try:
                 self.assertIn(b"event=ready", first.stderr.readline())
                 # A shell that waits for its child is process 1, as in many containers.
-                second = subprocess.run([*container, "sh", "-c", '"$@"; exit $?', "sh", cli.GOSSIP,
+                second = subprocess.run([*container, "sh", "-c", '"$@"; exit $?', "sh", fixture.GOSSIP,
                                          *node], stdin=subprocess.DEVNULL, capture_output=True,
                                         timeout=PATIENCE, env=environment(), check=False)
-                self.check(cli.Result(second.returncode, second.stdout, second.stderr.decode()),
+                self.check(fixture.Result(second.returncode, second.stdout, second.stderr.decode()),
                            LOCKED, err=["another container", "(process 1 there)"])
                 # From outside the first one can be seen, under its number there.
                 outside = gossip(*node)
@@ -76,7 +76,7 @@ class MadeAnewTest(CommandFixture):
         for number, machine_id in enumerate(machine_ids, 1):
             container = ["unshare", "--mount", "--uts", "sh", "-c", CONTAINER, "sh",
                          "container%d" % number, machine_id]
-            node = [cli.GOSSIP, "node", "--dir", directory, "--listen", "127.0.0.1:0",
+            node = [fixture.GOSSIP, "node", "--dir", directory, "--listen", "127.0.0.1:0",
                     "--alone-after", "200ms", *arguments]
             with subprocess.Popen([*container, *node], stdin=subprocess.DEVNULL,
                                   stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
@@ -137,7 +137,7 @@ class ServiceTest(CommandFixture):
     @contextlib.contextmanager
     def running(self, **user):
         """A node that runs as root, or as the user given."""
-        with subprocess.Popen([cli.GOSSIP, "node", "--dir", self.node, "--listen", "127.0.0.1:0",
+        with subprocess.Popen([fixture.GOSSIP, "node", "--dir", self.node, "--listen", "127.0.0.1:0",
                                "--alone-after", "1ms"], stdin=subprocess.DEVNULL,
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, env=environment(),
                               **user) as process:

@@ -11,7 +11,7 @@ import sys
 import unittest
 
 
-from cli import CONFIGURATION, DAMAGED, NO, OK, USAGE, CommandFixture, gossip
+from fixture import CONFIGURATION, DAMAGED, NO, OK, USAGE, CommandFixture, gossip
 
 MARK = b"\xef\xbb\xbf"
 # What an editor makes of lines that end with a newline.

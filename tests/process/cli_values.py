@@ -16,8 +16,8 @@ import sys
 import unittest
 from pathlib import Path
 
-from cli import (CONFIGURATION, GOSSIP, NO, NO_NODE, OK, PATIENCE, TIMED_OUT, USAGE, CommandFixture,
-                 Connection, environment, gossip)
+from fixture import (CONFIGURATION, GOSSIP, NO, NO_NODE, OK, PATIENCE, TIMED_OUT, USAGE, CommandFixture,
+                     Connection, environment, gossip)
 from cli_colour import on_terminal
 from cli_watch import token_of_many
 

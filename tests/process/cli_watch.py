@@ -23,9 +23,9 @@ import time
 import unittest
 import zlib
 
-import cli
-from cli import (CONFIGURATION, DAMAGED, GOSSIP, INPUT_OUTPUT, NO, NO_NODE, OK, PATIENCE, TIMED_OUT, USAGE,
-                 Connection, environment, gossip, is_sanitized, wait_until)
+import fixture
+from fixture import (CONFIGURATION, DAMAGED, GOSSIP, INPUT_OUTPUT, NO, NO_NODE, OK, PATIENCE, TIMED_OUT, USAGE,
+                     Connection, environment, gossip, is_sanitized, wait_until)
 
 EVENTS = int(os.environ.get("GOSSIP_TEST_EVENTS", "5000"))
 ESCAPES = b"\x1b[2J\x1b]0;title\x07\r\n\xc2\x9b31m"
@@ -133,7 +133,7 @@ class Watch:
         return code
 
 
-class WatchTest(cli.CommandTest):
+class WatchTest(fixture.CommandFixture):
     def setUp(self):
         super().setUp()
         self.watches = []
@@ -185,7 +185,7 @@ class WatchTest(cli.CommandTest):
         self.check(result, OK)
         result.out.decode("ascii")
         lines = [json.loads(line) for line in result.out.splitlines()]
-        self.assertEqual(cli.base64.b64decode(lines[0]["data_base64"]), payloads[0])
+        self.assertEqual(fixture.base64.b64decode(lines[0]["data_base64"]), payloads[0])
         self.assertEqual([line["data"].encode() for line in lines[1:]], payloads[1:])
         result = gossip("watch", "--dir", directory, "--count", "4")
         self.check(result, OK)
@@ -245,7 +245,7 @@ class WatchTest(cli.CommandTest):
         self.check(gossip("watch", *where, "--cursor", self.path("cursor")), DAMAGED,
                    err=[self.path("cursor"), "holds no cursor"])
         self.check(gossip("watch", *where, "--count", "1", "--cursor", self.path("no/cursor")),
-                   cli.CONFIGURATION, err=self.path("no/cursor"))
+                   fixture.CONFIGURATION, err=self.path("no/cursor"))
 
     def test_reader_that_has_had_enough(self):
         directory = self.init()

@@ -11,7 +11,7 @@ import subprocess
 import sys
 import unittest
 
-from cli import CONFIGURATION, GOSSIP, NO, OK, PATIENCE, USAGE, environment, gossip
+from fixture import CONFIGURATION, GOSSIP, NO, OK, PATIENCE, USAGE, environment, gossip
 from members import MembersFixture
 
 

@@ -17,7 +17,7 @@ import unicodedata
 import unittest
 from pathlib import Path
 
-from cli import GOSSIP, INPUT_OUTPUT, NO, OK, PATIENCE, USAGE, CommandFixture, gossip, wait_until
+from fixture import GOSSIP, INPUT_OUTPUT, NO, OK, PATIENCE, USAGE, CommandFixture, gossip, wait_until
 from export_readers import READERS, Figure, close, read_clock, read_csv, unescape
 from set_back import set_back
 

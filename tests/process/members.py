@@ -3,7 +3,7 @@
 import json
 import os
 
-from cli import OK, TIMED_OUT, CommandFixture, gossip, wait_until
+from fixture import OK, TIMED_OUT, CommandFixture, gossip, wait_until
 
 
 class MembersFixture(CommandFixture):

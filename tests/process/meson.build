@@ -6,6 +6,8 @@ scripts = {
   'cli_colour': {},
   'cli_conditions': {'timeout': 600},
   'cli_dev': {'alone': true},
+  'cli_events': {'timeout': 600, 'priority': 10},
+  'cli_files': {'timeout': 600, 'priority': 10},
   'cli_invite': {'quick': true},
   'cli_json': {'quick': true},
   'cli_live': {'args': [gossip_command, benchmark_page]},

@@ -18,7 +18,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 FOLLOW = os.path.abspath(sys.argv.pop(2))
 sys.path.insert(0, os.path.join(HERE, "../process"))
 
-from cli import NO, OK, PATIENCE, CommandFixture, gossip  # pylint: disable=wrong-import-position
+from fixture import NO, OK, PATIENCE, CommandFixture, gossip  # pylint: disable=wrong-import-position
 
 RELEASES = sorted(name for name in os.listdir(HERE) if os.path.isdir(os.path.join(HERE, name, "n1")))
 

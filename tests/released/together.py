@@ -20,7 +20,7 @@ VERSION = sys.argv.pop(2)
 IS_FIRST = VERSION == "0.1.0"
 sys.path.insert(0, os.path.join(HERE, "../process"))
 
-from cli import GOSSIP, OK, CommandFixture, gossip, wait_until  # pylint: disable=wrong-import-position
+from fixture import GOSSIP, OK, CommandFixture, gossip, wait_until  # pylint: disable=wrong-import-position
 from set_back import put_back, set_back  # pylint: disable=wrong-import-position
 
 MANY = 3000

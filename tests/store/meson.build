@@ -1,5 +1,6 @@
 # Stores and directories, also on disks that crash, fail and fill up.
 environment = worlds
+sqlite_fixture = files('sqlite_fixture.c', 'sqlite_shim.c')
 programs = {
   'checksum': {'with': fast_lab, 'joined': 'worlds'},
   'child': {'suites': ['processes']},
@@ -12,7 +13,9 @@ programs = {
   'owner': {},
   'restarts': {'with': fast_lab, 'suites': ['long']},
   'salvage': {'joined': 'library'},
-  'sqlite': {'suites': ['processes'], 'timeout': 300},
+  'sqlite': {'sources': sqlite_fixture, 'suites': ['processes'], 'timeout': 300},
+  'sqlite_damage': {'sources': sqlite_fixture, 'suites': ['processes'], 'timeout': 300},
+  'sqlite_faults': {'sources': sqlite_fixture, 'suites': ['processes'], 'timeout': 300},
   'store': {'with': fast_lab, 'sources': files('store_contract.c')},
   'store_edges': {'with': fast_lab, 'suites': ['processes']},
   'store_file': {'with': fast_lab, 'suites': ['long']},
