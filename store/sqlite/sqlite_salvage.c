@@ -409,7 +409,7 @@ struct start {
 
 static void mend_start(sqlite3_file *file, struct start *ret_start)
 {
-    uint8_t sound[START_SIZE] = "SQLite format 3\0\0\0\2\2\0\x40\x20\x20";
+    uint8_t sound[START_SIZE + 1] = "SQLite format 3\0\0\0\2\2\0\x40\x20\x20";
     uint8_t *found = ret_start->bytes;
     uint64_t page_size;
 

@@ -2,7 +2,7 @@
  * Renewing the cluster's key and the keys of nodes, in a virtual world. The checker knows one key
  * for each node, so these stories keep their own list of the events that were acknowledged.
  *
- * GOSSIP_TEST_RENEWALS=N runs N seeds of the last story.
+ * scripts/soak --renewals runs more seeds of the last story.
  */
 #include "tests/support/story_values.h"
 
@@ -674,16 +674,30 @@ static void test_restored_node_waits(void **state)
 
 static void test_every_key_is_renewed(void **state)
 {
-    const char *seeds = getenv("GOSSIP_TEST_RENEWALS");
-
     (void)state;
-    story_tell_over(every_key_is_renewed, WORLD_SQLITE, seeds ? strtoull(seeds, NULL, 10) : 20);
+    story_tell_over(every_key_is_renewed, WORLD_SQLITE, STORY_SEEDS);
     print_message("%" PRIu64 " seeds, %" PRIu64 " events; drawn: %" PRIu64 " cluster keys, %" PRIu64
                   " node keys; %" PRIu64 " seeds with a race, %" PRIu64 " needed an import\n",
                   done.seeds, done.events, done.clusters, done.nodes, done.races, done.imports);
 }
 
-int main(void)
+/* For scripts/soak, which reads these lines as it reads those of simulate. */
+static void test_range_of_seeds(void **state)
+{
+    const uint64_t *range = *state;
+
+    for (uint64_t seed = range[0]; seed <= range[1]; seed++) {
+        printf("begin\t%" PRIu64 "\n", seed);
+        fflush(stdout);
+        story_tell_seed(every_key_is_renewed, WORLD_SQLITE, seed);
+    }
+    printf("count\trenewals: cluster keys\t%" PRIu64 "\ncount\trenewals: node keys\t%" PRIu64
+           "\ncount\trenewals: races\t%" PRIu64 "\ncount\trenewals: imports\t%" PRIu64 "\n",
+           done.clusters, done.nodes, done.races, done.imports);
+}
+
+/* test_renewals [--counts FROM TO | --log SEED] */
+int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         STORY_TEST(old_key_is_worthless),
@@ -698,5 +712,12 @@ int main(void)
         STORY_TEST(every_key_is_renewed),
     };
 
+    if (argc > 2) {
+        uint64_t range[] = {strtoull(argv[2], NULL, 10), strtoull(argv[argc - 1], NULL, 10)};
+        const struct CMUnitTest soak[] = {cmocka_unit_test_prestate_setup_teardown(
+            test_range_of_seeds, NULL, story_teardown, range)};
+
+        return cmocka_run_group_tests(soak, NULL, NULL);
+    }
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -49,6 +49,13 @@ bool story_is_short(void)
     return getenv("GOSSIP_TEST_SEEDS") != NULL; /* Under valgrind, and sanitizers. */
 }
 
+void story_tell_seed(story_teller *teller, enum world_store store, uint64_t seed)
+{
+    current = (struct story){.seed = seed, .store = store};
+    teller(&current);
+    assert_null(current.world); /* A story that was begun was ended. */
+}
+
 void story_tell_over(story_teller *teller, enum world_store store, uint64_t seeds)
 {
     const char *only = getenv("GOSSIP_TEST_SEED");
@@ -60,11 +67,8 @@ void story_tell_over(story_teller *teller, enum world_store store, uint64_t seed
         last = strtoull(fewer, NULL, 10);
     if (only != NULL)
         first = last = strtoull(only, NULL, 10);
-    for (uint64_t seed = first; seed <= last; seed++) {
-        current = (struct story){.seed = seed, .store = store};
-        teller(&current);
-        assert_null(current.world); /* A story that was begun was ended. */
-    }
+    for (uint64_t seed = first; seed <= last; seed++)
+        story_tell_seed(teller, store, seed);
 }
 
 void story_tell_seeds(story_teller *teller, uint64_t seeds)

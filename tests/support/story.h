@@ -38,6 +38,9 @@ void story_tell_of_disks(story_teller *teller);
 void story_tell_seeds(story_teller *teller, uint64_t seeds);
 void story_tell_over(story_teller *teller, enum world_store store, uint64_t seeds);
 
+/* Tells it with this one seed, whatever the environment says. */
+void story_tell_seed(story_teller *teller, enum world_store store, uint64_t seed);
+
 /* The teardown of every test: tells what failed, if anything. */
 int story_teardown(void **state);
 

@@ -44,12 +44,15 @@ from pathlib import Path
 
 EMBED = "cc examples/embed.c $(pkg-config --cflags --libs gossip) -o embed"
 RUN_ELSEWHERE = {
-    EMBED: "install.py",
-    "./embed": "install.py",
-    "meson install -C build-release": "install.py",
+    "scripts/build": "ordinary_user.py",
+    "sudo meson install -C build-release --no-rebuild": "ordinary_user.py",
+    "sudo ldconfig": "ordinary_user.py",
+    EMBED: "ordinary_user.py",
+    "./embed": "ordinary_user.py",
     "scripts/dev": "a stage of scripts/test",
     "scripts/demo": "a stage of scripts/test",
     "scripts/test": "runs this",
+    "scripts/test all": "runs this",
 }
 SHELL_LANGUAGES = {"sh", "bash", "shell"}
 SECONDS = 120

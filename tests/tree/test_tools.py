@@ -276,6 +276,23 @@ class Abi(unittest.TestCase):
         self.assertIn("the history of c4533f6 is not here", result.stdout)
 
 
+class FindTests(unittest.TestCase):
+    def test_words(self):
+        tests = [{"name": "arena", "suite": ["g:core", "g:unit"], "cmd": ["/b/tests/test_arena"]},
+                 {"name": "hlc", "suite": ["g:core"], "cmd": ["/b/tests/test_hlc"]},
+                 {"name": "kills", "suite": ["g:process"],
+                  "cmd": ["python3", str(ROOT / "tests/process/cluster.py")]}]
+        with tempfile.TemporaryDirectory() as directory:
+            tree(directory, {"meson-info/intro-tests.json": json.dumps(tests)})
+            for word, names in [("hlc", ["hlc"]), ("core", ["arena", "hlc"]), ("arna", []),
+                                ("tests/core/", ["arena", "hlc"]), ("tests/process/cluster.py", ["kills"]),
+                                ("tests/core/test_arena.c", ["arena"])]:
+                result = subprocess.run([ROOT / "scripts/find-tests", directory, word], cwd=ROOT,
+                                        capture_output=True, text=True, check=False)
+                self.assertEqual((result.stdout.split(), result.returncode), (names, 0 if names else 2))
+                self.assertEqual("did you mean arena" in result.stderr, not names)
+
+
 class Readme(unittest.TestCase):
     def faults(self, text):
         steps = readme.read_steps(text)

@@ -9,6 +9,6 @@ foreach group, sources : joined
     c_args: [test_paths, '-DJOINED_TEST', '-include', 'tests/valgrind/joined.h'])
   test('joined_' + group,
     executable('joined_' + group, 'joined.c', link_whole: members,
-      dependencies: [support, cmd_internal]),
+      dependencies: [support, campaign, cmd_internal]),
     suite: 'valgrind', timeout: 600, priority: 10)
 endforeach
