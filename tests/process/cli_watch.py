@@ -8,6 +8,7 @@ no other number.
 """
 
 import base64
+import base64
 import contextlib
 import http.client
 import json
@@ -185,7 +186,7 @@ class WatchTest(fixture.CommandFixture):
         self.check(result, OK)
         result.out.decode("ascii")
         lines = [json.loads(line) for line in result.out.splitlines()]
-        self.assertEqual(fixture.base64.b64decode(lines[0]["data_base64"]), payloads[0])
+        self.assertEqual(base64.b64decode(lines[0]["data_base64"]), payloads[0])
         self.assertEqual([line["data"].encode() for line in lines[1:]], payloads[1:])
         result = gossip("watch", "--dir", directory, "--count", "4")
         self.check(result, OK)
