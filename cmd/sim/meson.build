@@ -2,6 +2,7 @@
 lab_sources = virtual_sources + files(
   '../base/allocate.c',
   'checker/checker.c',
+  'checker/checker_finality.c',
   'checker/checker_floors.c',
   'checker/checker_members.c',
   'checker/checker_seen.c',

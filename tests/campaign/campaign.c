@@ -369,9 +369,8 @@ static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
 
     narrate_floors(world, nodes, count);
     checker_disagreement(world_checker(world), nodes, count, lines, sizeof(lines));
-    campaign->is_apart = count_lasting_gaps(world, nodes, count) >= 2
-                             ? checker_excuse_apart(world_checker(world), nodes, count)
-                             : checker_excuse_unnoticed(world_checker(world), nodes, count);
+    campaign->is_apart = checker_excuse_apart(world_checker(world), nodes, count,
+                                              count_lasting_gaps(world, nodes, count) >= 2);
     if (campaign->is_apart)
         world_narrate(world, "nodes stay apart%s", lines);
     else
@@ -639,6 +638,10 @@ static void sum_up(struct campaign *campaign)
     world_stats(world, &coverage->world);
     virtual_network_stats(world_network(world), &coverage->network);
     checker_stats(world_checker(world), &coverage->checker);
+    for (enum checker_excuse i = 0; i < EXCUSES; i++) {
+        coverage->excused[i] = coverage->checker.excuses[i];
+        coverage->excused_runs |= coverage->checker.excuses[i];
+    }
     for (unsigned i = 0; i < world_nodes(world); i++) {
         struct virtual_disk_stats disk;
 
@@ -708,6 +711,8 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
         require_same_values(&campaign);
     if (world_is_sound(world) && options.keys > 0)
         world_read_all(world);
+    if (world_is_sound(world) && options.keys > 0 && !campaign.is_apart)
+        world_judge_finality(world);
     world_examine(world);
     if (world_is_sound(world))
         require_same_logs(&campaign);
@@ -795,8 +800,10 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(checker.values_found, "values found below floors");
     for (enum checker_excuse i = 0; i < EXCUSES; i++) {
         snprintf(name, sizeof(name), "excused: %s", checker_excuse_name(i));
-        COUNT(checker.excuses[i], name);
+        COUNT(excused[i], name);
     }
+    COUNT(excused_runs, "seeds with an excuse");
+    COUNT(checker.finals, "puts judged at the end");
     COUNT(world.backups, "backups");
     COUNT(world.restored, "fault: machines set back");
     COUNT(world.restored_databases, "fault: databases set back");

@@ -324,13 +324,13 @@ static void fork_without_proof(struct story *story)
     prunes_all(world, 1);
     story_set_back(world, 2);
     story_puts(world, 2, "W");
-    assert_false(checker_excuse_apart(world_checker(world), nodes, 3));
+    assert_false(checker_excuse_apart(world_checker(world), nodes, 3, true));
     story_puts(world, 2, "X");
     story_puts(world, 2, "Y");
     world_heal(world);
     settle(world);
-    assert_true(checker_excuse_apart(world_checker(world), nodes, 3));
-    assert_false(checker_excuse_unnoticed(world_checker(world), nodes, 3));
+    assert_true(checker_excuse_apart(world_checker(world), nodes, 3, true));
+    assert_false(checker_excuse_apart(world_checker(world), nodes, 3, false));
     for (unsigned i = 0; i < 3; i++)
         assert_int_equal(gap_of(world, i), GOSSIP_GAP_FORKED);
     assert_int_equal(prune(world, 2), GOSSIP_KEPT_MEMBER);
@@ -369,7 +369,7 @@ static void eviction_names_other_branch(struct story *story)
     settle(world);
     assert_int_equal(story_have(world, 1, 2), 1);
     assert_int_equal(gap_of(world, 1), GOSSIP_GAP_NONE);
-    assert_true(checker_excuse_unnoticed(world_checker(world), nodes, 2));
+    assert_true(checker_excuse_apart(world_checker(world), nodes, 2, false));
     assert_true(world_values_agree(world));
     story_end(story);
 }

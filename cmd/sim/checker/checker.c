@@ -32,6 +32,7 @@ static const struct {
     [INVARIANT_ORDER] = {"I9", "order"},
     [INVARIANT_VALUES] = {"I10", "values"},
     [INVARIANT_RETENTION] = {"I11", "retention"},
+    [INVARIANT_FINALITY] = {"I12", "finality"},
 };
 
 const char *invariant_name(enum invariant invariant)
@@ -95,6 +96,7 @@ void checker_destroy(struct checker *checker)
         counts_clear(&node->floors);
         counts_clear(&node->floors_tried);
         event_set_clear(&node->lost);
+        event_set_clear(&node->displaced);
     }
     history_clear(&checker->history);
     free(checker->evictions);
@@ -293,6 +295,8 @@ static void save_cut(struct checker *checker, unsigned number, uint32_t author, 
                        dot);
     } else {
         counts_set(&node->cuts, author, cut);
+        if (history_is_forked(&checker->history, author, cut))
+            checker->history.authors[author].is_proven = true;
         checker->stats.cuts++;
         checker->stats.contested += have - checker_have(node, author);
     }
@@ -413,6 +417,8 @@ void checker_hold(struct checker *checker, struct node_record *node, uint32_t ev
     struct held_chain *chain;
 
     event_set_add(&node->delivered, event);
+    if (checker->nodes[delivered->node].identity != node->identity)
+        checker->history.events[event].is_spread = true;
     node->chains = room_for(node->chains, &node->chain_capacity, (size_t)delivered->author + 1,
                             sizeof(*node->chains));
     chain = &node->chains[delivered->author];

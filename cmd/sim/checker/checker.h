@@ -32,6 +32,8 @@ enum invariant {
                          writer was shown. */
     INVARIANT_RETENTION, /* I11 A node prunes only what may go, and knows who has what and who has
                             left. */
+    INVARIANT_FINALITY,  /* I12 No put that a remaining node has had is lost, and no replaced value
+                            is back. */
     INVARIANTS,
 };
 
@@ -50,20 +52,18 @@ struct violation {
     char witness[WITNESS_MAX]; /* Lines for a person: what, where, and what was seen. */
 };
 
-/* The limits of pruning that the checker lets pass: docs/testing.md. */
+/* The limits that the checker lets pass: docs/testing.md. */
 enum checker_excuse {
-    EXCUSE_CUT_VALUE, /* A value is missing. An event had replaced it, was pruned, and is contested.
-                       */
-    EXCUSE_FORKED_VALUE, /* A value is missing that follows a pruned fork of its author. */
-    EXCUSE_WITHHELD,     /* A value is missing that the rogue has left out of a floor. */
-    EXCUSE_DAMAGED,      /* A value is missing that a recovery has reported as lost. */
-    EXCUSE_COPY_SPARES,  /* The copy of a pruned put spares a value of another author. */
-    EXCUSE_NO_COPY,      /* An event that follows a pruned fork is not written again. */
-    EXCUSE_APART,        /* Nodes stay apart, with two branches of a fork that nobody can prove. */
-    EXCUSE_UNNOTICED,    /* The same, but a cut below a floor hides the difference from them. */
-    EXCUSE_RECEIPT,      /* A member with the other branch counts as having an event. */
-    EXCUSE_ONE_PRUNER, /* Nodes ignore a floor that only one member still has, until another joins.
-                        */
+    EXCUSE_EVICTION,   /* An eviction has taken back a write that a member had. */
+    EXCUSE_UNTOLD,     /* A replaced value is back: the owner of a fork could not tell. */
+    EXCUSE_MISJUDGED,  /* After two restores or with a wrong clock, it took a put for replaced. */
+    EXCUSE_OWNER_GONE, /* The owner of a fork is gone, so nobody writes its events again. */
+    EXCUSE_HASH,       /* A fork went unnoticed where a hash was pruned. */
+    EXCUSE_SPLIT,      /* A fork reached others and was pruned: a write is lost or a value back, */
+    EXCUSE_APART,      /* or nodes stay apart. */
+    EXCUSE_LIAR,       /* The rogue has left a value out of a floor, or forked its own past. */
+    EXCUSE_DAMAGED,    /* A value is missing that a recovery has reported as lost. */
+    EXCUSE_OPEN,       /* None of these. No rule prevents it yet. */
     EXCUSES,
 };
 
@@ -100,7 +100,7 @@ struct checker_stats {
     uint64_t with_beside;
     uint64_t reissued_puts;
     uint64_t reissued_deletes;
-    uint64_t keys_lost; /* Copies without the key of their original, which had too many siblings. */
+    uint64_t keys_lost; /* Copies without the key of their original. */
     uint64_t keys_read;
     uint64_t conflicts_read;
     uint64_t refused_early;      /* Publications that ended with NOT_FOUND, */
@@ -113,7 +113,8 @@ struct checker_stats {
     uint64_t floors_returned; /* and those that had raised a floor. */
     uint64_t values_found;    /* Below floors, by comparing with peers. */
     uint64_t left;            /* Events that say so. */
-    uint64_t excuses[EXCUSES];
+    uint64_t finals;          /* Puts that the end check has judged. */
+    bool excuses[EXCUSES];    /* Which limits the run has met. */
 };
 
 struct checker;
@@ -280,11 +281,16 @@ bool checker_agree(const struct checker *checker, const unsigned *nodes, size_t 
 void checker_floor_text(const struct checker *checker, unsigned node,
                         char ret_text[HISTORY_TEXT_MAX]);
 
-/* Whether EXCUSE_ONE_PRUNER, EXCUSE_APART or EXCUSE_UNNOTICED explains that these nodes do not
- * agree. They count it. */
+/* Whether a fork below a floor explains that these nodes do not agree. is_noticed: at least two of
+ * them show a gap that lasts. Notes the excuse. */
+bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count,
+                          bool is_noticed);
 bool checker_excuse_one_pruner(struct checker *checker, const unsigned *nodes, size_t count);
-bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count);
-bool checker_excuse_unnoticed(struct checker *checker, const unsigned *nodes, size_t count);
+
+/* The end check, for the nodes that remain, once they agree. Of all puts that one of them has had,
+ * node must show those that no writer has seen, and no others. Returns the node's error, if any. */
+int checker_finality(struct checker *checker, const unsigned *nodes, size_t count, unsigned node,
+                     struct gossip *gossip);
 
 /* Tells which node lacks what, one line each. */
 void checker_disagreement(const struct checker *checker, const unsigned *nodes, size_t count,

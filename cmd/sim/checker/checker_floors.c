@@ -24,8 +24,16 @@ static void take_chain(struct checker *checker, struct node_record *node, uint32
     uint32_t author = events[last].author;
 
     checker_note_losses(checker, node);
-    for (uint64_t seq = counts_get(&node->have, author); seq > 0; seq--)
-        event_set_remove(&node->delivered, checker_held_event(node, author, seq));
+    for (uint64_t seq = counts_get(&node->have, author); seq > 0; seq--) {
+        uint32_t held = checker_held_event(node, author, seq);
+
+        event_set_remove(&node->delivered, held);
+        event_set_add(&node->displaced, held);
+        /* It has no later stamp than the floor, and an earlier process has written it. */
+        if (&checker->nodes[events[held].node] == node && events[held].start != node->starts &&
+            events[held].hlc <= events[last].hlc)
+            checker->history.events[held].is_overlooked = true;
+    }
     for (uint32_t event = last; event != HISTORY_NONE; event = events[event].before) {
         checker_hold(checker, node, event);
         event_set_add(&node->regained, event);
@@ -289,28 +297,25 @@ void checker_withheld(struct checker *checker, const uint8_t id[GOSSIP_ID_SIZE],
         history->events[i].is_withheld = true;
 }
 
-enum checker_excuse checker_may_lack(const struct checker *checker, unsigned number,
-                                     const struct history_event *value)
+bool checker_may_lack(const struct checker *checker, unsigned number,
+                      const struct history_event *value)
 {
     const struct history *history = &checker->history;
 
     if (!checker_is_below(&checker->nodes[number], value))
-        return EXCUSES;
-    if (value->is_withheld)
-        return EXCUSE_WITHHELD;
-    if (value->is_damaged)
-        return EXCUSE_DAMAGED;
-    if (checker_is_fork_buried(checker, value->author) &&
-        history_is_contested(history, value->author, value->seq))
-        return EXCUSE_FORKED_VALUE;
+        return false;
+    if (value->is_withheld || value->is_damaged ||
+        (checker_is_fork_buried(checker, value->author) &&
+         history_is_contested(history, value->author, value->seq)))
+        return true;
     for (size_t i = 0; i < history->event_count; i++) {
         const struct history_event *other = &history->events[i];
 
         if (other->is_pruned && history_is_contested(history, other->author, other->seq) &&
             history_has_key(other, value->key) && history_replaces(other, value))
-            return EXCUSE_CUT_VALUE;
+            return true;
     }
-    return EXCUSES;
+    return false;
 }
 
 bool checker_is_fork_buried(const struct checker *checker, uint32_t author)
@@ -342,32 +347,20 @@ static bool is_apart_unnoticed(const struct node_record *a, const struct node_re
     return checker_is_cut(a, author, counts_get(&a->floors, author)) && is_apart(a, b, author);
 }
 
-static bool has_pair(const struct checker *checker, const unsigned *nodes, size_t count,
-                     bool (*fits)(const struct node_record *, const struct node_record *, uint32_t))
+bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count,
+                          bool is_noticed)
 {
     for (uint32_t author = 0; author < checker->history.author_count; author++) {
         for (size_t i = 0; i < count * count; i++) {
-            if (fits(&checker->nodes[nodes[i / count]], &checker->nodes[nodes[i % count]], author))
-                return true;
+            if (!(is_noticed ? is_apart : is_apart_unnoticed)(
+                    &checker->nodes[nodes[i / count]], &checker->nodes[nodes[i % count]], author))
+                continue;
+            checker->stats.excuses[checker_is_split(checker, author) ? EXCUSE_APART : EXCUSE_OPEN] =
+                true;
+            return true;
         }
     }
     return false;
-}
-
-bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count)
-{
-    bool is_excused = has_pair(checker, nodes, count, is_apart);
-
-    checker->stats.excuses[EXCUSE_APART] += is_excused;
-    return is_excused;
-}
-
-bool checker_excuse_unnoticed(struct checker *checker, const unsigned *nodes, size_t count)
-{
-    bool is_excused = has_pair(checker, nodes, count, is_apart_unnoticed);
-
-    checker->stats.excuses[EXCUSE_UNNOTICED] += is_excused;
-    return is_excused;
 }
 
 bool checker_excuse_one_pruner(struct checker *checker, const unsigned *nodes, size_t count)
@@ -382,7 +375,7 @@ bool checker_excuse_one_pruner(struct checker *checker, const unsigned *nodes, s
             for (size_t j = 0; j < count; j++)
                 lacking += checker_have(&checker->nodes[nodes[j]], author) < floor;
             if (lacking + 1 == count) {
-                checker->stats.excuses[EXCUSE_ONE_PRUNER]++;
+                checker->stats.excuses[EXCUSE_OPEN] = true;
                 return true;
             }
         }
@@ -415,22 +408,4 @@ int checker_lost_values(struct checker *checker, struct gossip_store *store)
         event->is_damaged = event->is_damaged || !is_kept;
     }
     return GOSSIP_OK;
-}
-
-const char *checker_excuse_name(enum checker_excuse excuse)
-{
-    static const char *const names[EXCUSES] = {
-        [EXCUSE_CUT_VALUE] = "value gone before a cut",
-        [EXCUSE_FORKED_VALUE] = "value of a pruned fork",
-        [EXCUSE_WITHHELD] = "value left out of a floor",
-        [EXCUSE_NO_COPY] = "pruned fork, no copy",
-        [EXCUSE_APART] = "pruned fork, nodes apart",
-        [EXCUSE_UNNOTICED] = "pruned fork, hidden by a cut",
-        [EXCUSE_RECEIPT] = "pruned fork, false receipt",
-        [EXCUSE_DAMAGED] = "value lost to bad bits",
-        [EXCUSE_COPY_SPARES] = "pruned fork, copy spares",
-        [EXCUSE_ONE_PRUNER] = "one pruner is left",
-    };
-
-    return names[excuse];
 }

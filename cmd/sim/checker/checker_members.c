@@ -124,7 +124,7 @@ static bool may_believe(struct checker *checker, unsigned number, unsigned membe
             pair_of(checker, number, i)->heard_ms <= other->set_back_ms + LATE_MS)
             return true;
         if (is_fork_hidden(checker, &checker->nodes[number], other, event)) {
-            checker->stats.excuses[EXCUSE_RECEIPT]++;
+            checker->stats.excuses[EXCUSE_HASH] = true;
             return true;
         }
     }

@@ -240,6 +240,7 @@ static void set_back(struct checker *checker, unsigned number, enum checker_disk
             checker->history.authors[i].is_lossy = true;
     }
     counts_clear(&node->shown);
+    event_set_clear(&node->displaced);
     node->was_set_back = true;
     node->reasons++;
     if (disk == CHECKER_SET_BACK_UNSEEN) {
@@ -293,6 +294,7 @@ int checker_started(struct checker *checker, unsigned number, struct gossip_stor
     if (walk.count == 0)
         node->delivered_before = checker->delivered_before;
     checker->stats.restarts++;
+    node->starts++;
     settle_epoch(node, node->own);
     node->epochs_told = node->epochs;
     if (disk == CHECKER_AS_IT_WAS)

@@ -1,8 +1,9 @@
 /*
  * The state of a checker, for the files that implement it: checker.c (saves), checker_written.c
  * (who may write what), checker_seen.c (what a writer had seen), checker_values.c (values),
- * checker_floors.c (what is pruned), checker_members.c (who has what), checker_start.c (what a
- * start finds), shown.c (what programs see) and overheard.c (datagrams).
+ * checker_floors.c (what is pruned), checker_members.c (who has what), checker_finality.c (the
+ * end check), checker_start.c (what a start finds), shown.c (what programs see) and overheard.c
+ * (datagrams).
  */
 #ifndef GOSSIP_LAB_CHECKER_STATE_H
 #define GOSSIP_LAB_CHECKER_STATE_H
@@ -94,6 +95,8 @@ struct node_record {
     struct gossip_table *table; /* Of its store, while it is up. */
     struct event_set lost;      /* What it held whenever it was set back or took a floor, */
     uint64_t set_back_ms;       /* and when that last happened. */
+    struct event_set displaced; /* What floors have replaced since it was last set back. */
+    uint64_t starts;
     uint64_t running_ms;
     bool is_liar;
 };
@@ -236,9 +239,9 @@ int checker_load_floors(struct checker *checker, unsigned number, const struct c
 /* Reads passed, last_gone and side. Returns the store's error. */
 int checker_read_marks(struct gossip_table *table, struct floor_marks *ret_marks);
 
-/* Why node may lack a value; EXCUSES: it may not. */
-enum checker_excuse checker_may_lack(const struct checker *checker, unsigned number,
-                                     const struct history_event *value);
+/* Whether node may lack a value for now. The end check judges whether it had to come back. */
+bool checker_may_lack(const struct checker *checker, unsigned number,
+                      const struct history_event *value);
 
 /* Whether a table has a value below its floor: 1, 0 or an error. */
 int checker_is_kept(const struct checker *checker, struct gossip_table *table,
@@ -250,6 +253,20 @@ bool checker_may_forget(const struct checker *checker, unsigned number,
 
 /* Whether author has forked, and some node has pruned the first event of a branch. */
 bool checker_is_fork_buried(const struct checker *checker, uint32_t author);
+
+/* The same, and two branches have reached other nodes than their owner. */
+bool checker_is_split(const struct checker *checker, uint32_t author);
+
+/* Whether one of these nodes can write what its key has written before. */
+bool checker_has_writer(const struct checker *checker, const unsigned *nodes, size_t count,
+                        uint32_t author);
+
+/* Notes whether node, which writes this copy of a put, could tell that the put was replaced.
+ * Returns whether it may leave the key out for that reason. */
+bool checker_judge_copy(struct checker *checker, unsigned number, uint32_t copy);
+
+/* The same hash for an original and its copies. */
+const uint8_t *checker_original_hash(const struct history_event *event);
 
 /* Notes a record if it is a member's certificate. is_saved is as in checker_learn_author(). */
 void checker_learn_member(struct checker *checker, unsigned number,

@@ -59,7 +59,7 @@ bool checker_may_forget(const struct checker *checker, unsigned number,
 
     return checker_is_below(&checker->nodes[number], event) &&
            (event->payload == NULL || !checker_is_sibling(writes, place) ||
-            checker_may_lack(checker, number, event) != EXCUSES);
+            checker_may_lack(checker, number, event));
 }
 
 /* ---- Reads. ---- */
@@ -145,20 +145,16 @@ static int remove_pruned(struct checker *checker, unsigned number, struct event_
 
     for (size_t i = 0; i < siblings->count; i++) {
         const struct history_event *event = siblings->events[i];
-        enum checker_excuse excuse;
-        int stays;
+        int stays = 1;
 
         if (event->payload == NULL && checker_is_below(&checker->nodes[number], event))
             continue;
-        excuse = checker_may_lack(checker, number, event);
-        stays =
-            excuse == EXCUSES ? 1 : checker_is_kept(checker, checker->nodes[number].table, event);
+        if (checker_may_lack(checker, number, event))
+            stays = checker_is_kept(checker, checker->nodes[number].table, event);
         if (stays < 0)
             return stays;
         if (stays)
             siblings->events[count++] = event;
-        else
-            checker->stats.excuses[excuse]++;
     }
     siblings->count = count;
     return GOSSIP_OK;
@@ -224,8 +220,7 @@ int checker_read_values(struct checker *checker, unsigned number, const struct g
 
 /* ---- Copies. ---- */
 
-/* An original and its copies have the same. */
-static const uint8_t *original_hash(const struct history_event *event)
+const uint8_t *checker_original_hash(const struct history_event *event)
 {
     return event->supersedes != NULL ? event->supersedes : event->hash;
 }
@@ -237,8 +232,8 @@ static struct event_list issues_of(const struct history *history, const struct h
     struct event_list issues = {0};
 
     for (const struct history_event *other = history->events; other < end; other++) {
-        if (!other->is_void &&
-            memcmp(original_hash(other), original_hash(event), GOSSIP_HASH_SIZE) == 0)
+        if (!other->is_void && memcmp(checker_original_hash(other), checker_original_hash(event),
+                                      GOSSIP_HASH_SIZE) == 0)
             list_add(&issues, other);
     }
     return issues;
@@ -302,9 +297,7 @@ static void check_replaced(struct checker *checker, unsigned number,
 
         checker->stats.checks++;
         if (!history_replaces(copy, other)) {
-            if (replacing == issues->count && has_lost_context(issues, other))
-                checker->stats.excuses[EXCUSE_COPY_SPARES]++;
-            else if (replacing == issues->count)
+            if (replacing == issues->count && !has_lost_context(issues, other))
                 checker_report_pair(
                     checker, number,
                     "writes a copy that spares the second, which its original replaced", copy,
@@ -341,6 +334,7 @@ void checker_check_copy(struct checker *checker, unsigned number, const struct h
 {
     struct event_list issues = issues_of(&checker->history, copy, copy);
     const struct history_event *original = issues.count > 0 ? issues.events[0] : NULL;
+    bool is_replaced;
 
     if (original == NULL || original->key == NULL) {
         if (copy->key != NULL)
@@ -349,12 +343,13 @@ void checker_check_copy(struct checker *checker, unsigned number, const struct h
         free(issues.events);
         return;
     }
+    is_replaced = checker_judge_copy(checker, number, (uint32_t)(copy - checker->history.events));
     checker->stats.checks++;
     checker->stats.reissued_puts += copy->key != NULL && copy->payload != NULL;
     checker->stats.reissued_deletes += copy->key != NULL && copy->payload == NULL;
     checker->stats.keys_lost += copy->key == NULL;
     if (!history_has_payload(copy, original->payload, original->payload_size) ||
-        (copy->key == NULL ? !may_lose_key(checker, number, &issues)
+        (copy->key == NULL ? !is_replaced && !may_lose_key(checker, number, &issues)
                            : !history_has_key(original, copy->key)))
         checker_report_pair(checker, number,
                             "writes a copy with another key or payload than its original", copy,

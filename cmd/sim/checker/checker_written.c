@@ -161,6 +161,7 @@ uint32_t checker_create_event(struct checker *checker, unsigned number, uint32_t
         checker_report(checker, INVARIANT_CAUSAL, "n%u writes %s: %s", number + 1, dot, reason);
         return HISTORY_NONE;
     }
+    history->events[event].start = node->starts;
     checker->stats.events++;
     checker->stats.forks += history->events[event].other != HISTORY_NONE ||
                             history_find(history, author, record->seq) != event;

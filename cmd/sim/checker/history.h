@@ -71,6 +71,7 @@ struct history_author {
     uint64_t fork;    /* The least seq that has two contents; 0: there is none. */
     uint64_t evicted; /* From which seq on an eviction ends it; 0: none does. */
     uint64_t named;   /* The greatest seq that the clock of any event names as a cause. */
+    bool is_proven;   /* A node has cut it at a dot with two contents. */
     bool is_opened;   /* Its node wrote as another author before: its first event opens it. */
     bool is_lossy;    /* A disk of its node was set back, or is away: of its events some may be with
                        * nobody. */
@@ -82,7 +83,8 @@ struct history_event {
     uint64_t seq;
     uint32_t before; /* The event it follows in its chain; HISTORY_NONE for the first. */
     uint32_t other;  /* Another content of its dot; HISTORY_NONE at the end. */
-    unsigned node;   /* Where it was written. */
+    unsigned node;   /* Where it was written, */
+    uint64_t start;  /* and after how many starts of that node. */
     uint64_t time_ms;
     uint64_t hlc;
     uint64_t wall_ms; /* Its author's wall clock, as its body tells. */
@@ -103,7 +105,10 @@ struct history_event {
     size_t mention_count;
     bool owns_mentions; /* Else they are those of the event before it. */
     bool is_shown;      /* Somebody outside its node has seen it: it can never be another. */
+    bool is_spread;     /* A node with another key has held it. */
+    bool is_in_doubt;   /* A copy with its key: its writer could not tell that it was replaced. */
     bool is_pruned;     /* Some node has pruned it. */
+    bool is_overlooked; /* A floor has replaced it at its writer, who had no sign of the fork. */
     bool is_withheld;   /* A floor has left it out. */
     bool is_damaged;    /* A recovery has lost it. */
 };

@@ -712,9 +712,8 @@ void checker_disagreement(const struct checker *checker, const unsigned *nodes, 
 
 /* ---- What was written behind a cut, and written again. ---- */
 
-/* Whether one of these nodes can write what its key has written before. */
-static bool has_writer(const struct checker *checker, const unsigned *nodes, size_t count,
-                       uint32_t author)
+bool checker_has_writer(const struct checker *checker, const unsigned *nodes, size_t count,
+                        uint32_t author)
 {
     for (size_t i = 0; i < count; i++) {
         if (checker_is_own(checker, nodes[i], author))
@@ -755,12 +754,14 @@ void checker_reissues(struct checker *checker, const unsigned *nodes, size_t cou
 
             if (!event_set_has(&node->delivered, j) || event->kind != GOSSIP_EVENT_APPLICATION ||
                 !checker_is_cut(node, event->author, event->seq) ||
-                !has_writer(checker, nodes, count, event->author))
+                !checker_has_writer(checker, nodes, count, event->author))
                 continue;
             checker->stats.checks++;
             issues = count_copies(checker, &checker->nodes[nodes[0]], event);
             if (issues == 0 && checker_is_fork_buried(checker, event->author))
-                checker->stats.excuses[EXCUSE_NO_COPY]++;
+                checker->stats.excuses[checker_is_split(checker, event->author) ? EXCUSE_SPLIT
+                                                                                : EXCUSE_OPEN] =
+                    true;
             else if (issues != 1)
                 checker_report(checker, issues == 0 ? INVARIANT_DURABLE : INVARIANT_NO_REUSE,
                                "of an event that n%u holds behind a cut %u issues count\n  %s",

@@ -218,6 +218,9 @@ const char *world_key(unsigned number, char ret_key[GOSSIP_VALUE_KEY_MAX + 1]);
 /* Reads all keys at every node that is up. Time passes if a node still lists its keys. */
 void world_read_all(struct world *world);
 
+/* The end check of checker_finality(), at each node that takes part. Call it when they agree. */
+void world_judge_finality(struct world *world);
+
 /* Ends the process at once. damage says what happens to writes that are not synced: NONE if only
  * the process dies, the others if the machine loses power. */
 void world_kill(struct world *world, unsigned node, enum virtual_damage damage);

@@ -2,6 +2,7 @@
 #include "cmd/sim/world/world_state.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/base/allocate.h"
@@ -114,6 +115,25 @@ static bool trace_values(struct world_node *node, struct trace *trace)
     }
     gossip_values_close(values);
     return end_read(node, found);
+}
+
+void world_judge_finality(struct world *world)
+{
+    unsigned *nodes = room_new(world->count * sizeof(*nodes));
+    size_t count = 0;
+
+    for (unsigned i = 0; i < world->count; i++) {
+        if (world_takes_part(world, i) && world_checker_of(&world->nodes[i]) != NULL)
+            nodes[count++] = i;
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct world_node *node = &world->nodes[nodes[i]];
+
+        if (!can_read(node) ||
+            !end_read(node, checker_finality(world->checker, nodes, count, nodes[i], node->gossip)))
+            checker_report(world->checker, INVARIANT_VALUES, "n%u shows no values", nodes[i] + 1);
+    }
+    free(nodes);
 }
 
 bool world_values_agree(struct world *world)
