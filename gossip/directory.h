@@ -25,8 +25,10 @@ struct gossip_directory_options {
     size_t join_count;
     bool is_observer; /* Keep only the clock, in the file store clock.json, which is made if it is
                          missing. store.db is not needed. */
-    const struct gossip_options *node; /* Further options for gossip_create(). Leave store, table,
-                                          transport, identity and joins at zero; time may be. */
+    const struct gossip_options
+        *node; /* Further options for gossip_create(). Leave store, table,
+                  transport, identity and joins at zero. time and machine_boot are filled in; so is
+                  saver, for this directory. */
 };
 
 /*

@@ -42,7 +42,8 @@ enum gossip_limit {
     GOSSIP_RUN_SIZE_MAX = 2097408,      /* A run's stream: under 2 MiB of bodies, 64 lengths. */
     GOSSIP_NAME_MAX = 32,               /* Bytes of a node's name. */
     GOSSIP_RECORD_MAX = 8192,           /* Bytes of a signed record. */
-    GOSSIP_EVICTION_EPOCHS_MAX = 64,    /* Epochs that one eviction names. */
+    GOSSIP_EVICTION_EPOCHS_MAX = 64,    /* Epochs that one record of an eviction names. */
+    GOSSIP_RESTORABLE_EPOCHS = 48,      /* With so many, GOSSIP_RESTORABLE opens no more. */
 
     /* What one node publishes, unless it is configured otherwise. */
     GOSSIP_PAYLOAD_DEFAULT = 65536,

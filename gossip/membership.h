@@ -75,6 +75,33 @@ int gossip_received_by(const struct gossip *gossip, struct gossip_dot dot);
  * then stop it. LIMIT, OBSERVER, NOMEM. */
 int gossip_leave(struct gossip *gossip, uint64_t *ret_ticket);
 
+/* Puts members out that are gone, and takes nothing back: all events that any member has of them
+ * count. For a stolen key call gossip_evict(). keys has count keys, one after the other. The right,
+ * the errors and when it is durable are as for gossip_evict(), but an observer can do it too.
+ * EXISTS (all are out already), INVALID (count is 0). */
+int gossip_remove(struct gossip *gossip, const uint8_t *keys, size_t count,
+                  const struct gossip_cluster *cluster);
+
+/* A node that was refused because a replaced key of the cluster has signed its certificate.
+ * Whoever has that key can make one, with any name. Set size before the call. */
+struct gossip_stranger {
+    size_t size; /* sizeof(struct gossip_stranger) */
+    uint8_t key[GOSSIP_KEY_SIZE];
+    const char *name; /* Lent until gossip_run(). */
+    struct gossip_address address;
+    uint64_t heard_ms; /* How long ago it was refused last. */
+};
+
+/* Shows one of the last 16 since the start. NOT_FOUND past the last one, INVALID (size). */
+int gossip_stranger_get(const struct gossip *gossip, size_t index,
+                        struct gossip_stranger *ret_stranger);
+
+/* Makes such a stranger a member: with the cluster's key, or with this node's own right to admit if
+ * cluster is NULL. It is durable after the next gossip_run(). NOT_FOUND (no stranger has this key),
+ * PERMISSION, RENEWED, FOREIGN, EVICTED, LEFT, LIMIT, FULL, and the errors of gossip_run(). */
+int gossip_admit(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+                 const struct gossip_cluster *cluster);
+
 #ifdef __cplusplus
 }
 #endif

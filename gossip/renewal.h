@@ -42,9 +42,8 @@ uint32_t gossip_generation(const struct gossip *gossip);
  * It goes on as a new author. After a crash in between, repeat the call.
  *
  * Events of the old key that only other nodes have would be lost, so be in step first. SET_BACK
- * (the node may lack own events, or has yet to write some again), LIMIT (the key has more epochs
- * than an eviction can name), RENEWED (cluster is not current), FOREIGN, LEFT, OBSERVER, FULL, and
- * the errors of gossip_run().
+ * (the node may lack own events, or has yet to write some again), RENEWED (cluster is not current),
+ * FOREIGN, LEFT, OBSERVER, FULL, and the errors of gossip_run().
  */
 int gossip_renew_identity(struct gossip *gossip, const struct gossip_cluster *cluster,
                           struct gossip_identity **ret_identity);

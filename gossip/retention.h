@@ -67,7 +67,39 @@ enum gossip_gap {
     GOSSIP_GAP_IGNORED, /* It is not new, set back or long away, so the peer had to keep them. */
     GOSSIP_GAP_FORKED,  /* The two hold different events under one dot; the proof is pruned. */
     GOSSIP_GAP_UNABLE,  /* Its store cannot take a floor. */
+    GOSSIP_GAP_UNSAVED, /* The export that must come first has failed. It is tried again. */
 };
+
+/* Makes the node take the floor of this member, although the gap is IGNORED. The floor may lack
+ * values that this node has. NOT_FOUND: this member has pruned nothing that is missing here. */
+int gossip_take_floor(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
+
+/* A floor removes the events that it covers. If gossip_options.retention would keep any, the node
+ * first writes an export (gossip_export_open()) to gossip_options.saver, and tells of it with
+ * GOSSIP_NOTICE_EXPORTED. After any error of the saver the floor waits. */
+struct gossip_saver {
+    const struct gossip_saver_ops *ops;
+};
+
+/* Functions of a saver. */
+struct gossip_saver_ops {
+    size_t size; /* sizeof(struct gossip_saver_ops) */
+
+    /* Takes the next bytes. The first call after finish() or discard() begins another export. */
+    int (*write)(struct gossip_saver *saver, const uint8_t *bytes, size_t size);
+
+    /* Makes the export durable. *ret_name tells users where it is; lent until the next call. */
+    int (*finish)(struct gossip_saver *saver, const char **ret_name);
+
+    /* Removes an export that is not finished, if there is one. */
+    void (*discard)(struct gossip_saver *saver);
+};
+
+/* Makes a saver that writes files named before-floor-TIME.export into a directory. NOMEM. */
+int gossip_saver_open(const char *directory, struct gossip_saver **ret_saver);
+
+/* Closes it, after the gossip is destroyed. NULL is allowed. */
+void gossip_saver_close(struct gossip_saver *saver);
 
 /* This node's floor. gossip_author() shows each author's part of it. */
 struct gossip_floor {

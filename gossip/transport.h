@@ -124,6 +124,12 @@ struct gossip_time {
 /* The machine's clocks and randomness, for any thread. Never freed, never NULL. */
 struct gossip_time *gossip_system_time(void);
 
+/* Bytes of the id of a boot. */
+enum { GOSSIP_BOOT_ID_SIZE = 16 };
+
+/* Writes an id that changes whenever the machine boots; all zero if the system does not tell. */
+void gossip_system_boot(uint8_t ret_id[GOSSIP_BOOT_ID_SIZE]);
+
 #ifdef __cplusplus
 }
 #endif

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "gossip/base/options.h"
+#include "gossip/retention.h"
 #include "store/base/node_files.h"
 #include "store/observer/file.h"
 #include "store/sqlite/sqlite.h"
@@ -25,6 +26,7 @@ struct gossip_directory {
     int lock; /* Of store.db, held by an observer; else -1. */
     struct gossip_store *store;
     struct gossip_transport *transport;
+    struct gossip_saver *saver;
     struct gossip *gossip;
 };
 
@@ -195,6 +197,11 @@ static int create_node(struct opening *opening, struct gossip_directory *directo
     node->joins = opening->joins;
     if (node->time == NULL)
         node->time = gossip_system_time();
+    if (node->saver == NULL && gossip_saver_open(opening->path, &directory->saver) < 0)
+        return no_memory(opening);
+    if (node->saver == NULL)
+        node->saver = directory->saver;
+    gossip_system_boot(node->machine_boot);
     error = gossip_create(node, &directory->gossip);
     if (error == GOSSIP_OK)
         return GOSSIP_OK;
@@ -255,6 +262,7 @@ void gossip_directory_close(struct gossip_directory *directory)
     if (directory == NULL)
         return;
     gossip_destroy(directory->gossip);
+    gossip_saver_close(directory->saver);
     gossip_transport_close(directory->transport);
     gossip_store_close(directory->store);
     if (directory->lock >= 0)

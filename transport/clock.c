@@ -2,8 +2,11 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/random.h>
 
+#include "gossip/base/hex.h"
 #include "gossip/gossip.h"
 
 enum {
@@ -76,4 +79,20 @@ struct gossip_time *gossip_system_time(void)
     };
 
     return &system_time.base;
+}
+
+void gossip_system_boot(uint8_t ret_id[GOSSIP_BOOT_ID_SIZE])
+{
+    FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
+    char digits[2 * GOSSIP_BOOT_ID_SIZE];
+    size_t count = 0;
+
+    for (int c; file != NULL && count < sizeof(digits) && (c = getc(file)) != EOF;) {
+        if (c != '-')
+            digits[count++] = (char)c;
+    }
+    if (file != NULL)
+        fclose(file);
+    if (count < sizeof(digits) || !hex_read(digits, GOSSIP_BOOT_ID_SIZE, ret_id))
+        memset(ret_id, 0, GOSSIP_BOOT_ID_SIZE);
 }

@@ -1,7 +1,5 @@
 /*
- * Answers for programs, as described in docs/reference/cli.md. Only json*.c use jansson. Each
- * answer is one object without white space. Characters outside ASCII are written as \uXXXX, so that
- * no answer can control a terminal.
+ * Answers for programs, as described in docs/reference/cli.md. Each answer is one object.
  *
  * Functions with ret_text add to it; it is marked as failed when memory runs out.
  */
@@ -121,6 +119,12 @@ void json_status(const struct view *view, struct text *ret_text);
 /* The result of an eviction. repeated: the member was evicted before. */
 void json_evicted(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE], bool repeated,
                   struct text *ret_text);
+void json_removed(const struct view *view, const uint8_t *keys, size_t count, bool repeated,
+                  struct text *ret_text);
+
+/* {"FIELD":"n2","key":"..."} */
+void json_named(const char *field, const char *name, const uint8_t key[GOSSIP_KEY_SIZE],
+                struct text *ret_text);
 /* view is NULL if the proof comes from a file and there is no node. */
 void json_proof(const struct view *view, const struct proof_view *proof, struct text *ret_text);
 /* repeated: an earlier request with the same key has written the event. */
@@ -145,15 +149,17 @@ bool json_backup_has_ended(const char *data, size_t size, const char *path, bool
 
 /* The number of faults that are set, and what they have done so far. */
 void json_faults(size_t count, const struct faults_stats *stats, struct text *ret_text);
-void json_stopping(struct text *ret_text);
+
+/* Objects with one member: a number, a string, or true. */
+void json_count(const char *field, uint64_t count, struct text *ret_text);
+void json_word(const char *field, const char *word, struct text *ret_text);
+void json_yes(const char *field, struct text *ret_text);
 
 /* The result of `gossip init`. cluster_key is NULL if the cluster existed before. */
 void json_made(const struct gossip_identity *identity, const char *directory,
                const char *cluster_key, struct text *ret_text);
 
-/* The output of `gossip verify`: a fault, a note, and the summary. */
-void json_fault(const char *fault, struct text *ret_text);
-void json_note(const char *note, struct text *ret_text);
+/* The summary of `gossip verify`. */
 void json_verified(uint64_t events, uint64_t faults, uint64_t forks, struct text *ret_text);
 
 /* hint may be NULL. */

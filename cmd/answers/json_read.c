@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cmd/args/when.h"
+#include "cmd/base/json_writer.h"
 #include "gossip/base/base64.h"
 
 bool json_read_cursor(const char *data, size_t size, struct text *ret_text)
@@ -288,4 +289,21 @@ bool json_read_error(const char *data, size_t size, struct text *ret_text)
     }
     json_decref(object);
     return error != NULL;
+}
+
+bool json_backup_has_ended(const char *data, size_t size, const char *path, bool *ret_is_other)
+{
+    json_t *object = json_loadb(data, size, 0, NULL);
+    const json_t *told = json_object_get(object, "backup");
+    bool is_done = json_is_true(json_object_get(object, "done"));
+    struct text written = {0};
+    json_t *ours;
+
+    json_put_string(&written, NULL, path); /* As the node does, if path is not UTF-8. */
+    ours = json_loadb(written.data, written.size, JSON_DECODE_ANY, NULL);
+    *ret_is_other = told && ours && !json_equal(told, ours);
+    text_clear(&written);
+    json_decref(ours);
+    json_decref(object);
+    return is_done || *ret_is_other;
 }

@@ -9,6 +9,7 @@ enum {
     DIGITS_LEAST = 8,
     /* Bytes of a key to show if several members have one name. The log shows as many. */
     SHOWN = 8,
+    NAMED_MAX = 8,
 };
 
 struct member {
@@ -162,4 +163,77 @@ bool members_next_admitted(const struct view *view, const uint8_t key[GOSSIP_KEY
         return true;
     }
     return false;
+}
+
+static bool takes_part(const struct view *view, size_t index, struct gossip_member *ret_member)
+{
+    return view_member(view, index, ret_member) && ret_member->state == GOSSIP_MEMBER_ACTIVE;
+}
+
+bool members_is_unheard(const struct view *view, size_t index)
+{
+    struct gossip_member member;
+    struct gossip_peer peer;
+
+    return takes_part(view, index, &member) &&
+           gossip_peer(view->gossip, index, &peer) == GOSSIP_OK && peer.state != GOSSIP_PEER_ALIVE;
+}
+
+bool members_is_before_0_3(const struct view *view, size_t index)
+{
+    struct gossip_member member;
+
+    return takes_part(view, index, &member) && member.version != 0 &&
+           member.version < GOSSIP_VERSION_NUMBER(0, 3, 0);
+}
+
+const char *members_next(const struct view *view, members_test *test, const uint8_t *except,
+                         size_t *index)
+{
+    struct gossip_peer peer;
+
+    while (gossip_peer(view->gossip, (*index)++, &peer) == GOSSIP_OK) {
+        if ((!except || memcmp(peer.key, except, GOSSIP_KEY_SIZE) != 0) && test(view, *index - 1))
+            return peer.name;
+    }
+    return NULL;
+}
+
+size_t members_add_names(const struct view *view, members_test *test, const uint8_t *except,
+                         struct text *text)
+{
+    size_t count = 0;
+    size_t index = 0;
+
+    for (const char *name; (name = members_next(view, test, except, &index)); count++) {
+        if (count < NAMED_MAX)
+            text_print(text, "%s%s", count > 0 ? ", " : "", name);
+    }
+    if (count > NAMED_MAX)
+        text_print(text, " and %zu more", count - NAMED_MAX);
+    return count;
+}
+
+bool members_stranger(const struct view *view, size_t index, struct gossip_stranger *ret_stranger)
+{
+    ret_stranger->size = sizeof(*ret_stranger);
+    return gossip_stranger_get(view->gossip, index, ret_stranger) == GOSSIP_OK;
+}
+
+int members_find_stranger(const struct view *view, const char *text,
+                          struct gossip_stranger *ret_stranger)
+{
+    struct gossip_stranger stranger;
+    size_t count = 0;
+
+    for (size_t i = 0; members_stranger(view, i, &stranger); i++) {
+        struct member member;
+
+        memcpy(member.key, stranger.key, GOSSIP_KEY_SIZE);
+        if (has_digits(&member, text) && count++ == 0)
+            *ret_stranger = stranger;
+    }
+    if (count == 0)
+        return GOSSIP_ERR_NOT_FOUND;
+    return count == 1 ? GOSSIP_OK : GOSSIP_ERR_INVALID;
 }

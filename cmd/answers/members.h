@@ -20,4 +20,27 @@ const char *members_name(const struct view *view, const uint8_t key[GOSSIP_KEY_S
 bool members_next_admitted(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE],
                            size_t *index, char ret_name[GOSSIP_NAME_MAX + 1]);
 
+/* Tests of a peer, by its number. */
+typedef bool members_test(const struct view *view, size_t index);
+members_test members_is_unheard;    /* It takes part, and does not answer here. */
+members_test members_is_before_0_3; /* It takes part, and has told such a version. */
+
+/* Finds the next peer that passes test, other than except (which may be NULL). Start with *index =
+ * 0. Returns its name, or NULL at the end. */
+const char *members_next(const struct view *view, members_test *test, const uint8_t *except,
+                         size_t *index);
+
+/* Adds the names of all those, or of the first few and how many more. Returns how many there are.
+ */
+size_t members_add_names(const struct view *view, members_test *test, const uint8_t *except,
+                         struct text *text);
+
+/* Shows a stranger by its number. Returns false past the last one. */
+bool members_stranger(const struct view *view, size_t index, struct gossip_stranger *ret_stranger);
+
+/* Finds a stranger by at least eight hex digits of its key. NOT_FOUND, INVALID (more than one
+ * fits). */
+int members_find_stranger(const struct view *view, const char *text,
+                          struct gossip_stranger *ret_stranger);
+
 #endif

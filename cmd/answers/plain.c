@@ -268,6 +268,27 @@ static void add_joins(const struct view *view, struct text *ret_text)
     }
 }
 
+static void add_strangers(const struct view *view, struct text *ret_text)
+{
+    char address[GOSSIP_ADDRESS_TEXT_MAX];
+    struct gossip_stranger stranger;
+    size_t count = 0;
+
+    for (; members_stranger(view, count, &stranger); count++) {
+        gossip_address_to_text(&stranger.address, address);
+        colour_add(ret_text, view->colour, COLOUR_UNSURE, "refused", 0);
+        text_add(ret_text, ": ");
+        text_add_hex(ret_text, stranger.key, 8);
+        text_print(ret_text, " at %s, which calls itself %s, ", address, stranger.name);
+        add_duration(ret_text, stranger.heard_ms);
+        text_add(ret_text, "\n");
+    }
+    if (count > 0)
+        text_add(ret_text,
+                 "its certificate is from before the cluster's key was renewed; if `gossip key` on "
+                 "a machine of yours shows this key, let it in with `gossip admit KEY`\n");
+}
+
 int plain_peers(const struct view *view, struct text *ret_text)
 {
     static const struct cell headings[PEER_COLUMNS] = {
@@ -285,6 +306,7 @@ int plain_peers(const struct view *view, struct text *ret_text)
     if (count == 0) {
         text_add(ret_text, "no peers are known\n");
         add_joins(view, ret_text);
+        add_strangers(view, ret_text);
         return GOSSIP_OK;
     }
     for (size_t i = 0; gossip_peer(view->gossip, i, &peer) == GOSSIP_OK; i++) {
@@ -298,6 +320,7 @@ int plain_peers(const struct view *view, struct text *ret_text)
         if (gossip_peer(view->gossip, i, &peer) == GOSSIP_OK)
             error = add_peer(view, i, &peer, widths, ret_text);
     add_joins(view, ret_text);
+    add_strangers(view, ret_text);
     return error;
 }
 
@@ -420,6 +443,7 @@ static void add_cuts(const struct view *view, struct text *ret_text)
 static void add_epochs(const struct view *view, struct text *ret_text)
 {
     const char *label = "before";
+    size_t count = 1;
     struct gossip_author author;
 
     for (uint32_t i = 0; i < names_count(view->names); i++) {
@@ -430,7 +454,13 @@ static void add_epochs(const struct view *view, struct text *ret_text)
         text_add_hex(ret_text, author.epoch, GOSSIP_EPOCH_SIZE);
         text_print(ret_text, ", %" PRIu64 " events\n", author.have);
         label = "";
+        count++;
     }
+    if (count < GOSSIP_RESTORABLE_EPOCHS || !view_is_restorable(view))
+        return;
+    colour_add_label(ret_text, view->colour, "");
+    colour_add(ret_text, view->colour, COLOUR_BAD, "--restorable opens no more epochs", 0);
+    text_add(ret_text, ", so a restore can fork: stop the node and run `gossip renew node`\n");
 }
 
 static void add_peers(const struct view *view, struct text *ret_text)

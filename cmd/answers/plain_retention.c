@@ -113,8 +113,8 @@ static const char *obstacle(enum gossip_kept kept)
         return "an open watch, log, keys or export still needs the oldest event; let it read on, "
                "or end it";
     case GOSSIP_KEPT_MEMBER:
-        return "a member may still need the oldest event; evict that member only if it will not "
-               "return";
+        return "a member may still need the oldest event; if it will not return, run `gossip "
+               "remove`";
     case GOSSIP_KEPT_ONLY_COPY:
         return "no other member is known to have the oldest event; look at `gossip peers`";
     case GOSSIP_KEPT_BUSY:
@@ -136,13 +136,16 @@ static const char *gap_sentence(enum gossip_gap gap)
         return "this node is taking its floor, with the values: wait";
     case GOSSIP_GAP_IGNORED:
         return "that peer pruned them too early, so this node ignores its floor: start a node that "
-               "has them, or let a new node join if you trust that peer; use the same "
+               "has them, or run `gossip take-floor` if you trust that peer; use the same "
                "--absent-after everywhere";
     case GOSSIP_GAP_FORKED:
         return "a fork below a floor keeps the two apart: choose the side to keep; save the events "
-               "of the other side's nodes with `gossip export`, evict them, and add new nodes";
+               "of the other side's nodes with `gossip export`, remove them, and add new nodes";
     case GOSSIP_GAP_UNABLE:
         return "this node's store cannot take a floor: replace this node by a new one";
+    case GOSSIP_GAP_UNSAVED:
+        return "its floor would remove events that this node keeps, and their export cannot be "
+               "written to the node's directory: make room there";
     }
     return "";
 }

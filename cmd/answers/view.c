@@ -297,9 +297,10 @@ const char *view_kept(enum gossip_kept kept)
 const char *view_gap(enum gossip_gap gap)
 {
     static const char *const names[] = {
-        [GOSSIP_GAP_NONE] = "none",     [GOSSIP_GAP_WAITING] = "waiting",
-        [GOSSIP_GAP_TAKING] = "taking", [GOSSIP_GAP_IGNORED] = "ignored",
-        [GOSSIP_GAP_FORKED] = "forked", [GOSSIP_GAP_UNABLE] = "unable",
+        [GOSSIP_GAP_NONE] = "none",       [GOSSIP_GAP_WAITING] = "waiting",
+        [GOSSIP_GAP_TAKING] = "taking",   [GOSSIP_GAP_IGNORED] = "ignored",
+        [GOSSIP_GAP_FORKED] = "forked",   [GOSSIP_GAP_UNABLE] = "unable",
+        [GOSSIP_GAP_UNSAVED] = "unsaved",
     };
 
     return names[gap];
@@ -307,10 +308,15 @@ const char *view_gap(enum gossip_gap gap)
 
 bool view_gap_lasts(enum gossip_gap gap)
 {
-    return gap == GOSSIP_GAP_IGNORED || gap == GOSSIP_GAP_FORKED || gap == GOSSIP_GAP_UNABLE;
+    return gap >= GOSSIP_GAP_IGNORED;
 }
 
 const struct gossip_address *view_sender(const struct gossip *gossip, uint64_t delivery)
 {
     return senders_find(&gossip->node->senders, &gossip->node->peers, delivery);
+}
+
+bool view_is_restorable(const struct view *view)
+{
+    return (view->gossip->options.flags & GOSSIP_RESTORABLE) != 0;
 }

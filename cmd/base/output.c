@@ -45,6 +45,18 @@ enum exit_code output_write(struct output *output, const char *data, size_t size
     return EXIT_OK;
 }
 
+enum exit_code output_print(struct text *text)
+{
+    enum exit_code code = EXIT_MEMORY;
+
+    if (text->failed)
+        complain("no memory to show the result; free some");
+    else
+        code = output_write(&(struct output){0}, text->data, text->size);
+    text_clear(text);
+    return code;
+}
+
 enum exit_code output_finish(struct output *output, enum exit_code code)
 {
     if (!output->path)

@@ -6,6 +6,7 @@
 #define CMD_OUTPUT_H
 
 #include "cmd/base/exit.h"
+#include "cmd/base/text.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -21,6 +22,9 @@ enum exit_code output_create(const char *path, struct output *ret_output);
 
 /* Writes all of data[size]. On failure prints an error and returns EXIT_INPUT_OUTPUT. */
 enum exit_code output_write(struct output *output, const char *data, size_t size);
+
+/* Writes text to standard output, and clears it. */
+enum exit_code output_print(struct text *text);
 
 /* Closes the file: if code is EXIT_OK, makes it durable, else removes it. Returns code, or the exit
  * code of a failure here. Does nothing to standard output. */

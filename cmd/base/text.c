@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "gossip/base/hex.h"
 #include "gossip/base/utf8.h"
 
 void text_clear(struct text *text)
@@ -40,14 +41,40 @@ static bool text_reserve(struct text *text, size_t size)
     return true;
 }
 
-void text_add_bytes(struct text *text, const void *data, size_t size)
+char *text_extend(struct text *text, size_t size)
 {
-    if (!text_reserve(text, size))
-        return;
-    if (size > 0)
-        memcpy(text->data + text->size, data, size);
+    if ((text->failed || size >= text->capacity - text->size) && !text_reserve(text, size))
+        return NULL;
     text->size += size;
     text->data[text->size] = '\0';
+    return text->data + text->size - size;
+}
+
+void text_add_bytes(struct text *text, const void *data, size_t size)
+{
+    char *room = text_extend(text, size);
+
+    if (room && size > 0)
+        memcpy(room, data, size);
+}
+
+void text_add_char(struct text *text, char character)
+{
+    char *room = text_extend(text, 1);
+
+    if (room)
+        *room = character;
+}
+
+void text_add_number(struct text *text, uint64_t number)
+{
+    char digits[20];
+    size_t first = sizeof(digits);
+
+    do
+        digits[--first] = (char)('0' + number % 10);
+    while ((number /= 10) > 0);
+    text_add_bytes(text, digits + first, sizeof(digits) - first);
 }
 
 void text_add(struct text *text, const char *string)
@@ -75,10 +102,10 @@ void text_print(struct text *text, const char *format, ...)
 
 void text_add_hex(struct text *text, const uint8_t *data, size_t size)
 {
-    static const char digits[] = "0123456789abcdef";
+    char *room = size < SIZE_MAX / 2 ? text_extend(text, 2 * size) : NULL;
 
-    for (size_t i = 0; i < size; i++)
-        text_add_bytes(text, (char[]){digits[data[i] >> 4], digits[data[i] & 15]}, 2);
+    if (room)
+        hex_write(data, size, room);
 }
 
 void text_pad(struct text *text, size_t column)
@@ -183,59 +210,6 @@ void text_add_quoted(struct text *text, const char *word)
             text_add_bytes(text, word, 1);
     }
     text_add(text, "'");
-}
-
-/* Writes a code point as text_add_json() describes. Returns the number of bytes written. */
-static size_t json_escape(uint32_t point, char ret_text[16])
-{
-    switch (point) {
-    case '\n':
-        return (size_t)snprintf(ret_text, 16, "\\n");
-    case '\t':
-        return (size_t)snprintf(ret_text, 16, "\\t");
-    case '\r':
-        return (size_t)snprintf(ret_text, 16, "\\r");
-    case '"':
-    case '\\':
-        return (size_t)snprintf(ret_text, 16, "\\%c", (char)point);
-    default:
-        break;
-    }
-    if (point >= ' ' && point <= '~') {
-        ret_text[0] = (char)point;
-        return 1;
-    }
-    if (point <= 0xffff)
-        return (size_t)snprintf(ret_text, 16, "\\u%04x", (unsigned)point);
-    return (size_t)snprintf(ret_text, 16, "\\u%04x\\u%04x",
-                            (unsigned)(0xd800 + ((point - 0x10000) >> 10)),
-                            (unsigned)(0xdc00 + ((point - 0x10000) & 0x3ff)));
-}
-
-bool text_add_json(struct text *text, const void *data, size_t size, size_t maximum)
-{
-    const uint8_t *bytes = data;
-    size_t added = 0;
-    size_t length;
-
-    for (size_t i = 0; i < size; i += length) {
-        char escape[16];
-        size_t escape_size;
-        uint32_t point;
-
-        length = utf8_decode(bytes + i, size - i, &point);
-        if (length > 0) {
-            escape_size = json_escape(point, escape);
-        } else {
-            length = 1;
-            escape_size = (size_t)snprintf(escape, sizeof(escape), "\\\\x%02x", bytes[i]);
-        }
-        if (escape_size > maximum - added)
-            return false;
-        text_add_bytes(text, escape, escape_size);
-        added += escape_size;
-    }
-    return true;
 }
 
 void text_add_time(struct text *text, uint64_t time_ms)

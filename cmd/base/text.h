@@ -22,6 +22,11 @@ void text_add(struct text *text, const char *string);
 void text_add_bytes(struct text *text, const void *data, size_t size);
 void text_print(struct text *text, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void text_add_hex(struct text *text, const uint8_t *data, size_t size);
+void text_add_char(struct text *text, char character);
+void text_add_number(struct text *text, uint64_t number);
+
+/* Adds size bytes, and returns them for the caller to fill. NULL if the text has failed. */
+char *text_extend(struct text *text, size_t size);
 
 /* Adds at least one space, and more until size is column. */
 void text_pad(struct text *text, size_t column);
@@ -42,11 +47,6 @@ void text_add_escaped(struct text *text, const void *data, size_t size, enum tex
 /* Adds word so that a shell reads it as one word, and a terminal shows it safely. Control
  * characters need the quotes $'...' of POSIX.1-2024, bash and zsh. */
 void text_add_quoted(struct text *text, const char *word);
-
-/* Adds data of any origin as the inside of a JSON string, in ASCII. Other characters become \n, \t,
- * \r, \", \\ or \uXXXX. A byte that is not valid UTF-8 becomes \\xNN, which a JSON reader shows as
- * \xNN. Stops before it adds more than maximum bytes, and then returns false. */
-bool text_add_json(struct text *text, const void *data, size_t size, size_t maximum);
 
 /* Adds milliseconds since 1970 in the form of RFC 3339: 2026-01-02T03:04:05.678Z. A time after the
  * year 9999 is shown as the last millisecond of that year. */

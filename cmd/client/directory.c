@@ -236,3 +236,33 @@ enum exit_code directory_store(const struct directory *directory, struct gossip_
         complain("%s", explanation);
     return code;
 }
+
+enum exit_code directory_cluster_text(const char *directory_path, const char *path,
+                                      char ret_text[GOSSIP_IDENTITY_TEXT_MAX])
+{
+    struct gossip_cluster *cluster;
+    struct directory directory;
+    enum exit_code code;
+    char *own = NULL;
+    bool has_own = false;
+
+    ret_text[0] = '\0';
+    if (!path) {
+        code = directory_open(directory_path, EXIT_NO_NODE, &directory);
+        if (code != EXIT_OK)
+            return code;
+        code = directory_has(&directory, DIRECTORY_CLUSTER, &has_own);
+        if (has_own)
+            path = own = directory_file(&directory, DIRECTORY_CLUSTER);
+        directory_close(&directory);
+        if (code != EXIT_OK || !has_own)
+            return code;
+    }
+    code = directory_cluster(path, &cluster);
+    free(own);
+    if (code != EXIT_OK)
+        return code;
+    gossip_cluster_to_text(cluster, ret_text);
+    gossip_cluster_destroy(cluster);
+    return EXIT_OK;
+}

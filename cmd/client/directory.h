@@ -85,4 +85,9 @@ enum exit_code directory_store(const struct directory *directory, struct gossip_
 enum exit_code directory_try_store(const struct directory *directory, char *ret_explanation,
                                    size_t size, struct gossip_store **ret_store);
 
+/* Reads the cluster's key from path, or else from cluster.key in the node's directory. If neither
+ * is there, ret_text is empty: the node itself may have the right. The caller wipes ret_text. */
+enum exit_code directory_cluster_text(const char *directory_path, const char *path,
+                                      char ret_text[GOSSIP_IDENTITY_TEXT_MAX]);
+
 #endif

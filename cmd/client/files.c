@@ -5,6 +5,7 @@
 
 #include "cmd/base/text_file.h"
 #include "gossip/base/typed.h"
+#include "gossip/retention.h"
 
 enum exit_code files_complain_of_start(const struct directory *directory,
                                        struct gossip_store *store, int error)
@@ -66,11 +67,14 @@ enum exit_code files_open(const struct directory *directory, char *ret_explanati
     if (code == EXIT_OK)
         code = directory_try_store(directory, ret_explanation, size, &files.store);
     if (code == EXIT_OK) {
-        error = gossip_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
-                                                       .store = files.store,
-                                                       .time = gossip_system_time(),
-                                                       .identity = files.identity},
-                              &files.gossip);
+        error = gossip_saver_open(directory->path, &files.saver);
+        if (error >= 0)
+            error = gossip_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
+                                                           .saver = files.saver,
+                                                           .store = files.store,
+                                                           .time = gossip_system_time(),
+                                                           .identity = files.identity},
+                                  &files.gossip);
         if (error < 0)
             code = files_complain_of_start(directory, files.store, error);
     }
@@ -103,6 +107,7 @@ int files_has_double(struct gossip_store *store, bool *ret_has_double)
 void files_close(struct files *files)
 {
     gossip_destroy(files->gossip);
+    gossip_saver_close(files->saver);
     if (files->store)
         files->store->ops->close(files->store);
     gossip_identity_destroy(files->identity);

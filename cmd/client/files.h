@@ -16,6 +16,7 @@
 struct files {
     struct gossip_identity *identity;
     struct gossip_store *store;
+    struct gossip_saver *saver;
     struct gossip *gossip;
 };
 

@@ -369,6 +369,7 @@ static bool read_happening(struct reader *reader, json_t *line)
         {"cloned", .mark = PICTURE_FLOOR, .text = "made as a copy of another node"},
         {"evicted", .mark = PICTURE_EVICTION, .text = "evicted"},
         {"left", .mark = PICTURE_LEAVE, .text = "leaves the cluster"},
+        {"removed", .mark = PICTURE_LEAVE, .text = "is removed"},
     };
     uint64_t time_ms;
 

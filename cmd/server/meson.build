@@ -2,7 +2,6 @@
 server_sources = files(
   'api/api.c',
   'api/backup.c',
-  'api/evict.c',
   'api/exposition.c',
   'api/faults.c',
   'api/filter.c',
@@ -18,6 +17,7 @@ server_sources = files(
   'api/live.c',
   'api/live_json.c',
   'api/live_plain.c',
+  'api/membership.c',
   'api/metrics.c',
   'api/page.c',
   'api/problems.c',

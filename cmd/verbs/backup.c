@@ -107,9 +107,7 @@ static enum exit_code back_up_stopped(const char *name, const char *path)
 
 static enum exit_code tell(const struct command_line *line, const char *file, const char *path)
 {
-    struct output output = {0};
     struct text text = {0};
-    enum exit_code code;
 
     if (line->json) {
         json_backup(path, true, &text);
@@ -125,14 +123,7 @@ static enum exit_code tell(const struct command_line *line, const char *file, co
             file, line->directory, line->directory, DIRECTORY_STORE, DIRECTORY_STORE,
             DIRECTORY_KEY);
     }
-    if (text.failed) {
-        complain("backup: %s was made, but there is no memory to tell of it", file);
-        code = EXIT_MEMORY;
-    } else {
-        code = output_write(&output, text.data, text.size);
-    }
-    text_clear(&text);
-    return code;
+    return output_print(&text);
 }
 
 static enum exit_code run(const struct command *command, int argc, char **argv)

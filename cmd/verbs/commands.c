@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+extern const struct command command_admit;
 extern const struct command command_backup;
 extern const struct command command_clock;
 extern const struct command command_delete;
@@ -29,10 +30,12 @@ extern const struct command command_publish;
 extern const struct command command_put;
 extern const struct command command_recover;
 extern const struct command command_relation;
+extern const struct command command_remove;
 extern const struct command command_renew;
 extern const struct command command_resolve;
 extern const struct command command_status;
 extern const struct command command_stop;
+extern const struct command command_take_floor;
 extern const struct command command_top;
 extern const struct command command_verify;
 extern const struct command command_version;
@@ -40,13 +43,14 @@ extern const struct command command_wait;
 extern const struct command command_watch;
 
 const struct command *const commands[] = {
-    &command_init,   &command_node,     &command_stop,    &command_dev,       &command_invite,
-    &command_join,   &command_renew,    &command_publish, &command_log,       &command_watch,
-    &command_clock,  &command_relation, &command_put,     &command_get,       &command_delete,
-    &command_keys,   &command_resolve,  &command_peers,   &command_members,   &command_status,
-    &command_top,    &command_leave,    &command_evict,   &command_wait,      &command_key,
-    &command_verify, &command_backup,   &command_prune,   &command_recover,   &command_export,
-    &command_import, &command_proof,    &command_lab,     &command_help_verb, &command_version,
+    &command_init,       &command_node,      &command_stop,     &command_dev,     &command_invite,
+    &command_join,       &command_renew,     &command_admit,    &command_publish, &command_log,
+    &command_watch,      &command_clock,     &command_relation, &command_put,     &command_get,
+    &command_delete,     &command_keys,      &command_resolve,  &command_peers,   &command_members,
+    &command_status,     &command_top,       &command_leave,    &command_remove,  &command_evict,
+    &command_wait,       &command_key,       &command_verify,   &command_backup,  &command_prune,
+    &command_take_floor, &command_recover,   &command_export,   &command_import,  &command_proof,
+    &command_lab,        &command_help_verb, &command_version,
 };
 
 const size_t command_count = sizeof(commands) / sizeof(commands[0]);

@@ -10,9 +10,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cmd/verbs/ask.h"
 #include "cmd/base/child.h"
+#include "cmd/base/json_writer.h"
+#include "cmd/base/output.h"
 #include "cmd/base/text.h"
+#include "cmd/verbs/ask.h"
 #include "gossip/gossip.h"
 
 enum {
@@ -209,14 +211,34 @@ static void show_start(const struct dev *dev, unsigned index)
            dev->count > 1 ? dev->nodes[index ? 0 : 1].address : "");
 }
 
+/* code: how the node has ended; -1: it runs. */
+static void show_json(const struct dev *dev, unsigned index, int code)
+{
+    const struct dev_node *node = &dev->nodes[index];
+    struct text text = {0};
+    char name[16];
+
+    snprintf(name, sizeof(name), "n%u", index + 1);
+    json_open(&text, NULL);
+    json_put_string(&text, "node", name);
+    if (code >= 0) {
+        json_put_signed(&text, "ended", code);
+    } else {
+        json_put_string(&text, "dir", node->directory);
+        json_put_string(&text, "address", node->address);
+        json_put_signed(&text, "pid", node->pid);
+    }
+    json_close_line(&text);
+    output_print(&text); /* If it fails, the nodes run on. */
+}
+
 static void show(const struct dev *dev, bool json)
 {
     const struct dev_node *last = &dev->nodes[dev->count - 1];
     const char *us = program_invocation_name;
 
     for (unsigned i = 0; i < dev->count && json; i++)
-        printf("{\"node\":\"n%u\",\"dir\":\"%s\",\"address\":\"%s\",\"pid\":%ld}\n", i + 1,
-               dev->nodes[i].directory, dev->nodes[i].address, (long)dev->nodes[i].pid);
+        show_json(dev, i, -1);
     if (!json) {
         printf(dev->count == 1 ? "One node runs:\n" : "%u nodes run, and are in step:\n",
                dev->count);
@@ -244,7 +266,7 @@ static void stay(struct dev *dev, bool json)
                 continue;
             node->pid = 0;
             if (json) {
-                printf("{\"node\":\"n%u\",\"ended\":%d}\n", i + 1, child_code(status));
+                show_json(dev, i, child_code(status));
             } else {
                 printf("\nn%u has ended, with %d. To start it again:\n  ", i + 1,
                        child_code(status));

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cmd/base/output.h"
 #include "cmd/verbs/keyed.h"
 
 static enum exit_code print_all(const struct json_values *values)
@@ -20,7 +21,7 @@ static enum exit_code print_all(const struct json_values *values)
         text_add_escaped(&text, value->data, value->size, TEXT_ESCAPE_TERMINAL);
         text_add(&text, "\n");
     }
-    return keyed_print(&text);
+    return output_print(&text);
 }
 
 /* Says that there is a conflict, and what to type next. */
@@ -55,7 +56,7 @@ static enum exit_code show(const struct command_line *line, const char *key, str
     enum exit_code code;
 
     if (line->json)
-        code = keyed_print(answer);
+        code = output_print(answer);
     else if (values->count == 1)
         code = keyed_print_value(values->items[0].data, values->items[0].size);
     else

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cmd/answers/json.h"
+#include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "gossip/gossip.h"
 
@@ -44,7 +46,7 @@ static const struct {
      "                 set NAME=VALUE: the default of $NAME, which --set replaces\n"
      "    WHEN         [at TIME | at +TIME] [every TIME END]\n"
      "    STATEMENT    nodes COUNT [down NODES], nodes NAME ... [down NODES]\n"
-     "                 period TIME, absent-after TIME\n"
+     "                 period TIME, absent-after TIME, restorable NODES\n"
      "                 publish SOME [\"TEXT\"], publish SOME [COUNT] [of SIZE]\n"
      "                 put SOME \"KEY\" \"TEXT\" [after READ]\n"
      "                 delete SOME \"KEY\" [after READ]\n"
@@ -54,7 +56,8 @@ static const struct {
      "                 start SOME [with PATH], resume SOME\n"
      "                 backup NODES, restore NODES [machine], clone NODE as NAME\n"
      "                 prune SOME [keep COUNT or older-than TIME]\n"
-     "                 leave NODES, evict NODE by NODE\n"
+     "                 leave NODES, remove NODES by NODE, evict NODE by NODE\n"
+     "                 renew by NODE, admit NODE by NODE, take-floor NODE by NODE\n"
      "                 expect EXPECTATION [within TIME]\n"
      "    FAULT        link [NODES -> NODES] [latency TIME] [jitter TIME] [loss PERCENT]\n"
      "                      [duplicate PERCENT] [reorder PERCENT [by TIME]] [bandwidth SPEED]\n"
@@ -90,7 +93,7 @@ static const struct {
      "    RATE         20/s, 5/m, 100/h\n"
      "    SPEED        500B/s, 64KiB/s, 1MiB/s, 56kbit/s, 2Mbit/s\n"
      "\n"
-     "`gossip lab list` shows scripts to start from. docs/reference/lab.md explains each "
+     "`gossip lab list` shows scripts to start from. docs/reference/lab.md explains\neach "
      "statement.\n"},
     {"files", "the files in a node's directory",
      "  node.key        the node's secret key and its certificate; 0600\n"
@@ -178,16 +181,18 @@ static enum exit_code run_help(const struct command *command, int argc, char **a
 static enum exit_code run_version(const struct command *command, int argc, char **argv)
 {
     struct command_line line;
+    struct text text = {0};
 
     command_line_start(&line, command, argc, argv);
     command_line_next(&line);
     if (!command_line_check_arguments(&line, 0, 0))
         return line.code;
     if (line.json)
-        printf("{\"version\":\"%s\"}\n", gossip_version());
+        json_word("version", gossip_version(), &text);
     else
-        printf("gossip %s\n", gossip_version());
-    return EXIT_OK;
+        text_print(&text, "gossip %s", gossip_version());
+    text_add(&text, "\n");
+    return output_print(&text);
 }
 
 const struct command command_help_verb = {

@@ -156,9 +156,7 @@ static void tell_of_floor(const struct gossip_archive_floor *floor, bool is_impo
 static enum exit_code tell(const struct source *source, const struct gossip_archive *archive,
                            const struct gossip_imported *imported, bool json)
 {
-    struct output output = {0};
     struct text text = {0};
-    enum exit_code code;
 
     if (json) {
         json_archive(archive, imported, &source->floor, &text);
@@ -174,14 +172,7 @@ static enum exit_code tell(const struct source *source, const struct gossip_arch
         tell_of_floor(&source->floor, imported != NULL, &text);
     }
     text_add(&text, "\n");
-    if (text.failed) {
-        complain("import: no memory to tell what was done; look with `gossip clock`");
-        code = EXIT_MEMORY;
-    } else {
-        code = output_write(&output, text.data, text.size);
-    }
-    text_clear(&text);
-    return code;
+    return output_print(&text);
 }
 
 /* Imports the archive several times, until a pass brings no new events. A pass drops waiting events
@@ -214,6 +205,22 @@ static int take_in(struct source *source, struct gossip *gossip, struct gossip_a
     return GOSSIP_OK;
 }
 
+static void tell_of_losses(struct gossip *gossip)
+{
+    struct gossip_notice notice;
+
+    while (gossip_notice_pop(gossip, &notice) == 1) {
+        const char *text = gossip_notice_text(gossip);
+
+        if (notice.kind == GOSSIP_NOTICE_EXPORTED)
+            complain("import: the floor prunes events here, so they are saved in %s", text);
+        else if (notice.kind == GOSSIP_NOTICE_VALUE_DROPPED)
+            complain("import: the floor drops the value of %s", text);
+        else if (notice.kind == GOSSIP_NOTICE_TAKEN_BACK && *text)
+            complain("import: a cut takes back a write of %s", text);
+    }
+}
+
 static enum exit_code import(struct source *source, struct files *files, bool json)
 {
     struct gossip_archive archive;
@@ -226,6 +233,7 @@ static enum exit_code import(struct source *source, struct files *files, bool js
     if (code != EXIT_OK)
         return code;
     error = take_in(source, files->gossip, &archive, &imported);
+    tell_of_losses(files->gossip);
     if (error == GOSSIP_ERR_DAMAGED || source->error != 0)
         return complain_of_archive(source, &archive, error);
     if (error == GOSSIP_ERR_PRUNED || error == GOSSIP_ERR_EXISTS)

@@ -47,7 +47,6 @@ static enum exit_code run_key(const struct command *command, int argc, char **ar
     struct command_line line;
     struct directory directory;
     struct gossip_identity *identity = NULL;
-    struct output output = {0};
     struct text text = {0};
     enum exit_code code;
 
@@ -72,14 +71,7 @@ static enum exit_code run_key(const struct command *command, int argc, char **ar
         add_identity(identity, &text);
     }
     gossip_identity_destroy(identity);
-    if (text.failed) {
-        complain("key: no memory for the answer; free some and try again");
-        code = EXIT_MEMORY;
-    } else {
-        code = output_write(&output, text.data, text.size);
-    }
-    text_clear(&text);
-    return code;
+    return output_print(&text);
 }
 
 const struct command command_key = {

@@ -56,18 +56,6 @@ enum exit_code keyed_complain_of_none(const char *key)
     return EXIT_NO;
 }
 
-enum exit_code keyed_print(struct text *text)
-{
-    enum exit_code code = EXIT_MEMORY;
-
-    if (text->failed)
-        complain("no memory for the answer; free some and try again");
-    else
-        code = output_write(&(struct output){0}, text->data, text->size);
-    text_clear(text);
-    return code;
-}
-
 enum exit_code keyed_print_value(const void *data, size_t size)
 {
     const char *bytes = data;
@@ -86,5 +74,5 @@ enum exit_code keyed_print_value(const void *data, size_t size)
     text_add_escaped(&text, bytes + start, size - start, TEXT_ESCAPE_SCRIPT);
     if (bytes[size - 1] != '\n')
         text_add(&text, "\n");
-    return keyed_print(&text);
+    return output_print(&text);
 }

@@ -28,9 +28,6 @@ enum exit_code keyed_get(struct ask question, const char *directory, const char 
 /* Says that key has no value. Returns EXIT_NO. */
 enum exit_code keyed_complain_of_none(const char *key);
 
-/* Prints text, and clears it. */
-enum exit_code keyed_print(struct text *text);
-
 /* Prints a value byte for byte; on a terminal, as escaped lines. */
 enum exit_code keyed_print_value(const void *data, size_t size);
 

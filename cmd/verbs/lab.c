@@ -10,6 +10,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "cmd/base/json_writer.h"
 #include "cmd/base/output.h"
 #include "cmd/lab/hand/hand.h"
 #include "cmd/lab/local/stage_local.h"
@@ -76,7 +77,7 @@ static enum exit_code run_script(struct lab *lab, bool only_checks)
     if (code == EXIT_OK)
         code = check_cases(lab, &source, &text);
     if (code == EXIT_OK)
-        code = only_checks ? run_show(&text) : play_source(lab, &source);
+        code = only_checks ? output_print(&text) : play_source(lab, &source);
     text_clear(&source);
     text_clear(&text);
     return code;
@@ -98,9 +99,13 @@ static enum exit_code run_list(const struct lab *lab)
         size_t start = text.size;
 
         if (lab->line.json) {
-            text_print(&text, "{\"name\":\"%s\",\"title\":\"", ready_scripts[i].name);
-            add_title(&ready_scripts[i], &text);
-            text_add(&text, "\"}\n");
+            struct text title = {0};
+
+            add_title(&ready_scripts[i], &title);
+            json_open(&text, NULL);
+            json_put_string(&text, "name", ready_scripts[i].name);
+            json_put_text(&text, "title", &title);
+            json_close_line(&text);
             continue;
         }
         text_print(&text, "%s", ready_scripts[i].name);
@@ -108,7 +113,7 @@ static enum exit_code run_list(const struct lab *lab)
         add_title(&ready_scripts[i], &text);
         text_add(&text, "\n");
     }
-    return run_show(&text);
+    return output_print(&text);
 }
 
 static enum exit_code run_new(struct lab *lab, const char *path)
@@ -141,7 +146,7 @@ static enum exit_code run_new(struct lab *lab, const char *path)
         return code;
     run_quote(path, quoted, sizeof(quoted));
     text_print(&text, "%s is written; play it with: gossip lab run %s\n", quoted, quoted);
-    return run_show(&text);
+    return output_print(&text);
 }
 
 static bool read_number(const char *text, char **ret_end, uint64_t *ret_number)
@@ -557,7 +562,8 @@ const struct command command_lab = {
     .group = GROUP_LAB,
     .offers = OFFER_WORDS_AND_FILES,
     .words = "run new list check up status wait down publish load link partition cut heal kill "
-             "stop start pause resume backup restore clone put delete get prune leave evict expect "
+             "stop start pause resume backup restore clone put delete get prune leave remove evict "
+             "renew admit take-floor expect "
              "topology every report",
     .summary = "run experiments: crashes, partitions, bad links",
     .usage =

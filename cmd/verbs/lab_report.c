@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/answers/json.h"
 #include "cmd/base/output.h"
 #include "cmd/picture/page.h"
 
@@ -13,14 +14,13 @@ static enum exit_code announce(const struct run_wish *wish, const char *path, co
     struct text text = {0};
 
     if (wish->is_json) {
-        text_add(&text, "{\"file\":\"");
-        text_add_json(&text, path, strlen(path), SIZE_MAX);
-        text_add(&text, "\"}\n");
+        json_word("file", path, &text);
+        text_add(&text, "\n");
     } else {
         text_add_quoted(&text, path);
         text_print(&text, " is written%s\n", advice);
     }
-    return run_show(&text);
+    return output_print(&text);
 }
 
 static enum exit_code save(const struct run_wish *wish, const char *path, const struct text *text)

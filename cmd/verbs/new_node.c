@@ -200,10 +200,8 @@ static enum exit_code fill_directory(const struct new_node *node)
 static enum exit_code tell(const struct new_node *node, bool json)
 {
     const struct directory *directory = &node->directory;
-    struct output output = {0};
     struct text text = {0};
     char *cluster_path = directory_file(directory, DIRECTORY_CLUSTER);
-    enum exit_code code;
 
     if (json) {
         json_made(node->identity, directory->path, node->cluster ? cluster_path : NULL, &text);
@@ -221,13 +219,7 @@ static enum exit_code tell(const struct new_node *node, bool json)
                        cluster_path);
     }
     free(cluster_path);
-    if (text.failed) {
-        complain("%s: the node was made, but there is no memory to tell of it", node->verb);
-        return EXIT_MEMORY;
-    }
-    code = output_write(&output, text.data, text.size);
-    text_clear(&text);
-    return code;
+    return output_print(&text);
 }
 
 enum exit_code new_node_begin(struct new_node *node, const char *path)

@@ -11,24 +11,25 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmd/server/api/api.h"
+#include "cmd/answers/names.h"
+#include "cmd/answers/plain.h"
+#include "cmd/args/amount.h"
+#include "cmd/args/fault_lines.h"
+#include "cmd/base/loopback.h"
+#include "cmd/base/signals.h"
+#include "cmd/base/text_file.h"
 #include "cmd/client/client.h"
 #include "cmd/client/directory.h"
-#include "cmd/args/fault_lines.h"
 #include "cmd/client/files.h"
+#include "cmd/server/api/api.h"
 #include "cmd/server/api/http.h"
 #include "cmd/server/api/http_tcp.h"
+#include "cmd/server/api/listener.h"
 #include "cmd/server/node/inviter.h"
 #include "cmd/server/node/joins.h"
-#include "cmd/server/api/listener.h"
 #include "cmd/server/node/log.h"
 #include "cmd/server/node/notify.h"
 #include "cmd/server/node/options.h"
-#include "cmd/base/loopback.h"
-#include "cmd/answers/names.h"
-#include "cmd/answers/plain.h"
-#include "cmd/base/text_file.h"
-#include "cmd/base/signals.h"
 #include "transport/address.h"
 #include "transport/faults.h"
 
@@ -61,6 +62,7 @@ struct node {
     bool allows_faults;      /* transport is then one of faults_open(). */
     size_t fault_count;
     int signals;
+    struct gossip_saver *saver;
     struct gossip *gossip;
     struct log *log;
     struct api *api;
@@ -223,25 +225,30 @@ static enum exit_code open_gossip(struct node *node, const struct node_options *
 {
     size_t join_count;
     const struct gossip_address *joins = joins_addresses(node->joins, &join_count);
-    struct gossip_options complete = {.size = sizeof(complete),
-                                      .store = node->store,
-                                      .transport = node->transport,
-                                      .time = gossip_system_time(),
-                                      .identity = node->identity,
-                                      .joins = joins,
-                                      .join_count = join_count,
-                                      .joins_awaited = joins_awaited(node->joins),
-                                      .period_ms = options->period_ms,
-                                      .payload_max = options->payload_max,
-                                      .fanout = options->fanout,
-                                      .alone_after_ms = options->alone_after_ms,
-                                      .absent_ms = options->absent_ms,
-                                      .flags = GOSSIP_ASK_VERSIONS,
-                                      .choice = options->choice};
-    int error;
+    struct gossip_options complete = {
+        .size = sizeof(complete),
+        .store = node->store,
+        .transport = node->transport,
+        .time = gossip_system_time(),
+        .identity = node->identity,
+        .joins = joins,
+        .join_count = join_count,
+        .joins_awaited = joins_awaited(node->joins),
+        .period_ms = options->period_ms,
+        .payload_max = options->payload_max,
+        .fanout = options->fanout,
+        .alone_after_ms = options->alone_after_ms,
+        .absent_ms = options->absent_ms,
+        .flags = GOSSIP_ASK_VERSIONS | (options->is_restorable ? GOSSIP_RESTORABLE : 0),
+        .retention = amount_has_rule(&options->keep) ? &options->keep : NULL,
+        .choice = options->choice};
+    int error = gossip_saver_open(node->directory.path, &node->saver);
 
+    complete.saver = node->saver;
     memcpy(complete.budgets, options->budgets, sizeof(complete.budgets));
-    error = gossip_create(&complete, &node->gossip);
+    gossip_system_boot(complete.machine_boot);
+    if (error >= 0)
+        error = gossip_create(&complete, &node->gossip);
     return error < 0 ? files_complain_of_start(&node->directory, node->store, error) : EXIT_OK;
 }
 
@@ -347,6 +354,7 @@ static void close_node(struct node *node)
     if (node->listener >= 0)
         listener_close(&node->directory, node->listener);
     gossip_destroy(node->gossip);
+    gossip_saver_close(node->saver);
     if (node->signals >= 0)
         close(node->signals);
     if (node->transport)
@@ -440,7 +448,7 @@ static void log_notices(struct node *node)
             name = names_get(names, notice.dot.author);
         else if (notice.dot.author == gossip_self(node->gossip))
             name = gossip_identity_name(node->identity);
-        log_notice(node->log, &notice, name);
+        log_notice(node->log, &notice, name, gossip_notice_text(node->gossip));
         if (named)
             names_destroy(names);
     }

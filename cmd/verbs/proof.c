@@ -100,9 +100,7 @@ static enum exit_code read_record(const char *path, uint8_t *record, size_t *ret
 
 static enum exit_code tell(const struct command_line *line, const struct proof_view *shown)
 {
-    struct output output = {0};
     struct text text = {0};
-    enum exit_code code;
 
     if (line->json) {
         json_proof(NULL, shown, &text);
@@ -110,14 +108,7 @@ static enum exit_code tell(const struct command_line *line, const struct proof_v
     } else {
         plain_proof(NULL, shown, &text);
     }
-    if (text.failed) {
-        complain("proof: no memory to tell of it; free some and try again");
-        code = EXIT_MEMORY;
-    } else {
-        code = output_write(&output, text.data, text.size);
-    }
-    text_clear(&text);
-    return code;
+    return output_print(&text);
 }
 
 static enum exit_code run_check(struct command_line *line, const char *path,

@@ -451,9 +451,7 @@ static void tell_of_start(const struct recovering *recovering, struct text *text
 static enum exit_code tell(const struct recovering *recovering, const char *state, bool json)
 {
     const char *path = recovering->directory.path;
-    struct output output = {0};
     struct text text = {0};
-    enum exit_code code;
 
     if (json) {
         json_recovered(path, &recovering->recovered, &recovering->floor,
@@ -470,14 +468,7 @@ static enum exit_code tell(const struct recovering *recovering, const char *stat
                        recovering->stamp);
         tell_of_start(recovering, &text);
     }
-    if (text.failed) {
-        complain("recover: it is done, but there is no memory to tell of it");
-        code = EXIT_MEMORY;
-    } else {
-        code = output_write(&output, text.data, text.size);
-    }
-    text_clear(&text);
-    return code;
+    return output_print(&text);
 }
 
 static void tell_of_floor(const struct recovering *recovering, struct text *text)

@@ -8,11 +8,13 @@
 #include <unistd.h>
 
 #include "cmd/answers/json.h"
+#include "cmd/base/json_writer.h"
 #include "cmd/base/output.h"
 #include "cmd/client/files.h"
 #include "cmd/server/invite/guest.h"
 #include "cmd/verbs/ask.h"
 #include "gossip/library/renew.h"
+#include "gossip/library/service.h"
 
 enum { EXPLANATION_SIZE = 1024 };
 
@@ -21,18 +23,6 @@ struct renew_options {
     const char *invitation;
     bool force;
 };
-
-static enum exit_code print(struct text *text)
-{
-    enum exit_code code = EXIT_MEMORY;
-
-    if (text->failed)
-        complain("renew: it is done, but there is no memory to tell of it");
-    else
-        code = output_write(&(struct output){0}, text->data, text->size);
-    text_clear(text);
-    return code;
-}
 
 /* Reads the cluster's key from --cluster, or else from the node's directory. *ret_path is the
  * caller's to free. It is the real file, not a link to it. */
@@ -147,16 +137,17 @@ static enum exit_code tell_cluster(const struct cluster_renewal *renewal, bool j
     struct text text = {0};
 
     if (json) {
-        text_print(&text, "{\"renewals\":%" PRIu32 ",\"cluster_key\":\"", generation);
-        text_add_json(&text, renewal->path, strlen(renewal->path), SIZE_MAX);
-        text_add(&text, "\"}\n");
+        json_open(&text, NULL);
+        json_put_number(&text, "renewals", generation);
+        json_put_string(&text, "cluster_key", renewal->path);
+        json_close_line(&text);
     } else {
         text_print(&text, "the cluster has a new key and a new secret (renewal %" PRIu32 ")\n",
                    generation);
         text_add_escaped(&text, renewal->path, strlen(renewal->path), TEXT_ESCAPE_TERMINAL);
         text_add(&text, " has them: replace your other copies, which admit nobody any more\n");
     }
-    return print(&text);
+    return output_print(&text);
 }
 
 static enum exit_code renew_cluster(const struct command_line *line,
@@ -203,10 +194,6 @@ static enum exit_code complain_of_node(const struct directory *directory, const 
         complain("renew: the file does not have the current key of the cluster, as the node on %s "
                  "knows it; name the newest file, or start the node so that it catches up",
                  path);
-    else if (error == GOSSIP_ERR_LIMIT)
-        complain("renew: the key of %s has more than %d epochs, so an eviction would lose events; "
-                 "add a new node, and let this one leave",
-                 path, GOSSIP_EVICTION_EPOCHS_MAX);
     else if (error == GOSSIP_ERR_LEFT)
         complain("renew: the node on %s has left its cluster; make a new one", path);
     else
@@ -283,7 +270,7 @@ static enum exit_code tell_node(const struct gossip_identity *identity, bool jso
         text_add_hex(&text, identity->previous[0], 8);
         text_add(&text, " is evicted\nstart the node, so that the others hear of it\n");
     }
-    return print(&text);
+    return output_print(&text);
 }
 
 static enum exit_code renew_node(const struct command_line *line, const struct directory *directory,
@@ -303,6 +290,10 @@ static enum exit_code renew_node(const struct command_line *line, const struct d
                : get_by_key(directory, &files, options->cluster, &identity);
     if (code == EXIT_OK)
         code = save_identity(directory, identity);
+    if (code == EXIT_OK && evict_has_spans(files.gossip, gossip_identity_key(files.identity)))
+        complain("renew: the old key has more than %d epochs; members before 0.3.0 cannot read its "
+                 "eviction, so upgrade them",
+                 GOSSIP_EVICTION_EPOCHS_MAX);
     files_close(&files);
     /* The new key takes the store over when it first opens it. */
     if (code == EXIT_OK && files_open(directory, explanation, sizeof(explanation), &files) == 0)

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/base/json_writer.h"
+#include "cmd/base/output.h"
 #include "cmd/verbs/keyed.h"
 #include "cmd/verbs/merge_tool.h"
 
@@ -100,11 +102,15 @@ static enum exit_code resolve(const struct resolving *resolving, const struct js
     if (values->count == 0)
         return keyed_complain_of_none(resolving->tool.key);
     if (values->count == 1) {
-        text_print(&text,
-                   resolving->line.json ? "{\"dot\":\"%s\",\"unchanged\":true}\n"
-                                        : "%s is the only value; nothing to resolve\n",
-                   values->items[0].dot);
-        return keyed_print(&text);
+        if (resolving->line.json) {
+            json_open(&text, NULL);
+            json_put_string(&text, "dot", values->items[0].dot);
+            json_put_flag(&text, "unchanged", true);
+            json_close_line(&text);
+        } else {
+            text_print(&text, "%s is the only value; nothing to resolve\n", values->items[0].dot);
+        }
+        return output_print(&text);
     }
     if (resolving->with_base)
         code = merge_three_way(&resolving->tool, values, &text);

@@ -46,7 +46,7 @@ static void report_fault(void *context, const char *fault)
 
     report->faults++;
     if (report->json) {
-        json_fault(fault, &line);
+        json_word("fault", fault, &line);
     } else {
         colour_add(&line, report->colour, COLOUR_BAD, "fault:", 0);
         text_add(&line, " ");
@@ -61,7 +61,7 @@ static void report_note(struct report *report, const char *note)
     struct text line = {0};
 
     if (report->json) {
-        json_note(note, &line);
+        json_word("note", note, &line);
     } else {
         colour_add(&line, report->colour, COLOUR_UNSURE, "note:", 0);
         text_add(&line, " ");

@@ -8,13 +8,14 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmd/server/api/api.h"
+#include "cmd/answers/json.h"
 #include "cmd/base/now.h"
-#include "cmd/verbs/ask.h"
-#include "cmd/client/client.h"
-#include "cmd/client/directory.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
+#include "cmd/client/client.h"
+#include "cmd/client/directory.h"
+#include "cmd/server/api/api.h"
+#include "cmd/verbs/ask.h"
 #include "gossip/transport.h"
 
 enum {
@@ -62,7 +63,6 @@ static enum exit_code look(const char *path)
 static enum exit_code wait_up(const char *path, uint32_t timeout_ms, bool json)
 {
     uint64_t end_ms = now_ms() + timeout_ms;
-    struct output output = {0};
     struct text line = {0};
     struct stat status;
     enum exit_code code;
@@ -82,17 +82,11 @@ static enum exit_code wait_up(const char *path, uint32_t timeout_ms, bool json)
     if (code != EXIT_OK)
         return code;
     if (json)
-        text_add(&line, "{\"up\":true}\n");
+        json_yes("up", &line);
     else
-        text_print(&line, "the node on %s is up\n", path);
-    if (line.failed) {
-        complain("no memory to say that the node is up; free some and try again");
-        code = EXIT_MEMORY;
-    } else {
-        code = output_write(&output, line.data, line.size);
-    }
-    text_clear(&line);
-    return code;
+        text_print(&line, "the node on %s is up", path);
+    text_add(&line, "\n");
+    return output_print(&line);
 }
 
 /* Reads a token from standard input and removes its newline. */

@@ -14,6 +14,7 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/base/child.h"
+#include "cmd/base/json_writer.h"
 #include "cmd/base/now.h"
 #include "cmd/base/signals.h"
 #include "gossip/base/hex.h"
@@ -45,9 +46,7 @@ void watch_command_prepare(struct watch_command *command, const char *directory)
 
 static void add_entry(void *context, const char *author, uint64_t count)
 {
-    struct text *clock = context;
-
-    text_print(clock, "%s\"%s\":%" PRIu64, clock->size > 1 ? "," : "", author, count);
+    json_put_number(context, author, count);
 }
 
 /* An empty value removes the variable, so that none is left from the caller. */
@@ -224,10 +223,10 @@ enum exit_code watch_command_run(struct watch_command *command, const char *line
     bool is_read;
 
     *ret_is_done = false;
-    text_add(&job.clock, "{");
+    json_open(&job.clock, NULL);
     is_read = json_read_logged(line, size, add_entry, &job.clock, &job.logged) &&
               json_read_cursor(line, size, &cursor);
-    text_add(&job.clock, "}");
+    json_close(&job.clock);
     text_print(&job.dot, "%s:%" PRIu64, event->author, event->seq);
     text_add_time(&job.time, job.logged.time_ms);
     event->cursor = cursor.data;

@@ -63,6 +63,7 @@ spec:
           args:
             - node
             - --listen=:7001
+            - --restorable
             - --join=gossip-0.gossip:7001
             - --join=gossip-1.gossip:7001
             - --join=gossip-2.gossip:7001

@@ -115,7 +115,16 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 	Makes the renewed key in the body the cluster's current one.
 
 *POST /v1/evict*
-	Removes the member *name* from the cluster. The body is the cluster's secret key, or empty if the node has the right to evict.
+	Evicts the member *name*. The body is the cluster's secret key, or empty if the node has the right to evict.
+
+*POST /v1/remove*
+	Removes the members in *name*, with commas between them, and takes nothing back. The body is as for an eviction.
+
+*POST /v1/admit*
+	Admits the refused node with this *key*. The body is the cluster's secret key, or empty if the node has the right to admit.
+
+*POST /v1/take-floor*
+	Takes the floor of the member *name*, although the node ignores it.
 
 *POST /v1/prune*
 	Removes old events, except those that *keep\_ms*, *keep\_bytes* or *keep\_events* keep; *all=1*: there is no such rule. Waits up to *timeout\_ms* while it is held back.

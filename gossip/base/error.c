@@ -160,6 +160,14 @@ const char *gossip_notice_name(enum gossip_notice_kind kind)
         return "values";
     case GOSSIP_NOTICE_RENEWED:
         return "renewed";
+    case GOSSIP_NOTICE_TAKEN_BACK:
+        return "taken-back";
+    case GOSSIP_NOTICE_VALUE_DROPPED:
+        return "value-dropped";
+    case GOSSIP_NOTICE_EXPORTED:
+        return "exported";
+    case GOSSIP_NOTICE_STRANGER:
+        return "stranger";
     case GOSSIP_NOTICE_REVIVED:
         return "revived";
     case GOSSIP_NOTICE_PRUNED:

@@ -277,3 +277,19 @@ int prune_slice(struct gossip_node *node, const struct gossip_retention *retenti
     pruned->kept = (enum gossip_kept)result;
     return GOSSIP_OK;
 }
+
+int prune_retains(struct gossip_node *node, const struct gossip_retention *retention,
+                  uint64_t delivery, uint64_t more)
+{
+    struct slice slice = {.node = node, .retention = retention, .wall_ms = node->wall_ms};
+    uint64_t newer = node->delivery - delivery + more;
+    uint64_t time_ms = 0;
+    int result;
+
+    if (newer < retention->keep_events || newer < retention->keep_bytes / ROW_BYTES)
+        return 1;
+    result = events_follow(&node->contexts, delivery - 1, take_time, &time_ms);
+    if (result >= 0)
+        result = is_old_enough(&slice, delivery, time_ms);
+    return result < 0 ? result : !result;
+}

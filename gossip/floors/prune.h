@@ -12,4 +12,9 @@
 int prune_slice(struct gossip_node *node, const struct gossip_retention *retention,
                 uint64_t wall_ms, struct gossip_pruned *pruned);
 
+/* Whether retention would keep a stored event if there were so many more newer ones: 1 or 0. In
+ * doubt about their sizes it does. DAMAGED, IO, NOMEM. */
+int prune_retains(struct gossip_node *node, const struct gossip_retention *retention,
+                  uint64_t delivery, uint64_t more);
+
 #endif

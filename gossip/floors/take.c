@@ -6,9 +6,8 @@
 
 #include "gossip/base/array.h"
 #include "gossip/clocks/hlc.h"
+#include "gossip/floors/diverged.h"
 #include "gossip/floors/proving.h"
-#include "gossip/history/branch.h"
-#include "gossip/history/issued.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
@@ -25,9 +24,11 @@ void take_destroy(struct gossip_node *node, struct take *take)
 {
     if (take == NULL)
         return;
-    node->floor.is_taking = false;
+    node->floor.is_taking = node->floor.is_turning = false;
+    diverged_forget(node);
     arena_clear(&take->arena);
     gossip_vclock_clear(&take->floors);
+    gossip_vclock_clear(&take->own);
     floor_commit_clear(&take->commit);
     free(take->authors);
     free(take);
@@ -188,66 +189,49 @@ static int read_context(const struct gossip_node *node, const struct take *take,
     return error;
 }
 
+static int compare_last(struct gossip_node *node, const struct author *author,
+                        const struct excerpt *last)
+{
+    return author == NULL || author_is_contested(author, last->seq)
+               ? CHAIN_UNKNOWN
+               : diverged_compare(node, author, last->seq, last->hash);
+}
+
 /* Whether the other node's chain of an author takes the place of ours: 1 or 0. EXISTS if they
- * differ and ours is longer, for other events may have seen its end. */
+ * differ and ours is longer, for other events may have seen its end. Only its owner can end such a
+ * chain. */
 static int is_replaced(struct gossip_node *node, const struct author *author,
                        const struct excerpt *last)
 {
-    uint8_t hash[GOSSIP_HASH_SIZE];
-    int found;
+    int match;
 
     if (author_missing(author, last->seq) > 0)
         return 1;
-    if (last->seq == 0 || author_is_contested(author, last->seq))
-        return 0;
-    found = branch_hash(node, author->stored.number, last->seq, hash);
-    if (found <= 0 || memcmp(hash, last->hash, sizeof(hash)) == 0)
-        return found < 0 ? found : 0;
-    return last->seq == author->stored.have ? 1 : GOSSIP_ERR_EXISTS;
+    match = compare_last(node, author, last);
+    if (match != CHAIN_OTHER)
+        return match < 0 ? match : 0;
+    return last->seq == author->stored.have || diverged_may_yield(node, author, last->seq)
+               ? 1
+               : GOSSIP_ERR_EXISTS;
 }
 
-struct stored {
-    uint64_t delivery;
-    uint64_t hlc;
-};
-
-static int take_stored(void *context, const struct gossip_record *record)
+int take_has_other_branch(struct gossip_node *node, const struct take *take)
 {
-    struct frame frame;
+    int match = CHAIN_UNKNOWN;
 
-    if (!frame_read(record->as.event.body, record->as.event.body_size, &frame))
-        return GOSSIP_ERR_DAMAGED;
-    *(struct stored *)context = (struct stored){record->as.event.delivery, frame.hlc};
+    for (size_t i = 0; i < take->count && match >= 0 && match != CHAIN_OTHER; i++) {
+        const struct page_author *shown = &take->authors[i];
+
+        if (members_is_self(node, shown->key) && shown->last.seal != NULL)
+            match = compare_last(node, author_of(node, shown->last.author), &shown->last);
+    }
+    return match < 0 ? match : match == CHAIN_OTHER;
+}
+
+static int take_delivery(void *context, const struct gossip_record *record)
+{
+    *(uint64_t *)context = record->as.event.delivery;
     return 1;
-}
-
-/* Stamps grow along a chain. So own events that are later than the other node's last one are not in
- * its chain: this store was set back unnoticed, and has used their dots again. */
-static int find_diverged(struct gossip_node *node, struct author *author,
-                         const struct excerpt *last)
-{
-    uint64_t low = author->stored.floor;
-
-    for (uint64_t high = author->stored.have; low < high;) {
-        uint64_t seq = high - (high - low) / 2;
-        struct stored stored = {0};
-        int error =
-            events_read(&node->contexts, author->stored.number, seq, seq, take_stored, &stored);
-
-        if (error < 0)
-            return error;
-        if (stored.hlc > last->frame.hlc)
-            high = seq - 1;
-        else
-            low = seq;
-    }
-    if (low < author->stored.have) {
-        author->diverged = low + 1;
-        node->reissue.has_diverged = true;
-        node->reissue.has_issued = false;
-        issued_look_again(node);
-    }
-    return GOSSIP_OK;
 }
 
 static int admit(struct gossip_node *node, const struct page_author *shown, uint32_t giver)
@@ -328,6 +312,9 @@ int take_accept(struct gossip_node *node, struct take *take)
     bool was_set_back = false;
     int result = add_authors(node, take);
 
+    if (result >= 0)
+        result = take_has_other_branch(node, take);
+    take->has_other_branch = result > 0;
     for (size_t i = 0; i < take->count && result >= 0; i++) {
         const struct excerpt *last = &take->authors[i].last;
         struct author *author = author_of(node, last->author);
@@ -338,7 +325,9 @@ int take_accept(struct gossip_node *node, struct take *take)
         if (result <= 0)
             continue;
         was_set_back = was_set_back || author->stored.number == node->self;
-        result = find_diverged(node, author, last);
+        result = gossip_vclock_set(&take->own, author->stored.number, last->seq);
+        if (result >= 0)
+            result = diverged_begin(node, author, last);
     }
     if (result < 0)
         return result;
@@ -352,7 +341,7 @@ int take_accept(struct gossip_node *node, struct take *take)
 
 int take_kept(struct gossip_node *node, struct take *take, const struct page_item *item)
 {
-    const struct author *author;
+    struct author *author;
     struct excerpt excerpt;
     struct place place;
     int stays;
@@ -368,17 +357,26 @@ int take_kept(struct gossip_node *node, struct take *take, const struct page_ite
     if (!proving_check(node, author->stored.key, author->stored.epoch, &excerpt))
         return excerpt.seal == NULL && author_is_contested(author, excerpt.seq) ? GOSSIP_OK
                                                                                 : GOSSIP_ERR_FORGED;
+    if (gossip_vclock_get(&take->own, author->stored.number) != 0) {
+        int error = diverged_note(node, author, &excerpt);
+
+        if (error < 0)
+            return error;
+    }
     stays = excerpt.seq > author->stored.floor || item->kind == PAGE_COPY
                 ? 1
                 : kept_has(kept_of(node), &place);
     return stays <= 0 ? stays : kept_add(&take->commit.changes, &place, &excerpt);
 }
 
-void take_end(const struct gossip_node *node, struct take *take)
+void take_end(struct gossip_node *node, struct take *take)
 {
     assert(take->state == TAKE_KEPT);
     take->state = node->floor.exists ? TAKE_MERGING : TAKE_TURNING;
     take->place.size = 0;
+    for (size_t i = 0; i < take->own.count; i++)
+        diverged_end(node, node->authors.items[take->own.authors[i]]);
+    node->floor.is_turning = true;
 }
 
 static int save_kept(struct gossip_node *node, struct take *take)
@@ -446,6 +444,11 @@ static int replace_chain(struct gossip_node *node, struct take *take, const stru
     record.have = record.floor = shown->last.seq;
     record.mentions = shown->mention_count;
     record.unsealed_size = shown->unsealed_size;
+    if (error >= 0 && author->stored.have > record.have)
+        error = floor_commit_remove(&take->commit,
+                                    (struct gossip_dot){record.number, author->stored.have});
+    if (error >= 0 && author->stored.have > record.have)
+        error = diverged_cut(node, author, &shown->last, &take->commit, &record);
     for (size_t i = 0; i < shown->mention_count && error >= 0; i++) {
         uint32_t other = authors_find(&node->authors, shown->mentions + i * PAGE_MENTION_SIZE);
 
@@ -462,33 +465,61 @@ static int replace_chain(struct gossip_node *node, struct take *take, const stru
     return error;
 }
 
+/* Finds the last stored event of an author that the floor removes; seq is not above our floor if
+ * there is none. Returns as is_replaced(). */
+static int find_gone(struct gossip_node *node, const struct page_author *shown,
+                     struct gossip_dot *ret_gone)
+{
+    const struct author *author = author_of(node, shown->last.author);
+    int result = is_replaced(node, author, &shown->last);
+
+    *ret_gone =
+        (struct gossip_dot){author->stored.number,
+                            result > 0 ? author->stored.have : counting(author, shown->last.seq)};
+    return result;
+}
+
+int take_last_gone(struct gossip_node *node, const struct take *take, uint64_t *ret_delivery)
+{
+    int result = GOSSIP_OK;
+
+    *ret_delivery = 0;
+    for (size_t i = 0; i < take->count && result >= 0; i++) {
+        struct gossip_dot gone;
+        uint64_t delivery = 0;
+
+        result = find_gone(node, &take->authors[i], &gone);
+        if (result >= 0)
+            result = events_read(&node->contexts, gone.author, gone.seq, gone.seq, take_delivery,
+                                 &delivery);
+        if (*ret_delivery < delivery)
+            *ret_delivery = delivery;
+    }
+    return result;
+}
+
 static int turn_author(struct gossip_node *node, struct take *take, const struct page_author *shown)
 {
     const struct author *author = author_of(node, shown->last.author);
-    struct gossip_dot gone = {author->stored.number, counting(author, shown->last.seq)};
-    struct stored stored = {0};
-    int result = is_replaced(node, author, &shown->last);
+    struct gossip_dot gone;
+    int result = find_gone(node, shown, &gone);
 
-    if (result > 0) {
-        gone.seq = author->stored.have;
-        result = replace_chain(node, take, author, shown);
-    } else if (result == 0 && gone.seq > author->stored.floor) {
-        result = floor_commit_raise(node, &take->commit, gone);
-    }
-    if (result >= 0)
-        result =
-            events_read(&node->contexts, gone.author, gone.seq, gone.seq, take_stored, &stored);
-    if (take->commit.marks.last_gone < stored.delivery)
-        take->commit.marks.last_gone = stored.delivery;
+    if (result > 0)
+        return replace_chain(node, take, author, shown);
+    if (result == 0 && gone.seq > author->stored.floor)
+        return floor_commit_raise(node, &take->commit, gone);
     return result;
 }
 
 static int turn(struct gossip_node *node, struct take *take)
 {
     struct floor_marks *marks = &take->commit.marks;
-    int error = GOSSIP_OK;
+    uint64_t last_gone;
+    int error = take_last_gone(node, take, &last_gone);
 
     *marks = node->floor.marks;
+    if (marks->last_gone < last_gone)
+        marks->last_gone = last_gone;
     marks->side = kept_spare(node).side;
     marks->kept = take->kept;
     marks->sum = take->sum;
@@ -523,6 +554,11 @@ bool take_has_work(const struct gossip_node *node, const struct take *take)
         return !reissue->has_diverged || node->has_left ||
                (!reissue->is_due && reissue->waiting_count == 0);
     return take->state == TAKE_SWEEPING || take->state == TAKE_MERGING;
+}
+
+bool take_turns_next(const struct take *take)
+{
+    return take->state == TAKE_TURNING && take->commit.changes.table.count == 0;
 }
 
 int take_work(struct gossip_node *node, struct take *take)

@@ -37,6 +37,8 @@ struct take {
     size_t count;
     size_t capacity;
     struct gossip_vclock floors; /* Of the other node. */
+    struct gossip_vclock own;    /* Those of own authors whose chains it replaces. */
+    bool has_other_branch;       /* As take_has_other_branch(), once it is accepted. */
     struct floor_commit commit;
     struct place place; /* Of the last kept event that was looked at. */
     uint64_t kept;      /* Events on the spare side. */
@@ -53,6 +55,9 @@ int take_author(struct gossip_node *node, struct take *take, const struct page_i
 /* Whether the floor covers events of this author that count and are not here. */
 bool take_skips(const struct gossip_node *node, const struct page_author *author);
 
+/* Whether the floor ends in an event of ours, and we hold another one under that dot: 1 or 0. */
+int take_has_other_branch(struct gossip_node *node, const struct take *take);
+
 /* For a floor that may lack authors: leaves out all that depend on missing ones. */
 void take_narrow(const struct gossip_node *node, struct take *take);
 
@@ -66,7 +71,13 @@ int take_accept(struct gossip_node *node, struct take *take);
 
 /* Takes a PAGE_VALUE or a PAGE_COPY. Their places must ascend. Observers need none. */
 int take_kept(struct gossip_node *node, struct take *take, const struct page_item *item);
-void take_end(const struct gossip_node *node, struct take *take);
+void take_end(struct gossip_node *node, struct take *take);
+
+/* Finds the newest delivery that the floor would remove; 0: none. */
+int take_last_gone(struct gossip_node *node, const struct take *take, uint64_t *ret_delivery);
+
+/* Whether the next take_work() saves the last commit. */
+bool take_turns_next(const struct take *take);
 
 bool take_has_work(const struct gossip_node *node, const struct take *take);
 int take_work(struct gossip_node *node, struct take *take);

@@ -175,7 +175,11 @@ static bool eviction_is_valid(const struct wire_eviction *eviction)
             memcmp(eviction->last[i - 1].epoch, eviction->last[i].epoch, GOSSIP_EPOCH_SIZE) >= 0)
             return false;
     }
-    return true;
+    return eviction->span == NULL ||
+           (eviction->last_count > 0 &&
+            memcmp(eviction->span, eviction->last[0].epoch, GOSSIP_EPOCH_SIZE) <= 0 &&
+            memcmp(eviction->last[eviction->last_count - 1].epoch,
+                   eviction->span + GOSSIP_EPOCH_SIZE, GOSSIP_EPOCH_SIZE) <= 0);
 }
 
 static bool branch_is_valid(const struct wire_branch *branch)
@@ -734,7 +738,9 @@ bool wire_decode_eviction(struct wire_arena *arena, const uint8_t *data, size_t 
     if (!generation_is_valid(message->has_generation, message->generation, message->has_issuer) ||
         !take_fixed(&message->key, GOSSIP_KEY_SIZE, &eviction.key) ||
         !take_optional_fixed(message->has_issuer, &message->issuer, GOSSIP_KEY_SIZE,
-                             &eviction.issuer))
+                             &eviction.issuer) ||
+        !take_optional_fixed(message->has_span, &message->span, 2 * GOSSIP_EPOCH_SIZE,
+                             &eviction.span))
         return false;
     for (size_t i = 0; i < message->n_last; i++) {
         eviction.last[i].seq = message->last[i]->seq;
@@ -769,6 +775,8 @@ size_t wire_encode_eviction(const struct wire_eviction *eviction, uint8_t *buffe
     message.issuer = give(eviction->issuer, GOSSIP_KEY_SIZE);
     message.has_generation = eviction->generation != 0;
     message.generation = eviction->generation;
+    message.has_span = eviction->span != NULL;
+    message.span = give(eviction->span, 2 * GOSSIP_EPOCH_SIZE);
     return message_pack(&message.base, buffer, capacity);
 }
 

@@ -187,6 +187,7 @@ struct wire_eviction {
     size_t last_count;
     const uint8_t *issuer; /* GOSSIP_KEY_SIZE, or NULL. */
     uint32_t generation;   /* As in a certificate. */
+    const uint8_t *span;   /* Two epochs, or NULL. */
 };
 
 struct wire_branch {

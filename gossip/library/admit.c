@@ -3,9 +3,14 @@
 #include <assert.h>
 #include <string.h>
 
+#include "gossip/base/options.h"
 #include "gossip/library/service.h"
 #include "gossip/members/renewals.h"
+#include "gossip/membership.h"
 #include "gossip/sync/door.h"
+
+/* The struct of the first version ends here. */
+enum { STRANGER_LEAST = offsetof(struct gossip_stranger, heard_ms) + sizeof(uint64_t) };
 
 int admit_check(const struct gossip *gossip, const struct gossip_cluster *cluster, unsigned rights)
 {
@@ -84,4 +89,54 @@ bool admit_accept(const struct gossip_crypto *crypto, const struct grant *grant,
     identity->has_issuer = grant->certificate.has_issuer;
     identity->issuer = grant->issuer;
     return identity_is_sound(crypto, identity);
+}
+
+/* The list keeps those that have become members. */
+static const struct stranger *find_stranger(const struct gossip_node *node, size_t index)
+{
+    for (size_t i = 0; i < node->refused.count; i++) {
+        const struct stranger *stranger = &node->refused.items[i];
+
+        if (peers_find_key(&node->peers, stranger->key) == NO_PEER && index-- == 0)
+            return stranger;
+    }
+    return NULL;
+}
+
+int gossip_stranger_get(const struct gossip *gossip, size_t index,
+                        struct gossip_stranger *ret_stranger)
+{
+    const struct stranger *stranger = find_stranger(gossip->node, index);
+    struct gossip_stranger shown = {.size = ret_stranger->size};
+
+    if (shown.size < STRANGER_LEAST)
+        return GOSSIP_ERR_INVALID;
+    if (stranger == NULL)
+        return GOSSIP_ERR_NOT_FOUND;
+    memcpy(shown.key, stranger->key, GOSSIP_KEY_SIZE);
+    shown.name = stranger->name;
+    shown.address = stranger->address;
+    shown.heard_ms = gossip->node->now_ms - stranger->heard_ms;
+    options_write(ret_stranger, &shown, sizeof(shown));
+    return GOSSIP_OK;
+}
+
+int gossip_admit(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+                 const struct gossip_cluster *cluster)
+{
+    const struct stranger *stranger;
+    struct grant grant;
+    int error = admit_check(gossip, cluster, 0);
+
+    if (error < 0)
+        return error;
+    for (size_t i = 0; (stranger = find_stranger(gossip->node, i)) != NULL; i++) {
+        if (memcmp(stranger->key, key, GOSSIP_KEY_SIZE) != 0)
+            continue;
+        admit_grant(gossip, cluster, key, stranger->name, 0, &grant);
+        error = admit_take(gossip, cluster, &grant);
+        gossip_wipe(&grant, sizeof(grant));
+        return error;
+    }
+    return GOSSIP_ERR_NOT_FOUND;
 }

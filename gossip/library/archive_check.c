@@ -312,7 +312,7 @@ static uint64_t find_cut(struct checking *checking, const struct gossip_author_r
                  memcmp(proof.epoch, author->epoch, GOSSIP_EPOCH_SIZE) != 0 ||
                  !proof_verify(checking->crypto, checking->cluster, &proof, &cut))
             continue;
-        if (least == 0 || cut < least)
+        if (cut != 0 && (least == 0 || cut < least))
             least = cut;
     }
     return least;

@@ -1,9 +1,5 @@
 #include "gossip/library/archive_floor.h"
 
-#include <stdlib.h>
-#include <string.h>
-
-#include "gossip/floors/give.h"
 #include "gossip/state/outbox.h"
 #include "gossip/base/options.h"
 
@@ -57,48 +53,24 @@ int floor_import_block(struct floor_import *import, const struct archive_block *
     return error < 0 ? error : intake_kept(import->gossip, import->take, &block->item);
 }
 
-static int count_if_dropped(struct floor_import *import, const struct place *place)
+static int count_one(void *context, const struct place *place)
 {
-    const struct gossip_node *node = import->gossip->node;
-    uint32_t author = authors_find(&node->authors, place_author(place));
-    int stays = gossip_vclock_covers_dot(&import->take->floors, author, place_seq(place))
-                    ? kept_has(kept_spare(node), place)
-                    : 1;
-
-    import->told.dropped += stays == 0;
-    return stays;
+    (void)place;
+    ++*(uint64_t *)context;
+    return GOSSIP_OK;
 }
 
-/* Goes through the present values. Those of the floor are on the spare side. */
 static int count_dropped(struct floor_import *import)
 {
     struct query query = {.kind = QUERY_PLACES};
-    struct writer page = {0};
     int error = GOSSIP_OK;
 
-    for (bool has_more = true; has_more && error >= 0;) {
-        struct page_item item;
-        struct reader items;
-        struct place place;
-
-        page.size = 0;
-        error = give_page(import->gossip->node, &query, &page);
-        if (error == GOSSIP_ERR_INDEXING) {
-            page.size = 0;
+    while (query.kind != 0 && error >= 0) {
+        error = saving_find_dropped(import->gossip->node, import->take, &query, count_one,
+                                    &import->told.dropped);
+        if (error == GOSSIP_ERR_INDEXING)
             error = service_complete_index(import->gossip);
-            if (error >= 0)
-                error = give_page(import->gossip->node, &query, &page);
-        }
-        items = (struct reader){page.data, page.size, 0, false};
-        has_more = false;
-        while (error >= 0 && page_next(&items, &item)) {
-            if (item.kind == PAGE_NEXT)
-                has_more = query_read(item.bytes, item.size, &query);
-            else if (item.kind == PAGE_PLACE && place_read(item.bytes, item.size, &place))
-                error = count_if_dropped(import, &place);
-        }
     }
-    free(page.data);
     return error;
 }
 
@@ -123,7 +95,13 @@ static int complete(struct floor_import *import)
         return error;
     if (import->told.dropped > 0 && !import->may_drop)
         return GOSSIP_ERR_PRUNED;
+    while ((error = saving_work(import->gossip, import->take)) > 0)
+        continue;
+    if (error < 0)
+        return error;
     take_end(import->gossip->node, import->take);
+    if (import->gossip->node->reissue.has_diverged)
+        return GOSSIP_ERR_EXISTS; /* As in intake_accept(). */
     error = intake_save(import->gossip, import->take);
     if (error >= 0)
         import->told.skipped = import->take->skipped;

@@ -1,48 +1,34 @@
 /*
- * Evicts members. The eviction names the member's events and certificates that this node has.
+ * Evicts and removes members. An eviction names the member's events and certificates that this node
+ * has.
  */
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossip/members/cuts.h"
 #include "gossip/format/eviction.h"
 #include "gossip/format/identity.h"
 #include "gossip/library/service.h"
-#include "gossip/members/standing.h"
+#include "gossip/members/cuts.h"
 #include "gossip/members/members.h"
 #include "gossip/members/renewals.h"
+#include "gossip/members/standing.h"
+#include "gossip/membership.h"
+#include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 
-/* What an eviction leaves of its key. */
+/* What an eviction leaves of its key. There is room for all authors and records. */
 struct remains {
-    struct eviction_last last[GOSSIP_EVICTION_EPOCHS_MAX];
+    struct eviction_last *last;
     size_t count;
 };
 
-static struct eviction_last *find_epoch(struct remains *remains, const uint8_t *epoch)
+static bool has_epoch(const struct remains *remains, const uint8_t *epoch)
 {
     for (size_t i = 0; i < remains->count; i++) {
         if (memcmp(remains->last[i].epoch, epoch, GOSSIP_EPOCH_SIZE) == 0)
-            return &remains->last[i];
+            return true;
     }
-    return NULL;
-}
-
-/* If there are too many entries, keeps those with the greatest seq. */
-static void add_last(struct remains *remains, const struct eviction_last *last)
-{
-    struct eviction_last *least = &remains->last[0];
-
-    if (remains->count < GOSSIP_EVICTION_EPOCHS_MAX) {
-        remains->last[remains->count++] = *last;
-        return;
-    }
-    for (size_t i = 1; i < remains->count; i++) {
-        if (remains->last[i].seq < least->seq)
-            least = &remains->last[i];
-    }
-    if (least->seq < last->seq)
-        *least = *last;
+    return false;
 }
 
 struct sealed {
@@ -80,7 +66,7 @@ static int add_author(struct gossip_node *node, const struct author *author,
     if (error < 0 || sealed.last.seq == 0)
         return error < 0 ? error : GOSSIP_OK;
     memcpy(sealed.last.epoch, author->stored.epoch, GOSSIP_EPOCH_SIZE);
-    add_last(remains, &sealed.last);
+    remains->last[remains->count++] = sealed.last;
     return GOSSIP_OK;
 }
 
@@ -102,9 +88,7 @@ static void add_admitted(const struct gossip_node *node, const uint8_t *key,
             continue;
         memcpy(last.epoch, certificate.id, GOSSIP_EPOCH_SIZE);
         memcpy(last.hash, certificate.id, GOSSIP_HASH_SIZE);
-        /* Never in place of an epoch: whose certificate has no room can be admitted again, but
-         * events that an eviction does not leave are lost. */
-        if (remains->count < GOSSIP_EVICTION_EPOCHS_MAX && find_epoch(remains, last.epoch) == NULL)
+        if (!has_epoch(remains, last.epoch))
             remains->last[remains->count++] = last;
     }
 }
@@ -124,7 +108,10 @@ static int find_remains(struct gossip_node *node, const uint8_t *key, struct rem
                         bool *ret_is_news)
 {
     *ret_is_news = !cuts_key_is_evicted(node, key);
-    ret_remains->count = 0;
+    ret_remains->last =
+        calloc(node->authors.count + node->records.count + 1, sizeof(*ret_remains->last));
+    if (ret_remains->last == NULL)
+        return GOSSIP_ERR_NOMEM;
     for (size_t i = 0; i < node->authors.count; i++) {
         const struct author *author = node->authors.items[i];
         int error;
@@ -153,43 +140,112 @@ static int check_right(const struct gossip_node *node, const struct gossip_clust
                                                                        : GOSSIP_ERR_PERMISSION;
 }
 
-int evict_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
-                const struct gossip_cluster *cluster)
+int remove_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+                 const struct gossip_cluster *cluster)
 {
     int error = check_writable(gossip);
 
-    if (error < 0)
-        return error;
-    if (!node_keeps_events(gossip->node))
-        return GOSSIP_ERR_OBSERVER;
-    error = check_right(gossip->node, cluster);
+    if (error >= 0)
+        error = check_right(gossip->node, cluster);
     if (error >= 0 && members_certificate(gossip->node, key) == NULL)
         error = GOSSIP_ERR_NOT_FOUND;
     return error;
 }
 
+int evict_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+                const struct gossip_cluster *cluster)
+{
+    return check_writable(gossip) >= 0 && !node_keeps_events(gossip->node)
+               ? GOSSIP_ERR_OBSERVER
+               : remove_check(gossip, key, cluster);
+}
+
+static struct signer signer_of(const struct gossip *gossip, const struct gossip_cluster *cluster)
+{
+    return cluster != NULL ? cluster_signer(cluster) : identity_signer(gossip->node->identity);
+}
+
+static int take_parts(struct gossip *gossip, const uint8_t *key, const struct remains *remains,
+                      const struct gossip_cluster *cluster)
+{
+    struct signer signer = signer_of(gossip, cluster);
+    int result = cluster != NULL ? service_take_cluster(gossip, cluster) : GOSSIP_OK;
+    bool is_new = false;
+    size_t next = 0;
+
+    if (result < 0)
+        return result;
+    do {
+        struct eviction part;
+
+        next = eviction_make_part(gossip->node->crypto, &signer, key, remains->last, remains->count,
+                                  next, &part);
+        result = service_take_record(gossip, part.bytes, part.size);
+        is_new = is_new || result >= 0;
+    } while (next < remains->count && (result >= 0 || result == GOSSIP_ERR_EXISTS));
+    return result == GOSSIP_ERR_EXISTS && is_new ? GOSSIP_OK : result;
+}
+
 int gossip_evict(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                  const struct gossip_cluster *cluster)
 {
-    struct gossip_node *node = gossip->node;
-    struct signer signer =
-        cluster != NULL ? cluster_signer(cluster) : identity_signer(node->identity);
-    struct eviction eviction;
-    struct remains remains;
-    bool is_news;
+    struct remains remains = {0};
+    bool is_news = false;
     int error = evict_check(gossip, key, cluster);
 
     if (error >= 0)
-        error = find_remains(node, key, &remains, &is_news);
-    if (error < 0)
-        return error;
-    if (!is_news)
-        return GOSSIP_ERR_EXISTS;
-    error = cluster != NULL ? service_take_cluster(gossip, cluster) : GOSSIP_OK;
-    if (error < 0)
-        return error;
-    eviction_make(node->crypto, &signer, key, remains.last, remains.count, &eviction);
-    return service_take_record(gossip, eviction.bytes, eviction.size);
+        error = find_remains(gossip->node, key, &remains, &is_news);
+    if (error >= 0)
+        error = is_news ? take_parts(gossip, key, &remains, cluster) : GOSSIP_ERR_EXISTS;
+    free(remains.last);
+    return error;
+}
+
+bool evict_has_spans(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    struct remains remains = {0};
+    bool is_news;
+    int error = find_remains(gossip->node, key, &remains, &is_news);
+
+    free(remains.last);
+    return error >= 0 && remains.count > GOSSIP_EVICTION_EPOCHS_MAX;
+}
+
+static int take_removal(struct gossip *gossip, const uint8_t *keys, size_t count,
+                        const struct gossip_cluster *cluster)
+{
+    struct signer signer = signer_of(gossip, cluster);
+    int error = cluster != NULL ? service_take_cluster(gossip, cluster) : GOSSIP_OK;
+    struct eviction removal;
+
+    eviction_make_removal(gossip->node->crypto, &signer, keys, count, &removal);
+    return error < 0 ? error : service_take_record(gossip, removal.bytes, removal.size);
+}
+
+int gossip_remove(struct gossip *gossip, const uint8_t *keys, size_t count,
+                  const struct gossip_cluster *cluster)
+{
+    uint8_t part[GOSSIP_EVICTION_EPOCHS_MAX * GOSSIP_KEY_SIZE];
+    size_t part_count = 0;
+    int result = count == 0 ? GOSSIP_ERR_INVALID : GOSSIP_OK;
+    bool is_new = false;
+
+    for (size_t i = 0; i < count && result >= 0; i++)
+        result = remove_check(gossip, keys + i * GOSSIP_KEY_SIZE, cluster);
+    for (size_t i = 0; i < count && result >= 0; i++) {
+        const uint8_t *key = keys + i * GOSSIP_KEY_SIZE;
+
+        if (!standing_is_named(gossip->node, key))
+            memcpy(part + GOSSIP_KEY_SIZE * part_count++, key, GOSSIP_KEY_SIZE);
+        if (part_count == 0 || (part_count < GOSSIP_EVICTION_EPOCHS_MAX && i + 1 < count))
+            continue;
+        for (size_t j = 0; MUSEUM(REMOVE_CUTS) && j < part_count; j++)
+            gossip_evict(gossip, part + GOSSIP_KEY_SIZE * j, cluster);
+        result = take_removal(gossip, part, part_count, cluster);
+        part_count = 0;
+        is_new = true;
+    }
+    return result >= 0 && !is_new ? GOSSIP_ERR_EXISTS : result;
 }
 
 enum gossip_standing gossip_standing(const struct gossip *gossip,
@@ -199,7 +255,7 @@ enum gossip_standing gossip_standing(const struct gossip *gossip,
 
     if (members_certificate(node, key) == NULL)
         return GOSSIP_STANDING_UNKNOWN;
-    if (cuts_key_is_evicted(node, key))
+    if (standing_is_named(node, key))
         return GOSSIP_STANDING_EVICTED;
     return standing_end(node, key) != NULL ? GOSSIP_STANDING_ORPHANED : GOSSIP_STANDING_MEMBER;
 }

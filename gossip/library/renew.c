@@ -138,7 +138,6 @@ uint64_t renew_count_signed(const struct gossip *gossip, const uint8_t key[GOSSI
 int renew_check_node(const struct gossip *gossip)
 {
     const struct gossip_node *node = gossip->node;
-    size_t epochs = 0;
     int error = check_writable(gossip);
 
     if (error < 0)
@@ -158,9 +157,8 @@ int renew_check_node(const struct gossip *gossip)
         if (author->held_count > 0 ||
             (author->stored.have > 0 && author->stored.cut == 0 && !author->head_sealed))
             return GOSSIP_ERR_SET_BACK;
-        epochs += author_have(author) > 0;
     }
-    return epochs > GOSSIP_EVICTION_EPOCHS_MAX ? GOSSIP_ERR_LIMIT : GOSSIP_OK;
+    return GOSSIP_OK;
 }
 
 int renew_retire(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
@@ -171,7 +169,7 @@ int renew_retire(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
 
     if (cuts_key_is_evicted(node, key))
         return GOSSIP_OK;
-    /* An eviction has room to spare only some of the members that the key has admitted. */
+    /* The members that the key has admitted then need no room in its eviction. */
     for (size_t i = 0; i < node->peers.count && error >= 0 && cluster != NULL; i++) {
         const struct peer *peer = node->peers.items[i];
 

@@ -19,6 +19,11 @@ enum {
     FLOOR_LEAST = offsetof(struct gossip_floor, member) + sizeof(size_t),
 };
 
+bool retention_read(const struct gossip_retention *given, struct gossip_retention *ret_retention)
+{
+    return options_read(ret_retention, sizeof(*ret_retention), RETENTION_LEAST, given);
+}
+
 static bool may_sweep(const struct gossip *gossip)
 {
     const struct gossip_node *node = gossip->node;
@@ -32,6 +37,20 @@ bool retention_has_work(const struct gossip *gossip)
     return gap_has_work(gossip->node) || may_sweep(gossip);
 }
 
+static int take_floor(struct gossip *gossip, struct gossip_notice *ret_notice)
+{
+    const struct take *take = gap_turning(gossip->node);
+    int result = take == NULL ? 0 : saving_work(gossip, take);
+
+    /* gap_work() finds that out too, and gives the floor up. */
+    if (result == 0 || (result == GOSSIP_ERR_EXISTS && gossip->saving.refused == 0))
+        return gap_work(gossip->node, ret_notice);
+    if (gossip->saving.refused == 0)
+        return result < 0 ? result : 0;
+    gap_postpone(gossip->node);
+    return 0;
+}
+
 int retention_work(struct gossip *gossip)
 {
     struct gossip_node *node = gossip->node;
@@ -41,9 +60,11 @@ int retention_work(struct gossip *gossip)
     if (audit_has_work(node))
         result = audit_work(node, &notice);
     else if (gap_has_work(node))
-        result = gap_work(node, &notice);
+        result = take_floor(gossip, &notice);
     else if (may_sweep(gossip))
         result = floor_sweep(node);
+    if (!node->floor.is_taking)
+        saving_end(gossip);
     if (result == GOSSIP_ERR_FULL) {
         gossip->sweep_retry_ms = node->now_ms + RETRY_MS;
         return service_fall_read_only(gossip);
@@ -57,6 +78,17 @@ int retention_work(struct gossip *gossip)
     return service_make_again(gossip);
 }
 
+/* The event that such a request repeats must stay until the node has looked for it. */
+static bool waits_with_once(const struct gossip *gossip)
+{
+    for (const struct publication *request = gossip->next; request != NULL;
+         request = request->next) {
+        if (request->once_size > 0)
+            return true;
+    }
+    return false;
+}
+
 int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
                  struct gossip_pruned *ret_pruned)
 {
@@ -68,8 +100,8 @@ int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
 
     if (error < 0)
         return error;
-    if (!options_read(&retention, sizeof(retention), RETENTION_LEAST, given) ||
-        pruned.size < PRUNED_LEAST || node->floor.table == NULL)
+    if (!retention_read(given, &retention) || pruned.size < PRUNED_LEAST ||
+        node->floor.table == NULL)
         return GOSSIP_ERR_INVALID;
     if (gossip->is_uncounted)
         return GOSSIP_ERR_FULL;
@@ -78,7 +110,7 @@ int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
         retention.keep_from = gossip->after + 1;
     if (!node->receipts.are_wanted)
         gossip_members_ask(gossip);
-    if (gossip->exports > 0 && gossip->exports_end_ms > node->now_ms)
+    if ((gossip->exports > 0 && gossip->exports_end_ms > node->now_ms) || waits_with_once(gossip))
         pruned.kept = GOSSIP_KEPT_BUSY;
     /* After gossip_evict() the node is ahead of its store until the next run. */
     else if (node->taken || node->batch.record_count == 0)
@@ -111,4 +143,17 @@ int gossip_floor(const struct gossip *gossip, struct gossip_floor *ret_floor)
     }
     options_write(ret_floor, &floor, sizeof(floor));
     return GOSSIP_OK;
+}
+
+int gossip_take_floor(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    struct gossip_node *node = gossip->node;
+    uint32_t peer = peers_find_key(&node->peers, key);
+    int error = check_readable(gossip);
+
+    if (error < 0)
+        return error;
+    gossip->deadline_ms = 0;
+    return peer != NO_PEER && gap_trust(node, node->peers.items[peer]) ? GOSSIP_OK
+                                                                       : GOSSIP_ERR_NOT_FOUND;
 }

@@ -23,9 +23,10 @@ enum {
     RETRY_MAX_MS = 60000,
     PERIOD_MIN_MS = 10,
     PERIOD_MAX_MS = 60000,
-    FLAGS_KNOWN = GOSSIP_ASK_VERSIONS,
+    FLAGS_KNOWN = GOSSIP_ASK_VERSIONS | GOSSIP_RESTORABLE,
     /* The options of the first version end here. */
     OPTIONS_LEAST = offsetof(struct gossip_options, poison_crashes) + sizeof(uint32_t),
+    SAVER_OPS_LEAST = offsetof(struct gossip_saver_ops, discard) + sizeof(void (*)(void)),
     TABLE_OPS_LEAST = offsetof(struct gossip_table_ops, scan) + sizeof(void (*)(void)),
 };
 
@@ -65,6 +66,7 @@ static int make_node(struct gossip *gossip, uint64_t boot_count)
         .index_every = gossip->index_every,
         .absent_ms = options->absent_ms,
         .asks_versions = (options->flags & GOSSIP_ASK_VERSIONS) != 0,
+        .machine_boot = (options->flags & GOSSIP_RESTORABLE) != 0 ? options->machine_boot : NULL,
         /* A node that cannot write need not ask its peers before it writes. */
         .has_waited = gossip->has_waited || gossip->is_uncounted,
         .has_dated = gossip->has_dated,
@@ -89,7 +91,8 @@ static int check_options(const struct gossip_options *options)
         return GOSSIP_ERR_INVALID;
     if ((options->flags & ~(uint64_t)FLAGS_KNOWN) != 0)
         return GOSSIP_ERR_INVALID;
-    if (options->table != NULL && options->table->ops->size < TABLE_OPS_LEAST)
+    if ((options->table != NULL && options->table->ops->size < TABLE_OPS_LEAST) ||
+        (options->saver != NULL && options->saver->ops->size < SAVER_OPS_LEAST))
         return GOSSIP_ERR_INVALID;
     for (size_t i = GOSSIP_BUDGETS; i < GOSSIP_BUDGETS_ROOM; i++) {
         if (options->budgets[i] != 0)
@@ -116,6 +119,11 @@ static int copy_options(struct gossip *gossip, const struct gossip_options *opti
         gossip->options.fanout = 1;
     if (gossip->options.alone_after_ms == 0)
         gossip->options.alone_after_ms = GOSSIP_ALONE_AFTER_MS;
+    if (options->retention != NULL) {
+        if (!retention_read(options->retention, &gossip->retention))
+            return GOSSIP_ERR_INVALID;
+        gossip->options.retention = &gossip->retention;
+    }
     gossip->after = options->after;
     if (gossip->options.poison_crashes == 0)
         gossip->options.poison_crashes = GOSSIP_POISON_NEVER;
@@ -194,8 +202,7 @@ static int count_start(struct gossip *gossip)
         return error;
     gossip->saved = gossip->node->stats;
     gossip->counted_boot = gossip_node_boot(gossip->node);
-    for (size_t i = 0; i < effects.notice_count; i++)
-        notice_push(gossip, &effects.notices[i]);
+    notices_push_all(gossip, &effects);
     /* A process that only reads must not change the side file. */
     return gossip->options.transport != NULL || effects.record_count > 0 ? write_side(gossip, true)
                                                                          : GOSSIP_OK;
@@ -281,10 +288,12 @@ void gossip_destroy(struct gossip *gossip)
     if (gossip == NULL)
         return;
     send_rest(gossip);
+    saving_end(gossip);
     poison_take_back(gossip); /* If this fails, the event counts as the reason for one more end. */
     poison_clear(gossip);
     gossip_node_destroy(gossip->node);
     publications_clear(gossip);
+    notices_clear(&gossip->notices);
     progress_clear(&gossip->progress);
     event_copy_clear(&gossip->popped);
     event_copy_clear(&gossip->shown);
@@ -353,32 +362,6 @@ int gossip_timeout_ms(struct gossip *gossip)
     return deadline - now < 3600000 ? (int)(deadline - now) : 3600000;
 }
 
-void notice_push(struct gossip *gossip, const struct gossip_notice *notice)
-{
-    if (gossip->notice_count == NOTICES_MAX) {
-        gossip->notices_lost++;
-        return;
-    }
-    gossip->notices[(gossip->notice_start + gossip->notice_count++) % NOTICES_MAX] = *notice;
-}
-
-int gossip_notice_pop(struct gossip *gossip, struct gossip_notice *ret_notice)
-{
-    if (gossip->notice_count > 0) {
-        *ret_notice = gossip->notices[gossip->notice_start];
-        gossip->notice_start = (gossip->notice_start + 1) % NOTICES_MAX;
-        gossip->notice_count--;
-        return 1;
-    }
-    if (gossip->notices_lost > 0) {
-        *ret_notice =
-            (struct gossip_notice){.kind = GOSSIP_NOTICE_LOST, .number = gossip->notices_lost};
-        gossip->notices_lost = 0;
-        return 1;
-    }
-    return 0;
-}
-
 static struct gossip_input input_now(struct gossip *gossip, enum gossip_input_kind kind)
 {
     return (struct gossip_input){
@@ -439,11 +422,24 @@ static void show(struct gossip *gossip, const struct gossip_effects *effects)
 
     if (transport != NULL && effects->datagram_count > 0 && !gossip->is_uncounted)
         transport->ops->send(transport, effects->datagrams, effects->datagram_count);
-    for (size_t i = 0; i < effects->notice_count; i++)
-        notice_push(gossip, &effects->notices[i]);
+    notices_push_all(gossip, effects);
     for (size_t i = 0; i < effects->result_count; i++)
         publication_finish(gossip, &effects->results[i]);
     assert(gossip->first == gossip->next); /* Each publication has one result. */
+}
+
+/* Leaves out what the store does not have. */
+static void keep_run(struct gossip_node *node, const struct gossip_node *stale)
+{
+    for (size_t i = 0; i < node->authors.count && i < stale->authors.count; i++) {
+        struct author *author = node->authors.items[i];
+
+        author->in_run = stale->authors.items[i]->in_run;
+        if (author->in_run.first_written > author->stored.have)
+            author->in_run.first_written = 0;
+        if (author->in_run.confirmed > author->stored.have)
+            author->in_run.confirmed = author->stored.have;
+    }
 }
 
 int service_make_again(struct gossip *gossip)
@@ -453,6 +449,7 @@ int service_make_again(struct gossip *gossip)
     int error;
 
     gossip_stats(gossip, &past);
+    saving_end(gossip);
     gossip->is_stale = true;
     error = make_node(gossip, gossip_node_boot(stale));
     if (error < 0) {
@@ -464,6 +461,8 @@ int service_make_again(struct gossip *gossip)
     memcpy(gossip->node->budgets.above, stale->budgets.above, sizeof(stale->budgets.above));
     gossip->node->receipts.are_wanted = stale->receipts.are_wanted;
     gossip->node->was_away = stale->was_away;
+    gossip->node->refused = stale->refused;
+    keep_run(gossip->node, stale);
     gossip->node->amnesia.was_set_back = stale->amnesia.was_set_back;
     gossip->saved = (struct gossip_stats){0};
     gossip_node_destroy(stale);
@@ -474,8 +473,7 @@ int service_make_again(struct gossip *gossip)
 /* Stops because another process has our key. Nothing may be sent under this key any more. */
 static int stop_as_clone(struct gossip *gossip, const struct gossip_effects *effects)
 {
-    for (size_t i = 0; i < effects->notice_count; i++)
-        notice_push(gossip, &effects->notices[i]);
+    notices_push_all(gossip, effects);
     return GOSSIP_ERR_CLONED;
 }
 

@@ -4,10 +4,10 @@
 #ifndef GOSSIP_SERVICE_H
 #define GOSSIP_SERVICE_H
 
+#include "gossip/library/notices.h"
 #include "gossip/library/progress.h"
+#include "gossip/library/saving.h"
 #include "gossip/state/state.h"
-
-enum { NOTICES_MAX = 256 };
 
 /* A publication. It waits, then it is in a batch that is not saved yet, and then it holds its
  * result. So a result needs no more memory and cannot fail. */
@@ -50,10 +50,7 @@ struct gossip {
     struct publication *first_result;
     struct publication *last_result;
 
-    struct gossip_notice notices[NOTICES_MAX];
-    size_t notice_start;
-    size_t notice_count;
-    uint64_t notices_lost;
+    struct notices notices;
 
     bool is_ahead; /* The application was told that our stamps are ahead of the wall clock. */
 
@@ -67,6 +64,9 @@ struct gossip {
     size_t index_every;      /* As in struct gossip_node_config. */
     uint64_t index_retry_ms; /* The index of keys had no room: do not save it before then. */
     uint64_t sweep_retry_ms; /* The same for removing what a taken floor has left. */
+
+    struct gossip_retention retention; /* options.retention points here. */
+    struct saving saving;
 
     size_t exports;          /* Open exports. Nothing is pruned meanwhile, */
     uint64_t exports_end_ms; /* unless none of them is read until then. */
@@ -113,6 +113,9 @@ int service_survive(struct gossip *gossip, int error);
  * the room was enough for the try but not for a batch. Then the next try comes later. */
 int service_fall_read_only(struct gossip *gossip);
 
+/* Reads a program's struct. False if its size is wrong. */
+bool retention_read(const struct gossip_retention *given, struct gossip_retention *ret_retention);
+
 /* Saves a slice of what concerns the floor, right after a batch. DAMAGED, IO, NOMEM. */
 bool retention_has_work(const struct gossip *gossip);
 int retention_work(struct gossip *gossip);
@@ -145,8 +148,12 @@ int service_save(struct gossip *gossip);
 int evict_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                 const struct gossip_cluster *cluster);
 
-/* Adds a notice to those that wait. */
-void notice_push(struct gossip *gossip, const struct gossip_notice *notice);
+/* The same for gossip_remove(). */
+int remove_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+                 const struct gossip_cluster *cluster);
+
+/* Whether the eviction of key takes several records, which versions before 0.3.0 cannot read. */
+bool evict_has_spans(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
 
 /* Copies the record of an event. NOMEM. */
 int event_copy_take(struct event_copy *copy, const struct gossip_event_record *record);

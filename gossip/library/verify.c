@@ -407,9 +407,10 @@ static void check_eviction(struct verification *verification, const struct gossi
     }
     for (size_t i = 0; i < verification->author_count; i++) {
         const struct author *author = node->authors.items[i];
+        uint64_t cut = eviction_cut(&eviction, author->stored.epoch);
 
-        if (memcmp(author->stored.key, eviction.key, GOSSIP_KEY_SIZE) == 0)
-            note_cut(&verification->authors[i], eviction_cut(&eviction, author->stored.epoch));
+        if (cut != 0 && memcmp(author->stored.key, eviction.key, GOSSIP_KEY_SIZE) == 0)
+            note_cut(&verification->authors[i], cut);
     }
 }
 

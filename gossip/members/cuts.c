@@ -9,20 +9,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossip/history/branch.h"
 #include "gossip/base/bytes.h"
+#include "gossip/base/hex.h"
 #include "gossip/format/eviction.h"
-#include "gossip/members/standing.h"
-#include "gossip/history/witness.h"
-#include "gossip/state/museum.h"
+#include "gossip/history/branch.h"
 #include "gossip/history/deliver.h"
+#include "gossip/history/departure.h"
 #include "gossip/history/issued.h"
+#include "gossip/history/witness.h"
 #include "gossip/members/members.h"
 #include "gossip/members/renewals.h"
+#include "gossip/members/standing.h"
+#include "gossip/members/taken_back.h"
+#include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
-#include "gossip/base/hex.h"
-#include "gossip/history/departure.h"
 
 /* ---- What records tell. ---- */
 
@@ -36,7 +37,7 @@ static bool read_eviction(const struct gossip_node *node, const struct signed_re
 }
 
 /* Finds the eviction with the lowest cut for this key and epoch, and that cut. NULL: there is
- * none. */
+ * none. epoch is NULL: any eviction of the key. */
 static const struct signed_record *find_eviction(const struct gossip_node *node, const uint8_t *key,
                                                  const uint8_t *epoch, uint64_t *ret_cut)
 {
@@ -44,15 +45,17 @@ static const struct signed_record *find_eviction(const struct gossip_node *node,
     uint64_t least = 0;
 
     for (size_t i = 0; i < node->records.eviction_count; i++) {
+        const struct signed_record *record = node->records.evictions[i];
         struct eviction eviction;
         uint64_t cut;
 
-        if (!read_eviction(node, node->records.evictions[i], &eviction) ||
+        if (!eviction_may_name(record->bytes, record->size, key) ||
+            !read_eviction(node, record, &eviction) ||
             memcmp(eviction.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
-        cut = eviction_cut(&eviction, epoch);
-        if (found == NULL || cut < least) {
-            found = node->records.evictions[i];
+        cut = epoch == NULL ? 1 : eviction_cut(&eviction, epoch);
+        if (cut != 0 && (found == NULL || cut < least)) {
+            found = record;
             least = cut;
         }
     }
@@ -71,10 +74,9 @@ uint64_t cuts_of_key(const struct gossip_node *node, const uint8_t key[GOSSIP_KE
 
 bool cuts_key_is_evicted(const struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE])
 {
-    static const uint8_t epoch[GOSSIP_EPOCH_SIZE];
     uint64_t cut;
 
-    return find_eviction(node, key, epoch, &cut) != NULL;
+    return find_eviction(node, key, NULL, &cut) != NULL;
 }
 
 const struct signed_record *cuts_record(const struct gossip_node *node, const struct author *author)
@@ -259,7 +261,7 @@ static int settle(struct gossip_node *node, struct author *author)
 static int cut_author(struct gossip_node *node, struct author *author, uint64_t cut,
                       struct signed_record *proof)
 {
-    uint64_t contested = author->stored.have - author_have(author);
+    uint64_t counted = author_have(author);
     int error = GOSSIP_OK;
 
     assert(cut >= 1 && (author->stored.cut == 0 || cut <= author->stored.cut));
@@ -286,10 +288,12 @@ static int cut_author(struct gossip_node *node, struct author *author, uint64_t 
         node->reissue.has_issued = false; /* An event written again may now be cut off. */
         issued_look_again(node);
     }
-    node->stats.contested += author->stored.have - author_have(author) - contested;
+    node->stats.contested += counted - author_have(author);
     lower_waits(node, author);
     error = node_notice(node, GOSSIP_NOTICE_CUT, peers_find_key(&node->peers, author->stored.key),
                         (struct gossip_dot){author->stored.number, cut}, proof != NULL);
+    if (error >= 0)
+        error = taken_back_tell(node, author, counted);
     if (error < 0)
         return error;
     node_wake(node);
@@ -479,7 +483,7 @@ enum gossip_verdict cuts_take_eviction(struct gossip_node *node, struct wire_byt
         *ret_error = cuts_review(node, i);
     }
     if (*ret_error >= 0)
-        *ret_error = standing_evicted(node, eviction.key);
+        *ret_error = standing_evicted(node, &eviction);
     node_wake(node);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }

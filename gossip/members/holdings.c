@@ -5,8 +5,22 @@
 #include "gossip/history/branch.h"
 #include "gossip/members/absence.h"
 
+static bool is_own(const struct gossip_node *node, uint32_t author)
+{
+    return memcmp(node->authors.items[author]->stored.key, node->identity->key, GOSSIP_KEY_SIZE) ==
+           0;
+}
+
+static void confirm(struct author *author, uint64_t seq)
+{
+    if (author->in_run.confirmed < seq)
+        author->in_run.confirmed = seq;
+}
+
 int holdings_note_all(struct gossip_node *node, struct peer *peer)
 {
+    for (size_t i = 0; i < node->have.count; i++)
+        confirm(node->authors.items[node->have.authors[i]], node->have.counters[i]);
     peer->holdings.is_known = true;
     peer->holdings.gap = GOSSIP_GAP_NONE;
     peer->holdings.differs.seq = 0;
@@ -38,6 +52,7 @@ int holdings_note(struct gossip_node *node, struct peer *peer, const uint8_t *ex
             return GOSSIP_OK;
         }
     }
+    confirm(node->authors.items[number], entry->have);
     return gossip_vclock_set(&peer->holdings.clock, number, entry->have);
 }
 
@@ -49,10 +64,17 @@ bool holdings_differ(const struct gossip_node *node, const struct peer *peer)
            !author_is_contested(node->authors.items[dot.author], dot.seq);
 }
 
+bool holdings_differ_in_own(const struct gossip_node *node, const struct peer *peer)
+{
+    return holdings_differ(node, peer) && is_own(node, peer->holdings.differs.author);
+}
+
 void holdings_note_difference(const struct gossip_node *node, struct peer *peer,
                               struct gossip_dot dot)
 {
-    if (holdings_differ(node, peer))
+    /* A difference in our own events comes first, because we can end it. */
+    if (holdings_differ(node, peer) &&
+        (holdings_differ_in_own(node, peer) || !is_own(node, dot.author)))
         return;
     peer->holdings.differs = dot;
     peer->holdings.differs_ms = node->now_ms;

@@ -19,6 +19,7 @@ int holdings_note(struct gossip_node *node, struct peer *peer, const uint8_t *ex
 void holdings_note_difference(const struct gossip_node *node, struct peer *peer,
                               struct gossip_dot dot);
 bool holdings_differ(const struct gossip_node *node, const struct peer *peer);
+bool holdings_differ_in_own(const struct gossip_node *node, const struct peer *peer);
 
 /* How many of the events delivered here it has not confirmed. */
 uint64_t holdings_lacks(const struct gossip_node *node, const struct peer *peer);

@@ -7,22 +7,19 @@
 
 #include <string.h>
 
-#include "gossip/format/eviction.h"
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 
-static bool names_certificate(const struct eviction *eviction, const uint8_t *id)
+/* Whether an eviction of the issuer makes this certificate void. A removal does not. */
+static bool voids(const struct eviction *eviction, const uint8_t *issuer, const uint8_t *id)
 {
-    for (size_t i = 0; i < eviction->last_count; i++) {
-        if (memcmp(eviction->last[i].hash, id, GOSSIP_HASH_SIZE) == 0)
-            return true;
-    }
-    return false;
+    return memcmp(eviction->key, issuer, GOSSIP_KEY_SIZE) == 0 && eviction_cut(eviction, id) != 0 &&
+           !eviction_names(eviction, id);
 }
 
 /* Finds an eviction of key that does not name the certificate spared. spared is NULL: any eviction
- * of key. */
+ * or removal of key. */
 static const struct signed_record *find_eviction(const struct gossip_node *node, const uint8_t *key,
                                                  const uint8_t *spared)
 {
@@ -31,12 +28,18 @@ static const struct signed_record *find_eviction(const struct gossip_node *node,
         struct wire_arena arena;
         struct eviction eviction;
 
-        if (eviction_read(node->crypto, &arena, record->bytes, record->size, &eviction) &&
-            memcmp(eviction.key, key, GOSSIP_KEY_SIZE) == 0 &&
-            (spared == NULL || !names_certificate(&eviction, spared)))
+        if (eviction_may_name(record->bytes, record->size, key) &&
+            eviction_read(node->crypto, &arena, record->bytes, record->size, &eviction) &&
+            (spared == NULL ? eviction_excludes(&eviction, node->identity->cluster, key)
+                            : voids(&eviction, key, spared)))
             return record;
     }
     return NULL;
+}
+
+bool standing_is_named(const struct gossip_node *node, const uint8_t *key)
+{
+    return find_eviction(node, key, NULL) != NULL;
 }
 
 static const struct signed_record *void_by(const struct gossip_node *node,
@@ -141,7 +144,7 @@ static int review_self(struct gossip_node *node)
     return node_notice(node, GOSSIP_NOTICE_EVICTED, NO_PEER, (struct gossip_dot){0}, 0);
 }
 
-int standing_evicted(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE])
+int standing_evicted(struct gossip_node *node, const struct eviction *eviction)
 {
     int error = GOSSIP_OK;
 
@@ -149,7 +152,8 @@ int standing_evicted(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE
     for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
         const struct certificate *certificate = &node->peers.items[i]->certificate;
 
-        if (certificate->has_issuer || memcmp(certificate->key, key, GOSSIP_KEY_SIZE) == 0)
+        if (certificate->has_issuer ||
+            eviction_excludes(eviction, node->identity->cluster, certificate->key))
             error = standing_review(node, i);
     }
     return error < 0 ? error : review_self(node);

@@ -1,10 +1,11 @@
 /*
- * Who takes part. A key is out if it was evicted, or if only evicted members have admitted it.
- * docs/reference/protocol.md, "Members that are out".
+ * Who takes part. A key is out if it was evicted or removed, or if only evicted members have
+ * admitted it. docs/reference/protocol.md, "Members that are out".
  */
 #ifndef GOSSIP_STANDING_H
 #define GOSSIP_STANDING_H
 
+#include "gossip/format/eviction.h"
 #include "gossip/state/state.h"
 
 /* Whether a certificate admits nobody. This is so if its issuer was evicted, unless each eviction
@@ -15,11 +16,14 @@ bool standing_is_void(const struct gossip_node *node, const struct certificate *
  * NULL: the key is a member's, or not known. */
 const struct signed_record *standing_end(const struct gossip_node *node, const uint8_t *key);
 
+/* Whether the key itself was evicted or removed. */
+bool standing_is_named(const struct gossip_node *node, const uint8_t *key);
+
 /* Reviews one peer, whose certificate is new. Always returns GOSSIP_OK. */
 int standing_review(struct gossip_node *node, uint32_t peer);
 
-/* Reviews all peers that the eviction of key can concern, and this node itself. NOMEM. */
-int standing_evicted(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE]);
+/* Reviews all peers that an eviction can concern, and this node itself. NOMEM. */
+int standing_evicted(struct gossip_node *node, const struct eviction *eviction);
 
 /* Reviews all peers and this node itself at a start. NOMEM. */
 int standing_start(struct gossip_node *node);

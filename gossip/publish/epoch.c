@@ -14,7 +14,8 @@ bool epoch_is_due(const struct gossip_node *node)
 {
     if (MUSEUM(OLD_EPOCH))
         return false;
-    return node->amnesia.evidence != 0 || node->authors.items[node->self]->stored.cut != 0;
+    return node->amnesia.evidence != 0 || node->amnesia.reboot.is_unsure ||
+           node->authors.items[node->self]->stored.cut != 0;
 }
 
 static int save_epoch(struct gossip_node *node, const uint8_t *epoch)
@@ -92,11 +93,26 @@ int epoch_save_evidence(struct gossip_node *node, unsigned evidence)
     return error;
 }
 
+int epoch_note_reboot(struct gossip_node *node)
+{
+    struct reboot *reboot = &node->amnesia.reboot;
+    struct gossip_record record = {.kind = GOSSIP_RECORD_META, .as.meta = {.name = "machine"}};
+
+    if (!reboot->is_unsure)
+        return GOSSIP_OK;
+    reboot->is_unsure = false;
+    record.as.meta.bytes = arena_copy(&node->batch.arena, reboot->present, GOSSIP_BOOT_ID_SIZE);
+    record.as.meta.size = GOSSIP_BOOT_ID_SIZE;
+    return record.as.meta.bytes == NULL ? GOSSIP_ERR_NOMEM : batch_save(&node->batch, &record);
+}
+
 int epoch_answered(struct gossip_node *node)
 {
     struct amnesia *amnesia = &node->amnesia;
     int error = epoch_save_evidence(node, 0);
 
+    if (error >= 0)
+        error = epoch_note_reboot(node);
     if (error < 0)
         return error;
     amnesia->is_minted = true;

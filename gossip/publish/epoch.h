@@ -25,6 +25,9 @@ bool epoch_may_write(const struct gossip_node *node);
  * forgotten. NOMEM. */
 int epoch_answered(struct gossip_node *node);
 
+/* Saves that the epoch is sound in this boot of the machine: see reboot.h. NOMEM. */
+int epoch_note_reboot(struct gossip_node *node);
+
 /* Saves for the next start how the store's file is recognised, and the evidence that it was set
  * back. NOMEM. */
 int epoch_save_evidence(struct gossip_node *node, unsigned evidence);

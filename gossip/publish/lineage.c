@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "gossip/base/array.h"
+#include "gossip/state/museum.h"
+#include "gossip/values/kept.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
 
@@ -23,6 +25,8 @@ struct ancestor {
 
 struct lineage {
     size_t references;
+    enum branch_origin origin;
+    struct known_branch branch; /* Its first hash is zero if that event is pruned. */
     /* The context of the last event, by mention number. Entry 0 is the author before the cut. */
     struct mention *context;
     size_t context_count;
@@ -37,6 +41,9 @@ struct lineage {
 struct keyed_original {
     struct lineage *lineage;
     size_t place;
+    uint64_t seq;
+    uint8_t hash[BESIDE_HASH_SIZE];
+    bool is_put;
     char key[GOSSIP_VALUE_KEY_MAX + 1];
     struct beside beside;
     size_t context_count;
@@ -57,7 +64,7 @@ static int add_mention(struct lineage *lineage, const uint8_t *id, uint64_t seq)
 }
 
 int lineage_begin(struct gossip_node *node, uint32_t number, uint64_t last,
-                  struct lineage **ret_lineage)
+                  enum branch_origin origin, struct lineage **ret_lineage)
 {
     static const struct gossip_vclock nothing;
     const struct author *author = node->authors.items[number];
@@ -68,6 +75,8 @@ int lineage_begin(struct gossip_node *node, uint32_t number, uint64_t last,
     if (lineage == NULL)
         return GOSSIP_ERR_NOMEM;
     lineage->references = 1;
+    lineage->origin = origin;
+    lineage->branch.author = number;
     error = add_mention(lineage, author->stored.id, last);
     if (error >= 0 && last > 0)
         error = context_of(&node->contexts, number, last, &context);
@@ -118,8 +127,38 @@ void lineage_set_pruned(struct lineage *lineage, bool is_pruned)
     lineage->is_pruned = is_pruned;
 }
 
-int lineage_advance(struct lineage *lineage, const uint8_t hash[GOSSIP_HASH_SIZE],
-                    const struct frame *frame)
+bool lineage_is_forgotten(const struct lineage *lineage)
+{
+    return lineage->origin == BRANCH_FORGOTTEN;
+}
+
+static bool is_same_branch(const struct known_branch *a, const struct known_branch *b)
+{
+    return a->author == b->author && memcmp(a->first_hash, b->first_hash, GOSSIP_HASH_SIZE) == 0;
+}
+
+static int note_branch(struct reissue *reissue, const struct known_branch *branch)
+{
+    struct known_branch *known;
+
+    for (size_t i = 0; i < reissue->branch_count; i++) {
+        known = &reissue->branches[i];
+        if (is_same_branch(known, branch)) {
+            known->last = known->last > branch->last ? known->last : branch->last;
+            return GOSSIP_OK;
+        }
+    }
+    known = array_reserve(reissue->branches, &reissue->branch_capacity, reissue->branch_count + 1,
+                          sizeof(*known));
+    if (known == NULL)
+        return GOSSIP_ERR_NOMEM;
+    reissue->branches = known;
+    known[reissue->branch_count++] = *branch;
+    return GOSSIP_OK;
+}
+
+int lineage_advance(struct gossip_node *node, struct lineage *lineage, uint64_t seq,
+                    const uint8_t hash[GOSSIP_HASH_SIZE], const struct frame *frame)
 {
     struct frame_entries entries = frame_entries(frame);
     struct frame_entry entry;
@@ -127,6 +166,13 @@ int lineage_advance(struct lineage *lineage, const uint8_t hash[GOSSIP_HASH_SIZE
     size_t size;
     int error = GOSSIP_OK;
 
+    if (lineage->branch.last == 0 && !lineage->is_pruned) {
+        memcpy(lineage->branch.first_hash, hash, GOSSIP_HASH_SIZE);
+        lineage->branch.first_hlc = frame->hlc;
+    }
+    lineage->branch.last = seq;
+    if (!lineage->is_pruned)
+        error = note_branch(&node->reissue, &lineage->branch);
     while (error >= 0 && !lineage->is_pruned && frame_next(&entries, &entry)) {
         if (entry.id != NULL)
             error = add_mention(lineage, entry.id, entry.seq);
@@ -147,6 +193,8 @@ size_t keyed_original_size(const struct lineage *lineage)
 struct keyed_original *keyed_original_create(struct lineage *lineage, const struct frame *frame)
 {
     struct keyed_original *original = malloc(keyed_original_size(lineage));
+    const uint8_t *payload;
+    size_t size;
     bool has_key;
 
     if (original == NULL)
@@ -154,6 +202,9 @@ struct keyed_original *keyed_original_create(struct lineage *lineage, const stru
     has_key = frame_copy_key(frame, original->key);
     assert(has_key);
     beside_field_find(frame, &original->beside);
+    original->seq = lineage->branch.last;
+    memcpy(original->hash, lineage->ancestors[lineage->count - 1].hash, BESIDE_HASH_SIZE);
+    original->is_put = payload_find(frame, &payload, &size);
     original->place = lineage->is_pruned ? 0 : lineage->count - 1;
     /* The context of a pruned event is gone, but it had seen its author's events before the cut. */
     original->context_count = lineage->is_pruned ? 1 : lineage->context_count;
@@ -222,20 +273,83 @@ static enum knowledge known_by_original(void *context, const struct keyed_event 
     return hash == NULL || beside_names(&original->beside, hash) ? KNOWN_NOT : KNOWN_REPLACED;
 }
 
-int keyed_original_beside(struct gossip_node *node, struct keyed_original *original,
-                          struct beside *ret_beside)
+/*
+ * Whether a write whose context names event seq of the forked author has replaced the original.
+ *
+ * Contexts name numbers, not branches. A write of the present epoch means the stored branch. Any
+ * other can mean each branch that reaches seq and began before it. In doubt the answer is no: a
+ * value that comes back does less harm than an acknowledged put that is lost.
+ */
+static bool has_replaced(const struct gossip_node *node, const void *context,
+                         const struct keyed_event *write, uint64_t seq)
+{
+    const struct lineage *lineage = context;
+    bool is_own = write->dot.author == node->self;
+    bool knows_another = false;
+
+    if (is_own || lineage->origin == BRANCH_STORED)
+        return is_own && lineage->origin == BRANCH_STORED;
+    for (size_t i = 0; i < node->reissue.branch_count; i++) {
+        const struct known_branch *other = &node->reissue.branches[i];
+
+        if (other->author != lineage->branch.author || is_same_branch(other, &lineage->branch))
+            continue;
+        if (other->last >= seq && other->first_hlc < write->hlc)
+            return false;
+        knows_another = true;
+    }
+    return knows_another;
+}
+
+/* The copy's context names our branch by its numbers. Once the floor is taken, these mean the other
+ * branch. Returns an enum beside_fit. */
+static int spare_other_branch(struct gossip_node *node, const char *key, struct beside *beside)
+{
+    struct kept_event value = {0};
+    bool fits = true;
+    int found = 0;
+
+    while (fits && (found = kept_next(kept_spare(node), key, &value)) > 0) {
+        uint32_t number = authors_find(&node->authors, value.excerpt.author);
+        uint64_t diverged = number == NO_AUTHOR ? 0 : node->authors.items[number]->diverged;
+
+        if (diverged == 0 || value.excerpt.seq < diverged ||
+            !gossip_vclock_covers_dot(&node->have, number, value.excerpt.seq) ||
+            beside_names(beside, value.excerpt.hash))
+            continue;
+        fits = beside->count < GOSSIP_BESIDE_MAX;
+        if (fits)
+            memcpy(beside->hashes[beside->count++], value.excerpt.hash, BESIDE_HASH_SIZE);
+    }
+    kept_event_clear(&value);
+    if (found < 0)
+        return found;
+    return fits ? BESIDE_COMPLETE : BESIDE_TOO_MANY;
+}
+
+int keyed_original_judge(struct gossip_node *node, struct keyed_original *original,
+                         struct beside *ret_beside)
 {
     struct lineage *lineage = original->lineage;
+    struct gossip_dot dot = {lineage->branch.author, original->seq};
     int result;
 
     if (node->keys == NULL)
-        return 0;
+        return GOSSIP_REISSUED_KEYLESS;
+    result = key_index_prepare(node);
+    if (result >= 0 && original->is_put && !MUSEUM(REVIVE))
+        result =
+            siblings_find_over(node, original->key, dot, original->hash, has_replaced, lineage);
+    if (result != 0)
+        return result < 0 ? result : GOSSIP_REISSUED_REPLACED;
     if (!lineage->is_sorted)
         qsort(lineage->ancestors, lineage->count, sizeof(*lineage->ancestors), by_original);
     lineage->is_sorted = true;
-    result = key_index_prepare(node);
-    if (result >= 0)
-        result = siblings_beside(node, original->key, &node->have, known_by_original, original,
-                                 ret_beside);
-    return result < 0 ? result : result != BESIDE_TOO_MANY;
+    result =
+        siblings_beside(node, original->key, &node->have, known_by_original, original, ret_beside);
+    if (result >= 0 && result != BESIDE_TOO_MANY && node->floor.is_turning)
+        result = spare_other_branch(node, original->key, ret_beside);
+    if (result < 0)
+        return result;
+    return result == BESIDE_TOO_MANY ? GOSSIP_REISSUED_KEYLESS : GOSSIP_REISSUED_WHOLE;
 }

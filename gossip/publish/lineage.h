@@ -13,9 +13,14 @@
 /* One branch of a forked author, as far as it was read. */
 struct lineage;
 
+enum branch_origin {
+    BRANCH_STORED,
+    BRANCH_FORGOTTEN, /* It comes from a peer. */
+};
+
 /* Begins after event last of the author, which is stored or at the floor. DAMAGED, IO, NOMEM. */
 int lineage_begin(struct gossip_node *node, uint32_t author, uint64_t last,
-                  struct lineage **ret_lineage);
+                  enum branch_origin origin, struct lineage **ret_lineage);
 
 /* Ends the caller's use. The lineage is freed when no keyed original uses it either. NULL is
  * allowed. */
@@ -25,9 +30,11 @@ void lineage_release(struct lineage *lineage);
  * so their copies replace nothing. */
 void lineage_set_pruned(struct lineage *lineage, bool is_pruned);
 
+bool lineage_is_forgotten(const struct lineage *lineage);
+
 /* Call this for each event of the branch, in order. NOMEM. */
-int lineage_advance(struct lineage *lineage, const uint8_t hash[GOSSIP_HASH_SIZE],
-                    const struct frame *frame);
+int lineage_advance(struct gossip_node *node, struct lineage *lineage, uint64_t seq,
+                    const uint8_t hash[GOSSIP_HASH_SIZE], const struct frame *frame);
 
 /* A put or delete of a branch: its key, and what it had seen. */
 struct keyed_original;
@@ -46,9 +53,9 @@ const char *keyed_original_key(const struct keyed_original *original);
 bool keyed_original_lacks_past(const struct gossip_node *node,
                                const struct keyed_original *original);
 
-/* Finds the field beside for a copy that is written now. Returns 1, or 0 if no copy with the key
- * can spare all values that the original did not replace. INDEXING, DAMAGED, IO, NOMEM. */
-int keyed_original_beside(struct gossip_node *node, struct keyed_original *original,
-                          struct beside *ret_beside);
+/* Decides whether a copy that is written now has the key, and finds its field beside if so. Returns
+ * an enum gossip_reissued. INDEXING, DAMAGED, IO, NOMEM. */
+int keyed_original_judge(struct gossip_node *node, struct keyed_original *original,
+                         struct beside *ret_beside);
 
 #endif

@@ -153,6 +153,8 @@ int publish_write(struct gossip_node *node, enum gossip_event_kind kind,
     if (error < 0)
         return error;
     self->tail = chain;
+    if (self->in_run.first_written == 0)
+        self->in_run.first_written = chain.seq;
     if (ahead_ms == 0)
         node->amnesia.has_dated = true;
     node->stats.published++;

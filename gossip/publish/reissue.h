@@ -53,6 +53,14 @@ struct branch_fetch {
     uint64_t due_ms;
 };
 
+/* A branch of an own forked author, as far as the node has read it. */
+struct known_branch {
+    uint32_t author;
+    uint8_t first_hash[GOSSIP_HASH_SIZE];
+    uint64_t first_hlc;
+    uint64_t last; /* Its greatest seq. */
+};
+
 struct reissue {
     bool is_due;                         /* The stored branches must be searched. */
     bool has_issued;                     /* The list issued is complete. */
@@ -63,7 +71,8 @@ struct reissue {
     size_t waiting_count;
     size_t waiting_capacity;
     size_t waiting_bytes;
-    bool has_diverged; /* Some author has: a floor waits for its copies. */
+    bool has_forgotten_put; /* One of them is a put that this store had lost. */
+    bool has_diverged;      /* Some author has: a floor waits for its copies. */
     bool is_full;      /* There was no room for all events: search again when these are written. */
     bool seeks;        /* A peer may have a branch that we have not asked for. */
     uint64_t seek_ms;  /* When to ask peers again that did not answer; 0: there are none. */
@@ -72,6 +81,9 @@ struct reissue {
     size_t fetch_count;
     size_t fetch_capacity;
     size_t fetching; /* Fetches that are not done. */
+    struct known_branch *branches;
+    size_t branch_count;
+    size_t branch_capacity;
 };
 
 struct digest_path;

@@ -94,6 +94,11 @@ struct author {
     bool has_left;     /* Its last stored event says so. */
     /* It is ours, and from this seq on a peer's floor covers other events than we hold; 0: no. */
     uint64_t diverged;
+    /* Since the process started. These outlast a node that is made again. */
+    struct {
+        uint64_t first_written; /* By this node; 0: none. */
+        uint64_t confirmed;     /* The last event that a member has confirmed. */
+    } in_run;
 
     uint8_t leaf[GOSSIP_HASH_SIZE]; /* Its leaf in the digest's trie. */
     bool leaf_fits;                 /* Whether leaf is up to date. */

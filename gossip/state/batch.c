@@ -31,6 +31,7 @@ void batch_clear(struct batch *batch)
     free(batch->events);
     free(batch->datagrams);
     free(batch->notices);
+    free((void *)batch->texts);
     free(batch->results);
     arena_clear(&batch->arena);
     memset(batch, 0, sizeof(*batch));
@@ -125,9 +126,23 @@ int batch_ask(struct batch *batch, const struct gossip_address *to, const uint8_
 
 int batch_notice(struct batch *batch, const struct gossip_notice *notice)
 {
-    struct gossip_notice *place =
-        append(&batch->notices, &batch->notice_count, &batch->notice_capacity, sizeof(*notice));
+    return batch_notice_text(batch, notice, NULL);
+}
 
+int batch_notice_text(struct batch *batch, const struct gossip_notice *notice, const char *text)
+{
+    size_t count = batch->notice_count;
+    const char **copy = append((void *)&batch->texts, &count, &batch->text_capacity, sizeof(*copy));
+    struct gossip_notice *place;
+
+    if (copy == NULL)
+        return GOSSIP_ERR_NOMEM;
+    *copy = text == NULL
+                ? NULL
+                : (const char *)arena_copy(&batch->arena, (const uint8_t *)text, strlen(text) + 1);
+    if (text != NULL && *copy == NULL)
+        return GOSSIP_ERR_NOMEM;
+    place = append(&batch->notices, &batch->notice_count, &batch->notice_capacity, sizeof(*notice));
     if (place == NULL)
         return GOSSIP_ERR_NOMEM;
     *place = *notice;

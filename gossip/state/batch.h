@@ -34,6 +34,8 @@ struct batch {
     struct gossip_notice *notices;
     size_t notice_count;
     size_t notice_capacity;
+    const char **texts; /* One for each notice; NULL: it has none. */
+    size_t text_capacity;
     struct gossip_result *results;
     size_t result_count;
     size_t result_capacity;
@@ -53,6 +55,8 @@ int batch_send(struct batch *batch, const struct gossip_address *to, const uint8
 int batch_ask(struct batch *batch, const struct gossip_address *to, const uint8_t *data,
               size_t size); /* The same for a datagram that only asks for events. */
 int batch_notice(struct batch *batch, const struct gossip_notice *notice);
+int batch_notice_text(struct batch *batch, const struct gossip_notice *notice,
+                      const char *text); /* Copies text, which may be NULL. */
 int batch_result(struct batch *batch, const struct gossip_result *result);
 
 #endif

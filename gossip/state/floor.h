@@ -30,6 +30,7 @@ struct floor {
     struct floor_marks marks;
     bool exists;       /* The node keeps events, and some author's floor is above 0. */
     bool is_taking;    /* It is taking a peer's floor. */
+    bool is_turning;   /* All values of that floor are on the spare side. */
     uint32_t swept;    /* The authors before this one have no litter. */
     uint64_t still_ms; /* A peer is taking our floor: it must not move before then. */
 };
@@ -56,6 +57,7 @@ struct holdings {
     unsigned flags;
     uint64_t revision;   /* Changes when it may have got values without their events. */
     uint64_t cuts;       /* A sum over the cuts that it knows. */
+    size_t records;      /* We had so many records when it last showed the same ones. */
     uint32_t version;    /* As in struct gossip_member. */
     unsigned unanswered; /* Requests for a receipt. */
     bool seems_old;      /* Its version knows no receipts. */
@@ -73,10 +75,11 @@ struct holdings {
 
     /* It has pruned an event that we asked for. */
     uint8_t gap_author[GOSSIP_ID_SIZE];
-    uint64_t gap_seq;
+    uint64_t gap_seq;    /* 0: instead, its floor covers another chain of ours. */
     uint64_t gap_ms;     /* Since when we know. */
     uint64_t gap_due_ms; /* Do not ask for its floor before then. */
     enum gossip_gap gap;
+    bool is_trusted;      /* The user has told us to take its floor. */
     uint64_t overtime_ms; /* Spent on attempts to take its floor that ran out of time. */
 };
 

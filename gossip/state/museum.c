@@ -27,6 +27,13 @@ static const char *const names[MUSEUM_EXHIBITS] = {
     [MUSEUM_OLD_EPOCH] = "OLD_EPOCH",
     [MUSEUM_STAND_STILL] = "STAND_STILL",
     [MUSEUM_FIRST_COMES] = "FIRST_COMES",
+    [MUSEUM_REVIVE] = "REVIVE",
+    [MUSEUM_REMOVE_CUTS] = "REMOVE_CUTS",
+    [MUSEUM_LOCK_OUT] = "LOCK_OUT",
+    [MUSEUM_TRUST_REBOOT] = "TRUST_REBOOT",
+    [MUSEUM_KEEP_BRANCH] = "KEEP_BRANCH",
+    [MUSEUM_NEED_TWO] = "NEED_TWO",
+    [MUSEUM_DROP_UNSAVED] = "DROP_UNSAVED",
 };
 
 const char *museum_name(enum museum_exhibit exhibit)

@@ -32,6 +32,14 @@ enum museum_exhibit {
     MUSEUM_OLD_EPOCH,      /* After its store was set back, a node goes on in the old epoch. */
     MUSEUM_STAND_STILL,    /* A forked author ends wherever each node is, without a common cut. */
     MUSEUM_FIRST_COMES,    /* The first cut that a node hears of counts. */
+    MUSEUM_REVIVE,       /* After a fork, a put that was replaced is written again with its key. */
+    MUSEUM_REMOVE_CUTS,  /* A member that is gone is evicted. */
+    MUSEUM_LOCK_OUT,     /* A stranger with an old key of the cluster is refused without a word. */
+    MUSEUM_TRUST_REBOOT, /* After a reboot a restorable node believes the first answer. */
+    MUSEUM_KEEP_BRANCH,  /* Under a floor, only stamps show which own events are of another branch.
+                          */
+    MUSEUM_NEED_TWO,     /* A floor that only one member has is ignored. */
+    MUSEUM_DROP_UNSAVED, /* A floor removes events that the node was to keep, without an export. */
     MUSEUM_EXHIBITS,
 };
 

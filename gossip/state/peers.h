@@ -117,6 +117,13 @@ enum exchange_state {
     EXCHANGE_REOPEN, /* We wait for the peer's answer, and another one is to begin right after. */
 };
 
+/* What a peer's lists have shown since our last cut. */
+enum peer_shown {
+    SHOWN_NOTHING,
+    SHOWN_OWN, /* It has no event of ours that is missing here. */
+    SHOWN_ALL, /* It has no event at all that is missing here. */
+};
+
 /* Another member of the cluster. Below, "it" is this peer, and "we" are this node. */
 struct peer {
     uint32_t number;
@@ -175,8 +182,9 @@ struct peer {
     uint8_t answered_exchange[GOSSIP_NONCE_SIZE];
     bool in_step;            /* The last exchange found no difference. */
     uint64_t in_step_number; /* Number of the last delivery here at that exchange. */
-    /* Since our last cut, it has shown that it has no event of ours that is missing here. */
-    bool has_shown;
+    enum peer_shown shown;
+    enum { VOUCH_NONE, VOUCH_ASKED, VOUCH_GIVEN } vouch; /* For our epoch: reboot.h. */
+    uint64_t vouch_after; /* The answer comes in a box with a greater counter. */
     /* When to check by an exchange that it has received what was sent; 0: no need. */
     uint64_t check_ms;
     uint64_t in_step_ms; /* When the last exchange compared what both hold. */

@@ -6,20 +6,21 @@
 #ifndef GOSSIP_STATE_H
 #define GOSSIP_STATE_H
 
-#include "gossip/sync/amnesia.h"
+#include "gossip/base/random.h"
+#include "gossip/node.h"
+#include "gossip/publish/reissue.h"
 #include "gossip/state/assembly.h"
 #include "gossip/state/batch.h"
 #include "gossip/state/contexts.h"
 #include "gossip/state/digest.h"
-#include "gossip/sync/double.h"
 #include "gossip/state/held.h"
-#include "gossip/node.h"
 #include "gossip/state/peers.h"
-#include "gossip/base/random.h"
-#include "gossip/state/signed_records.h"
-#include "gossip/publish/reissue.h"
 #include "gossip/state/runs.h"
 #include "gossip/state/senders.h"
+#include "gossip/state/signed_records.h"
+#include "gossip/state/strangers.h"
+#include "gossip/sync/amnesia.h"
+#include "gossip/sync/double.h"
 #include "gossip/sync/suspicion.h"
 
 enum {
@@ -107,7 +108,8 @@ struct gossip_node {
     struct inquiry inquiries[INQUIRIES_MAX];
     size_t inquiry_count;
     struct peers peers;
-    struct bucket strangers;        /* Limits hellos of unknown keys. */
+    struct bucket strangers; /* Limits hellos of unknown keys. */
+    struct strangers refused;
     struct heard_hellos own_hellos; /* Hellos in the name of our own key. */
     uint64_t addresses_ms;          /* When to ask a peer where missing ones are. */
     uint64_t addresses_interval_ms;

@@ -161,6 +161,8 @@ int amnesia_start(struct gossip_node *node, const struct gossip_node_config *con
         amnesia->start = is_new ? START_OVER : START_ALONE;
     else
         amnesia->start = is_new ? START_ANSWERED : START_ASKING;
+    if (error >= 0)
+        error = reboot_start(node, config, is_new);
     /* An offline node saves nothing, so that the next start finds the same evidence. */
     if (error < 0 || config->is_offline || !amnesia->was_restored)
         return error;
@@ -199,30 +201,32 @@ int amnesia_yield(struct gossip_node *node, const struct gossip_address *address
 
 /* ---- Asking. ---- */
 
-/* The own event whose hash we ask for: the last one, or the first if there is none. */
-static uint64_t asked_seq(const struct gossip_node *node)
+/* Asks for the hash of our last event, if there is one, and for that of the next. */
+int amnesia_ask(struct gossip_node *node, uint32_t peer)
 {
     uint64_t have = author_have(own(node));
+    uint8_t seqs[16];
+    struct wire_hashes_ask message = {.author = own(node)->stored.id,
+                                      .seqs = {seqs, have == 0 ? 8 : 16}};
+    uint8_t bytes[64];
+    size_t size;
 
-    return have == 0 ? 1 : have;
+    put_fixed(seqs, have == 0 ? 1 : have, 8);
+    put_fixed(seqs + 8, have + 1, 8);
+    size = wire_encode_hashes_ask(&message, bytes, sizeof(bytes));
+    assert(size > 0);
+    return node_send(node, peer, MESSAGE_HASHES_ASK, bytes, size);
 }
 
 static int ask(struct gossip_node *node, size_t index)
 {
     struct amnesia *amnesia = &node->amnesia;
-    uint8_t seq[8];
-    struct wire_hashes_ask message = {.author = own(node)->stored.id, .seqs = {seq, sizeof(seq)}};
-    uint8_t bytes[64];
-    size_t size;
 
-    put_fixed(seq, asked_seq(node), sizeof(seq));
-    size = wire_encode_hashes_ask(&message, bytes, sizeof(bytes));
-    assert(size > 0);
     amnesia->asked[index].attempts++;
     amnesia->asked[index].counter = node->peers.items[amnesia->asked[index].peer]->window.greatest;
     amnesia->asked[index].due_ms =
         node->now_ms + peer_patience(node->peers.items[amnesia->asked[index].peer]);
-    return node_send(node, amnesia->asked[index].peer, MESSAGE_HASHES_ASK, bytes, size);
+    return amnesia_ask(node, amnesia->asked[index].peer);
 }
 
 static bool is_asked(const struct amnesia *amnesia, uint32_t peer)
@@ -395,6 +399,8 @@ static bool may_end_wait(struct gossip_node *node)
         amnesia->start = START_HEARD;
         amnesia->heard_ms = node->now_ms;
     }
+    if (amnesia->reboot.is_unsure && node->now_ms - amnesia->heard_ms < node->period_ms)
+        return false;
     return !double_is_open(node) &&
            (!amnesia->is_unsure ||
             node->now_ms - amnesia->heard_ms >= DOUBLE_PERIODS * (uint64_t)node->period_ms);
@@ -431,6 +437,10 @@ uint64_t amnesia_deadline(const struct gossip_node *node)
 
     if (amnesia->start == START_HEARD && node->now_ms + node->period_ms < deadline)
         deadline = node->now_ms + node->period_ms;
+    if (amnesia->start == START_HEARD && amnesia->reboot.is_unsure &&
+        amnesia->heard_ms + node->period_ms > node->now_ms &&
+        amnesia->heard_ms + node->period_ms < deadline)
+        deadline = amnesia->heard_ms + node->period_ms;
     for (size_t i = 0; i < amnesia->asked_count; i++) {
         if (amnesia->start == START_OVER || (start_is_over(amnesia) && node->read_only))
             break;

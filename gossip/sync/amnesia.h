@@ -6,8 +6,9 @@
 #ifndef GOSSIP_AMNESIA_H
 #define GOSSIP_AMNESIA_H
 
-#include "gossip/gossip.h"
 #include "gossip/format/wire.h"
+#include "gossip/gossip.h"
+#include "gossip/sync/reboot.h"
 
 enum {
     AMNESIA_ASKED_MAX = 3,
@@ -61,6 +62,7 @@ struct amnesia {
         uint64_t due_ms;
     } asked[AMNESIA_ASKED_MAX];
     size_t asked_count;
+    struct reboot reboot;
 };
 
 /* Whether the check at the start allows own events. */
@@ -82,6 +84,9 @@ int amnesia_found(struct gossip_node *node, unsigned bit);
 /* Another process at address has our key, and it goes on instead of this node. Notes that for this
  * start and the next. NOMEM. */
 int amnesia_yield(struct gossip_node *node, const struct gossip_address *address);
+
+/* Asks a peer what it has of our present epoch. NOMEM. */
+int amnesia_ask(struct gossip_node *node, uint32_t peer);
 
 /* Returns whether the hashes answer our question about our own author. If so, handles them. */
 bool amnesia_receive(struct gossip_node *node, uint32_t peer, const struct wire_hashes *hashes,

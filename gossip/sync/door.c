@@ -10,6 +10,7 @@
 #include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
 #include "gossip/members/renewals.h"
+#include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 
 enum { TOLD_SIZE = RENEWAL_SIZE + 1 + GOSSIP_CLUSTER_SECRET_SIZE };
@@ -98,18 +99,73 @@ static bool is_outdated(const struct gossip_node *node, const struct certificate
     return root.generation < current && records_find(&node->records, root.id) == NULL;
 }
 
+/* Whether some key of the cluster, or a member that one has admitted, has signed it. */
+static bool is_genuine(const struct gossip_node *node, const struct certificate *certificate,
+                       const struct wire_hello *message)
+{
+    struct certificate issuer;
+    struct wire_arena arena;
+
+    if (certificate->has_issuer && !certificate_read(node->crypto, &arena, message->issuer.data,
+                                                     message->issuer.size, &issuer))
+        return false;
+    return certificate_verify(node->crypto, &node->keyring, certificate,
+                              certificate->has_issuer ? &issuer : NULL);
+}
+
+/* Refuses a stranger, and lists it in place of the one that was heard longest ago. */
+static enum gossip_verdict refuse(struct gossip_node *node, const struct certificate *certificate,
+                                  const struct wire_hello *message,
+                                  const struct gossip_address *address, int *ret_error)
+{
+    struct gossip_notice notice = {.kind = GOSSIP_NOTICE_STRANGER,
+                                   .address = *address,
+                                   .number = peer_key_digits(certificate)};
+    struct strangers *refused = &node->refused;
+    struct stranger *place = NULL;
+
+    for (size_t i = 0; i < refused->count; i++) {
+        struct stranger *stranger = &refused->items[i];
+
+        if (memcmp(stranger->key, certificate->key, GOSSIP_KEY_SIZE) == 0) {
+            stranger->address = *address;
+            stranger->heard_ms = node->now_ms;
+            return GOSSIP_DATAGRAM_REFUSED;
+        }
+        if (place == NULL || stranger->heard_ms < place->heard_ms)
+            place = stranger;
+    }
+    if (MUSEUM(LOCK_OUT) || !is_genuine(node, certificate, message))
+        return GOSSIP_DATAGRAM_REFUSED;
+    if (refused->count < STRANGERS_MAX)
+        place = &refused->items[refused->count++];
+    *place = (struct stranger){.address = *address, .heard_ms = node->now_ms};
+    memcpy(place->key, certificate->key, GOSSIP_KEY_SIZE);
+    memcpy(place->name, certificate->name, sizeof(place->name));
+    memcpy(notice.name, certificate->name, sizeof(notice.name));
+    *ret_error = batch_notice(&node->batch, &notice);
+    return GOSSIP_DATAGRAM_REFUSED;
+}
+
 enum gossip_verdict door_admit(struct gossip_node *node, const struct keyring_entry *entry,
                                const struct certificate *certificate,
-                               const struct wire_hello *message, uint32_t *ret_peer, int *ret_error)
+                               const struct wire_hello *message,
+                               const struct gossip_address *address, uint32_t *ret_peer,
+                               int *ret_error)
 {
     uint32_t known = peers_find_key(&node->peers, certificate->key);
+    bool is_current = door_is_current(node, entry);
     enum gossip_verdict verdict;
 
     *ret_peer = known;
-    if (!door_is_current(node, entry))
-        return takes_part(node, known) ? GOSSIP_DATAGRAM_ACCEPTED : GOSSIP_DATAGRAM_REFUSED;
-    if (is_outdated(node, certificate, message))
-        return known != NO_PEER ? GOSSIP_DATAGRAM_ACCEPTED : GOSSIP_DATAGRAM_REFUSED;
+    if (!is_current || is_outdated(node, certificate, message)) {
+        if (known == NO_PEER)
+            return refuse(node, certificate, message, address, ret_error);
+        /* A member that is out must get as far as to learn that. */
+        return is_current || takes_part(node, known) || node->peers.items[known]->end != NULL
+                   ? GOSSIP_DATAGRAM_ACCEPTED
+                   : GOSSIP_DATAGRAM_REFUSED;
+    }
     verdict = members_admit(node, message->certificate, message->issuer, ret_peer, ret_error);
     /* A member may show the certificate of a key that we have yet to learn from it. */
     return known != NO_PEER && certificate->generation > 0 && *ret_error >= 0

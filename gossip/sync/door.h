@@ -33,7 +33,8 @@ const struct keyring_entry *door_show(const struct gossip_node *node,
  * one in message. REFUSED: only a replaced key or secret speaks for the sender. */
 enum gossip_verdict door_admit(struct gossip_node *node, const struct keyring_entry *entry,
                                const struct certificate *certificate,
-                               const struct wire_hello *message, uint32_t *ret_peer,
+                               const struct wire_hello *message,
+                               const struct gossip_address *address, uint32_t *ret_peer,
                                int *ret_error);
 
 /* Answers a member's hello that bore entry's replaced secret: with the next renewal. NOMEM. */

@@ -6,15 +6,16 @@
 #include <assert.h>
 #include <string.h>
 
-#include "gossip/sync/comparison.h"
-#include "gossip/sync/walk.h"
+#include "gossip/members/holdings.h"
+#include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
-#include "gossip/sync/pull.h"
-#include "gossip/members/holdings.h"
+#include "gossip/sync/comparison.h"
 #include "gossip/sync/door.h"
+#include "gossip/sync/gap.h"
+#include "gossip/sync/pull.h"
 #include "gossip/sync/receipts.h"
-#include "gossip/state/museum.h"
+#include "gossip/sync/walk.h"
 
 enum {
     STEP_OPEN = 1,
@@ -155,8 +156,19 @@ static int compare(struct gossip_node *node, uint32_t peer, const struct wire_di
     return result;
 }
 
-static int note_step(struct gossip_node *node, struct peer *peer, bool in_step)
+/* Whether more exchanges with peer would change nothing. */
+static bool is_settled(const struct gossip_node *node, const struct peer *peer)
 {
+    return peer->in_step || gap_state(node, peer) == GOSSIP_GAP_FORKED;
+}
+
+static int note_step(struct gossip_node *node, struct peer *peer, const struct digest_roots *own,
+                     const struct wire_digest *digest)
+{
+    bool in_step = memcmp(own->root, digest->root, sizeof(own->root)) == 0;
+
+    if (memcmp(own->records_root, digest->records_root, sizeof(own->records_root)) == 0)
+        peer->holdings.records = node->records.count;
     peer->in_step = in_step;
     peer->in_step_ms = node->now_ms;
     peer->check_ms = 0; /* If the peer lacks events, they are on their way. */
@@ -204,11 +216,12 @@ static int answer(struct gossip_node *node, uint32_t number, const struct wire_d
     int error;
 
     roots(node, opening->exchange, &own);
-    error = note_step(node, peer, memcmp(own.root, opening->root, sizeof(own.root)) == 0);
+    error = note_step(node, peer, &own, opening);
     if (error < 0)
         return error;
-    if (!peer->in_step) {
+    if (!is_settled(node, peer))
         node_wake(node);
+    if (!peer->in_step) {
         walks =
             list_all(node, peer,
                      memcmp(own.records_root, opening->records_root, sizeof(own.records_root)) != 0,
@@ -264,7 +277,7 @@ static void slow_down(struct gossip_node *node)
     for (size_t i = 0; i < node->peers.count; i++) {
         if (node->peers.items[i]->state != GOSSIP_PEER_ALIVE)
             continue;
-        if (!node->peers.items[i]->in_step)
+        if (!is_settled(node, node->peers.items[i]))
             return;
         alive++;
     }
@@ -301,15 +314,18 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
         peer_stir(&node->peers, peer);
         peer->answers++;
         roots(node, digest->exchange, &own);
-        *ret_error = note_step(node, peer, memcmp(own.root, digest->root, sizeof(own.root)) == 0);
+        *ret_error = note_step(node, peer, &own, digest);
         if (peer->in_step) {
-            peer->has_shown = true;
+            peer->shown = SHOWN_ALL;
             reissue_knows_all(node, number, &(struct digest_path){.depth = 0});
             node->stats.in_step++;
             slow_down(node);
             return GOSSIP_DATAGRAM_ACCEPTED;
         }
-        node_wake(node);
+        if (is_settled(node, peer))
+            slow_down(node);
+        else
+            node_wake(node);
     } else {
         if (!peer->answered ||
             !gossip_equal(peer->answered_exchange, digest->exchange, GOSSIP_NONCE_SIZE))
@@ -322,8 +338,9 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
     result = compare(node, number, digest, &comparison);
     if (result == 0)
         return GOSSIP_DATAGRAM_MALFORMED;
-    if (result > 0 && digest->step == STEP_ANSWER && lacks_none_of_ours(node, digest, &comparison))
-        peer->has_shown = true;
+    if (result > 0 && digest->step == STEP_ANSWER && peer->shown != SHOWN_ALL &&
+        lacks_none_of_ours(node, digest, &comparison))
+        peer->shown = comparison.need_count == 0 ? SHOWN_ALL : SHOWN_OWN;
     if (result > 0 && digest->step == STEP_ANSWER)
         result = close_exchange(node, number, digest, &comparison);
     if (result >= 0)
@@ -343,5 +360,7 @@ enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t number,
         *ret_error = receipts_review(node, number, is_old);
     if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED)
         *ret_error = door_review(node, number);
+    if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED)
+        *ret_error = gap_review(node, number);
     return verdict;
 }

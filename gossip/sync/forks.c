@@ -274,7 +274,8 @@ static int answer_hashes(struct gossip_node *node, uint32_t peer, uint32_t numbe
         /* The oldest hash that we have stands for all that are pruned. */
         if (author != NULL && author->base != NULL && seq < author->stored.floor)
             seq = author->stored.floor;
-        if (seq <= before || seq > hashes.have)
+        /* The author must also learn of its events that are held back here. */
+        if (seq <= before || (seq > hashes.have && !(shows_all && author->stored.cut == 0)))
             continue;
         before = seq;
         result = branch_hash(node, number, seq, entry + SEQ_SIZE);

@@ -5,10 +5,11 @@
 
 #include "gossip/floors/take.h"
 #include "gossip/members/absence.h"
+#include "gossip/members/holdings.h"
+#include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
 #include "gossip/sync/pages.h"
-#include "gossip/members/holdings.h"
 
 enum {
     /* For so many periods, other peers may bring the events. */
@@ -63,7 +64,8 @@ static enum gossip_gap lack_state(const struct gossip_node *node, const struct p
     if (node->floor.is_taking && node->gap != NULL && node->gap->fetch.peer == peer->number)
         return GOSSIP_GAP_TAKING;
     if (holdings->gap == GOSSIP_GAP_NONE || peer->state != GOSSIP_PEER_ALIVE ||
-        !is_missing(node, holdings->gap_author, holdings->gap_seq))
+        (holdings->gap_seq == 0 ? !holdings_differ_in_own(node, peer)
+                                : !is_missing(node, holdings->gap_author, holdings->gap_seq)))
         return GOSSIP_GAP_NONE;
     return node_keeps_events(node) && node->floor.table == NULL ? GOSSIP_GAP_UNABLE : holdings->gap;
 }
@@ -78,39 +80,74 @@ enum gossip_gap gap_state(const struct gossip_node *node, const struct peer *pee
 {
     enum gossip_gap state = lack_state(node, peer);
 
+    if (state == GOSSIP_GAP_WAITING && holdings_differ_in_own(node, peer))
+        return state;
     if (state <= GOSSIP_GAP_WAITING && gap_suspects_fork(node, peer) &&
         (node->floor.exists || (peer->holdings.flags & RECEIPT_HAS_FLOOR) != 0))
         return GOSSIP_GAP_FORKED;
     return state;
 }
 
-enum gossip_verdict gap_receive(struct gossip_node *node, uint32_t number, struct reader message,
-                                int *ret_error)
+/* Returns 1, or 0 if there is a gap with this peer already. NOMEM. */
+static int open_gap(struct gossip_node *node, struct peer *peer, uint64_t seq)
 {
-    struct holdings *holdings = &node->peers.items[number]->holdings;
-    const uint8_t *author = read_bytes(&message, GOSSIP_ID_SIZE);
-    uint64_t seq = read_fixed(&message, 8);
+    struct holdings *holdings = &peer->holdings;
 
-    if (message.failed || message.offset != message.size || seq == 0 || seq > GOSSIP_COUNTER_MAX)
-        return GOSSIP_DATAGRAM_MALFORMED;
-    if (!is_missing(node, author, seq))
-        return GOSSIP_DATAGRAM_DUPLICATE;
     if (node->gap == NULL)
         node->gap = calloc(1, sizeof(*node->gap));
-    if (node->gap == NULL) {
-        *ret_error = GOSSIP_ERR_NOMEM;
-        return GOSSIP_DATAGRAM_NO_ROOM;
-    }
+    if (node->gap == NULL)
+        return GOSSIP_ERR_NOMEM;
     if (node->gap->due_ms == UINT64_MAX)
         node->gap->due_ms = node->now_ms;
-    if (lack_state(node, node->peers.items[number]) != GOSSIP_GAP_NONE)
-        return GOSSIP_DATAGRAM_DUPLICATE;
-    memcpy(holdings->gap_author, author, GOSSIP_ID_SIZE);
+    if (lack_state(node, peer) != GOSSIP_GAP_NONE)
+        return 0;
     holdings->gap_seq = seq;
     holdings->gap_ms = node->now_ms;
     holdings->gap_due_ms = node->now_ms + periods(node, GRACE_PERIODS);
     holdings->gap = GOSSIP_GAP_WAITING;
+    holdings->is_trusted = false;
+    return 1;
+}
+
+enum gossip_verdict gap_receive(struct gossip_node *node, uint32_t number, struct reader message,
+                                int *ret_error)
+{
+    struct peer *peer = node->peers.items[number];
+    const uint8_t *author = read_bytes(&message, GOSSIP_ID_SIZE);
+    uint64_t seq = read_fixed(&message, 8);
+    int result;
+
+    if (message.failed || message.offset != message.size || seq == 0 || seq > GOSSIP_COUNTER_MAX)
+        return GOSSIP_DATAGRAM_MALFORMED;
+    result = is_missing(node, author, seq) ? open_gap(node, peer, seq) : 0;
+    if (result < 0)
+        *ret_error = result;
+    if (result <= 0)
+        return result < 0 ? GOSSIP_DATAGRAM_NO_ROOM : GOSSIP_DATAGRAM_DUPLICATE;
+    memcpy(peer->holdings.gap_author, author, GOSSIP_ID_SIZE);
     return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+int gap_review(struct gossip_node *node, uint32_t number)
+{
+    struct peer *peer = node->peers.items[number];
+
+    if (MUSEUM(KEEP_BRANCH) || !gap_suspects_fork(node, peer) ||
+        !holdings_differ_in_own(node, peer) || (peer->holdings.flags & RECEIPT_HAS_FLOOR) == 0)
+        return GOSSIP_OK;
+    return open_gap(node, peer, 0) < 0 ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+}
+
+bool gap_trust(struct gossip_node *node, struct peer *peer)
+{
+    enum gossip_gap state = gap_state(node, peer);
+
+    if (state != GOSSIP_GAP_WAITING && state != GOSSIP_GAP_IGNORED)
+        return state == GOSSIP_GAP_TAKING;
+    peer->holdings.is_trusted = true;
+    peer->holdings.gap = GOSSIP_GAP_WAITING;
+    peer->holdings.gap_due_ms = node->gap->due_ms = node->now_ms;
+    return true;
 }
 
 /* ---- Who may take a floor. ---- */
@@ -148,25 +185,6 @@ static bool may_have_pruned(const struct gossip_node *node, const struct peer *p
     return absence_was_long(node, peer) || (is_unknown && !peer->absence.was_in_step);
 }
 
-/* Whether only one peer has pruned, while we are in step with another that has not. A member prunes
- * only what a second one has, and must not make all others drop their values by staying away. */
-static bool is_one_against_two(const struct gossip_node *node)
-{
-    bool has_companion = false;
-    size_t pruners = 0;
-
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.items[i];
-
-        if (lack_state(node, peer) != GOSSIP_GAP_NONE)
-            pruners++;
-        else if (peer->absence.was_in_step && !absence_was_long(node, peer) &&
-                 holdings_takes_part(peer) && holdings_keeps_events(node, peer))
-            has_companion = true;
-    }
-    return has_companion && pruners < 2;
-}
-
 /* Whether we may take this floor: 1 or 0. The peer may have its floor from the member whose events
  * we would skip. */
 static int may_take(struct gossip_node *node, const struct peer *peer, const struct take *take)
@@ -177,7 +195,8 @@ static int may_take(struct gossip_node *node, const struct peer *peer, const str
     if (is_unknown < 0)
         return is_unknown;
     may_skip_any = !node_keeps_events(node) || (is_unknown && !peer->absence.was_in_step) ||
-                   (!is_one_against_two(node) &&
+                   peer->holdings.is_trusted ||
+                   ((!MUSEUM(NEED_TWO) || have_all_pruned(node)) &&
                     (absence_was_long(node, peer) ||
                      node->now_ms - peer->holdings.gap_ms >= node->absent_ms / 2));
     for (size_t i = 0; i < take->count; i++) {
@@ -190,7 +209,8 @@ static int may_take(struct gossip_node *node, const struct peer *peer, const str
               may_have_pruned(node, node->peers.items[member], is_unknown))))
             return 1;
     }
-    return 0;
+    /* Our own seal on another chain shows that this store was set back. */
+    return take_has_other_branch(node, take);
 }
 
 /* ---- Taking it. ---- */
@@ -381,17 +401,34 @@ bool gap_has_work(const struct gossip_node *node)
     return node->gap != NULL && node->gap->take != NULL && take_has_work(node, node->gap->take);
 }
 
+/* Another peer may have brought the events meanwhile. */
+static bool is_needed(const struct gossip_node *node, const struct gap *gap)
+{
+    bool skips = gap->take->state != TAKE_TURNING || gap->take->has_other_branch;
+
+    for (size_t i = 0; i < gap->take->count && !skips; i++)
+        skips = take_skips(node, &gap->take->authors[i]);
+    return skips && node->peers.items[gap->fetch.peer]->end == NULL;
+}
+
+struct take *gap_turning(const struct gossip_node *node)
+{
+    return gap_has_work(node) && take_turns_next(node->gap->take) && is_needed(node, node->gap)
+               ? node->gap->take
+               : NULL;
+}
+
+void gap_postpone(struct gossip_node *node)
+{
+    give_up(node, GOSSIP_GAP_UNSAVED);
+}
+
 int gap_work(struct gossip_node *node, struct gossip_notice *ret_notice)
 {
     struct gap *gap = node->gap;
     const struct peer *peer = node->peers.items[gap->fetch.peer];
-    bool is_needed = gap->take->state != TAKE_TURNING;
-    int error;
+    int error = is_needed(node, gap) ? take_work(node, gap->take) : GOSSIP_ERR_NOT_FOUND;
 
-    /* Another peer may have brought the events meanwhile. */
-    for (size_t i = 0; i < gap->take->count && !is_needed; i++)
-        is_needed = take_skips(node, &gap->take->authors[i]);
-    error = is_needed && peer->end == NULL ? take_work(node, gap->take) : GOSSIP_ERR_NOT_FOUND;
     if (error < 0 || gap->take->state != TAKE_DONE)
         return settle(node, error);
     *ret_notice = (struct gossip_notice){

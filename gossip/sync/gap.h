@@ -1,7 +1,7 @@
 /*
  * A gap: this node lacks events that a peer has pruned. If no other peer brings them, the node
  * takes that peer's floor. But a floor cannot prove that it has all values. So a node takes one
- * only if it is new, was set back, or was away for long.
+ * only if it is new or was set back, if one of the two was away for long, or if its user says so.
  */
 #ifndef GOSSIP_GAP_H
 #define GOSSIP_GAP_H
@@ -19,6 +19,13 @@ enum gossip_verdict gap_receive(struct gossip_node *node, uint32_t peer, struct 
 enum gossip_verdict gap_receive_page(struct gossip_node *node, uint32_t peer, struct reader message,
                                      int *ret_error);
 
+/* Call this after a digest. If the peer's floor hides a fork of our own, we take that floor. NOMEM.
+ */
+int gap_review(struct gossip_node *node, uint32_t peer);
+
+/* Lets the node take the floor of this peer. False if there is no gap that this would close. */
+bool gap_trust(struct gossip_node *node, struct peer *peer);
+
 /* Whether peer has held other events than ours for longer than a proof takes. */
 bool gap_suspects_fork(const struct gossip_node *node, const struct peer *peer);
 
@@ -33,6 +40,11 @@ uint64_t gap_deadline(const struct gossip_node *node);
  * is saved; then the node must be made again. Errors as in floor_store.h. */
 bool gap_has_work(const struct gossip_node *node);
 int gap_work(struct gossip_node *node, struct gossip_notice *ret_notice);
+
+/* The floor whose last commit gap_work() would save now; else NULL. gap_postpone() gives it up for
+ * a while, because its export has failed. */
+struct take *gap_turning(const struct gossip_node *node);
+void gap_postpone(struct gossip_node *node);
 
 void gap_clear(struct gossip_node *node);
 

@@ -233,7 +233,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
         return GOSSIP_OK;
     node_hearing_changed(node);
     peer->in_step = false;
-    peer->has_shown = false;
+    peer->shown = SHOWN_NOTHING;
     reissue_met(node);
     error = save_address(node, peer);
     if (error < 0)
@@ -473,19 +473,20 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
         return GOSSIP_DATAGRAM_FORGED;
     if (is_refused(node, &certificate))
         return GOSSIP_DATAGRAM_REFUSED;
-    verdict = door_admit(node, entry, &certificate, &greeting->message, &peer, ret_error);
+    verdict = door_admit(node, entry, &certificate, &greeting->message, &datagram->address, &peer,
+                         ret_error);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED || *ret_error < 0)
         return verdict;
     note_hello(&node->peers.items[peer]->hellos, greeting->message.nonce);
-    if (!door_is_current(node, entry)) {
-        *ret_error = door_update(node, peer, entry, &datagram->address, greeting->message.nonce);
-        return GOSSIP_DATAGRAM_ACCEPTED;
-    }
     if (node->peers.items[peer]->end != NULL) {
         /* The welcome carries a token. With it the peer can prove its address, and then learns why
          * it is out. */
         *ret_error = send_welcome(node, entry, peer, &datagram->address, &greeting->message);
         return GOSSIP_DATAGRAM_REFUSED;
+    }
+    if (!door_is_current(node, entry)) {
+        *ret_error = door_update(node, peer, entry, &datagram->address, greeting->message.nonce);
+        return GOSSIP_DATAGRAM_ACCEPTED;
     }
     note_greeting(node->peers.items[peer], DATAGRAM_HELLO, greeting);
     *ret_error = send_welcome(node, entry, peer, &datagram->address, &greeting->message);
@@ -538,7 +539,8 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
     }
     if (is_refused(node, &certificate))
         return GOSSIP_DATAGRAM_REFUSED;
-    verdict = door_admit(node, entry, &certificate, &greeting->message, &number, ret_error);
+    verdict = door_admit(node, entry, &certificate, &greeting->message, &datagram->address, &number,
+                         ret_error);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED || *ret_error < 0)
         return verdict;
     if (node->peers.items[number]->end != NULL)

@@ -4,16 +4,25 @@
 
 #include "gossip/format/eviction.h"
 #include "gossip/members/members.h"
+#include "gossip/sync/door.h"
 #include "gossip/sync/serve.h"
 
-/* A node can check an eviction only if it knows its issuer. So the issuer's certificate goes
- * first. */
-static int tell_issuer(struct gossip_node *node, uint32_t number, const uint8_t *key)
-{
-    struct certificate issuer;
+/* A datagram holds more, so there is room for renewals that have raced. */
+enum { RENEWALS_AT_ONCE = 4 };
 
-    if (!members_issuer(node, key, GOSSIP_RIGHT_EVICT, &issuer))
-        return GOSSIP_OK;
+/* A node can check an eviction only if it knows the keys that have signed it and its issuer. So
+ * these go first. It gets no secret. */
+static int tell_signers(struct gossip_node *node, uint32_t number, const struct eviction *eviction)
+{
+    struct certificate issuer = {.generation = eviction->generation};
+    bool has_issuer =
+        eviction->has_issuer && members_issuer(node, eviction->issuer, GOSSIP_RIGHT_EVICT, &issuer);
+    int error = GOSSIP_OK;
+
+    for (uint32_t i = 1; i <= issuer.generation && error >= 0; i += RENEWALS_AT_ONCE)
+        error = door_tell(node, number, i);
+    if (error < 0 || !has_issuer)
+        return error;
     return serve_record(node, number, issuer.id, issuer.bytes, issuer.size);
 }
 
@@ -29,9 +38,8 @@ int refuse_tell(struct gossip_node *node, uint32_t number)
         return GOSSIP_OK;
     peer->has_been_told = true;
     peer->told_ms = node->now_ms;
-    if (eviction_read(node->crypto, &arena, end->bytes, end->size, &eviction) &&
-        eviction.has_issuer)
-        error = tell_issuer(node, number, eviction.issuer);
+    if (eviction_read(node->crypto, &arena, end->bytes, end->size, &eviction))
+        error = tell_signers(node, number, &eviction);
     return error < 0 ? error : serve_record(node, number, end->id, end->bytes, end->size);
 }
 

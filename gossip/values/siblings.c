@@ -8,6 +8,9 @@
 #include "gossip/values/stretches.h"
 #include "gossip/values/kept.h"
 
+/* siblings_find_over() goes back one by one over so many writes, and then by halves. */
+enum { NEWEST_TRIED = 32 };
+
 /* A walk over the events of one key that count and that a clock covers. */
 struct walk {
     struct gossip_node *node;
@@ -344,6 +347,55 @@ int siblings_find(struct gossip_node *node, const char *key, const struct gossip
     if (siblings->count > 1)
         qsort(siblings->events, siblings->count, sizeof(*siblings->events), newest_first);
     return GOSSIP_OK;
+}
+
+/* siblings_find_over() for one author. The walk stands at its newest event. */
+static int find_over_by_author(struct walk *walk, struct gossip_dot dot, const uint8_t *hash,
+                               siblings_test *test, const void *context)
+{
+    uint32_t author = walk->event.dot.author;
+    uint64_t low = 0; /* Contexts only grow. No event up to here names dot. */
+    uint64_t high = walk->event.dot.seq;
+
+    for (unsigned tried = 0; low < high; tried++) {
+        uint64_t from = tried < NEWEST_TRIED ? high : high - (high - low) / 2;
+        const struct gossip_vclock *clock = NULL;
+        struct gossip_dot at = {author, from};
+        int found = key_index_next_event(walk->node, walk->key, at, &at);
+
+        if (found > 0 && at.author == author && at.seq > low) {
+            found = walk_to(walk, at);
+            if (found > 0)
+                found = context_of(&walk->node->contexts, author, at.seq, &clock);
+        }
+        if (found < 0)
+            return found;
+        if (clock == NULL || !gossip_vclock_covers_dot(clock, dot.author, dot.seq))
+            low = from;
+        else if (memcmp(walk->event.hash, walk->event.original, GOSSIP_HASH_SIZE) == 0 &&
+                 !beside_names(&walk->beside, hash) &&
+                 test(walk->node, context, &walk->event, gossip_vclock_get(clock, dot.author)))
+            return 1;
+        else
+            high = at.seq - 1;
+    }
+    return 0;
+}
+
+int siblings_find_over(struct gossip_node *node, const char *key, struct gossip_dot dot,
+                       const uint8_t hash[BESIDE_HASH_SIZE], siblings_test *test,
+                       const void *context)
+{
+    struct walk walk = {.node = node, .key = key, .clock = &node->have};
+    int found = walk_to_author(&walk, 0);
+
+    while (found > 0) {
+        found = find_over_by_author(&walk, dot, hash, test, context);
+        if (found != 0)
+            return found;
+        found = walk_to_author(&walk, walk.event.dot.author + 1);
+    }
+    return found;
 }
 
 /* Names the unknown events of one author, from the walk's event backwards. An unknown event can lie

@@ -35,6 +35,17 @@ void siblings_clear(struct siblings *siblings);
 int siblings_find(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
                   struct siblings *siblings);
 
+/* Judges a write whose context names event seq of some author. */
+typedef bool siblings_test(const struct gossip_node *node, const void *context,
+                           const struct keyed_event *write, uint64_t seq);
+
+/* Looks for a write of key that passes test, and would replace the event with this dot and hash if
+ * that counted. Copies are left out. Of an author with many such writes it tries the newest, the
+ * oldest and a few in between. Returns 1 or 0. */
+int siblings_find_over(struct gossip_node *node, const char *key, struct gossip_dot dot,
+                       const uint8_t hash[BESIDE_HASH_SIZE], siblings_test *test,
+                       const void *context);
+
 /* What a writer knew of an event. */
 enum knowledge {
     KNOWN_NOT,      /* Nothing: the new event must not replace it. */

@@ -216,6 +216,13 @@ static void perform(struct campaign *campaign, const struct action *action)
     case ACTION_EVICT:
         world_evict(world, node, action->other, action->number);
         break;
+    case ACTION_DIE:
+        world_kill(world, node, VIRTUAL_DAMAGE_LOST);
+        world_retire(world, node);
+        break;
+    case ACTION_REMOVE:
+        world_remove(world, node, action->other, true);
+        break;
     case ACTION_WRONG:
         campaign->wrongs = action->wrongs;
         world_go_wrong(world, &action->wrongs);
@@ -381,21 +388,6 @@ static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
     free(nodes);
 }
 
-/* Nodes in step do not take the floor of a single member. A new node does, and then there are two.
- */
-static void help_one_pruner(struct campaign *campaign, uint64_t bound_ms)
-{
-    struct world *world = campaign->world;
-    unsigned *nodes = room_new(world_nodes(world) * sizeof(*nodes));
-
-    if (campaign->plan->options.absent_ms > 0 &&
-        checker_excuse_one_pruner(world_checker(world), nodes, nodes_up(world, nodes))) {
-        set_retention(campaign, world_add(world));
-        world_run_until(world, is_settled, bound_ms);
-    }
-    free(nodes);
-}
-
 /* All nodes must agree within the plan's time and one second more for every 16 KiB of events,
  * because a node may have to fetch them all over bad links. */
 static void require_agreement(struct campaign *campaign)
@@ -414,7 +406,6 @@ static void require_agreement(struct campaign *campaign)
         if (world_now(campaign->world) > end)
             break;
     }
-    help_one_pruner(campaign, bound_ms);
     if (world_is_sound(campaign->world) &&
         (!world_is_all_up(campaign->world) || !world_in_step(campaign->world))) {
         report_disagreement(campaign, bound_ms);
@@ -617,6 +608,20 @@ static void add_late_joiner(struct campaign *campaign)
     require_agreement(campaign);
 }
 
+/* With --restorable and remove, honest members meet no limit; unless a restored node has forgotten
+ * a member that no other one knew. */
+static void require_no_excuse(struct world *world)
+{
+    struct checker_stats stats;
+
+    checker_stats(world_checker(world), &stats);
+    for (enum checker_excuse i = 0; i < EXCUSES && stats.forks_past_strangers == 0; i++) {
+        if (stats.excuses[i])
+            checker_report(world_checker(world), INVARIANT_FINALITY,
+                           "restorable nodes need the excuse: %s", checker_excuse_name(i));
+    }
+}
+
 static void add_budgets(struct campaign_coverage *coverage, const struct gossip *gossip)
 {
     for (enum gossip_budget i = 0; i < GOSSIP_BUDGETS; i++) {
@@ -714,6 +719,8 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
     if (world_is_sound(world) && options.keys > 0 && !campaign.is_apart)
         world_judge_finality(world);
     world_examine(world);
+    if (options.restorable)
+        require_no_excuse(world);
     if (world_is_sound(world))
         require_same_logs(&campaign);
 
@@ -803,7 +810,9 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
         COUNT(excused[i], name);
     }
     COUNT(excused_runs, "seeds with an excuse");
+    COUNT(checker.forks_past_strangers, "forks past forgotten members");
     COUNT(checker.finals, "puts judged at the end");
+    COUNT(world.exports, "retention: exports before floors");
     COUNT(world.backups, "backups");
     COUNT(world.restored, "fault: machines set back");
     COUNT(world.restored_databases, "fault: databases set back");

@@ -33,24 +33,44 @@ enum {
 };
 
 static const char *const names[ACTIONS] = {
-    [ACTION_PUBLISH] = "publish",     [ACTION_KILL] = "kill",
-    [ACTION_STOP] = "stop",           [ACTION_START] = "start",
-    [ACTION_PAUSE] = "pause",         [ACTION_RESUME] = "resume",
-    [ACTION_STORM] = "storm",         [ACTION_LINKS] = "links",
-    [ACTION_LINK] = "link",           [ACTION_CUT] = "cut",
-    [ACTION_RING] = "ring",           [ACTION_SPLIT] = "split",
-    [ACTION_ISOLATE] = "isolate",     [ACTION_REJOIN] = "rejoin",
-    [ACTION_HEAL] = "heal",           [ACTION_SKEW] = "skew",
-    [ACTION_DRIFT] = "drift",         [ACTION_CRASH_AT] = "crash-at",
-    [ACTION_FAIL_DISK] = "fail-disk", [ACTION_FULL_DISK] = "full-disk",
-    [ACTION_SLOW_DISK] = "slow-disk", [ACTION_ADD] = "add",
-    [ACTION_MOVE] = "move",           [ACTION_BACKUP] = "backup",
-    [ACTION_RESTORE] = "restore",     [ACTION_RESTORE_DATABASE] = "restore-database",
-    [ACTION_COPY_BACK] = "copy-back", [ACTION_COPY_OVER] = "copy-over",
-    [ACTION_CLONE] = "clone",         [ACTION_FLIP] = "flip",
-    [ACTION_EVICT] = "evict",         [ACTION_WRONG] = "wrong",
-    [ACTION_PRUNE] = "prune",         [ACTION_KEEP] = "keep",
-    [ACTION_LEAVE] = "leave",         [ACTION_RETIRE] = "retire",
+    [ACTION_PUBLISH] = "publish",
+    [ACTION_KILL] = "kill",
+    [ACTION_STOP] = "stop",
+    [ACTION_START] = "start",
+    [ACTION_PAUSE] = "pause",
+    [ACTION_RESUME] = "resume",
+    [ACTION_STORM] = "storm",
+    [ACTION_LINKS] = "links",
+    [ACTION_LINK] = "link",
+    [ACTION_CUT] = "cut",
+    [ACTION_RING] = "ring",
+    [ACTION_SPLIT] = "split",
+    [ACTION_ISOLATE] = "isolate",
+    [ACTION_REJOIN] = "rejoin",
+    [ACTION_HEAL] = "heal",
+    [ACTION_SKEW] = "skew",
+    [ACTION_DRIFT] = "drift",
+    [ACTION_CRASH_AT] = "crash-at",
+    [ACTION_FAIL_DISK] = "fail-disk",
+    [ACTION_FULL_DISK] = "full-disk",
+    [ACTION_SLOW_DISK] = "slow-disk",
+    [ACTION_ADD] = "add",
+    [ACTION_MOVE] = "move",
+    [ACTION_BACKUP] = "backup",
+    [ACTION_RESTORE] = "restore",
+    [ACTION_RESTORE_DATABASE] = "restore-database",
+    [ACTION_COPY_BACK] = "copy-back",
+    [ACTION_COPY_OVER] = "copy-over",
+    [ACTION_CLONE] = "clone",
+    [ACTION_FLIP] = "flip",
+    [ACTION_EVICT] = "evict",
+    [ACTION_WRONG] = "wrong",
+    [ACTION_PRUNE] = "prune",
+    [ACTION_KEEP] = "keep",
+    [ACTION_LEAVE] = "leave",
+    [ACTION_RETIRE] = "retire",
+    [ACTION_DIE] = "die",
+    [ACTION_REMOVE] = "remove",
 };
 
 const char *action_name(enum action_kind kind)
@@ -163,6 +183,9 @@ void action_text(const struct action *action, char *ret_text, size_t size)
         snprintf(detail, sizeof(detail), "n%u, %" PRIu64 " bits, lot %" PRIx64, node, action->times,
                  action->number);
         break;
+    case ACTION_REMOVE:
+        snprintf(detail, sizeof(detail), "n%u, by n%u", node, other);
+        break;
     case ACTION_EVICT:
         snprintf(detail, sizeof(detail), "n%u, n%u is told, lot %" PRIx64, node, other,
                  action->number);
@@ -197,6 +220,7 @@ void action_text(const struct action *action, char *ret_text, size_t size)
     case ACTION_CLONE:
     case ACTION_LEAVE:
     case ACTION_RETIRE:
+    case ACTION_DIE:
         snprintf(detail, sizeof(detail), "n%u", node);
         break;
     }
@@ -507,6 +531,8 @@ static void draw_action(struct drawing *drawing, uint64_t at_ms, uint64_t *event
     case ACTION_KEEP:
     case ACTION_LEAVE:
     case ACTION_RETIRE:
+    case ACTION_DIE:
+    case ACTION_REMOVE:
     case ACTION_HEAL:
     case ACTION_ADD:
     case ACTION_START:
@@ -776,7 +802,7 @@ static void draw_disks(struct plan *plan, uint64_t seed, const struct plan_fault
 }
 
 /* Actions with the same time keep their order, so that a seed always gives the same plan. */
-static void sort_actions(struct plan *plan)
+void plan_sort(struct plan *plan)
 {
     for (size_t i = 1; i < plan->action_count; i++) {
         struct action action = plan->actions[i];
@@ -831,5 +857,5 @@ void plan_draw(struct plan *plan, uint64_t seed, const struct plan_faults *fault
         draw_age(plan, seed);
     if (faults->values)
         draw_values(plan, seed, honest);
-    sort_actions(plan);
+    plan_sort(plan);
 }

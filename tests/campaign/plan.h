@@ -46,6 +46,8 @@ enum action_kind {
     ACTION_KEEP,   /* node prunes by retention from now on. */
     ACTION_LEAVE,  /* node leaves, and runs on. */
     ACTION_RETIRE, /* node stops for good if it has left. */
+    ACTION_DIE,    /* node ends for good. */
+    ACTION_REMOVE, /* node is removed by other; if that cannot do it now, after the faults. */
     ACTIONS,
 };
 
@@ -110,6 +112,14 @@ void plan_clear(struct plan *plan);
 
 /* The part of plan_draw() for plan_faults.retention. It leaves the actions unsorted. */
 void plan_draw_retention(struct plan *plan, uint64_t seed);
+
+/* Change a plan that was drawn. plan_remove() removes members instead of evicting them.
+ * plan_restorable() also makes all nodes restorable, and adds deaths and restores. */
+void plan_remove(struct plan *plan);
+void plan_restorable(struct plan *plan, uint64_t seed);
+
+/* Sorts the actions by their times. */
+void plan_sort(struct plan *plan);
 
 /* Appends an action. Add actions in the order of their times. */
 void plan_add(struct plan *plan, const struct action *action);

@@ -166,3 +166,60 @@ void plan_draw_retention(struct plan *plan, uint64_t seed)
     if (plan->options.absent_ms > 0 && one_in(&lots, 6))
         draw_lagging_eviction(plan, &lots);
 }
+
+void plan_remove(struct plan *plan)
+{
+    for (size_t i = 0; i < plan->action_count; i++) {
+        if (plan->actions[i].kind == ACTION_EVICT)
+            plan->actions[i].kind = ACTION_REMOVE;
+    }
+}
+
+/* Machines are restored together, while another node may be cut off. */
+static void draw_common_restore(struct plan *plan, struct splitmix *lots)
+{
+    struct action first = draw_action(plan, lots, ACTION_BACKUP);
+    uint64_t restored_ms = splitmix_between(lots, SECOND_MS, 30 * SECOND_MS);
+
+    for (unsigned i = 0; i < plan->options.nodes; i++) {
+        struct action action = {
+            .node = i, .at_ms = first.at_ms, .number = splitmix_between(lots, 1, 4)};
+
+        if (i != first.node && !one_in(lots, 3))
+            continue;
+        add_later(plan, action, ACTION_BACKUP, 0);
+        add_later(plan, action, ACTION_PUBLISH, splitmix_below(lots, restored_ms));
+        add_later(plan, action, ACTION_RESTORE, restored_ms);
+        add_later(plan, action, ACTION_START, restored_ms + 1);
+        add_later(plan, action, ACTION_PUBLISH, restored_ms + 2);
+    }
+    if (plan->wild_ms < first.at_ms + restored_ms + 20 * SECOND_MS)
+        plan->wild_ms = first.at_ms + restored_ms + 20 * SECOND_MS;
+}
+
+void plan_restorable(struct plan *plan, uint64_t seed)
+{
+    struct splitmix lots = {seed ^ UINT64_C(0x72657374)};
+
+    plan->options.restorable = true;
+    plan->options.store = WORLD_SQLITE;
+    plan_remove(plan);
+    /* Only a machine that is restored as a whole boots. */
+    for (size_t i = 0; i < plan->action_count; i++) {
+        if (plan->actions[i].kind == ACTION_COPY_OVER ||
+            plan->actions[i].kind == ACTION_RESTORE_DATABASE)
+            plan->actions[i].kind = ACTION_RESTORE;
+    }
+    if (one_in(&lots, 2))
+        draw_late_fork(plan, &lots);
+    if (one_in(&lots, 2))
+        draw_common_restore(plan, &lots);
+    if (plan->options.nodes > 2 && one_in(&lots, 2)) {
+        struct action action = draw_action(plan, &lots, ACTION_DIE);
+
+        plan_add(plan, &action);
+        action.other = (unsigned)splitmix_below(&lots, plan->options.nodes);
+        add_next(plan, &lots, &action, ACTION_REMOVE, 30 * SECOND_MS);
+    }
+    plan_sort(plan);
+}

@@ -31,6 +31,10 @@ static const char usage[] =
     "  --crypto NAME    standin or sodium, whatever the seed says\n"
     "  --no-values      plain events only: no keys, no cursors\n"
     "  --retention      nodes also prune, leave, and stay away for too long\n"
+    "  --remove         members are removed, not evicted\n"
+    "  --restorable     the same with --retention, restorable nodes, more restores and deaths, and "
+    "no\n"
+    "                   rogue, clone or flipped bit; nothing is excused\n"
     "These repeat what --shrink has printed:\n"
     "  --nodes N        so many nodes at first\n"
     "  --until MS       faults end so early\n"
@@ -50,6 +54,8 @@ struct arguments {
     bool alone;
     bool no_values;
     bool retention;
+    bool remove;
+    bool restorable;
     const char *keep;
     const char *crypto;
     uint64_t nodes;
@@ -252,16 +258,20 @@ static int make_plan(const struct arguments *arguments, uint64_t seed, struct pl
 {
     const struct plan_faults faults = {.moves = true,
                                        .restores = true,
-                                       .copies = true,
-                                       .flips = true,
+                                       .copies = !arguments->restorable,
+                                       .flips = !arguments->restorable,
                                        .evicts = true,
                                        .nights = true,
                                        .ages = true,
-                                       .wrongs = true,
-                                       .retention = arguments->retention,
+                                       .wrongs = !arguments->restorable,
+                                       .retention = arguments->retention || arguments->restorable,
                                        .values = !arguments->no_values};
 
     plan_draw(plan, seed, &faults);
+    if (arguments->restorable)
+        plan_restorable(plan, seed);
+    else if (arguments->remove)
+        plan_remove(plan);
     if (arguments->crypto != NULL)
         plan->options.crypto =
             strcmp(arguments->crypto, "sodium") == 0 ? WORLD_SODIUM : WORLD_STANDIN;
@@ -326,6 +336,8 @@ static bool set_flag(struct arguments *arguments, const char *argument)
         {"--alone", &arguments->alone},
         {"--no-values", &arguments->no_values},
         {"--retention", &arguments->retention},
+        {"--remove", &arguments->remove},
+        {"--restorable", &arguments->restorable},
     };
 
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {

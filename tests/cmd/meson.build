@@ -12,6 +12,7 @@ programs = {
   'fault_lines': {'joined': 'command'},
   'http': {},
   'http_reader': {'joined': 'command'},
+  'json_writer': {'joined': 'command'},
   'live': {'wrap': allocations},
   'log': {},
   'log_filter': {'suites': ['long']},

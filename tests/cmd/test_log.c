@@ -97,14 +97,14 @@ static void test_values(void **state)
         {"say \"no\"", "\"say \\\"no\\\"\"", "\"say \\\"no\\\"\""},
         {"back\\slash", "\"back\\\\slash\"", "\"back\\\\slash\""},
         {"a\nlevel=error", "\"a\\nlevel=error\"", "\"a\\nlevel=error\""},
-        {"\t\r\b", "\"\\t\\r\\u0008\"", "\"\\t\\r\\u0008\""},
-        {"\x1b[2J\x7f", "\"\\u001b[2J\\u007f\"", "\"\\u001b[2J\\u007f\""},
-        {"caf\xc3\xa9", "\"caf\\u00e9\"", "\"caf\\u00e9\""},
+        {"\t\r\b", "\"\\t\\r\\b\"", "\"\\t\\r\\b\""},
+        {"\x1b[2J\x7f", "\"\\u001B[2J\\u007F\"", "\"\\u001B[2J\\u007F\""},
+        {"caf\xc3\xa9", "\"caf\\u00E9\"", "\"caf\\u00E9\""},
         {"\xc2\x9b"
          "2J",
-         "\"\\u009b2J\"", "\"\\u009b2J\""},
-        {"\xe2\x80\xae", "\"\\u202e\"", "\"\\u202e\""},
-        {"\xf0\x9f\x98\x80", "\"\\ud83d\\ude00\"", "\"\\ud83d\\ude00\""},
+         "\"\\u009B2J\"", "\"\\u009B2J\""},
+        {"\xe2\x80\xae", "\"\\u202E\"", "\"\\u202E\""},
+        {"\xf0\x9f\x98\x80", "\"\\uD83D\\uDE00\"", "\"\\uD83D\\uDE00\""},
         {"\xff\xc3", "\"\\\\xff\\\\xc3\"", "\"\\\\xff\\\\xc3\""},
         {"\xed\xa0\x80", "\"\\\\xed\\\\xa0\\\\x80\"", "\"\\\\xed\\\\xa0\\\\x80\""},
     };
@@ -133,7 +133,7 @@ static void test_values(void **state)
 static void test_long_values(void **state)
 {
     static const char *const fillings[] = {"x", "\"", "\x1b", "\xf0\x9f\x98\x80"};
-    static const char *const shown[] = {"x", "\\\"", "\\u001b", "\\ud83d\\ude00"};
+    static const char *const shown[] = {"x", "\\\"", "\\u001B", "\\uD83D\\uDE00"};
 
     (void)state;
     for (size_t i = 0; i < 4; i++) {
@@ -182,7 +182,7 @@ static void say_notice(enum log_format format, const struct gossip_notice *notic
     struct bench bench;
 
     open_bench(&bench, format);
-    log_notice(bench.log, notice, "n2#ab12");
+    log_notice(bench.log, notice, "n2#ab12", "");
     read_text(bench.ends[0], ret_text, capacity);
     close_bench(&bench);
 }
@@ -328,8 +328,8 @@ static void test_journal(void **state)
         read_text(ends[0], text, sizeof(text));
         assert_string_equal(text, i == 0 ? "<4>" HEAD_JSON "\"x\"}\n" : HEAD_JSON "\"x\"}\n");
         if (i == 0) {
-            log_notice(log, &(struct gossip_notice){.kind = GOSSIP_NOTICE_CLONED}, "?");
-            log_notice(log, &(struct gossip_notice){.kind = GOSSIP_NOTICE_DISK_FREED}, "?");
+            log_notice(log, &(struct gossip_notice){.kind = GOSSIP_NOTICE_CLONED}, "?", "");
+            log_notice(log, &(struct gossip_notice){.kind = GOSSIP_NOTICE_DISK_FREED}, "?", "");
             read_text(ends[0], text, sizeof(text));
             assert_memory_equal(text, "<3>{", 4);
             assert_non_null(strstr(text, "\n<6>{"));
@@ -351,7 +351,7 @@ static void write_lines(struct log *log, struct test_time *time, size_t count)
     for (size_t i = 0; i < count; i++) {
         time->ms += 100; /* Slow enough not to be held back for its rate. */
         notice.dot.seq = i + 1;
-        log_notice(log, &notice, "n1");
+        log_notice(log, &notice, "n1", "");
     }
 }
 
@@ -391,8 +391,8 @@ static void check_full(int reader, int writer)
     assert_int_equal(log_open(writer, LOG_LOGFMT, &time.base, &log), GOSSIP_OK);
     write_lines(log, &time, 20000);
     assert_int_equal(fcntl(writer, F_GETFL) & O_NONBLOCK, 0); /* Not ours to change. */
-    log_notice(log, &(struct gossip_notice){.kind = GOSSIP_NOTICE_DISK_FULL}, "?");
-    log_notice(log, &(struct gossip_notice){.kind = GOSSIP_NOTICE_DISK_FREED}, "?");
+    log_notice(log, &(struct gossip_notice){.kind = GOSSIP_NOTICE_DISK_FULL}, "?", "");
+    log_notice(log, &(struct gossip_notice){.kind = GOSSIP_NOTICE_DISK_FREED}, "?", "");
     read_text(reader, text, sizeof(text));
     log_settle(log);
     read_until(reader, "event=lines-lost", text, sizeof(text));
@@ -504,7 +504,7 @@ static void test_closed(void **state)
     close(ends[1]);
     assert_int_equal(log_open(ends[1], LOG_LOGFMT, &time.base, &log), GOSSIP_OK);
     write_lines(log, &time, 10);
-    log_notice(log, &(struct gossip_notice){.kind = GOSSIP_NOTICE_CLONED}, "?");
+    log_notice(log, &(struct gossip_notice){.kind = GOSSIP_NOTICE_CLONED}, "?", "");
     log_close(log);
     close(ends[0]);
 }
@@ -530,14 +530,14 @@ static void test_flood(void **state)
     (void)state;
     open_bench(&bench, LOG_LOGFMT);
     for (size_t i = 0; i < 1000; i++) {
-        log_notice(bench.log, &notice, "n2");
+        log_notice(bench.log, &notice, "n2", "");
         if (i % 100 == 0)
-            log_notice(bench.log, &(struct gossip_notice){.kind = GOSSIP_NOTICE_CLONED}, "?");
+            log_notice(bench.log, &(struct gossip_notice){.kind = GOSSIP_NOTICE_CLONED}, "?", "");
     }
     say(bench.log, "other");
     notice.kind = GOSSIP_NOTICE_MEMBER;
     for (size_t i = 0; i < 200; i++)
-        log_notice(bench.log, &notice, "n2");
+        log_notice(bench.log, &notice, "n2", "");
     read_text(bench.ends[0], text, sizeof(text));
     assert_int_equal(count_lines(text, "event=future-stamp"), 20);
     assert_int_equal(count_lines(text, "event=cloned"), 10);

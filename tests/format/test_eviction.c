@@ -121,7 +121,39 @@ static void test_round_trip(void **state)
                       last, counts[i], &eviction);
         check_made(&eviction, counts[i], &alice, &alice_certificate);
     }
-    assert_int_equal(eviction.size, EVICTION_MAX); /* What the constant promises. */
+    assert_int_equal(eviction.size + 2 + 2 * GOSSIP_EPOCH_SIZE, EVICTION_MAX); /* With a span. */
+}
+
+/* Each epoch, named or not, is in the span of exactly one record. */
+static void test_parts(void **state)
+{
+    static struct eviction_last many[2 * GOSSIP_EVICTION_EPOCHS_MAX + 1];
+    static struct eviction parts[3];
+    size_t next = 0;
+
+    (void)state;
+    for (size_t i = 0; i < COUNT(many); i++) {
+        many[i] = (struct eviction_last){.seq = i + 1};
+        memset(many[i].epoch, 0xff, GOSSIP_EPOCH_SIZE); /* The next epoch needs a carry. */
+        many[i].epoch[0] = (uint8_t)i;
+    }
+    for (size_t i = 0; i < COUNT(parts); i++) {
+        assert_true(next < COUNT(many));
+        next = eviction_make_part(crypto, &(struct signer){cluster.key, NULL, cluster.secret},
+                                  dave.key, many, COUNT(many), next, &parts[i]);
+        assert_true(eviction_verify(crypto, &(struct keyring){cluster.key}, &parts[i], NULL));
+    }
+    assert_int_equal(next, COUNT(many));
+    for (unsigned i = 0; i < 2 * 256; i++) {
+        uint8_t epoch[GOSSIP_EPOCH_SIZE];
+        uint64_t sum = 0;
+
+        memset(epoch, i % 2 == 0 ? 0 : 0xff, sizeof(epoch));
+        epoch[0] = (uint8_t)(i / 2);
+        for (size_t j = 0; j < COUNT(parts); j++)
+            sum += eviction_cut(&parts[j], epoch);
+        assert_int_equal(sum, i % 2 == 1 && i / 2 < COUNT(many) ? i / 2 + 2 : 1);
+    }
 }
 
 static void test_cut(void **state)
@@ -400,8 +432,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_round_trip), cmocka_unit_test(test_cut),
-        cmocka_unit_test(test_issuer),     cmocka_unit_test(test_issuer_key),
-        cmocka_unit_test(test_rules),      cmocka_unit_test(test_every_bit),
+        cmocka_unit_test(test_parts),      cmocka_unit_test(test_issuer),
+        cmocka_unit_test(test_issuer_key), cmocka_unit_test(test_rules),
+        cmocka_unit_test(test_every_bit),
     };
 
     return cmocka_run_group_tests(tests, start, NULL);

@@ -474,6 +474,23 @@ static void test_evictions(void **state)
                                     i == 0 ? &issuer : NULL));
         assert_true(eviction_cut(&found, last[1].epoch) == (i == 0 ? last[1].seq + 1 : 1));
     }
+    {
+        struct signer signer = {cluster.key, NULL, cluster.secret};
+        struct eviction_last many[GOSSIP_EVICTION_EPOCHS_MAX + 1] = {0};
+        uint8_t keys[2 * GOSSIP_KEY_SIZE];
+
+        for (size_t i = 0; i <= GOSSIP_EVICTION_EPOCHS_MAX; i++) {
+            memset(many[i].epoch, (int)i, GOSSIP_EPOCH_SIZE);
+            many[i].seq = 1;
+        }
+        eviction_make_part(crypto, &signer, carol.key, many, GOSSIP_EVICTION_EPOCHS_MAX + 1,
+                           GOSSIP_EVICTION_EPOCHS_MAX, &made);
+        check(vectors, "part.record", made.bytes, made.size);
+        memcpy(keys, carol.key, GOSSIP_KEY_SIZE);
+        memcpy(keys + GOSSIP_KEY_SIZE, alice.key, GOSSIP_KEY_SIZE);
+        eviction_make_removal(crypto, &signer, keys, 2, &made);
+        check(vectors, "removal.record", made.bytes, made.size);
+    }
     vectors_close(certificates);
     vectors_close(vectors);
 }

@@ -19,8 +19,9 @@
 #define BYTES(text) text, sizeof(text) - 1
 #define A_STATEMENT                                                                                \
     "a statement: nodes, period, link, publish, load, partition, cut, heal, kill, stop, start, "   \
-    "pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, leave, evict, "   \
-    "topology, power-loss, drift, absent-after or expect"
+    "pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, leave, remove, "  \
+    "evict, renew, admit, take-floor, topology, power-loss, drift, absent-after, restorable or "   \
+    "expect"
 
 static const struct {
     const char *text;

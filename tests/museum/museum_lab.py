@@ -16,7 +16,7 @@ from pathlib import Path
 
 PATIENCE = 100
 ENDS = "no node ended by itself"
-INVARIANTS = "invariants I1 to I11"
+INVARIANTS = "invariants I1 to I12"
 
 # Of each exhibit: the script (of tests/museum/lab, or else one that comes with the command), a check
 # that fails, what its witness says, and the invariant that fails on the simulator beside it, if one
@@ -77,6 +77,13 @@ SHOWN = {
         "three-branches", "expect converged within 4m",
         r'n1:6 "6", published by n1 at 61\.000 s, is at n2\n'
         r'n1:6 "9", published by n1 at 130\.000 s, is at n1 n3 n4\n', None),
+    "REVIVE": ("revived-value", 'expect values * "door/ann" none', r'"allowed"', "I12 finality"),
+    "REMOVE_CUTS": ("removed-while-lagging", 'expect values * "order" "paid"', r"none", None),
+    "LOCK_OUT": ("locked-out", "admit n3 by n1", r"has not refused that node", None),
+    "TRUST_REBOOT": ("restored-together", "expect no-duplicates", r"has the number of another event", "I1 no-reuse"),
+    "KEEP_BRANCH": ("pruned-fork", 'expect values * "order" "paid"', r"n2 has none", None),
+    "NEED_TWO": ("only-pruner", 'expect values s1 s2 laptop "note" "written away" within 2m', r"s1 has none", None),
+    "DROP_UNSAVED": ("archive-behind", INVARIANTS, r"that it was to keep, without an export", "I11 retention"),
 }
 
 # And of each that no script can provoke, why; the page says the same.

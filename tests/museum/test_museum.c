@@ -55,7 +55,7 @@ static struct exhibit exhibits[] = {
 
 enum { EXHIBITS = sizeof(exhibits) / sizeof(exhibits[0]) };
 
-_Static_assert(EXHIBITS == MUSEUM_EXHIBITS - 1, "Each mistake is an exhibit.");
+_Static_assert(EXHIBITS == MUSEUM_REVIVE - 1, "museum_lab.py shows the later ones by scripts.");
 
 static const char *page_path;
 

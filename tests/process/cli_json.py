@@ -45,7 +45,7 @@ RUNNING = [
     ("wait", "received n1:1", ["dot received_by"]),
     ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor"]),
     ("status", "", ["node version cluster key author author_id epoch address boot clock read_only start "
-                    "standing epochs cuts held peers datagrams counters budgets floor pruning renewals "
+                    "standing epochs cuts held peers strangers restorable datagrams counters budgets floor pruning renewals "
                     "transport joins"]),
     ("top", "", ["node version started_ms time_ms summary problems kept rates members authors next sample events"]),
     ("key", "", ["node key cluster rights issuer certificate"]),
@@ -54,7 +54,8 @@ RUNNING = [
     ("invite", "", ["invitation address " + INVITATION]),
     ("invite", "--list", [INVITATION]),
     ("renew", "cluster", ["renewals cluster_key"]),
-    ("evict", "n2", ["evicted key from admitted repeated"]),
+    ("remove", "n2", ["removed too_old repeated"]),
+    ("evict", "n2", ["evicted key from admitted unheard repeated"]),
     ("stop", "", ["stopping"]),
 ]
 STOPPED = [
@@ -130,9 +131,9 @@ class JsonTest(CommandFixture):
         self.hold("init", [json.loads(joined.out)], ["node key cluster dir cluster_key"])
         tried |= self.run_all([("leave", "", ["dot received_by"])], self.start(self.init("n5")).directory)
         # The verbs that have --json and are tried elsewhere: what runs on, and what needs a fork.
-        with_json = {verb for verb in re.findall(r"(?m)^## ([a-z]+)$", (TREE / "docs/reference/cli.md").read_text(
+        with_json = {verb for verb in re.findall(r"(?m)^## ([a-z-]+)$", (TREE / "docs/reference/cli.md").read_text(
             encoding="utf-8")) if "--json" in section_of_usage(verb)}
-        self.assertEqual(with_json - tried, {"init", "join", "dev", "proof", "lab"})
+        self.assertEqual(with_json - tried, {"init", "join", "dev", "proof", "lab", "admit", "take-floor"})
 
     def test_dev(self):
         process = subprocess.Popen([GOSSIP, "dev", "--json", "2"], stdout=subprocess.PIPE,

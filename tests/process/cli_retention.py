@@ -20,7 +20,7 @@ PATIENTLY = ("--timeout", "50s")
 AT_ONCE = ("--timeout", "0")
 
 
-class RetentionTest(CommandFixture):
+class RetentionFixture(CommandFixture):
     def up(self, name, *options, join=None):
         """Starts a node, and makes it first if it is new."""
         if not os.path.exists(self.path(name)):
@@ -70,6 +70,8 @@ class RetentionTest(CommandFixture):
         self.assertEqual(self.one("a", "wait", "received", "a:1"), {"dot": "a:1", "received_by": 1})
         return a, b
 
+
+class RetentionTest(RetentionFixture):
     def test_member_holds_back(self):
         a, b = self.pair()
         self.assertEqual(self.one("a", "peers")["lacks"], 0)

@@ -27,7 +27,8 @@ OK, NO, USAGE, NO_NODE, TIMED_OUT = range(5)
 DAMAGED, INPUT_OUTPUT, LOCKED, PERMISSION, CONFIGURATION = 65, 74, 75, 77, 78
 
 VERBS = ("init node dev publish log watch wait clock relation peers status evict key stop verify backup recover "
-         "export import proof put get delete keys resolve members leave prune top invite join renew").split()
+         "export import proof put get delete keys resolve members leave prune top invite join renew "
+         "remove admit take-floor").split()
 
 
 VECTORS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../vectors")

@@ -125,7 +125,7 @@ class SweepTest(labs.LabTest):
 
     def test_commit_is_written(self):
         self.lab("run", self.write("nodes 1\n"))
-        built = re.search('= "(.*)"', self.read("lab/commit.c", os.path.dirname(labs.GOSSIP)))[1]
+        built = re.search('= "(.*)"', self.read("sim/commit.c", os.path.dirname(labs.GOSSIP)))[1]
         self.assertEqual(json.loads(self.read("versions.json"))["commit"], built or None)
 
     def test_commit_is_our_own(self):

@@ -8,6 +8,7 @@ scripts = {
   'cli_dev': {'alone': true},
   'cli_events': {'timeout': 600, 'priority': 10},
   'cli_files': {'timeout': 600, 'priority': 10},
+  'cli_finality': {'args': [gossip_command, tree], 'quick': true},
   'cli_invite': {'quick': true},
   'cli_json': {'quick': true},
   'cli_live': {'args': [gossip_command, benchmark_page]},

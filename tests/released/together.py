@@ -230,6 +230,33 @@ class EvictTest(TogetherFixture):
             member.start(*(other for other in rest if other != member))
         self.assert_agree(rest, clock)
 
+    def test_remove(self):
+        """A release stores a removal, passes it on and stays in step. What it takes of the removed
+        member counts everywhere."""
+        a = self.member("a", GOSSIP)
+        b = self.member("b", RELEASE, a)
+        c = self.member("c", GOSSIP, b)
+        removed = self.member("d", RELEASE, a)
+        removed.publish("before")
+        self.assert_agree([a, b, c, removed], {"d": 1})
+        c.stop()
+        wait_until(lambda: all(peer["version"] for peer in a.lines("peers") if peer["name"] == "b"), "a knows b")
+        self.assertEqual(a.lines("remove", "d")[0]["too_old"], ["b"])
+        removed.publish("after")
+        self.assert_agree([a, b], {"d": 2})
+        wait_until(lambda: all(peer["in_step"] for peer in b.lines("peers") if peer["name"] == "a"), "b has it")
+        a.stop()
+        c.start(b)
+        wait_until(lambda: {"d": "evicted"}.items() <= {member["name"]: member["state"]
+                                                        for member in c.lines("members")}.items(), "c has it")
+        b.stop()
+        b.run("verify")
+        b.start(c)
+        a.start(b)
+        for member in a, b, c:
+            member.publish("event")
+        self.assert_agree([a, b, c], {"a": 1, "b": 1, "c": 1, "d": 2})
+
     def test_evict_release(self):
         self.evict(RELEASE)
 

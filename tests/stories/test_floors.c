@@ -308,7 +308,8 @@ static void floor_leaves_value_out(struct story *story)
     end_with(story, "V");
 }
 
-static void offers_empty_floor(struct story *story, uint64_t away_ms)
+/* n1 prunes what nobody has, and offers a floor without the value. */
+static struct world *offers_empty_floor(struct story *story, uint64_t away_ms)
 {
     struct world *world = begin(story, 3);
 
@@ -320,23 +321,54 @@ static void offers_empty_floor(struct story *story, uint64_t away_ms)
     prunes_wrongly(world, 0);
     drops_kept_value(world, 0);
     world_rejoin(world, 0);
-    world_run(world, ABSENT);
+    world_run(world, ABSENT / 4);
+    return world;
+}
+
+static struct world *ignores_floor(struct story *story)
+{
+    struct world *world = offers_empty_floor(story, STORY_SECOND_MS);
+
     assert_int_equal(floor_of(world, 1).gap, GOSSIP_GAP_IGNORED);
     assert_int_equal(floor_of(world, 1).member, index_of(world, 1, 0));
     assert_int_equal(floor_of(world, 1).taken, 0);
+    return world;
+}
+
+static void present_members_ignore_floors(struct story *story)
+{
+    struct world *world = ignores_floor(story);
+
     assert_true(world_evict_by(world, 0, 1));
     settle(world);
     end_with(story, "V");
 }
 
-static void present_members_ignore_floors(struct story *story)
+static void end_with_export(struct story *story)
 {
-    offers_empty_floor(story, STORY_SECOND_MS);
+    struct world_stats stats;
+
+    world_stats(story->world, &stats);
+    assert_int_equal(floor_of(story->world, 1).taken, 1);
+    assert_int_equal(floor_of(story->world, 1).gap, GOSSIP_GAP_NONE);
+    assert_true(stats.exports > 0);
+    story_end(story);
+}
+
+static void user_takes_ignored_floor(struct story *story)
+{
+    struct world *world = ignores_floor(story);
+
+    assert_false(world_take_floor(world, 2, 1));
+    assert_true(world_take_floor(world, 0, 1));
+    world_run(world, 15 * STORY_SECOND_MS);
+    end_with_export(story);
 }
 
 static void one_member_returns_with_a_floor(struct story *story)
 {
     offers_empty_floor(story, ABSENT);
+    end_with_export(story);
 }
 
 /* The node never gets as far as its peer, so only a receipt can confirm its events. */
@@ -798,6 +830,7 @@ STORY_OF_DISKS(set_back_unnoticed)
 LONG_STORY(floor_leaves_value_out, SEEDS)
 LONG_STORY(present_members_ignore_floors, SEEDS)
 LONG_STORY(one_member_returns_with_a_floor, SEEDS)
+LONG_STORY(user_takes_ignored_floor, SEEDS)
 LONG_STORY(peer_is_ahead, 1)
 LONG_STORY(claims_too_much, SEEDS)
 LONG_STORY(lagging_member_evicts, SEEDS)
@@ -826,6 +859,7 @@ int main(void)
         STORY_TEST(floor_leaves_value_out),
         STORY_TEST(present_members_ignore_floors),
         STORY_TEST(one_member_returns_with_a_floor),
+        STORY_TEST(user_takes_ignored_floor),
         STORY_TEST(peer_is_ahead),
         STORY_TEST(claims_too_much),
         STORY_TEST(lagging_member_evicts),

@@ -170,8 +170,11 @@ static bool try_pruning(struct story *story, enum fault fault, uint64_t k)
 static bool has_ended(struct world *world)
 {
     const struct gossip *gossip = world_gossip(world, 0);
+    struct gossip_floor floor = {.size = sizeof(floor)};
 
-    return gossip == NULL || gossip->read_only || (gossip == starved && allocations_left == 0) ||
+    return gossip == NULL || gossip->read_only ||
+           (gossip_floor(gossip, &floor) == GOSSIP_OK && floor.gap == GOSSIP_GAP_UNSAVED) ||
+           (gossip == starved && allocations_left == 0) ||
            (gossip->node->floor.marks.taken > 0 && !gossip->node->floor.marks.is_littered);
 }
 

@@ -310,13 +310,16 @@ static enum gossip_gap gap_of(struct world *world, unsigned node)
     return floor.gap;
 }
 
-/* n3 writes more than it forgot, and all others have pruned that. It stays apart and keeps its
- * events. The others agree once it is evicted. */
+/* n3 writes more than it forgot, all others have pruned that, and n4 has the new branch. That is a
+ * split. The others agree once n3 and n4 are removed. */
 static void fork_without_proof(struct story *story)
 {
-    static const unsigned nodes[] = {0, 1, 2};
-    struct world *world = begin(story, 3, 0);
+    static const unsigned nodes[] = {0, 1, 2, 3};
+    struct world *world = begin(story, 4, 0);
+    uint64_t exchanges;
 
+    world_isolate(world, 3);
+    world_run(world, ABSENT);
     story_back_up(world, 2);
     story_puts(world, 2, "V");
     story_tells(world, 2, "forgotten");
@@ -324,21 +327,122 @@ static void fork_without_proof(struct story *story)
     prunes_all(world, 1);
     story_set_back(world, 2);
     story_puts(world, 2, "W");
-    assert_false(checker_excuse_apart(world_checker(world), nodes, 3, true));
+    assert_false(checker_excuse_apart(world_checker(world), nodes, 4, true));
     story_puts(world, 2, "X");
     story_puts(world, 2, "Y");
+    world_rejoin(world, 3);
     world_heal(world);
+    world_split(world, 2);
     settle(world);
-    assert_true(checker_excuse_apart(world_checker(world), nodes, 3, true));
-    assert_false(checker_excuse_apart(world_checker(world), nodes, 3, false));
-    for (unsigned i = 0; i < 3; i++)
+    assert_int_equal(story_have(world, 3, 2), 3);
+    world_heal(world);
+    world_run(world, ABSENT);
+    assert_true(checker_excuse_apart(world_checker(world), nodes, 4, true));
+    assert_false(checker_excuse_apart(world_checker(world), nodes, 4, false));
+    for (unsigned i = 0; i < 4; i++)
         assert_int_equal(gap_of(world, i), GOSSIP_GAP_FORKED);
+    exchanges = story_stats(world, 2).exchanges;
+    world_run(world, ABSENT);
+    assert_in_range(story_stats(world, 2).exchanges - exchanges, 1, ABSENT / STORY_SECOND_MS / 5);
     assert_int_equal(prune(world, 2), GOSSIP_KEPT_MEMBER);
     assert_string_equal(story_log(world, 2), "W X Y");
-    assert_true(world_evict_by(world, 2, 0));
+    assert_true(world_remove(world, 2, 0, false) && world_remove(world, 3, 0, false));
     settle(world);
     assert_int_equal(gap_of(world, 0), GOSSIP_GAP_NONE);
     end_with(story, "V");
+}
+
+static void reboot(struct world *world, unsigned node)
+{
+    restart(world, node);
+    story_tells(world, node, "after a reboot");
+}
+
+static size_t count_epochs(struct world *world, unsigned node)
+{
+    struct gossip_author author;
+    size_t count = 0;
+
+    for (uint32_t i = 0; gossip_author(world_gossip(world, node), i, &author) == GOSSIP_OK; i++)
+        count += author.is_own;
+    return count;
+}
+
+/* Only a reboot at which a member does not answer opens an epoch, and only so often. */
+static void restorable_opens_epochs(struct story *story)
+{
+    struct world *world = story_begin_with(story, 3, &(struct world_options){.restorable = true});
+
+    story_meet(world);
+    reboot(world, 0);
+    world_stop(world, 2);
+    world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
+    world_start(world, 0);
+    story_tells(world, 0, "after a restart");
+    restart(world, 0);
+    settle(world);
+    world_start(world, 2); /* In time for the first write. */
+    settle(world);
+    story_tells(world, 0, "late");
+    assert_int_equal(count_epochs(world, 0), 1);
+    world_stop(world, 2);
+    for (unsigned i = 2; i < GOSSIP_RESTORABLE_EPOCHS + 3; i++) {
+        reboot(world, 0);
+        assert_int_equal(count_epochs(world, 0),
+                         i < GOSSIP_RESTORABLE_EPOCHS ? i : GOSSIP_RESTORABLE_EPOCHS);
+    }
+    story_end(story);
+}
+
+static void evicts_many_epochs(struct story *story)
+{
+    enum { EPOCHS = 70 };
+    struct world *world = story_begin_with(
+        story, 3, &(struct world_options){.budgets[GOSSIP_BUDGET_EPOCHS] = EPOCHS});
+    struct gossip_author author;
+    uint64_t counted = 0;
+
+    story_meet(world);
+    for (unsigned i = 0; i < EPOCHS; i++) {
+        story_puts(world, 2, "V");
+        world_stop(world, 2);
+        world_backup(world, 2);
+        assert_true(world_copy_back(world, 2));
+        world_start(world, 2);
+    }
+    settle(world);
+    assert_true(world_evict_by(world, 2, 0));
+    settle(world);
+    restart(world, 1);
+    for (uint32_t i = 0; gossip_author(world_gossip(world, 1), i, &author) == GOSSIP_OK; i++) {
+        assert_int_equal(author.contested, 0);
+        counted += author.cut > 1;
+    }
+    assert_int_equal(counted, EPOCHS);
+    assert_int_equal(gossip_verify(world_gossip(world, 1), NULL, NULL, NULL), GOSSIP_OK);
+    settle(world);
+    end_with(story, "V");
+}
+
+/* An outbox repeats its last request as its first call, while the node still asks its peers. */
+static void once_request_holds_pruning(struct story *story)
+{
+    const struct gossip_publication payment = {
+        .size = sizeof(payment), .data = "pay", .data_size = 3, .once = "row-1", .once_size = 5};
+    struct world *world = begin(story, 2, 0);
+    struct gossip_pruned pruned = {.size = sizeof(pruned)};
+    struct gossip *gossip = world_gossip(world, 0);
+    uint64_t ticket;
+
+    story_tells(world, 0, "first");
+    world_ask_members(world, 0);
+    settle(world);
+    assert_int_equal(gossip_publish_with(gossip, &payment, &ticket), GOSSIP_OK);
+    assert_int_equal(gossip_prune(gossip, &nothing, &pruned), GOSSIP_OK);
+    assert_int_equal(pruned.kept, GOSSIP_KEPT_BUSY);
+    assert_int_equal(pruned.events, 0);
+    world_kill(world, 0, VIRTUAL_DAMAGE_NONE); /* The checker has not seen the request. */
+    story_end(story);
 }
 
 /* n1 has one branch of n3, and evicts it. n2 has pruned the other branch past the cut, so it knows
@@ -381,6 +485,20 @@ LONG_STORY(evicted_below_floors, 1)
 LONG_STORY(cut_above_floor, 2)
 LONG_STORY(value_arrives_after_its_delete, 2)
 
+LONG_STORY(once_request_holds_pruning, 1)
+
+static void test_restorable_opens_epochs(void **state)
+{
+    (void)state;
+    story_tell_over(restorable_opens_epochs, WORLD_SQLITE, 2);
+}
+
+static void test_evicts_many_epochs(void **state)
+{
+    (void)state;
+    story_tell_over(evicts_many_epochs, WORLD_SQLITE, 1);
+}
+
 static void test_fork_below_floor(void **state)
 {
     (void)state;
@@ -408,6 +526,9 @@ int main(void)
         STORY_TEST(evicted_below_floors),
         STORY_TEST(cut_above_floor),
         STORY_TEST(value_arrives_after_its_delete),
+        STORY_TEST(once_request_holds_pruning),
+        STORY_TEST(restorable_opens_epochs),
+        STORY_TEST(evicts_many_epochs),
         STORY_TEST(fork_below_floor),
         STORY_TEST(fork_without_proof),
         STORY_TEST(eviction_names_other_branch),

@@ -34,6 +34,7 @@ rules = {
   'museum': [gossip_static, gossip_command],
   'owners': [],
   'said': [],
+  'printed_json': [],
   'symbols': [libgossip],
   'tests': [],
 }

@@ -76,8 +76,7 @@ OTHER_USERS = {
     # The owner is wire.c, which has the messages.
     "gossip/format/canonical.c": r"protobuf-c/.*",  # Goes through the descriptors of any message.
     "gossip/format/packing.c": r"protobuf-c/.*",  # Gives protobuf-c the arena.
-    # The owner is json.c, which writes the answers.
-    "cmd/answers/json_read.c": r"jansson\.h",  # Reads them.
+    # The owner is json_read.c, which reads the answers.
     "cmd/picture/folder.c": r"jansson\.h",  # Reads the results of experiments.
     # The owner is http.c, which speaks with the socket.
     "cmd/server/api/http_tcp.c": r"microhttpd\.h",  # Speaks with a TCP port, of less, and with less trust.
@@ -339,6 +338,12 @@ def said(root):
         yield f"cmd/server/node/messages.h: nothing says {name}"
 
 
+def printed_json(root):
+    """No JSON is printed by hand."""
+    return [f"{path}: prints JSON by hand; use cmd/base/json_writer.h" for path, text in sources(root, ["cmd"])
+            if re.search(r'\b(text_print|text_add|f?printf|fputs)\([^;]*[{,]\\"[\w%]+\\":', text)]
+
+
 def declared_functions(text):
     """The functions that a public header declares."""
     text = re.sub(r"/\*.*?\*/", " ", text, flags=re.S)
@@ -521,7 +526,7 @@ def tests(root):
 
 
 CHECKS = {check.__name__: check
-          for check in (arrows, rooms, mapped, links, lengths, owners, core_symbols, museum, limits, said,
+          for check in (arrows, rooms, mapped, links, lengths, owners, core_symbols, museum, limits, said, printed_json,
                         symbols, documented, headers, cplusplus, layout, tests)}
 
 

@@ -1287,7 +1287,8 @@ def eviction_file():
     file = File(
         """
 Evictions of carol: by alice, with the last events of two epochs that count; by the cluster, with
-none.
+none. The second record of an eviction of 65 epochs, each eight times its number; and the removal of
+carol and alice.
 """
     )
     put_cluster(file)
@@ -1298,17 +1299,22 @@ none.
         file.put(f"last{i}.epoch", epoch)
         file.put(f"last{i}.seq", seq)
         file.put(f"last{i}.hash", value)
-    for name, events, seed, issuer in (
-        ("by_alice", last, ALICE.seed, ALICE.key),
-        ("by_cluster", [], CLUSTER_SEED, None),
+    removed = [(bytes([i]) + bytes(7), 1, key) for i, key in enumerate((CAROL.key, ALICE.key))]
+    span = bytes([63]) * 7 + bytes([64]) + bytes([0xFF]) * 8
+    for name, key, events, seed, issuer, epochs in (
+        ("by_alice", CAROL.key, last, ALICE.seed, ALICE.key, None),
+        ("by_cluster", CAROL.key, [], CLUSTER_SEED, None, None),
+        ("part", CAROL.key, [(bytes([64]) * 8, 1, bytes(32))], CLUSTER_SEED, None, span),
+        ("removal", CLUSTER, removed, CLUSTER_SEED, None, None),
     ):
         body = (
-            field_bytes(1, CAROL.key)
+            field_bytes(1, key)
             + b"".join(
                 field_bytes(2, field_bytes(1, e) + field_varint(2, s) + field_bytes(3, h))
                 for e, s, h in events
             )
             + field_bytes(3, issuer)
+            + field_bytes(5, epochs)
         )
         signature = ed25519_sign(seed, domain("gossip/eviction/1") + CLUSTER + body)
         record = b"\3" + body + signature

@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/json_writer.h"
 #include "cmd/sim/play/lines.h"
 #include "cmd/sim/script/script_check.h"
 
@@ -182,13 +183,12 @@ static void tell_check(const struct hand *hand, const struct guest *guest, struc
 static void add_chosen_json(const struct hand *hand, struct text *text)
 {
     struct node_set chosen = play_chosen(hand->play);
-    unsigned count = 0;
 
-    text_add(text, ",\"chosen\":[");
+    json_open_list(text, "chosen");
     for (unsigned i = 0; i < hand->script->node_count; i++)
         if (node_set_has(&chosen, i))
-            text_print(text, "%s\"%s\"", count++ > 0 ? "," : "", hand->script->nodes[i].name);
-    text_add(text, "]");
+            json_put_string(text, NULL, hand->script->nodes[i].name);
+    json_close_list(text);
 }
 
 static void tell_done(const struct hand *hand, const struct guest *guest, uint64_t time_ms,
@@ -201,15 +201,15 @@ static void tell_done(const struct hand *hand, const struct guest *guest, uint64
 
     script_words(hand->script, statement, words, sizeof(words));
     if (guest->is_json) {
-        text_print(&what->out, "{\"time_ms\":%" PRIu64 ",\"line\":%u,\"text\":\"", time_ms,
-                   statement->line);
-        text_add_json(&what->out, words, strlen(words), SIZE_MAX);
-        text_add(&what->out, "\"");
+        json_open(&what->out, NULL);
+        json_put_number(&what->out, "time_ms", time_ms);
+        json_put_number(&what->out, "line", statement->line);
+        json_put_string(&what->out, "text", words);
         if (statement->is_random)
             add_chosen_json(hand, &what->out);
         if (reading)
             lines_reading(reading, &what->out);
-        text_add(&what->out, "}\n");
+        json_close_line(&what->out);
         return;
     }
     text_print(&what->out, "%" PRIu64 ".%03" PRIu64 " s  ", time_ms / 1000, time_ms % 1000);

@@ -1,5 +1,7 @@
 /* The status of an experiment by hand. */
+#include "cmd/base/json_writer.h"
 #include "cmd/lab/hand/hand_state.h"
+#include "cmd/sim/play/lines.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -141,31 +143,6 @@ void hand_print_status(const struct hand_view *view, struct text *ret_text)
 
 /* ---- For programs. ---- */
 
-static void add_json_clock(const struct hand_view *view, unsigned node, struct text *text)
-{
-    const struct journal *journal = view->stage->journal;
-    bool any = false;
-
-    if (!journal->nodes[node].has_clock) {
-        text_add(text, "null");
-        return;
-    }
-    text_add(text, "{");
-    for (uint32_t i = 0; i < journal->author_count; i++) {
-        const struct journal_author *author = &journal->authors[i];
-        uint64_t number = counts_get(&journal->nodes[node].clock, i);
-
-        if (number == 0)
-            continue;
-        text_print(text, "%s\"%s", any ? "," : "", view->script->nodes[author->node].name);
-        if (author->epoch > 1)
-            text_print(text, "'%u", author->epoch);
-        text_print(text, "\":%" PRIu64, number);
-        any = true;
-    }
-    text_add(text, "}");
-}
-
 void hand_print_status_json(const struct hand_view *view, struct text *ret_text)
 {
     const struct script *script = view->script;
@@ -173,26 +150,28 @@ void hand_print_status_json(const struct hand_view *view, struct text *ret_text)
     for (unsigned i = 0; i < script->node_count; i++) {
         const struct journal_node *seen = &view->stage->journal->nodes[i];
         struct stage_node place = {.directory = ""};
-        bool any = false;
 
         if (view->stage->ops->locate)
             view->stage->ops->locate(view->stage, i, &place);
-        text_print(ret_text, "{\"node\":\"%s\",\"state\":\"%s\",\"code\":", script->nodes[i].name,
-                   state_of(view, i));
-        text_print(ret_text, !seen->is_up && seen->has_run ? "%d" : "null", seen->code);
-        text_print(ret_text, ",\"address\":\"%s\",\"dir\":\"", place.address);
-        text_add_json(ret_text, place.directory, strlen(place.directory), SIZE_MAX);
-        text_print(ret_text, "\",\"pid\":%ld,\"events\":%" PRIu64 ",\"part\":%u,\"cut_to\":[",
-                   place.process, journal_count_shown(view->stage->journal, i),
-                   play_part(view->play, i));
-        for (unsigned j = 0; j < script->node_count; j++) {
-            if (!play_is_cut(view->play, i, j))
-                continue;
-            text_print(ret_text, "%s\"%s\"", any ? "," : "", script->nodes[j].name);
-            any = true;
-        }
-        text_add(ret_text, "],\"clock\":");
-        add_json_clock(view, i, ret_text);
-        text_add(ret_text, "}\n");
+        json_open(ret_text, NULL);
+        json_put_string(ret_text, "node", script->nodes[i].name);
+        json_put_string(ret_text, "state", state_of(view, i));
+        json_put_known(ret_text, "code",
+                       !seen->is_up && seen->has_run ? (uint64_t)seen->code : UINT64_MAX);
+        json_put_string(ret_text, "address", place.address);
+        json_put_string(ret_text, "dir", place.directory);
+        json_put_signed(ret_text, "pid", place.process);
+        json_put_number(ret_text, "events", journal_count_shown(view->stage->journal, i));
+        json_put_number(ret_text, "part", play_part(view->play, i));
+        json_open_list(ret_text, "cut_to");
+        for (unsigned j = 0; j < script->node_count; j++)
+            if (play_is_cut(view->play, i, j))
+                json_put_string(ret_text, NULL, script->nodes[j].name);
+        json_close_list(ret_text);
+        if (seen->has_clock)
+            lines_clock(view->stage->journal, script, &seen->clock, ret_text);
+        else
+            json_put_null(ret_text, "clock");
+        json_close_line(ret_text);
     }
 }

@@ -81,7 +81,7 @@ enum exit_code hand_show(struct hand_answer *answer)
         fwrite(answer->error.data, 1, answer->error.size, stderr);
     text_clear(&answer->error);
     if (answer->out.size > 0)
-        code = run_show(&answer->out);
+        code = output_print(&answer->out);
     text_clear(&answer->out);
     return code == EXIT_OK ? answer->code : code;
 }

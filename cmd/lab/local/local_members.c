@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cmd/answers/json.h"
+#include "gossip/renewal.h"
 
 bool local_prune(struct stage *stage, unsigned number, const struct gossip_retention *rules,
                  uint32_t patience_ms, struct stage_pruned *pruned)
@@ -35,27 +36,62 @@ bool local_prune(struct stage *stage, unsigned number, const struct gossip_reten
     return is_good;
 }
 
-bool local_evict(struct stage *stage, unsigned number, unsigned by)
+/* Reads the cluster's key; or makes the one that follows it. */
+static bool read_key(struct local *local, bool is_next, char ret_text[GOSSIP_IDENTITY_TEXT_MAX])
+{
+    char *path = directory_file(&local->nodes[0].home, DIRECTORY_CLUSTER);
+    struct gossip_cluster *cluster = NULL;
+    struct gossip_cluster *next = NULL;
+    bool is_good =
+        path && directory_cluster(path, &cluster) == EXIT_OK &&
+        (!is_next || gossip_cluster_create_next(cluster, gossip_system_time(), &next) >= 0);
+
+    if (is_good)
+        gossip_cluster_to_text(is_next ? next : cluster, ret_text);
+    gossip_cluster_destroy(next);
+    gossip_cluster_destroy(cluster);
+    free(path);
+    return is_good || local_refuse(local, "cannot read the cluster's key");
+}
+
+static bool add_target(struct local *local, enum statement_kind kind, unsigned number,
+                       struct text *target)
+{
+    struct gossip_identity *identity;
+
+    text_print(target, "/v1/%s?", statement_name(kind));
+    if (kind == STATEMENT_RENEW) {
+        text_add(target, "force=1");
+    } else if (kind != STATEMENT_ADMIT) {
+        text_print(target, "name=%s", local->nodes[number].certified);
+    } else if (directory_identity(&local->nodes[number].home, &identity) == EXIT_OK) {
+        text_add(target, "key=");
+        text_add_hex(target, gossip_identity_key(identity), GOSSIP_KEY_SIZE);
+        gossip_identity_destroy(identity);
+    } else {
+        return local_refuse(local, "cannot read the key of %s", local_name(local, number));
+    }
+    return !target->failed || local_refuse(local, "no memory");
+}
+
+bool local_order(struct stage *stage, enum statement_kind kind, unsigned number, unsigned by)
 {
     struct local *local = local_of(stage);
-    char *path = directory_file(&local->nodes[0].home, DIRECTORY_CLUSTER);
-    char key[GOSSIP_IDENTITY_TEXT_MAX];
-    struct gossip_cluster *cluster = NULL;
+    char key[GOSSIP_IDENTITY_TEXT_MAX] = "";
     struct text answer = {0};
-    char target[64];
-    bool is_good = path && directory_cluster(path, &cluster) == EXIT_OK;
+    struct text target = {0};
+    bool is_good =
+        (kind == STATEMENT_TAKE_FLOOR || read_key(local, kind == STATEMENT_RENEW, key)) &&
+        add_target(local, kind, number, &target) && local_tell_links(local) &&
+        local_ask(local, by, "POST", target.data, &(struct text){.data = key, .size = strlen(key)},
+                  &answer);
 
-    free(path);
-    if (!is_good)
-        return local_refuse(local, "cannot read the cluster's key");
-    gossip_cluster_to_text(cluster, key);
-    gossip_cluster_destroy(cluster);
-    snprintf(target, sizeof(target), "/v1/evict?name=%s", local->nodes[number].certified);
-    is_good = local_tell_links(local) &&
-              local_ask(local, by, "POST", target, &(struct text){.data = key, .size = strlen(key)},
-                        &answer);
     if (!is_good)
         stage->is_unchanged = answer.size > 0; /* The node has refused. */
+    else if (kind == STATEMENT_RENEW)
+        is_good = directory_replace(&local->nodes[0].home, DIRECTORY_CLUSTER, key, strlen(key)) ||
+                  local_refuse(local, "cannot save the cluster's new key");
+    text_clear(&target);
     text_clear(&answer);
     return is_good;
 }

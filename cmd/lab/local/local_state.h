@@ -153,7 +153,7 @@ void local_drop_publications(struct local_node *node);
 /* As in stage_ops. */
 bool local_prune(struct stage *stage, unsigned number, const struct gossip_retention *rules,
                  uint32_t patience_ms, struct stage_pruned *pruned);
-bool local_evict(struct stage *stage, unsigned number, unsigned by);
+bool local_order(struct stage *stage, enum statement_kind kind, unsigned number, unsigned by);
 bool local_read_members(struct stage *stage, unsigned number);
 
 /* Writes the floor of a running node to the journal. */

@@ -152,7 +152,7 @@ static bool write_faults(struct local *local, unsigned number)
 static bool spawn(struct local *local, unsigned number)
 {
     struct local_node *node = &local->nodes[number];
-    const char *arguments[16 + 2 * (JOINS + TOPOLOGY_JOINS_MAX)] = {
+    const char *arguments[17 + 2 * (JOINS + TOPOLOGY_JOINS_MAX)] = {
         "gossip",   "node", "--dir",          node->path, "--listen",  node->address,
         "--period", NULL,   "--allow-faults", "--faults", node->faults};
     size_t count = 11;
@@ -168,6 +168,8 @@ static bool spawn(struct local *local, unsigned number)
         arguments[count++] = "--absent-after";
         arguments[count++] = absent;
     }
+    if (script_is_restorable(local->script, number))
+        arguments[count++] = "--restorable";
     /* Each node but the first is told the first two addresses, and hears of the others from
      * them. */
     for (unsigned i = 0; i < JOINS && i < local->count && number > 0; i++) {
@@ -770,7 +772,7 @@ static struct stage *open_stage(const struct stage_ops *ops, const struct local_
     .disk = local_disk, .read_clocks = local_read_clocks, .count_traffic = local_count_traffic,    \
     .verdict = local_verdict, .read_log = local_read_log, .locate = local_locate,                  \
     .read_values = local_read_values, .prune = local_prune, .leave = local_leave,                  \
-    .evict = local_evict, .read_members = local_read_members, .close = local_close
+    .order = local_order, .read_members = local_read_members, .close = local_close
 
 static const struct stage_ops local_ops = {.name = "local", PROCESSES, .add = local_add};
 static const struct stage_ops netns_ops = {.name = "netns", PROCESSES};

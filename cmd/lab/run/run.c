@@ -7,23 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/json_writer.h"
 #include "cmd/base/output.h"
 #include "cmd/sim/play/lines.h"
-
-enum exit_code run_show(struct text *text)
-{
-    struct output output = {0};
-    enum exit_code code = EXIT_OK;
-
-    if (text->failed) {
-        complain("lab: no memory for what is to be shown; free some and try again");
-        code = EXIT_MEMORY;
-    } else if (text->size > 0) {
-        code = output_write(&output, text->data, text->size);
-    }
-    text_clear(text);
-    return code;
-}
 
 /* ---- One run. ---- */
 
@@ -67,6 +53,19 @@ void run_print_command(const struct run_wish *wish, const char *directory, const
     text_clear(&path);
 }
 
+void run_print_seeds(const struct run_wish *wish, uint64_t passed, uint64_t failed,
+                     struct text *text)
+{
+    json_open(text, NULL);
+    json_open_list(text, "seeds");
+    json_put_number(text, NULL, wish->seed);
+    json_put_number(text, NULL, wish->last);
+    json_close_list(text);
+    json_put_number(text, "passed", passed);
+    json_put_number(text, "failed", failed);
+    json_close_line(text);
+}
+
 void run_add_field(struct text *text, const char *name, const char *value)
 {
     if (text->failed || !value) {
@@ -74,9 +73,8 @@ void run_add_field(struct text *text, const char *name, const char *value)
         return;
     }
     text->size -= strlen("}\n");
-    text_print(text, ",\"%s\":\"", name);
-    text_add_json(text, value, strlen(value), SIZE_MAX);
-    text_add(text, "\"}\n");
+    json_put_string(text, name, value);
+    json_close_line(text);
 }
 
 /* By hand the default seed chooses. */
@@ -237,7 +235,7 @@ enum exit_code run_add_verdict(const struct run_wish *wish, const struct run *ru
     text_add(&verdicts->lines, "\n");
     if (wish->is_json)
         lines_verdict(&run->report, &line);
-    return run_show(&line);
+    return output_print(&line);
 }
 
 enum exit_code run_write_verdicts(const struct run_wish *wish, const struct results *results,

@@ -126,11 +126,12 @@ enum exit_code run_write_verdicts(const struct run_wish *wish, const struct resu
 void run_print_command(const struct run_wish *wish, const char *directory, const char *file,
                        struct text *ret_text);
 
+/* Adds a line of JSON about the runs of many seeds. */
+void run_print_seeds(const struct run_wish *wish, uint64_t passed, uint64_t failed,
+                     struct text *text);
+
 /* Adds a string to the JSON object in the last line of text. */
 void run_add_field(struct text *text, const char *name, const char *value);
-
-/* Writes text to standard output, and clears it. */
-enum exit_code run_show(struct text *text);
 
 /* Quotes word for a shell. */
 void run_quote(const char *word, char *ret_text, size_t size);

@@ -145,14 +145,6 @@ static void print_many(const struct run_wish *wish, const struct script *script,
     }
 }
 
-static void print_many_json(const struct run_wish *wish, const struct many *many, struct text *text)
-{
-    text_print(text,
-               "{\"seeds\":[%" PRIu64 ",%" PRIu64 "],\"passed\":%" PRIu64 ",\"failed\":%" PRIu64
-               "}\n",
-               wish->seed, wish->last, many->passed, many->failed);
-}
-
 enum exit_code run_many(const struct run_wish *wish, const struct script *script)
 {
     struct many *many = calloc(1, sizeof(*many));
@@ -175,7 +167,7 @@ enum exit_code run_many(const struct run_wish *wish, const struct script *script
     if (code == EXIT_OK) {
         many->is_saved = written == EXIT_OK;
         if (wish->is_json)
-            print_many_json(wish, many, &text);
+            run_print_seeds(wish, many->passed, many->failed, &text);
         else
             print_many(wish, script, many, &results, &text);
         code = run_conclude(wish, many->failed > 0 ? &many->first : NULL, &results, &text);

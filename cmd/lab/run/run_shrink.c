@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/output.h"
 #include "cmd/lab/run/reduce.h"
 
 static void tell_progress(void *context, const char *line)
@@ -64,8 +65,8 @@ enum exit_code run_conclude(const struct run_wish *wish, const struct run *run,
     enum exit_code code;
 
     if (!wish->is_shrinking || !run || run->outcome.passed)
-        return run_show(summary);
-    code = wish->is_json ? EXIT_OK : run_show(summary);
+        return output_print(summary);
+    code = wish->is_json ? EXIT_OK : output_print(summary);
     if (code != EXIT_OK)
         return code;
     shrink(run, &shrunk);
@@ -84,7 +85,7 @@ enum exit_code run_conclude(const struct run_wish *wish, const struct run *run,
     } else if (again.data) {
         fprintf(stderr, "shrunk:  %s\n", again.data);
     }
-    code = run_show(summary);
+    code = output_print(summary);
     text_clear(&shrunk);
     text_clear(&again);
     return code == EXIT_OK ? written : code;

@@ -130,9 +130,7 @@ static void print_json(const struct study *study, struct text *text)
 {
     struct text again = {0};
 
-    text_print(text, "{\"seeds\":[%" PRIu64 ",%" PRIu64 "],\"passed\":%zu,\"failed\":%zu}\n",
-               study->wish->seed, study->wish->last, study->sweep.count - study->failed,
-               study->failed);
+    run_print_seeds(study->wish, study->sweep.count - study->failed, study->failed, text);
     if (study->results.directory)
         run_add_field(text, "results", study->results.directory);
     print_again(study, &again);

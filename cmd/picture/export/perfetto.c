@@ -3,27 +3,13 @@
  * microsecond, and an arrow a flow.
  */
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "cmd/base/allocate.h"
+#include "cmd/base/json_writer.h"
 #include "cmd/picture/export/lack.h"
 #include "cmd/picture/export/writer.h"
-
-static void add_string(struct text *text, const char *before, const char *string)
-{
-    text_add(text, before);
-    text_add(text, "\"");
-    text_add_json(text, string, strlen(string), SIZE_MAX);
-    text_add(text, "\"");
-}
-
-/* Adds part as a string, and clears it. */
-static void move_string(struct writer *writer, const char *before, struct text *part)
-{
-    add_string(&writer->text, before, writer_string(writer, part));
-    text_clear(part);
-}
 
 /* Process 1 has what belongs to no node. */
 static uint32_t process_of(uint32_t node)
@@ -31,22 +17,31 @@ static uint32_t process_of(uint32_t node)
     return node == PICTURE_NONE ? 1 : node + 2;
 }
 
-/* Ends with the digits of the time. */
+/* Each entry has its own line. It is left open after the digits of its time. */
 static void begin_entry(struct text *text, char phase, const char *name, uint32_t node,
                         uint64_t time_us)
 {
-    add_string(text, ",\n{\"name\":", name);
-    text_print(text, ",\"ph\":\"%c\",\"pid\":%" PRIu32 ",\"tid\":%" PRIu32 ",\"ts\":%" PRIu64,
-               phase, process_of(node), process_of(node), time_us);
+    text_add(text, phase == 'M' && node == PICTURE_NONE ? "\n" : ",\n");
+    json_open(text, NULL);
+    json_put_string(text, "name", name);
+    json_put_bytes(text, "ph", &phase, 1);
+    json_put_number(text, "pid", process_of(node));
+    json_put_number(text, "tid", process_of(node));
+    json_put_number(text, "ts", time_us);
 }
 
-static void add_node(struct text *text, uint32_t node, const char *name)
+static void end_arguments(struct text *text)
 {
-    begin_entry(text, 'M', "process_name", node, 0);
-    add_string(text, ",\"args\":{\"name\":", name);
-    text_add(text, "}}");
-    begin_entry(text, 'M', "thread_name", node, 0);
-    text_add(text, ",\"args\":{\"name\":\"events\"}}");
+    json_close(text);
+    json_close(text);
+}
+
+static void add_name(struct text *text, const char *what, uint32_t node, const char *name)
+{
+    begin_entry(text, 'M', what, node, 0);
+    json_open(text, "args");
+    json_put_string(text, "name", name);
+    end_arguments(text);
 }
 
 static void add_content(struct writer *writer, uint32_t number)
@@ -55,16 +50,16 @@ static void add_content(struct writer *writer, uint32_t number)
     struct text part = {0};
 
     writer_add_caption(writer, number, WRITER_CAPTION_MAX, &part);
-    move_string(writer, "\"data\":", &part);
+    json_put_text(&writer->text, "data", &part);
     writer_add_clock(writer, &event->clock, &part);
-    move_string(writer, ",\"clock\":", &part);
+    json_put_text(&writer->text, "clock", &part);
     if (writer->is_log) {
         text_add_time(&part, event->time_ms);
-        move_string(writer, ",\"time\":", &part);
+        json_put_text(&writer->text, "time", &part);
     }
     if (event->is_reissue && event->replaces != PICTURE_NONE) {
         writer_add_name(writer, event->replaces, &part);
-        move_string(writer, ",\"replaces\":", &part);
+        json_put_text(&writer->text, "replaces", &part);
     }
 }
 
@@ -76,14 +71,15 @@ static void add_slice(struct writer *writer, const struct picture_delivery *deli
     writer_add_name(writer, delivery->event, &name);
     begin_entry(&writer->text, 'X', writer_string(writer, &name), delivery->node, time_us);
     text_clear(&name);
-    add_string(&writer->text, ",\"dur\":1,\"cat\":", delivery->is_own ? "published" : "delivered");
-    text_add(&writer->text, ",\"args\":{");
+    json_put_number(&writer->text, "dur", 1);
+    json_put_string(&writer->text, "cat", delivery->is_own ? "published" : "delivered");
+    json_open(&writer->text, "args");
     if (delivery->is_own)
         add_content(writer, delivery->event);
     else
-        text_print(&writer->text, "\"delay_ms\":%" PRIu64,
-                   delivery->time_ms - writer->picture->events[delivery->event].time_ms);
-    text_add(&writer->text, "}}");
+        json_put_number(&writer->text, "delay_ms",
+                        delivery->time_ms - writer->picture->events[delivery->event].time_ms);
+    end_arguments(&writer->text);
 }
 
 /* Each end of a flow belongs to the slice around it, so it stands in the middle of the slice. */
@@ -92,10 +88,17 @@ static void add_flow(struct writer *writer, size_t index, const uint64_t *times_
     const struct picture_delivery *deliveries = writer->picture->deliveries;
     const struct writer_arrow *arrow = &writer->arrows[index];
 
-    begin_entry(&writer->text, 's', "seen", deliveries[arrow->from].node, times_us[arrow->from]);
-    text_print(&writer->text, ".5,\"cat\":\"flow\",\"id\":%zu}", index + 1);
-    begin_entry(&writer->text, 'f', "seen", deliveries[arrow->to].node, times_us[arrow->to]);
-    text_print(&writer->text, ".5,\"cat\":\"flow\",\"id\":%zu,\"bp\":\"e\"}", index + 1);
+    for (int ends = 0; ends < 2; ends++) {
+        size_t at = ends ? arrow->to : arrow->from;
+
+        begin_entry(&writer->text, ends ? 'f' : 's', "seen", deliveries[at].node, times_us[at]);
+        text_add(&writer->text, ".5");
+        json_put_string(&writer->text, "cat", "flow");
+        json_put_number(&writer->text, "id", index + 1);
+        if (ends)
+            json_put_string(&writer->text, "bp", "e");
+        json_close(&writer->text);
+    }
 }
 
 /* Slices of one millisecond move apart, since they must not overlap and flows must go forward. */
@@ -129,7 +132,9 @@ static void add_span(struct writer *writer, size_t index)
 {
     const struct picture_span *span = &writer->picture->spans[index];
     struct text name = {0};
+    char id[24];
 
+    snprintf(id, sizeof(id), "%#zx", index + 1);
     switch (span->kind) {
     case PICTURE_DOWN:
         text_add(&name, span->text ? span->text : "not running");
@@ -147,7 +152,10 @@ static void add_span(struct writer *writer, size_t index)
     for (int ends = 0; ends < 2; ends++) {
         begin_entry(&writer->text, ends ? 'e' : 'b', writer_string(writer, &name), span->node,
                     (ends ? span->to_ms : span->from_ms) * 1000);
-        text_print(&writer->text, ",\"cat\":\"fault\",\"id2\":{\"local\":\"%#zx\"}}", index + 1);
+        json_put_string(&writer->text, "cat", "fault");
+        json_open(&writer->text, "id2");
+        json_put_string(&writer->text, "local", id);
+        end_arguments(&writer->text);
     }
     text_clear(&name);
 }
@@ -159,7 +167,9 @@ static void add_lack(void *context, uint32_t node, uint64_t time_ms, uint64_t co
     if (!writer_goes_on(writer))
         return;
     begin_entry(&writer->text, 'C', "lacks", node, time_ms * 1000);
-    text_print(&writer->text, ",\"args\":{\"events\":%" PRIu64 "}}", count);
+    json_open(&writer->text, "args");
+    json_put_number(&writer->text, "events", count);
+    end_arguments(&writer->text);
 }
 
 static void add_circumstances(struct writer *writer)
@@ -173,16 +183,19 @@ static void add_circumstances(struct writer *writer)
 
         begin_entry(&writer->text, 'i', mark->text ? mark->text : "", mark->node,
                     mark->time_ms * 1000);
-        add_string(&writer->text, ",\"s\":\"p\",\"cat\":",
-                   mark->kind == PICTURE_STATEMENT ? "statement" : "notice");
-        text_add(&writer->text, "}");
+        json_put_string(&writer->text, "s", "p");
+        json_put_string(&writer->text, "cat",
+                        mark->kind == PICTURE_STATEMENT ? "statement" : "notice");
+        json_close(&writer->text);
     }
     for (size_t i = 0; i < picture->traffic_count && writer_goes_on(writer); i++) {
         const struct picture_traffic *traffic = &picture->traffic[i];
 
         begin_entry(&writer->text, 'C', "sent", PICTURE_NONE, traffic->time_ms * 1000);
-        text_print(&writer->text, ",\"args\":{\"datagrams\":%" PRIu64 ",\"bytes\":%" PRIu64 "}}",
-                   traffic->datagrams, traffic->bytes);
+        json_open(&writer->text, "args");
+        json_put_number(&writer->text, "datagrams", traffic->datagrams);
+        json_put_number(&writer->text, "bytes", traffic->bytes);
+        end_arguments(&writer->text);
     }
     lack_follow(picture, add_lack, writer);
 }
@@ -191,14 +204,14 @@ void perfetto_write(struct writer *writer)
 {
     const struct picture *picture = writer->picture;
 
-    add_string(
-        &writer->text,
-        "{\"traceEvents\":[\n"
-        "{\"name\":\"process_name\",\"ph\":\"M\",\"pid\":1,\"tid\":1,\"ts\":0,\"args\":{\"name\":",
-        picture->title ? picture->title : "cluster");
-    text_add(&writer->text, "}}");
-    for (uint32_t node = 0; node < picture->node_count; node++)
-        add_node(&writer->text, node, picture->nodes[node]);
+    json_open(&writer->text, NULL);
+    json_open_list(&writer->text, "traceEvents");
+    add_name(&writer->text, "process_name", PICTURE_NONE,
+             picture->title ? picture->title : "cluster");
+    for (uint32_t node = 0; node < picture->node_count; node++) {
+        add_name(&writer->text, "process_name", node, picture->nodes[node]);
+        add_name(&writer->text, "thread_name", node, "events");
+    }
     add_deliveries(writer);
     if (!writer->is_log)
         add_circumstances(writer);

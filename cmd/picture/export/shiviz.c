@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cmd/base/allocate.h"
+#include "cmd/base/json_writer.h"
 #include "cmd/picture/export/writer.h"
 
 /* The host that a node is at present. */
@@ -78,33 +79,19 @@ static void step(struct shiviz *shiviz, const struct picture_delivery *delivery)
     counts_copy(&shiviz->clocks[delivery->event], &life->clock);
 }
 
-/* Counters are most of the file, and printf() would take most of the time. */
-static void add_counter(struct text *text, uint64_t counter)
-{
-    char digits[20];
-    size_t first = sizeof(digits);
-
-    for (; counter > 0; counter /= 10)
-        digits[--first] = (char)('0' + counter % 10);
-    text_add_bytes(text, digits + first, sizeof(digits) - first);
-}
-
 static void add_host_and_clock(struct shiviz *shiviz, const struct life *life)
 {
     struct writer *writer = shiviz->writer;
-    const char *before = " {\"";
 
     text_add(&writer->text, writer_string(writer, &shiviz->hosts[life->host]));
-    for (uint32_t host = 0; host < shiviz->host_count; host++) {
-        if (counts_get(&life->clock, host) == 0)
-            continue;
-        text_add(&writer->text, before);
-        text_add(&writer->text, writer_string(writer, &shiviz->hosts[host]));
-        text_add(&writer->text, "\":");
-        add_counter(&writer->text, counts_get(&life->clock, host));
-        before = ",\"";
-    }
-    text_add(&writer->text, "} ");
+    text_add(&writer->text, " ");
+    json_open(&writer->text, NULL);
+    for (uint32_t host = 0; host < shiviz->host_count; host++)
+        if (counts_get(&life->clock, host) > 0)
+            json_put_number(&writer->text, writer_string(writer, &shiviz->hosts[host]),
+                            counts_get(&life->clock, host));
+    json_close(&writer->text);
+    text_add(&writer->text, " ");
 }
 
 static void add_time_and_event(struct writer *writer, const struct picture_delivery *delivery)

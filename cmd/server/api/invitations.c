@@ -8,6 +8,7 @@
 
 #include "cmd/args/rights.h"
 #include "cmd/base/full_disk.h"
+#include "cmd/base/json_writer.h"
 #include "cmd/server/node/inviter.h"
 #include "cmd/server/node/own_addresses.h"
 #include "gossip/base/hex.h"
@@ -74,16 +75,19 @@ static void add_invitation(const struct invitation *invitation, bool plain, stru
     char id[2 * INVITE_ID_SIZE + 1];
 
     hex_write(invitation->id, INVITE_ID_SIZE, id);
-    if (plain)
+    if (plain) {
         text_print(text, "%s  %-7s  %5" PRIu32 "  %5" PRIu32 "  %-11s  ", id, state,
                    invitation->uses, invitation->used, rights);
-    else
-        text_print(text,
-                   "\"id\":\"%s\",\"state\":\"%s\",\"uses\":%" PRIu32 ",\"used\":%" PRIu32
-                   ",\"rights\":\"%s\",\"until\":\"",
-                   id, state, invitation->uses, invitation->used, rights);
-    text_add_time(text, invitation->until_ms);
-    text_add(text, plain ? "\n" : "\"");
+        text_add_time(text, invitation->until_ms);
+        text_add(text, "\n");
+        return;
+    }
+    json_put_string(text, "id", id);
+    json_put_string(text, "state", state);
+    json_put_number(text, "uses", invitation->uses);
+    json_put_number(text, "used", invitation->used);
+    json_put_string(text, "rights", rights);
+    json_put_time(text, "until", invitation->until_ms);
 }
 
 static void answer_list(const struct invitation *invitations, size_t count, bool plain,
@@ -185,16 +189,18 @@ static void answer_line(const struct invite_line *line, const struct invitation 
 {
     struct text *body = &response->body;
 
-    text_add(body, plain ? "" : "{\"invitation\":\"");
-    invite_line_write(line, body);
     if (plain) {
+        invite_line_write(line, body);
         text_add(body, "\n");
     } else {
-        text_add(body, "\",\"address\":\"");
-        text_add_json(body, line->addresses, strlen(line->addresses), SIZE_MAX);
-        text_add(body, "\",");
+        struct text written = {0};
+
+        invite_line_write(line, &written);
+        json_open(body, NULL);
+        json_put_text(body, "invitation", &written);
+        json_put_string(body, "address", line->addresses);
         add_invitation(invitation, false, body);
-        text_add(body, "}");
+        json_close(body);
     }
     api_answer(response, plain);
 }

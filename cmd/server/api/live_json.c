@@ -1,61 +1,24 @@
-/* GET /v1/live for programs. It is joined from finished pieces, so it does not use json.c. */
+/* GET /v1/live for programs. */
 #include "cmd/server/api/live.h"
 
-#include <inttypes.h>
-#include <string.h>
-
+#include "cmd/base/json_writer.h"
 #include "cmd/server/api/problems.h"
-
-static void add_string(struct text *text, const char *name, const char *value)
-{
-    text_add(text, name);
-    text_add(text, "\"");
-    text_add_json(text, value, strlen(value), SIZE_MAX);
-    text_add(text, "\"");
-}
-
-/* Clears value. */
-static void add_text(struct text *text, const char *name, struct text *value)
-{
-    text->failed |= value->failed;
-    add_string(text, name, value->data ? value->data : "");
-    text_clear(value);
-}
-
-static void add_number(struct text *text, const char *name, uint64_t value)
-{
-    if (value == UINT64_MAX)
-        text_print(text, "%snull", name);
-    else
-        text_print(text, "%s%" PRIu64, name, value);
-}
-
-/* The first 16 bytes of a key, or a whole id. */
-static void add_id(struct text *text, const char *name, const uint8_t id[GOSSIP_ID_SIZE])
-{
-    text_add(text, name);
-    text_add(text, "\"");
-    text_add_hex(text, id, GOSSIP_ID_SIZE);
-    text_add(text, "\"");
-}
 
 static void add_problems(const struct view *view, struct text *text)
 {
     struct problem problems[PROBLEMS];
-    const char *separator = "";
 
     problems_look(view, problems);
-    text_add(text, ",\"problems\":[");
+    json_open_list(text, "problems");
     for (enum problem_kind i = 0; i < PROBLEMS; i++) {
         struct text sentence = {0};
 
         if (!problems[i].is_there)
             continue;
         problem_text(i, &sentence);
-        add_text(text, separator, &sentence);
-        separator = ",";
+        json_put_text(text, NULL, &sentence);
     }
-    text_add(text, "]");
+    json_close_list(text);
 }
 
 static void add_rates(const struct live *live, struct text *text)
@@ -70,10 +33,10 @@ static void add_rates(const struct live *live, struct text *text)
         [RATE_BYTES_SENT] = "bytes_sent",
     };
 
-    text_add(text, ",\"rates\":");
+    json_open(text, "rates");
     for (size_t i = 0; i < RATES; i++)
-        text_print(text, "%c\"%s\":%.1f", i == 0 ? '{' : ',', names[i], live->rates[i]);
-    text_add(text, "}");
+        json_put_tenths(text, names[i], live->rates[i]);
+    json_close(text);
 }
 
 static void add_member(const struct lag *lag, struct text *text)
@@ -82,35 +45,34 @@ static void add_member(const struct lag *lag, struct text *text)
         [LAG_BAD] = "bad", [LAG_UNSURE] = "unsure", [LAG_GOOD] = "good", [LAG_GONE] = "gone"};
     char address[GOSSIP_ADDRESS_TEXT_MAX];
 
-    add_string(text, "{\"name\":", lag->name);
-    add_id(text, ",\"key\":", lag->key);
-    text_add(text, lag->is_self ? ",\"self\":true" : ",\"self\":false");
+    json_open(text, NULL);
+    json_put_string(text, "name", lag->name);
+    json_put_hex(text, "key", lag->key, GOSSIP_ID_SIZE);
+    json_put_flag(text, "self", lag->is_self);
     gossip_address_to_text(&lag->address, address);
-    if (lag->address.port != 0)
-        add_string(text, ",\"address\":", address);
-    else
-        text_add(text, ",\"address\":null");
-    add_string(text, ",\"state\":", lag->state);
-    add_string(text, ",\"level\":", levels[lag->level]);
-    add_string(text, ",\"why\":", lag->why.data);
-    add_number(text, ",\"lacks\":", lag->is_known ? lag->lacks : UINT64_MAX);
-    add_number(text, ",\"behind_ms\":", lag->behind_ms);
-    add_number(text, ",\"heard_ms\":", lag->heard_ms);
-    text_add(text, "}");
+    json_put_string(text, "address", lag->address.port != 0 ? address : NULL);
+    json_put_string(text, "state", lag->state);
+    json_put_string(text, "level", levels[lag->level]);
+    json_put_string(text, "why", lag->why.data);
+    json_put_known(text, "lacks", lag->is_known ? lag->lacks : UINT64_MAX);
+    json_put_known(text, "behind_ms", lag->behind_ms);
+    json_put_known(text, "heard_ms", lag->heard_ms);
+    json_close(text);
 }
 
 static void add_authors(const struct view *view, struct text *text)
 {
     struct gossip_author author;
 
-    text_add(text, ",\"authors\":[");
+    json_open_list(text, "authors");
     for (uint32_t i = 0; gossip_author(view->gossip, i, &author) == GOSSIP_OK; i++) {
-        add_string(text, i == 0 ? "{\"name\":" : ",{\"name\":", names_get(view->names, i));
-        add_id(text, ",\"id\":", author.id);
-        add_id(text, ",\"key\":", author.key);
-        text_add(text, "}");
+        json_open(text, NULL);
+        json_put_string(text, "name", names_get(view->names, i));
+        json_put_hex(text, "id", author.id, GOSSIP_ID_SIZE);
+        json_put_hex(text, "key", author.key, GOSSIP_ID_SIZE);
+        json_close(text);
     }
-    text_add(text, "]");
+    json_close_list(text);
 }
 
 void live_json_begin(const struct live *live, const struct view *view, uint64_t start_ms,
@@ -118,23 +80,22 @@ void live_json_begin(const struct live *live, const struct view *view, uint64_t 
 {
     struct text summary = {0};
 
-    add_string(ret_text, "{\"node\":", gossip_identity_name(view->identity));
-    add_string(ret_text, ",\"version\":", gossip_version());
-    add_number(ret_text, ",\"started_ms\":", start_ms);
-    add_number(ret_text, ",\"time_ms\":", live->wall_ms);
+    json_open(ret_text, NULL);
+    json_put_string(ret_text, "node", gossip_identity_name(view->identity));
+    json_put_string(ret_text, "version", gossip_version());
+    json_put_number(ret_text, "started_ms", start_ms);
+    json_put_number(ret_text, "time_ms", live->wall_ms);
     lags_add_summary(&live->lags, &summary);
-    add_text(ret_text, ",\"summary\":", &summary);
+    json_put_text(ret_text, "summary", &summary);
     add_problems(view, ret_text);
-    add_number(ret_text, ",\"kept\":", view_events_kept(view));
+    json_put_number(ret_text, "kept", view_events_kept(view));
     add_rates(live, ret_text);
-    text_add(ret_text, ",\"members\":[");
-    for (size_t i = 0; i < live->lags.count; i++) {
-        text_add(ret_text, i == 0 ? "" : ",");
+    json_open_list(ret_text, "members");
+    for (size_t i = 0; i < live->lags.count; i++)
         add_member(&live->lags.items[i], ret_text);
-    }
-    text_add(ret_text, "]");
+    json_close_list(ret_text);
     add_authors(view, ret_text);
-    add_number(ret_text, ",\"next\":", live->recent.delivery + 1);
+    json_put_number(ret_text, "next", live->recent.delivery + 1);
 }
 
 void live_json_end(const struct live *live, const struct view *view, uint64_t after, size_t limit,
@@ -145,11 +106,12 @@ void live_json_end(const struct live *live, const struct view *view, uint64_t af
     bool is_sample =
         count > 0 && live->recent.skipped > (after ? after : events[count - 1]->delivery);
 
-    text_add(ret_text, is_sample ? ",\"sample\":true" : ",\"sample\":false");
-    text_add(ret_text, ",\"events\":[");
+    json_put_flag(ret_text, "sample", is_sample);
+    json_open_list(ret_text, "events");
     while (count-- > 0) {
+        json_put_key(ret_text, NULL);
         text_add_bytes(ret_text, events[count]->json.data, events[count]->json.size);
-        text_add(ret_text, count > 0 ? "," : "");
     }
-    text_add(ret_text, "]}");
+    json_close_list(ret_text);
+    json_close(ret_text);
 }

@@ -256,7 +256,7 @@ static void add_floor(const struct view *view, struct text *text)
                 "Floors that this store has taken from peers.");
     exposition_begin(text, "gossip_gap", EXPOSITION_GAUGE,
                      "1 for what the node does about events that it lacks and a peer has pruned.");
-    for (enum gossip_gap gap = GOSSIP_GAP_NONE; gap <= GOSSIP_GAP_UNABLE; gap++)
+    for (enum gossip_gap gap = GOSSIP_GAP_NONE; gap <= GOSSIP_GAP_UNSAVED; gap++)
         exposition_add(text, "gossip_gap", LABEL("state", view_gap(gap)), floor.gap == gap);
 }
 

@@ -2,6 +2,7 @@
 #include "cmd/server/api/state.h"
 
 #include "cmd/answers/json.h"
+#include "cmd/answers/members.h"
 #include "cmd/answers/plain_retention.h"
 #include "cmd/args/amount.h"
 #include "cmd/base/full_disk.h"
@@ -163,4 +164,33 @@ void api_handle_prune(struct api *api, const struct view *view, const struct api
     api->prune_due_ms = 0;
     gossip_members_ask(view->gossip);
     api_wait_begin(wait, view, API_WAIT_LAST_MS, response);
+}
+
+void api_handle_take_floor(struct api *api, const struct view *view,
+                           const struct api_request *request, struct api_response *response)
+{
+    uint8_t key[GOSSIP_KEY_SIZE];
+    int error;
+
+    (void)api;
+    if (!api_read_member(view, api_argument(request, "name"), key, response))
+        return;
+    error = gossip_take_floor(view->gossip, key);
+    if (error == GOSSIP_ERR_NOT_FOUND) {
+        api_answer_error(response, 409, EXIT_NO,
+                         "this node ignores no floor of that member; nothing was changed",
+                         "`gossip status` shows a gap, if there is one");
+        return;
+    }
+    if (error < 0) {
+        api_answer_failure(response, error);
+        return;
+    }
+    if (request->plain)
+        text_print(&response->body,
+                   "this node takes the floor of %s; `gossip status` shows the gap until it has\n",
+                   members_name(view, key));
+    else
+        json_named("taking", members_name(view, key), key, &response->body);
+    api_answer(response, request->plain);
 }

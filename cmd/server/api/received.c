@@ -132,13 +132,14 @@ bool api_await_left(const struct view *view, struct api_wait *wait, struct api_r
     uint32_t author = departure_find(view->gossip->node, gossip_identity_key(view->identity));
 
     if (!view->transport) {
-        api_answer_error(
-            response, 503, EXIT_NO_NODE,
-            author == NO_AUTHOR ? "no node is running, and only a running one can leave"
-                                : "this node has left already, and is not running",
-            author == NO_AUTHOR ? "start it with `gossip node`, or evict it at another node"
-                                : "if `gossip members` at another node does not show that, start "
-                                  "this one and repeat the command");
+        api_answer_error(response, 503, EXIT_NO_NODE,
+                         author == NO_AUTHOR
+                             ? "no node is running, and only a running one can leave"
+                             : "this node has left already, and is not running",
+                         author == NO_AUTHOR
+                             ? "start it with `gossip node`, or run `gossip remove` at another node"
+                             : "if `gossip members` at another node does not show that, start "
+                               "this one and repeat the command");
         return false;
     }
     if (author == NO_AUTHOR) {

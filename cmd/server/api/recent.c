@@ -1,8 +1,8 @@
 #include "cmd/server/api/recent.h"
 
-#include <inttypes.h>
 #include <string.h>
 
+#include "cmd/base/json_writer.h"
 #include "gossip/base/splitmix.h"
 #include "gossip/values.h"
 
@@ -74,40 +74,26 @@ static int describe(struct gossip *gossip, const struct gossip_event *event, str
     return text->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
 
-/* Adds the counters by the numbers of their authors. With text_print() this would take longer than
- * reading the event. */
-static void add_clock(struct text *text, const struct gossip_vclock *clock)
-{
-    size_t entry = 0;
-
-    for (uint32_t author = 0; entry < clock->count; author++) {
-        uint64_t counter = clock->authors[entry] == author ? clock->counters[entry++] : 0;
-        char digits[24];
-        size_t start = sizeof(digits);
-
-        do
-            digits[--start] = (char)('0' + counter % 10);
-        while ((counter /= 10) > 0);
-        digits[--start] = author == 0 ? '[' : ',';
-        text_add_bytes(text, digits + start, sizeof(digits) - start);
-    }
-    text_add(text, "]");
-}
-
 static void add_json(const struct recent *recent, const struct gossip_event *event,
                      struct recent_event *kept)
 {
     const struct arrival *arrival = find_arrival(recent, event->delivery);
+    const struct gossip_vclock *clock = event->clock;
+    struct text *text = &kept->json;
+    size_t entry = 0;
 
-    text_print(&kept->json, "{\"author\":%" PRIu32 ",\"seq\":%" PRIu64 ",\"time_ms\":%" PRIu64,
-               event->dot.author, event->dot.seq, event->time_ms);
+    json_open(text, NULL);
+    json_put_number(text, "author", event->dot.author);
+    json_put_number(text, "seq", event->dot.seq);
+    json_put_number(text, "time_ms", event->time_ms);
     if (arrival)
-        text_print(&kept->json, ",\"arrived_ms\":%" PRIu64, arrival->wall_ms);
-    text_add(&kept->json, ",\"clock\":");
-    add_clock(&kept->json, event->clock);
-    text_add(&kept->json, ",\"text\":\"");
-    text_add_json(&kept->json, kept->text.data, kept->text.size, SIZE_MAX);
-    text_add(&kept->json, "\"}");
+        json_put_number(text, "arrived_ms", arrival->wall_ms);
+    json_open_list(text, "clock"); /* By the numbers of the authors. */
+    for (uint32_t author = 0; entry < clock->count; author++)
+        json_put_number(text, NULL, clock->authors[entry] == author ? clock->counters[entry++] : 0);
+    json_close_list(text);
+    json_put_bytes(text, "text", kept->text.data, kept->text.size);
+    json_close(text);
 }
 
 static void clear_event(struct recent_event *event)

@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 
+#include "cmd/answers/json.h"
+#include "cmd/answers/members.h"
 #include "cmd/base/full_disk.h"
 #include "gossip/library/renew.h"
 #include "gossip/library/service.h"
@@ -30,10 +32,10 @@ static void answer_members(const struct view *view, int error, bool force,
     else if (is_old)
         api_answer_error(
             response, 409, EXIT_NO, message.data,
-            "upgrade or evict them first; if they are newer, try again in five minutes");
+            "upgrade or remove them first; if they are newer, try again in five minutes");
     else
         api_answer_error(response, 503, EXIT_TIMED_OUT, message.data,
-                         "start or evict them; if you know that no silent member runs 0.1.0, add "
+                         "start or remove them; if you know that no silent member runs 0.1.0, add "
                          "--force");
     text_clear(&message);
 }
@@ -90,8 +92,14 @@ void api_handle_renew(struct api *api, const struct view *view, const struct api
     } else if (error < 0) {
         answer_refusal(response, error);
     } else {
-        text_print(&response->body, request->plain ? "%" PRIu32 "\n" : "{\"renewals\":%" PRIu32 "}",
-                   gossip_generation(view->gossip));
+        if (request->plain)
+            text_print(&response->body, "%" PRIu32 "\n", gossip_generation(view->gossip));
+        else
+            json_count("renewals", gossip_generation(view->gossip), &response->body);
+        if (!api_is_set(request, "check") &&
+            members_add_names(view, members_is_unheard, NULL, &response->notice) > 0)
+            text_add(&response->notice,
+                     ": no answer, so the old key still admits there until the renewal arrives");
         api_answer(response, request->plain);
     }
 }

@@ -190,7 +190,7 @@ void api_handle_stop(struct api *api, const struct view *view, const struct api_
     if (request->plain)
         text_add(&response->body, "stopping\n");
     else
-        json_stopping(&response->body);
+        json_yes("stopping", &response->body);
     api_answer(response, request->plain);
     api->stop_asked = true;
 }

@@ -89,6 +89,10 @@ bool api_is_set(const struct api_request *request, const char *name);
 bool api_read_node(const struct view *view, const char *text, size_t size, uint32_t *ret_authors,
                    size_t *ret_count, struct api_response *response);
 
+/* Finds the key of a member. name may be NULL. Returns false if it has answered with an error. */
+bool api_read_member(const struct view *view, const char *name, uint8_t ret_key[GOSSIP_KEY_SIZE],
+                     struct api_response *response);
+
 /* Reads the name of an event. Returns false if it has answered with an error. */
 bool api_read_dot(const struct view *view, const char *text, struct gossip_dot *ret_dot,
                   struct api_response *response);
@@ -130,6 +134,9 @@ api_view_handler api_handle_live;
 api_view_handler api_handle_start;
 api_view_handler api_handle_problems;
 api_view_handler api_handle_evict;
+api_view_handler api_handle_remove;
+api_view_handler api_handle_admit;
+api_view_handler api_handle_take_floor;
 api_view_handler api_handle_invite;
 api_view_handler api_handle_invitations;
 api_view_handler api_handle_revoke;

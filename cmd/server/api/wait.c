@@ -93,7 +93,7 @@ static void answer_step(const struct view *view, const struct api_wait *wait,
     if (wait->plain)
         text_print(&response->body, "in step with %zu node%s\n", alive, alive == 1 ? "" : "s");
     else
-        text_print(&response->body, "{\"in_step\":%zu}", alive);
+        json_count("in_step", alive, &response->body);
     api_answer(response, wait->plain);
 }
 

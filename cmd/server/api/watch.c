@@ -268,9 +268,11 @@ int api_watch_overtake(struct api_watch *watch, struct text *ret_line)
     if (watch->left == 0)
         return 0;
     watch->left = 0;
-    text_add(ret_line,
-             API_OVERTAKEN ",\"hint\":\"the node has skipped events that its peers have pruned; "
-                           "read your values again, and watch again from your cursor\"}\n");
+    json_error("pruned",
+               "the node has skipped events that its peers have pruned; read your values again, "
+               "and watch again from your cursor",
+               ret_line);
+    text_add(ret_line, "\n");
     return ret_line->failed ? GOSSIP_ERR_NOMEM : 1;
 }
 

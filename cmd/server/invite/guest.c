@@ -158,7 +158,7 @@ static enum exit_code complain_of_refusal(const struct guest *guest, enum invite
         [INVITE_USED_UP] = "the invitation is used up; ask for a new one",
         [INVITE_LATE] = "the invitation's time is over; ask for a new one",
         [INVITE_REVOKED] = "the invitation was taken back; ask for a new one",
-        [INVITE_NAME_TAKEN] = "a member has this name; choose another, or evict that member first",
+        [INVITE_NAME_TAKEN] = "a member has this name; choose another, or remove that member first",
         [INVITE_UNABLE] = "the inviter cannot admit nodes now; its log says why",
         [INVITE_MAY_NOT_EVICT] = "the inviter may not evict the old key; invite at a node with "
                                  "that right, or with the cluster's key",

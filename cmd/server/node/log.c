@@ -14,6 +14,7 @@
 #include "cmd/answers/view.h"
 #include "cmd/base/full_disk.h"
 #include "cmd/base/journal.h"
+#include "cmd/base/json_writer.h"
 #include "cmd/base/text.h"
 
 enum {
@@ -206,7 +207,7 @@ static void add_value(const struct log *log, struct text *line, const char *valu
         plain = plain && value[i] > ' ' && value[i] < 0x7f && !strchr("\"=\\", value[i]);
     if (!plain)
         text_add(line, "\"");
-    if (!text_add_json(line, value, size, VALUE_MAX))
+    if (!json_escape(line, value, size, VALUE_MAX))
         text_add(line, "...");
     if (!plain)
         text_add(line, "\"");
@@ -214,19 +215,26 @@ static void add_value(const struct log *log, struct text *line, const char *valu
 
 static void add_key(const struct log *log, struct text *line, const char *key)
 {
-    text_print(line, log->format == LOG_JSON ? ",\"%s\":" : " %s=", key);
+    if (log->format == LOG_JSON)
+        json_put_key(line, key);
+    else
+        text_print(line, " %s=", key);
 }
 
 static void add_head(const struct log *log, struct text *line, const struct message_row *row)
 {
     const struct level_row *level = level_row(row->level);
+    uint64_t now_ms = log->time->ops->wall_ms(log->time);
 
     if (log->journal)
         text_print(line, "<%c>", level->priority);
-    text_add(line, log->format == LOG_JSON ? "{\"time\":\"" : "time=");
-    text_add_time(line, log->time->ops->wall_ms(log->time));
-    if (log->format == LOG_JSON)
-        text_add(line, "\"");
+    if (log->format == LOG_JSON) {
+        json_open(line, NULL);
+        json_put_time(line, "time", now_ms);
+    } else {
+        text_add(line, "time=");
+        text_add_time(line, now_ms);
+    }
     add_key(log, line, "level");
     add_value(log, line, level->name);
     add_key(log, line, "event");
@@ -377,11 +385,53 @@ static void add_dot(struct log *log, const char *author, uint64_t seq)
     text_clear(&dot);
 }
 
+/* What the reader can do; NULL: nothing. */
+static const char *next_of(const struct gossip_notice *notice)
+{
+    switch (notice->kind) {
+    case GOSSIP_NOTICE_DISK_FULL:
+        return FULL_DISK_REMEDY;
+    case GOSSIP_NOTICE_NAMESAKE:
+        return "tell them apart by their keys; if one has replaced the other, there is nothing to "
+               "do";
+    case GOSSIP_NOTICE_EVICTED:
+        return "ask whoever has the cluster's key; to take part again, make a new node in a new "
+               "directory: gossip init --cluster";
+    case GOSSIP_NOTICE_AHEAD:
+        return "nothing if the clock is right now and the order of events in the log does not "
+               "matter; else stop the node and run gossip recover --force";
+    case GOSSIP_NOTICE_REISSUED:
+        if (notice->number == GOSSIP_REISSUED_REPLACED)
+            return "nothing: a later write had replaced this value, so its key is left out";
+        return notice->number == GOSSIP_REISSUED_WHOLE
+                   ? NULL
+                   : "it has lost its key: put or delete the value again";
+    case GOSSIP_NOTICE_EVIDENCE:
+        return (notice->number & (GOSSIP_EVIDENCE_MOVED | GOSSIP_EVIDENCE_BACKUP)) == 0
+                   ? NULL
+                   : "if this is a copy of a node that runs elsewhere, stop it and run gossip "
+                     "recover --new-key";
+    case GOSSIP_NOTICE_TAKEN_BACK:
+        return notice->number == 0 ? NULL : "gossip log --contested shows all events behind cuts";
+    case GOSSIP_NOTICE_VALUE_DROPPED:
+        return "the export has it; put it again if the key should have this value";
+    case GOSSIP_NOTICE_EXPORTED:
+        return "keep the file elsewhere, or remove it; gossip import reads it";
+    case GOSSIP_NOTICE_STRANGER:
+        return "its certificate is from before the last gossip renew cluster; if you know this "
+               "node, let it in with gossip admit";
+    default:
+        return NULL;
+    }
+}
+
 /* The message's row says which fields the line has. Fields in `always` are added even if empty. */
-void log_notice(struct log *log, const struct gossip_notice *notice, const char *author)
+void log_notice(struct log *log, const struct gossip_notice *notice, const char *author,
+                const char *text)
 {
     enum message message = message_of_notice(notice->kind);
     const struct message_row *row = message_row(message);
+    const char *next = next_of(notice);
     char key[17];
 
     log_begin(log, message);
@@ -417,29 +467,17 @@ void log_notice(struct log *log, const struct gossip_notice *notice, const char 
             log_add(log, field, gossip_budget_name((enum gossip_budget)notice->number));
             break;
         case FIELD_NEXT:
-            if (notice->kind == GOSSIP_NOTICE_DISK_FULL)
-                log_add(log, field, FULL_DISK_REMEDY);
-            else if (notice->kind == GOSSIP_NOTICE_NAMESAKE)
-                log_add(log, field,
-                        "tell them apart by their keys; if one has replaced the other, there is "
-                        "nothing to do");
-            else if (notice->kind == GOSSIP_NOTICE_EVICTED)
-                log_add(log, field,
-                        "ask whoever has the cluster's key; to take part again, make a new node in "
-                        "a new directory: gossip init --cluster");
-            else if (notice->kind == GOSSIP_NOTICE_AHEAD)
-                log_add(log, field,
-                        "nothing if the clock is right now and the order of events in the log does "
-                        "not matter; else stop the node and run gossip recover --force");
-            else if (notice->kind == GOSSIP_NOTICE_REISSUED && notice->number != 0)
-                log_add(log, field, "it has lost its key: put or delete the value again");
-            else if ((notice->number & (GOSSIP_EVIDENCE_MOVED | GOSSIP_EVIDENCE_BACKUP)) != 0)
-                log_add(log, field,
-                        "if this is a copy of a node that runs elsewhere, stop it and run gossip "
-                        "recover --new-key");
+            if (next != NULL)
+                log_add(log, field, next);
+            break;
+        case FIELD_VALUE:
+        case FIELD_FILE:
+            if (always || text[0])
+                log_add(log, field, text);
             break;
         default: /* COUNT and AHEAD_MS. */
-            log_add_number(log, field, notice->number);
+            if (always || notice->number != 0)
+                log_add_number(log, field, notice->number);
             break;
         }
     }

@@ -34,7 +34,8 @@ void log_add_address(struct log *log, enum field field, const struct gossip_addr
 void log_end(struct log *log);
 
 /* Writes the line for a notice of the library. author is the name of the notice's author. */
-void log_notice(struct log *log, const struct gossip_notice *notice, const char *author);
+void log_notice(struct log *log, const struct gossip_notice *notice, const char *author,
+                const char *text);
 
 /* Writes waiting lines and reports lost ones. Call this now and then. */
 void log_settle(struct log *log);

@@ -12,6 +12,9 @@ static const struct message_budget many = {.burst = 100, .per_second = 10};
 /* Messages that other nodes can cause as often as they like. */
 static const struct message_budget few = {.burst = 20, .per_second = 1};
 
+/* Lists of keys, from which somebody may have to repair values. */
+static const struct message_budget lists = {.burst = 10000, .per_second = 100};
+
 #define BIT(name) (UINT32_C(1) << FIELD_##name)
 
 static const struct message_row messages[MESSAGES] = {
@@ -48,7 +51,7 @@ static const struct message_row messages[MESSAGES] = {
     [MESSAGE_STORE_SET_BACK] = {"store-set-back", LEVEL_WARN, &all, BIT(EVIDENCE),
                                 BIT(DOT) | BIT(NEXT)},
     [MESSAGE_NEW_EPOCH] = {"new-epoch", LEVEL_INFO, &all, BIT(DOT), 0},
-    [MESSAGE_REISSUED] = {"reissued", LEVEL_INFO, &many, BIT(DOT), BIT(NEXT)},
+    [MESSAGE_REISSUED] = {"reissued", LEVEL_INFO, &lists, BIT(DOT), BIT(VALUE) | BIT(NEXT)},
     [MESSAGE_CLONED] = {"cloned", LEVEL_ERROR, &all, 0, BIT(ADDRESS) | BIT(DOT)},
     [MESSAGE_EVICTED] = {"evicted", LEVEL_ERROR, &all, BIT(NEXT), 0},
     [MESSAGE_LEFT] = {"left", LEVEL_INFO, &few, BIT(DOT), BIT(NODE)},
@@ -57,6 +60,13 @@ static const struct message_row messages[MESSAGES] = {
     [MESSAGE_EVENTS_SKIPPED] = {"pruned", LEVEL_WARN, &few, 0, 0},
     [MESSAGE_REVIVED] = {"revived", LEVEL_WARN, &few, BIT(NODE), BIT(ADDRESS) | BIT(DOT)},
     [MESSAGE_RENEWED] = {"renewed", LEVEL_INFO, &few, BIT(COUNT), 0},
+    [MESSAGE_TAKEN_BACK] = {"taken-back", LEVEL_WARN, &lists, BIT(DOT),
+                            BIT(VALUE) | BIT(COUNT) | BIT(NEXT)},
+    [MESSAGE_VALUE_DROPPED] = {"value-dropped", LEVEL_WARN, &lists, BIT(NEXT),
+                               BIT(DOT) | BIT(VALUE) | BIT(COUNT)},
+    [MESSAGE_EXPORTED] = {"exported", LEVEL_WARN, &all, BIT(COUNT) | BIT(FILE) | BIT(NEXT), 0},
+    [MESSAGE_STRANGER] = {"stranger", LEVEL_WARN, &few, BIT(NODE) | BIT(KEY) | BIT(NEXT),
+                          BIT(ADDRESS)},
     [MESSAGE_INVITED] = {"invited", LEVEL_INFO, &many, BIT(NODE) | BIT(ADDRESS), 0},
     [MESSAGE_INVITATION_REFUSED] = {"invitation-refused", LEVEL_WARN, &few,
                                     BIT(NODE) | BIT(ADDRESS) | BIT(REASON), 0},
@@ -80,6 +90,7 @@ static const struct field_row fields[FIELDS] = {
     [FIELD_KIND] = {"kind", false},         [FIELD_HTTP] = {"http", false},
     [FIELD_JOIN] = {"join", false},         [FIELD_KEY] = {"key", false},
     [FIELD_BUDGET] = {"budget", false},     [FIELD_PAGE] = {"page", false},
+    [FIELD_VALUE] = {"value", false},       [FIELD_FILE] = {"file", false},
 };
 
 static const struct level_row levels[] = {
@@ -156,6 +167,14 @@ enum message message_of_notice(enum gossip_notice_kind kind)
         return MESSAGE_VALUES_FOUND;
     case GOSSIP_NOTICE_RENEWED:
         return MESSAGE_RENEWED;
+    case GOSSIP_NOTICE_TAKEN_BACK:
+        return MESSAGE_TAKEN_BACK;
+    case GOSSIP_NOTICE_VALUE_DROPPED:
+        return MESSAGE_VALUE_DROPPED;
+    case GOSSIP_NOTICE_EXPORTED:
+        return MESSAGE_EXPORTED;
+    case GOSSIP_NOTICE_STRANGER:
+        return MESSAGE_STRANGER;
     case GOSSIP_NOTICE_REVIVED:
         return MESSAGE_REVIVED;
     case GOSSIP_NOTICE_PRUNED:

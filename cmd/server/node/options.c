@@ -177,7 +177,11 @@ static void read_option(struct command_line *line, int option, struct node_optio
         command_line_read_duration(line, "--alone-after", ALONE_AFTER_MIN_MS, ALONE_AFTER_LAST_MS,
                                    &options->alone_after_ms);
         break;
+    case 'R':
+        options->is_restorable = true;
+        break;
     case 'K':
+        options->keep.size = sizeof(options->keep);
         amount_read_keep(line, &options->keep);
         break;
     case 'S':
@@ -267,6 +271,11 @@ const struct command_option node_option_table[] = {
      .value = "TIME",
      .text = "how long the first event after a start waits for answers of other nodes, 1ms to 1h "
              "(10s)"},
+    {.name = "restorable",
+     .id = 'R',
+     .is_newer = true,
+     .text = "the machine may be restored from a snapshot: after a reboot, open a new epoch unless "
+             "all members answer"},
     {.name = "keep",
      .id = 'K',
      .is_newer = true,

@@ -21,6 +21,7 @@ struct node_options {
     uint64_t absent_ms; /* 0: use the default. */
     struct gossip_retention keep;
     enum gossip_peer_choice choice;
+    bool is_restorable;
     bool has_http;
     struct gossip_address http; /* The address for /healthz, /readyz and /metrics. */
     bool has_page;

@@ -97,9 +97,11 @@ void checker_destroy(struct checker *checker)
         counts_clear(&node->floors_tried);
         event_set_clear(&node->lost);
         event_set_clear(&node->displaced);
+        event_set_clear(&node->exported);
     }
     history_clear(&checker->history);
     free(checker->evictions);
+    free(checker->gates);
     free(checker->nodes);
     free(checker->pairs);
     free(checker);
@@ -240,9 +242,22 @@ bool checker_is_cut(const struct node_record *node, uint32_t author, uint64_t se
 static void apply_eviction(struct checker *checker, const struct eviction *eviction,
                            uint32_t author)
 {
-    if (memcmp(eviction->key, key_of(checker, author), GOSSIP_KEY_SIZE) == 0)
-        history_evict(&checker->history, author,
-                      eviction_cut(eviction, checker->history.authors[author].epoch));
+    uint64_t cut = eviction_cut(eviction, checker->history.authors[author].epoch);
+
+    if (memcmp(eviction->key, key_of(checker, author), GOSSIP_KEY_SIZE) == 0) {
+        if (cut != 0)
+            history_evict(&checker->history, author, cut);
+    } else if (eviction_names(eviction, key_of(checker, author))) {
+        /* Nobody talks to a removed node, which may have events that no member has. */
+        checker->history.authors[author].is_lossy = true;
+    }
+}
+
+void checker_renewed(struct checker *checker, const uint8_t *secret)
+{
+    checker->gates = room_for(checker->gates, &checker->gate_capacity, checker->gate_count + 1,
+                              sizeof(*checker->gates));
+    memcpy(checker->gates[checker->gate_count++], secret, sizeof(*checker->gates));
 }
 
 void checker_evicted(struct checker *checker, const uint8_t *bytes, size_t size)
@@ -269,12 +284,18 @@ static bool is_reason_to_cut(const struct checker *checker, uint32_t author, uin
             eviction_cut(eviction, checker->history.authors[author].epoch) == cut)
             return true;
     }
+    /* The owner has given up a longer branch for a floor that ends just before. */
+    for (uint32_t i = history_find(&checker->history, author, cut - 1); i != HISTORY_NONE;
+         i = checker->history.events[i].other) {
+        if (checker->history.events[i].is_yielded_to)
+            return true;
+    }
     return history_is_forked(&checker->history, author, cut);
 }
 
 /* A cut can only move to a lower seq. It needs a reason: a dot with two contents, or an eviction.
  */
-static void save_cut(struct checker *checker, unsigned number, uint32_t author, uint64_t cut)
+void checker_save_cut(struct checker *checker, unsigned number, uint32_t author, uint64_t cut)
 {
     struct node_record *node = &checker->nodes[number];
     uint64_t before = counts_get(&node->cuts, author);
@@ -295,7 +316,7 @@ static void save_cut(struct checker *checker, unsigned number, uint32_t author, 
                        dot);
     } else {
         counts_set(&node->cuts, author, cut);
-        if (history_is_forked(&checker->history, author, cut))
+        if (cut == checker->history.authors[author].fork)
             checker->history.authors[author].is_proven = true;
         checker->stats.cuts++;
         checker->stats.contested += have - checker_have(node, author);
@@ -351,6 +372,10 @@ static void open_epoch(struct checker *checker, unsigned number, uint32_t author
 
     checker->stats.checks++;
     if (node->own != HISTORY_NONE) {
+        if (node->has_rebooted && node->epochs >= node->reasons) {
+            node->has_rebooted = false;
+            node->reasons++;
+        }
         if (node->has_forgotten_boots && node->epochs >= node->reasons) {
             node->has_forgotten_boots = false;
             node->reasons++;
@@ -762,7 +787,7 @@ void checker_saved(struct checker *checker, unsigned number, const struct gossip
             continue;
         author = checker_author(node, records[i].as.author.number);
         if (author != HISTORY_NONE)
-            save_cut(checker, number, author, records[i].as.author.cut);
+            checker_save_cut(checker, number, author, records[i].as.author.cut);
     }
     for (size_t i = 0; i < count; i++) {
         if (records[i].kind == GOSSIP_RECORD_EVENT)

@@ -63,14 +63,14 @@ enum checker_excuse {
     EXCUSE_APART,      /* or nodes stay apart. */
     EXCUSE_LIAR,       /* The rogue has left a value out of a floor, or forked its own past. */
     EXCUSE_DAMAGED,    /* A value is missing that a recovery has reported as lost. */
-    EXCUSE_OPEN,       /* None of these. No rule prevents it yet. */
     EXCUSES,
 };
 
 const char *checker_excuse_name(enum checker_excuse excuse);
 
 struct checker_stats {
-    uint64_t checks; /* Comparisons that could have failed. */
+    uint64_t checks;               /* Comparisons that could have failed. */
+    uint64_t forks_past_strangers; /* Of restorable nodes that did not know who had their events. */
     uint64_t events;
     uint64_t deliveries; /* Events that were saved as delivered, at all nodes. */
     uint64_t popped;     /* Events that nodes have shown their programs. */
@@ -147,6 +147,17 @@ void checker_allow_epoch(struct checker *checker, unsigned node);
 
 /* Somebody has issued an eviction: the record as it was signed. */
 void checker_evicted(struct checker *checker, const uint8_t *bytes, size_t size);
+
+/* The machine of a restorable node has booted, so the node may open an epoch. */
+void checker_rebooted(struct checker *checker, unsigned node);
+
+/* The cluster has one more secret. */
+void checker_renewed(struct checker *checker, const uint8_t *secret);
+
+/* Whether the node's process must export all events that a floor removes; and that it has written
+ * an export. */
+void checker_set_keeps_all(struct checker *checker, unsigned node, bool keeps_all);
+void checker_exported(struct checker *checker, unsigned node);
 
 /* Adds the rogue, which is no node of the world, and may lie. It has a number like a node. */
 void checker_add_liar(struct checker *checker, unsigned node,
@@ -285,7 +296,6 @@ void checker_floor_text(const struct checker *checker, unsigned node,
  * them show a gap that lasts. Notes the excuse. */
 bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count,
                           bool is_noticed);
-bool checker_excuse_one_pruner(struct checker *checker, const unsigned *nodes, size_t count);
 
 /* The end check, for the nodes that remain, once they agree. Of all puts that one of them has had,
  * node must show those that no writer has seen, and no others. Returns the node's error, if any. */

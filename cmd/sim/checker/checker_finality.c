@@ -287,8 +287,6 @@ static void judge(const struct ending *ending, unsigned number, enum checker_exc
 
     if (excuse == EXCUSES && is_split_key(checker, event_at(checker, put)->key))
         excuse = EXCUSE_SPLIT;
-    if (excuse == EXCUSES)
-        excuse = EXCUSE_OPEN;
     if (excuse != EXCUSES)
         checker->stats.excuses[excuse] = true;
     else if (write == HISTORY_NONE)
@@ -385,7 +383,6 @@ const char *checker_excuse_name(enum checker_excuse excuse)
         [EXCUSE_APART] = "split, nodes stay apart",
         [EXCUSE_LIAR] = "a member lies",
         [EXCUSE_DAMAGED] = "value lost to bad bits",
-        [EXCUSE_OPEN] = "no rule prevents it yet",
     };
 
     return names[excuse];

@@ -39,6 +39,8 @@ static void take_chain(struct checker *checker, struct node_record *node, uint32
         event_set_add(&node->regained, event);
     }
     counts_set(&node->have, author, events[last].seq);
+    if (counts_get(&node->shown, author) > events[last].seq)
+        counts_set(&node->shown, author, events[last].seq);
 }
 
 void checker_raise_floor(struct checker *checker, unsigned number, uint32_t last)
@@ -52,7 +54,8 @@ void checker_raise_floor(struct checker *checker, unsigned number, uint32_t last
     node->had_floor = true;
     for (size_t i = 0; i < node->delivery_count; i++) {
         if (node->deliveries[i] != HISTORY_NONE &&
-            checker_is_below(node, &events[node->deliveries[i]]))
+            (checker_is_below(node, &events[node->deliveries[i]]) ||
+             !event_set_has(&node->delivered, node->deliveries[i])))
             node->deliveries[i] = HISTORY_NONE;
     }
 }
@@ -195,6 +198,52 @@ static uint32_t last_of(const struct checker *checker, const struct node_record 
                : checker_held_event(node, author, record->floor);
 }
 
+/* Whether the node gives up a longer branch of its own for this floor, and cuts right after it. */
+static bool yields(const struct checker *checker, unsigned number,
+                   const struct gossip_author_record *record)
+{
+    const struct node_record *node = &checker->nodes[number];
+    uint32_t author = checker_author(node, record->number);
+
+    return checker_is_own(checker, number, author) && record->have == record->floor &&
+           record->cut == record->floor + 1 && counts_get(&node->have, author) > record->floor &&
+           !event_set_has(&node->delivered, last_of(checker, node, record));
+}
+
+void checker_set_keeps_all(struct checker *checker, unsigned number, bool keeps_all)
+{
+    checker->nodes[number].keeps_all = keeps_all;
+    event_set_clear(&checker->nodes[number].exported);
+}
+
+void checker_exported(struct checker *checker, unsigned number)
+{
+    struct node_record *node = &checker->nodes[number];
+
+    for (size_t i = 0; i < node->delivery_count; i++) {
+        if (node->deliveries[i] != HISTORY_NONE)
+            event_set_add(&node->exported, node->deliveries[i]);
+    }
+}
+
+static void check_exported(struct checker *checker, unsigned number)
+{
+    const struct node_record *node = &checker->nodes[number];
+
+    for (size_t i = 0; i < node->delivery_count && node->keeps_all; i++) {
+        uint32_t held = node->deliveries[i];
+
+        checker->stats.checks++;
+        if (held != HISTORY_NONE &&
+            counts_include(&node->floors_tried, &checker->history.events[held]) &&
+            !checker_is_cut(node, checker->history.events[held].author,
+                            checker->history.events[held].seq) &&
+            !event_set_has(&node->exported, held))
+            report(checker, number,
+                   "takes a floor over an event that it was to keep, without an export", held);
+    }
+}
+
 /* An event is pruned only if each member that lacks it is new, set back, absent or gone. So only
  * such a member finds a floor to take whose events were all rightly pruned. */
 static void check_last(struct checker *checker, unsigned number,
@@ -208,8 +257,9 @@ static void check_last(struct checker *checker, unsigned number,
 
     checker->stats.checks += 3;
     if (record->floor < counts_get(&node->floors, event->author) ||
-        record->have != (have > record->floor ? have : record->floor) ||
-        record->cut != counts_get(&node->cuts, event->author))
+        (!yields(checker, number, record) &&
+         (record->have != (have > record->floor ? have : record->floor) ||
+          record->cut != counts_get(&node->cuts, event->author))))
         report(checker, number, "lowers its floor, or saves a wrong clock with it", last);
     if (!event->is_pruned && !history_is_contested(history, event->author, event->seq))
         report(checker, number, "takes a floor over an event that all members had to keep for it",
@@ -227,6 +277,7 @@ static bool read_floors(struct checker *checker, unsigned number,
                         const struct gossip_commit *commit)
 {
     struct node_record *node = &checker->nodes[number];
+    struct counts given_up = {0};
     bool skips = false;
 
     counts_copy(&node->floors_tried, &node->floors);
@@ -240,17 +291,24 @@ static bool read_floors(struct checker *checker, unsigned number,
         if (last == HISTORY_NONE) {
             checker_report(checker, INVARIANT_BYTES,
                            "n%u saves a floor at an event that nobody wrote", number + 1);
+            counts_clear(&given_up);
             return false;
+        }
+        if (yields(checker, number, record)) {
+            checker->history.events[last].is_yielded_to = true;
+            counts_set(&given_up, record->number, 1);
         }
         skips = skips || !event_set_has(&node->delivered, last);
         counts_set(&node->floors_tried, checker_author(node, record->number), record->floor);
     }
     for (size_t i = 0; i < commit->removal_count; i++) {
-        if (commit->removals[i].last >
-            counts_get(&node->floors_tried, checker_author(node, commit->removals[i].author)))
+        if (counts_get(&given_up, commit->removals[i].author) == 0 &&
+            commit->removals[i].last >
+                counts_get(&node->floors_tried, checker_author(node, commit->removals[i].author)))
             checker_report(checker, INVARIANT_RETENTION, "n%u removes events above its floor",
                            number + 1);
     }
+    counts_clear(&given_up);
     return skips;
 }
 
@@ -272,14 +330,19 @@ void checker_committed(struct checker *checker, unsigned number, const struct go
     else if (!skips && !counts_equal(&node->floors, &node->floors_tried))
         checker_report(checker, INVARIANT_RETENTION, "n%u prunes, and nobody has asked it to",
                        number + 1);
+    else
+        check_exported(checker, number);
     for (size_t i = 0; i < commit->record_count && checker->violation.invariant == INVARIANT_NONE;
          i++) {
+        const struct gossip_author_record *record = &commit->records[i].as.author;
+
         if (commit->records[i].kind != GOSSIP_RECORD_AUTHOR)
             continue;
-        check_last(checker, number, &commit->records[i].as.author);
-        if (result == GOSSIP_OK)
-            checker_raise_floor(checker, number,
-                                last_of(checker, node, &commit->records[i].as.author));
+        check_last(checker, number, record);
+        if (result != GOSSIP_OK)
+            continue;
+        checker_save_cut(checker, number, checker_author(node, record->number), record->cut);
+        checker_raise_floor(checker, number, last_of(checker, node, record));
     }
     checker->stats.floors_taken += skips;
     checker->stats.floors_unknown += result != GOSSIP_OK;
@@ -353,31 +416,11 @@ bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t
     for (uint32_t author = 0; author < checker->history.author_count; author++) {
         for (size_t i = 0; i < count * count; i++) {
             if (!(is_noticed ? is_apart : is_apart_unnoticed)(
-                    &checker->nodes[nodes[i / count]], &checker->nodes[nodes[i % count]], author))
+                    &checker->nodes[nodes[i / count]], &checker->nodes[nodes[i % count]], author) ||
+                !checker_is_split(checker, author))
                 continue;
-            checker->stats.excuses[checker_is_split(checker, author) ? EXCUSE_APART : EXCUSE_OPEN] =
-                true;
+            checker->stats.excuses[EXCUSE_APART] = true;
             return true;
-        }
-    }
-    return false;
-}
-
-bool checker_excuse_one_pruner(struct checker *checker, const unsigned *nodes, size_t count)
-{
-    for (uint32_t author = 0; author < checker->history.author_count && count > 2; author++) {
-        for (size_t i = 0; i < count; i++) {
-            const struct node_record *pruner = &checker->nodes[nodes[i]];
-            uint64_t floor = checker_counted(counts_get(&pruner->floors, author),
-                                             counts_get(&pruner->cuts, author));
-            size_t lacking = 0;
-
-            for (size_t j = 0; j < count; j++)
-                lacking += checker_have(&checker->nodes[nodes[j]], author) < floor;
-            if (lacking + 1 == count) {
-                checker->stats.excuses[EXCUSE_OPEN] = true;
-                return true;
-            }
         }
     }
     return false;

@@ -84,13 +84,45 @@ static bool has_left(const struct checker *checker, unsigned number, const uint8
     return false;
 }
 
-static bool is_evicted(const struct checker *checker, const uint8_t *key)
+static bool is_evicted(const struct checker *checker, const struct gossip_identity *identity)
 {
     for (size_t i = 0; i < checker->eviction_count; i++) {
-        if (memcmp(checker->evictions[i].key, key, GOSSIP_KEY_SIZE) == 0)
+        if (eviction_excludes(&checker->evictions[i], identity->cluster, identity->key))
             return true;
     }
     return false;
+}
+
+void checker_rebooted(struct checker *checker, unsigned number)
+{
+    checker->nodes[number].has_rebooted = checker->nodes[number].is_guarded = true;
+    for (unsigned i = 0; i < checker->node_max; i++)
+        pair_of(checker, number, i)->was_member = pair_of(checker, number, i)->is_member;
+}
+
+void checker_check_guard(struct checker *checker, unsigned number, uint32_t taken)
+{
+    struct node_record *node = &checker->nodes[number];
+    char text[HISTORY_TEXT_MAX];
+
+    if (!node->is_guarded || node->epochs + 1 >= GOSSIP_RESTORABLE_EPOCHS)
+        return;
+    for (unsigned i = 0; i < checker->node_max; i++) {
+        const struct node_record *other = &checker->nodes[i];
+
+        if (other->identity == NULL || other->identity == node->identity || other->is_away ||
+            !event_set_has(&other->delivered, taken) || is_evicted(checker, other->identity) ||
+            has_left(checker, number, other->identity->key))
+            continue;
+        if (pair_of(checker, number, i)->was_member) {
+            checker_report(checker, INVARIANT_NO_REUSE,
+                           "n%u is restorable, and uses a dot again that n%u has\n  %s", number + 1,
+                           i + 1, checker_event_text(checker, taken, text));
+            return;
+        }
+        checker->stats.forks_past_strangers++;
+    }
+    node->is_guarded = false;
 }
 
 /* Whether member has another event with this name, and a floor keeps node from seeing that: node
@@ -147,7 +179,7 @@ void checker_check_holders(struct checker *checker, unsigned number, uint32_t ev
             continue;
         if (may_believe(checker, number, i, event)) {
             is_held = true;
-        } else if (!is_evicted(checker, member->identity->key)) {
+        } else if (!is_evicted(checker, member->identity)) {
             is_alone = false;
             if (pair->present_ms > checker->nodes[number].running_ms)
                 checker_report(checker, INVARIANT_RETENTION,

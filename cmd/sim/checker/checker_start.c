@@ -241,6 +241,7 @@ static void set_back(struct checker *checker, unsigned number, enum checker_disk
     }
     counts_clear(&node->shown);
     event_set_clear(&node->displaced);
+    node->is_guarded = false;
     node->was_set_back = true;
     node->reasons++;
     if (disk == CHECKER_SET_BACK_UNSEEN) {

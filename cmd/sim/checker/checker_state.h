@@ -96,6 +96,10 @@ struct node_record {
     struct event_set lost;      /* What it held whenever it was set back or took a floor, */
     uint64_t set_back_ms;       /* and when that last happened. */
     struct event_set displaced; /* What floors have replaced since it was last set back. */
+    struct event_set exported;  /* What it held when it last wrote an export. */
+    bool has_rebooted;          /* It is restorable, and has opened no epoch since. */
+    bool is_guarded;            /* It is restorable, and has rebooted since it was last set back. */
+    bool keeps_all;             /* It has a saver and no retention. */
     uint64_t starts;
     uint64_t running_ms;
     bool is_liar;
@@ -109,6 +113,7 @@ struct pair {
     uint64_t counter;
     uint8_t nonce[GOSSIP_BOX_NONCE_SIZE];
     bool is_member;      /* The first node has saved the certificate of the second. */
+    bool was_member;     /* The same when the first last rebooted. */
     uint64_t heard_ms;   /* When it last answered the second. */
     uint64_t present_ms; /* Before this running time of the first, the second is not absent. */
 };
@@ -128,7 +133,10 @@ struct checker {
     bool has_liar; /* There is a rogue. It may show a hash of an event that nobody wrote. */
     const struct checker_request *requests; /* Of the save that is being checked. */
     size_t request_count;
-    const struct gossip_retention *retention; /* NULL: no node is pruning. */
+    const struct gossip_retention *retention;     /* NULL: no node is pruning. */
+    uint8_t (*gates)[GOSSIP_CLUSTER_SECRET_SIZE]; /* The secrets of renewals. */
+    size_t gate_count;
+    size_t gate_capacity;
     uint64_t absent_ms;
     struct violation violation;
     struct checker_stats stats;
@@ -283,5 +291,12 @@ void checker_note_heard(struct checker *checker, unsigned number, unsigned membe
 
 /* Checks that the members of node let it prune an event. */
 void checker_check_holders(struct checker *checker, unsigned number, uint32_t event);
+
+/* A node writes under the dot of taken. If it is restorable, no member that it knew may have that.
+ */
+void checker_check_guard(struct checker *checker, unsigned number, uint32_t taken);
+
+/* Notes that a node has saved this cut, if there is a reason for it. */
+void checker_save_cut(struct checker *checker, unsigned number, uint32_t author, uint64_t cut);
 
 #endif

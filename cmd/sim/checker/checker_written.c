@@ -86,6 +86,8 @@ static bool may_write(struct checker *checker, unsigned number, uint32_t author,
                        number + 1, dot);
         return false;
     }
+    if (taken != HISTORY_NONE)
+        checker_check_guard(checker, number, taken);
     if (taken != HISTORY_NONE && !may_fork) {
         checker_report(checker, INVARIANT_NO_REUSE,
                        "n%u saves another content for a dot that has one\n  %s\n  %zu bytes, hash "

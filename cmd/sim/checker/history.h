@@ -109,6 +109,8 @@ struct history_event {
     bool is_in_doubt;   /* A copy with its key: its writer could not tell that it was replaced. */
     bool is_pruned;     /* Some node has pruned it. */
     bool is_overlooked; /* A floor has replaced it at its writer, who had no sign of the fork. */
+    bool is_yielded_to; /* Its writer has taken a floor that ends here, in place of a longer branch.
+                         */
     bool is_withheld;   /* A floor has left it out. */
     bool is_damaged;    /* A recovery has lost it. */
 };

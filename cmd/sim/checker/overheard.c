@@ -340,6 +340,12 @@ static void hear_hashes(struct overheard *overheard, const struct wire_hashes *h
                            where(overheard, text));
             return;
         }
+        /* An author is told of its own events that are held back. */
+        if (seq > hashes->have && overheard->to != UINT_MAX &&
+            checker_is_own(checker, overheard->to, author) &&
+            history_find_content(&checker->history, author, seq, hashes->entries.data + i + 8) !=
+                HISTORY_NONE)
+            continue;
         if (!check_shown(overheard, author, seq))
             return;
         checker->stats.checks++;
@@ -448,12 +454,17 @@ static void hear_greeting(struct overheard *overheard, enum datagram_kind kind,
     struct checker *checker = overheard->checker;
     struct node_record *sender = &checker->nodes[overheard->from];
     struct greeting greeting;
+    const uint8_t *gate = sender->identity->gate;
     char text[128];
 
-    if (greeting_open(checker->crypto, sender->identity->gate, kind, datagram->data, datagram->size,
-                      &checker->arena, &greeting) != GOSSIP_DATAGRAM_ACCEPTED) {
-        checker_report(checker, INVARIANT_BYTES, "a %s cannot be read", where(overheard, text));
-        return;
+    for (size_t i = 0; greeting_open(checker->crypto, gate, kind, datagram->data, datagram->size,
+                                     &checker->arena, &greeting) != GOSSIP_DATAGRAM_ACCEPTED;
+         i++) {
+        if (i == checker->gate_count) {
+            checker_report(checker, INVARIANT_BYTES, "a %s cannot be read", where(overheard, text));
+            return;
+        }
+        gate = checker->gates[i];
     }
     checker->stats.checks += 3;
     if (!sender->has_boot_id && sender->boot_id == greeting.message.boot_id)
@@ -503,6 +514,6 @@ void checker_sent(struct checker *checker, unsigned from, unsigned to,
     }
     if (kind == DATAGRAM_BOX)
         hear_box(&overheard, datagram);
-    else
+    else if (kind != DATAGRAM_UPDATE || checker->gate_count == 0)
         hear_greeting(&overheard, kind, datagram);
 }

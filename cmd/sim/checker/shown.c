@@ -231,7 +231,9 @@ static void note_evidence(struct checker *checker, unsigned number, uint64_t evi
     /* A clone can have had boots that this disk never had, also since this node has started. */
     if (evidence == GOSSIP_EVIDENCE_BOOT && has_later_clone(checker, node))
         node->has_forgotten_boots = true;
-    if (node->reasons == 0 && !(evidence == GOSSIP_EVIDENCE_BOOT && node->has_forgotten_boots))
+    /* After a reboot, the side file may name a new epoch whose first save has failed. */
+    if (node->reasons == 0 && !(evidence == GOSSIP_EVIDENCE_BOOT && node->has_forgotten_boots) &&
+        !(evidence == GOSSIP_EVIDENCE_SIDE && node->has_rebooted))
         checker_report(checker, INVARIANT_MONOTONIC,
                        "n%u finds evidence %" PRIu64 ", and its disk was never set back",
                        number + 1, evidence);
@@ -758,10 +760,8 @@ void checker_reissues(struct checker *checker, const unsigned *nodes, size_t cou
                 continue;
             checker->stats.checks++;
             issues = count_copies(checker, &checker->nodes[nodes[0]], event);
-            if (issues == 0 && checker_is_fork_buried(checker, event->author))
-                checker->stats.excuses[checker_is_split(checker, event->author) ? EXCUSE_SPLIT
-                                                                                : EXCUSE_OPEN] =
-                    true;
+            if (issues == 0 && checker_is_split(checker, event->author))
+                checker->stats.excuses[EXCUSE_SPLIT] = true;
             else if (issues != 1)
                 checker_report(checker, issues == 0 ? INVARIANT_DURABLE : INVARIANT_NO_REUSE,
                                "of an event that n%u holds behind a cut %u issues count\n  %s",

@@ -204,7 +204,8 @@ static void see_done(struct view *view, const struct journal_entry *entry)
     statement = &view->script->statements[deed.index];
     if (statement_is_about_links(statement) || statement->kind == STATEMENT_CLONE)
         wiring_change(view->wiring, &deed);
-    if (statement->kind == STATEMENT_LEAVE || statement->kind == STATEMENT_EVICT) {
+    if (statement->kind == STATEMENT_LEAVE || statement->kind == STATEMENT_EVICT ||
+        statement->kind == STATEMENT_REMOVE) {
         view->out = node_set_union(view->out, statement->nodes);
         for (unsigned i = 0; i < view->script->node_count; i++)
             if (node_set_has(&view->out, i))

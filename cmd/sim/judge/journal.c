@@ -369,8 +369,9 @@ void journal_network(struct journal *journal, uint64_t time_ms, struct journal_n
 void journal_out(struct journal *journal, uint64_t time_ms, unsigned number)
 {
     const struct journal_node *node = &journal->nodes[number];
+    enum journal_kind kind = node->is_removed ? JOURNAL_REMOVED : JOURNAL_LEFT;
     struct journal_entry *entry =
-        add(journal, node->is_evicted ? JOURNAL_EVICTED : JOURNAL_LEFT, time_ms, 0, number);
+        add(journal, node->is_evicted ? JOURNAL_EVICTED : kind, time_ms, 0, number);
 
     for (uint32_t i = 0; i < journal->author_count; i++)
         if (journal->authors[i].node == number)

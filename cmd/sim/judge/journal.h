@@ -33,6 +33,7 @@ enum journal_kind {
     JOURNAL_CLONED,    /* node is a copy, and does not show the events of clock. */
     JOURNAL_LEFT,      /* node was told to leave. */
     JOURNAL_EVICTED,   /* node was evicted; its events count up to clock. */
+    JOURNAL_REMOVED,
     JOURNAL_KINDS,
 };
 
@@ -113,6 +114,7 @@ struct journal_node {
 
     bool is_out; /* The script has made it leave, or has evicted it. */
     bool is_evicted;
+    bool is_removed;
     struct counts counted; /* Then its events count up to here. */
     struct counts skipped; /* Its floor, if it has taken one: it need not show these events. */
     uint64_t pruned;       /* Events below its floor, as last read. */

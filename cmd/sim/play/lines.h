@@ -22,7 +22,11 @@ void lines_check(const struct check *check, struct text *ret_text);
 /* One line: the versions that were in use. */
 void lines_versions(const struct report *report, struct text *ret_text);
 
-/* Adds the fields key, values and context to an object that has others before them. */
+/* Adds the fields key, values and context to an open object. */
 void lines_reading(const struct reading *reading, struct text *ret_text);
+
+/* Adds the field clock to an open object. */
+void lines_clock(const struct journal *journal, const struct script *script,
+                 const struct counts *clock, struct text *ret_text);
 
 #endif

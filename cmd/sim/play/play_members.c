@@ -26,7 +26,8 @@ static bool prune(struct stage *stage, const struct statement *statement, unsign
     return true;
 }
 
-static bool evict(struct stage *stage, const struct script *script, unsigned node, unsigned by)
+static bool order(struct stage *stage, const struct script *script, enum statement_kind kind,
+                  unsigned node, unsigned by)
 {
     struct journal_node *evicted = &stage->journal->nodes[node];
     bool is_first = !evicted->is_evicted;
@@ -37,8 +38,14 @@ static bool evict(struct stage *stage, const struct script *script, unsigned nod
         stage->is_unchanged = true;
         return false;
     }
-    if (!stage->ops->evict(stage, node, by))
+    if (!stage->ops->order(stage, kind, node, by))
         return false;
+    if (kind == STATEMENT_REMOVE && !evicted->is_evicted) {
+        evicted->is_out = evicted->is_removed = true;
+        journal_out(stage->journal, stage->ops->now_ms(stage), node);
+    }
+    if (kind != STATEMENT_EVICT)
+        return true;
     evicted->is_out = evicted->is_evicted = true;
     if (!stage->ops->read_clocks(stage))
         return false;
@@ -55,8 +62,8 @@ static bool evict(struct stage *stage, const struct script *script, unsigned nod
 bool play_member(struct stage *stage, const struct script *script,
                  const struct statement *statement, unsigned node)
 {
-    if (statement->kind == STATEMENT_EVICT)
-        return evict(stage, script, node, node_set_first(&statement->others));
+    if (statement_is_order(statement))
+        return order(stage, script, statement->kind, node, node_set_first(&statement->others));
     if (!runs(stage, node))
         return true;
     if (statement->kind == STATEMENT_PRUNE)

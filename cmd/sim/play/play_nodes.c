@@ -83,6 +83,10 @@ static void do_to_node(struct play *play, const struct statement *statement, uns
     case STATEMENT_PRUNE:
     case STATEMENT_LEAVE:
     case STATEMENT_EVICT:
+    case STATEMENT_REMOVE:
+    case STATEMENT_RENEW:
+    case STATEMENT_ADMIT:
+    case STATEMENT_TAKE_FLOOR:
         is_done = play_member(stage, play->script, statement, node);
         break;
     case STATEMENT_SKEW:

@@ -94,7 +94,8 @@ struct stage_ops {
     bool (*prune)(struct stage *stage, unsigned node, const struct gossip_retention *rules,
                   uint32_t patience_ms, struct stage_pruned *pruned);
     bool (*leave)(struct stage *stage, unsigned node);
-    bool (*evict)(struct stage *stage, unsigned node, unsigned by);
+    bool (*order)(struct stage *stage, enum statement_kind kind, unsigned node,
+                  unsigned by); /* See statement_is_order(). */
 
     /* Writes the floor of a running node to the journal, and what it knows of the others. */
     bool (*read_members)(struct stage *stage, unsigned node);

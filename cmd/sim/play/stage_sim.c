@@ -15,12 +15,14 @@
 #include "cmd/sim/world/world.h"
 #include "gossip/base/splitmix.h"
 #include "gossip/format/datagram.h"
+#include "gossip/library/service.h"
 
 enum {
     KILLED = 128 + 9,
     LATENCY_MS = 1, /* Of every link, besides what the script says. */
     STEP_MS = 10,
     SAVE_OPERATIONS = 16, /* A few more file operations than the save of one event has. */
+    RENEW_TRIES = 1000,   /* Until the members have told their versions. */
     REAL_EVERY = 10,      /* One seed in so many uses libsodium; the others use the stand-in. */
 };
 
@@ -538,20 +540,48 @@ static enum script_member state_at(struct sim *sim, unsigned node, unsigned by)
     return MEMBER_UNKNOWN;
 }
 
-static bool sim_evict(struct stage *stage, unsigned node, unsigned by)
+/* Returns why it cannot be done, or NULL. */
+static const char *give_order(struct sim *sim, enum statement_kind kind, unsigned node, unsigned by)
+{
+    unsigned number = sim->numbers[node];
+    unsigned told = sim->numbers[by];
+
+    if (kind == STATEMENT_RENEW) {
+        world_ask_members(sim->world, told);
+        for (unsigned i = 0; i < RENEW_TRIES; i++, world_run(sim->world, STEP_MS)) {
+            if (world_renew(sim->world, told))
+                return NULL;
+        }
+        return "cannot renew the cluster's key now";
+    }
+    if (kind == STATEMENT_ADMIT)
+        return number != UINT_MAX && world_admit(sim->world, number, told)
+                   ? NULL
+                   : "has not refused that node";
+    if (state_at(sim, node, by) == MEMBER_UNKNOWN)
+        return "does not know that member yet";
+    if (kind == STATEMENT_TAKE_FLOOR)
+        return world_take_floor(sim->world, number, told) ? NULL
+                                                          : "ignores no floor of that member";
+    if (kind == STATEMENT_EVICT ? world_evict_by(sim->world, number, told)
+                                : world_remove(sim->world, number, told, false))
+        return NULL;
+    return state_at(sim, node, by) == MEMBER_EVICTED ? NULL : "cannot write to its disk now";
+}
+
+static bool sim_order(struct stage *stage, enum statement_kind kind, unsigned node, unsigned by)
 {
     struct sim *sim = sim_of(stage);
-    bool is_known = state_at(sim, node, by) != MEMBER_UNKNOWN;
+    const char *obstacle = give_order(sim, kind, node, by);
 
-    if (is_known && (world_evict_by(sim->world, sim->numbers[node], sim->numbers[by]) ||
-                     state_at(sim, node, by) == MEMBER_EVICTED)) {
-        world_run(sim->world, 1); /* The node saves the eviction. */
-        see_ends(sim, 0);
-        return goes_on(sim);
+    if (obstacle) {
+        snprintf(stage->explanation, sizeof(stage->explanation), "the %s %s",
+                 kind == STATEMENT_EVICT ? "evicting node" : "node after by", obstacle);
+        return false;
     }
-    snprintf(stage->explanation, sizeof(stage->explanation), "the evicting node %s",
-             is_known ? "cannot write to its disk now" : "does not know that member yet");
-    return false;
+    world_run(sim->world, 1); /* The node saves the record. */
+    see_ends(sim, 0);
+    return goes_on(sim);
 }
 
 static bool sim_read_members(struct stage *stage, unsigned node)
@@ -593,6 +623,22 @@ static bool sim_count_traffic(struct stage *stage)
     return true;
 }
 
+/* The end check needs all members, in agreement, with nothing left to write again. */
+static bool is_at_rest(struct sim *sim)
+{
+    for (unsigned i = 0; i < world_nodes(sim->world); i++) {
+        const struct gossip *gossip = world_gossip(sim->world, i);
+
+        if (world_is_evicted(sim->world, i) || world_has_left(sim->world, i))
+            continue;
+        if (!gossip || !world_takes_part(sim->world, i) || gossip->node->reissue.is_due ||
+            gossip->node->reissue.waiting_count + gossip->node->reissue.fetching > 0)
+            return false;
+    }
+    return world_is_sound(sim->world) && world_in_step(sim->world) &&
+           world_values_agree(sim->world);
+}
+
 static bool sim_verdict(struct stage *stage, char *ret_title, size_t title_size, bool *ret_passed,
                         char *ret_witness, size_t witness_size)
 {
@@ -600,11 +646,13 @@ static bool sim_verdict(struct stage *stage, char *ret_title, size_t title_size,
     const struct violation *violation;
     struct checker_stats stats;
 
+    if (sim->has_keys && is_at_rest(sim))
+        world_judge_finality(sim->world);
     world_examine(sim->world);
     violation = world_violation(sim->world);
     checker_stats(world_checker(sim->world), &stats);
     *ret_passed = violation->invariant == INVARIANT_NONE;
-    snprintf(ret_title, title_size, "invariants I1 to I11, %" PRIu64 " comparisons", stats.checks);
+    snprintf(ret_title, title_size, "invariants I1 to I12, %" PRIu64 " comparisons", stats.checks);
     if (!*ret_passed)
         snprintf(ret_witness, witness_size, "%s, %s, at %" PRIu64 ".%03" PRIu64 " s: %s",
                  invariant_letter(violation->invariant), invariant_name(violation->invariant),
@@ -645,7 +693,7 @@ static const struct stage_ops sim_ops = {
     .disk = sim_disk,
     .prune = sim_prune,
     .leave = sim_leave,
-    .evict = sim_evict,
+    .order = sim_order,
     .read_members = sim_read_members,
     .read_clocks = sim_read_clocks,
     .count_traffic = sim_count_traffic,
@@ -691,6 +739,10 @@ static struct stage *open_sim(const struct script *script, uint64_t seed, struct
     }
     sim->world = world_create(&options);
     introduce_neighbours(sim, script);
+    for (unsigned i = 0; i < script->node_count; i++) {
+        if (script_is_restorable(script, i))
+            world_set_restorable(sim->world, sim->numbers[i]);
+    }
     virtual_network_set_default(world_network(sim->world), &plain);
     world_set_application(sim->world, see_popped, sim);
     world_set_tap(sim->world, see_datagram, sim);

@@ -45,6 +45,11 @@ const char *const statement_names[STATEMENTS] = {
     [STATEMENT_PRUNE] = "prune",
     [STATEMENT_LEAVE] = "leave",
     [STATEMENT_EVICT] = "evict",
+    [STATEMENT_REMOVE] = "remove",
+    [STATEMENT_RENEW] = "renew",
+    [STATEMENT_ADMIT] = "admit",
+    [STATEMENT_TAKE_FLOOR] = "take-floor",
+    [STATEMENT_RESTORABLE] = "restorable",
     [STATEMENT_TOPOLOGY] = "topology",
     [STATEMENT_POWER_LOSS] = "power-loss",
     [STATEMENT_DRIFT] = "drift",
@@ -115,13 +120,28 @@ enum script_member member_of_word(const char *word)
 bool statement_is_setting(const struct statement *statement)
 {
     return statement->kind == STATEMENT_NODES || statement->kind == STATEMENT_PERIOD ||
-           statement->kind == STATEMENT_ABSENT_AFTER;
+           statement->kind == STATEMENT_ABSENT_AFTER || statement->kind == STATEMENT_RESTORABLE;
+}
+
+bool script_is_restorable(const struct script *script, unsigned node)
+{
+    for (size_t i = 0; i < script->count && statement_is_setting(&script->statements[i]); i++) {
+        if (script->statements[i].kind == STATEMENT_RESTORABLE &&
+            node_set_has(&script->statements[i].nodes, node))
+            return true;
+    }
+    return false;
+}
+
+bool statement_is_order(const struct statement *statement)
+{
+    return statement->kind >= STATEMENT_EVICT && statement->kind <= STATEMENT_TAKE_FLOOR;
 }
 
 bool statement_settles(const struct statement *statement)
 {
     return statement->kind == STATEMENT_PRUNE || statement->kind == STATEMENT_LEAVE ||
-           statement->kind == STATEMENT_EVICT;
+           statement_is_order(statement);
 }
 
 bool statement_is_about_links(const struct statement *statement)
@@ -227,7 +247,8 @@ static void read_line(struct reader *reader, struct statement *time)
             reader, token,
             "a statement: nodes, period, link, publish, load, partition, cut, heal, kill, stop, "
             "start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, "
-            "leave, evict, topology, power-loss, drift, absent-after or expect");
+            "leave, remove, evict, renew, admit, take-floor, topology, power-loss, drift, "
+            "absent-after, restorable or expect");
         return;
     }
     reader_take(reader);

@@ -33,6 +33,7 @@ enum statement_kind {
     STATEMENT_NODES,
     STATEMENT_PERIOD,
     STATEMENT_ABSENT_AFTER,
+    STATEMENT_RESTORABLE,
     STATEMENT_LINK,
     STATEMENT_PUBLISH,
     STATEMENT_PUT,
@@ -55,6 +56,10 @@ enum statement_kind {
     STATEMENT_PRUNE,
     STATEMENT_LEAVE,
     STATEMENT_EVICT,
+    STATEMENT_REMOVE,
+    STATEMENT_RENEW,
+    STATEMENT_ADMIT,
+    STATEMENT_TAKE_FLOOR,
     STATEMENT_TOPOLOGY,
     STATEMENT_POWER_LOSS,
     STATEMENT_DRIFT,
@@ -259,10 +264,17 @@ const char *relation_word(enum script_relation relation);
 const char *member_word(enum script_member member);
 enum script_member member_of_word(const char *word); /* Any other word: MEMBER_UNKNOWN. */
 
-/* Whether it is nodes, period or absent-after. These stand before all that happens. */
+/* Whether it is nodes, period, absent-after or restorable. These stand before all that happens. */
 bool statement_is_setting(const struct statement *statement);
 
-/* Whether it is prune, leave or evict. These first wait until published events are on disk. */
+/* Whether a restorable statement names the node. */
+bool script_is_restorable(const struct script *script, unsigned node);
+
+/* Whether the node in others carries it out: evict, remove, renew, admit or take-floor. */
+bool statement_is_order(const struct statement *statement);
+
+/* Whether it is one of those, prune or leave. These first wait until published events are on disk.
+ */
 bool statement_settles(const struct statement *statement);
 
 /* Whether it is link, partition, cut, heal or topology. */

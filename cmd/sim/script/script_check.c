@@ -241,7 +241,7 @@ static bool check_processes(struct check *check, const struct statement *stateme
         enum process process = check->processes[i];
         char since[48] = "";
 
-        if (statement->kind == STATEMENT_EVICT && node_set_has(&statement->others, i) &&
+        if (statement_is_order(statement) && node_set_has(&statement->others, i) &&
             process != PROCESS_UP && process != PROCESS_UNKNOWN)
             return fail_process(check, statement, i, process, "");
         if (!node_set_has(&statement->nodes, i))
@@ -300,6 +300,11 @@ static bool check_repeat(const struct check *check, const struct statement *stat
     case STATEMENT_ABSENT_AFTER:
     case STATEMENT_LEAVE:
     case STATEMENT_EVICT:
+    case STATEMENT_REMOVE:
+    case STATEMENT_RENEW:
+    case STATEMENT_ADMIT:
+    case STATEMENT_TAKE_FLOOR:
+    case STATEMENT_RESTORABLE:
     case STATEMENT_LOAD:
     case STATEMENT_CLONE:
     case STATEMENT_GET:

@@ -346,15 +346,28 @@ static void read_prune(struct reader *reader, struct statement *statement)
                       "another node, keep, older-than, or the end of the line");
 }
 
-static void read_evict(struct reader *reader, struct statement *statement)
+static void read_order(struct reader *reader, struct statement *statement)
 {
-    statement->nodes = node_set_of(reader_need_node(reader));
+    if (statement->kind != STATEMENT_RENEW) {
+        do
+            statement->nodes =
+                node_set_union(statement->nodes, node_set_of(reader_need_node(reader)));
+        while (!reader->failed && statement->kind == STATEMENT_REMOVE &&
+               reader_names_node(reader, reader_peek(reader)) &&
+               !token_is_word(reader_peek(reader), "by"));
+    }
     if (!reader->failed)
         reader_need_word(reader, "by");
     if (!reader->failed)
         statement->others = node_set_of(reader_need_node(reader));
-    if (!reader->failed && node_set_first(&statement->others) == node_set_first(&statement->nodes))
+    if (statement->kind == STATEMENT_RENEW)
+        statement->nodes = statement->others;
+    else if (reader->failed || !node_set_has(&statement->nodes, node_set_first(&statement->others)))
+        return;
+    else if (statement->kind == STATEMENT_EVICT)
         reader_fail(reader, "found a node that evicts itself, expected another one, or leave");
+    else
+        reader_fail(reader, "found the same node before and after by, expected another one");
 }
 
 static void read_drift(struct reader *reader, struct statement *statement)
@@ -471,7 +484,11 @@ void reader_read_statement(struct reader *reader, struct statement *statement)
         read_prune(reader, statement);
         break;
     case STATEMENT_EVICT:
-        read_evict(reader, statement);
+    case STATEMENT_REMOVE:
+    case STATEMENT_RENEW:
+    case STATEMENT_ADMIT:
+    case STATEMENT_TAKE_FLOOR:
+        read_order(reader, statement);
         break;
     case STATEMENT_LINK:
         read_link(reader, statement);
@@ -524,6 +541,7 @@ void reader_read_statement(struct reader *reader, struct statement *statement)
         break;
     case STATEMENT_BACKUP:
     case STATEMENT_LEAVE:
+    case STATEMENT_RESTORABLE:
         statement->nodes = reader_need_nodes(reader, &statement->is_all);
         break;
     case STATEMENT_RESTORE:

@@ -238,8 +238,9 @@ static const char *const other_words[] = {
 
 /* Scripts that are older than these words may use them as names. */
 static const char *const free_words[] = {
-    "put",   "delete", "get",    "values",   "same-values", "absent-after", "prune",    "pruned",
-    "leave", "evict",  "member", "topology", "power-loss",  "drift",        "datagrams"};
+    "put",       "delete", "get",   "values", "same-values", "absent-after", "prune",
+    "pruned",    "leave",  "evict", "member", "topology",    "power-loss",   "drift",
+    "datagrams", "remove", "renew", "admit",  "take-floor",  "restorable"};
 
 static bool has_capitals(const char *text, size_t length)
 {

@@ -228,6 +228,7 @@ void world_destroy(struct world *world)
     checker_destroy(world->checker);
     virtual_network_destroy(world->network);
     gossip_cluster_destroy(world->cluster);
+    gossip_cluster_destroy(world->renewed);
     free(world->evictions);
     free(world->nodes);
     free(world->heap);
@@ -398,7 +399,8 @@ static void take_notices(struct world_node *node)
         if (world_checker_of(node) != NULL)
             checker_notice(node->world->checker, node->number, &notice);
         world_narrate(node->world, "n%u notices: %s %s", node->number + 1,
-                      gossip_notice_name(notice.kind), notice.name);
+                      gossip_notice_name(notice.kind),
+                      notice.name[0] ? notice.name : gossip_notice_text(node->gossip));
     }
 }
 

@@ -51,6 +51,7 @@ struct world_options {
                              shipped. */
     unsigned keys;        /* Campaigns and the rogue write the first so many of world_key(). */
     uint64_t absent_ms;   /* As in gossip_options. */
+    bool restorable;      /* All nodes have GOSSIP_RESTORABLE. */
     bool has_rogue;       /* There is a rogue member (rogue.h) beside the nodes. */
 };
 
@@ -111,6 +112,7 @@ struct world_stats {
     uint64_t rebuilt;        /* or the store was rebuilt from what could be verified. */
     uint64_t moves;
     uint64_t evictions;
+    uint64_t exports;        /* Before floors. */
     uint64_t wrongs[WRONGS]; /* How often the rogue did each. */
     uint64_t refused;        /* Publications that ended with an error. */
     uint64_t published;
@@ -226,6 +228,9 @@ void world_judge_finality(struct world *world);
 void world_kill(struct world *world, unsigned node, enum virtual_damage damage);
 void world_stop(struct world *world, unsigned node); /* Ends the process cleanly. */
 void world_start(struct world *world, unsigned node);
+void world_set_restorable(
+    struct world *world,
+    unsigned node); /* From its next start on. A loss of power and world_restore() are reboots. */
 void world_pause(struct world *world, unsigned node);
 void world_resume(struct world *world, unsigned node);
 
@@ -299,6 +304,17 @@ bool world_evict(struct world *world, unsigned node, unsigned told, uint64_t lot
 /* Evicts the key of node by gossip_evict() at the node told. False if that is refused. */
 bool world_evict_by(struct world *world, unsigned node, unsigned told);
 
+/* Removes node by gossip_remove() at the node told. If that cannot be done now, returns false; with
+ * is_certain the removal is then made all the same, for world_tell_evictions(). */
+bool world_remove(struct world *world, unsigned node, unsigned told, bool is_certain);
+
+/* Call gossip_renew_cluster(), gossip_admit() and gossip_take_floor() at the node told. False if
+ * that is refused. Nodes that are added later still have the first key. */
+bool world_renew(struct world *world, unsigned told);
+bool world_admit(struct world *world, unsigned node, unsigned told);
+bool world_take_floor(struct world *world, unsigned giver, unsigned told);
+
+/* Whether it was evicted or removed. */
 bool world_is_evicted(const struct world *world, unsigned node);
 
 /* Asks node to leave, like world_publish(). The node runs on until it is stopped. */

@@ -1,4 +1,4 @@
-/* Evictions with the cluster's key. */
+/* What is done with the cluster's key: evictions, removals, renewals. */
 #include "cmd/sim/world/world_state.h"
 
 #include <inttypes.h>
@@ -8,6 +8,8 @@
 #include "cmd/base/allocate.h"
 #include "gossip/format/archive.h"
 #include "gossip/library/service.h"
+#include "gossip/membership.h"
+#include "gossip/renewal.h"
 
 /* The last event with a seal that a store shows. */
 struct sealed {
@@ -90,6 +92,11 @@ static void tell_eviction(struct world_node *node, const struct eviction *evicti
     world_wake(node->world, node);
 }
 
+static const struct gossip_cluster *newest_key(const struct world *world)
+{
+    return world->renewed != NULL ? world->renewed : world->cluster;
+}
+
 static struct eviction *add_eviction(struct world *world)
 {
     world->evictions = room_for(world->evictions, &world->eviction_capacity,
@@ -133,7 +140,7 @@ static bool find_new(const struct world_node *node, const uint8_t *key,
         size_t known = 0;
 
         if (!eviction_read(inner->crypto, &arena, record->bytes, record->size, ret_eviction) ||
-            memcmp(ret_eviction->key, key, GOSSIP_KEY_SIZE) != 0)
+            !eviction_excludes(ret_eviction, inner->identity->cluster, key))
             continue;
         while (known < node->world->eviction_count &&
                memcmp(node->world->evictions[known].id, record->id, GOSSIP_HASH_SIZE) != 0)
@@ -144,28 +151,95 @@ static bool find_new(const struct world_node *node, const uint8_t *key,
     return false;
 }
 
+/* Notes all records by which the node has just put key out. */
+static bool note_new(struct world_node *witness, const uint8_t *key)
+{
+    struct world *world = witness->world;
+    struct eviction eviction;
+    bool is_any = false;
+
+    for (; find_new(witness, key, &eviction); is_any = true) {
+        if (world->checker != NULL)
+            checker_evicted(world->checker, eviction.bytes, eviction.size);
+        *add_eviction(world) = eviction;
+    }
+    if (is_any)
+        world_wake(world, witness);
+    return is_any;
+}
+
 bool world_evict_by(struct world *world, unsigned number, unsigned told)
 {
     struct world_node *witness = &world->nodes[told];
     const uint8_t *key = world->nodes[number].identity->key;
-    struct eviction eviction;
 
-    if (!can_be_told(witness) || gossip_evict(witness->gossip, key, world->cluster) < 0 ||
-        !find_new(witness, key, &eviction))
+    if (!can_be_told(witness) || gossip_evict(witness->gossip, key, newest_key(world)) < 0 ||
+        !note_new(witness, key))
         return false;
-    if (world->checker != NULL)
-        checker_evicted(world->checker, eviction.bytes, eviction.size);
-    *add_eviction(world) = eviction;
     world_narrate(world, "n%u evicts n%u", told + 1, number + 1);
-    world_wake(world, witness);
+    return true;
+}
+
+bool world_remove(struct world *world, unsigned number, unsigned told, bool is_certain)
+{
+    struct world_node *witness = &world->nodes[told];
+    const uint8_t *key = world->nodes[number].identity->key;
+    struct signer signer = cluster_signer(newest_key(world));
+    struct eviction *removal;
+
+    if (can_be_told(witness) && gossip_remove(witness->gossip, key, 1, newest_key(world)) >= 0 &&
+        note_new(witness, key)) {
+        world_narrate(world, "n%u removes n%u", told + 1, number + 1);
+        return true;
+    }
+    if (!is_certain || world_is_evicted(world, number))
+        return false;
+    removal = add_eviction(world);
+    eviction_make_removal(world->crypto, &signer, key, 1, removal);
+    if (world->checker != NULL)
+        checker_evicted(world->checker, removal->bytes, removal->size);
+    world_narrate(world, "n%u is removed, and nobody is told yet", number + 1);
+    return false;
+}
+
+bool world_renew(struct world *world, unsigned told)
+{
+    struct world_node *node = &world->nodes[told];
+    struct gossip_cluster *next = NULL;
+    uint8_t seed[GOSSIP_SEED_SIZE + GOSSIP_CLUSTER_SECRET_SIZE];
+
+    node->time.ops->random(&node->time, seed, sizeof(seed));
+    if (!can_be_told(node) ||
+        cluster_renew(world->crypto, newest_key(world), seed, seed + GOSSIP_SEED_SIZE, &next) < 0 ||
+        gossip_renew_cluster(node->gossip, next, true) < 0) {
+        gossip_cluster_destroy(next);
+        return false;
+    }
+    gossip_cluster_destroy(world->renewed);
+    world->renewed = next;
+    if (world->checker != NULL)
+        checker_renewed(world->checker, next->gate);
+    world_wake(world, node);
+    return true;
+}
+
+bool world_admit(struct world *world, unsigned number, unsigned told)
+{
+    struct world_node *node = &world->nodes[told];
+
+    if (!can_be_told(node) ||
+        gossip_admit(node->gossip, world->nodes[number].identity->key, newest_key(world)) < 0)
+        return false;
+    world_wake(world, node);
     return true;
 }
 
 bool world_is_evicted(const struct world *world, unsigned number)
 {
+    const struct gossip_identity *identity = world->nodes[number].identity;
+
     for (size_t i = 0; i < world->eviction_count; i++) {
-        if (memcmp(world->evictions[i].key, world->nodes[number].identity->key, GOSSIP_KEY_SIZE) ==
-            0)
+        if (eviction_excludes(&world->evictions[i], identity->cluster, identity->key))
             return true;
     }
     return false;

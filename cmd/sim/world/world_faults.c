@@ -70,6 +70,8 @@ void world_fill_disk(struct world *world, unsigned number, uint64_t bytes)
 
     if (node->disk == NULL)
         return;
+    node->is_short_of_room = bytes != UINT64_MAX;
+    node->room = bytes;
     node->is_filled = bytes != UINT64_MAX || node->is_filled;
     virtual_disk_set_room(node->disk,
                           bytes == UINT64_MAX ? UINT64_MAX : virtual_disk_used(node->disk) + bytes);
@@ -152,6 +154,7 @@ static bool set_back(struct world *world, unsigned number, enum way_back way)
     /* A node notices that its files are new ones, if the store held anything. In the other cases
      * judge_disk() finds out at the next start whether it can notice. */
     node->disk_is = way == OTHER_FILES ? CHECKER_SET_BACK_SEEN : CHECKER_SET_BACK_UNSEEN;
+    node->reboots += way == IN_PLACE;
     node->is_flipped = node->is_backup_flipped;
     node->is_restored = node->is_restored || way == IN_PLACE || way == WRITTEN_OVER;
     memset(node->joined, 0, sizeof(node->joined));

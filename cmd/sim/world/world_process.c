@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/bytes.h"
 #include "gossip/format/datagram.h"
 #include "gossip/library/service.h"
 #include "store/sqlite/sqlite.h"
@@ -135,6 +136,7 @@ void world_mend_crash(struct world_node *node)
     if (!virtual_disk_is_crashed(node->disk))
         return;
     virtual_disk_restart(node->disk, node->damage);
+    node->reboots += node->damage != VIRTUAL_DAMAGE_NONE;
     node->damage = VIRTUAL_DAMAGE_NONE;
 }
 
@@ -262,6 +264,11 @@ static size_t index_every(const struct world *world)
     return world->stats.starts % 4 == 0 ? 0 : world->options.index_every;
 }
 
+void world_set_restorable(struct world *world, unsigned number)
+{
+    world->nodes[number].is_restorable = true;
+}
+
 void world_start(struct world *world, unsigned number)
 {
     struct world_node *node = &world->nodes[number];
@@ -280,6 +287,9 @@ void world_start(struct world *world, unsigned number)
         .fanout = world->options.fanout,
         .choice = world->options.choice,
         .after = node->cursor,
+        .flags = node->is_restorable || world->options.restorable ? GOSSIP_RESTORABLE : 0,
+        .saver = &node->saver.base,
+        .retention = node->retention.size > 0 ? &node->retention : NULL,
         .poison_crashes = GOSSIP_POISON_NEVER, /* If a process ends here, no event is to blame. */
     };
     char explanation[NARRATION_MAX] = "";
@@ -327,6 +337,14 @@ void world_start(struct world *world, unsigned number)
         }
     }
     options.after = node->cursor;
+    node->saver = (struct world_saver){.base.ops = &world_saver_ops, .node = node};
+    put_fixed(options.machine_boot, node->reboots + 1, 8);
+    put_fixed(options.machine_boot + 8, number, 8);
+    if (world_checker_of(node) != NULL)
+        checker_set_keeps_all(world->checker, number, options.retention == NULL);
+    if (world_checker_of(node) != NULL && options.flags != 0 && node->reboots != node->reboots_told)
+        checker_rebooted(world->checker, number);
+    node->reboots_told = node->reboots;
     memset(node->has_met, 0, sizeof(node->has_met));
     node->disk_is = CHECKER_AS_IT_WAS;
     node->clock.monotonic_ms = splitmix_below(&node->lots, UINT64_C(1) << 40);

@@ -92,3 +92,45 @@ void world_ask_members(struct world *world, unsigned number)
     gossip_members_ask(node->gossip);
     world_wake(world, node);
 }
+
+bool world_take_floor(struct world *world, unsigned giver, unsigned number)
+{
+    struct world_node *node = &world->nodes[number];
+
+    if (node->state != WORLD_UP ||
+        gossip_take_floor(node->gossip, world->nodes[giver].identity->key) < 0)
+        return false;
+    world_wake(world, node);
+    return true;
+}
+
+/* A disk that was filled has room for an export only if that is smaller than what is left. */
+static int saver_write(struct gossip_saver *base, const uint8_t *bytes, size_t size)
+{
+    struct world_saver *saver = (struct world_saver *)base;
+
+    (void)bytes;
+    saver->size += size;
+    return saver->node->is_short_of_room && saver->size > saver->node->room ? GOSSIP_ERR_FULL
+                                                                            : GOSSIP_OK;
+}
+
+static void saver_discard(struct gossip_saver *base)
+{
+    ((struct world_saver *)base)->size = 0;
+}
+
+static int saver_finish(struct gossip_saver *base, const char **ret_name)
+{
+    struct world_node *node = ((struct world_saver *)base)->node;
+
+    if (world_checker_of(node) != NULL)
+        checker_exported(node->world->checker, node->number);
+    node->world->stats.exports++;
+    saver_discard(base);
+    *ret_name = "before the floor";
+    return GOSSIP_OK;
+}
+
+const struct gossip_saver_ops world_saver_ops = {sizeof(world_saver_ops), saver_write, saver_finish,
+                                                 saver_discard};

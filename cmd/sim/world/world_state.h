@@ -57,10 +57,18 @@ struct watched_table {
     struct world_node *node;
 };
 
+/* Tells the checker of exports, and keeps none. */
+struct world_saver {
+    struct gossip_saver base;
+    struct world_node *node;
+    uint64_t size; /* Of the export that is being written. */
+};
+
 struct world_node {
     struct gossip_time time;
     struct watched_store watched;
     struct watched_table table;
+    struct world_saver saver;
     struct world *world;
     unsigned number;
     enum world_state state;
@@ -81,6 +89,8 @@ struct world_node {
     int save_error;      /* Saves fail with this error and save nothing; GOSSIP_OK: they work. */
     int save_error_last; /* The last such error: the process may end with it. */
     bool is_filled;
+    bool is_short_of_room; /* Now: its disk was left room bytes. */
+    uint64_t room;
     enum checker_disk disk_is; /* What was done to its disk since its last process. */
     bool is_flipped;           /* Bits of it were flipped since it was last opened. */
     uint64_t digest;           /* A digest of what the store held before that. */
@@ -111,6 +121,9 @@ struct world_node {
     struct gossip_result last_result;
     int end_error; /* Why its last process ended by itself; GOSSIP_OK: it did not. */
     bool has_left;
+    bool is_restorable;
+    uint64_t reboots;                  /* Of its machine, */
+    uint64_t reboots_told;             /* and of those, before its last start. */
     bool is_restored;                  /* It has had a restore that it may not notice. */
     struct gossip_retention retention; /* As in world_keep(); size 0: none. */
     uint64_t prune_every_ms;
@@ -126,6 +139,7 @@ struct world {
     uint64_t now_ms;
     struct trace trace;
     struct gossip_cluster *cluster;
+    struct gossip_cluster *renewed; /* The newest key of the cluster; NULL: the first one. */
     struct virtual_network *network;
     struct checker *checker;
     struct rogue *rogue; /* NULL: there is none. */
@@ -184,6 +198,8 @@ char *world_copy_text(const char *text);
 
 /* world_retention.c: prunes a slice if world_keep() says so. The process may end. */
 void world_go_on_pruning(struct world_node *node);
+
+extern const struct gossip_saver_ops world_saver_ops;
 
 /* world_watch.c */
 extern const struct gossip_store_ops world_watched_ops;      /* Over the memory store, */

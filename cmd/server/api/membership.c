@@ -1,0 +1,296 @@
+/* Evicting, removing and admitting members. */
+#include "cmd/server/api/state.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "cmd/answers/json.h"
+#include "cmd/answers/members.h"
+#include "cmd/answers/plain.h"
+#include "cmd/base/full_disk.h"
+#include "gossip/library/service.h"
+
+static void answer_refusal(struct api_response *response, int error)
+{
+    switch (error) {
+    case GOSSIP_ERR_PERMISSION:
+        api_answer_error(response, 403, EXIT_PERMISSION,
+                         "this node may not evict, and no cluster key came with the request",
+                         "name the file with the cluster's key: --cluster KEYFILE");
+        break;
+    case GOSSIP_ERR_FOREIGN:
+        api_answer_error(response, 403, EXIT_CONFIGURATION,
+                         "the key is that of another cluster; nothing was changed",
+                         "`gossip status --json` shows the public key of this node's cluster");
+        break;
+    case GOSSIP_ERR_RENEWED:
+        api_answer_error(response, 403, EXIT_CONFIGURATION,
+                         "the cluster's key has been renewed since; nothing was changed",
+                         "name the file that the last `gossip renew cluster` has written");
+        break;
+    case GOSSIP_ERR_EVICTED:
+    case GOSSIP_ERR_LEFT:
+        api_answer_error(response, 403, EXIT_PERMISSION,
+                         "this node is out of the cluster itself; nothing was changed",
+                         "name the file with the cluster's key, or ask another node");
+        break;
+    case GOSSIP_ERR_FULL:
+        api_answer_error(response, 507, EXIT_NO, FULL_DISK "; nothing was changed",
+                         FULL_DISK_REMEDY);
+        break;
+    default:
+        api_answer_failure(response, error);
+        break;
+    }
+}
+
+bool api_read_member(const struct view *view, const char *name, uint8_t ret_key[GOSSIP_KEY_SIZE],
+                     struct api_response *response)
+{
+    struct text explanation = {0};
+    int error;
+
+    if (!name) {
+        api_answer_error(response, 400, EXIT_USAGE, "the argument name is missing",
+                         "name the member");
+        return false;
+    }
+    error = members_find(view, name, ret_key, &explanation);
+    if (explanation.failed)
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+    else if (error == GOSSIP_ERR_NOT_FOUND)
+        api_answer_error(response, 404, EXIT_NO, explanation.data,
+                         "`gossip peers` shows all that are known here");
+    else if (error < 0)
+        api_answer_error(response, 409, EXIT_NO, explanation.data,
+                         "name it by the digits of its key");
+    text_clear(&explanation);
+    return error >= 0;
+}
+
+/* The same for a member that is to be put out. */
+static bool read_victim(const struct view *view, const struct api_request *request,
+                        const char *name, uint8_t ret_key[GOSSIP_KEY_SIZE],
+                        struct api_response *response)
+{
+    if (!api_read_member(view, name, ret_key, response))
+        return false;
+    if (memcmp(ret_key, gossip_identity_key(view->identity), GOSSIP_KEY_SIZE) != 0 ||
+        api_is_set(request, "force"))
+        return true;
+    api_answer_error(response, 409, EXIT_NO, "that is this node itself; nothing was changed",
+                     "with --force it is out, and cannot come back");
+    return false;
+}
+
+/* Reads the cluster's key from the body. *ret_cluster is NULL if the body is empty. Returns false
+ * if it has answered with an error. */
+static bool read_cluster(const struct api_request *request, struct gossip_cluster **ret_cluster,
+                         struct api_response *response)
+{
+    int error = request->size > API_BODY_MAX ? GOSSIP_ERR_INVALID : GOSSIP_OK;
+
+    *ret_cluster = NULL;
+    if (error >= 0 && request->size > 0)
+        error = gossip_cluster_from_text(request->body, request->size, ret_cluster, NULL);
+    if (error == GOSSIP_ERR_INVALID)
+        api_answer_error(response, 400, EXIT_CONFIGURATION, "the body is no cluster key",
+                         "send the file that `gossip init` has made, or nothing");
+    else if (error < 0)
+        api_answer_failure(response, error);
+    return error >= 0;
+}
+
+/* Evicts the member and saves the eviction before anybody hears of it. EXISTS: the
+ * member was evicted before. */
+static int evict(const struct view *view, const uint8_t *key, const struct gossip_cluster *cluster)
+{
+    int error = gossip_evict(view->gossip, key, cluster);
+
+    return error < 0 ? error : service_save(view->gossip);
+}
+
+/* Says what an eviction may take back, if a member that does not answer may have more. */
+static void add_warning(const struct view *view, const uint8_t *key, struct text *text)
+{
+    const char *name = members_name(view, key);
+    const char *separator = "after ";
+    struct gossip_author author;
+    size_t index = 0;
+
+    if (!members_next(view, members_is_unheard, key, &index))
+        return;
+    text_add(text, "no answer from ");
+    members_add_names(view, members_is_unheard, key, text);
+    text_print(text,
+               ", which may have more of %s. At every node, the eviction takes back all that %s "
+               "has written ",
+               name, name);
+    for (uint32_t i = 0; gossip_author(view->gossip, i, &author) == GOSSIP_OK; i++) {
+        if (author.have == 0 || memcmp(author.key, key, GOSSIP_KEY_SIZE) != 0)
+            continue;
+        text_print(text, "%s%s:%" PRIu64, separator, names_get(view->names, i), author.have);
+        separator = ", ";
+    }
+    text_print(text, "%s. If %s is only gone, and its key is not stolen, use `gossip remove`\n",
+               *separator == ',' ? "" : "so far", name);
+}
+
+/* Answers a request that only checks: with the number of peers that are alive. */
+static void answer_checked(const struct view *view, const uint8_t *key, bool plain,
+                           struct api_response *response)
+{
+    struct gossip_peer peer;
+    size_t alive = 0;
+
+    for (size_t i = 0; i < gossip_peer_count(view->gossip); i++)
+        alive += gossip_peer(view->gossip, i, &peer) == GOSSIP_OK &&
+                 view_peer_state(view, i, &peer) == VIEW_ALIVE;
+    if (plain) {
+        text_print(&response->body, "%zu\n", alive);
+        add_warning(view, key, &response->body);
+    } else {
+        json_count("alive", alive, &response->body);
+    }
+    api_answer(response, plain);
+}
+
+/* Tells of members whose version ignores the record. */
+static void notice_old(const struct view *view, const char *what, struct api_response *response)
+{
+    if (members_add_names(view, members_is_before_0_3, NULL, &response->notice) > 0)
+        text_print(&response->notice, ": a version before 0.3.0 ignores %s; upgrade it", what);
+}
+
+void api_handle_evict(struct api *api, const struct view *view, const struct api_request *request,
+                      struct api_response *response)
+{
+    uint8_t key[GOSSIP_KEY_SIZE];
+    struct gossip_cluster *cluster;
+    bool is_check = api_is_set(request, "check");
+    int error;
+
+    (void)api;
+    if (!read_victim(view, request, api_argument(request, "name"), key, response) ||
+        !read_cluster(request, &cluster, response))
+        return;
+    error = is_check ? evict_check(view->gossip, key, cluster) : evict(view, key, cluster);
+    gossip_cluster_destroy(cluster);
+    if (error < 0 && error != GOSSIP_ERR_EXISTS) {
+        answer_refusal(response, error);
+        return;
+    }
+    if (is_check) {
+        answer_checked(view, key, request->plain, response);
+        return;
+    }
+    if (evict_has_spans(view->gossip, key))
+        notice_old(view, "the eviction of a key with more than 64 epochs and guests", response);
+    if (request->plain)
+        plain_evicted(view, key, &response->body);
+    else
+        json_evicted(view, key, error == GOSSIP_ERR_EXISTS, &response->body);
+    api_answer(response, request->plain);
+}
+
+/* Reads names with commas between them. Returns false if it has answered with an error. */
+static bool read_victims(const struct view *view, const struct api_request *request,
+                         struct text *ret_keys, struct api_response *response)
+{
+    const char *rest = api_argument(request, "name");
+    struct text name = {0};
+    bool is_good;
+
+    do {
+        size_t size = rest ? strcspn(rest, ",") : 0;
+        uint8_t key[GOSSIP_KEY_SIZE];
+
+        name.size = 0;
+        text_print(&name, "%.*s", (int)size, rest ? rest : "");
+        is_good = name.failed || read_victim(view, request, rest ? name.data : NULL, key, response);
+        if (is_good && !name.failed)
+            text_add_bytes(ret_keys, key, sizeof(key));
+        rest = rest && rest[size] == ',' ? rest + size + 1 : NULL;
+    } while (is_good && rest);
+    if (is_good && (name.failed || ret_keys->failed)) {
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+        is_good = false;
+    }
+    text_clear(&name);
+    return is_good;
+}
+
+static void remove_members(const struct view *view, const uint8_t *keys, size_t count,
+                           const struct gossip_cluster *cluster, bool plain,
+                           struct api_response *response)
+{
+    int error = gossip_remove(view->gossip, keys, count, cluster);
+
+    if (error >= 0)
+        error = service_save(view->gossip);
+    if (error < 0 && error != GOSSIP_ERR_EXISTS) {
+        answer_refusal(response, error);
+        return;
+    }
+    for (size_t i = 0; plain && i < count; i++)
+        text_print(&response->body, "%s is out of the cluster; what members have of it stays\n",
+                   members_name(view, keys + i * GOSSIP_KEY_SIZE));
+    if (!plain)
+        json_removed(view, keys, count, error == GOSSIP_ERR_EXISTS, &response->body);
+    notice_old(view, "removals, and keeps events for a removed member", response);
+    api_answer(response, plain);
+}
+
+void api_handle_remove(struct api *api, const struct view *view, const struct api_request *request,
+                       struct api_response *response)
+{
+    struct gossip_cluster *cluster = NULL;
+    struct text keys = {0};
+
+    (void)api;
+    if (read_victims(view, request, &keys, response) && read_cluster(request, &cluster, response))
+        remove_members(view, (const uint8_t *)keys.data, keys.size / GOSSIP_KEY_SIZE, cluster,
+                       request->plain, response);
+    gossip_cluster_destroy(cluster);
+    text_clear(&keys);
+}
+
+void api_handle_admit(struct api *api, const struct view *view, const struct api_request *request,
+                      struct api_response *response)
+{
+    const char *digits = api_argument(request, "key");
+    struct gossip_stranger stranger;
+    struct gossip_cluster *cluster;
+    int error;
+
+    (void)api;
+    if (members_find_stranger(view, digits ? digits : "", &stranger) < 0) {
+        api_answer_error(response, 404, EXIT_NO,
+                         "these are not the digits of exactly one key that this node has refused",
+                         "`gossip peers` lists those keys; start the node so that it asks here");
+        return;
+    }
+    if (!read_cluster(request, &cluster, response))
+        return;
+    error = gossip_admit(view->gossip, stranger.key, cluster);
+    gossip_cluster_destroy(cluster);
+    if (error >= 0)
+        error = service_save(view->gossip);
+    if (error == GOSSIP_ERR_PERMISSION) {
+        api_answer_error(response, 403, EXIT_PERMISSION,
+                         "this node may not admit, and no cluster key came with the request",
+                         "name the file with the cluster's key: --cluster KEYFILE");
+        return;
+    }
+    if (error < 0) {
+        answer_refusal(response, error);
+        return;
+    }
+    if (request->plain)
+        text_print(&response->body,
+                   "%s is a member; it gets the cluster's new secret when it asks next\n",
+                   members_name(view, stranger.key));
+    else
+        json_named("admitted", members_name(view, stranger.key), stranger.key, &response->body);
+    api_answer(response, request->plain);
+}

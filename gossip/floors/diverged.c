@@ -1,0 +1,162 @@
+#include "gossip/floors/diverged.h"
+
+#include <string.h>
+
+#include "gossip/history/branch.h"
+#include "gossip/history/issued.h"
+#include "gossip/members/members.h"
+#include "gossip/publish/originals.h"
+#include "gossip/state/museum.h"
+
+int diverged_compare(struct gossip_node *node, const struct author *author, uint64_t seq,
+                     const uint8_t hash[GOSSIP_HASH_SIZE])
+{
+    uint8_t own[GOSSIP_HASH_SIZE];
+    int found = seq == 0 ? 0 : branch_hash(node, author->stored.number, seq, own);
+
+    if (found <= 0)
+        return found < 0 ? found : CHAIN_UNKNOWN;
+    return memcmp(own, hash, sizeof(own)) == 0 ? CHAIN_SAME : CHAIN_OTHER;
+}
+
+bool diverged_may_yield(const struct gossip_node *node, const struct author *author, uint64_t seq)
+{
+    return members_is_self(node, author->stored.key) && node->end == NULL && !node->has_left &&
+           seq > author->stored.floor && seq > author->in_run.confirmed && !MUSEUM(KEEP_BRANCH);
+}
+
+static void lower(struct gossip_node *node, struct author *author, uint64_t seq)
+{
+    if (seq <= author->stored.floor)
+        seq = author->stored.floor + 1;
+    if (seq > author_have(author) || (author->diverged != 0 && author->diverged <= seq))
+        return;
+    author->diverged = seq;
+    node->reissue.has_diverged = true;
+    node->reissue.has_issued = false;
+    issued_look_again(node);
+}
+
+static int note_hash(struct gossip_node *node, struct author *author, uint64_t seq,
+                     const uint8_t *hash)
+{
+    int match = MUSEUM(KEEP_BRANCH) ? CHAIN_UNKNOWN : diverged_compare(node, author, seq, hash);
+
+    if (match == CHAIN_OTHER)
+        lower(node, author, seq);
+    if (match == CHAIN_SAME && author->in_run.confirmed < seq)
+        author->in_run.confirmed = seq;
+    return match < 0 ? match : GOSSIP_OK;
+}
+
+int diverged_note(struct gossip_node *node, struct author *author, const struct excerpt *kept)
+{
+    int error = note_hash(node, author, kept->seq, kept->hash);
+
+    return error < 0 ? error : note_hash(node, author, kept->seq - 1, kept->previous);
+}
+
+static int take_stamp(void *context, const struct gossip_record *record)
+{
+    struct frame frame;
+
+    if (!frame_read(record->as.event.body, record->as.event.body_size, &frame))
+        return GOSSIP_ERR_DAMAGED;
+    *(uint64_t *)context = frame.hlc;
+    return 1;
+}
+
+/* Stamps grow along a chain. So own events that are later than the floor's last one are not in its
+ * chain. */
+int diverged_begin(struct gossip_node *node, struct author *author, const struct excerpt *last)
+{
+    uint64_t low = author->stored.floor;
+
+    for (uint64_t high = author->stored.have; low < high;) {
+        uint64_t seq = high - (high - low) / 2;
+        uint64_t stamp = 0;
+        int error =
+            events_read(&node->contexts, author->stored.number, seq, seq, take_stamp, &stamp);
+
+        if (error < 0)
+            return error;
+        if (stamp > last->frame.hlc)
+            high = seq - 1;
+        else
+            low = seq;
+    }
+    lower(node, author, low + 1);
+    return diverged_note(node, author, last);
+}
+
+/* This process has written the events itself, and no member is known to have them. They can be in
+ * the floor's chain only if the process was restored together with its memory. */
+void diverged_end(struct gossip_node *node, struct author *author)
+{
+    uint64_t first = author->in_run.first_written;
+
+    if (first != 0 && !MUSEUM(KEEP_BRANCH))
+        lower(node, author,
+              first > author->in_run.confirmed ? first : author->in_run.confirmed + 1);
+}
+
+void diverged_forget(struct gossip_node *node)
+{
+    if (!node->reissue.has_diverged)
+        return;
+    for (size_t i = 0; i < node->authors.count; i++)
+        node->authors.items[i]->diverged = 0;
+    node->reissue.has_diverged = false;
+    node->reissue.has_issued = false;
+    originals_forget(node);
+    issued_look_again(node);
+}
+
+/* Two events that follow last, and that nobody can have: no body has these inner hashes. */
+static void make_proof(const struct gossip_node *node, const struct author *author,
+                       const struct excerpt *last, struct proof *ret_proof)
+{
+    struct chain_owner owner = {node->identity->cluster, author->stored.key, author->stored.epoch};
+    struct proof_branch branches[2];
+
+    for (size_t i = 0; i < 2; i++) {
+        struct proof_link link = {.body_size = 1, .inner = {(uint8_t)i}};
+        uint8_t hash[GOSSIP_HASH_SIZE];
+
+        branches[i] = (struct proof_branch){.links = {link}, .link_count = 1};
+        memcpy(branches[i].previous, last->hash, GOSSIP_HASH_SIZE);
+        event_hash(node->crypto, &owner, last->seq + 1, last->hash, link.body_size, link.inner,
+                   hash);
+        seal_sign(node->crypto, hash, node->identity->secret, branches[i].seal);
+    }
+    proof_make(node->crypto, &owner, last->seq + 1, &branches[0], &branches[1], ret_proof);
+}
+
+/* bytes is NULL: removes the proof. */
+static int add_proof(struct floor_commit *commit, const uint8_t *id, const uint8_t *bytes,
+                     size_t size)
+{
+    struct gossip_record record = {.kind = GOSSIP_RECORD_SIGNED};
+    struct gossip_signed_record *proof = &record.as.signed_record;
+
+    *proof = (struct gossip_signed_record){.type = GOSSIP_SIGNED_PROOF, .size = size};
+    memcpy(proof->id, id, GOSSIP_HASH_SIZE);
+    if (bytes != NULL && (proof->bytes = arena_copy(&commit->records.arena, bytes, size)) == NULL)
+        return GOSSIP_ERR_NOMEM;
+    return batch_save(&commit->records, &record);
+}
+
+int diverged_cut(struct gossip_node *node, const struct author *author, const struct excerpt *last,
+                 struct floor_commit *commit, struct gossip_author_record *record)
+{
+    struct proof proof;
+    int error = GOSSIP_OK;
+
+    if (author->stored.cut == last->seq + 1)
+        return GOSSIP_OK;
+    record->cut = last->seq + 1;
+    make_proof(node, author, last, &proof);
+    if (author->proof != NULL)
+        error = add_proof(commit, author->proof->id, NULL, 0);
+    return error < 0 ? error : add_proof(commit, proof.id, proof.bytes, proof.size);
+}

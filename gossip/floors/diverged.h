@@ -1,0 +1,35 @@
+/*
+ * A store that was set back unnoticed uses dots again. If peers have pruned the first use, no proof
+ * can show that fork. The owner finds it when it takes their floor: it writes its own branch again,
+ * and gives it up. docs/reference/protocol.md, "Floors".
+ *
+ * Errors: DAMAGED, IO, NOMEM.
+ */
+#ifndef GOSSIP_DIVERGED_H
+#define GOSSIP_DIVERGED_H
+
+#include "gossip/floors/floor_store.h"
+
+/* Compares an event of a floor with our stored event of that dot. Returns an enum chain_match. */
+enum chain_match { CHAIN_UNKNOWN, CHAIN_SAME, CHAIN_OTHER };
+int diverged_compare(struct gossip_node *node, const struct author *author, uint64_t seq,
+                     const uint8_t hash[GOSSIP_HASH_SIZE]);
+
+/* Whether we may give up our chain of an author from seq on, although it is longer. */
+bool diverged_may_yield(const struct gossip_node *node, const struct author *author, uint64_t seq);
+
+/* For an own author whose chain a floor replaces. diverged_begin() looks at the floor's last event,
+ * diverged_note() at each kept one, and diverged_end() decides on author->diverged. */
+int diverged_begin(struct gossip_node *node, struct author *author, const struct excerpt *last);
+int diverged_note(struct gossip_node *node, struct author *author, const struct excerpt *kept);
+void diverged_end(struct gossip_node *node, struct author *author);
+
+/* The floor is given up or taken: nothing is written again for it any more. */
+void diverged_forget(struct gossip_node *node);
+
+/* Events of a later epoch may have seen the end of our longer chain, and would wait for ever at
+ * other nodes. So this adds a proof that cuts the author right after the floor's last event. */
+int diverged_cut(struct gossip_node *node, const struct author *author, const struct excerpt *last,
+                 struct floor_commit *commit, struct gossip_author_record *record);
+
+#endif

@@ -1,0 +1,32 @@
+/*
+ * The notices that wait for the program. One without a text needs no memory, so the node can still
+ * say that it has none.
+ */
+#ifndef GOSSIP_NOTICES_H
+#define GOSSIP_NOTICES_H
+
+#include "gossip/node.h"
+
+enum { NOTICES_MAX = 256, TEXT_NOTICES_MAX = 8192 };
+
+struct text_notice;
+
+struct notices {
+    struct gossip_notice ring[NOTICES_MAX];
+    uint64_t pushed; /* Into the ring, and */
+    uint64_t popped; /* out of it. */
+    struct text_notice *first;
+    struct text_notice *last;
+    size_t text_count;
+    struct text_notice *shown; /* The one that was popped last; NULL if that had no text. */
+    uint64_t lost;
+};
+
+void notices_clear(struct notices *notices);
+
+/* Add a notice, one with a text (NULL: none), or all of a batch. */
+void notice_push(struct gossip *gossip, const struct gossip_notice *notice);
+void notice_push_text(struct gossip *gossip, const struct gossip_notice *notice, const char *text);
+void notices_push_all(struct gossip *gossip, const struct gossip_effects *effects);
+
+#endif

@@ -1,0 +1,359 @@
+#include "gossip/publish/branch_fetch.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "gossip/base/array.h"
+#include "gossip/base/bytes.h"
+#include "gossip/history/branch.h"
+#include "gossip/publish/originals.h"
+#include "gossip/state/outbox.h"
+
+enum {
+    ATTEMPTS_MAX = 10,
+    FETCH_WINDOW = 262144,
+    SEEK_AGAIN_MS = 60000,
+};
+
+static struct branch_fetch *find_fetch(struct reissue *reissue, uint32_t author, uint32_t peer)
+{
+    for (size_t i = 0; i < reissue->fetch_count; i++) {
+        if (reissue->fetches[i].author == author && reissue->fetches[i].peer == peer)
+            return &reissue->fetches[i];
+    }
+    return NULL;
+}
+
+/* Sets the next window by the answer to the last request: all, a part or nothing arrived. A slow
+ * link loses most of a large window. */
+static void judge_window(struct branch_fetch *fetch)
+{
+    bool is_all = fetch->asked > 0 && fetch->arrived >= fetch->asked;
+
+    fetch->attempts = fetch->arrived > 0 ? 1 : fetch->attempts + 1;
+    if (is_all)
+        fetch->window = fetch->window < FETCH_WINDOW / 2 ? fetch->window * 2 : FETCH_WINDOW;
+    else if (fetch->attempts > 1 || fetch->arrived > 0)
+        fetch->window = fetch->window / 2 > GOSSIP_WINDOW_BYTES_MIN ? fetch->window / 2
+                                                                    : GOSSIP_WINDOW_BYTES_MIN;
+    fetch->asked = 0;
+    fetch->arrived = 0;
+}
+
+/* If a part of the run is here, asks only for the rest, as much as fits the window. */
+static void want_rest(const struct run *run, struct branch_fetch *fetch, struct wire_want *want)
+{
+    uint32_t room = fetch->window;
+    size_t count = run_gaps(run, want->gaps, GOSSIP_GAPS_MAX);
+
+    if (count > GOSSIP_GAPS_MAX)
+        count = GOSSIP_GAPS_MAX;
+    want->last = run->last;
+    for (want->gap_count = 0; want->gap_count < count && room > 0; want->gap_count++) {
+        struct wire_gap *gap = &want->gaps[want->gap_count];
+
+        if (gap->size > room)
+            gap->size = room;
+        room -= gap->size;
+        fetch->asked += gap->size;
+    }
+}
+
+static int ask(struct gossip_node *node, struct branch_fetch *fetch)
+{
+    const struct author *author = node->authors.items[fetch->author];
+    uint8_t bytes[GOSSIP_PLAIN_MAX];
+    uint8_t seq[8];
+    size_t size;
+
+    judge_window(fetch);
+    fetch->due_ms = node->now_ms + 2 * peer_patience(node->peers.items[fetch->peer]);
+    if (!fetch->knows_have) {
+        struct wire_hashes_ask message = {.author = author->stored.id, .seqs = {seq, sizeof(seq)}};
+
+        put_fixed(seq, fetch->cut, sizeof(seq));
+        size = wire_encode_hashes_ask(&message, bytes, sizeof(bytes) - 1);
+        assert(size > 0);
+        return node_send(node, fetch->peer, MESSAGE_HASHES_ASK, bytes, size);
+    } else {
+        struct wire_pull message = {
+            .events = GOSSIP_WINDOW_EVENTS, .size = fetch->window, .want_count = 1};
+        struct wire_want *want = &message.wants[0];
+        const struct run *run =
+            runs_at(&node->runs, author->stored.id, fetch->chain.seq + 1, fetch->peer);
+
+        /* This request is not an open pull. The node recognises the answer by its author. */
+        random_bytes(&node->random, (uint8_t *)&message.request, sizeof(message.request));
+        want->author = author->stored.id;
+        want->first = fetch->chain.seq + 1;
+        want->last = fetch->have;
+        if (run != NULL && run->first == want->first && !run_is_whole(run))
+            want_rest(run, fetch, want);
+        size = wire_encode_pull(&message, bytes, sizeof(bytes) - 1);
+        assert(size > 0);
+        return node_send(node, fetch->peer, MESSAGE_PULL, bytes, size);
+    }
+}
+
+/* Finds or makes the fetch of an author's branch from a peer. NOMEM. */
+static int add_fetch(struct reissue *reissue, uint32_t author, uint32_t peer,
+                     struct branch_fetch **ret_fetch)
+{
+    struct branch_fetch *fetch = find_fetch(reissue, author, peer);
+
+    if (fetch == NULL && reissue->fetch_count == reissue->fetch_capacity) {
+        void *wider = array_reserve(reissue->fetches, &reissue->fetch_capacity,
+                                    reissue->fetch_count + 1, sizeof(*fetch));
+
+        if (wider == NULL)
+            return GOSSIP_ERR_NOMEM;
+        reissue->fetches = wider;
+    }
+    if (fetch == NULL) {
+        fetch = &reissue->fetches[reissue->fetch_count++];
+        *fetch = (struct branch_fetch){.is_done = true};
+    }
+    *ret_fetch = fetch;
+    return GOSSIP_OK;
+}
+
+static int begin_fetch(struct gossip_node *node, uint32_t number, uint32_t peer)
+{
+    struct reissue *reissue = &node->reissue;
+    const struct author *author = node->authors.items[number];
+    struct branch_fetch *fetch = find_fetch(reissue, number, peer);
+    struct lineage *lineage;
+    struct chain chain;
+    int error;
+
+    if (fetch != NULL && fetch->cut == author->stored.cut)
+        return GOSSIP_OK;
+    if (reissue->fetching == REISSUE_FETCHES_MAX && (fetch == NULL || fetch->is_done)) {
+        reissue->seeks = true; /* Try again when one of the fetches is done. */
+        return GOSSIP_OK;
+    }
+    error = branch_chain(node, number, author->stored.cut - 1, &chain);
+    if (error >= 0)
+        error = add_fetch(reissue, number, peer, &fetch);
+    if (error >= 0)
+        error = lineage_begin(node, number, chain.seq, BRANCH_FORGOTTEN, &lineage);
+    if (error < 0)
+        return error;
+    lineage_release(fetch->lineage);
+    reissue->fetching += fetch->is_done;
+    *fetch = (struct branch_fetch){.author = number,
+                                   .peer = peer,
+                                   .cut = author->stored.cut,
+                                   .known = fetch->known,
+                                   .is_settled = fetch->known == author->stored.cut,
+                                   .chain = chain,
+                                   .lineage = lineage,
+                                   .window = FETCH_WINDOW};
+    return ask(node, fetch);
+}
+
+int branch_fetches_begin(struct gossip_node *node)
+{
+    node->reissue.seeks = false;
+    for (uint32_t i = 0; i < node->authors.count; i++) {
+        const struct author *author = node->authors.items[i];
+
+        /* A branch that begins below our floor cannot be verified. */
+        if (!is_forked_own(node, author) || author->stored.cut <= author->stored.floor)
+            continue;
+        if (author_have(author) + 1 != author->stored.cut) {
+            node->reissue.seeks = true; /* The events before the cut must be here first. */
+            continue;
+        }
+        for (uint32_t j = 0; j < node->peers.count; j++) {
+            int error = node->peers.items[j]->state == GOSSIP_PEER_ALIVE ? begin_fetch(node, i, j)
+                                                                         : GOSSIP_OK;
+
+            if (error < 0)
+                return error;
+        }
+    }
+    return GOSSIP_OK;
+}
+
+/* Fetches a branch again if the peer has learnt of the cut since the fetch began. Only then has the
+ * branch stopped growing. */
+static void settle(struct reissue *reissue, struct branch_fetch *fetch)
+{
+    if (!fetch->is_done || fetch->is_settled || fetch->known != fetch->cut)
+        return;
+    fetch->cut = 0;
+    reissue->seeks = true;
+}
+
+static void end_fetch(struct reissue *reissue, struct branch_fetch *fetch)
+{
+    lineage_release(fetch->lineage);
+    fetch->lineage = NULL;
+    fetch->is_done = true;
+    reissue->fetching--;
+}
+
+void reissue_knows(struct gossip_node *node, uint32_t peer, uint32_t author)
+{
+    struct branch_fetch *fetch = find_fetch(&node->reissue, author, peer);
+
+    if (fetch == NULL)
+        return; /* The peer says so again in the next exchange. */
+    fetch->known = node->authors.items[author]->stored.cut;
+    settle(&node->reissue, fetch);
+}
+
+void reissue_knows_all(struct gossip_node *node, uint32_t peer, const struct digest_path *path)
+{
+    for (size_t i = 0; i < node->reissue.fetch_count; i++) {
+        uint32_t author = node->reissue.fetches[i].author;
+
+        if (node->reissue.fetches[i].peer == peer &&
+            digest_is_below(path, node->authors.items[author]->stored.id))
+            reissue_knows(node, peer, author);
+    }
+}
+
+void reissue_shown(struct gossip_node *node, uint32_t peer, uint32_t author, uint64_t have)
+{
+    struct branch_fetch *fetch;
+
+    if (!is_forked_own(node, node->authors.items[author]))
+        return;
+    fetch = find_fetch(&node->reissue, author, peer);
+    node->reissue.seeks = true;
+    /* The branch has grown at a peer that does not know of the cut: fetch it again. */
+    if (fetch != NULL && fetch->is_done && have > fetch->chain.seq)
+        fetch->cut = 0;
+}
+
+bool reissue_receive(struct gossip_node *node, uint32_t peer, uint32_t author, uint64_t have)
+{
+    struct branch_fetch *fetch = find_fetch(&node->reissue, author, peer);
+
+    if (fetch == NULL || fetch->is_done || fetch->knows_have)
+        return false;
+    fetch->knows_have = true;
+    fetch->have = have;
+    fetch->attempts = 0;
+    fetch->due_ms = node->now_ms;
+    if (have <= fetch->chain.seq) {
+        end_fetch(&node->reissue, fetch);
+        settle(&node->reissue, fetch);
+    }
+    return true;
+}
+
+bool reissue_wants(const struct gossip_node *node, uint32_t author, uint32_t peer, uint64_t first)
+{
+    for (size_t i = 0; i < node->reissue.fetch_count; i++) {
+        const struct branch_fetch *fetch = &node->reissue.fetches[i];
+
+        if (fetch->author == author && fetch->peer == peer)
+            return !fetch->is_done && fetch->knows_have && first > fetch->chain.seq;
+    }
+    return false;
+}
+
+void reissue_arrived(struct gossip_node *node, uint32_t author, uint32_t peer, size_t size)
+{
+    struct branch_fetch *fetch = find_fetch(&node->reissue, author, peer);
+
+    fetch->arrived += (uint32_t)size;
+    if (fetch->asked > 0 && fetch->arrived >= fetch->asked)
+        fetch->due_ms = node->now_ms; /* Ask for the next piece. */
+}
+
+/* Goes through a run that follows chain. With a lineage, notes its events, to write them again.
+ * *ret_is_run: the run is well-formed and has a seal. */
+static int walk_run(struct gossip_node *node, const struct chain_owner *owner,
+                    const struct run *run, struct lineage *lineage, struct chain *chain,
+                    bool *ret_is_run)
+{
+    struct reader reader = {run->data, run->size, 0, false};
+
+    *ret_is_run = false;
+    for (uint64_t seq = run->first; seq <= run->last; seq++) {
+        uint64_t size = read_varint(&reader);
+        const uint8_t *body = NULL;
+        struct frame frame;
+        int error = GOSSIP_OK;
+
+        if (!reader.failed && size <= GOSSIP_BODY_MAX)
+            body = read_bytes(&reader, (size_t)size);
+        if (body == NULL || !frame_read(body, (size_t)size, &frame))
+            return GOSSIP_OK;
+        if (chain_advance(chain, node->crypto, owner, body, (size_t)size, &frame) &&
+            seq != run->last)
+            return GOSSIP_OK;
+        if (lineage != NULL)
+            error = originals_note(node, lineage, seq, chain->hash, &frame);
+        if (error < 0)
+            return error;
+    }
+    *ret_is_run = reader.offset == run->size && run->has_seal;
+    return GOSSIP_OK;
+}
+
+int reissue_take_run(struct gossip_node *node, uint32_t number, const struct run *run,
+                     enum gossip_verdict *ret_verdict)
+{
+    const struct author *author = node->authors.items[number];
+    struct chain_owner owner = {node->identity->cluster, author->stored.key, author->stored.epoch};
+    struct branch_fetch *fetch = find_fetch(&node->reissue, number, run->source);
+    struct chain chain = fetch->chain;
+    bool is_run = false;
+    int error;
+
+    *ret_verdict = GOSSIP_DATAGRAM_DUPLICATE;
+    if (run->first != chain.seq + 1 || memcmp(run->previous, chain.hash, GOSSIP_HASH_SIZE) != 0)
+        return GOSSIP_OK; /* Out of order: we ask for it again. */
+    error = walk_run(node, &owner, run, NULL, &chain, &is_run);
+    if (error < 0)
+        return error;
+    if (!is_run || !seal_verify(node->crypto, chain.hash, owner.key, run->seal)) {
+        *ret_verdict = GOSSIP_DATAGRAM_FORGED;
+        return GOSSIP_OK;
+    }
+    chain = fetch->chain;
+    error = walk_run(node, &owner, run, fetch->lineage, &chain, &is_run);
+    if (error < 0)
+        return error;
+    fetch->chain = chain;
+    fetch->attempts = 0;
+    fetch->due_ms = node->now_ms;
+    if (chain.seq >= fetch->have) {
+        end_fetch(&node->reissue, fetch);
+        settle(&node->reissue, fetch);
+    }
+    *ret_verdict = GOSSIP_DATAGRAM_ACCEPTED;
+    return GOSSIP_OK;
+}
+
+int branch_fetches_go_on(struct gossip_node *node)
+{
+    struct reissue *reissue = &node->reissue;
+
+    for (size_t i = 0; i < reissue->fetch_count; i++) {
+        struct branch_fetch *fetch = &reissue->fetches[i];
+        bool is_alive = node->peers.items[fetch->peer]->state == GOSSIP_PEER_ALIVE;
+        int error;
+
+        if (fetch->is_done || (is_alive && fetch->due_ms > node->now_ms))
+            continue;
+        if (!is_alive || fetch->attempts >= ATTEMPTS_MAX) {
+            /* If the peer is gone, the fetch begins again when we meet the peer; if it does not
+             * answer, after SEEK_AGAIN_MS. */
+            if (is_alive && reissue->seek_ms == 0)
+                reissue->seek_ms = node->now_ms + SEEK_AGAIN_MS;
+            end_fetch(reissue, fetch);
+            reissue->fetches[i--] = reissue->fetches[--reissue->fetch_count];
+            continue;
+        }
+        error = ask(node, fetch);
+        if (error < 0)
+            return error;
+    }
+    return GOSSIP_OK;
+}

@@ -1,0 +1,156 @@
+#include "gossip/sync/reboot.h"
+
+#include <string.h>
+
+#include "gossip/base/bytes.h"
+#include "gossip/members/holdings.h"
+#include "gossip/members/members.h"
+#include "gossip/publish/epoch.h"
+#include "gossip/state/museum.h"
+
+/* A round has time for a few lost datagrams. Its answers grow old: events may move meanwhile. */
+enum { ROUND_PATIENCES = 4 };
+
+static size_t count_epochs(const struct gossip_node *node)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < node->authors.count; i++)
+        count += members_is_self(node, node->authors.items[i]->stored.key);
+    return count;
+}
+
+int reboot_start(struct gossip_node *node, const struct gossip_node_config *config, bool is_new)
+{
+    static const uint8_t unknown[GOSSIP_BOOT_ID_SIZE];
+    struct reboot *reboot = &node->amnesia.reboot;
+
+    if (config->machine_boot == NULL || config->is_offline || MUSEUM(TRUST_REBOOT))
+        return GOSSIP_OK;
+    memcpy(reboot->present, config->machine_boot, GOSSIP_BOOT_ID_SIZE);
+    /* Without the machine's id, only this process may be sure. */
+    if (memcmp(reboot->present, unknown, sizeof(unknown)) == 0)
+        put_fixed(reboot->present, node->amnesia.known_boot, 8);
+    reboot->pause_ms = node->period_ms;
+    reboot->is_unsure = memcmp(reboot->noted, reboot->present, GOSSIP_BOOT_ID_SIZE) != 0 &&
+                        count_epochs(node) < GOSSIP_RESTORABLE_EPOCHS;
+    return is_new ? epoch_note_reboot(node) : GOSSIP_OK;
+}
+
+/* A member that has left may still pass events on. */
+static bool must_answer(const struct peer *peer)
+{
+    return holdings_takes_part(peer) || peer->state == GOSSIP_PEER_ALIVE;
+}
+
+/* A node that knows no member cannot be sure: they may have come after the snapshot. */
+static bool can_all_answer(const struct gossip_node *node)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        if (must_answer(peer) && (peer->state != GOSSIP_PEER_ALIVE || peer->answers == 0))
+            return false;
+        count += must_answer(peer);
+    }
+    return count > 0;
+}
+
+/* With the same records, it knows no member that we do not. */
+static bool has_vouched(const struct gossip_node *node, const struct peer *peer)
+{
+    return !must_answer(peer) ||
+           (peer->vouch == VOUCH_GIVEN && peer->holdings.records == node->records.count);
+}
+
+static void begin_round(struct gossip_node *node)
+{
+    uint64_t patience = 0;
+
+    for (size_t i = 0; i < node->peers.count; i++) {
+        struct peer *peer = node->peers.items[i];
+
+        peer->vouch = VOUCH_ASKED;
+        peer->vouch_after = peer->window.greatest;
+        peer->holdings.records = 0;
+        if (must_answer(peer) && patience < peer_patience(peer))
+            patience = peer_patience(peer);
+    }
+    node->amnesia.reboot.end_ms = node->now_ms + ROUND_PATIENCES * patience;
+}
+
+static int ask(struct gossip_node *node)
+{
+    struct reboot *reboot = &node->amnesia.reboot;
+    int error = GOSSIP_OK;
+
+    reboot->due_ms = reboot->end_ms;
+    for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
+        struct peer *peer = node->peers.items[i];
+
+        if (has_vouched(node, peer) || peer->state != GOSSIP_PEER_ALIVE)
+            continue;
+        if (reboot->due_ms > node->now_ms + peer_patience(peer))
+            reboot->due_ms = node->now_ms + peer_patience(peer);
+        peer_want_exchange(peer);
+        peer_stir(&node->peers, peer);
+        if (peer->vouch == VOUCH_ASKED)
+            error = amnesia_ask(node, i);
+    }
+    return error;
+}
+
+bool reboot_receive(struct gossip_node *node, uint32_t number, const struct wire_hashes *hashes)
+{
+    const struct author *own = node->authors.items[node->self];
+    struct peer *peer = node->peers.items[number];
+    bool knows_more = hashes->have > author_have(own);
+
+    if (!node->amnesia.reboot.is_unsure || peer->vouch != VOUCH_ASKED ||
+        node->box_counter <= peer->vouch_after ||
+        memcmp(hashes->author, own->stored.id, GOSSIP_ID_SIZE) != 0)
+        return false;
+    for (size_t i = 0; i < hashes->entries.size; i += WIRE_HASHES_ENTRY_SIZE)
+        knows_more = knows_more || get_fixed(hashes->entries.data + i, 8) > author_have(own);
+    peer->vouch = knows_more ? VOUCH_NONE : VOUCH_GIVEN;
+    return true;
+}
+
+static bool is_asking(const struct gossip_node *node)
+{
+    return node->amnesia.reboot.is_unsure && node->amnesia.evidence == 0 && !node->read_only;
+}
+
+int reboot_time(struct gossip_node *node)
+{
+    struct reboot *reboot = &node->amnesia.reboot;
+    size_t vouched = 0;
+
+    if (!is_asking(node))
+        return GOSSIP_OK;
+    if (reboot->end_ms != 0 && reboot->end_ms <= node->now_ms) {
+        reboot->end_ms = 0;
+        reboot->due_ms = node->now_ms + reboot->pause_ms;
+        if (reboot->pause_ms < GOSSIP_PERIOD_MAX_MS)
+            reboot->pause_ms *= 2;
+    }
+    if (reboot->end_ms == 0) {
+        if (reboot->due_ms > node->now_ms || !can_all_answer(node))
+            return GOSSIP_OK;
+        begin_round(node);
+    }
+    while (vouched < node->peers.count && has_vouched(node, node->peers.items[vouched]))
+        vouched++;
+    if (vouched == node->peers.count)
+        return epoch_note_reboot(node);
+    return reboot->due_ms <= node->now_ms ? ask(node) : GOSSIP_OK;
+}
+
+uint64_t reboot_deadline(const struct gossip_node *node)
+{
+    const struct reboot *reboot = &node->amnesia.reboot;
+
+    return is_asking(node) && reboot->due_ms > node->now_ms ? reboot->due_ms : UINT64_MAX;
+}

@@ -1,0 +1,121 @@
+/*
+ * Writes exports into a directory. A file gets its name only when it is whole and durable.
+ */
+#include "gossip/retention.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "store/base/files.h"
+
+enum { NAME_SIZE = 64 };
+
+struct file_saver {
+    struct gossip_saver base;
+    FILE *file; /* NULL: no export is being written. */
+    char *directory;
+    char *part;  /* Its path while it is written. */
+    char path[]; /* Of the last export. */
+};
+
+static int begin(struct file_saver *saver)
+{
+    int descriptor;
+
+    unlink(saver->part); /* A crash may have left it. */
+    descriptor = owner_open(saver->part, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW,
+                            owner_of(saver->directory));
+    if (descriptor < 0)
+        return file_error(errno);
+    saver->file = fdopen(descriptor, "w");
+    if (saver->file != NULL)
+        return GOSSIP_OK;
+    close(descriptor);
+    return GOSSIP_ERR_NOMEM;
+}
+
+static int saver_write(struct gossip_saver *base, const uint8_t *bytes, size_t size)
+{
+    struct file_saver *saver = (struct file_saver *)base;
+    int error = saver->file == NULL ? begin(saver) : GOSSIP_OK;
+
+    return error < 0 || fwrite(bytes, 1, size, saver->file) == size ? error : file_error(errno);
+}
+
+/* A restored machine may show a time again, so the name must not be taken. */
+static void choose_path(struct file_saver *saver)
+{
+    time_t now = time(NULL);
+
+    do {
+        char name[NAME_SIZE];
+        struct tm parts;
+
+        strftime(name, sizeof(name), "/before-floor-%Y%m%dT%H%M%SZ.export", gmtime_r(&now, &parts));
+        snprintf(saver->path, strlen(saver->directory) + NAME_SIZE, "%s%s", saver->directory, name);
+        now++;
+    } while (access(saver->path, F_OK) == 0);
+}
+
+static int saver_finish(struct gossip_saver *base, const char **ret_name)
+{
+    struct file_saver *saver = (struct file_saver *)base;
+    struct file_system *files = file_system_real();
+    struct explanation ignored;
+
+    choose_path(saver);
+    if (fflush(saver->file) != 0 || fsync(fileno(saver->file)) < 0 ||
+        rename(saver->part, saver->path) < 0)
+        return file_error(errno);
+    fclose(saver->file);
+    saver->file = NULL;
+    *ret_name = saver->path;
+    return files->ops->sync_directory(files, saver->path, &ignored);
+}
+
+static void saver_discard(struct gossip_saver *base)
+{
+    struct file_saver *saver = (struct file_saver *)base;
+
+    if (saver->file == NULL)
+        return;
+    fclose(saver->file);
+    saver->file = NULL;
+    unlink(saver->part);
+}
+
+int gossip_saver_open(const char *directory, struct gossip_saver **ret_saver)
+{
+    static const struct gossip_saver_ops ops = {sizeof(ops), saver_write, saver_finish,
+                                                saver_discard};
+    struct file_saver *saver = calloc(1, sizeof(*saver) + strlen(directory) + NAME_SIZE);
+
+    if (saver == NULL)
+        return GOSSIP_ERR_NOMEM;
+    saver->base.ops = &ops;
+    saver->directory = strdup(directory);
+    saver->part = file_beside(directory, "/before-floor.part");
+    if (saver->directory == NULL || saver->part == NULL) {
+        gossip_saver_close(&saver->base);
+        return GOSSIP_ERR_NOMEM;
+    }
+    *ret_saver = &saver->base;
+    return GOSSIP_OK;
+}
+
+void gossip_saver_close(struct gossip_saver *base)
+{
+    struct file_saver *saver = (struct file_saver *)base;
+
+    if (saver == NULL)
+        return;
+    saver_discard(base);
+    free(saver->directory);
+    free(saver->part);
+    free(saver);
+}

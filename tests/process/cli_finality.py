@@ -1,0 +1,206 @@
+#!/usr/bin/env python3
+"""What members have stays: remove, evict, admit, take-floor, exports before floors, and --restorable.
+
+usage: cli_finality.py GOSSIP TREE [NAME]...    GOSSIP is the command; NAMEs choose tests
+"""
+
+import glob
+import os
+import pty
+import subprocess
+import sys
+import unittest
+
+from cli_retention import ALL, PATIENTLY, RetentionFixture
+from fixture import GOSSIP, NO, OK, PATIENCE, PERMISSION, environment, gossip, wait_until
+
+TREE = sys.argv.pop(2)
+SCRIPTS = ("revived-value removed-while-lagging locked-out restored-together pruned-fork only-pruner "
+           "archive-behind").split()
+SHORTLY = ("--absent-after", "1s")
+
+
+class FinalityTest(RetentionFixture):
+    def follow(self, name, other):
+        self.do(name, "wait", "clock", self.do(other, "clock", "--token").strip(), *PATIENTLY)
+
+    def assert_warned(self, result, text):
+        self.assertEqual(result.code, OK, result.err)
+        self.assertIn(text, result.err)
+
+    def test_scripts(self):
+        """Those by which the museum shows what happens without each rule."""
+        for script in SCRIPTS:
+            self.check(gossip("lab", "run", os.path.join(TREE, "tests/museum/lab", script + ".lab"),
+                              "--seeds", "1..3", cwd=self.path("")), OK)
+
+    def lagging(self):
+        """c has died. b has its last writes, and does not run; a has missed them."""
+        a = self.up("a")
+        b, c = self.up("b", join=a), self.up("c", join=a)
+        self.do("c", "put", "door", "open")
+        self.do("c", "wait", "received", "c:1", "--by", "2", *PATIENTLY)
+        a.end()
+        self.do("c", "delete", "door")
+        self.do("c", "put", "order", "paid")
+        self.follow("b", "c")
+        b.end()
+        c.end()
+        return self.up("a")
+
+    def test_remove_takes_nothing_back(self):
+        a = self.lagging()
+        self.check(self.call("a", "remove", "c", "nobody"), NO, err="no member is called nobody")
+        self.check(self.call("a", "remove", "a"), NO, err="this node itself")
+        self.assertEqual(self.states("a")["c"], "active")
+        self.assertFalse(self.one("a", "remove", "c")["repeated"])
+        self.assertTrue(self.one("a", "remove", "c")["repeated"])
+        self.up("b", join=a)
+        self.follow("a", "b")
+        self.assertEqual(self.lines("a", "keys"), [{"key": "order", "count": 1}])
+        self.check(self.call("b", "remove", "a"), PERMISSION, err="may not evict")
+        self.up("c", join=a).wait_line("event=evicted")
+        self.check(self.call("c", "publish", "x"), PERMISSION)
+
+    def test_remove_several(self):
+        a = self.up("a")
+        names = ["m%d" % i for i in range(3)]
+        for name in names:
+            member = self.up(name, join=a)
+            a.wait_line("event=member node=" + name)
+            member.end()
+        self.assertEqual([member["name"] for member in self.one("a", "remove", *names)["removed"]], names)
+        self.write("a", 2)
+        self.assertEqual(self.prune("a", *ALL), (2, 0, "nothing"))
+        a.end()
+        self.do("a", "verify")
+        self.assertEqual(self.states("a"), {"a": "active", **dict.fromkeys(names, "evicted")})
+
+    def evict_on_terminal(self, typed, *options):
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        os.write(keyboard, typed)
+        return subprocess.run([GOSSIP, "evict", "--dir", self.path("a"), "c", *options], stdin=terminal,
+                              stderr=terminal, stdout=subprocess.DEVNULL, timeout=PATIENCE,
+                              env=environment(), check=False).returncode
+
+    def test_evict_warns(self):
+        a = self.lagging()
+        self.assertEqual(self.evict_on_terminal(b"\n"), NO)
+        self.assertEqual(self.states("a")["c"], "active")
+        self.assertEqual(self.evict_on_terminal(b"y\n"), OK)
+        self.assertEqual(self.evict_on_terminal(b"", "--yes"), OK)
+        result = self.call("a", "evict", "c")
+        self.assert_warned(result, "no answer from b, which may have more of c")
+        self.assertRegex(result.err, "takes back all that c has written after c:1.*`gossip remove`")
+        b = self.up("b", join=a)
+        self.assertIn("dot=c:2", b.wait_line("value=door"))
+        self.assertIn("event=taken-back dot=c:3", b.wait_line("value=order"))
+
+    def test_evicted_is_told_after_renewals(self):
+        """Also if a key that it does not know has signed its eviction."""
+        a, b = self.pair()
+        b.end()
+        for verb in ("renew", "cluster", "--force"), ("evict", "b"), ("renew", "cluster"):
+            self.do("a", *verb)
+        self.up("b", join=a).wait_line("event=evicted")
+        self.check(self.call("b", "publish", "lost"), PERMISSION)
+
+    def test_admit(self):
+        a, b = self.pair()
+        b.end()
+        self.init("late", cluster=self.path("a/cluster.key"))
+        wait_until(lambda: self.one("a", "status")["peers"]["alive"] == 0, "b is missed")
+        self.assert_warned(self.call("a", "renew", "cluster", "--force"), "b: no answer")
+        self.up("late", join=a)
+        key = self.one("late", "key")["key"]
+        self.assertRegex(a.wait_line("event=stranger"), "node=late .*renew.* key=" + key[:16])
+        self.assertIn("refused: " + key[:16], self.do("a", "peers"))
+        self.assertEqual([stranger["key"] for stranger in self.one("a", "status")["strangers"]], [key])
+        self.check(self.call("a", "admit", "late"), NO, err="digits")
+        self.assertEqual(self.one("a", "admit", key[:8]), {"admitted": "late", "key": key})
+        self.follow("late", "a")
+        self.assertEqual(self.one("late", "status")["renewals"], 1)
+        self.assertNotIn("refused", self.do("a", "peers"))
+
+    def archive_behind(self, *options):
+        """a holds 101 events and does not run. The others have pruned 3 more."""
+        a, b = self.pair(*options)
+        self.up("c", *options, join=b)
+        self.write("b", 100)
+        self.follow("a", "b")
+        a.end()
+        self.write("b", 3)
+        for name in "bc":
+            self.follow(name, "b")
+            wait_until(lambda name=name: self.prune(name, *ALL)[2] == "nothing", "all is pruned")
+        return b
+
+    def assert_exported(self):
+        (path,) = glob.glob(self.path("a/before-floor*"))
+        self.assertEqual(os.stat(path).st_mode & 0o777, 0o600)
+        self.init("reader", cluster=self.path("a/cluster.key"))
+        self.assertEqual(self.one("reader", "import", path)["new"], 101)
+        return path
+
+    def test_export_before_floor(self):
+        b = self.archive_behind(*SHORTLY)
+        os.mkdir(self.path("a/before-floor.part"))  # So that no export can be written.
+        a = self.up("a", *SHORTLY, join=b)
+        wait_until(lambda: self.one("a", "status")["floor"]["gap"] == "unsaved", "the floor waits")
+        self.assertIn("make room", self.do("a", "status"))
+        self.assertEqual(len(self.lines("a", "log")), 101)
+        os.rmdir(self.path("a/before-floor.part"))
+        line = a.wait_line("event=exported count=101")
+        self.follow("a", "b")
+        self.assertIn("file=" + self.assert_exported(), line)
+
+    def test_no_export_of_what_keep_lets_go(self):
+        self.up("a", *SHORTLY, "--keep", "2", join=self.archive_behind(*SHORTLY)).wait_line("event=floor")
+        self.assertEqual(glob.glob(self.path("a/before-floor*")), [])
+
+    def test_export_before_import(self):
+        self.archive_behind(*SHORTLY)
+        self.do("b", "export", self.path("pruned"))
+        result = self.call("a", "import", self.path("pruned"))
+        self.assert_warned(result, "saved in " + self.assert_exported())
+
+    def test_take_floor(self):
+        """b gives a up far too early."""
+        a = self.up("a", "--allow-faults")
+        b = self.up("b", *SHORTLY, join=a)
+        self.up("c", *SHORTLY, join=b)
+        self.do("b", "put", "key", "old")
+        self.follow("a", "b")
+        self.do("a", "wait", "in-step", *PATIENTLY)
+        self.check(self.call("a", "take-floor", "b"), NO, err="ignores no floor")
+        self.request("a", "/v1/faults", "POST", "both * cut").read()
+        self.do("b", "put", "key", "new")
+        for name in "bc":
+            self.follow(name, "b")
+            wait_until(lambda name=name: self.prune(name, *ALL)[2] == "nothing", "all is pruned")
+        self.request("a", "/v1/faults", "POST", "").read()
+        wait_until(lambda: self.one("a", "status")["floor"]["gap"] == "ignored", "a ignores the floor")
+        self.assertIn("`gossip take-floor`", self.do("a", "status"))
+        wait_until(lambda: self.call("a", "take-floor", "b", "--json").out.startswith(b'{"taking":"b"'),
+                   "a knows of the floor of b")
+        self.follow("a", "b")
+        self.assertEqual(self.do("a", "get", "key"), "new")
+
+    def test_restorable(self):
+        """A store without a note of this boot of the machine is as after a reboot."""
+        a, b = self.pair()
+        a.end()
+        b.end()
+        a = self.up("a", "--restorable")
+        self.assertTrue(self.one("a", "status")["restorable"])
+        author = self.one("a", "publish", "x")["dot"].split(":")[0]
+        self.assertIn("a#", author)
+        a.end()
+        self.up("a", "--restorable")
+        self.assertEqual(self.one("a", "publish", "x")["dot"], author + ":3")
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], "-v", *(part for name in sys.argv[2:] for part in ("-k", name))])
