@@ -12,6 +12,8 @@
 #include <string.h>
 
 #include "cmd/args/command.h"
+#include "cmd/base/output.h"
+#include "cmd/server/api/api.h"
 #include "gossip/gossip.h"
 
 /* ---- Text for scdoc, which gives a meaning to _ * \ and some others. ---- */
@@ -510,6 +512,14 @@ static void put_fish(void)
     }
 }
 
+static int put_openapi(void)
+{
+    struct text text = {0};
+
+    api_describe(&text);
+    return (int)output_print(&text);
+}
+
 int main(int argc, char **argv)
 {
     const char *what = argc > 1 ? argv[1] : "";
@@ -524,8 +534,10 @@ int main(int argc, char **argv)
         put_zsh();
     else if (strcmp(what, "fish") == 0)
         put_fish();
+    else if (strcmp(what, "openapi") == 0)
+        return put_openapi();
     else {
-        fprintf(stderr, "usage: pages man [GROUP] | bash | zsh | fish\n");
+        fprintf(stderr, "usage: pages man [GROUP] | bash | zsh | fish | openapi\n");
         return EXIT_FAILURE;
     }
     return fflush(stdout) == 0 && !ferror(stdout) ? EXIT_SUCCESS : EXIT_FAILURE;

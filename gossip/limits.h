@@ -147,6 +147,7 @@ enum { GOSSIP_ONCE_HASH_SIZE = 16 };
 #define GOSSIP_DOMAIN_ROOT        "gossip/root/1"
 #define GOSSIP_DOMAIN_HEAD        "gossip/head/1"
 #define GOSSIP_DOMAIN_ARCHIVE     "gossip/archive/1"
+#define GOSSIP_DOMAIN_COMPLETE    "gossip/complete/1"
 #define GOSSIP_DOMAIN_RENEWAL     "gossip/renewal/1"
 #define GOSSIP_DOMAIN_SECRET      "gossip/secret/1"
 #define GOSSIP_DOMAIN_BEFORE      "gossip/before/1"

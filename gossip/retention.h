@@ -114,7 +114,7 @@ struct gossip_floor {
 /* Shows the floor. INVALID (size), and the error that has stopped the node. */
 int gossip_floor(const struct gossip *gossip, struct gossip_floor *ret_floor);
 
-/* The floor in an archive of a pruned store, and what an import has done with it. */
+/* The floor in an archive of a pruned store, what an import has done with it, and the signer. */
 struct gossip_archive_floor {
     size_t size;      /* sizeof(struct gossip_archive_floor) */
     uint64_t events;  /* Pruned before the export. The archive's events follow these. */
@@ -122,6 +122,11 @@ struct gossip_archive_floor {
     uint64_t skipped; /* Import: pruned events that were never here. 0: the floor was not taken. */
     uint64_t removed; /* Import: events that were here, and are below the floor now. */
     uint64_t dropped; /* Import: values of this node that the floor covers and does not have. */
+    /* Check: the member that has signed that the archive has all its events. Without one the name
+     * is empty, and somebody may have taken events or records out. */
+    char signer_name[GOSSIP_NAME_MAX + 1];
+    uint8_t signer[GOSSIP_KEY_SIZE];
+    bool has_all_authors; /* Else the signer has exported only some. */
 };
 
 /* gossip_archive_check(), which also shows the floor. INVALID (size) too. */

@@ -17,6 +17,11 @@ void json_archive(const struct gossip_archive *archive, const struct gossip_impo
         json_put_number(ret_text, "waiting", imported->waiting);
         json_put_number(ret_text, "refused", imported->refused);
     }
+    json_put_string(ret_text, "signer", *floor->signer_name ? floor->signer_name : NULL);
+    if (*floor->signer_name) {
+        json_put_hex(ret_text, "signer_key", floor->signer, GOSSIP_KEY_SIZE);
+        json_put_flag(ret_text, "all_authors", floor->has_all_authors);
+    }
     if (floor->events > 0) {
         json_put_number(ret_text, "pruned", floor->events);
         json_put_number(ret_text, "values", floor->kept);

@@ -9,6 +9,7 @@
 #include "cmd/args/when.h"
 #include "cmd/base/json_writer.h"
 #include "gossip/base/base64.h"
+#include "gossip/base/hex.h"
 
 bool json_read_cursor(const char *data, size_t size, struct text *ret_text)
 {
@@ -38,28 +39,11 @@ static bool read_clock(const json_t *object, json_clock_entry *visit, void *cont
     return true;
 }
 
-static int digit_value(char digit)
-{
-    if (digit >= '0' && digit <= '9')
-        return digit - '0';
-    return digit >= 'a' && digit <= 'f' ? digit - 'a' + 10 : -1;
-}
-
 static bool read_hex(const json_t *value, uint8_t *ret_bytes, size_t size)
 {
     const char *text = json_string_value(value);
 
-    if (!text || strlen(text) != 2 * size)
-        return false;
-    for (size_t i = 0; i < size; i++) {
-        int high = digit_value(text[2 * i]);
-        int low = digit_value(text[2 * i + 1]);
-
-        if (high < 0 || low < 0)
-            return false;
-        ret_bytes[i] = (uint8_t)(high << 4 | low);
-    }
-    return true;
+    return text && strlen(text) == 2 * size && hex_read(text, size, ret_bytes);
 }
 
 static bool read_data(const json_t *object, struct json_event *event)
@@ -129,7 +113,7 @@ bool json_read_logged(const char *data, size_t size, json_clock_entry *visit, vo
     const char *key = json_string_value(json_object_get(object, "key"));
     const json_t *kind = json_object_get(object, "kind");
     bool is_whole = read_event(object, visit, context, &ret_logged->event) && time &&
-                    when_read(time, 0, &ret_logged->time_ms);
+                    !when_read(time, 0, &ret_logged->time_ms);
     const char *usual = !key ? "event" : ret_logged->event.data ? "put" : "delete";
 
     snprintf(ret_logged->key, sizeof(ret_logged->key), "%s", key ? key : "");

@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "gossip/base/array.h"
+
 void log_filter_clear(struct log_filter *filter)
 {
     free(filter->authors);
@@ -84,15 +86,12 @@ void log_found_clear(struct log_found *found)
 
 int log_found_add(struct log_found *found, struct gossip_dot dot)
 {
-    if (found->count == found->capacity) {
-        size_t capacity = found->capacity ? 2 * found->capacity : 64;
-        struct gossip_dot *dots = realloc(found->dots, capacity * sizeof(*dots));
+    struct gossip_dot *dots =
+        array_reserve(found->dots, &found->capacity, found->count + 1, sizeof(*dots));
 
-        if (!dots)
-            return GOSSIP_ERR_NOMEM;
-        found->dots = dots;
-        found->capacity = capacity;
-    }
+    if (!dots)
+        return GOSSIP_ERR_NOMEM;
+    found->dots = dots;
     found->dots[found->count++] = dot;
     return GOSSIP_OK;
 }

@@ -164,8 +164,10 @@ int names_of(const struct gossip *gossip, struct names **ret_names)
     struct gossip_author *authors = calloc(count ? count : 1, sizeof(*authors));
     int error = authors ? GOSSIP_OK : GOSSIP_ERR_NOMEM;
 
-    for (size_t i = 0; i < count && error == GOSSIP_OK; i++)
+    for (size_t i = 0; i < count && error == GOSSIP_OK; i++) {
         error = gossip_author(gossip, (uint32_t)i, &authors[i]);
+        authors[i].cut = author_has_ended(gossip, (uint32_t)i);
+    }
     if (error == GOSSIP_OK)
         error = names_create(authors, count, is_first_epoch, (void *)(uintptr_t)gossip, ret_names);
     free(authors);

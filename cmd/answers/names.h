@@ -25,8 +25,8 @@ struct names;
 /* Whether an author is the first epoch of its key. */
 typedef bool names_first(void *context, uint32_t author);
 
-/* authors[i].number must be i. authors is lent for the call. Calls is_first only for authors that
- * share a name. NOMEM. */
+/* authors[i].number must be i, and cut tells only whether it has ended. authors is lent for the
+ * call. Calls is_first only for authors that share a name. NOMEM. */
 int names_create(const struct gossip_author *authors, size_t count, names_first *is_first,
                  void *context, struct names **ret_names);
 void names_destroy(struct names *names);

@@ -5,11 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/colour.h"
-#include "gossip/renewal.h"
 #include "cmd/answers/members.h"
-#include "cmd/base/full_disk.h"
 #include "cmd/answers/plain_retention.h"
+#include "cmd/base/colour.h"
+#include "cmd/base/full_disk.h"
+#include "cmd/base/units.h"
+#include "gossip/renewal.h"
 
 enum {
     TIME_WIDTH = 24, /* 2026-01-02T03:04:05.678Z */
@@ -159,12 +160,8 @@ static void add_duration(struct text *text, uint64_t ms)
 {
     if (ms == UINT64_MAX)
         text_add(text, "never");
-    else if (ms < 120000)
-        text_print(text, "%" PRIu64 ".%" PRIu64 " s ago", ms / 1000, ms % 1000 / 100);
-    else if (ms < UINT64_C(2) * 3600 * 1000)
-        text_print(text, "%" PRIu64 " min ago", ms / 60000);
     else
-        text_print(text, "%" PRIu64 " h ago", ms / 3600000);
+        text_print(text, "%s ago", units_write_roughly(ms).text);
 }
 
 enum { PEER_COLUMNS = 10 };

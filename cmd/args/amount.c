@@ -1,80 +1,5 @@
 #include "cmd/args/amount.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
-
-#define DIGITS     "0123456789"
-#define AMOUNT_MAX UINT64_C(9000000000000000) /* Every JSON reader keeps it exact. */
-
-enum measure { MEASURE_TIME, MEASURE_SIZE, MEASURE_EVENTS };
-
-/* Of each measure, the largest first. */
-static const struct unit {
-    const char *word;
-    enum measure measure;
-    uint64_t factor;
-} units[] = {
-    {"d", MEASURE_TIME, 86400000},
-    {"h", MEASURE_TIME, 3600000},
-    {"min", MEASURE_TIME, 60000},
-    {"s", MEASURE_TIME, 1000},
-    {"ms", MEASURE_TIME, 1},
-    {"TiB", MEASURE_SIZE, UINT64_C(1) << 40},
-    {"TB", MEASURE_SIZE, UINT64_C(1000000000000)},
-    {"GiB", MEASURE_SIZE, 1 << 30},
-    {"GB", MEASURE_SIZE, 1000000000},
-    {"MiB", MEASURE_SIZE, 1 << 20},
-    {"MB", MEASURE_SIZE, 1000000},
-    {"KiB", MEASURE_SIZE, 1 << 10},
-    {"kB", MEASURE_SIZE, 1000},
-    {"KB", MEASURE_SIZE, 1000},
-    {"B", MEASURE_SIZE, 1},
-    {"", MEASURE_EVENTS, 1},
-};
-
-enum { UNITS = sizeof(units) / sizeof(units[0]) };
-
-/* Reads 25 or 25e3. Returns the text after it; NULL if there is no number. A number that is too
- * large stays above AMOUNT_MAX. */
-static const char *read_number(const char *text, uint64_t *ret_number)
-{
-    char *end;
-
-    if (strspn(text, DIGITS) == 0)
-        return NULL;
-    *ret_number = strtoull(text, &end, 10);
-    if (*end == 'e' && strspn(end + 1, DIGITS) > 0)
-        for (uint64_t power = strtoull(end + 1, &end, 10);
-             power > 0 && *ret_number > 0 && *ret_number <= AMOUNT_MAX; power--)
-            *ret_number *= 10;
-    return end;
-}
-
-/* Returns what is wrong with text, or NULL. */
-static const char *read_amount(const char *text, enum measure *ret_measure, uint64_t *ret_amount)
-{
-    uint64_t number;
-    const char *word = read_number(text, &number);
-
-    if (!word || *word == '.' || *word == ',')
-        return "does not begin with a whole number";
-    for (const struct unit *unit = units; unit < units + UNITS; unit++) {
-        if (strcmp(word, unit->word) != 0)
-            continue;
-        if (number > AMOUNT_MAX / unit->factor)
-            return "is too large";
-        *ret_measure = unit->measure;
-        *ret_amount = number * unit->factor;
-        return NULL;
-    }
-    if (strlen(word) == 1 && strchr("mM", *word))
-        return "could mean minutes, months, megabytes or millions";
-    if (strlen(word) == 1 && strchr("kKgGtT", *word))
-        return "could mean bytes or events";
-    return "has an unknown unit";
-}
-
 static bool refuse(struct command_line *line, const char *option, const char *fault,
                    const char *next)
 {
@@ -84,26 +9,18 @@ static bool refuse(struct command_line *line, const char *option, const char *fa
 
 bool amount_read_time(struct command_line *line, const char *option, uint64_t *ret_ms)
 {
-    enum measure measure = MEASURE_TIME;
-    uint64_t ms = 0;
-    const char *fault = read_amount(optarg, &measure, &ms);
-
-    if (!fault && measure != MEASURE_TIME)
-        fault = "has no unit of time";
-    if (fault)
-        return refuse(line, option, fault, "write 90s, 10min, 12h or 30d");
-    *ret_ms = ms;
-    return true;
+    return command_line_read_amount(line, option,
+                                    (struct command_range){MEASURE_TIME, 0, 0, UNITS_MAX}, ret_ms);
 }
 
 bool amount_read_keep(struct command_line *line, struct gossip_retention *rules)
 {
     uint64_t *const rule_of[] = {[MEASURE_TIME] = &rules->keep_ms,
                                  [MEASURE_SIZE] = &rules->keep_bytes,
-                                 [MEASURE_EVENTS] = &rules->keep_events};
+                                 [MEASURE_COUNT] = &rules->keep_events};
     enum measure measure = MEASURE_TIME;
     uint64_t amount = 0;
-    const char *fault = read_amount(optarg, &measure, &amount);
+    const char *fault = units_read_any(optarg, &measure, &amount);
 
     if (fault)
         return refuse(line, "--keep", fault,
@@ -127,22 +44,19 @@ bool amount_has_rule(const struct gossip_retention *rules)
 
 void amount_add_rules(struct text *text, const struct gossip_retention *rules)
 {
-    uint64_t amounts[] = {[MEASURE_TIME] = rules->keep_ms,
-                          [MEASURE_SIZE] = rules->keep_bytes,
-                          [MEASURE_EVENTS] = rules->keep_events};
     const char *separator = "";
 
-    for (const struct unit *unit = units; unit < units + UNITS; unit++) {
-        uint64_t amount = amounts[unit->measure];
-
-        if (amount == 0 || amount % unit->factor != 0)
-            continue;
-        text_print(text, "%sthe %s %" PRIu64 "%s", separator,
-                   unit->measure == MEASURE_TIME ? "last" : "newest", amount / unit->factor,
-                   unit->word);
-        if (unit->measure == MEASURE_EVENTS)
-            text_add(text, amount == 1 ? " event" : " events");
-        amounts[unit->measure] = 0;
+    if (rules->keep_ms > 0) {
+        text_print(text, "the last %s", units_write(MEASURE_TIME, rules->keep_ms).text);
         separator = " and ";
     }
+    if (rules->keep_bytes > 0) {
+        text_print(text, "%sthe newest %s", separator,
+                   units_write(MEASURE_SIZE, rules->keep_bytes).text);
+        separator = " and ";
+    }
+    if (rules->keep_events > 0)
+        text_print(text, "%sthe newest %s event%s", separator,
+                   units_write(MEASURE_COUNT, rules->keep_events).text,
+                   rules->keep_events == 1 ? "" : "s");
 }

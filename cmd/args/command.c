@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <stdarg.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -190,14 +189,39 @@ static void refuse_option(struct command_line *line)
             return;
         }
     }
-    command_line_refuse(line, "the option %s is not known or needs no value", word);
+    if (line->command->takes_text)
+        command_line_refuse(line,
+                            "the option %.40s is not known or needs no value; before a key or text "
+                            "that begins with -, put --",
+                            word);
+    else
+        command_line_refuse(line, "the option %s is not known or needs no value", word);
+}
+
+/* Says if an option replaces the value that it had before. */
+static void note_value(struct command_line *line, int id)
+{
+    size_t i = 0;
+
+    while (i < line->option_count && line->options[i].val != id)
+        i++;
+    if (i == line->option_count || line->options[i].has_arg == no_argument)
+        return;
+    for (const struct command_option *own = line->command->options; own && own->name; own++)
+        if (own->id == id && own->repeats)
+            return;
+    if (line->values[i] && strcmp(line->values[i], optarg) != 0)
+        complain("%s: --%s takes one value, so %s is not used, but the later %s",
+                 line->command->name, line->options[i].name, line->values[i], optarg);
+    line->values[i] = optarg;
 }
 
 int command_line_next(struct command_line *line)
 {
     for (;;) {
-        int option = getopt_long(line->argc, line->argv, ":", line->options, NULL);
+        int option = getopt_long(line->argc, line->argv, ":h", line->options, NULL);
 
+        note_value(line, option);
         switch (option) {
         case 'd':
             line->directory = optarg;
@@ -271,53 +295,47 @@ bool command_line_check(struct command_line *line, int minimum, int maximum)
            command_line_check_directory(line);
 }
 
-/* Reads a number and its unit; without a unit, seconds. */
-static bool read_duration(const char *text, uint64_t *ret_ms)
+bool command_line_read_amount(struct command_line *line, const char *option,
+                              struct command_range range, uint64_t *ret_amount)
 {
-    static const struct {
-        const char *word;
-        uint64_t ms;
-    } units[] = {{"ms", 1}, {"s", 1000}, {"", 1000}, {"m", 60000}, {"h", 3600000}};
-    uint64_t number = 0;
-    const char *digit = text;
+    static const char *const kinds[][2] = {
+        [MEASURE_TIME] = {"a time", ", such as 500ms, 10s or 1h30m"},
+        [MEASURE_SIZE] = {"a size", ", such as 4096, 64KiB or 1.5GB"},
+        [MEASURE_RATE] = {"a rate", ", such as 64KiB/s or 2Mbit/s"},
+        [MEASURE_COUNT] = {"a whole number", ""},
+    };
+    uint64_t amount = 0;
+    const char *fault = units_read(optarg, strlen(optarg), range.measure, range.bare, &amount);
+    bool has_maximum = range.maximum < UNITS_MAX;
 
-    for (; *digit >= '0' && *digit <= '9' && number <= UINT32_MAX; digit++)
-        number = number * 10 + (uint64_t)(*digit - '0');
-    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]) && digit != text; i++) {
-        if (strcmp(digit, units[i].word) == 0) {
-            *ret_ms = number * units[i].ms;
-            return true;
-        }
+    if (!fault && amount >= range.minimum && amount <= range.maximum) {
+        *ret_amount = amount;
+        return true;
     }
+    command_line_refuse(
+        line, "%s is %s from %s %s%s%s, not \"%s\"%s%s", option, kinds[range.measure][0],
+        units_write(range.measure, range.minimum).text, has_maximum ? "to " : "on",
+        has_maximum ? units_write(range.measure, range.maximum).text : "", kinds[range.measure][1],
+        optarg, fault ? ", which " : "", fault ? fault : "");
     return false;
 }
 
-static void print_duration(uint32_t ms, char ret_text[16])
+bool command_line_read_small(struct command_line *line, const char *option,
+                             struct command_range range, uint32_t *ret_amount)
 {
-    if (ms % 3600000 == 0)
-        snprintf(ret_text, 16, "%" PRIu32 "h", ms / 3600000);
-    else if (ms % 1000 == 0)
-        snprintf(ret_text, 16, "%" PRIu32 "s", ms / 1000);
-    else
-        snprintf(ret_text, 16, "%" PRIu32 "ms", ms);
+    uint64_t amount;
+
+    if (!command_line_read_amount(line, option, range, &amount))
+        return false;
+    *ret_amount = (uint32_t)amount;
+    return true;
 }
 
 bool command_line_read_duration(struct command_line *line, const char *option, uint32_t minimum_ms,
                                 uint32_t maximum_ms, uint32_t *ret_ms)
 {
-    char minimum[16];
-    char maximum[16];
-    uint64_t ms;
-
-    if (read_duration(optarg, &ms) && ms >= minimum_ms && ms <= maximum_ms) {
-        *ret_ms = (uint32_t)ms;
-        return true;
-    }
-    print_duration(minimum_ms, minimum);
-    print_duration(maximum_ms, maximum);
-    command_line_refuse(line, "%s is a time from %s to %s, such as 10s or 500ms, not \"%s\"",
-                        option, minimum, maximum, optarg);
-    return false;
+    return command_line_read_small(
+        line, option, (struct command_range){MEASURE_TIME, 1000, minimum_ms, maximum_ms}, ret_ms);
 }
 
 bool command_line_read_key(struct command_line *line, const char *option, const char *text,
@@ -336,11 +354,6 @@ bool command_line_read_key(struct command_line *line, const char *option, const 
 
 bool command_line_read_count(struct command_line *line, const char *option, uint64_t *ret_count)
 {
-    char *rest;
-
-    *ret_count = strtoull(optarg, &rest, 10);
-    if (optarg[0] >= '1' && optarg[0] <= '9' && !*rest && strlen(optarg) <= 15)
-        return true;
-    command_line_refuse(line, "%s is a whole number from 1 on, not \"%s\"", option, optarg);
-    return false;
+    return command_line_read_amount(
+        line, option, (struct command_range){MEASURE_COUNT, 1, 1, UNITS_MAX}, ret_count);
 }

@@ -5,6 +5,7 @@
 #define CMD_COMMAND_H
 
 #include "cmd/base/exit.h"
+#include "cmd/base/units.h"
 #include "gossip/limits.h"
 
 #include <getopt.h>
@@ -29,6 +30,7 @@ struct command_option {
     const char *name;  /* NULL ends the list. */
     int id;            /* 'A' to 'Z': what command_line_next() returns. */
     bool is_newer;     /* Its verb was released without it: it takes no abbreviation from others. */
+    bool repeats;      /* It may be given several times, or its verb refuses that. */
     const char *value; /* What help calls the option's value; NULL: it has none. */
     enum command_offer offers;
     const char *words; /* Separated by spaces. */
@@ -58,6 +60,7 @@ struct command {
     const char *text;                     /* The description, in paragraphs. */
     const struct command_option *options; /* Its own options; NULL: none. */
     bool nowhere;                         /* It does not take --dir. */
+    bool takes_text;                      /* An argument may begin with a dash. */
     const char *json;     /* What --json prints, in one line; NULL: it does not take --json. */
     const char *notes;    /* More text after the options, in paragraphs; NULL: none. */
     const char *examples; /* Example command lines. */
@@ -84,6 +87,7 @@ struct command_line {
     /* For getopt_long(): option_count options, then abbreviations that older options keep. */
     struct option options[COMMAND_OPTIONS_MAX + COMMAND_ABBREVIATIONS_MAX + 4];
     size_t option_count;
+    const char *values[COMMAND_OPTIONS_MAX + 3]; /* The last value of each. */
     char abbreviations[COMMAND_ABBREVIATIONS_MAX][16];
     int argc;
     char **argv;
@@ -118,12 +122,24 @@ void command_line_refuse(struct command_line *line, const char *format, ...)
 bool command_line_read_key(struct command_line *line, const char *option, const char *text,
                            uint8_t ret_key[GOSSIP_KEY_SIZE]);
 
-/* Reads optarg as a time, such as 500ms, 10s, 10, 2m or 1h. If it is not a time from minimum_ms to
- * maximum_ms, sets line->ended and returns false. */
+struct command_range {
+    enum measure measure;
+    uint64_t bare; /* As for units_read(). */
+    uint64_t minimum;
+    uint64_t maximum;
+};
+
+/* Reads optarg. If it is not in range, sets line->ended and returns false. */
+bool command_line_read_amount(struct command_line *line, const char *option,
+                              struct command_range range, uint64_t *ret_amount);
+bool command_line_read_small(struct command_line *line, const char *option,
+                             struct command_range range, uint32_t *ret_amount);
+
+/* The same for a time; without a unit, in seconds. */
 bool command_line_read_duration(struct command_line *line, const char *option, uint32_t minimum_ms,
                                 uint32_t maximum_ms, uint32_t *ret_ms);
 
-/* Reads optarg as a number from 1 on. If it is none, sets line->ended and returns false. */
+/* The same for a number from 1 on. */
 bool command_line_read_count(struct command_line *line, const char *option, uint64_t *ret_count);
 
 /* Prints that there is no verb called name. */

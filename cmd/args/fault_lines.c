@@ -3,10 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cmd/base/units.h"
 #include "gossip/base/typed.h"
 #include "transport/address.h"
 
-enum { LINE_MAX_SIZE = 256, WORD_MAX = 64, FRACTION_DIGITS = 4 };
+enum { LINE_MAX_SIZE = 256, WORD_MAX = 64 };
 
 /* The rest of a line, and the current word. */
 struct words {
@@ -30,49 +31,23 @@ static bool next_word(struct words *words)
     return size > 0;
 }
 
-static const char *read_digits(const char *text, uint32_t *ret_number)
-{
-    uint32_t number = 0;
-
-    for (; *text >= '0' && *text <= '9' && number < 10000000; text++)
-        number = number * 10 + (uint32_t)(*text - '0');
-    *ret_number = number;
-    return text;
-}
-
-/* Reads a time such as 20ms or 2s. */
 static bool read_time(const char *text, uint32_t *ret_ms)
 {
-    uint32_t number;
-    const char *unit = read_digits(text, &number);
-    bool is_seconds = strcmp(unit, "s") == 0;
+    uint64_t ms = 0;
+    bool fits = !units_read(text, strlen(text), MEASURE_TIME, 0, &ms) && ms <= FAULTS_TIME_MAX_MS;
 
-    if (unit == text || !(is_seconds || strcmp(unit, "ms") == 0) || number > FAULTS_TIME_MAX_MS)
-        return false;
-    *ret_ms = is_seconds ? number * 1000 : number;
-    return *ret_ms <= FAULTS_TIME_MAX_MS;
+    *ret_ms = (uint32_t)ms;
+    return fits;
 }
 
 /* Reads a share such as 5% or 0.25%, as parts per million. */
 static bool read_share(const char *text, uint32_t *ret_ppm)
 {
-    uint32_t whole;
-    uint32_t part = 0;
-    const char *at = read_digits(text, &whole);
+    uint64_t ppm = 0;
+    bool fits = units_read_own(text, strlen(text), &(struct unit){"%", 10000}, 1, 1000000, &ppm);
 
-    if (at == text || whole > 100)
-        return false;
-    if (*at == '.') {
-        const char *digit = ++at;
-        uint32_t weight = 1000;
-
-        for (; *at >= '0' && *at <= '9' && at - digit < FRACTION_DIGITS; at++, weight /= 10)
-            part += (uint32_t)(*at - '0') * weight;
-        if (at == digit)
-            return false;
-    }
-    *ret_ppm = whole * 10000 + part;
-    return strcmp(at, "%") == 0 && *ret_ppm <= 1000000;
+    *ret_ppm = (uint32_t)ppm;
+    return fits;
 }
 
 /* Reads "*", "127.0.0.1", "127.0.0.1:7002", "[::1]" or "[::1]:7002". */
@@ -129,7 +104,7 @@ static const char *read_fault(struct words *words, struct fault *fault)
     if (!fault->is_in && !fault->is_out)
         return "in, out or both";
     if (!next_word(words) || !read_peer(words->word, fault))
-        return "a peer: *, or an address in digits, with or without a port";
+        return "a peer: *, or an address in digits, with or without a port; IPv6 in brackets";
     while (next_word(words))
         if (!read_effect(words, fault))
             return "cut, latency or jitter with a time (20ms, 2s, up to 60s), loss or duplicate "

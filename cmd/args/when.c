@@ -4,6 +4,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "cmd/base/units.h"
+
 /* Reads exactly count digits, as a number from low to high. */
 static bool read_digits(const char **text, int count, int low, int high, int *ret_number)
 {
@@ -85,7 +87,24 @@ static bool read_offset(const char **text, int64_t *ret_seconds)
     return true;
 }
 
-static bool read_point(const char *text, uint64_t *ret_ms)
+/* Reads 04:05, 04:05:06 or 04:05:06.789. A leap second is the first of the next minute. */
+static bool read_hour(const char **text, struct tm *parts, int *ret_ms)
+{
+    return read_mark(text, "Tt ") && read_digits(text, 2, 0, 23, &parts->tm_hour) &&
+           read_mark(text, ":") && read_digits(text, 2, 0, 59, &parts->tm_min) &&
+           (!read_mark(text, ":") ||
+            (read_digits(text, 2, 0, 60, &parts->tm_sec) && read_fraction(text, ret_ms)));
+}
+
+static bool is_local_utc(struct tm parts)
+{
+    time_t seconds = timegm(&parts);
+
+    tzset();
+    return localtime_r(&seconds, &parts) && parts.tm_gmtoff == 0;
+}
+
+static const char *read_point(const char *text, uint64_t *ret_ms)
 {
     struct tm parts;
     int64_t offset = 0;
@@ -93,45 +112,29 @@ static bool read_point(const char *text, uint64_t *ret_ms)
     int fraction = 0;
 
     if (!read_date(&text, &parts))
-        return false;
+        return "has no date from 1970 on";
     if (*text) {
-        /* A leap second counts as the first second of the next minute. */
-        if (!read_mark(&text, "Tt ") || !read_digits(&text, 2, 0, 23, &parts.tm_hour) ||
-            !read_mark(&text, ":") || !read_digits(&text, 2, 0, 59, &parts.tm_min) ||
-            !read_mark(&text, ":") || !read_digits(&text, 2, 0, 60, &parts.tm_sec) ||
-            !read_fraction(&text, &fraction) || !read_offset(&text, &offset) || *text)
-            return false;
+        if (!read_hour(&text, &parts, &fraction))
+            return "has no time of day after its date";
+        if (!*text && !is_local_utc(parts))
+            return "could be in UTC or in local time without Z or an offset such as +01:00";
+        if (*text && (!read_offset(&text, &offset) || *text))
+            return "does not end with Z or an offset such as +01:00";
     }
     ms = ((int64_t)timegm(&parts) - offset) * 1000 + fraction;
     *ret_ms = ms > 0 ? (uint64_t)ms : 0;
-    return true;
+    return NULL;
 }
 
-static bool read_ago(const char *text, uint64_t now_ms, uint64_t *ret_ms)
+const char *when_read(const char *text, uint64_t now_ms, uint64_t *ret_ms)
 {
-    static const struct {
-        const char *word;
-        uint64_t ms;
-    } units[] = {{"ms", 1}, {"s", 1000}, {"", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
-    uint64_t number = 0;
-    const char *digit = text;
+    const char *fault;
+    uint64_t ago;
 
-    for (; *digit >= '0' && *digit <= '9' && number <= UINT32_MAX; digit++)
-        number = number * 10 + (uint64_t)(*digit - '0');
-    if (digit == text || number > UINT32_MAX)
-        return false;
-    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
-        uint64_t ago = number * units[i].ms;
-
-        if (strcmp(digit, units[i].word) != 0)
-            continue;
+    if (text[strspn(text, "0123456789")] == '-' && *text != '-')
+        return read_point(text, ret_ms);
+    fault = units_read(text, strlen(text), MEASURE_TIME, 1000, &ago);
+    if (!fault)
         *ret_ms = ago < now_ms ? now_ms - ago : 0;
-        return true;
-    }
-    return false;
-}
-
-bool when_read(const char *text, uint64_t now_ms, uint64_t *ret_ms)
-{
-    return read_ago(text, now_ms, ret_ms) || read_point(text, ret_ms);
+    return fault;
 }

@@ -9,45 +9,77 @@
 #include "cmd/base/text_file.h"
 #include "gossip/limits.h"
 
-/* Stops when the data is too large. Returns false on failure, see errno. */
-static bool read_all(int file, struct text *ret_data)
+const char *input_name(const char *path)
 {
-    char block[16384];
+    return strcmp(path, "-") == 0 ? "standard input" : path;
+}
 
-    while (ret_data->size <= GOSSIP_PAYLOAD_MAX && !ret_data->failed) {
-        ssize_t count = read(file, block, sizeof(block));
+int input_open(const char *path)
+{
+    return strcmp(path, "-") == 0 ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
+                                  : open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+}
 
-        if (count == 0)
-            break;
-        if (count > 0)
-            text_add_bytes(ret_data, block, (size_t)count);
-        else if (errno == EAGAIN)
-            poll(&(struct pollfd){.fd = file, .events = POLLIN}, 1, -1);
-        else if (errno != EINTR)
-            return false;
+static ssize_t read_some(int file, void *block, size_t size)
+{
+    for (;;) {
+        ssize_t count = read(file, block, size);
+
+        if (count >= 0 || (errno != EAGAIN && errno != EINTR))
+            return count;
+        poll(&(struct pollfd){.fd = file, .events = POLLIN}, 1, -1);
     }
-    return true;
+}
+
+enum exit_code input_read_up_to(const char *path, size_t maximum, const char *next,
+                                struct text *ret_data)
+{
+    char block[4096];
+    int file = input_open(path);
+    enum exit_code code = EXIT_OK;
+    ssize_t count = 0;
+
+    if (file < 0)
+        return complain_of_system("cannot open", input_name(path), next);
+    while (ret_data->size <= maximum && !ret_data->failed &&
+           (count = read_some(file, block, sizeof(block))) > 0)
+        text_add_bytes(ret_data, block, (size_t)count);
+    if (count < 0) {
+        code = complain_of_system("cannot read", input_name(path), next);
+    } else if (ret_data->failed) {
+        complain("no memory for %s; free some and try again", input_name(path));
+        code = EXIT_MEMORY;
+    }
+    close(file);
+    return code;
 }
 
 enum exit_code input_read(const char *verb, const char *path, struct text *ret_data)
 {
-    bool is_standard = strcmp(path, "-") == 0;
-    int file = is_standard ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-    enum exit_code code = EXIT_OK;
+    enum exit_code code =
+        input_read_up_to(path, GOSSIP_PAYLOAD_MAX, "nothing was published", ret_data);
 
-    if (file < 0 || !read_all(file, ret_data)) {
-        code = complain_of_system("cannot read", is_standard ? "standard input" : path,
-                                  "nothing was published");
-    } else if (ret_data->failed) {
-        complain("%s: no memory for the payload; free some and try again", verb);
-        code = EXIT_MEMORY;
-    } else if (ret_data->size > GOSSIP_PAYLOAD_MAX) {
-        complain("%s: the payload is larger than %d bytes, which no node publishes at once; "
-                 "split it",
-                 verb, GOSSIP_PAYLOAD_MAX);
-        code = EXIT_NO;
-    }
-    if (!is_standard && file >= 0)
+    if (code != EXIT_OK || ret_data->size <= GOSSIP_PAYLOAD_MAX)
+        return code;
+    complain("%s: the payload is larger than %d bytes, which no node publishes at once; split it",
+             verb, GOSSIP_PAYLOAD_MAX);
+    return EXIT_NO;
+}
+
+enum exit_code input_copy(const char *path, struct output *output)
+{
+    char block[65536];
+    int file = input_open(path);
+    enum exit_code code = EXIT_OK;
+    ssize_t count = -1;
+
+    while (file >= 0 && code == EXIT_OK && !output->closed &&
+           (count = read_some(file, block, sizeof(block))) > 0)
+        code = output_write(output, block, (size_t)count);
+    if (count < 0)
+        code = complain_of_system("cannot read", input_name(path),
+                                  "check that it is a file, and who may read it");
+    if (file >= 0)
         close(file);
     return code;
 }

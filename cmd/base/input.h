@@ -1,14 +1,29 @@
 /*
- * Reads what a verb is to write. These functions print an error unless they return EXIT_OK.
+ * Reads the files that a user names. The path "-" is standard input. Functions that return an enum
+ * exit_code print an error unless it is EXIT_OK.
  */
 #ifndef CMD_INPUT_H
 #define CMD_INPUT_H
 
 #include "cmd/base/exit.h"
+#include "cmd/base/output.h"
 #include "cmd/base/text.h"
 
-/* Adds the file path to ret_data, byte for byte; "-" is standard input. Fails if it is larger than
- * any node accepts. */
+/* What messages call the file. */
+const char *input_name(const char *path);
+
+/* Returns what open() returns. */
+int input_open(const char *path);
+
+/* Adds the file to ret_data. Stops a few thousand bytes after maximum, so that the caller can see
+ * that it is too large. next says what the user can do if it cannot be read. */
+enum exit_code input_read_up_to(const char *path, size_t maximum, const char *next,
+                                struct text *ret_data);
+
+/* Writes the whole file to output. */
+enum exit_code input_copy(const char *path, struct output *output);
+
+/* Adds a payload to ret_data, byte for byte. Fails if it is larger than any node accepts. */
 enum exit_code input_read(const char *verb, const char *path, struct text *ret_data);
 
 /* Adds the value of an option that takes a token: the token itself, or @FILE. Does nothing if

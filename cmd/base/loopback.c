@@ -17,7 +17,9 @@ const char *loopback_read(const char *text, struct gossip_address *ret_address)
 
     if (address_parse(text, &parts, &reason) < 0)
         return reason;
-    if (parts.host == ADDRESS_HOST_NAME)
+    if (parts.host == ADDRESS_HOST_NAME && strcasecmp(parts.name, "localhost") == 0)
+        memcpy(parts.ip, (uint8_t[16]){[10] = 0xff, [11] = 0xff, 127, 0, 0, 1}, sizeof(parts.ip));
+    else if (parts.host == ADDRESS_HOST_NAME)
         return "write the address in digits, as 127.0.0.1:9464 or [::1]:9464";
     if (parts.host == ADDRESS_HOST_EMPTY)
         return "an address of this machine alone is needed, as 127.0.0.1:9464 or [::1]:9464";

@@ -3,12 +3,17 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <string.h>
 #include <unistd.h>
 
 enum exit_code output_create(const char *path, struct output *ret_output)
 {
-    int file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC | O_NOCTTY, 0600);
+    int file;
 
+    *ret_output = (struct output){0};
+    if (strcmp(path, "-") == 0)
+        return EXIT_OK;
+    file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC | O_NOCTTY, 0600);
     if (file < 0 && errno == EEXIST) {
         complain("%s exists already, and was left as it is; name another file", path);
         return EXIT_NO;

@@ -17,7 +17,7 @@ struct output {
     int file;
 };
 
-/* Creates the file path with mode 0600. EXIT_NO if it exists. */
+/* Creates the file path with mode 0600. EXIT_NO if it exists. "-" is standard output. */
 enum exit_code output_create(const char *path, struct output *ret_output);
 
 /* Writes all of data[size]. On failure prints an error and returns EXIT_INPUT_OUTPUT. */

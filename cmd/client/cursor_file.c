@@ -10,7 +10,9 @@
 
 #include "cmd/base/text_file.h"
 #include "gossip/base/typed.h"
+#include "gossip/gossip.h"
 #include "store/base/files.h"
+#include "store/base/lock.h"
 #include "store/base/owner.h"
 
 enum { CURSOR_MAX = 1 << 20 };
@@ -26,6 +28,21 @@ static enum exit_code complain_of_memory(void)
 {
     complain("no memory for a cursor; free some and try again");
     return EXIT_MEMORY;
+}
+
+enum exit_code cursor_file_lock(const char *path, const char *ending, bool is_quiet, int *ret_lock)
+{
+    struct explanation explanation;
+    char *beside = file_beside(path, ending);
+    int error;
+
+    if (!beside)
+        return complain_of_memory();
+    error = lock_acquire(beside, path, owner_of(path), ret_lock, &explanation);
+    free(beside);
+    if (error < 0 && !(is_quiet && error == GOSSIP_ERR_LOCKED))
+        complain("%s", explanation.text);
+    return exit_for(error);
 }
 
 enum exit_code cursor_file_read(const char *path, struct text *ret_cursor)

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "gossip/format/identity.h"
 #include "store/sqlite/sqlite.h"
 
 enum { EXPLANATION_SIZE = 1024 };
@@ -206,11 +207,49 @@ enum exit_code directory_identity(const struct directory *directory,
     return error < 0 ? report(error, &complaint) : directory_key(directory, ret_identity);
 }
 
-enum exit_code directory_cluster(const char *path, struct gossip_cluster **ret_cluster)
+static void tell_of_next_cluster(const char *path)
+{
+    char next[PATH_MAX];
+    char *real = realpath(path, NULL);
+
+    if (real && snprintf(next, sizeof(next), "%s.next", real) < PATH_MAX && access(next, F_OK) == 0)
+        complain(
+            "a renewal of %s was interrupted; repeat `gossip renew cluster`, which completes it",
+            path);
+    free(real);
+}
+
+void directory_tell_of_renewals(const struct directory *directory,
+                                const struct gossip_identity *identity)
+{
+    char *cluster = directory_file(directory, DIRECTORY_CLUSTER);
+    uint8_t seed[GOSSIP_SEED_SIZE] = {0};
+    int file = openat(directory->descriptor, DIRECTORY_NEXT_KEY,
+                      O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+
+    if (file >= 0 && read(file, seed, sizeof(seed)) >= 0 &&
+        memcmp(seed, identity->seed, sizeof(seed)) != 0)
+        complain("a renewal of the key in %s was interrupted, and the old key may be evicted; stop "
+                 "the node and repeat `gossip renew node`, which completes it",
+                 directory->path);
+    if (file >= 0)
+        close(file);
+    gossip_wipe(seed, sizeof(seed));
+    tell_of_next_cluster(cluster);
+    free(cluster);
+}
+
+enum exit_code directory_cluster_quietly(const char *path, struct gossip_cluster **ret_cluster)
 {
     struct complaint complaint;
 
-    return report(node_files_cluster(path, &complaint, ret_cluster), &complaint);
+    return report(node_files_cluster(path, true, &complaint, ret_cluster), &complaint);
+}
+
+enum exit_code directory_cluster(const char *path, struct gossip_cluster **ret_cluster)
+{
+    tell_of_next_cluster(path);
+    return directory_cluster_quietly(path, ret_cluster);
 }
 
 enum exit_code directory_try_store(const struct directory *directory, char *ret_explanation,

@@ -19,8 +19,6 @@
 #define DIRECTORY_SOCKET      "api.sock"
 #define DIRECTORY_INVITATIONS "invitations" /* Those that the node has given out. */
 #define DIRECTORY_INVITER     "inviter"     /* The address at which the node was admitted. */
-#define DIRECTORY_NEXT_KEY                                                                         \
-    "node.key.next" /* The seed of a key that an inviter may have admitted. */
 
 struct directory {
     const char *path; /* As the user wrote it, lent. */
@@ -74,8 +72,15 @@ enum exit_code directory_identity(const struct directory *directory,
 enum exit_code directory_key(const struct directory *directory,
                              struct gossip_identity **ret_identity);
 
-/* Reads a cluster's key from any path, with the same checks. */
+/* Warns if a renewal of the node's key, or of the cluster's key in the directory, was interrupted.
+ */
+void directory_tell_of_renewals(const struct directory *directory,
+                                const struct gossip_identity *identity);
+
+/* Reads a cluster's key from a file or pipe that the user names. The first function also warns if a
+ * renewal of that file was interrupted. */
 enum exit_code directory_cluster(const char *path, struct gossip_cluster **ret_cluster);
+enum exit_code directory_cluster_quietly(const char *path, struct gossip_cluster **ret_cluster);
 
 /* Opens the store. */
 enum exit_code directory_store(const struct directory *directory, struct gossip_store **ret_store);

@@ -2,10 +2,14 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#include "cmd/base/input.h"
 #include "cmd/base/text_file.h"
 #include "gossip/base/typed.h"
+#include "gossip/format/identity.h"
 #include "gossip/retention.h"
+#include "store/sqlite/sqlite.h"
 
 enum exit_code files_complain_of_start(const struct directory *directory,
                                        struct gossip_store *store, int error)
@@ -84,6 +88,103 @@ enum exit_code files_open(const struct directory *directory, char *ret_explanati
     }
     *ret_files = files;
     return EXIT_OK;
+}
+
+/* Takes from a store's first records whose it is. */
+static int take_owner(void *context, const struct gossip_record *record)
+{
+    const struct gossip_signed_record *signed_record = &record->as.signed_record;
+    struct gossip_identity *identity = context;
+    struct certificate certificate;
+    struct wire_arena arena;
+
+    if (record->kind == GOSSIP_RECORD_META && record->as.meta.bytes &&
+        record->as.meta.size == GOSSIP_KEY_SIZE) {
+        if (strcmp(record->as.meta.name, "cluster") == 0)
+            memcpy(identity->cluster, record->as.meta.bytes, GOSSIP_KEY_SIZE);
+        if (strcmp(record->as.meta.name, "key") == 0)
+            memcpy(identity->key, record->as.meta.bytes, GOSSIP_KEY_SIZE);
+    }
+    if (record->kind != GOSSIP_RECORD_SIGNED ||
+        !certificate_read(gossip_crypto_sodium(), &arena, signed_record->bytes, signed_record->size,
+                          &certificate) ||
+        memcmp(certificate.key, identity->key, GOSSIP_KEY_SIZE) != 0)
+        return 0;
+    identity->certificate = certificate;
+    memcpy(identity->node, certificate.node, GOSSIP_ID_SIZE);
+    identity->is_public = true;
+    return 1;
+}
+
+static int open_public(struct files *files)
+{
+    int error =
+        identity_begin(gossip_crypto_sodium(), (uint8_t[GOSSIP_SEED_SIZE]){0}, &files->identity);
+
+    if (error >= 0)
+        error = files->store->ops->load(files->store, take_owner, files->identity);
+    if (error < 0 || !files->identity->is_public)
+        return error < 0 ? error : GOSSIP_ERR_DAMAGED;
+    return gossip_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
+                                                  .store = files->store,
+                                                  .time = gossip_system_time(),
+                                                  .identity = files->identity},
+                         &files->gossip);
+}
+
+/* A store's explanation without the path before it and the advice after it. */
+static void complain_of_copy(const char *name, const char *path, const char *explanation, int error)
+{
+    const char *reason =
+        strncmp(explanation, path, strlen(path)) == 0 ? explanation + strlen(path) : explanation;
+
+    reason += strspn(reason, ": ");
+    if (!*reason)
+        reason = gossip_strerror(error);
+    complain(
+        "%s cannot be read as a backup: %.*s; %s", name, (int)strcspn(reason, ";"), reason,
+        error == GOSSIP_ERR_DAMAGED || error == GOSSIP_ERR_FOREIGN
+            ? "name a file that `gossip backup` has written; `gossip import --check` checks exports"
+            : "check the disk and its free room");
+}
+
+enum exit_code files_open_copy(const struct directory *directory, const char *file,
+                               const char *backup, struct files *ret_files)
+{
+    char explanation[1024] = "";
+    char *path = directory_file(directory, file);
+    char *log = file_beside(backup, "-wal");
+    struct output output = {.path = path, .file = -1};
+    struct files files = {0};
+    struct stat status;
+    enum exit_code code = EXIT_CONFIGURATION;
+    int error;
+
+    if (log && stat(log, &status) == 0 && status.st_size > 0)
+        complain("%s is the store of a node, and a part of it is in %s; make a copy with `gossip "
+                 "backup`",
+                 backup, log);
+    else if ((output.file = directory_create(directory, file)) < 0)
+        code = complain_of_system("cannot create", path, "check the disk and who may write there");
+    else
+        code = output_finish(&output, input_copy(backup, &output));
+    if (code == EXIT_OK) {
+        error = sqlite_store_open(directory_files(directory), path, GOSSIP_SQLITE_OPEN, explanation,
+                                  sizeof(explanation), &files.store);
+        if (error >= 0)
+            error = open_public(&files);
+        if (error < 0)
+            complain_of_copy(input_name(backup), path,
+                             files.store ? files.store->ops->explain(files.store) : explanation,
+                             error);
+        code = error == GOSSIP_ERR_FOREIGN ? EXIT_DAMAGED : exit_for(error);
+    }
+    if (code != EXIT_OK)
+        files_close(&files);
+    *ret_files = files;
+    free(log);
+    free(path);
+    return code;
 }
 
 static int take_double(void *context, const struct gossip_record *record)

@@ -24,6 +24,11 @@ struct files {
  * Prints all other errors. */
 enum exit_code files_open(const struct directory *directory, char *ret_explanation, size_t size,
                           struct files *ret_files);
+
+/* Copies the file backup to a new file in a directory, and opens that copy for reading, without the
+ * node's key. The identity then has no secrets. Prints errors. */
+enum exit_code files_open_copy(const struct directory *directory, const char *file,
+                               const char *backup, struct files *ret_files);
 void files_close(struct files *files);
 
 /* Whether the node has stopped because another process used its key. Such a node does not

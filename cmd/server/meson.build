@@ -1,6 +1,8 @@
 # All that `gossip node` does.
 server_sources = files(
+  'api/accept.c',
   'api/api.c',
+  'api/arguments.c',
   'api/backup.c',
   'api/exposition.c',
   'api/faults.c',
@@ -19,6 +21,7 @@ server_sources = files(
   'api/live_plain.c',
   'api/membership.c',
   'api/metrics.c',
+  'api/openapi.c',
   'api/page.c',
   'api/problems.c',
   'api/proof.c',
@@ -28,6 +31,7 @@ server_sources = files(
   'api/received.c',
   'api/recent.c',
   'api/renew.c',
+  'api/routes.c',
   'api/show.c',
   'api/stream.c',
   'api/value.c',
@@ -45,6 +49,5 @@ server_sources = files(
   'node/options.c',
   'node/own_addresses.c',
   'node/process.c',
-  'node/resolver.c',
 )
 subdir('api/page')

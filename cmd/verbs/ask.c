@@ -48,19 +48,6 @@ static bool wants_colour(const struct ask *ask)
            colour_is_wanted(STDOUT_FILENO);
 }
 
-static const char *find_argument(void *context, const char *name, size_t *ret_size)
-{
-    const struct ask *ask = context;
-    const char *value = strcmp(name, "colour") == 0 && wants_colour(ask) ? "1" : NULL;
-
-    for (size_t i = 0; i < ASK_ARGUMENTS_MAX && ask->arguments[i].name && !value; i++)
-        if (strcmp(ask->arguments[i].name, name) == 0)
-            value = ask->arguments[i].value;
-    if (value)
-        *ret_size = strlen(value);
-    return value;
-}
-
 /* Builds path and query, percent-encoded. */
 static void add_target(const struct ask *ask, struct text *target)
 {
@@ -357,21 +344,26 @@ static enum exit_code write_response(const struct ask *ask, const struct api_res
 
 static enum exit_code ask_files(const struct ask *ask, struct files *files)
 {
+    struct api_argument arguments[ASK_ARGUMENTS_MAX + 1] = {
+        {"colour", wants_colour(ask) ? "1" : "0", 1}};
+    size_t count = 1;
     struct api *api;
     struct api_response response;
     enum exit_code code;
 
+    for (size_t i = 0; i < ASK_ARGUMENTS_MAX && ask->arguments[i].name; i++)
+        arguments[count++] = (struct api_argument){ask->arguments[i].name, ask->arguments[i].value,
+                                                   strlen(ask->arguments[i].value)};
     if (api_create(&(struct api_options){.gossip = files->gossip, .identity = files->identity},
                    &api) < 0) {
         complain("no memory to open the node's files; free some and try again");
         return EXIT_MEMORY;
     }
-    /* The request is not changed. */
     api_handle(api,
                &(struct api_request){.method = ask->method,
                                      .path = ask->path,
-                                     .argument = find_argument,
-                                     .context = (void *)(uintptr_t)ask,
+                                     .arguments = arguments,
+                                     .argument_count = count,
                                      .plain = ask->plain},
                &response);
     code = write_response(ask, &response);

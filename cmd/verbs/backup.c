@@ -4,16 +4,18 @@
 #include <errno.h>
 #include <limits.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "cmd/verbs/ask.h"
-#include "cmd/client/directory.h"
 #include "cmd/answers/json.h"
+#include "cmd/base/input.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
+#include "cmd/client/directory.h"
+#include "cmd/verbs/ask.h"
 
 enum {
     /* The time between two questions whether the backup is done; it doubles from
@@ -113,17 +115,36 @@ static enum exit_code tell(const struct command_line *line, const char *file, co
         json_backup(path, true, &text);
         text_add(&text, "\n");
     } else {
-        text_print(
-            &text,
-            "%s holds all that %s had stored, but not the node's key.\n"
-            "To restore it, stop the node, move %s/%s and its -wal and -shm away, and put\n"
-            "the backup there as %s, and %s from wherever you keep it.\n"
-            "At its next start the node recognises the backup: it fetches its later events from\n"
-            "its peers, and goes on in a new epoch.\n",
-            file, line->directory, line->directory, DIRECTORY_STORE, DIRECTORY_STORE,
-            DIRECTORY_KEY);
+        text_print(&text,
+                   "%s holds all that %s had stored, but not the node's key: keep %s elsewhere.\n"
+                   "`gossip verify` checks the file, and `gossip restore` puts it back.\n",
+                   file, line->directory, DIRECTORY_KEY);
     }
     return output_print(&text);
+}
+
+static enum exit_code back_up(const char *directory, const char *file, struct text *ret_path)
+{
+    enum exit_code code = find_path(file, ret_path);
+
+    if (code == EXIT_OK)
+        code = back_up_running(directory, ret_path->data);
+    return code == EXIT_NO_NODE ? back_up_stopped(directory, ret_path->data) : code;
+}
+
+/* The node's directory is the one place where the node is sure to write and we can read. */
+static enum exit_code print_backup(const char *directory, struct text *path)
+{
+    char file[PATH_MAX];
+    enum exit_code code;
+
+    snprintf(file, sizeof(file), "%s/printing-%ld.db", directory, (long)getpid());
+    code = back_up(directory, file, path);
+    if (code != EXIT_OK)
+        return code;
+    if (!freopen(file, "r", stdin) || unlink(file) < 0)
+        return complain_of_system("cannot take", file, "remove it");
+    return input_copy("-", &(struct output){0});
 }
 
 static enum exit_code run(const struct command *command, int argc, char **argv)
@@ -131,6 +152,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     struct command_line line;
     struct text path = {0};
     enum exit_code code;
+    bool is_printed;
 
     command_line_start(&line, command, argc, argv);
     command_line_next(&line);
@@ -140,12 +162,14 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
         command_line_refuse(&line, "the name of the file is empty");
         return line.code;
     }
-    code = find_path(argv[optind], &path);
-    if (code == EXIT_OK)
-        code = back_up_running(line.directory, path.data);
-    if (code == EXIT_NO_NODE)
-        code = back_up_stopped(line.directory, path.data);
-    if (code == EXIT_OK)
+    is_printed = strcmp(argv[optind], "-") == 0;
+    if (is_printed && (line.json || isatty(STDOUT_FILENO))) {
+        command_line_refuse(&line, "a backup is not shown on a terminal or as JSON: name a file");
+        return line.code;
+    }
+    code = is_printed ? print_backup(line.directory, &path)
+                      : back_up(line.directory, argv[optind], &path);
+    if (code == EXIT_OK && !is_printed)
         code = tell(&line, argv[optind], path.data);
     text_clear(&path);
     return code;
@@ -160,13 +184,10 @@ const struct command command_backup = {
     .text =
         "Copies the store to FILE, which must not exist, and returns when the copy is complete\n"
         "and on disk. A running node goes on meanwhile. If stored data is damaged there is no\n"
-        "copy (exit code 65). The copy contains no key: keep node.key elsewhere.\n"
-        "\n"
-        "To restore, stop the node, remove store.db, store.db-wal and store.db-shm, put FILE\n"
-        "there as store.db, and start the node. It recognises a backup: it fetches what it had\n"
-        "written since from other nodes, and goes on in a new epoch.\n",
+        "copy (exit code 65). The copy contains no key: keep node.key elsewhere.\n",
+    .notes = "With - as FILE, the copy is made in the node's directory, printed, and removed.\n",
     .json = "{\"backup\":\"/path/of/FILE\",\"done\":true}",
     .examples = "  gossip backup --dir n1 n1-monday.db\n"
-                "  gossip stop --dir n1; rm -f n1/store.db*; cp n1-monday.db n1/store.db\n",
+                "  gossip backup --dir n1 - | ssh elsewhere 'cat > n1-monday.db'\n",
     .run = run,
 };

@@ -1,6 +1,7 @@
 #include "cmd/args/command.h"
 
 #include <stddef.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "cmd/verbs/ask.h"
@@ -9,15 +10,22 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
 {
     struct ask question = {.method = "GET", .path = "/v1/export", .files = true};
     struct command_line line;
+    const char *author = NULL;
+    bool is_unsigned = false;
+    int option;
 
     command_line_start(&line, command, argc, argv);
-    while (command_line_next(&line) != -1) {
-        question.arguments[0].name = "author";
-        question.arguments[0].value = optarg;
+    while ((option = command_line_next(&line)) != -1) {
+        if (option == 'A')
+            author = optarg;
+        else
+            is_unsigned = true;
     }
+    ask_add(&question, "author", author);
+    ask_add(&question, "unsigned", is_unsigned ? "1" : NULL);
     if (!command_line_check(&line, 0, 1))
         return line.code;
-    if (optind < argc)
+    if (optind < argc && strcmp(argv[optind], "-") != 0)
         question.out = argv[optind];
     if (!question.out && isatty(STDOUT_FILENO)) {
         command_line_refuse(&line, "an archive is not shown on a terminal: name a file");
@@ -32,6 +40,10 @@ static const struct command_option export_options[] = {
      .value = "A",
      .offers = OFFER_AUTHOR,
      .text = "only events of A, in all its epochs (n1#ab12: in that one)"},
+    {.name = "unsigned",
+     .id = 'U',
+     .is_newer = true,
+     .text = "do not sign that the file is complete, so that versions before 0.3.0 can read it"},
     {.name = NULL},
 };
 
@@ -40,11 +52,12 @@ const struct command command_export = {
     .group = GROUP_FILES,
     .offers = OFFER_FILE,
     .summary = "write events to a file that anybody can verify",
-    .usage = "[--dir D] [--author A] [FILE]",
+    .usage = "[--dir D] [--author A] [--unsigned] [FILE]",
     .text =
         "Writes the node's events to FILE, which must not exist, or to standard output, with all\n"
-        "signatures: anybody can verify the file with the cluster's public key alone. Events that\n"
-        "no longer count are left out. Works on a running and on a stopped node.\n",
+        "signatures: anybody can verify the file with the cluster's public key alone. The node\n"
+        "signs that it is complete. Events that no longer count are left out.\n"
+        "Works on a running and on a stopped node.\n",
     .notes = "If events are pruned, the file carries the floor with its values; with --author it\n"
              "has only the events that are left.\n",
     .options = export_options,

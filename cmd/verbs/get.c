@@ -107,6 +107,7 @@ const struct command command_get = {
     .name = "get",
     .group = GROUP_VALUES,
     .offers = OFFER_KEY,
+    .takes_text = true,
     .summary = "print the value of a key, or all if they conflict",
     .usage = "[--dir D] [--newest] [--timeout TIME] [--json] KEY",
     .text =

@@ -125,7 +125,7 @@ static void print_help(void)
         printf("\n%s\n", command_group_title(group));
         for (size_t i = 0; i < command_count; i++)
             if (commands[i]->group == group)
-                printf("  %-9s %s\n", commands[i]->name, commands[i]->summary);
+                printf("  %-11s %s\n", commands[i]->name, commands[i]->summary);
     }
     printf(
         "\n"

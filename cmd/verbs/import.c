@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -11,6 +12,7 @@
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
 #include "cmd/answers/view.h"
+#include "cmd/base/input.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "cmd/client/directory.h"
@@ -39,25 +41,54 @@ static int read_source(void *context, void *buffer, size_t size)
     return GOSSIP_ERR_IO;
 }
 
-static enum exit_code open_source(const char *path, struct source *ret_source)
+/* Copies a stream to a file without a name, which can be read more than once. */
+static enum exit_code copy_stream(const char *path, int *ret_file)
 {
-    struct stat status;
-    int file = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+    const char *place = getenv("TMPDIR");
+    struct text name = {0};
+    enum exit_code code;
 
-    if (file < 0)
-        return complain_of_system("cannot read", path,
-                                  "name a file that `gossip export` has written");
-    if (fstat(file, &status) < 0 || !S_ISREG(status.st_mode)) {
+    text_print(&name, "%s/gossip-import-XXXXXX", place && *place ? place : "/tmp");
+    *ret_file = name.failed ? -1 : mkostemp(name.data, O_CLOEXEC);
+    if (*ret_file < 0 || unlink(name.data) < 0)
+        code = complain_of_system("cannot make a copy of", input_name(path),
+                                  "name another place in TMPDIR");
+    else
+        code = input_copy(path, &(struct output){.path = name.data, .file = *ret_file});
+    text_clear(&name);
+    return code;
+}
+
+static enum exit_code open_source(const char *path, struct source *source)
+{
+    static const char database[] = "SQLite format 3";
+    char start[sizeof(database)];
+    struct stat status;
+    bool is_stream =
+        strcmp(path, "-") == 0 || (stat(path, &status) == 0 && S_ISFIFO(status.st_mode));
+    enum exit_code code = EXIT_OK;
+
+    *source =
+        (struct source){.path = input_name(path), .file = -1, .floor.size = sizeof(source->floor)};
+    if (is_stream)
+        code = copy_stream(path, &source->file);
+    else if ((source->file = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK)) < 0)
+        code =
+            complain_of_system("cannot read", path, "name a file that `gossip export` has written");
+    if (code != EXIT_OK)
+        return code;
+    if (fstat(source->file, &status) < 0 || !S_ISREG(status.st_mode) ||
+        lseek(source->file, 0, SEEK_SET) < 0)
+        complain("%s is not a file; name one that `gossip export` has written", path);
+    else if (pread(source->file, start, sizeof(start), 0) == sizeof(start) &&
+             memcmp(start, database, sizeof(start)) == 0)
         complain(
-            "%s is not a file; name one that `gossip export` has written: it is read more than "
-            "once",
-            path);
-        close(file);
-        return EXIT_CONFIGURATION;
-    }
-    *ret_source =
-        (struct source){.path = path, .file = file, .floor.size = sizeof(ret_source->floor)};
-    return EXIT_OK;
+            "%s is a backup, not an export; check it with `gossip verify`, or put it back with "
+            "`gossip restore`",
+            source->path);
+    else
+        return EXIT_OK;
+    return EXIT_CONFIGURATION;
 }
 
 static enum exit_code complain_of_archive(const struct source *source,
@@ -153,6 +184,19 @@ static void tell_of_floor(const struct gossip_archive_floor *floor, bool is_impo
         text_add(text, "\nnothing was pruned here");
 }
 
+static void tell_of_signer(const struct gossip_archive_floor *floor, struct text *text)
+{
+    if (!*floor->signer_name) {
+        text_add(text,
+                 "\nnobody has signed that the file is complete: events may have been taken out");
+        return;
+    }
+    text_print(text, "\n%s (key ", floor->signer_name);
+    text_add_hex(text, floor->signer, 8);
+    text_print(text, ") has signed that the file is complete%s",
+               floor->has_all_authors ? "" : " for the authors that it has");
+}
+
 static enum exit_code tell(const struct source *source, const struct gossip_archive *archive,
                            const struct gossip_imported *imported, bool json)
 {
@@ -167,8 +211,10 @@ static enum exit_code tell(const struct source *source, const struct gossip_arch
             text_print(&text, "%" PRIu64 " events new here", imported->events);
         else
             text_add(&text, "all valid; of the cluster ");
-        if (!imported)
+        if (!imported) {
             text_add_hex(&text, archive->cluster, GOSSIP_KEY_SIZE);
+            tell_of_signer(&source->floor, &text);
+        }
         tell_of_floor(&source->floor, imported != NULL, &text);
     }
     text_add(&text, "\n");
@@ -185,10 +231,12 @@ static int take_in(struct source *source, struct gossip *gossip, struct gossip_a
     struct gossip_imported pass = {.waiting = 1};
 
     do {
-        struct gossip_archive_floor floor = {.size = sizeof(floor)};
-        int error = gossip_import_floor(gossip, read_source, source, source->may_drop, &again,
-                                        &pass, &floor);
+        struct gossip_archive_floor floor = source->floor;
+        int error;
 
+        floor.size = offsetof(struct gossip_archive_floor, signer_name); /* check() has found it. */
+        error = gossip_import_floor(gossip, read_source, source, source->may_drop, &again, &pass,
+                                    &floor);
         if (source->floor.skipped == 0)
             source->floor = floor;
         if (error < 0) {
@@ -295,19 +343,18 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
         (cluster_text && !command_line_read_key(&line, "--cluster", cluster_text, cluster)))
         return line.code;
     code = open_source(argv[optind], &source);
-    if (code != EXIT_OK)
-        return code;
     source.may_drop = may_drop;
-    if (!only_check) {
+    if (code == EXIT_OK && !only_check) {
         code = run_import(&line, &source);
-    } else {
+    } else if (code == EXIT_OK) {
         code = check(&source, &archive);
         if (code == EXIT_OK && cluster_text)
             code = compare_cluster(&source, &archive, cluster);
         if (code == EXIT_OK)
             code = tell(&source, &archive, NULL, line.json);
     }
-    close(source.file);
+    if (source.file >= 0)
+        close(source.file);
     return code;
 }
 
@@ -316,7 +363,10 @@ static const struct command_option import_options[] = {
      .id = 'V',
      .is_newer = true,
      .text = "take the file's floor even if it lacks values that this node has"},
-    {.name = "check", .id = 'K', .text = "only verify the file; no node is needed"},
+    {.name = "check",
+     .id = 'K',
+     .text =
+         "only verify the file, and name who has signed that it is complete; no node is needed"},
     {.name = "cluster",
      .id = 'C',
      .value = "KEY",
@@ -337,8 +387,9 @@ const struct command command_import = {
     .notes = "Exits with 1 if events were left out because their causes are not here.\n"
              "If this node lacks events that were pruned before the export, it takes the\n"
              "file's floor with its values, and so prunes the same events.\n",
-    .json = "{\"cluster\":...,\"authors\":2,\"events\":12,\"records\":3,\"new\":12, "
-            "\"waiting\":0,\"refused\":0}, the last three not of --check",
+    .json =
+        "{\"cluster\":...,\"authors\":2,\"events\":12,\"records\":3,\"signer\":\"n1\",\"new\":12, "
+        "\"waiting\":0,\"refused\":0}, the last three not of --check",
     .options = import_options,
     .examples = "  gossip import --dir n3 all.events\n"
                 "  gossip import --check all.events\n",

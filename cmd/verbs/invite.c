@@ -6,6 +6,7 @@
 
 #include "cmd/args/amount.h"
 #include "cmd/args/rights.h"
+#include "cmd/client/directory.h"
 #include "cmd/server/invite/datagrams.h"
 #include "cmd/verbs/ask.h"
 #include "gossip/base/hex.h"
@@ -15,6 +16,7 @@ struct invite_options {
     char for_ms[24];
     unsigned rights;
     char addresses[INVITE_ADDRESSES_SIZE];
+    const char *cluster;
     bool has_terms; /* Any of the above is given. */
     bool lists;
     const char *revoked;
@@ -46,6 +48,8 @@ static void read_option(struct command_line *line, int option, struct invite_opt
         rights_read_option(line, &options->rights);
     else if (option == 'A')
         add_address(line, options->addresses);
+    else if (option == 'C')
+        options->cluster = optarg;
     else if (option == 'K')
         options->revoked = optarg;
     else if (option == 'L')
@@ -77,7 +81,9 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
 {
     struct invite_options options = {0};
     struct ask question = {.method = "GET", .path = "/v1/invitations"};
+    char key[GOSSIP_IDENTITY_TEXT_MAX] = "";
     struct command_line line;
+    enum exit_code code = EXIT_OK;
     int option;
 
     command_line_start(&line, command, argc, argv);
@@ -98,13 +104,21 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
         ask_add(&question, "rights", rights_text(options.rights));
         ask_add(&question, "address", *options.addresses ? options.addresses : NULL);
     }
-    return ask(&question, line.directory);
+    if (options.cluster)
+        code = directory_cluster_text(line.directory, options.cluster, key);
+    question.body = key;
+    question.size = strlen(key);
+    if (code == EXIT_OK)
+        code = ask(&question, line.directory);
+    gossip_wipe(key, sizeof(key));
+    return code;
 }
 
 static const struct command_option options[] = {
     {.name = "uses", .id = 'U', .value = "N", .text = "how many nodes it admits, up to 10000 (1)"},
     {.name = "for", .id = 'F', .value = "TIME", .text = "how long it is valid, up to 366d (1h)"},
     {.name = "address",
+     .repeats = true,
      .id = 'A',
      .value = "ADDR:PORT",
      .text = "where others reach this node, by address or name; may be repeated (the addresses "
@@ -114,7 +128,14 @@ static const struct command_option options[] = {
      .value = "LIST",
      .offers = OFFER_WORDS,
      .words = "admit evict admit,evict",
-     .text = "let the new nodes admit or evict others; needs cluster.key in the directory (none)"},
+     .text = "let the new nodes admit or evict others; needs the cluster's key (none)"},
+    {.name = "cluster",
+     .id = 'C',
+     .is_newer = true,
+     .value = "KEYFILE",
+     .offers = OFFER_FILE,
+     .text = "the cluster's secret key; the node holds it in memory, until the invitation ends or "
+             "the node stops (cluster.key in the directory)"},
     {.name = "list", .id = 'L', .text = "show the invitations of this node"},
     {.name = "revoke", .id = 'K', .value = "ID", .text = "take one back, by its id or its line"},
     {.name = NULL},
@@ -125,12 +146,12 @@ const struct command command_invite = {
     .group = GROUP_RUN,
     .summary = "print a line with which another machine can join",
     .usage = "[--dir D] [--uses N] [--for TIME] [--address ADDR:PORT]...\n"
-             "                     [--rights LIST] [--json]\n"
+             "                     [--rights LIST] [--cluster KEYFILE] [--json]\n"
              "       gossip invite [--dir D] --list | --revoke ID [--json]",
     .text =
         "Prints an invitation for `gossip join`. Whoever has the line is admitted, until its uses\n"
         "or its time run out, so pass it on like a password. The node must run, and needs\n"
-        "cluster.key in its directory or the right to admit. The cluster's key does not travel.\n",
+        "the cluster's key or the right to admit. The cluster's key does not travel.\n",
     .json = "{\"invitation\":\"gossip1_...\",\"address\":\"n1:7001\",\"id\":\"16 hex digits\","
             "\"state\":\"open\",\"uses\":1,\"used\":0,\"rights\":\"none\",\"until\":\"...\"}",
     .options = options,

@@ -52,6 +52,7 @@ const struct command command_keys = {
     .name = "keys",
     .group = GROUP_VALUES,
     .offers = OFFER_KEY,
+    .takes_text = true,
     .summary = "list the keys that have a value",
     .usage = "[--dir D] [--limit N] [--after KEY] [--conflicts] [--timeout TIME]\n"
              "                   [--json] [PREFIX]",

@@ -24,9 +24,9 @@ struct lab {
     struct run_wish wish;
     struct parameters parameters;
     bool is_many;
-    const char *period; /* The time between a node's exchanges; NULL: the default. */
-    const char *absent; /* The limit of absence; NULL: the default. */
-    unsigned given;     /* The options that were given: bit 0 is 'A'. */
+    struct units_text period; /* The time between a node's exchanges; empty: the default. */
+    struct units_text absent; /* The limit of absence; empty: the default. */
+    unsigned given;           /* The options that were given: bit 0 is 'A'. */
 };
 
 /* ---- Scripts. ---- */
@@ -156,6 +156,15 @@ static bool read_number(const char *text, char **ret_end, uint64_t *ret_number)
     return *text >= '0' && *text <= '9' && errno == 0;
 }
 
+static void read_time(struct lab *lab, const char *option, struct units_text *ret_time)
+{
+    uint64_t ms;
+
+    if (command_line_read_amount(&lab->line, option,
+                                 (struct command_range){MEASURE_TIME, 0, 1, UNITS_MAX}, &ms))
+        *ret_time = units_write(MEASURE_TIME, ms);
+}
+
 static void read_seed(struct lab *lab)
 {
     char *end;
@@ -232,10 +241,10 @@ static void read_option(struct lab *lab, int option)
             command_line_refuse(&lab->line, "the name of the directory is empty");
         break;
     case 'B':
-        lab->absent = optarg;
+        read_time(lab, "--absent-after", &lab->absent);
         break;
     case 'E':
-        lab->period = optarg;
+        read_time(lab, "--period", &lab->period);
         break;
     }
 }
@@ -271,7 +280,8 @@ static enum exit_code run_up(struct lab *lab, char **arguments, int count)
     if (lab->wish.place == &stage_sim)
         lab->wish.place = &stage_local;
     nodes = join(arguments, count);
-    code = hand_up(&lab->wish, nodes, lab->period, lab->absent);
+    code = hand_up(&lab->wish, nodes, *lab->period.text ? lab->period.text : NULL,
+                   *lab->absent.text ? lab->absent.text : NULL);
     free(nodes);
     return code;
 }
@@ -507,6 +517,7 @@ static const struct command_option lab_options[] = {
      .value = "A..B",
      .text = "play it with each of these seeds, and sum up"},
     {.name = "set",
+     .repeats = true,
      .id = 'T',
      .is_newer = true,
      .value = "NAME=A,B",

@@ -2,10 +2,24 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <unistd.h>
 
+#include "cmd/client/directory.h"
 #include "cmd/verbs/ask.h"
 
 enum { DEFAULT_MS = 60000, LAST_MS = 24 * 3600 * 1000, GRACE_MS = 30000 };
+
+static void warn_of_key(const char *directory)
+{
+    struct text path = {0};
+
+    text_print(&path, "%s/" DIRECTORY_CLUSTER, directory);
+    if (!path.failed && access(path.data, F_OK) == 0)
+        complain("leave: %s is the cluster's key, and may be its only copy; keep it before you "
+                 "remove the directory",
+                 path.data);
+    text_clear(&path);
+}
 
 static enum exit_code leave(const struct command_line *line, uint32_t timeout_ms)
 {
@@ -37,6 +51,8 @@ static enum exit_code leave(const struct command_line *line, uint32_t timeout_ms
                                  .unsure = "it may have stopped: look with `gossip status`",
                                  .ends = true},
                    line->directory);
+    if (code == EXIT_OK)
+        warn_of_key(line->directory);
     text_clear(&unshown);
     return code;
 }

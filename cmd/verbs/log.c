@@ -34,12 +34,10 @@ static void read_since(struct command_line *line, struct request *request)
 {
     struct gossip_time *time = gossip_system_time();
     uint64_t since_ms;
+    const char *fault = when_read(optarg, time->ops->wall_ms(time), &since_ms);
 
-    if (!when_read(optarg, time->ops->wall_ms(time), &since_ms)) {
-        command_line_refuse(line,
-                            "--since is a point in time, such as 2026-01-02T03:04:05Z or "
-                            "2026-01-02, or how long ago, such as 10m, not \"%s\"",
-                            optarg);
+    if (fault) {
+        command_line_refuse(line, "--since \"%s\" %s; " WHEN_HINT, optarg, fault);
         return;
     }
     text_clear(&request->since);
@@ -128,31 +126,40 @@ static enum exit_code run_log(const struct command *command, int argc, char **ar
 
 static const struct command_option log_options[] = {
     {.name = "since",
+     .repeats = true,
      .id = 'S',
      .value = "TIME",
      .text = "events written at TIME or later, by the clock of the author's machine: "
              "2026-01-02T03:04:05Z, 2026-01-02, or an age: 90s, 10m, 2h, 7d"},
     {.name = "author",
+     .repeats = true,
      .id = 'A',
      .value = "A",
      .offers = OFFER_AUTHOR,
      .text = "events of A, in all its epochs (n1#ab12: in that one); may be repeated"},
     {.name = "before",
+     .repeats = true,
      .id = 'B',
      .value = "EVENT",
      .offers = OFFER_DOT,
      .text = "events that could have caused EVENT"},
     {.name = "after",
+     .repeats = true,
      .id = 'F',
      .value = "EVENT",
      .offers = OFFER_DOT,
      .text = "events that EVENT could have caused"},
     {.name = "concurrent-with",
+     .repeats = true,
      .id = 'W',
      .value = "EVENT",
      .offers = OFFER_DOT,
      .text = "events that are neither"},
-    {.name = "limit", .id = 'N', .value = "N", .text = "the last N of these, 1 to 1000000"},
+    {.name = "limit",
+     .repeats = true,
+     .id = 'N',
+     .value = "N",
+     .text = "the last N of these, 1 to 1000000"},
     {.name = "all",
      .id = 'L',
      .text = "also events that nobody published: nodes write some to carry context, begin an epoch "

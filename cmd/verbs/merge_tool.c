@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -52,21 +53,56 @@ static enum exit_code add_file(struct merge *merge, size_t index, const struct j
     return path.failed ? complain_of_memory() : write_file(path.data, value->data, value->size);
 }
 
+/* The highest of $1 to $9 that the shell would replace in a command; SIZE_MAX for $@ or $*; 0 for
+ * none. In a command that defines a function, these are the function's. */
+static size_t highest_argument(const char *command)
+{
+    size_t highest = 0;
+    char quote = '\0';
+
+    for (const char *at = command; *at; at++) {
+        const char *name = at + 1 + (at[1] == '{');
+
+        if (*at == quote)
+            quote = '\0';
+        else if (quote == '\'')
+            continue;
+        else if (*at == '\\' && at[1])
+            at++;
+        else if (!quote && (*at == '\'' || *at == '"'))
+            quote = *at;
+        else if (!quote && *at == '(' && at[1 + strspn(at + 1, " ")] == ')')
+            return 0;
+        else if (*at == '$' && (*name == '@' || *name == '*'))
+            highest = SIZE_MAX;
+        else if (*at == '$' && isdigit((unsigned char)*name) && highest < (size_t)(*name - '0'))
+            highest = (size_t)(*name - '0');
+    }
+    return highest;
+}
+
 static enum exit_code prepare(struct merge *merge, const struct json_value *values, size_t count)
 {
     static const struct timespec unsaved[2] = {{.tv_sec = UNSAVED_SECONDS},
                                                {.tv_sec = UNSAVED_SECONDS}};
     static char shell[] = "sh";
     static char option[] = "-c";
+    size_t named = highest_argument(merge->tool->command);
     enum exit_code code;
 
+    if (named > 1 && named < count) {
+        complain("resolve: the command names %zu files, but the key has %zu values; nothing was "
+                 "written; use \"$@\" for all of them",
+                 named, count);
+        return EXIT_NO;
+    }
     text_add(&merge->script, merge->tool->command);
     /* After a line end or a semicolon, the shell would take the first file for a command. */
     while (merge->script.size > 0 &&
            (isspace((unsigned char)merge->script.data[merge->script.size - 1]) ||
             merge->script.data[merge->script.size - 1] == ';'))
         merge->script.size--;
-    text_add(&merge->script, " \"$@\"");
+    text_add(&merge->script, named == 0 ? " \"$@\"" : "");
     text_print(&merge->printed, "%s/printed", merge->place);
     if (merge->script.failed || merge->printed.failed)
         return complain_of_memory();

@@ -28,20 +28,27 @@ bool new_node_check_name(struct command_line *line, const char *name)
 }
 
 /* Fails if the directory has a node or parts of one. */
-static enum exit_code check_empty(const char *verb, const struct directory *directory)
+static enum exit_code check_empty(const struct new_node *node)
 {
-    static const char *const names[] = {DIRECTORY_KEY, DIRECTORY_STORE, DIRECTORY_CLUSTER};
-    bool has[3];
+    static const char *const names[] = {DIRECTORY_KEY, DIRECTORY_STORE, DIRECTORY_CLUSTER,
+                                        DIRECTORY_NEXT_KEY};
+    const struct directory *directory = &node->directory;
+    const char *verb = node->verb;
+    bool has[4];
 
-    for (size_t i = 0; i < 3; i++) {
+    for (size_t i = 0; i < 4; i++) {
         enum exit_code code = directory_has(directory, names[i], &has[i]);
 
         if (code != EXIT_OK)
             return code;
     }
-    if (!has[0] && !has[1] && !has[2])
+    if (!has[0] && !has[1] && !has[2] && !(has[3] && node->cluster))
         return EXIT_OK;
-    if (has[0] && has[1])
+    if (!has[0] && has[3])
+        complain("%s: `gossip join` has not come to its end in %s; %srepeat it with the same "
+                 "invitation, or else remove the directory",
+                 verb, directory->path, has[1] ? "move " DIRECTORY_STORE "* away and " : "");
+    else if (has[0] && has[1])
         complain("%s: there is a node in %s already, which was left as it is; start it with "
                  "`gossip node --dir %s`, or name another directory",
                  verb, directory->path, directory->path);
@@ -229,7 +236,7 @@ enum exit_code new_node_begin(struct new_node *node, const char *path)
     node->directory.descriptor = -1;
     code = make_directory(path, &node->has_made_directory, &node->directory);
     if (code == EXIT_OK)
-        code = check_empty(node->verb, &node->directory);
+        code = check_empty(node);
     if (code == EXIT_OK && faccessat(node->directory.descriptor, ".", W_OK, AT_EACCESS) < 0)
         code = complain_of_system("cannot write to", path, "check who may write there");
     if (code != EXIT_OK && node->directory.descriptor >= 0)

@@ -311,6 +311,8 @@ static enum exit_code open_node(struct node *node, struct node_options *options)
     if (code == EXIT_OK)
         code = open_store(node);
     if (code == EXIT_OK)
+        directory_tell_of_renewals(&node->directory, node->identity);
+    if (code == EXIT_OK)
         code = open_joins(node, options);
     if (code != EXIT_OK)
         return code;

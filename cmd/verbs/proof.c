@@ -7,14 +7,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/verbs/ask.h"
-#include "cmd/client/directory.h"
 #include "cmd/answers/json.h"
-#include "cmd/base/output.h"
 #include "cmd/answers/plain.h"
+#include "cmd/base/input.h"
+#include "cmd/base/output.h"
 #include "cmd/base/text.h"
-#include "gossip/format/certificate.h"
+#include "cmd/client/directory.h"
+#include "cmd/verbs/ask.h"
 #include "gossip/base/crypto.h"
+#include "gossip/format/certificate.h"
 
 struct proof_options {
     const char *out;
@@ -71,31 +72,18 @@ static enum exit_code find_cluster(struct command_line *line, const char *text,
     return EXIT_OK;
 }
 
-/* Reads up to one byte more than a record may have, so that a longer file is noticed. */
+/* Keeps one byte more than a record may have, so that a longer file is noticed. */
 static enum exit_code read_record(const char *path, uint8_t *record, size_t *ret_size)
 {
-    int file = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-    size_t size = 0;
-    ssize_t count = 0;
+    struct text text = {0};
+    enum exit_code code = input_read_up_to(path, GOSSIP_RECORD_MAX,
+                                           "name a file that `gossip proof` has written", &text);
 
-    if (file >= 0) {
-        do {
-            count = read(file, record + size, GOSSIP_RECORD_MAX + 1 - size);
-            if (count > 0)
-                size += (size_t)count;
-        } while ((count > 0 && size <= GOSSIP_RECORD_MAX) || (count < 0 && errno == EINTR));
-    }
-    if (file < 0 || count < 0) {
-        enum exit_code code =
-            complain_of_system("cannot read", path, "name a file that `gossip proof` has written");
-
-        if (file >= 0)
-            close(file);
-        return code;
-    }
-    close(file);
-    *ret_size = size;
-    return EXIT_OK;
+    *ret_size = text.size <= GOSSIP_RECORD_MAX ? text.size : GOSSIP_RECORD_MAX + 1;
+    if (text.data)
+        memcpy(record, text.data, *ret_size);
+    text_clear(&text);
+    return code;
 }
 
 static enum exit_code tell(const struct command_line *line, const struct proof_view *shown)

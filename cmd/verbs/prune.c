@@ -67,6 +67,7 @@ static const struct command_option options[] = {
      .value = "TIME",
      .text = "remove only events older than this: 90s, 10min, 12h, 30d; 0s for all"},
     {.name = "keep",
+     .repeats = true,
      .id = 'K',
      .value = "AMOUNT",
      .text = "keep the newest events: for a time (30d), of a size (10GB) or by number (1e6); with "

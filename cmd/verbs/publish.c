@@ -102,6 +102,7 @@ static const struct command_option publish_options[] = {
 const struct command command_publish = {
     .name = "publish",
     .group = GROUP_EVENTS,
+    .takes_text = true,
     .summary = "write an event",
     .usage =
         "[--dir D] [--once KEY] [--seen CURSOR] [--timeout TIME] [--json] DATA\n"

@@ -694,23 +694,14 @@ static enum exit_code recover_locked(struct command_line *line,
     return rebuild(line, options, recovering);
 }
 
-/* Locks the store, so that no node and no other verb can open it. */
 static enum exit_code recover(struct command_line *line, const struct recover_options *options,
                               struct recovering *recovering)
 {
-    char *lock_path = directory_file(&recovering->directory, DIRECTORY_STORE ".lock");
-    char *path = directory_file(&recovering->directory, DIRECTORY_STORE);
-    struct explanation explanation;
-    enum exit_code code;
     int lock;
-    int error = lock_acquire(lock_path, path, recovering->directory.owner, &lock, &explanation);
+    enum exit_code code = aside_lock(&recovering->directory, &lock);
 
-    free(lock_path);
-    free(path);
-    if (error < 0) {
-        complain("%s", explanation.text);
-        return exit_for(error);
-    }
+    if (code != EXIT_OK)
+        return code;
     code = recover_locked(line, options, recovering);
     lock_release(lock);
     return code;

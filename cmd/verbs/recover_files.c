@@ -8,6 +8,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "store/base/lock.h"
+
 enum { COPY_BLOCK = 65536, STAMPS_MAX = 100 };
 
 /* The files of a store, by the endings of their names. The database comes first: without it,
@@ -30,6 +32,20 @@ static enum exit_code move(const struct directory *directory, const char *from, 
     if (directory_rename(directory, from, to) || errno == ENOENT)
         return EXIT_OK;
     return complain_of_system("cannot move aside", from, "check who may write to the directory");
+}
+
+enum exit_code aside_lock(const struct directory *directory, int *ret_lock)
+{
+    char *lock_path = directory_file(directory, DIRECTORY_STORE ".lock");
+    char *path = directory_file(directory, DIRECTORY_STORE);
+    struct explanation explanation;
+    int error = lock_acquire(lock_path, path, directory->owner, ret_lock, &explanation);
+
+    free(lock_path);
+    free(path);
+    if (error < 0)
+        complain("%s", explanation.text);
+    return exit_for(error);
 }
 
 enum exit_code aside_is_pending(const struct directory *directory, bool *ret_pending)

@@ -20,6 +20,9 @@
 
 enum { ASIDE_STAMP_SIZE = 40 };
 
+/* Locks the store, so that no node and no other verb can open it, until lock_release(). */
+enum exit_code aside_lock(const struct directory *directory, int *ret_lock);
+
 /* Whether a recovery was interrupted after it had begun to move the old files. */
 enum exit_code aside_is_pending(const struct directory *directory, bool *ret_pending);
 

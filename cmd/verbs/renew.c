@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cmd/answers/json.h"
@@ -24,11 +25,12 @@ struct renew_options {
     bool force;
 };
 
-/* Reads the cluster's key from --cluster, or else from the node's directory. *ret_path is the
- * caller's to free. It is the real file, not a link to it. */
+/* Reads the cluster's key from --cluster, or else from the node's directory. ret_path is NULL, or
+ * gets the path of the real file, not of a link to it, for the caller to free. */
 static enum exit_code read_cluster(const struct directory *directory, const char *given,
                                    char **ret_path, struct gossip_cluster **ret_cluster)
 {
+    struct stat status;
     bool has_file = true;
     enum exit_code code = given ? EXIT_OK : directory_has(directory, DIRECTORY_CLUSTER, &has_file);
     char *path = given ? NULL : directory_file(directory, DIRECTORY_CLUSTER);
@@ -39,10 +41,16 @@ static enum exit_code read_cluster(const struct directory *directory, const char
                  directory->path);
         code = EXIT_CONFIGURATION;
     }
+    if (code == EXIT_OK && ret_path && given &&
+        (strcmp(given, "-") == 0 || (stat(given, &status) == 0 && S_ISFIFO(status.st_mode)))) {
+        complain(
+            "renew: the new key replaces the file of the old one, so --cluster must name a file");
+        code = EXIT_USAGE;
+    }
     if (code == EXIT_OK)
-        code = directory_cluster(given ? given : path, ret_cluster);
-    *ret_path = code == EXIT_OK ? realpath(given ? given : path, NULL) : NULL;
-    if (code == EXIT_OK && !*ret_path)
+        code = (ret_path ? directory_cluster_quietly : directory_cluster)(given ? given : path,
+                                                                          ret_cluster);
+    if (code == EXIT_OK && ret_path && (*ret_path = realpath(given ? given : path, NULL)) == NULL)
         code = complain_of_system("cannot find", given ? given : path, "name it by its full path");
     free(path);
     return code;
@@ -68,7 +76,7 @@ static enum exit_code find_next(struct cluster_renewal *renewal)
     text_print(&renewal->next_path, "%s.next", renewal->path);
     error = renewal->next_path.failed
                 ? GOSSIP_ERR_NOMEM
-                : node_files_cluster(renewal->next_path.data, &complaint, &renewal->next);
+                : node_files_cluster(renewal->next_path.data, false, &complaint, &renewal->next);
     if (error >= 0 && memcmp(renewal->next->renewal.signer, renewal->present->renewal.key,
                              GOSSIP_KEY_SIZE) != 0) {
         complain("renew: %s does not follow %s; move it away", renewal->next_path.data,
@@ -206,12 +214,19 @@ static enum exit_code get_by_key(const struct directory *directory, const struct
                                  const char *given, struct gossip_identity **ret_identity)
 {
     struct gossip_cluster *cluster = NULL;
-    char *path;
-    enum exit_code code = read_cluster(directory, given, &path, &cluster);
-    int error = code == EXIT_OK ? gossip_renew_identity(files->gossip, cluster, ret_identity) : 0;
+    bool was_begun = true;
+    enum exit_code code = read_cluster(directory, given, NULL, &cluster);
+    int error = GOSSIP_OK;
 
+    if (code == EXIT_OK)
+        code = directory_has(directory, DIRECTORY_NEXT_KEY, &was_begun);
+    if (code == EXIT_OK && !was_begun)
+        code = directory_write(directory, DIRECTORY_NEXT_KEY, "", 0);
+    if (code == EXIT_OK)
+        error = gossip_renew_identity(files->gossip, cluster, ret_identity);
+    if (error < 0 && !was_begun)
+        guest_forget_key(directory);
     gossip_cluster_destroy(cluster);
-    free(path);
     return error < 0 ? complain_of_node(directory, files, error) : code;
 }
 

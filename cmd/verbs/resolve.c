@@ -197,6 +197,7 @@ const struct command command_resolve = {
     .name = "resolve",
     .group = GROUP_VALUES,
     .offers = OFFER_KEY,
+    .takes_text = true,
     .summary = "merge the values of a key into one",
     .usage = "[--dir D] [OPTION]... KEY (--with COMMAND | --edit)",
     .text =

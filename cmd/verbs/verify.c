@@ -1,4 +1,4 @@
-#include "cmd/args/command.h"
+#include "cmd/verbs/verify.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -12,7 +12,10 @@
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
 #include "cmd/answers/view.h"
+#include "cmd/args/command.h"
+#include "cmd/base/child.h"
 #include "cmd/base/colour.h"
+#include "cmd/base/input.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "cmd/client/directory.h"
@@ -21,6 +24,8 @@
 /* The report. Faults are printed when they are found, since a damaged store may have many. */
 struct report {
     const struct directory *directory;
+    const char *backup; /* The name of the file that is checked in its place; or NULL. */
+    bool is_quiet;      /* Only faults are printed. */
     struct output output;
     enum exit_code code;
     uint64_t faults;
@@ -60,6 +65,8 @@ static void report_note(struct report *report, const char *note)
 {
     struct text line = {0};
 
+    if (report->is_quiet)
+        return;
     if (report->json) {
         json_word("note", note, &line);
     } else {
@@ -288,9 +295,11 @@ static int check_contents(struct report *report, const struct files *files, uint
 
 static enum exit_code summarise(struct report *report, uint64_t events, uint64_t forks)
 {
-    const char *path = report->directory->path;
+    const char *path = report->backup ? report->backup : report->directory->path;
     struct text line = {0};
 
+    if (report->is_quiet && report->faults == 0)
+        return report->code;
     if (report->json) {
         json_verified(events, report->faults, forks, &line);
     } else {
@@ -305,6 +314,10 @@ static enum exit_code summarise(struct report *report, uint64_t events, uint64_t
             text_print(&line, ", %" PRIu64 " fork%s proven", forks, forks == 1 ? "" : "s");
     }
     report_line(report, &line);
+    if (report->faults > 0 && report->backup) {
+        complain("%s is damaged; use another backup", path);
+        return EXIT_DAMAGED;
+    }
     if (report->faults > report->modes) {
         complain(
             "%s is damaged; leave its files as they are, and run `gossip recover --dir %s`: it "
@@ -327,20 +340,53 @@ static enum exit_code verify(struct report *report, struct files *files)
     uint64_t forks = 0;
     int error = check_contents(report, files, &events);
 
-    if (error == GOSSIP_OK)
+    if (error == GOSSIP_OK && !report->backup)
         error =
             pass_damage(report, files->store, report->faults, note_double(report, files->store));
     if (error == GOSSIP_OK)
         error = note_floor(report, files->gossip);
-    if (error == GOSSIP_OK)
+    if (error == GOSSIP_OK && !report->backup)
         error = note_evidence(report, files);
     if (error == GOSSIP_OK)
         error = note_forks(report, files, &forks);
     if (error == GOSSIP_OK)
         return summarise(report, events, forks);
-    complain("cannot check %s to its end: %s: %s", report->directory->path, gossip_strerror(error),
+    complain("cannot check %s to its end: %s: %s",
+             report->backup ? report->backup : report->directory->path, gossip_strerror(error),
              files->store->ops->explain(files->store));
     return exit_for(error);
+}
+
+enum exit_code verify_quietly(struct files *files, const char *backup, bool json)
+{
+    return verify(&(struct report){.backup = backup, .is_quiet = true, .json = json}, files);
+}
+
+/* Checks a copy, since opening a store may change it. */
+static enum exit_code verify_backup(struct report *report, const char *backup)
+{
+    struct directory directory;
+    struct files files;
+    char note[GOSSIP_NAME_MAX + 32];
+    char *place = NULL;
+    enum exit_code code = child_make_place("verify", "gossip-verify", &place);
+
+    report->backup = input_name(backup);
+    if (code == EXIT_OK)
+        code = directory_open(place, EXIT_CONFIGURATION, &directory);
+    if (code == EXIT_OK) {
+        code = files_open_copy(&directory, DIRECTORY_STORE, backup, &files);
+        if (code == EXIT_OK) {
+            snprintf(note, sizeof(note), "it is a backup of %s",
+                     gossip_identity_name(files.identity));
+            report_note(report, note);
+            code = verify(report, &files);
+            files_close(&files);
+        }
+        directory_close(&directory);
+    }
+    child_remove_place(place);
+    return code;
 }
 
 static enum exit_code run_verify(const struct command *command, int argc, char **argv)
@@ -354,10 +400,13 @@ static enum exit_code run_verify(const struct command *command, int argc, char *
 
     command_line_start(&line, command, argc, argv);
     command_line_next(&line);
-    if (!command_line_check(&line, 0, 0))
+    if (!command_line_check_arguments(&line, 0, 1) ||
+        (optind == argc && !command_line_check_directory(&line)))
         return line.code;
     report.json = line.json;
     report.colour = !line.json && colour_is_wanted(STDOUT_FILENO);
+    if (optind < argc)
+        return verify_backup(&report, argv[optind]);
     code = directory_open(line.directory, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
         return code;
@@ -379,16 +428,19 @@ static enum exit_code run_verify(const struct command *command, int argc, char *
 const struct command command_verify = {
     .name = "verify",
     .group = GROUP_FILES,
-    .summary = "check all that a stopped node has stored",
-    .usage = "[--dir D] [--json]",
+    .offers = OFFER_FILE,
+    .summary = "check all that a stopped node has stored, or a backup",
+    .usage = "[--dir D | FILE] [--json]",
     .text =
         "Checks the database, every event and signature, the order of delivery, the clock, and\n"
         "who can use the files. Changes nothing. Prints one fault a line, with what repairs it,\n"
         "and a summary. Exits with 65 if there are faults. Notes, for example that another author\n"
-        "has forked, are no faults. Works on a stopped node.\n",
+        "has forked, are no faults. Works on a stopped node.\n"
+        "With FILE, it checks that backup and needs no node, but room for a copy in TMPDIR.\n",
     .json = "one object a line: {\"fault\":\"...\"} and {\"note\":\"...\"} for "
             "each, at the end {\"events\":3,\"faults\":0,\"forks\":0}",
     .examples = "  gossip stop --dir n1 && gossip verify --dir n1\n"
+                "  gossip verify n1-monday.db\n"
                 "  gossip verify --dir n1 || gossip recover --dir n1\n",
     .run = run_verify,
 };

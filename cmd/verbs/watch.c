@@ -45,6 +45,7 @@ struct watch {
     struct directory directory;
     const char *after; /* From --after; NULL: start with the first event. */
     const char *file;  /* The cursor's file; or NULL. */
+    int lock;          /* On that file; or -1. */
     const char *key;   /* Show only keys that begin with this; NULL: all events. */
     uint64_t left;     /* Events still to show; 0: done. */
     bool json;
@@ -648,6 +649,7 @@ static enum exit_code run_watch(struct watch *watch)
 static enum exit_code open_watch(struct watch *watch)
 {
     const char *path = watch->directory.path;
+    enum exit_code code;
     sigset_t signals;
 
     signals_to_end(&signals);
@@ -665,7 +667,9 @@ static enum exit_code open_watch(struct watch *watch)
             return complain_of_system("cannot wait for a node on", path,
                                       "close something, or raise fs.inotify.max_user_watches");
     }
-    return watch->file ? cursor_file_read(watch->file, &watch->cursor) : EXIT_OK;
+    watch->command.cursor_file = watch->file;
+    code = watch->file ? cursor_file_lock(watch->file, ".lock", false, &watch->lock) : EXIT_OK;
+    return watch->file && code == EXIT_OK ? cursor_file_read(watch->file, &watch->cursor) : code;
 }
 
 static void close_watch(struct watch *watch)
@@ -674,6 +678,8 @@ static void close_watch(struct watch *watch)
         close(watch->signals);
     if (watch->changes >= 0)
         close(watch->changes);
+    if (watch->lock >= 0)
+        close(watch->lock);
     text_clear(&watch->line);
     text_clear(&watch->cursor);
     text_clear(&watch->confirmed);
@@ -749,7 +755,7 @@ static bool read_options(struct command_line *line, struct watch *watch)
         return false;
     if (watch->after && !*watch->after)
         command_line_refuse(line, "--after names no event");
-    else if (watch->file && !*watch->file)
+    else if (watch->file && (!*watch->file || strcmp(watch->file, "-") == 0))
         command_line_refuse(line, "--cursor names no file");
     else if (watch->confirms && !watch->file)
         command_line_refuse(line, "--confirm moves the cursor in a file: name it with --cursor");
@@ -759,7 +765,7 @@ static bool read_options(struct command_line *line, struct watch *watch)
 
 static enum exit_code run(const struct command *command, int argc, char **argv)
 {
-    struct watch watch = {.left = ALL, .signals = -1, .changes = -1};
+    struct watch watch = {.left = ALL, .signals = -1, .changes = -1, .lock = -1};
     struct command_line line;
     enum exit_code code;
 

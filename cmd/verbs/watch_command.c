@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -17,6 +18,7 @@
 #include "cmd/base/json_writer.h"
 #include "cmd/base/now.h"
 #include "cmd/base/signals.h"
+#include "cmd/client/cursor_file.h"
 #include "gossip/base/hex.h"
 
 enum {
@@ -32,6 +34,7 @@ struct job {
     struct text clock;
     struct text time;
     uint64_t try;
+    int lock; /* The program inherits it; or -1. */
 };
 
 void watch_command_prepare(struct watch_command *command, const char *directory)
@@ -110,28 +113,97 @@ static void be_program(const struct watch_command *command, const struct job *jo
     signal(SIGXFSZ, SIG_DFL);
     prctl(PR_SET_PDEATHSIG, SIGTERM); /* The next watch runs the same event again. */
     sigprocmask(SIG_SETMASK, &command->mask, NULL);
-    if (set_environment(command, job) && set_input(&job->logged.event))
+    if ((job->lock < 0 || fcntl(job->lock, F_SETFD, 0) == 0) && set_environment(command, job) &&
+        set_input(&job->logged.event))
         execvp(command->words[0], command->words);
     error = errno;
     _exit(write(report, &error, sizeof(error)) < 0 ? 126 : 127);
 }
 
+/* The program's process group, and the terminal if the program has asked for it. */
+struct group {
+    pid_t pid;
+    int terminal;
+    bool has_terminal;
+};
+
+static void take_terminal(struct group *group)
+{
+    if (group->has_terminal)
+        tcsetpgrp(group->terminal, getpgrp());
+    group->has_terminal = false;
+}
+
+/* Stops this process with a signal that it blocks, until the shell continues it. */
+static void stop_self(int number)
+{
+    sigset_t signals;
+
+    sigemptyset(&signals);
+    sigaddset(&signals, number);
+    raise(number);
+    sigprocmask(SIG_UNBLOCK, &signals, NULL);
+    sigprocmask(SIG_BLOCK, &signals, NULL);
+}
+
+/* Does what a shell would do for a program that was stopped with this signal. */
+static void see_stop(struct group *group, int number)
+{
+    if (number == SIGTSTP) {
+        take_terminal(group);
+        stop_self(SIGTSTP);
+        kill(-group->pid, SIGCONT);
+    }
+    if (number != SIGTTIN && number != SIGTTOU)
+        return;
+    if (group->terminal < 0)
+        group->terminal = open("/dev/tty", O_RDWR | O_CLOEXEC);
+    if (tcgetpgrp(group->terminal) != getpgrp()) {
+        complain("watch: the command waits for the terminal; bring watch to the foreground");
+        stop_self(SIGTTOU);
+    }
+    group->has_terminal =
+        tcgetpgrp(group->terminal) == getpgrp() && tcsetpgrp(group->terminal, group->pid) == 0;
+    if (group->has_terminal)
+        kill(-group->pid, SIGCONT);
+}
+
 /* Passes the first signal on, and kills the program at the second. */
 static int wait_for(struct watch_command *command, pid_t pid)
 {
+    struct group group = {.pid = pid, .terminal = -1};
     sigset_t signals;
+    sigset_t before;
     int status = -1;
+    pid_t changed;
 
     setpgid(pid, pid); /* The child may not have run yet. */
     child_signals(&signals);
-    while (waitpid(pid, &status, WNOHANG) == 0) {
-        int number = sigwaitinfo(&signals, NULL);
+    sigaddset(&signals, SIGTSTP);
+    sigaddset(&signals, SIGTTOU); /* Else taking the terminal back would stop us. */
+    sigprocmask(SIG_BLOCK, &signals, &before);
+    sigdelset(&signals, SIGTTOU);
+    while ((changed = waitpid(pid, &status, WNOHANG | WUNTRACED)) == 0 ||
+           (changed > 0 && WIFSTOPPED(status))) {
+        int number = changed > 0 ? SIGCHLD : sigwaitinfo(&signals, NULL);
 
-        if (number < 0 || number == SIGCHLD)
+        if (changed > 0)
+            see_stop(&group, WSTOPSIG(status));
+        if (number == SIGTSTP)
+            kill(-pid, SIGTSTP);
+        if (number < 0 || number == SIGCHLD || number == SIGTSTP)
             continue;
         kill(-pid, command->is_interrupted ? SIGKILL : number);
+        kill(-pid, SIGCONT);
         command->is_interrupted = true;
     }
+    /* Ctrl-C has reached only the program. */
+    if (group.has_terminal && child_code(status) == 128 + SIGINT)
+        command->is_interrupted = true;
+    take_terminal(&group);
+    if (group.terminal >= 0)
+        close(group.terminal);
+    sigprocmask(SIG_SETMASK, &before, NULL);
     return child_code(status);
 }
 
@@ -180,10 +252,31 @@ static bool may_pass(int error)
     return error == EAGAIN || error == ENOMEM || error == ETXTBSY || error == ENFILE;
 }
 
+/* If a watch is killed, the programs of its run keep the lock until they end. */
+static enum exit_code lock_run(struct watch_command *command, struct job *job)
+{
+    enum { AGAIN_MS = 100 };
+    enum exit_code code = EXIT_LOCKED;
+
+    for (bool is_first = true; code == EXIT_LOCKED && !command->is_interrupted; is_first = false) {
+        code = cursor_file_lock(command->cursor_file, ".run.lock", true, &job->lock);
+        if (code == EXIT_LOCKED && is_first)
+            complain(
+                "watch: programs of an earlier watch on %s still run; this waits for their end",
+                command->cursor_file);
+        if (code == EXIT_LOCKED)
+            pause_for(command, AGAIN_MS);
+    }
+    return code == EXIT_LOCKED ? EXIT_OK : code;
+}
+
 static enum exit_code run_job(struct watch_command *command, struct job *job, bool *ret_is_done)
 {
     uint64_t pause_ms = command->pause_ms;
+    enum exit_code locked = command->cursor_file ? lock_run(command, job) : EXIT_OK;
 
+    if (locked != EXIT_OK)
+        return locked;
     for (job->try = 1; !command->is_interrupted; job->try++) {
         int code = run_once(command, job);
         char failure[96];
@@ -216,7 +309,7 @@ static enum exit_code run_job(struct watch_command *command, struct job *job, bo
 enum exit_code watch_command_run(struct watch_command *command, const char *line, size_t size,
                                  bool *ret_is_done)
 {
-    struct job job = {0};
+    struct job job = {.lock = -1};
     struct json_event *event = &job.logged.event;
     struct text cursor = {0};
     enum exit_code code = EXIT_INPUT_OUTPUT;
@@ -236,6 +329,10 @@ enum exit_code watch_command_run(struct watch_command *command, const char *line
         complain("watch: cannot read an event of the node on %s; free some memory, and check that "
                  "the node runs this version",
                  command->directory);
+    if (job.lock >= 0) {
+        flock(job.lock, LOCK_UN); /* Also for a daemon that the program has started. */
+        close(job.lock);
+    }
     json_event_clear(event);
     text_clear(&job.dot);
     text_clear(&job.clock);

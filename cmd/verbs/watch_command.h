@@ -12,12 +12,13 @@
 #include <stdint.h>
 
 struct watch_command {
-    char **words;          /* NULL ends the list. NULL: there is no command. */
-    const char *directory; /* The node's. */
-    uint32_t pause_ms;     /* After the first failure; it doubles. */
-    uint64_t tries;        /* For each event; 0: no limit. */
-    sigset_t mask;         /* The signal mask that the program gets. */
-    bool is_interrupted;   /* A signal has asked this process to end. */
+    char **words;            /* NULL ends the list. NULL: there is no command. */
+    const char *directory;   /* The node's. */
+    const char *cursor_file; /* Or NULL. */
+    uint32_t pause_ms;       /* After the first failure; it doubles. */
+    uint64_t tries;          /* For each event; 0: no limit. */
+    sigset_t mask;           /* The signal mask that the program gets. */
+    bool is_interrupted;     /* A signal has asked this process to end. */
 };
 
 /* Call this once, after mask is set. directory is lent. */

@@ -72,6 +72,9 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 *GET /v1/problems*
 	What is wrong with the node.
 
+*GET /v1/openapi.json*
+	All routes, described in OpenAPI.
+
 *GET /healthz*
 	Whether the node runs. This and the next two also over TCP, with --http.
 
@@ -92,6 +95,7 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 
 *GET /v1/export*
 	All events as an archive, streamed. *author*: only those of one author.
+	*unsigned*: for versions before 0.3.0.
 
 *POST /v1/backup*
 	Starts a backup to the absolute path *file*.

@@ -27,6 +27,7 @@ void typed_begin(struct typed *typed, const char *text, size_t size)
     if (size > 0) {
         typed->at += typed_mark_size(text, size);
         typed->end += size;
+        typed->line_end = memchr(text, '\n', size) == NULL ? '\r' : '\n';
     }
 }
 
@@ -39,7 +40,7 @@ bool typed_next(struct typed *typed, const char **ret_line, size_t *ret_size)
 {
     while (typed->at < typed->end) {
         const char *start = typed->at;
-        const char *stop = memchr(start, '\n', (size_t)(typed->end - start));
+        const char *stop = memchr(start, typed->line_end, (size_t)(typed->end - start));
 
         if (stop == NULL)
             stop = typed->end;

@@ -11,7 +11,8 @@
 struct typed {
     const char *at; /* Start of the rest. */
     const char *end;
-    size_t line; /* Number of the last line taken, from 1. */
+    size_t line;   /* Number of the last line taken, from 1. */
+    char line_end; /* A carriage return in a text without line feeds. */
 };
 
 /* text may be NULL where size is 0. */

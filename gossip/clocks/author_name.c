@@ -17,11 +17,11 @@ static bool has_name(const struct author_title *title)
 }
 
 void name_sharers_add(struct name_sharers *sharers, const uint8_t key[GOSSIP_KEY_SIZE],
-                      bool is_first, bool is_cut)
+                      bool is_first, bool has_ended)
 {
     sharers->count++;
     sharers->firsts += is_first;
-    if (is_cut)
+    if (has_ended)
         return;
     if (sharers->key == NULL)
         sharers->key = key;

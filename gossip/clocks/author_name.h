@@ -23,13 +23,13 @@ struct name_sharers {
     size_t count;
     size_t firsts; /* How many of them are the first epoch of their key. */
     const uint8_t *key;
-    bool has_keys; /* Those without a cut belong to more than one key. */
+    bool has_keys; /* Those that have not ended belong to more than one key. */
 };
 
-/* is_first: the author is the first epoch of its node. An author with a cut has ended, so its key
- * does not count as another one: the node may have renewed it. */
+/* is_first: the author is the first epoch of its node. The key of an author that has ended does
+ * not count as another one: the node may have renewed it, or a machine has been replaced. */
 void name_sharers_add(struct name_sharers *sharers, const uint8_t key[GOSSIP_KEY_SIZE],
-                      bool is_first, bool is_cut);
+                      bool is_first, bool has_ended);
 
 /* Whether the name alone means that author. is_first as above. */
 bool name_sharers_mean(const struct name_sharers *sharers, bool is_first);
@@ -51,5 +51,8 @@ bool author_name_fits(const struct author_title *title, const char *name, size_t
 
 /* Whether an author is the first epoch of its key, as far as this node knows. */
 bool author_is_first_epoch(const struct gossip *gossip, uint32_t author);
+
+/* Whether an author is cut, or its node has left or is out. */
+bool author_has_ended(const struct gossip *gossip, uint32_t author);
 
 #endif

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "gossip/base/bytes.h"
-#include "gossip/format/certificate.h"
 
 static const uint8_t magic[ARCHIVE_MAGIC_SIZE] = {'g', 's', 'p', 'a', 'r', 'c', 'h', '1'};
 /* Version 0.1.0 refuses this one before it imports anything. */
@@ -26,6 +25,13 @@ static void hash_next(const struct gossip_crypto *crypto, uint8_t hash[GOSSIP_HA
     crypto->hash(next, pieces, 3);
     memcpy(hash, next, sizeof(next));
 }
+
+/* What an exporter signs, in the form of a record: a type, the checksum before the end, and the
+ * signer's part of the end. */
+enum {
+    STATEMENT_HEAD = 1 + GOSSIP_HASH_SIZE,
+    SIGNED_END = ARCHIVE_SIGNER_SIZE + GOSSIP_SIGNATURE_SIZE
+};
 
 /* ---- Writing. ---- */
 
@@ -201,6 +207,26 @@ int archive_write_end(struct archive_writer *writer)
     return GOSSIP_OK;
 }
 
+int archive_write_signed_end(struct archive_writer *writer, const struct signer *signer,
+                             bool has_all_authors)
+{
+    uint8_t statement[STATEMENT_HEAD + SIGNED_END] = {ARCHIVE_END, [STATEMENT_HEAD] =
+                                                                       has_all_authors};
+    struct writer bytes;
+    int error = begin_block(writer, ARCHIVE_END, 8 + SIGNED_END, &bytes);
+
+    if (error < 0)
+        return error;
+    memcpy(statement + 1, writer->hash, GOSSIP_HASH_SIZE);
+    memcpy(statement + STATEMENT_HEAD + 1, signer->issuer, GOSSIP_KEY_SIZE);
+    record_sign(writer->crypto, GOSSIP_DOMAIN_COMPLETE, signer->cluster, statement,
+                GOSSIP_HASH_SIZE + ARCHIVE_SIGNER_SIZE, signer->secret);
+    write_fixed(&bytes, writer->events, 8);
+    write_bytes(&bytes, statement + STATEMENT_HEAD, SIGNED_END);
+    end_block(writer, &bytes);
+    return GOSSIP_OK;
+}
+
 void archive_writer_clear(struct archive_writer *writer)
 {
     free(writer->bytes);
@@ -302,6 +328,19 @@ static bool decode_run(struct reader *bytes, struct archive_run *run)
            run->stream.size > 0 && run->stream.size <= GOSSIP_RUN_SIZE_MAX;
 }
 
+static bool take_signer(struct archive_reader *reader, const uint8_t *end)
+{
+    uint8_t statement[STATEMENT_HEAD + SIGNED_END] = {ARCHIVE_END};
+
+    memcpy(statement + 1, reader->hash, GOSSIP_HASH_SIZE);
+    memcpy(statement + STATEMENT_HEAD, end, SIGNED_END);
+    memcpy(reader->signer, end + 1, GOSSIP_KEY_SIZE);
+    reader->has_all_authors = end[0] == 1;
+    reader->is_signed = record_verify(reader->crypto, GOSSIP_DOMAIN_COMPLETE, reader->told->cluster,
+                                      statement, sizeof(statement), reader->signer);
+    return reader->is_signed;
+}
+
 static int decode_block(struct archive_reader *reader, size_t size, struct archive_block *ret_block)
 {
     struct reader bytes = {reader->payload + ARCHIVE_BLOCK_HEAD, size, 0, false};
@@ -341,8 +380,10 @@ static int decode_block(struct archive_reader *reader, size_t size, struct archi
         *ret_block = block;
         return 1;
     case ARCHIVE_END:
-        if (size != 8 || read_fixed(&bytes, 8) != reader->events)
+        if ((size != 8 && size != 8 + SIGNED_END) || read_fixed(&bytes, 8) != reader->events)
             break;
+        if (size != 8 && !take_signer(reader, bytes.data + 8))
+            return archive_fault(reader, "it is not what its exporter has signed");
         reader->ended = true;
         count = reader->read(reader->context, &beyond, 1);
         if (count != 0)
@@ -403,8 +444,8 @@ int archive_next(struct archive_reader *reader, struct archive_block *ret_block)
     hash_next(reader->crypto, hash, bytes, ARCHIVE_BLOCK_HEAD + size);
     if (memcmp(hash, bytes + ARCHIVE_BLOCK_HEAD + size, sizeof(hash)) != 0)
         return archive_fault(reader, "the block's checksum does not fit");
-    memcpy(reader->hash, hash, sizeof(hash));
     error = decode_block(reader, size, ret_block);
+    memcpy(reader->hash, hash, sizeof(hash));
     return error == 1 && reader->is_pruned ? check_order(reader, ret_block) : error;
 }
 

@@ -7,11 +7,12 @@
 #ifndef GOSSIP_ARCHIVE_H
 #define GOSSIP_ARCHIVE_H
 
+#include "gossip/format/certificate.h"
 #include "gossip/format/event.h"
-#include "gossip/gossip.h"
 #include "gossip/format/page.h"
 #include "gossip/format/proof.h"
 #include "gossip/format/wire.h"
+#include "gossip/gossip.h"
 
 enum archive_kind {
     ARCHIVE_RECORD = 1,
@@ -30,6 +31,8 @@ enum {
     /* Key, epoch, first, last, previous, and the kind of voucher. */
     ARCHIVE_RUN_HEAD = GOSSIP_KEY_SIZE + GOSSIP_EPOCH_SIZE + 8 + 8 + GOSSIP_HASH_SIZE + 1,
     ARCHIVE_RUN_HEAD_MAX = ARCHIVE_RUN_HEAD + 2 + PROOF_HALF_MAX,
+    /* In a signed end, after the number of events: whether it has all authors, and a key. */
+    ARCHIVE_SIGNER_SIZE = 1 + GOSSIP_KEY_SIZE,
     ARCHIVE_PAYLOAD_MAX = ARCHIVE_RUN_HEAD_MAX + GOSSIP_RUN_SIZE_MAX,
 };
 
@@ -97,6 +100,9 @@ int archive_write_run(struct archive_writer *writer, const struct archive_run *r
 int archive_write_author(struct archive_writer *writer, const uint8_t key[GOSSIP_KEY_SIZE],
                          const uint8_t epoch[GOSSIP_EPOCH_SIZE]);
 int archive_write_end(struct archive_writer *writer);
+/* An end at which a node signs all that is before. Versions before 0.3.0 refuse it. */
+int archive_write_signed_end(struct archive_writer *writer, const struct signer *signer,
+                             bool has_all_authors);
 void archive_writer_clear(struct archive_writer *writer);
 
 /* ---- Reading. ---- */
@@ -114,6 +120,9 @@ struct archive_reader {
     bool is_pruned; /* The header says so. */
     unsigned stage; /* Of the last block: such an archive has its blocks in a fixed order. */
     bool ended;
+    bool is_signed; /* At the end: signer has signed the archive. */
+    bool has_all_authors;
+    uint8_t signer[GOSSIP_KEY_SIZE];
 };
 
 /* Reads the header. told->cluster becomes the cluster of the archive. DAMAGED, IO, NOMEM. */
@@ -132,5 +141,10 @@ int archive_fault(struct archive_reader *reader, const char *format, ...)
 /* Like gossip_export_open(), but only for the events of some authors. */
 int archive_export(struct gossip *gossip, const uint32_t *authors, size_t count,
                    struct gossip_export **ret_export);
+
+/* An export is signed, unless a member is known to be too old to read that. Call these before
+ * gossip_export_next(). */
+bool archive_export_is_signed(const struct gossip_export *archive);
+void archive_export_unsign(struct gossip_export *archive);
 
 #endif

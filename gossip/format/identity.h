@@ -33,6 +33,7 @@ struct gossip_identity {
     struct certificate issuer;
     uint8_t previous[PREVIOUS_KEYS_MAX][GOSSIP_KEY_SIZE]; /* The newest first. */
     size_t previous_count;
+    bool is_public; /* It has no secrets, and serves only to read a copy of its node's store. */
 };
 
 /* As in gossip.h, but the caller provides cryptography and random bytes. seed and gate have 32

@@ -136,6 +136,7 @@ int token_decode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE], c
     int error = GOSSIP_OK;
 
     typed_begin(&typed, text, strlen(text));
+    typed.line_end = '\n'; /* A carriage return inside a token is damage. */
     if (!typed_next(&typed, &text, &length))
         length = 0;
     room = malloc(length + 1);

@@ -438,6 +438,18 @@ static int check_block(struct checking *checking, const struct archive_block *bl
                                          : check_run(checking, &block->run);
 }
 
+static int check_signer(struct checking *checking)
+{
+    struct certificate certificate;
+
+    if (!find_certificate(checking, checking->reader.signer, 0, &certificate))
+        return archive_fault(&checking->reader, "its exporter's certificate is not there");
+    memcpy(checking->floor.signer_name, certificate.name, sizeof(certificate.name));
+    memcpy(checking->floor.signer, certificate.key, GOSSIP_KEY_SIZE);
+    checking->floor.has_all_authors = checking->reader.has_all_authors;
+    return GOSSIP_OK;
+}
+
 int gossip_archive_check(gossip_archive_read *read, void *context,
                          struct gossip_archive *ret_archive)
 {
@@ -466,6 +478,8 @@ int gossip_archive_check_floor(gossip_archive_read *read, void *context,
         result = check_block(checking, &block);
     if (result >= 0)
         result = check_contexts(checking);
+    if (result >= 0 && checking->reader.is_signed)
+        result = check_signer(checking);
     archive_floor_show(checking->floor, ret_floor);
     free(checking->contexts.data);
     archive_close(&checking->reader);

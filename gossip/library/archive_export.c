@@ -9,12 +9,13 @@
 #include <string.h>
 
 #include "gossip/base/arena.h"
-#include "gossip/format/archive.h"
 #include "gossip/base/bytes.h"
 #include "gossip/floors/give.h"
+#include "gossip/format/archive.h"
 #include "gossip/history/witness.h"
-#include "gossip/state/outbox.h"
 #include "gossip/members/cuts.h"
+#include "gossip/membership.h"
+#include "gossip/state/outbox.h"
 
 /* An export that is not read for so long no longer holds pruning back. */
 enum { HOLD_MS = 60000 };
@@ -39,6 +40,7 @@ struct gossip_export {
     uint64_t after; /* Delivery number of the last event looked at. */
     uint64_t until; /* Delivery number of the last event to look at. */
     bool has_begun;
+    bool is_signed;
     uint32_t author; /* The next author that next_void() looks at. */
     bool all;        /* All authors are exported. */
     /* A copy of the records as they were when the export was opened: new ones change the places of
@@ -170,6 +172,28 @@ static uint64_t floor_version(const struct gossip_node *node)
     return version;
 }
 
+static bool all_read_signatures(const struct gossip *gossip)
+{
+    struct gossip_member member = {.size = sizeof(member)};
+
+    for (size_t i = 0; gossip_member_get(gossip, i, &member) == GOSSIP_OK; i++) {
+        if (member.state == GOSSIP_MEMBER_ACTIVE && member.version != 0 &&
+            member.version < GOSSIP_VERSION_NUMBER(0, 3, 0))
+            return false;
+    }
+    return true;
+}
+
+bool archive_export_is_signed(const struct gossip_export *archive)
+{
+    return archive->is_signed;
+}
+
+void archive_export_unsign(struct gossip_export *archive)
+{
+    archive->is_signed = false;
+}
+
 /* authors is NULL: all authors. */
 static int open_archive(struct gossip *gossip, const uint32_t *authors, size_t count,
                         struct gossip_export **ret_export)
@@ -190,6 +214,7 @@ static int open_archive(struct gossip *gossip, const uint32_t *authors, size_t c
     archive->gossip = gossip;
     gossip->exports++;
     archive->all = authors == NULL;
+    archive->is_signed = all_read_signatures(gossip);
     archive->author_count = gossip->node->authors.count;
     archive->until = gossip->node->delivery;
     archive->authors = calloc(archive->author_count + 1, sizeof(*archive->authors));
@@ -428,6 +453,7 @@ static int next_void(struct gossip_export *archive)
 /* Writes the next part of the archive. Returns 1, or 0 at the end. */
 static int make_next(struct gossip_export *archive)
 {
+    struct signer signer = identity_signer(archive->gossip->node->identity);
     int result;
 
     if (!archive->has_begun) {
@@ -448,7 +474,8 @@ static int make_next(struct gossip_export *archive)
     if (result != 0 || archive->ended)
         return result;
     archive->ended = true;
-    result = archive_write_end(&archive->writer);
+    result = archive->is_signed ? archive_write_signed_end(&archive->writer, &signer, archive->all)
+                                : archive_write_end(&archive->writer);
     return result < 0 ? result : 1;
 }
 

@@ -14,6 +14,22 @@ bool author_is_first_epoch(const struct gossip *gossip, uint32_t author)
     return author < gossip_author_count(gossip) && first_epoch_is(gossip->node, author);
 }
 
+static bool has_ended(const struct gossip_node *node, const struct author *author)
+{
+    uint32_t peer = peers_find_key(&node->peers, author->stored.key);
+
+    if (author->stored.cut != 0)
+        return true;
+    if (peer == NO_PEER)
+        return members_is_self(node, author->stored.key) && (node->has_left || node->end != NULL);
+    return node->peers.items[peer]->has_left || node->peers.items[peer]->end != NULL;
+}
+
+bool author_has_ended(const struct gossip *gossip, uint32_t author)
+{
+    return has_ended(gossip->node, gossip->node->authors.items[author]);
+}
+
 static struct author_title title_of(const struct gossip_node *node, uint32_t number)
 {
     const struct author *author = node->authors.items[number];
@@ -36,7 +52,7 @@ static struct author_title title_among(struct gossip_node *node, uint32_t number
         if (other.name == NULL || strcmp(other.name, title.name) != 0)
             continue;
         name_sharers_add(&sharers, node->authors.items[i]->stored.key, first_epoch_is(node, i),
-                         node->authors.items[i]->stored.cut != 0);
+                         has_ended(node, node->authors.items[i]));
         if (i != number && memcmp(other.epoch, title.epoch, GOSSIP_EPOCH_SIZE) == 0)
             title.shares_epoch = true;
     }

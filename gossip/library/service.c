@@ -248,12 +248,13 @@ int service_create(const struct gossip_options *given, size_t index_every,
     if (gossip == NULL)
         return GOSSIP_ERR_NOMEM;
     gossip->index_every = index_every;
+    gossip->read_only = options.identity->is_public;
     error = copy_options(gossip, &options);
     if (error >= 0)
         error = make_node(gossip, 0);
     if (error >= 0)
         error = consumer_start(gossip);
-    if (error >= 0)
+    if (error >= 0 && !gossip->read_only)
         error = count_start(gossip);
     if (error == GOSSIP_ERR_FULL)
         error = start_uncounted(gossip);

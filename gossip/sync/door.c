@@ -122,7 +122,7 @@ static enum gossip_verdict refuse(struct gossip_node *node, const struct certifi
                                    .address = *address,
                                    .number = peer_key_digits(certificate)};
     struct strangers *refused = &node->refused;
-    struct stranger *place = NULL;
+    struct stranger *place = refused->items;
 
     for (size_t i = 0; i < refused->count; i++) {
         struct stranger *stranger = &refused->items[i];
@@ -132,7 +132,7 @@ static enum gossip_verdict refuse(struct gossip_node *node, const struct certifi
             stranger->heard_ms = node->now_ms;
             return GOSSIP_DATAGRAM_REFUSED;
         }
-        if (place == NULL || stranger->heard_ms < place->heard_ms)
+        if (stranger->heard_ms < place->heard_ms)
             place = stranger;
     }
     if (MUSEUM(LOCK_OUT) || !is_genuine(node, certificate, message))

@@ -9,6 +9,29 @@
 #include "gossip/gossip.h"
 #include "store/base/files.h"
 
+#ifndef STATX_BTIME /* musl has statx() only from 1.2.5 on. The layout is that of statx(2). */
+#include <sys/syscall.h>
+
+enum { STATX_INO = 0x100, STATX_BTIME = 0x800 };
+
+struct statx {
+    uint32_t stx_mask;
+    uint32_t before_ino[7];
+    uint64_t stx_ino;
+    uint64_t before_btime[5];
+    struct {
+        int64_t tv_sec;
+        uint32_t tv_nsec;
+    } stx_btime;
+    uint64_t rest[21];
+};
+
+static int statx(int at, const char *path, int flags, unsigned mask, struct statx *ret_status)
+{
+    return (int)syscall(SYS_statx, at, path, flags, mask, ret_status);
+}
+#endif
+
 /* A host name is no id: it changes when a container is made again on the same files. */
 static void identify_machine(struct file_identity *identity)
 {

@@ -97,6 +97,12 @@ int node_files_check(int directory, const char *path, struct complaint *complain
 
     if (has_store < 0)
         return has_store;
+    if (!has_key && !has_store &&
+        node_files_has(directory, path, DIRECTORY_NEXT_KEY, complaint) == 1)
+        return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
+                             "%s is not a node yet, because `gossip join` has not come to its end "
+                             "there; repeat that command, with the same invitation",
+                             path);
     if (!has_key && !has_store)
         return complaint_set(
             complaint, GOSSIP_ERR_NOT_FOUND,
@@ -104,13 +110,13 @@ int node_files_check(int directory, const char *path, struct complaint *complain
             path, path);
     if (!has_key)
         return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
-                             "%s has %s but no %s; restore the key from a copy, or if `init` was "
-                             "cut off there, remove the directory and init again",
+                             "%s has %s but no %s; restore the key from a copy, or if `init` or "
+                             "`join` was cut off there, repeat it",
                              path, DIRECTORY_STORE, DIRECTORY_KEY);
     if (!has_store)
         return complaint_set(
             complaint, GOSSIP_ERR_NOT_FOUND,
-            "%s has %s but no %s; put a backup there, with no old -wal beside it, or run `gossip "
+            "%s has %s but no %s; run `gossip restore` with a backup, or `gossip "
             "recover --dir %s`: with an empty store the node would use names of events again",
             path, DIRECTORY_KEY, DIRECTORY_STORE, path);
     return GOSSIP_OK;
@@ -119,6 +125,7 @@ int node_files_check(int directory, const char *path, struct complaint *complain
 struct secret {
     char *text; /* Free it with gossip_secret_free(), also after a failure. */
     size_t size;
+    bool is_given; /* A user has named it: it may be a pipe, or a secret that a group may read. */
 };
 
 static int read_open_secret(int file, const char *path, struct complaint *complaint,
@@ -127,10 +134,15 @@ static int read_open_secret(int file, const char *path, struct complaint *compla
     struct stat status;
     ssize_t count;
 
-    if (fstat(file, &status) < 0 || !S_ISREG(status.st_mode))
+    if (fstat(file, &status) < 0 ||
+        !(S_ISREG(status.st_mode) ||
+          (secret->is_given &&
+           (S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode) || isatty(file)))))
         return complaint_set(complaint, GOSSIP_ERR_INVALID,
                              "%s is not a file; name a key that `gossip init` has made", path);
-    if (status.st_mode & 077)
+    /* Kubernetes and systemd hand out secrets with mode 0440. */
+    if (S_ISREG(status.st_mode) && (status.st_mode & 077) &&
+        !(secret->is_given && (status.st_mode & 0777) == 0440))
         return complaint_set(complaint, GOSSIP_ERR_PERMISSION,
                              "%s can be used by others (mode %04o); `chmod 600 %s`, and if they "
                              "may have read it, make a new one",
@@ -159,9 +171,12 @@ static int read_open_secret(int file, const char *path, struct complaint *compla
 static int read_secret(int at, const char *name, const char *path, struct complaint *complaint,
                        struct secret *secret)
 {
-    int file = openat(at, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
+    int file;
     int error;
 
+    if (secret->is_given && strcmp(name, "-") == 0)
+        return read_open_secret(STDIN_FILENO, "standard input", complaint, secret);
+    file = openat(at, name, O_RDONLY | (secret->is_given ? 0 : O_NONBLOCK) | O_CLOEXEC | O_NOCTTY);
     if (file < 0)
         return refused(complaint, "cannot read", path, "check that it is there, and whose it is");
     error = read_open_secret(file, path, complaint, secret);
@@ -204,16 +219,17 @@ int node_files_identity(int directory, const char *path, struct complaint *compl
     return error;
 }
 
-int node_files_cluster(const char *path, struct complaint *complaint,
+int node_files_cluster(const char *path, bool is_given, struct complaint *complaint,
                        struct gossip_cluster **ret_cluster)
 {
-    struct secret secret = {0};
+    struct secret secret = {.is_given = is_given};
     size_t line = 0;
     int error = read_secret(AT_FDCWD, path, path, complaint, &secret);
 
     if (error == GOSSIP_OK) {
         error = gossip_cluster_from_text(secret.text, secret.size, ret_cluster, &line);
-        explain_key(complaint, path, "cluster", error, line);
+        explain_key(complaint, strcmp(path, "-") == 0 ? "standard input" : path, "cluster", error,
+                    line);
     }
     gossip_secret_free(secret.text);
     return error;

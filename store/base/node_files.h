@@ -15,8 +15,11 @@
 
 #define DIRECTORY_KEY     "node.key"    /* The node's identity, as text. */
 #define DIRECTORY_CLUSTER "cluster.key" /* Only where a new cluster was made. */
-#define DIRECTORY_STORE   "store.db"
-#define DIRECTORY_CLOCK   "clock.json" /* The store of an observer. */
+/* Is there during a join or a renewal. It may have the seed of a key that an inviter has admitted.
+ */
+#define DIRECTORY_NEXT_KEY "node.key.next"
+#define DIRECTORY_STORE    "store.db"
+#define DIRECTORY_CLOCK    "clock.json" /* The store of an observer. */
 
 /* What is wrong, where, and what to do next. It has room to name the longest path twice. */
 struct complaint {
@@ -45,8 +48,9 @@ int node_files_check(int directory, const char *path, struct complaint *complain
 int node_files_identity(int directory, const char *path, struct complaint *complaint,
                         struct gossip_identity **ret_identity);
 
-/* Reads a cluster's key from the file path, with the same checks. */
-int node_files_cluster(const char *path, struct complaint *complaint,
+/* Reads a cluster's key from the file path, with the same checks. If is_given, a user has
+ * named it: then it may also be "-", a pipe, or a file of mode 0440. */
+int node_files_cluster(const char *path, bool is_given, struct complaint *complaint,
                        struct gossip_cluster **ret_cluster);
 
 #endif

@@ -260,17 +260,19 @@ struct arguments {
     const char *values[10];
 };
 
-static inline const char *find_argument(void *context, const char *name, size_t *ret_size)
+/* Handles the request with these arguments. */
+static inline struct api_response handle_with(struct node *node, struct api_request asked,
+                                              const struct arguments *arguments)
 {
-    const struct arguments *arguments = context;
+    struct api_argument list[10];
+    struct api_response response;
 
-    for (size_t i = 0; arguments->names[i]; i++) {
-        if (strcmp(arguments->names[i], name) != 0)
-            continue;
-        *ret_size = strlen(arguments->values[i]);
-        return arguments->values[i];
-    }
-    return NULL;
+    asked.arguments = list;
+    for (size_t i = 0; arguments->names[i]; i++)
+        list[asked.argument_count++] = (struct api_argument){
+            arguments->names[i], arguments->values[i], strlen(arguments->values[i])};
+    api_handle(node->api, &asked, &response);
+    return response;
 }
 
 enum form { JSON, PLAIN };
@@ -278,16 +280,12 @@ enum form { JSON, PLAIN };
 static inline struct api_response request(struct node *node, const char *method, const char *path,
                                           struct arguments arguments, enum form form)
 {
-    struct api_response response;
+    return handle_with(node,
+                       (struct api_request){.method = method,
+                                            .path = path,
 
-    api_handle(node->api,
-               &(struct api_request){.method = method,
-                                     .path = path,
-                                     .argument = find_argument,
-                                     .context = &arguments,
-                                     .plain = form == PLAIN},
-               &response);
-    return response;
+                                            .plain = form == PLAIN},
+                       &arguments);
 }
 
 static inline struct api_response post_event(struct node *node, const void *data, size_t size)

@@ -22,5 +22,6 @@ programs = {
   'stream_memory': {'wrap': allocations},
   'text': {'joined': 'command'},
   'token': {'joined': 'command'},
+  'units': {'joined': 'command'},
   'watch': {'joined': 'command'},
 }

@@ -305,7 +305,7 @@ static void test_errors(void **state)
     assert_error(request(node, "GET", "/", none, JSON), 404, EXIT_USAGE, "nothing at this path");
     assert_error(request(node, "GET", "/v1/clock/", none, JSON), 404, EXIT_USAGE, "nothing");
     assert_error(request(node, "GET", "/v1/relation", none, JSON), 400, EXIT_USAGE,
-                 "two events are needed");
+                 "the argument a is missing");
     assert_error(request(node, "GET", "/v1/relation", pair("n1:1", "n1"), PLAIN), 400, EXIT_USAGE,
                  "looks like n1:3");
     assert_error(request(node, "GET", "/v1/relation", pair("n1:1", "n7:1"), JSON), 404, EXIT_NO,
@@ -315,7 +315,8 @@ static void test_errors(void **state)
     assert_error(request(node, "POST", "/v1/backup", none, JSON), 400, EXIT_USAGE,
                  "an absolute path");
     assert_error(request(node, "GET", "/v1/backup", none, JSON), 404, EXIT_NO, "no backup");
-    assert_error(request(node, "GET", "/v1/proof", none, JSON), 400, EXIT_USAGE, "id of a proof");
+    assert_error(request(node, "GET", "/v1/proof", none, JSON), 400, EXIT_USAGE,
+                 "the argument id is missing");
     response = request(node, "POST", "/v1/clock", none, JSON);
     assert_string_equal(response.allow, "GET");
     assert_error(response, 405, EXIT_USAGE, "method");
@@ -459,19 +460,16 @@ static struct api_response evict(struct node *node, const char *name, const char
 {
     struct arguments arguments = {{"name", "check", NULL}, {name, check, NULL}};
     char key[GOSSIP_IDENTITY_TEXT_MAX] = "";
-    struct api_response response;
 
     if (cluster)
         gossip_cluster_to_text(cluster, key);
-    api_handle(node->api,
-               &(struct api_request){.method = "POST",
-                                     .path = "/v1/evict",
-                                     .argument = find_argument,
-                                     .context = &arguments,
-                                     .body = key,
-                                     .size = strlen(key)},
-               &response);
-    return response;
+    return handle_with(node,
+                       (struct api_request){.method = "POST",
+                                            .path = "/v1/evict",
+
+                                            .body = key,
+                                            .size = strlen(key)},
+                       &arguments);
 }
 
 /* A check refuses what the eviction itself would refuse, and so does the command, which checks

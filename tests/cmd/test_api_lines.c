@@ -5,18 +5,15 @@ static struct api_response post_lines(struct node *node, const char *data, size_
                                       enum form form)
 {
     struct arguments arguments = {{"lines", NULL}, {"1", NULL}};
-    struct api_response response;
 
-    api_handle(node->api,
-               &(struct api_request){.method = "POST",
-                                     .path = "/v1/events",
-                                     .argument = find_argument,
-                                     .context = &arguments,
-                                     .body = data,
-                                     .size = size,
-                                     .plain = form == PLAIN},
-               &response);
-    return response;
+    return handle_with(node,
+                       (struct api_request){.method = "POST",
+                                            .path = "/v1/events",
+
+                                            .body = data,
+                                            .size = size,
+                                            .plain = form == PLAIN},
+                       &arguments);
 }
 
 /* Runs the node and gives it all results. */

@@ -59,7 +59,7 @@ static void test_escape_stops_between_characters(void **state)
 /* Jansson reads any string, and gets the same bytes if they were UTF-8. */
 static void test_another_reader_agrees(void **state)
 {
-    static const char *const pieces[] = {"\xc3\xa9", "\xe2\x80\xae", "\xf0\x9f\x98\x80",
+    static const char *const pieces[] = {"\xc3\xa9", "\xe2\x80\xa8", "\xf0\x9f\x98\x80",
                                          "\xf4\x8f\xbf\xbf", "\xed\xa0\x80"};
     struct splitmix lots = {1};
 

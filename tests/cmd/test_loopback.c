@@ -31,7 +31,7 @@ static void test_read(void **state)
         {"[::2]:9464", NULL},
         {"[fe80::1]:9464", NULL},
         {"[::ffff:10.0.0.1]:9464", NULL},
-        {"localhost:9464", NULL},
+        {"localhost:9464", "127.0.0.1:9464"},
         {"127.0.0.1", NULL},
         {"127.0.0.1:", NULL},
         {"127.0.0.1:65536", NULL},

@@ -82,6 +82,8 @@ ROWS = {
     "version":  (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
 }
 ROWS.update(dict.fromkeys(["put", "delete", "resolve", "prune"], ROWS["publish"]))
+ROWS.update(dict.fromkeys(["remove", "admit", "take-floor"], ROWS["evict"]))
+ROWS["restore"] = ROWS["verify"]
 ROWS.update(dict.fromkeys(["get", "keys", "members"], ROWS["log"]))
 ROWS.update(dict.fromkeys(["top", "invite"], ROWS["status"]))
 
@@ -98,10 +100,14 @@ ARGUMENTS = {
     "delete": ["other"],
     "resolve": ["k", "--with", "cat"],
     "evict": ["nobody"],
+    "remove": ["nobody"],
+    "admit": ["ab" * 32],
+    "take-floor": ["nobody"],
     "prune": ["--older-than", "30d"],
     "relation": ["n1:1", "n1:2"],
     "backup": ["FILE"],
     "import": ["ARCHIVE"],
+    "restore": ["BACKUP"],
     "lab": ["list"],
     "proof": ["list"],
     "watch": ["--count", "1"],
@@ -113,7 +119,7 @@ NOWHERE = ("dev", "lab", "help", "version")
 def verbs():
     """As `gossip help` lists them."""
     text = gossip("help").out.decode()
-    return re.findall(r"(?m)^  ([a-z]+) {2,}\S", text.split("Topics:")[0])
+    return re.findall(r"(?m)^  ([a-z-]+) {2,}\S", text.split("Topics:")[0])
 
 
 class ConditionsTest(CommandFixture):
@@ -127,7 +133,8 @@ class ConditionsTest(CommandFixture):
         """The whole command line."""
         self.count += 1
         files = {"FILE": self.path("file%d" % self.count), "ARCHIVE": self.path("archive"),
-                 "KEY": self.path("archived/cluster.key"), "LINE": self.line}
+                 "KEY": self.path("archived/cluster.key"), "LINE": self.line,
+                 "BACKUP": directory + ".backup"}
         arguments = [files.get(word, word) for word in ARGUMENTS.get(verb, [])]
         where = [] if verb in NOWHERE else ["--dir", directory]
         return [fixture.GOSSIP, verb, *where, *arguments]
@@ -165,6 +172,8 @@ class ConditionsTest(CommandFixture):
             shutil.copy(cluster, directory)
         self.check(gossip("publish", "--dir", directory, "one"), OK)
         self.check(gossip("put", "--dir", directory, "k", "two"), OK)
+        if name.endswith("-restore"):
+            self.check(gossip("backup", "--dir", directory, directory + ".backup"), OK)
         if name == "archived":
             self.line = gossip("invite", "--dir", directory).out.decode().strip()
         node.end()

@@ -63,7 +63,7 @@ class CommandTest(CommandFixture):
             busy.set()
             thread.join()
         self.check(result, OK)
-        self.assertIn(b"To restore it", result.out)
+        self.assertIn(b"`gossip restore` puts it back", result.out)
         for one in written:
             self.check(one, OK)
         self.check_backup(running, 50)
@@ -341,7 +341,8 @@ class CommandTest(CommandFixture):
             self.check(gossip("export", "--dir", first), OK, out=file.read())
         self.check(gossip("import", "--check", path, "--cluster", key), OK,
                    out=b"80 events of 2 authors and 2 records, all valid; of the cluster %s\n"
-                   % key.encode())
+                   b"n1 (key %s) has signed that the file is complete\n"
+                   % (key.encode(), json.loads(gossip("key", "--dir", first, "--json").out)["key"][:16].encode()))
         self.check(gossip("import", "--check", path, "--cluster", key[::-1]), NO,
                    err=[path, "another cluster"])
         self.check(gossip("import", "--dir", first, path), LOCKED, err="stopped node")

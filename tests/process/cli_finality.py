@@ -149,7 +149,7 @@ class FinalityTest(RetentionFixture):
         os.mkdir(self.path("a/before-floor.part"))  # So that no export can be written.
         a = self.up("a", *SHORTLY, join=b)
         wait_until(lambda: self.one("a", "status")["floor"]["gap"] == "unsaved", "the floor waits")
-        self.assertIn("make room", self.do("a", "status"))
+        wait_until(lambda: "make room" in self.do("a", "status"), "the advice, between two tries")
         self.assertEqual(len(self.lines("a", "log")), 101)
         os.rmdir(self.path("a/before-floor.part"))
         line = a.wait_line("event=exported count=101")

@@ -62,8 +62,9 @@ STOPPED = [
     ("log", "--limit 1", [EVENT]),
     ("clock", "", ["node clock"]),
     ("verify", "", ["events faults forks"]),
-    ("import", "ARCHIVE", ["cluster authors events records new waiting refused"]),
-    ("import", "--check ARCHIVE", ["cluster authors events records"]),
+    ("import", "ARCHIVE", ["cluster authors events records new waiting refused signer signer_key all_authors"]),
+    ("import", "--check ARCHIVE", ["cluster authors events records signer signer_key all_authors"]),
+    ("restore", "COPY", ["restored kept"]),
     ("recover", "--force", ["recovered found events unreadable kept cloned waiting archive"]),
 ]
 # Within a line, what has fields of its own.

@@ -311,7 +311,7 @@ class ValuesTest(CommandFixture):
                 ([*put, "--seen", context], "the cursor"),
                 (["put", "other", "w", "--context", context], "another key")):
             self.check(self.call(*words), USAGE, out=b"", err=why)
-        self.check(self.call("put", "k", "--file", "none"), CONFIGURATION, err="cannot read none")
+        self.check(self.call("put", "k", "--file", "none"), CONFIGURATION, err="cannot open none")
         for method, target, body in (
                 ("GET", "value", None), ("PUT", "value?key=%ff", "v"), ("PUT", "value?key=k%00", "v"),
                 ("DELETE", "value?key=k", "v"), ("PUT", "value?key=k&lines=1", "v"),

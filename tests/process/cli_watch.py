@@ -629,7 +629,9 @@ class WatchTest(fixture.CommandFixture):
             fourth.stdin.flush()
             fourth.terminate()
             self.assertEqual(fourth.wait(PATIENCE), OK)
-            self.assertEqual(read(self.confirming(directory, *form), 1), ["9"])
+            fifth = self.confirming(directory, *form)
+            self.assertEqual(read(fifth, 1), ["9"])
+            fifth.communicate(timeout=PATIENCE)
             os.unlink(self.path("seen"))
 
     def test_confirm_in_a_script(self):
@@ -747,7 +749,7 @@ class WatchTest(fixture.CommandFixture):
         self.check(gossip("wait", *where, "in-step"), NO_NODE, err="no node is running")
         for arguments in [], ["in-step", "x"], ["clock"], ["rain"], ["clock", token, "x"]:
             self.check(gossip("wait", *where, *arguments), USAGE, out=b"")
-        self.check(gossip("wait", *where, "in-step", "--timeout", "25h"), USAGE, err="24h")
+        self.check(gossip("wait", *where, "in-step", "--timeout", "25h"), USAGE, err="1d")
         node = self.start(directory)
         self.check(gossip("wait", *where, "clock", token[:-2]), USAGE, err="damaged")
         self.check(gossip("wait", *where, "clock", "n1:1"), USAGE, err="no token")

@@ -45,7 +45,8 @@ def read_csv(text):
     for delimiter in ",;\t":
         for row in csv.reader(io.StringIO(text), delimiter=delimiter):
             for cell in row:
-                assert not cell.lstrip().startswith(tuple("=+-@＝＋－＠")), f"a formula: {cell}"
+                assert re.fullmatch(r"-\d+(\.\d*)?([eE][-+]?\d+)?", cell) \
+                    or not cell.lstrip().startswith(tuple("=+-@＝＋－＠")), f"a formula: {cell}"
     head, *rows = csv.reader(io.StringIO(text), strict=True)
     assert all(len(row) == len(head) for row in rows)
     return [{name: re.sub("^'", "", cell) for name, cell in zip(head, row)} for row in rows]

@@ -26,7 +26,7 @@ PATIENCE = 60
 OK, NO, USAGE, NO_NODE, TIMED_OUT = range(5)
 DAMAGED, INPUT_OUTPUT, LOCKED, PERMISSION, CONFIGURATION = 65, 74, 75, 77, 78
 
-VERBS = ("init node dev publish log watch wait clock relation peers status evict key stop verify backup recover "
+VERBS = ("init node dev publish log watch wait clock relation peers status evict key stop verify backup restore recover "
          "export import proof put get delete keys resolve members leave prune top invite join renew "
          "remove admit take-floor").split()
 

@@ -167,7 +167,7 @@ class LanguageTest(labs.LabTest):
                 "expect latency max <= 400": "with its unit", "link bandwidth 5": "64KiB/s",
                 "expect datagrams <= 4 per node": "event or delivery",
                 "for 5s kill n1": "kill n1 for 5s", "link reordering 5%": "reorder or bandwidth",
-                "link n9 -> n1 loss 5%": "expected a node", "link bandwidth 1 MB/s": "found 1 MB/s",
+                "link n9 -> n1 loss 5%": "expected a node",
                 "link bandwidth 1MBps": "64KiB/s", "set a\u00a0=5": ":2: found U+00A0",
                 "set\u00a0a=5\nlink loss $a": ":2: found U+00A0", "publish n1 \u201c$5\u201d": "U+201C",
                 'publish n1 "\u2013" # \u2013\nkill $a\n\u2013': ":3: found $a",

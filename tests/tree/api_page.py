@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """docs/reference/api.md and gossip-api(7) tell of each request that the node answers, and of no other.
 
-    api_page.py CMD_API_C DOCUMENT [MANUAL]
+    api_page.py ROUTES_C DOCUMENT [MANUAL]
 
 In the document each has a heading, and under it an example with curl; what those print is checked
 by readme.py. In the source of the manual page each is named.
@@ -13,12 +13,7 @@ from pathlib import Path
 
 
 def routes_of(source):
-    table = source[source.index("} routes[] = {"):]
-    table = table[:table.index("\n};")]
-    probes = source[source.index("} probes[] = {"):]
-    probes = probes[:probes.index("\n};")]
-    return (["%s %s" % pair for pair in re.findall(r'\{"([A-Z]+)", "([^"]+)"', table)] +
-            ["GET " + path for path in re.findall(r'\{"(/[^"]+)"', probes)])
+    return ["%s %s" % pair for pair in re.findall(r'ROUTE\("([A-Z]+)", "([^"]+)"', source)]
 
 
 def sections_of(document):

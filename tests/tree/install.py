@@ -49,6 +49,8 @@ def check_files(prefix, library):
     libraries = library.relative_to(prefix).as_posix()
     wanted = {"bin/gossip", f"{libraries}/pkgconfig/gossip.pc", f"{libraries}/libgossip.so",
               f"{libraries}/libgossip.so.0", f"{libraries}/libgossip.a"} | {f"include/gossip/{name}" for name in HEADERS}
+    wanted |= {f"{libraries}/cmake/gossip/gossip-config{end}.cmake" for end in ("", "-version")}
+    wanted |= {"share/gossip/openapi.json", "share/gossip/wire.proto"}
     found = {path.relative_to(prefix).as_posix() for path in prefix.rglob("*")
              if path.is_symlink() or path.is_file()}
     versioned = {name for name in found
@@ -97,6 +99,31 @@ def check_readme(root, place, library, packages):
         raise Fault(f"the README shows {shown} of ./embed, which prints {printed}")
 
 
+def check_other_builds(root, place, compiler, prefix, packages):
+    """A static program, a project of CMake, and the library's files with musl."""
+    source = place / "embed.c"
+    run(compiler, "-static", "-o", place / "static", source,
+        *run("pkg-config", "--static", "--cflags", "--libs", "gossip", **packages).split())
+    run(place / "static")
+    (place / "CMakeLists.txt").write_text(
+        "cmake_minimum_required(VERSION 3.16)\nproject(embed C)\nfind_package(gossip 0.2 REQUIRED)\n"
+        + "".join(f"add_executable({name} embed.c)\ntarget_link_libraries({name} gossip::{name})\n"
+                  for name in ("gossip", "static")))
+    run("cmake", "-S", place, "-B", place / "cmake", f"-DCMAKE_PREFIX_PATH={prefix}")
+    run("cmake", "--build", place / "cmake")
+    run(place / "cmake/gossip")
+    run(place / "cmake/static")
+    # musl-gcc does not look among the headers of glibc, where those of our dependencies are.
+    headers = place / "headers"
+    headers.mkdir()
+    for name in "sodium", "sodium.h", "sqlite3.h", "protobuf-c":
+        (headers / name).symlink_to("/usr/include/" + name)
+    run("protoc-c", f"--proto_path={prefix}/share/gossip", f"--c_out={headers}", "wire.proto")
+    run("musl-gcc", "-std=c11", "-D_GNU_SOURCE", '-DGOSSIP_VERSION="0"', "-DGOSSIP_OWN_VERSION=0",
+        "-fsyntax-only", "-Werror", f"-I{root}", f"-I{headers}",
+        *(path for folder in ("gossip", "store", "transport") for path in (root / folder).rglob("*.c")))
+
+
 def check(root, build, compiler, place):
     destination = place / "destination"
     run("meson", "install", "-C", build, "--no-rebuild", "--destdir", destination)
@@ -110,6 +137,7 @@ def check(root, build, compiler, place):
              "PKG_CONFIG_SYSROOT_DIR": str(destination)}
     check_programs(root, place, compiler, found)
     check_readme(root, place, library, found)
+    check_other_builds(root, place, compiler, prefix, found)
     shown = run("pkg-config", "--modversion", "gossip", PKG_CONFIG_PATH=str(packages[0].parent))
     node = place / "n1"
     run(prefix / "bin/gossip", "init", "--dir", node, "--name", "n1")

@@ -10,7 +10,7 @@ test('symbols_linked',
   suite: ['tree', 'unit', 'linked', 'quick'], timeout: 60)
 
 scripts = {
-  'api_page': {'args': [tree / 'cmd/server/api/api.c', tree / 'docs/reference/api.md',
+  'api_page': {'args': [tree / 'cmd/server/api/routes.c', tree / 'docs/reference/api.md',
     tree / 'docs/man/gossip-api.7.scd'], 'suites': ['structure'], 'quick': true},
   'completion': {'args': [gossip_command, completion_bash], 'quick': true},
   'deploy': {'args': [tree, gossip_command, meson.project_version()], 'quick': true},

@@ -28,7 +28,8 @@ enum exit_code run_read(const char *name, struct text *ret_text)
         text_add_bytes(ret_text, ready->text, ready->size);
         return EXIT_OK;
     }
-    if (access(name, F_OK) < 0 && errno == ENOENT && !strpbrk(name, "./")) {
+    if (access(name, F_OK) < 0 && errno == ENOENT && !strpbrk(name, "./") &&
+        strcmp(name, "-") != 0) {
         struct text escaped = {0};
 
         text_add_escaped(&escaped, name, strlen(name), TEXT_ESCAPE_TERMINAL);

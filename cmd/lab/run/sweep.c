@@ -7,10 +7,11 @@
 #include <string.h>
 
 #include "cmd/base/allocate.h"
+#include "cmd/base/units.h"
 #include "cmd/picture/export/chart.h"
 #include "cmd/picture/export/csv.h"
 
-enum measure {
+enum quantity {
     CONVERGENCE,
     P50,
     P95,
@@ -231,7 +232,8 @@ static void fill_columns(const struct parameter *axis, struct chart_column *ret_
     }
     for (size_t i = 0; i < axis->count && !are_alike; i++)
         if (fabs(number_of(axis->values[i], &unit)) > 0)
-            ret_columns[i].number *= known(script_unit_size(unit) > 0, script_unit_size(unit));
+            ret_columns[i].number *=
+                known(units_worth(unit, strlen(unit)) > 0, units_worth(unit, strlen(unit)));
 }
 
 /* Adds series and points to a chart that has its columns, and writes it. */

@@ -1,7 +1,9 @@
 #include "cmd/picture/export/csv.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 static void begin_cell(struct csv *csv)
@@ -23,12 +25,23 @@ static bool starts_formula(const char *cell)
     return false;
 }
 
+/* A spreadsheet takes it for a number, not for a formula. */
+static bool is_negative_number(const char *cell)
+{
+    char *end;
+
+    if (cell[0] != '-' || !isdigit((unsigned char)cell[1]) || cell[strspn(cell, "0123456789.eE+-")])
+        return false;
+    (void)strtod(cell, &end);
+    return *end == '\0';
+}
+
 static void add_guarded(struct text *text, const char *cell)
 {
     const char *quote = strpbrk(cell, ",;\" ") ? "\"" : "";
 
     text_add(text, quote);
-    if (*cell == '\'' || starts_formula(cell))
+    if (*cell == '\'' || (starts_formula(cell) && !is_negative_number(cell)))
         text_add(text, "'");
     for (; *cell; cell++) {
         /* In many countries a spreadsheet splits rows at semicolons, in spite of our quotes. */

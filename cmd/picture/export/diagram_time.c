@@ -8,13 +8,13 @@
 
 enum { TICK_GAP = 48, TICKS_MAX = DIAGRAM_WIDTH / TICK_GAP + 1 };
 
-struct unit {
+struct tick_unit {
     const char *name;
     double ms;
 };
 
 struct ticks {
-    struct unit unit;
+    struct tick_unit unit;
     double places[TICKS_MAX];
     size_t count;
 };
@@ -80,21 +80,21 @@ double diagram_x(const struct diagram *diagram, uint64_t time_ms)
                                         (double)(moments[i] - moments[i - 1]);
 }
 
-static struct unit unit_for(uint64_t duration_ms)
+static struct tick_unit unit_for(uint64_t duration_ms)
 {
     if (duration_ms < 1000)
-        return (struct unit){"ms", 1};
+        return (struct tick_unit){"ms", 1};
     if (duration_ms < 1000000)
-        return (struct unit){"s", 1000};
+        return (struct tick_unit){"s", 1000};
     if (duration_ms < UINT64_C(5) * 3600000)
-        return (struct unit){"min", 60000};
-    return duration_ms < UINT64_C(5) * 86400000 ? (struct unit){"h", 3600000}
-                                                : (struct unit){"days", 86400000};
+        return (struct tick_unit){"min", 60000};
+    return duration_ms < UINT64_C(5) * 86400000 ? (struct tick_unit){"h", 3600000}
+                                                : (struct tick_unit){"days", 86400000};
 }
 
 void diagram_add_duration(struct text *part, uint64_t duration_ms)
 {
-    struct unit unit = unit_for(duration_ms);
+    struct tick_unit unit = unit_for(duration_ms);
     double amount = (double)duration_ms / unit.ms;
 
     text_print(part, amount < 100 ? "%.3g %s" : "%.0f %s", amount, unit.name);

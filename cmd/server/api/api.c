@@ -1,13 +1,14 @@
 #include "cmd/server/api/api.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
 #include "cmd/server/api/live.h"
-#include "cmd/server/api/state.h"
+#include "cmd/server/api/routes.h"
 #include "cmd/server/api/wait.h"
 
 int api_create(const struct api_options *options, struct api **ret_api)
@@ -143,19 +144,6 @@ void api_answer(struct api_response *response, bool plain)
     response->type = plain ? "text/plain; charset=utf-8" : "application/json";
 }
 
-const char *api_argument_bytes(const struct api_request *request, const char *name,
-                               size_t *ret_size)
-{
-    return request->argument ? request->argument(request->context, name, ret_size) : NULL;
-}
-
-const char *api_argument(const struct api_request *request, const char *name)
-{
-    size_t size;
-
-    return api_argument_bytes(request, name, &size);
-}
-
 bool api_read_token(const struct api_request *request, const char *name, struct text *ret_text,
                     struct api_response *response)
 {
@@ -179,97 +167,39 @@ bool api_read_token(const struct api_request *request, const char *name, struct 
     return !ret_text->failed;
 }
 
-bool api_is_set(const struct api_request *request, const char *name)
-{
-    const char *value = api_argument(request, name);
-
-    return value && strcmp(value, "1") == 0;
-}
-
-/* ---- The handler of each request. ---- */
-
-static const struct {
-    const char *method;
-    const char *path;
-    api_view_handler *handle; /* NULL: a publication, which needs no view. */
-} routes[] = {
-    {"POST", "/v1/events", NULL},
-    {"GET", "/v1/value", api_handle_value},
-    {"PUT", "/v1/value", NULL},
-    {"DELETE", "/v1/value", NULL},
-    {"GET", "/v1/keys", api_handle_keys},
-    {"GET", "/v1/log", api_handle_log},
-    {"GET", "/v1/watch", api_handle_watch},
-    {"GET", "/v1/wait", api_handle_wait},
-    {"GET", "/v1/clock", api_handle_clock},
-    {"GET", "/v1/relation", api_handle_relation},
-    {"GET", "/v1/peers", api_handle_peers},
-    {"GET", "/v1/members", api_handle_members},
-    {"GET", "/v1/status", api_handle_status},
-    {"GET", "/v1/live", api_handle_live},
-    {"GET", "/v1/start", api_handle_start},
-    {"GET", "/v1/problems", api_handle_problems},
-    {"GET", "/v1/proofs", api_handle_proofs},
-    {"GET", "/v1/proof", api_handle_proof},
-    {"GET", "/v1/proof/record", api_handle_proof_record},
-    {"GET", "/v1/export", api_handle_export},
-    {"POST", "/v1/backup", api_handle_backup_begin},
-    {"GET", "/v1/backup", api_handle_backup},
-    {"GET", "/v1/invitations", api_handle_invitations},
-    {"POST", "/v1/invitations", api_handle_invite},
-    {"DELETE", "/v1/invitations", api_handle_revoke},
-    {"POST", "/v1/renew", api_handle_renew},
-    {"POST", "/v1/evict", api_handle_evict},
-    {"POST", "/v1/remove", api_handle_remove},
-    {"POST", "/v1/admit", api_handle_admit},
-    {"POST", "/v1/take-floor", api_handle_take_floor},
-    {"POST", "/v1/leave", api_handle_leave},
-    {"POST", "/v1/prune", api_handle_prune},
-    {"POST", "/v1/stop", api_handle_stop},
-    {"POST", "/v1/faults", api_handle_faults},
-};
-
-static const struct {
-    const char *path;
-    api_probe_handler *handle;
-} probes[] = {
-    {"/healthz", api_handle_healthz},
-    {"/readyz", api_handle_readyz},
-    {"/metrics", api_handle_metrics},
-};
+/* ---- Requests. ---- */
 
 void api_refuse_method(const char *allow, struct api_response *response)
 {
     api_answer_error(response, 405, EXIT_USAGE, "this path does not take that method",
                      "the header Allow names the right one");
-    response->allow = allow;
-}
-
-/* Returns false if the path is not a probe. */
-static bool handle_probe(struct api *api, const struct api_request *request,
-                         struct api_response *response)
-{
-    for (size_t i = 0; i < sizeof(probes) / sizeof(probes[0]); i++) {
-        if (strcmp(probes[i].path, request->path) != 0)
-            continue;
-        if (strcmp(request->method, "GET") == 0 || strcmp(request->method, "HEAD") == 0)
-            probes[i].handle(api, response);
-        else
-            api_refuse_method("GET, HEAD", response);
-        return true;
-    }
-    return false;
+    snprintf(response->allow, sizeof(response->allow), "%s", allow);
 }
 
 void api_handle_probe(struct api *api, const struct api_request *request,
                       struct api_response *ret_response)
 {
-    struct api_response response = {0};
+    const struct route *route;
 
-    if (!handle_probe(api, request, &response))
-        api_answer_error(&response, 404, EXIT_USAGE, "there is nothing at this path",
-                         "ask for /healthz, /readyz or /metrics; all else is on the node's socket");
-    *ret_response = response;
+    *ret_response = (struct api_response){0};
+    route = route_find(request, true, ret_response);
+    if (route)
+        route->probe(api, ret_response);
+}
+
+void api_refuse_body(struct api_response *ret_response)
+{
+    *ret_response = (struct api_response){0};
+    api_answer_error(ret_response, 413, EXIT_NO,
+                     "the body is larger than 1048576 bytes; nothing was done",
+                     "send less at once");
+}
+
+void api_refuse_expectation(struct api_response *ret_response)
+{
+    *ret_response = (struct api_response){0};
+    api_answer_error(ret_response, 417, EXIT_USAGE, "the header Expect is not 100-continue",
+                     "leave it out");
 }
 
 void api_refuse_host(const char *hint, struct api_response *ret_response)
@@ -279,19 +209,6 @@ void api_refuse_host(const char *hint, struct api_response *ret_response)
     api_answer_error(&response, 403, EXIT_USAGE,
                      "the request is for another host than this machine", hint);
     *ret_response = response;
-}
-
-/* C code would read such an argument only up to the zero byte, and so misread it. */
-static void refuse_zero(const char *name, struct api_response *response)
-{
-    struct text message = {0};
-
-    text_print(&message, "the argument %s has a zero byte", name);
-    if (message.failed)
-        api_answer_failure(response, GOSSIP_ERR_NOMEM);
-    else
-        api_answer_error(response, 400, EXIT_USAGE, message.data, "leave out the %00");
-    text_clear(&message);
 }
 
 static void handle_view(struct api *api, api_view_handler *handle,
@@ -318,49 +235,29 @@ static void handle_view(struct api *api, api_view_handler *handle,
     names_destroy(names);
 }
 
-/* For the header Allow. method is one of those that the path takes. */
-static const char *methods_of(const char *path, const char *method)
-{
-    if (strcmp(path, "/v1/value") == 0)
-        return "GET, PUT, DELETE";
-    return strcmp(path, "/v1/invitations") == 0 ? "GET, POST, DELETE" : method;
-}
-
 void api_handle(struct api *api, const struct api_request *request,
                 struct api_response *ret_response)
 {
-    struct api_response response = {0};
-    const char *allow = NULL;
+    struct api_request routed = *request;
+    struct api_response checked = {0};
 
-    if (handle_probe(api, request, &response)) {
-        *ret_response = response;
+    *ret_response = (struct api_response){0};
+    routed.route = route_find(request, false, ret_response);
+    if (!routed.route)
         return;
-    }
-    if (api->failed < 0) {
-        api_answer_failure(&response, api->failed);
-        *ret_response = response;
+    if (routed.route->probe) {
+        routed.route->probe(api, ret_response);
+    } else if (api->failed < 0) {
+        api_answer_failure(ret_response, api->failed);
+    } else if (!route_check(routed.route, request, &checked)) {
+        *ret_response = checked;
         return;
-    }
-    for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
-        if (strcmp(routes[i].path, request->path) != 0)
-            continue;
-        allow = methods_of(routes[i].path, routes[i].method);
-        if (strcmp(routes[i].method, request->method) != 0)
-            continue;
-        if (request->with_zero)
-            refuse_zero(request->with_zero, &response);
-        else if (routes[i].handle)
-            handle_view(api, routes[i].handle, request, &response);
-        else
-            api_handle_publish(api, request, &response);
-        *ret_response = response;
-        return;
-    }
-    if (allow) {
-        api_refuse_method(allow, &response);
+    } else if (routed.route->handle) {
+        handle_view(api, routed.route->handle, &routed, ret_response);
     } else {
-        api_answer_error(&response, 404, EXIT_USAGE, "there is nothing at this path",
-                         "docs/reference/api.md, or gossip-api(7), lists all paths");
+        api_handle_publish(api, &routed, ret_response);
     }
-    *ret_response = response;
+    if (ret_response->notice.size == 0 && checked.notice.size > 0)
+        text_add(&ret_response->notice, checked.notice.data);
+    api_response_clear(&checked);
 }

@@ -21,6 +21,7 @@ struct api;
 struct inviter;
 struct join_list;
 struct directory;
+struct route;
 struct api_stream;
 struct api_lines;
 struct api_wait;
@@ -49,15 +50,21 @@ int api_create(const struct api_options *options, struct api **ret_api);
 /* Close all streams first. NULL is allowed. */
 void api_destroy(struct api *api);
 
+/* An argument of the query, unescaped. */
+struct api_argument {
+    const char *name;
+    const char *value; /* A zero byte follows it. NULL: the name stands alone. */
+    size_t size;
+};
+
 struct api_request {
     const char *method; /* "GET", "POST" ... */
     const char *path;   /* "/v1/clock" */
 
-    /* Returns the value of the query argument name, unescaped, and its size. A zero byte follows
-     * the value. NULL: there is no such argument. */
-    const char *(*argument)(void *context, const char *name, size_t *ret_size);
-    void *context;
-    const char *with_zero; /* An argument other than once whose value has a zero byte; or NULL. */
+    const struct api_argument *arguments;
+    size_t argument_count;
+    const char *condition;     /* The name of a header such as If-Match, if there is one. */
+    const struct route *route; /* Set by api_handle(). */
 
     const void *body; /* May be NULL if size is above API_BODY_MAX. */
     size_t size;
@@ -81,7 +88,7 @@ struct api_response {
     int status;               /* The HTTP status. */
     enum exit_code exit_code; /* The exit code for the `gossip` command. */
     const char *type;         /* "application/json" ... */
-    const char *allow;        /* With status 405: the methods that the path takes. */
+    char allow[32];           /* With status 405: the methods that the path takes. */
     struct text notice;       /* A hint for the reader beside the answer; usually empty. */
     struct text body;
     struct api_stream *stream; /* If not NULL, read the body from here. */
@@ -98,6 +105,15 @@ void api_handle_probe(struct api *api, const struct api_request *request,
 /* Answers only GET and HEAD, of the live page's files and of /v1/live. */
 void api_handle_page(struct api *api, const struct api_request *request,
                      struct api_response *ret_response);
+
+/* Answers a request whose body is too large, before it is read. */
+void api_refuse_body(struct api_response *ret_response);
+
+/* Answers a request that expects something other than 100-continue. */
+void api_refuse_expectation(struct api_response *ret_response);
+
+/* Adds the OpenAPI description of all requests. */
+void api_describe(struct text *ret_text);
 
 /* Answers a request whose Host header names another machine. */
 void api_refuse_host(const char *hint, struct api_response *ret_response);

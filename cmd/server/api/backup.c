@@ -54,7 +54,7 @@ void api_handle_backup_begin(struct api *api, const struct view *view,
     const char *path = api_argument(request, "file");
 
     (void)view;
-    if (!path || *path != '/')
+    if (*path != '/')
         api_answer_error(response, 400, EXIT_USAGE, "file must be an absolute path",
                          "ask as /v1/backup?file=/path/to/file");
     else if (!store || (store->ops->abilities & GOSSIP_STORE_BACKUP) == 0)

@@ -43,26 +43,13 @@ static bool read_authors(const struct view *view, const char *names, struct log_
 static bool read_since(const char *since, struct log_filter *filter, struct api_response *response)
 {
     struct gossip_time *time = gossip_system_time();
+    const char *fault = when_read(since, time->ops->wall_ms(time), &filter->since_ms);
+    char message[96];
 
-    if (when_read(since, time->ops->wall_ms(time), &filter->since_ms))
+    if (!fault)
         return true;
-    api_answer_error(response, 400, EXIT_USAGE, "since is not a time",
-                     "write 2026-01-02T03:04:05Z, 2026-01-02, or how long ago: 10m");
-    return false;
-}
-
-static bool read_limit(const char *limit, size_t *ret_limit, struct api_response *response)
-{
-    char *end;
-    unsigned long number = *limit >= '0' && *limit <= '9' ? strtoul(limit, &end, 10) : 0;
-    char message[64];
-
-    if (number >= 1 && number <= LOG_LIMIT_MAX && !*end) {
-        *ret_limit = number;
-        return true;
-    }
-    snprintf(message, sizeof(message), "limit is a whole number from 1 to %d", LOG_LIMIT_MAX);
-    api_answer_error(response, 400, EXIT_USAGE, message, "without it, all events are shown");
+    snprintf(message, sizeof(message), "the argument since %s", fault);
+    api_answer_error(response, 400, EXIT_USAGE, message, WHEN_HINT);
     return false;
 }
 
@@ -119,11 +106,9 @@ bool api_read_filter(const struct view *view, const struct api_request *request,
     struct log_filter filter = {.all = api_is_set(request, "all")};
     const char *since = api_argument(request, "since");
     const char *authors = api_argument(request, "author");
-    const char *limit = api_argument(request, "limit");
 
-    *ret_limit = 0;
+    *ret_limit = (size_t)api_number(request, "limit", 0);
     if ((since && !read_since(since, &filter, response)) ||
-        (limit && !read_limit(limit, ret_limit, response)) ||
         (authors && !read_authors(view, authors, &filter, response)) ||
         !read_anchors(view, request, &filter, response)) {
         log_filter_clear(&filter);

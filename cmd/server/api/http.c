@@ -8,10 +8,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "cmd/base/now.h"
+#include "cmd/server/api/accept.h"
 #include "cmd/server/api/hangups.h"
 #include "gossip/base/crypto.h"
 #include "gossip/transport.h"
@@ -24,6 +26,9 @@ enum {
      * a reader may be slow. */
     IDLE_SECONDS = 30,
     STREAM_BLOCK = 16384,
+    /* A body that is too large is read up to here: a client that is still writing may not look at
+     * the answer. */
+    DRAINED_MAX = 16 * API_BODY_MAX,
 };
 
 /* A request and its answer. */
@@ -81,44 +86,62 @@ static bool is_foreign(const struct http *http, struct MHD_Connection *connectio
            (peer.uid != geteuid() && peer.uid != http->owner && peer.uid != 0);
 }
 
+static const char *find_header(struct MHD_Connection *connection, const char *name)
+{
+    return MHD_lookup_connection_value(connection, MHD_HEADER_KIND, name);
+}
+
+static enum MHD_Result read_accept(void *context, enum MHD_ValueKind kind, const char *name,
+                                   const char *value)
+{
+    (void)kind;
+    if (value && strcasecmp(name, MHD_HTTP_HEADER_ACCEPT) == 0)
+        accept_add(context, value);
+    return MHD_YES;
+}
+
 static bool wants_plain(struct MHD_Connection *connection)
 {
-    const char *accept =
-        MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_ACCEPT);
+    struct accept accept = {{0}, {0}};
 
-    return accept && strstr(accept, "text/plain");
+    MHD_get_connection_values(connection, MHD_HEADER_KIND, read_accept, &accept);
+    return accept_prefers_text(&accept);
 }
 
-const char *http_argument(void *context, const char *name, size_t *ret_size)
+/* A header that makes a write depend on something, or asks for a part of it. */
+static const char *find_condition(struct MHD_Connection *connection)
 {
-    const char *value = NULL;
+    static const char *const names[] = {"If-Match", "If-None-Match", "If-Unmodified-Since",
+                                        "Content-Range"};
 
-    if (MHD_lookup_connection_value_n(context, MHD_GET_ARGUMENT_KIND, name, strlen(name), &value,
-                                      ret_size) == MHD_NO)
-        return NULL;
-    return value ? value : "";
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+        if (find_header(connection, names[i]))
+            return names[i];
+    return NULL;
 }
 
-/* Stores the name of the first argument whose value has a zero byte, and stops there. */
-static enum MHD_Result look_for_zero(void *context, enum MHD_ValueKind kind, const char *name,
-                                     size_t name_size, const char *value, size_t value_size)
+static enum MHD_Result add_argument(void *context, enum MHD_ValueKind kind, const char *name,
+                                    size_t name_size, const char *value, size_t size)
 {
-    const char **found = context;
+    struct api_argument **next = context;
 
     (void)kind;
-    (void)name_size;
-    if (!value || !memchr(value, '\0', value_size) || strcmp(name, "once") == 0)
-        return MHD_YES;
-    *found = name;
-    return MHD_NO;
+    if (name_size > 0 || size > 0) /* Not the nothing between two &. */
+        *(*next)++ = (struct api_argument){strlen(name) == name_size ? name : "%00", value, size};
+    return MHD_YES;
 }
 
-static const char *find_zero(struct MHD_Connection *connection)
+struct api_argument *http_arguments(void *connection, size_t *ret_count)
 {
-    const char *found = NULL;
+    int count = MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, NULL, NULL);
+    struct api_argument *arguments = malloc((size_t)(count > 0 ? count : 1) * sizeof(*arguments));
+    struct api_argument *next = arguments;
 
-    MHD_get_connection_values_n(connection, MHD_GET_ARGUMENT_KIND, look_for_zero, &found);
-    return found;
+    if (!arguments)
+        return NULL;
+    MHD_get_connection_values_n(connection, MHD_GET_ARGUMENT_KIND, add_argument, &next);
+    *ret_count = (size_t)(next - arguments);
+    return arguments;
 }
 
 static int descriptor_of(struct MHD_Connection *connection)
@@ -240,7 +263,7 @@ static enum MHD_Result send_response(struct exchange *exchange)
         MHD_add_response_header(response, "Gossip-Exit", code) == MHD_NO ||
         (from->notice.size > 0 &&
          MHD_add_response_header(response, "Gossip-Notice", from->notice.data) == MHD_NO) ||
-        (from->allow &&
+        (*from->allow &&
          MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, from->allow) == MHD_NO))
         result = MHD_NO;
     else
@@ -249,8 +272,63 @@ static enum MHD_Result send_response(struct exchange *exchange)
     return result;
 }
 
-/* Keeps the body up to API_BODY_MAX. Reads the rest too: a client that is still writing
- * would not see the answer. */
+/* Answers by the headers alone, if they say that the body is of no use. */
+static enum MHD_Result judge_headers(struct exchange *exchange)
+{
+    const char *expect = find_header(exchange->connection, MHD_HTTP_HEADER_EXPECT);
+    const char *length = find_header(exchange->connection, MHD_HTTP_HEADER_CONTENT_LENGTH);
+    bool waits = expect && *expect;
+
+    if (waits && strcasecmp(expect, "100-continue") != 0)
+        api_refuse_expectation(&exchange->response);
+    else if (length && strtoull(length, NULL, 10) > (waits ? API_BODY_MAX : DRAINED_MAX))
+        api_refuse_body(&exchange->response);
+    else
+        return MHD_YES;
+    return send_response(exchange);
+}
+
+/* libmicrohttpd takes no answer in the middle of a body, so we write it and close. */
+static enum MHD_Result cut_body(struct exchange *exchange)
+{
+    struct api_response *response = &exchange->response;
+    struct text text = {0};
+
+    api_refuse_body(response);
+    text_print(&text,
+               "HTTP/1.1 413 Content Too Large\r\nConnection: close\r\nContent-Type: %s\r\n"
+               "Gossip-Exit: %d\r\nContent-Length: %zu\r\n\r\n",
+               response->type, (int)response->exit_code, response->body.size);
+    text_add_bytes(&text, response->body.data, response->body.size);
+    if (!text.failed) /* Without an answer, the client still sees the end. */
+        (void)send(descriptor_of(exchange->connection), text.data, text.size, MSG_NOSIGNAL);
+    text_clear(&text);
+    return MHD_NO;
+}
+
+/* Returns false without memory. */
+static bool answer(struct exchange *exchange, const char *method, const char *path)
+{
+    size_t count = 0;
+    struct api_argument *arguments = http_arguments(exchange->connection, &count);
+
+    if (!arguments)
+        return false;
+    api_handle(exchange->http->api,
+               &(struct api_request){.method = method,
+                                     .path = path,
+                                     .arguments = arguments,
+                                     .argument_count = count,
+                                     .condition = find_condition(exchange->connection),
+                                     .body = exchange->body,
+                                     .size = exchange->size,
+                                     .plain = exchange->plain},
+               &exchange->response);
+    free(arguments);
+    return true;
+}
+
+/* Keeps the body up to API_BODY_MAX. */
 static void take_body(struct exchange *exchange, const char *data, size_t size)
 {
     size_t total = exchange->size + size;
@@ -291,7 +369,7 @@ static enum MHD_Result receive(void *context, struct MHD_Connection *connection,
         exchange->plain = wants_plain(connection);
         *state = exchange;
         if (!exchange->foreign)
-            return MHD_YES;
+            return judge_headers(exchange);
         log_begin(http->log, MESSAGE_API_REFUSED);
         log_add(http->log, FIELD_REASON, "another user");
         log_end(http->log);
@@ -300,23 +378,13 @@ static enum MHD_Result receive(void *context, struct MHD_Connection *connection,
     if (*size > 0) {
         take_body(exchange, data, *size);
         *size = 0;
-        return MHD_YES;
+        return exchange->size > DRAINED_MAX ? cut_body(exchange) : MHD_YES;
     }
     if (exchange->waits)
         return MHD_YES;
     if (!exchange->answered) {
-        if (exchange->failed)
+        if (exchange->failed || !answer(exchange, method, path))
             return MHD_NO;
-        api_handle(http->api,
-                   &(struct api_request){.method = method,
-                                         .path = path,
-                                         .argument = http_argument,
-                                         .context = connection,
-                                         .with_zero = find_zero(connection),
-                                         .body = exchange->body,
-                                         .size = exchange->size,
-                                         .plain = exchange->plain},
-                   &exchange->response);
         exchange->answered = true;
     }
     if (exchange->response.pending) {

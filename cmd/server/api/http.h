@@ -46,7 +46,8 @@ void http_give_up(struct http *http);
 /* Whether there are no connections. */
 bool http_idle(struct http *http);
 
-/* For api_request.argument; context is a connection of the HTTP library. */
-const char *http_argument(void *context, const char *name, size_t *ret_size);
+/* The arguments of the request on a connection of the HTTP library; the caller frees the array.
+ * NULL without memory. */
+struct api_argument *http_arguments(void *connection, size_t *ret_count);
 
 #endif

@@ -101,7 +101,7 @@ static enum MHD_Result send_response(const struct http_tcp *http, struct MHD_Con
     if (MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, from->type) == MHD_NO ||
         MHD_add_response_header(response, MHD_HTTP_HEADER_CONNECTION, "close") == MHD_NO ||
         (http->page_hosts && !add_page_headers(response)) ||
-        (from->allow &&
+        (*from->allow &&
          MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, from->allow) == MHD_NO))
         result = MHD_NO;
     else
@@ -116,14 +116,18 @@ static enum MHD_Result receive(void *context, struct MHD_Connection *connection,
                                size_t *size, void **state)
 {
     struct http_tcp *http = context;
+    size_t count = 0;
+    struct api_argument *arguments = http_arguments(connection, &count);
     struct api_request request = {
-        .method = method, .path = path, .argument = http_argument, .context = connection};
+        .method = method, .path = path, .arguments = arguments, .argument_count = count};
     struct api_response response = {0};
     enum MHD_Result result;
 
     (void)data;
     (void)size;
     (void)state;
+    if (!arguments)
+        return MHD_NO;
     if (!is_for_us(http, connection, version))
         api_refuse_host(http->page_hosts ? "ask for localhost, or allow the name with --page-host"
                                          : "ask for localhost, or for the address of --http",
@@ -132,6 +136,7 @@ static enum MHD_Result receive(void *context, struct MHD_Connection *connection,
         api_handle_page(http->api, &request, &response);
     else
         api_handle_probe(http->api, &request, &response);
+    free(arguments);
     result = send_response(http, connection, &response);
     api_response_clear(&response);
     return result;

@@ -12,8 +12,9 @@
 #include "cmd/server/node/inviter.h"
 #include "cmd/server/node/own_addresses.h"
 #include "gossip/base/hex.h"
+#include "transport/address.h"
 
-enum { FOR_MS = 3600 * 1000, OWN_ADDRESSES_MAX = 4 };
+enum { FOR_MS = 3600 * 1000, OWN_ADDRESSES_MAX = 64, NAMED_ADDRESSES_MAX = 10, NOTICE_SIZE = 400 };
 
 static uint64_t wall_ms(void)
 {
@@ -51,16 +52,19 @@ static void answer_unable(struct api_response *response, int error)
     if (error == GOSSIP_ERR_PERMISSION)
         api_answer_error(response, 403, EXIT_PERMISSION,
                          "this node may not admit others, or not with rights",
-                         "invite at a node that has cluster.key in its directory, for its owner "
-                         "alone; without --rights, the right to admit is enough");
+                         "name the cluster's key with --cluster, or invite at a node that has "
+                         "cluster.key in its directory, for its owner alone; without --rights, the "
+                         "right to admit is enough");
     else if (error == GOSSIP_ERR_EVICTED || error == GOSSIP_ERR_LEFT)
         api_answer_error(response, 403, EXIT_PERMISSION, "this node is out of the cluster",
                          "invite at a member");
     else if (error == GOSSIP_ERR_RENEWED || error == GOSSIP_ERR_FOREIGN ||
              error == GOSSIP_ERR_INVALID)
-        api_answer_error(response, 403, EXIT_CONFIGURATION,
-                         "cluster.key in the node's directory is not the cluster's current key",
-                         "replace the file, or invite where the key was renewed");
+        api_answer_error(
+            response, 403, EXIT_CONFIGURATION,
+            "the key of --cluster, or else cluster.key in the node's directory, is not the "
+            "cluster's current key",
+            "replace the file, or invite where the key was renewed");
     else if (error == GOSSIP_ERR_FULL)
         api_answer_error(response, 507, EXIT_NO, FULL_DISK, FULL_DISK_REMEDY);
     else
@@ -126,7 +130,7 @@ void api_handle_revoke(struct api *api, const struct view *view, const struct ap
     (void)view;
     if (!book)
         return;
-    if (digits && strlen(digits) == 2 * sizeof(id) && hex_read(digits, sizeof(id), id))
+    if (strlen(digits) == 2 * sizeof(id) && hex_read(digits, sizeof(id), id))
         invitation = book_find(book, id);
     if (!invitation)
         api_answer_error(response, 404, EXIT_NO, "this node has no such invitation",
@@ -138,7 +142,8 @@ void api_handle_revoke(struct api *api, const struct view *view, const struct ap
 }
 
 /* A node that listens on all addresses names those that other machines can reach. */
-static void find_addresses(struct gossip_transport *transport, struct invite_line *line)
+static void find_addresses(struct gossip_transport *transport, struct invite_line *line,
+                           struct text *ret_notice)
 {
     struct gossip_address addresses[OWN_ADDRESSES_MAX];
     struct gossip_address bound;
@@ -149,9 +154,19 @@ static void find_addresses(struct gossip_transport *transport, struct invite_lin
     transport->ops->address(transport, &bound);
     count = own_addresses_of(&bound, addresses, OWN_ADDRESSES_MAX);
     for (size_t i = 0; i < count; i++) {
+        bool is_first_ipv6 =
+            i > 0 && address_is_ipv4(&addresses[i - 1]) && !address_is_ipv4(&addresses[i]);
+
         gossip_address_to_text(&addresses[i], text);
-        size += (size_t)snprintf(line->addresses + size, sizeof(line->addresses) - size, "%s%s",
-                                 i > 0 ? "," : "", text);
+        if ((i < NAMED_ADDRESSES_MAX || is_first_ipv6) &&
+            size + 1 + strlen(text) < sizeof(line->addresses))
+            size += (size_t)sprintf(line->addresses + size, "%s%s", i > 0 ? "," : "", text);
+        else if (ret_notice->size < NOTICE_SIZE)
+            text_print(ret_notice, "%s %s",
+                       ret_notice->size > 0
+                           ? ","
+                           : "name others with --address; the invitation leaves out",
+                       text);
     }
 }
 
@@ -162,25 +177,15 @@ static bool read_terms(const struct api_request *request, struct invitation *inv
     const char *rights = api_argument(request, "rights");
     const char *addresses = api_argument(request, "address");
     const char *fault = addresses ? invite_check_addresses(addresses) : NULL;
-    uint64_t uses;
-    uint64_t for_ms;
 
-    if (!api_read_count(request, "uses", &uses, response) ||
-        !api_read_count(request, "for_ms", &for_ms, response))
-        return false;
-    uses = uses == UINT64_MAX ? 1 : uses;
-    for_ms = for_ms == UINT64_MAX ? FOR_MS : for_ms;
     if (fault)
         api_answer_error(response, 400, EXIT_USAGE, "the address does not fit", fault);
-    else if (uses > INVITE_USES_MAX || for_ms > INVITE_FOR_MAX_MS)
-        api_answer_error(response, 400, EXIT_USAGE, "the invitation has too many uses or days",
-                         "at most 10000 uses and 366 days are allowed");
     else if (rights && !rights_read(rights, &invitation->rights))
         api_answer_error(response, 400, EXIT_USAGE, "the rights are not known",
                          "write admit, evict or admit,evict");
-    invitation->uses = (uint32_t)uses;
+    invitation->uses = (uint32_t)api_number(request, "uses", 1);
     invitation->made_ms = wall_ms();
-    invitation->until_ms = invitation->made_ms + for_ms;
+    invitation->until_ms = invitation->made_ms + api_number(request, "for_ms", FOR_MS);
     return response->status == 0;
 }
 
@@ -213,11 +218,14 @@ void api_handle_invite(struct api *api, const struct view *view, const struct ap
     const char *addresses = api_argument(request, "address");
     struct invitation invitation = {.state = INVITE_ADMITTED};
     struct invite_line line = {0};
+    struct gossip_cluster *cluster = NULL;
     int error;
 
-    if (!book || !read_terms(request, &invitation, response))
+    if (!book || !read_terms(request, &invitation, response) ||
+        !api_read_cluster(request, &cluster, response))
         return;
-    error = inviter_check(api->options.inviter, view->gossip, invitation.rights);
+    invitation.has_given_key = cluster != NULL;
+    error = inviter_prepare(api->options.inviter, view->gossip, &invitation, cluster);
     if (error >= 0)
         error = time->ops->random(time, invitation.secret, sizeof(invitation.secret));
     if (error < 0) {
@@ -235,6 +243,6 @@ void api_handle_invite(struct api *api, const struct view *view, const struct ap
     if (addresses)
         snprintf(line.addresses, sizeof(line.addresses), "%s", addresses);
     else
-        find_addresses(view->transport, &line);
+        find_addresses(view->transport, &line, &response->notice);
     answer_line(&line, &invitation, request->plain, response);
 }

@@ -24,11 +24,9 @@ struct api_keys *api_keys_open(struct api *api, const struct api_request *reques
     struct gossip_query query = {
         .size = sizeof(query), .match = GOSSIP_MATCH_PREFIX, .with_deletes = true};
     struct api_keys *keys;
-    uint64_t limit;
 
     if (!api_read_prefix(request, "prefix", &query.key, response) ||
-        !api_read_prefix(request, "after", &query.after, response) ||
-        !api_read_count(request, "limit", &limit, response))
+        !api_read_prefix(request, "after", &query.after, response))
         return NULL;
     if (!query.key)
         query.key = "";
@@ -38,7 +36,7 @@ struct api_keys *api_keys_open(struct api *api, const struct api_request *reques
         return NULL;
     }
     *keys = (struct api_keys){.values = api_open_values(api, &query, response),
-                              .left = limit,
+                              .left = api_number(request, "limit", UINT64_MAX),
                               .least = api_is_set(request, "conflicts") ? 2 : 1,
                               .plain = request->plain};
     if (keys->values)

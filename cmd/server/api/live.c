@@ -126,9 +126,10 @@ static int look_if_due(struct api *api, const struct view *view)
 void api_handle_live(struct api *api, const struct view *view, const struct api_request *request,
                      struct api_response *response)
 {
-    uint64_t after;
-    uint64_t start_ms;
-    uint64_t limit;
+    /* Before a restart the node may have had another store, with other numbers. */
+    bool goes_on = api_number(request, "started_ms", 0) == api->start_ms;
+    uint64_t after = goes_on ? api_number(request, "from", 1) - 1 : 0;
+    uint64_t limit = api_number(request, "limit", RECENT_KEPT);
     int error;
 
     if (api_is_set(request, "full")) { /* Readers share one answer, with its names. */
@@ -136,12 +137,6 @@ void api_handle_live(struct api *api, const struct view *view, const struct api_
                          "leave out full=1: each author comes with its id");
         return;
     }
-    if (!api_read_count(request, "from", &after, response) ||
-        !api_read_count(request, "started_ms", &start_ms, response) ||
-        !api_read_count(request, "limit", &limit, response))
-        return;
-    /* Before a restart the node may have had another store, with other numbers. */
-    after = after == UINT64_MAX || start_ms != api->start_ms ? 0 : after - 1;
     limit = limit < RECENT_KEPT ? limit : RECENT_KEPT;
     error = look_if_due(api, view);
     if (error < 0) {

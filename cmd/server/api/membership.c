@@ -50,11 +50,6 @@ bool api_read_member(const struct view *view, const char *name, uint8_t ret_key[
     struct text explanation = {0};
     int error;
 
-    if (!name) {
-        api_answer_error(response, 400, EXIT_USAGE, "the argument name is missing",
-                         "name the member");
-        return false;
-    }
     error = members_find(view, name, ret_key, &explanation);
     if (explanation.failed)
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
@@ -83,10 +78,8 @@ static bool read_victim(const struct view *view, const struct api_request *reque
     return false;
 }
 
-/* Reads the cluster's key from the body. *ret_cluster is NULL if the body is empty. Returns false
- * if it has answered with an error. */
-static bool read_cluster(const struct api_request *request, struct gossip_cluster **ret_cluster,
-                         struct api_response *response)
+bool api_read_cluster(const struct api_request *request, struct gossip_cluster **ret_cluster,
+                      struct api_response *response)
 {
     int error = request->size > API_BODY_MAX ? GOSSIP_ERR_INVALID : GOSSIP_OK;
 
@@ -172,7 +165,7 @@ void api_handle_evict(struct api *api, const struct view *view, const struct api
 
     (void)api;
     if (!read_victim(view, request, api_argument(request, "name"), key, response) ||
-        !read_cluster(request, &cluster, response))
+        !api_read_cluster(request, &cluster, response))
         return;
     error = is_check ? evict_check(view->gossip, key, cluster) : evict(view, key, cluster);
     gossip_cluster_destroy(cluster);
@@ -248,7 +241,8 @@ void api_handle_remove(struct api *api, const struct view *view, const struct ap
     struct text keys = {0};
 
     (void)api;
-    if (read_victims(view, request, &keys, response) && read_cluster(request, &cluster, response))
+    if (read_victims(view, request, &keys, response) &&
+        api_read_cluster(request, &cluster, response))
         remove_members(view, (const uint8_t *)keys.data, keys.size / GOSSIP_KEY_SIZE, cluster,
                        request->plain, response);
     gossip_cluster_destroy(cluster);
@@ -270,7 +264,7 @@ void api_handle_admit(struct api *api, const struct view *view, const struct api
                          "`gossip peers` lists those keys; start the node so that it asks here");
         return;
     }
-    if (!read_cluster(request, &cluster, response))
+    if (!api_read_cluster(request, &cluster, response))
         return;
     error = gossip_admit(view->gossip, stranger.key, cluster);
     gossip_cluster_destroy(cluster);

@@ -85,13 +85,13 @@ static bool find_proof(const struct view *view, const struct api_request *reques
                        proof_visit *visit, struct api_response *response)
 {
     const char *id = api_argument(request, "id");
-    int count = id && *id ? visit_proofs(view, request, id, visit, &response->body) : 0;
+    int count = *id ? visit_proofs(view, request, id, visit, &response->body) : 0;
 
     if (count == 1)
         return true;
     if (count < 0)
         api_answer_failure(response, count);
-    else if (!id || !*id)
+    else if (!*id)
         api_answer_error(response, 400, EXIT_USAGE, "the id of a proof is needed",
                          "ask as /v1/proof?id=3fa9");
     else if (count == 0)

@@ -124,13 +124,9 @@ static const struct api_condition pruned = {.is_met = is_pruned,
 static bool read_rules(const struct api_request *request, struct gossip_retention *rules,
                        struct api_response *response)
 {
-    const char *const names[] = {"keep_ms", "keep_bytes", "keep_events"};
-    uint64_t *const amounts[] = {&rules->keep_ms, &rules->keep_bytes, &rules->keep_events};
-
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-        if (api_argument(request, names[i]) &&
-            !api_read_count(request, names[i], amounts[i], response))
-            return false;
+    rules->keep_ms = api_number(request, "keep_ms", 0);
+    rules->keep_bytes = api_number(request, "keep_bytes", 0);
+    rules->keep_events = api_number(request, "keep_events", 0);
     if (amount_has_rule(rules) != api_is_set(request, "all"))
         return true;
     api_answer_error(response, 400, EXIT_USAGE, "the request must say which events stay",
@@ -145,11 +141,11 @@ void api_handle_prune(struct api *api, const struct view *view, const struct api
                                   .is_running = true,
                                   .end = gossip_last_delivery(view->gossip) + 1,
                                   .moved_ms = now_ms(),
-                                  .patience_ms = PATIENCE_MS};
+                                  .patience_ms =
+                                      (uint32_t)api_number(request, "timeout_ms", PATIENCE_MS)};
     struct api_wait *wait;
 
-    if (!read_rules(request, &asked.pruning.rules, response) ||
-        !api_read_timeout(request, &asked.patience_ms, response))
+    if (!read_rules(request, &asked.pruning.rules, response))
         return;
     if (api->prune.is_open) {
         api_answer_error(response, 409, EXIT_NO, "another request is pruning already",

@@ -123,11 +123,9 @@ static bool read_shown(const struct api *api, const struct api_request *request,
 {
     const char *value = api_argument(request, shown->name);
     char message[96];
-    uint64_t size;
+    uint64_t size = api_number(request, shown->size_name, 0);
 
-    if (!api_read_count(request, shown->size_name, &size, response))
-        return false;
-    if (size == UINT64_MAX) {
+    if (size == 0) {
         if (!value)
             return true;
         text_add(ret_text, value);
@@ -150,24 +148,17 @@ static bool read_shown(const struct api *api, const struct api_request *request,
 }
 
 /* Which arguments do not go together. Status 0: they all do. */
-static struct api_fault misfit_of(const struct api_request *request,
-                                  const struct gossip_publication *publication)
+static struct api_fault misfit_of(const struct gossip_publication *publication, bool has_lines)
 {
-    if (api_is_set(request, "lines") && publication->once)
+    if (has_lines && publication->once)
         return (struct api_fault){400, EXIT_USAGE, "a key is for one event, not for lines",
                                   "leave out lines, or once"};
-    if (api_is_set(request, "lines") && publication->key)
-        return (struct api_fault){400, EXIT_USAGE, "a value is one event, not lines",
-                                  "leave out lines"};
     if (publication->once &&
         (publication->once_size == 0 || publication->once_size > GOSSIP_ONCE_MAX))
         return (struct api_fault){400, EXIT_USAGE,
                                   publication->key ? "once has 1 to 64 bytes"
                                                    : "a key has 1 to 64 bytes",
                                   "choose a shorter one, such as a random number"};
-    if (publication->context && !publication->key)
-        return (struct api_fault){400, EXIT_USAGE, "a context is for a value, not for an event",
-                                  "use PUT /v1/value, or seen with a cursor"};
     if (publication->deletes && publication->data_size > 0)
         return (struct api_fault){400, EXIT_USAGE, "a delete has no value", "leave out the body"};
     return (struct api_fault){0};
@@ -195,7 +186,8 @@ static void await_result(const struct api_request *request, int error, uint64_t 
 static void publish(struct api *api, const struct api_request *request,
                     const struct gossip_publication *publication, struct api_response *response)
 {
-    struct api_fault misfit = misfit_of(request, publication);
+    bool has_lines = !publication->key && api_is_set(request, "lines");
+    struct api_fault misfit = misfit_of(publication, has_lines);
     char message[96];
     uint64_t ticket = 0;
     int error;
@@ -204,7 +196,7 @@ static void publish(struct api *api, const struct api_request *request,
         answer_fault(response, misfit);
         return;
     }
-    if (api_is_set(request, "lines")) {
+    if (has_lines) {
         api_handle_lines(api, request, publication, response);
         return;
     }
@@ -248,7 +240,8 @@ void api_handle_publish(struct api *api, const struct api_request *request,
         return;
     publication.once = api_argument_bytes(request, "once", &publication.once_size);
     if (read_shown(api, request, &seen_argument, &publication, &seen, response) &&
-        read_shown(api, request, &context_argument, &publication, &context, response)) {
+        (!publication.key ||
+         read_shown(api, request, &context_argument, &publication, &context, response))) {
         publication.seen = seen.data;
         publication.context = context.data;
         publish(api, request, &publication, response);

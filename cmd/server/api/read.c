@@ -71,10 +71,9 @@ bool api_read_key(const struct api_request *request, const char **ret_key,
                   struct api_response *response)
 {
     *ret_key = api_argument(request, "key");
-    if (*ret_key && key_is_valid(*ret_key, strlen(*ret_key)))
+    if (key_is_valid(*ret_key, strlen(*ret_key)))
         return true;
-    api_answer_error(response, 400, EXIT_USAGE,
-                     *ret_key ? "a key has 1 to 256 bytes of UTF-8" : "the argument key is missing",
+    api_answer_error(response, 400, EXIT_USAGE, "a key has 1 to 256 bytes of UTF-8",
                      "ask as /v1/value?key=cart/ann");
     return false;
 }
@@ -89,25 +88,5 @@ bool api_read_prefix(const struct api_request *request, const char *name, const 
         return true;
     snprintf(message, sizeof(message), "%s is longer than a key can be", name);
     api_answer_error(response, 400, EXIT_USAGE, message, "give at most 256 bytes");
-    return false;
-}
-
-bool api_read_count(const struct api_request *request, const char *name, uint64_t *ret_count,
-                    struct api_response *response)
-{
-    const char *text = api_argument(request, name);
-    char message[96];
-    char hint[96];
-    char *end;
-
-    *ret_count = UINT64_MAX;
-    if (!text)
-        return true;
-    *ret_count = strtoull(text, &end, 10);
-    if (text[0] >= '1' && text[0] <= '9' && !*end && strlen(text) <= 18)
-        return true;
-    snprintf(message, sizeof(message), "%s is not a number from 1 on", name);
-    snprintf(hint, sizeof(hint), "ask as %s?%s=10", request->path, name);
-    api_answer_error(response, 400, EXIT_USAGE, message, hint);
     return false;
 }

@@ -87,15 +87,13 @@ bool api_await_received(const struct view *view, const struct api_request *reque
                          "ask as /v1/wait?for=received&dot=n1:7&by=2");
         return false;
     }
-    if (!api_read_count(request, "by", &wait->by, response) ||
-        !api_read_dot(view, dot, &wait->dot, response))
+    if (!api_read_dot(view, dot, &wait->dot, response))
         return false;
     if (gossip_received_by(view->gossip, wait->dot) < 0) {
         api_answer_absent(view, wait->dot, response);
         return false;
     }
-    if (wait->by == UINT64_MAX)
-        wait->by = 1;
+    wait->by = api_number(request, "by", 1);
     wait->condition = &received;
     gossip_members_ask(view->gossip);
     return true;

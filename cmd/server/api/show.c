@@ -37,20 +37,6 @@ void api_handle_clock(struct api *api, const struct view *view, const struct api
     api_answer(response, request->plain);
 }
 
-/* Reads the dot in the argument name. Returns false if it has answered with an error. */
-static bool read_dot_argument(const struct view *view, const struct api_request *request,
-                              const char *name, struct gossip_dot *ret_dot,
-                              struct api_response *response)
-{
-    const char *value = api_argument(request, name);
-
-    if (value)
-        return api_read_dot(view, value, ret_dot, response);
-    api_answer_error(response, 400, EXIT_USAGE, "two events are needed",
-                     "ask as /v1/relation?a=n1:1&b=n2:1");
-    return false;
-}
-
 /* Answers which of the two events this node does not have. */
 static void answer_either_absent(const struct view *view, const struct relation_view *relation,
                                  struct api_response *response)
@@ -71,8 +57,8 @@ void api_handle_relation(struct api *api, const struct view *view,
     struct gossip_event event;
     int error;
 
-    if (!read_dot_argument(view, request, "a", &relation.a, response) ||
-        !read_dot_argument(view, request, "b", &relation.b, response))
+    if (!api_read_dot(view, api_argument(request, "a"), &relation.a, response) ||
+        !api_read_dot(view, api_argument(request, "b"), &relation.b, response))
         return;
     error = gossip_relation(gossip, relation.a, relation.b, &relation.relation);
     if (error == GOSSIP_ERR_NOT_FOUND) {

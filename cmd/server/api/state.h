@@ -81,15 +81,18 @@ bool api_read_token(const struct api_request *request, const char *name, struct 
 const char *api_argument_bytes(const struct api_request *request, const char *name,
                                size_t *ret_size);
 
-/* Whether the argument name is "1". */
+/* Whether the flag name is on. */
 bool api_is_set(const struct api_request *request, const char *name);
+
+/* The number, time or size name; otherwise if it is not given. */
+uint64_t api_number(const struct api_request *request, const char *name, uint64_t otherwise);
 
 /* Reads text[size], the name of a node (all its epochs) or of one author. ret_authors must have
  * room for names_count() authors. Returns false if it has answered with an error. */
 bool api_read_node(const struct view *view, const char *text, size_t size, uint32_t *ret_authors,
                    size_t *ret_count, struct api_response *response);
 
-/* Finds the key of a member. name may be NULL. Returns false if it has answered with an error. */
+/* Finds the key of a member. Returns false if it has answered with an error. */
 bool api_read_member(const struct view *view, const char *name, uint8_t ret_key[GOSSIP_KEY_SIZE],
                      struct api_response *response);
 
@@ -97,14 +100,12 @@ bool api_read_member(const struct view *view, const char *name, uint8_t ret_key[
 bool api_read_dot(const struct view *view, const char *text, struct gossip_dot *ret_dot,
                   struct api_response *response);
 
-/* Read an argument: key, which must be there; the start of a key, NULL if it is missing; a number
- * from 1 on, UINT64_MAX if it is missing. They return false if they have answered with an error. */
+/* Read an argument: key; the start of a key, NULL if it is missing. They return false if they have
+ * answered with an error. */
 bool api_read_key(const struct api_request *request, const char **ret_key,
                   struct api_response *response);
 bool api_read_prefix(const struct api_request *request, const char *name, const char **ret_prefix,
                      struct api_response *response);
-bool api_read_count(const struct api_request *request, const char *name, uint64_t *ret_count,
-                    struct api_response *response);
 
 /* Like gossip_values_open(). Returns NULL if it has answered with an error. */
 struct gossip_values *api_open_values(struct api *api, const struct gossip_query *query,
@@ -154,6 +155,7 @@ api_view_handler api_handle_watch;
 api_view_handler api_handle_wait;
 api_view_handler api_handle_value;
 api_view_handler api_handle_keys;
+api_view_handler api_handle_openapi;
 
 /* Probes are answered even after the node has failed. */
 typedef void api_probe_handler(struct api *api, struct api_response *response);
@@ -193,5 +195,10 @@ void api_lines_give_up(struct api_response *response, bool plain);
 void api_lines_destroy(struct api_lines *lines); /* NULL is allowed. */
 
 void api_forget_backup(struct backup *backup);
+
+/* Reads the cluster's key from the body. *ret_cluster is NULL if the body is empty. Returns false
+ * if it has answered with an error. */
+bool api_read_cluster(const struct api_request *request, struct gossip_cluster **ret_cluster,
+                      struct api_response *response);
 
 #endif

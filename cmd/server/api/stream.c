@@ -116,6 +116,8 @@ static int open_log(struct api *api, const struct view *view, const struct api_r
     *stream = (struct api_stream){.api = api, .plain = request->plain};
     plain_columns(view, &stream->columns);
     error = names_of(api->options.gossip, &stream->names);
+    if (error == GOSSIP_OK && api_is_set(request, "full"))
+        names_show_all(stream->names);
     if (error == GOSSIP_OK)
         error = log_search_open(api->options.gossip,
                                 contested ? GOSSIP_LOG_CONTESTED : GOSSIP_LOG_EVENTS, filter, limit,
@@ -304,6 +306,13 @@ void api_handle_export(struct api *api, const struct view *view, const struct ap
     response->exit_code = EXIT_OK;
     response->type = "application/octet-stream";
     note_export(api, name == NULL, &response->notice);
+    if (api_is_set(request, "unsigned"))
+        archive_export_unsign(stream->archive);
+    else if (!archive_export_is_signed(stream->archive))
+        text_print(
+            &response->notice,
+            "%sthe archive is not signed as complete, so that members before 0.3.0 can read it",
+            response->notice.size > 0 ? "; " : "");
 }
 
 void api_handle_watch(struct api *api, const struct view *view, const struct api_request *request,

@@ -228,26 +228,6 @@ void api_wait_give_up(struct api_response *ret_response)
                      "start it again and wait then");
 }
 
-bool api_read_timeout(const struct api_request *request, uint32_t *ms,
-                      struct api_response *response)
-{
-    const char *text = api_argument(request, "timeout_ms");
-    char *end;
-    unsigned long long number;
-
-    if (!text)
-        return true;
-    number = strtoull(text, &end, 10);
-    if (text[0] >= '0' && text[0] <= '9' && !*end && strlen(text) <= 10 &&
-        number <= API_WAIT_LAST_MS) {
-        *ms = (uint32_t)number;
-        return true;
-    }
-    api_answer_error(response, 400, EXIT_USAGE, "timeout_ms is not a number from 0 to 86400000",
-                     "ask as /v1/wait?for=in-step&timeout_ms=60000");
-    return false;
-}
-
 /* Reads what to wait for. Returns false if it has answered with an error. */
 static bool read_condition(const struct view *view, const struct api_request *request,
                            struct api_wait *wait, struct api_response *response)
@@ -327,10 +307,9 @@ void api_handle_wait(struct api *api, const struct view *view, const struct api_
                      struct api_response *response)
 {
     struct api_wait *wait = api_wait_open(api, request, response);
-    uint32_t timeout_ms = DEFAULT_MS;
+    uint32_t timeout_ms = (uint32_t)api_number(request, "timeout_ms", DEFAULT_MS);
 
-    if (wait && api_read_timeout(request, &timeout_ms, response) &&
-        read_condition(view, request, wait, response))
+    if (wait && read_condition(view, request, wait, response))
         api_wait_begin(wait, view, timeout_ms, response);
     else
         api_wait_close(wait);

@@ -42,10 +42,7 @@ void api_wait_begin(struct api_wait *wait, const struct view *view, uint32_t tim
 /* NULL is allowed. */
 void api_wait_close(struct api_wait *wait);
 
-/* These return false if they have answered with an error. The first reads timeout_ms, if it is
- * there. The others set the conditions for=received and for=left. */
-bool api_read_timeout(const struct api_request *request, uint32_t *ms,
-                      struct api_response *response);
+/* These set the conditions for=received and for=left. False: they have answered with an error. */
 bool api_await_received(const struct view *view, const struct api_request *request,
                         struct api_wait *wait, struct api_response *response);
 bool api_await_left(const struct view *view, struct api_wait *wait, struct api_response *response);

@@ -182,11 +182,9 @@ struct api_watch *api_watch_open(struct api *api, const struct view *view,
     struct api_watch *watch;
     bool is_placed = true;
     const char *prefix;
-    uint64_t count;
     int error;
 
-    if (!api_read_count(request, "count", &count, response) ||
-        !api_read_prefix(request, "key", &prefix, response) ||
+    if (!api_read_prefix(request, "key", &prefix, response) ||
         !api_read_token(request, "after", &after, response)) {
         text_clear(&after);
         return NULL;
@@ -198,7 +196,7 @@ struct api_watch *api_watch_open(struct api *api, const struct view *view,
         return NULL;
     }
     *watch = (struct api_watch){.api = api,
-                                .left = count,
+                                .left = api_number(request, "count", UINT64_MAX),
                                 .only_keyed = prefix != NULL,
                                 .plain = request->plain,
                                 .all = api_is_set(request, "all"),

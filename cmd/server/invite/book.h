@@ -21,6 +21,7 @@ struct invitation {
     uint32_t rights;
     uint64_t made_ms; /* By the wall clock. */
     uint64_t until_ms;
+    bool has_given_key; /* It was made with a cluster's key that the node holds. Not saved. */
 };
 
 /* Ended invitations stay until their room is needed, so that a holder learns why it is refused. */

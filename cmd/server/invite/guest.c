@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cmd/base/now.h"
+#include "cmd/base/resolver.h"
 #include "gossip/format/datagram.h"
 
 enum { TARGETS_MAX = 16, AGAIN_MS = 500, EXPLANATION_SIZE = 1024 };
@@ -20,33 +21,49 @@ struct visit {
     struct gossip_datagram datagrams[TARGETS_MAX];
     const char *texts[TARGETS_MAX]; /* Where each address stands in the line. */
     size_t count;
-    bool is_key_unused; /* No inviter can have admitted it. */
+    struct resolver *resolver;
+    size_t looking;              /* Addresses that the resolver has not answered yet. */
+    struct resolver_answer last; /* Its last answer. */
+    bool is_key_unused;          /* No inviter can have admitted it. */
 };
 
-/* One address that can be looked up is enough. */
+/* A silent name server must not keep us from the other addresses. */
 static enum exit_code look_up(struct visit *visit)
 {
-    char explanation[EXPLANATION_SIZE] = "";
-    const char *at = visit->guest->line.addresses;
-    int found = GOSSIP_ERR_NOT_FOUND;
+    const char *all = visit->guest->line.addresses;
+    int error = resolver_open(&visit->resolver);
 
-    for (; *at && visit->count < TARGETS_MAX; at += strcspn(at, ","), at += *at == ',') {
-        struct gossip_address addresses[TARGETS_MAX];
+    for (const char *at = all; *at && error >= 0; at += strcspn(at, ","), at += *at == ',') {
         char text[INVITE_ADDRESSES_SIZE];
 
         snprintf(text, sizeof(text), "%.*s", (int)strcspn(at, ","), at);
-        found = gossip_udp_resolve(text, addresses, TARGETS_MAX - visit->count, explanation,
-                                   sizeof(explanation));
-        for (int i = 0; i < found; i++) {
-            visit->texts[visit->count] = at;
-            visit->datagrams[visit->count++] = (struct gossip_datagram){
-                .address = addresses[i], .data = visit->request, .size = sizeof(visit->request)};
+        error = resolver_ask(visit->resolver, (size_t)(at - all), text);
+        visit->looking++;
+    }
+    if (error < 0)
+        complain(
+            "%s: cannot look up the invitation's address: %s; end other programs, and try again",
+            visit->guest->verb, gossip_strerror(error));
+    return exit_for(error);
+}
+
+/* Sends the request to the addresses that have been found since the last call. */
+static void take_addresses(struct visit *visit)
+{
+    size_t before = visit->count;
+
+    for (; resolver_take(visit->resolver, &visit->last); visit->looking--) {
+        for (int i = 0; i < visit->last.count && visit->count < TARGETS_MAX; i++) {
+            visit->texts[visit->count] = visit->guest->line.addresses + visit->last.number;
+            visit->datagrams[visit->count++] =
+                (struct gossip_datagram){.address = visit->last.addresses[i],
+                                         .data = visit->request,
+                                         .size = sizeof(visit->request)};
         }
     }
-    if (visit->count > 0)
-        return EXIT_OK;
-    complain("%s: the invitation's address: %s", visit->guest->verb, explanation);
-    return exit_for(found);
+    if (visit->count > before)
+        visit->transport->ops->send(visit->transport, visit->datagrams + before,
+                                    visit->count - before);
 }
 
 static enum exit_code complain_of_file(const struct guest *guest, const char *what)
@@ -137,9 +154,12 @@ static bool hear(struct visit *visit, uint64_t end_ms, enum invite_outcome *ret_
     struct grant grant;
     bool is_heard = false;
 
-    for (uint64_t now = now_ms(); now < end_ms && !is_heard; now = now_ms()) {
-        poll(&(struct pollfd){transport->ops->poll_fd(transport), POLLIN, 0}, 1,
-             (int)(end_ms - now));
+    for (uint64_t now = now_ms(); now < end_ms && !is_heard && visit->looking + visit->count > 0;
+         now = now_ms()) {
+        poll((struct pollfd[]){{transport->ops->poll_fd(transport), POLLIN, 0},
+                               {resolver_poll_fd(visit->resolver), POLLIN, 0}},
+             2, (int)(end_ms - now));
+        take_addresses(visit);
         is_heard = transport->ops->receive(transport, &datagram, 1) == 1 &&
                    invite_read_answer(&datagram, &visit->guest->line, visit->identity, ret_outcome,
                                       &grant) &&
@@ -177,16 +197,23 @@ static enum exit_code ask_again_and_again(struct visit *visit)
     uint64_t end_ms = now_ms() + guest->timeout_ms;
     enum invite_outcome outcome;
 
-    for (uint64_t now = now_ms(); now < end_ms; now = now_ms()) {
-        visit->transport->ops->send(visit->transport, visit->datagrams, visit->count);
+    for (uint64_t now = now_ms(); now < end_ms && visit->looking + visit->count > 0;
+         now = now_ms()) {
+        if (visit->count > 0)
+            visit->transport->ops->send(visit->transport, visit->datagrams, visit->count);
         if (hear(visit, now + AGAIN_MS < end_ms ? now + AGAIN_MS : end_ms, &outcome))
             return outcome == INVITE_ADMITTED ? EXIT_OK : complain_of_refusal(guest, outcome);
     }
-    visit->is_key_unused = false;
-    complain("%s: no answer from %s within %g s; check that the inviter runs, that UDP passes "
+    if (visit->looking + visit->count == 0) {
+        complain("%s: the invitation's address: %s", guest->verb, visit->last.explanation);
+        return exit_for(visit->last.count);
+    }
+    visit->is_key_unused = visit->is_key_unused && visit->count == 0;
+    complain("%s: no answer from %s within %g s; check that %sthe inviter runs, that UDP passes "
              "both ways, and that `gossip invite --list` there shows the invitation; then "
              "repeat this command",
-             guest->verb, guest->line.addresses, guest->timeout_ms / 1000.0);
+             guest->verb, guest->line.addresses, guest->timeout_ms / 1000.0,
+             visit->looking > 0 ? "the name server answers, that " : "");
     return EXIT_TIMED_OUT;
 }
 
@@ -213,6 +240,7 @@ enum exit_code guest_ask(struct guest *guest, struct gossip_identity **ret_ident
     if (code == EXIT_OK)
         code = ask_again_and_again(&visit);
     gossip_transport_close(visit.transport);
+    resolver_close(visit.resolver);
     if (code != EXIT_OK) {
         if (visit.is_key_unused)
             guest_forget_key(guest->directory);

@@ -25,6 +25,8 @@ struct inviter {
     struct bucket requests; /* Anybody who has heard a request can send it again. */
     struct waiting waiting[WAITING_MAX];
     size_t waiting_count;
+    struct gossip_cluster *given; /* See inviter_prepare(). */
+    uint64_t given_ms;            /* When an invitation last needed it. */
 };
 
 static uint64_t wall_ms(void)
@@ -98,6 +100,7 @@ static void stats_of(struct gossip_transport *transport, struct gossip_transport
 static void close_both(struct gossip_transport *transport)
 {
     gossip_transport_close(inner_of(transport));
+    gossip_cluster_destroy(((struct inviter *)transport)->given);
     free(transport);
 }
 
@@ -136,7 +139,7 @@ static int choose_signer(const struct inviter *inviter, const struct gossip *gos
     char *path = directory_file(inviter->book.directory, DIRECTORY_CLUSTER);
     struct gossip_cluster *cluster = NULL;
     struct complaint complaint;
-    int error = node_files_cluster(path, &complaint, &cluster);
+    int error = node_files_cluster(path, false, &complaint, &cluster);
     int own = admit_check(gossip, NULL, rights);
 
     free(path);
@@ -149,13 +152,35 @@ static int choose_signer(const struct inviter *inviter, const struct gossip *gos
     return own == GOSSIP_ERR_PERMISSION && error != GOSSIP_ERR_NOT_FOUND ? error : own;
 }
 
-int inviter_check(const struct inviter *inviter, const struct gossip *gossip, unsigned rights)
+int inviter_prepare(struct inviter *inviter, const struct gossip *gossip,
+                    const struct invitation *invitation, struct gossip_cluster *given)
 {
-    struct gossip_cluster *cluster;
-    int error = choose_signer(inviter, gossip, rights, &cluster);
+    struct gossip_cluster *unused = given;
+    int error = given ? admit_check(gossip, given, invitation->rights)
+                      : choose_signer(inviter, gossip, invitation->rights, &unused);
 
-    gossip_cluster_destroy(cluster);
+    if (given && error >= 0) {
+        unused = inviter->given;
+        inviter->given = given;
+        inviter->given_ms = now_ms();
+    }
+    gossip_cluster_destroy(unused);
     return error;
+}
+
+/* Keeps the key a little longer than its invitations, since our last answer may be lost. */
+static void forget_given(struct inviter *inviter)
+{
+    for (size_t i = 0; i < inviter->book.count; i++) {
+        if (inviter->book.items[i].has_given_key &&
+            inviter->book.items[i].state == INVITE_ADMITTED &&
+            book_state(&inviter->book.items[i], wall_ms()) == INVITE_ADMITTED)
+            inviter->given_ms = now_ms();
+    }
+    if (now_ms() - inviter->given_ms < LOOK_MS)
+        return;
+    gossip_cluster_destroy(inviter->given);
+    inviter->given = NULL;
 }
 
 /* One request on its way to an answer. */
@@ -163,7 +188,8 @@ struct admission {
     struct gossip *gossip;
     struct invitation *invitation;
     struct invite_request request;
-    struct gossip_cluster *cluster;
+    const struct gossip_cluster *cluster;
+    struct gossip_cluster *read; /* From the directory; or NULL. */
     struct grant grant;
     const char *trouble; /* With INVITE_UNABLE. */
 };
@@ -233,8 +259,13 @@ static enum invite_outcome judge(struct inviter *inviter, struct admission *admi
     const struct invite_request *request = &admission->request;
     const struct invitation *invitation = admission->invitation;
     enum invite_outcome outcome = book_state(invitation, wall_ms());
-    int error = choose_signer(inviter, admission->gossip, invitation->rights, &admission->cluster);
+    bool is_given = invitation->has_given_key && inviter->given &&
+                    admit_check(admission->gossip, inviter->given, invitation->rights) >= 0;
+    int error =
+        is_given ? GOSSIP_OK
+                 : choose_signer(inviter, admission->gossip, invitation->rights, &admission->read);
 
+    admission->cluster = is_given ? inviter->given : admission->read;
     if (error < 0)
         return outcome != INVITE_ADMITTED ? outcome : unable(admission, gossip_strerror(error));
     admit_grant(admission->gossip, admission->cluster, request->key, request->name,
@@ -281,7 +312,7 @@ static void answer(struct inviter *inviter, const struct waiting *waiting, struc
     if (invite_write_answer(admission.invitation->secret, inviter->identity, admission.request.key,
                             outcome, &admission.grant, data) == GOSSIP_OK)
         inviter->inner->ops->send(inviter->inner, &datagram, 1);
-    gossip_cluster_destroy(admission.cluster);
+    gossip_cluster_destroy(admission.read);
     gossip_wipe(&admission.grant, sizeof(admission.grant));
 }
 
@@ -289,6 +320,8 @@ void inviter_run(struct inviter *inviter, struct gossip *gossip, struct log *log
 {
     /* If this is not saved, the next start ends the same invitations by their time. */
     (void)book_expire(&inviter->book, wall_ms());
+    if (inviter->given)
+        forget_given(inviter);
     /* More may come while one is answered. */
     for (size_t i = 0; i < inviter->waiting_count; i++)
         answer(inviter, &inviter->waiting[i], gossip, log);
@@ -301,7 +334,7 @@ int inviter_timeout_ms(const struct inviter *inviter)
     uint64_t now = wall_ms();
 
     if (end_ms == UINT64_MAX)
-        return -1;
+        return inviter->given ? LOOK_MS : -1;
     if (end_ms <= now)
         return 0;
     return end_ms - now < LOOK_MS ? (int)(end_ms - now) : LOOK_MS;

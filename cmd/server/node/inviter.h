@@ -18,9 +18,11 @@ enum exit_code inviter_open(const struct directory *directory,
 
 struct invite_book *inviter_book(struct inviter *inviter);
 
-/* Whether the node could admit with these rights now. Errors as of admit_check(); and those of
- * reading cluster.key, if the node has no right of its own. */
-int inviter_check(const struct inviter *inviter, const struct gossip *gossip, unsigned rights);
+/* Whether the node could admit by this invitation now. Takes over given, a cluster's key or NULL,
+ * and holds it in memory while invitations with has_given_key are open. Errors as of admit_check();
+ * and those of reading cluster.key, if the node has no right of its own. */
+int inviter_prepare(struct inviter *inviter, const struct gossip *gossip,
+                    const struct invitation *invitation, struct gossip_cluster *given);
 
 /* Answers the requests that have come. Call it after each gossip_run(), and after
  * inviter_timeout_ms() at the latest; -1: no limit. It may run the gossip. */

@@ -9,7 +9,7 @@
 
 #include "cmd/base/now.h"
 #include "cmd/server/node/own_addresses.h"
-#include "cmd/server/node/resolver.h"
+#include "cmd/base/resolver.h"
 #include "transport/address.h"
 
 enum {

@@ -1,6 +1,5 @@
 #include "cmd/server/node/options.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,23 +15,6 @@ enum {
     ALONE_AFTER_MIN_MS = 1,
     ALONE_AFTER_LAST_MS = 3600 * 1000,
 };
-
-static bool read_number(struct command_line *line, const char *option, uint32_t minimum,
-                        uint32_t maximum, uint32_t *ret_number)
-{
-    uint64_t number = 0;
-    const char *digit = optarg;
-
-    for (; *digit >= '0' && *digit <= '9' && number <= maximum; digit++)
-        number = number * 10 + (uint64_t)(*digit - '0');
-    if (digit != optarg && !*digit && number >= minimum && number <= maximum) {
-        *ret_number = (uint32_t)number;
-        return true;
-    }
-    command_line_refuse(line, "%s is a whole number from %" PRIu32 " to %" PRIu32 ", not \"%s\"",
-                        option, minimum, maximum, optarg);
-    return false;
-}
 
 static bool read_choice(struct command_line *line, enum gossip_peer_choice *ret_choice)
 {
@@ -64,28 +46,29 @@ static void read_log_format(struct command_line *line, enum log_format *ret_form
         command_line_refuse(line, "--log-format is logfmt or json, not \"%s\"", optarg);
 }
 
-/* Reads NAME=N; N has at most 18 digits. */
+/* Reads NAME=N. */
 static void read_budget(struct command_line *line, uint64_t budgets[GOSSIP_BUDGETS_ROOM])
 {
     for (int i = 0; i < GOSSIP_BUDGETS; i++) {
         const char *name = gossip_budget_name((enum gossip_budget)i);
         size_t size = strlen(name);
-        const char *digits = optarg + size + 1;
-        size_t digit_count;
+        const char *value = optarg + size + 1;
 
         if (strncmp(optarg, name, size) != 0 || optarg[size] != '=')
             continue;
-        digit_count = strspn(digits, "0123456789");
-        if (digit_count == 0 || digit_count > 18 || digits[digit_count] != '\0')
+        /* Up to 18 digits stand for "no limit". */
+        if (strspn(value, "0123456789") == strlen(value) && strlen(value) <= 18)
+            budgets[i] = strtoull(value, NULL, 10);
+        else if (units_read(value, strlen(value),
+                            strstr(name, "bytes") ? MEASURE_SIZE : MEASURE_COUNT, 1, &budgets[i]))
             break;
-        budgets[i] = strtoull(digits, NULL, 10);
         if (budgets[i] == 0)
             break;
         return;
     }
     command_line_refuse(line,
                         "--budget is NAME=N, where NAME is events, bytes, epochs, certificates, "
-                        "held-bytes or seals, and N a whole number from 1, not \"%s\"",
+                        "held-bytes or seals, and N a whole number from 1, or a size, not \"%s\"",
                         optarg);
 }
 
@@ -152,6 +135,19 @@ static bool check_page(struct command_line *line, const struct node_options *opt
     return !line->ended;
 }
 
+/* Several may stand in one word, with commas between them. */
+static void read_joins(struct command_line *line, struct node_options *options)
+{
+    for (char *rest = optarg; rest && !line->ended;) {
+        const char *join = strsep(&rest, ",");
+
+        if (options->join_count == JOINS_MAX)
+            command_line_refuse(line, "more than %d times --join", JOINS_MAX);
+        else
+            options->joins[options->join_count++] = join + strspn(join, " ");
+    }
+}
+
 static void read_option(struct command_line *line, int option, struct node_options *options)
 {
     switch (option) {
@@ -159,19 +155,23 @@ static void read_option(struct command_line *line, int option, struct node_optio
         options->listen = optarg;
         break;
     case 'J':
-        if (options->join_count == JOINS_MAX)
-            command_line_refuse(line, "more than %d times --join", JOINS_MAX);
-        else
-            options->joins[options->join_count++] = optarg;
+        read_joins(line, options);
         break;
     case 'P':
-        read_number(line, "--period", PERIOD_MIN_MS, PERIOD_LAST_MS, &options->period_ms);
+        command_line_read_small(
+            line, "--period",
+            (struct command_range){MEASURE_TIME, 1, PERIOD_MIN_MS, PERIOD_LAST_MS},
+            &options->period_ms);
         break;
     case 'F':
-        read_number(line, "--fanout", 1, GOSSIP_FANOUT_MAX, &options->fanout);
+        command_line_read_small(line, "--fanout",
+                                (struct command_range){MEASURE_COUNT, 1, 1, GOSSIP_FANOUT_MAX},
+                                &options->fanout);
         break;
     case 'M':
-        read_number(line, "--payload-max", 1, GOSSIP_PAYLOAD_MAX, &options->payload_max);
+        command_line_read_small(line, "--payload-max",
+                                (struct command_range){MEASURE_SIZE, 1, 1, GOSSIP_PAYLOAD_MAX},
+                                &options->payload_max);
         break;
     case 'A':
         command_line_read_duration(line, "--alone-after", ALONE_AFTER_MIN_MS, ALONE_AFTER_LAST_MS,
@@ -248,18 +248,19 @@ const struct command_option node_option_table[] = {
      .text = "where to receive datagrams; an IPv6 address in brackets; :PORT for all addresses; "
              "with port 0 the system chooses"},
     {.name = "join",
+     .repeats = true,
      .id = 'J',
      .value = "ADDR:PORT",
      .text = "a node to contact, by address or name; may be repeated"},
     {.name = "period",
      .id = 'P',
-     .value = "MS",
-     .text = "milliseconds between exchanges, 10 to 60000 (1000)"},
+     .value = "TIME",
+     .text = "between exchanges, 10ms to 1min; a number alone is milliseconds (1s)"},
     {.name = "fanout", .id = 'F', .value = "N", .text = "nodes asked in each period, 1 to 3 (1)"},
     {.name = "payload-max",
      .id = 'M',
-     .value = "BYTES",
-     .text = "the largest event to publish, 1 to 1000000 (65536)"},
+     .value = "SIZE",
+     .text = "the largest event to publish, up to 1MB (64KiB)"},
     {.name = "choice",
      .id = 'C',
      .value = "HOW",
@@ -277,6 +278,7 @@ const struct command_option node_option_table[] = {
      .text = "the machine may be restored from a snapshot: after a reboot, open a new epoch unless "
              "all members answer"},
     {.name = "keep",
+     .repeats = true,
      .id = 'K',
      .is_newer = true,
      .value = "AMOUNT",
@@ -289,6 +291,7 @@ const struct command_option node_option_table[] = {
      .text = "keep no events for a member that was not heard for this long; use the same at all "
              "nodes (30d)"},
     {.name = "budget",
+     .repeats = true,
      .id = 'B',
      .is_newer = true,
      .value = "NAME=N",
@@ -312,6 +315,7 @@ const struct command_option node_option_table[] = {
      .text = "serve a read-only page for browsers: who lags, rates, the last events; a port alone "
              "is on 127.0.0.1; all users of this machine can read it"},
     {.name = "page-host",
+     .repeats = true,
      .id = 'T',
      .is_newer = true,
      .value = "NAME",

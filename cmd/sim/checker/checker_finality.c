@@ -216,6 +216,11 @@ static enum checker_excuse why_gone(const struct ending *ending, uint32_t origin
         if (!history_is_contested(&checker->history, event->author, event->seq)) {
             if (event_set_has(&checker->nodes[ending->nodes[0]].delivered, i))
                 return EXCUSES;
+            /* No proof shows a fork whose other branch is pruned. */
+            if (history_is_forked(&checker->history, event->author, event->seq) &&
+                !event->is_spread &&
+                !checker_has_writer(checker, ending->nodes, ending->count, event->author))
+                excuse = EXCUSE_OWNER_GONE;
         } else if (checker->nodes[event->node].is_liar) {
             excuse = EXCUSE_LIAR;
         } else if (is_evicted(checker, event)) {

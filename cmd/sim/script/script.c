@@ -8,6 +8,7 @@
 
 #include "cmd/base/allocate.h"
 #include "cmd/base/text.h"
+#include "cmd/base/units.h"
 #include "cmd/sim/script/script_check.h"
 #include "cmd/sim/script/script_reader.h"
 #include "gossip/base/utf8.h"
@@ -481,14 +482,6 @@ void script_print_chosen(const struct script *script, const struct statement *st
         text_add(ret_text, " | *");
 }
 
-static void add_time(struct text *text, uint64_t ms)
-{
-    if (ms % 1000 == 0)
-        text_print(text, "%" PRIu64 "s", ms / 1000);
-    else
-        text_print(text, "%" PRIu64 "ms", ms);
-}
-
 void script_print(const struct script *script, struct text *ret_text)
 {
     for (size_t i = 0; i < script->count; i++) {
@@ -499,14 +492,14 @@ void script_print(const struct script *script, struct text *ret_text)
             continue;
         if (statement->is_at) {
             text_add(ret_text, statement->is_relative ? "at +" : "at ");
-            add_time(ret_text, statement->at_ms);
+            text_add(ret_text, units_write_seconds(statement->at_ms).text);
             text_add(ret_text, " ");
         }
         if (statement->every_ms > 0) {
             text_add(ret_text, "every ");
-            add_time(ret_text, statement->every_ms);
+            text_add(ret_text, units_write_seconds(statement->every_ms).text);
             text_add(ret_text, statement->is_lasting ? " until +" : " until ");
-            add_time(ret_text, statement->until_ms);
+            text_add(ret_text, units_write_seconds(statement->until_ms).text);
             text_add(ret_text, " ");
         }
         script_words(script, statement, words, sizeof(words));

@@ -320,9 +320,6 @@ void script_line(const struct script *script, unsigned line, char *ret_text, siz
 void script_words(const struct script *script, const struct statement *statement, char *ret_text,
                   size_t size);
 
-/* What a unit such as ms, KiB or Mbit/s is in the smallest of its kind; 0: word is no such unit. */
-uint64_t script_unit_size(const char *word);
-
 /* Whether the character at `at` only looks like a sign of the language. If so, sets ret_error to
  * "found ..., expected ...". */
 bool script_is_lookalike(const char *at, const char *end, char *ret_error, size_t size);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cmd/base/text.h"
+#include "cmd/base/units.h"
 
 enum { OVERLAPS_MAX = 100 }; /* Turns of one repeated fault that last at the same time. */
 
@@ -41,14 +42,6 @@ static bool fail(const struct check *check, unsigned line, const char *format, .
     return false;
 }
 
-static void time_text(uint64_t ms, char ret_text[24])
-{
-    if (ms % 1000 == 0)
-        snprintf(ret_text, 24, "%" PRIu64 "s", ms / 1000);
-    else
-        snprintf(ret_text, 24, "%" PRIu64 "ms", ms);
-}
-
 /* ---- Time. ---- */
 
 /* When a statement that begins at begin_ms is over, with its repetitions and its `for`. */
@@ -69,30 +62,23 @@ static bool fits_in_a_day(const struct check *check, const struct statement *sta
 
 static bool check_time(struct check *check, const struct statement *statement)
 {
-    char at[24];
-    char latest[24];
+    struct units_text latest = units_write_seconds(check->latest_ms);
 
     if (statement->is_at && statement->is_relative) {
         check->earliest_ms += statement->at_ms;
         check->latest_ms += statement->at_ms;
     } else if (statement->is_at) {
-        time_text(statement->at_ms, at);
-        time_text(check->latest_ms, latest);
         if (statement->at_ms < check->latest_ms)
             return fail(check, statement->line,
                         "found at %s, expected a time from %s on, where the lines before may end",
-                        at, latest);
+                        units_write_seconds(statement->at_ms).text, latest.text);
         check->earliest_ms = check->latest_ms = statement->at_ms;
     }
-    if (statement->until_ms > 0 && !statement->is_lasting &&
-        statement->until_ms < check->latest_ms) {
-        time_text(statement->until_ms, at);
-        time_text(check->latest_ms, latest);
+    if (statement->until_ms > 0 && !statement->is_lasting && statement->until_ms < check->latest_ms)
         return fail(check, statement->line,
-                    "found until %s, expected a time from %s on, where it "
-                    "begins",
-                    at, latest);
-    }
+                    "found until %s, expected a time from %s on, where it begins",
+                    units_write_seconds(statement->until_ms).text,
+                    units_write_seconds(check->latest_ms).text);
     if (end_of(statement, check->latest_ms) > check->end_ms)
         check->end_ms = end_of(statement, check->latest_ms);
     if (statement->kind == STATEMENT_EXPECT && statement->is_within)

@@ -35,8 +35,7 @@ static void read_latency(struct reader *reader, struct statement *statement)
     else if (token_is_word(token, "median"))
         percentile = 50;
     else if (token->kind != TOKEN_WORD || (token->start[0] != 'p' && token->start[0] != 'P') ||
-             !read_number_in_units(token->start + 1, token->length - 1, &plain, 1, 100,
-                                   &percentile) ||
+             !units_read_own(token->start + 1, token->length - 1, &plain, 1, 100, &percentile) ||
              percentile == 0)
         reader_refuse(reader, token, "a percentile from p1 to p100, median or max");
     statement->percentile = (unsigned)percentile;
@@ -55,8 +54,8 @@ static void read_datagrams(struct reader *reader, struct statement *statement)
 
     read_bound(reader, statement);
     token = reader_take(reader);
-    if (!read_number_in_units(token->start, token->length, &thousandths, 1, UINT64_MAX,
-                              &statement->number))
+    if (!units_read_own(token->start, token->length, &thousandths, 1, UINT64_MAX,
+                        &statement->number))
         reader_refuse(reader, token, "how many datagrams, such as 40 or 1.5");
     if (!reader_take_word(reader, "per"))
         return;

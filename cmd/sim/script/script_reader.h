@@ -7,6 +7,7 @@
 #ifndef GOSSIP_LAB_SCRIPT_READER_H
 #define GOSSIP_LAB_SCRIPT_READER_H
 
+#include "cmd/base/units.h"
 #include "cmd/sim/script/script.h"
 
 enum { TOKENS_MAX = 512 };
@@ -81,15 +82,6 @@ void reader_refuse_lookalike(struct reader *reader, const char *at, const char *
                              bool only_quotes);
 
 /* ---- Values (script_values.c). ---- */
-
-struct unit {
-    const char *word;
-    uint64_t size;
-};
-
-/* Reads a number and its unit. False if text[length] is something else, or above maximum. */
-bool read_number_in_units(const char *text, size_t length, const struct unit *units, size_t count,
-                          uint64_t maximum, uint64_t *ret_number);
 
 /* Whether token is a unit, which belongs to a number before it. */
 bool token_is_unit(const struct token *token);

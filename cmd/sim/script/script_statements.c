@@ -200,7 +200,7 @@ static void read_load(struct reader *reader, struct statement *statement)
     }
     for (size_t i = 0; i < COUNT_OF(per) && statement->time_ms == 0; i++)
         if (token->kind == TOKEN_WORD &&
-            read_number_in_units(token->start, token->length, &per[i], 1, 1000, &statement->number))
+            units_read_own(token->start, token->length, &per[i], 1, 1000, &statement->number))
             statement->time_ms = per_ms[i];
     if (statement->time_ms == 0 || statement->number == 0) {
         reader_refuse(reader, token,
@@ -379,8 +379,7 @@ static void read_drift(struct reader *reader, struct statement *statement)
     reader_need_choice(reader, statement);
     statement->is_negative = reader_take_sign(reader);
     token = reader_take(reader);
-    if (!read_number_in_units(token->start, token->length, units, COUNT_OF(units), DRIFT_MAX_PPM,
-                              &ppm))
+    if (!units_read_own(token->start, token->length, units, COUNT_OF(units), DRIFT_MAX_PPM, &ppm))
         reader_refuse(reader, token,
                       "another node, or a drift such as +1%% or -200ppm, at most 90%%");
     statement->drift_ppm = (uint32_t)ppm;

@@ -13,93 +13,27 @@ enum { CHANCE_CERTAIN = 1000000 };
 
 /* ---- Numbers with units. ---- */
 
-static const struct unit *find_unit(const char *text, size_t length, const struct unit *units,
-                                    size_t count)
-{
-    for (size_t i = 0; i < count; i++)
-        if (length == strlen(units[i].word) && strncasecmp(text, units[i].word, length) == 0)
-            return &units[i];
-    return NULL;
-}
-
-/* Reads digits with at most one point between them; the value is *ret_digits / *ret_scale. Returns
- * their length; 0 if there are none, or too many. */
-static size_t read_decimal(const char *text, size_t length, uint64_t *ret_digits,
-                           uint64_t *ret_scale)
-{
-    bool has_point = false;
-    size_t i = 0;
-
-    *ret_digits = 0;
-    *ret_scale = 1;
-    for (; i < length; i++) {
-        if (text[i] == '.' && i > 0 && !has_point) {
-            has_point = true;
-            continue;
-        }
-        if (!isdigit((unsigned char)text[i]))
-            break;
-        *ret_digits = *ret_digits * 10 + (uint64_t)(text[i] - '0');
-        *ret_scale *= has_point ? 10 : 1;
-        if (*ret_digits > UINT32_MAX || *ret_scale > UINT32_MAX)
-            return 0;
-    }
-    return has_point && *ret_scale == 1 ? 0 : i;
-}
-
-/* A fraction must come out even. The smallest unit takes none: 1.000 events may mean a thousand. */
-bool read_number_in_units(const char *text, size_t length, const struct unit *units, size_t count,
-                          uint64_t maximum, uint64_t *ret_number)
-{
-    uint64_t digits;
-    uint64_t scale;
-    size_t used = read_decimal(text, length, &digits, &scale);
-    const struct unit *unit;
-
-    if (used == 0)
-        return false;
-    while (used < length && isblank((unsigned char)text[used]))
-        used++;
-    unit = find_unit(text + used, length - used, units, count);
-    if (!unit || (scale > 1 && unit->size == 1) || digits * unit->size % scale != 0)
-        return false;
-    *ret_number = digits * unit->size / scale;
-    return *ret_number <= maximum;
-}
-
-static const struct unit time_units[] = {
-    {"ms", 1},         {"s", 1000},       {"", 1000},        {"sec", 1000},     {"second", 1000},
-    {"seconds", 1000}, {"m", 60000},      {"min", 60000},    {"minute", 60000}, {"minutes", 60000},
-    {"h", 3600000},    {"hour", 3600000}, {"hours", 3600000}};
-static const struct unit bandwidth_units[] = {
-    {"B/s", 1},      {"KiB/s", 1024},    {"MiB/s", 1 << 20},
-    {"kbit/s", 125}, {"Mbit/s", 125000}, {"Gbit/s", 125000000},
-    {"kbps", 125},   {"Mbps", 125000},   {"Gbps", 125000000}};
-static const struct unit size_units[] = {{"B", 1}, {"", 1}, {"KiB", 1024}, {"MiB", 1024 * 1024}};
 static const struct unit no_units[] = {{"", 1}};
 
 bool token_is_unit(const struct token *token)
 {
-    /* Those from kB on are refused, but together with their number. */
-    static const char *const others[] = {"%",  "ppm", "/s",   "/m",   "/h",
-                                         "kB", "MB",  "kB/s", "MB/s", "d"};
+    static const char *const others[] = {"%", "ppm", "/s", "/m", "/h"};
 
-    return find_unit(token->start, token->length, time_units, COUNT_OF(time_units)) ||
-           find_unit(token->start, token->length, size_units, COUNT_OF(size_units)) ||
-           find_unit(token->start, token->length, bandwidth_units, COUNT_OF(bandwidth_units)) ||
+    return units_worth(token->start, token->length) > 0 ||
            token_find_word(token, others, COUNT_OF(others)) >= 0;
 }
 
-uint64_t script_unit_size(const char *word)
+/* Reads a word with a measure. Scripts know no months, so M is minutes too. */
+static bool read_measured(const struct token *token, enum measure measure, uint64_t bare,
+                          uint64_t *ret_amount)
 {
-    size_t length = strlen(word);
-    const struct unit *unit = find_unit(word, length, time_units, COUNT_OF(time_units));
+    char word[64];
 
-    if (!unit)
-        unit = find_unit(word, length, size_units, COUNT_OF(size_units));
-    if (!unit)
-        unit = find_unit(word, length, bandwidth_units, COUNT_OF(bandwidth_units));
-    return unit && length > 0 ? unit->size : 0;
+    if (token->kind != TOKEN_WORD || token->length > sizeof(word))
+        return false;
+    for (size_t i = 0; i < token->length; i++)
+        word[i] = (char)(measure == MEASURE_TIME && token->start[i] == 'M' ? 'm' : token->start[i]);
+    return !units_read(word, token->length, measure, bare, ret_amount);
 }
 
 uint32_t reader_need_bandwidth(struct reader *reader)
@@ -107,9 +41,7 @@ uint32_t reader_need_bandwidth(struct reader *reader)
     const struct token *token = reader_take(reader);
     uint64_t bytes = 0;
 
-    if (!read_number_in_units(token->start, token->length, bandwidth_units,
-                              COUNT_OF(bandwidth_units), 1 << 30, &bytes) ||
-        bytes == 0 || memmem(token->start, token->length, "Bps", 3)) /* That may mean bytes. */
+    if (!read_measured(token, MEASURE_RATE, 0, &bytes) || bytes == 0 || bytes > 1 << 30)
         reader_refuse(reader, token,
                       "a bandwidth such as 64KiB/s or 2Mbit/s, from 1B/s to 1024MiB/s");
     return (uint32_t)bytes;
@@ -121,10 +53,7 @@ uint64_t reader_need_time(struct reader *reader, const char *what, uint64_t mini
     const struct token *token = reader_take(reader);
     uint64_t ms = 0;
 
-    if (token->kind != TOKEN_WORD ||
-        !read_number_in_units(token->start, token->length, time_units, COUNT_OF(time_units),
-                              maximum_ms, &ms) ||
-        ms < minimum_ms) {
+    if (!read_measured(token, MEASURE_TIME, 1000, &ms) || ms < minimum_ms || ms > maximum_ms) {
         if (maximum_ms == SCRIPT_TIME_MAX)
             reader_refuse(reader, token, "%s, a time such as 500ms, 10s, 2m or 1h, at most 24h%s",
                           what, minimum_ms > 0 ? ", and not 0" : "");
@@ -177,7 +106,7 @@ uint64_t reader_need_number(struct reader *reader, const char *what, uint64_t mi
     uint64_t number = 0;
 
     if (token->kind != TOKEN_WORD ||
-        !read_number_in_units(token->start, token->length, no_units, 1, maximum, &number) ||
+        !units_read_own(token->start, token->length, no_units, 1, maximum, &number) ||
         number < minimum)
         reader_refuse(reader, token, "%s, a number from %" PRIu64 " to %" PRIu64, what, minimum,
                       maximum);
@@ -189,10 +118,7 @@ size_t reader_need_size(struct reader *reader, uint64_t minimum, uint64_t maximu
     const struct token *token = reader_take(reader);
     uint64_t size = 0;
 
-    if (token->kind != TOKEN_WORD ||
-        !read_number_in_units(token->start, token->length, size_units, COUNT_OF(size_units),
-                              maximum, &size) ||
-        size < minimum)
+    if (!read_measured(token, MEASURE_SIZE, 1, &size) || size < minimum || size > maximum)
         reader_refuse(reader, token,
                       "a size such as 100B or 4KiB, from %" PRIu64 " to %" PRIu64 " bytes", minimum,
                       maximum);
@@ -458,16 +384,15 @@ static bool read_dot(const struct reader *reader, const char *text, size_t lengt
     *ret_dot = (struct script_dot){.epoch = 1};
     mark = memchr(text, '\'', (size_t)(colon - text));
     if (mark) {
-        if (!read_number_in_units(mark + 1, (size_t)(colon - mark - 1), no_units, 1, 1000,
-                                  &number) ||
+        if (!units_read_own(mark + 1, (size_t)(colon - mark - 1), no_units, 1, 1000, &number) ||
             number == 0)
             return false;
         ret_dot->epoch = (unsigned)number;
     }
     node = find_node(reader->script, text, (size_t)((mark ? mark : colon) - text));
     if (node < 0 ||
-        !read_number_in_units(colon + 1, (size_t)(text + length - colon - 1), no_units, 1,
-                              1000000000, &ret_dot->seq) ||
+        !units_read_own(colon + 1, (size_t)(text + length - colon - 1), no_units, 1, 1000000000,
+                        &ret_dot->seq) ||
         ret_dot->seq < minimum)
         return false;
     ret_dot->node = (unsigned)node;

@@ -1,4 +1,4 @@
-#include "cmd/server/node/resolver.h"
+#include "cmd/base/resolver.h"
 
 #include <pthread.h>
 #include <signal.h>

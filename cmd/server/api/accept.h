@@ -1,0 +1,27 @@
+/*
+ * Chooses between JSON and text by the header Accept (RFC 9110, 12.5.1).
+ */
+#ifndef CMD_API_ACCEPT_H
+#define CMD_API_ACCEPT_H
+
+#include <stdbool.h>
+
+/* The most exact range that has matched a type: 1 for all types, 2 for a kind, 3 by name. */
+struct accept_match {
+    int exactness;
+    int quality; /* In thousandths. */
+};
+
+/* All zero before the first header. */
+struct accept {
+    struct accept_match json;
+    struct accept_match text;
+};
+
+/* Reads the value of one header. */
+void accept_add(struct accept *accept, const char *value);
+
+/* Whether text has the higher quality; or the same, and only text was named. */
+bool accept_prefers_text(const struct accept *accept);
+
+#endif

@@ -1,0 +1,235 @@
+/*
+ * Describes the routes in OpenAPI 3.1. A shape is a short form of a JSON schema: a type such as
+ * string, the Name of a shape below, [shape] for a list, <shape> for an object with any keys,
+ * {key:shape,optional?:shape}, or several of these with | between them.
+ */
+#include "cmd/server/api/routes.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cmd/base/json_writer.h"
+
+#define DATA "data?:string|null,data_base64?:string"
+
+static const struct {
+    const char *name;
+    const char *shape;
+} shapes[] = {
+    {"Error", "{error:string,hint?:string,line?:integer}"},
+    {"Written", "{dot:string,repeated?:boolean}"},
+    {"Clock", "<integer>"},
+    {"NodeClock", "{node:string,clock:Clock,token?:string}"},
+    {"Event", "{dot:string,author:string,seq:integer,clock:Clock,time:string,hlc:string,"
+              "hash:string,contested?:boolean,supersedes?:string,kind?:string|integer,key?:string,"
+              "deleted?:boolean," DATA ",delivery?:integer,cursor?:string,from?:string|null}"},
+    {"Value", "{dot:string,time:string,hlc:string," DATA "}"},
+    {"Peer", "{name:string|null,key:string,address:string|null,state:string,standing:string,"
+             "in_step:boolean,heard_ms:integer|null,exchanges:integer,answered:integer,"
+             "author:string|null,lacks:integer|null,lacks_since:string|null,version:string|null}"},
+    {"Start", "{state:string,evidence:[string],asked:integer,answered:integer,left_ms:integer}"},
+    {"Holder", "{name:string,key:string,why:string,lacks:integer|null}"},
+    {"Floor", "{events:integer,clock:Clock,kept:integer,taken:integer,gap:string,"
+              "gap_peer:string|null}"},
+    {"Status",
+     "{node:string,version:string,cluster:string,key:string,author:string,author_id:string,"
+     "epoch:string,address:string|null,boot:integer,clock:Clock,read_only:boolean,start:Start,"
+     "standing:string,epochs:[{author:string,epoch:string,have:integer,open:boolean}],"
+     "cuts:[{author:string,from:integer,by:string,contested:integer}],"
+     "held:[{dot:string,waits_for:string}],peers:<integer>,"
+     "strangers:[{name:string,key:string,address:string|null,heard_ms:integer}],"
+     "restorable:boolean,datagrams:<integer>,counters:<integer>,budgets:<<integer>>,floor:Floor,"
+     "pruning:{keep_ms?:integer,keep_bytes?:integer,keep_events?:integer,why?:string,"
+     "waits_for:[Holder]},renewals:integer,transport?:<integer>,"
+     "joins?:[{join:string,trouble:string|null}]}"},
+    {"Live",
+     "{node:string,version:string,started_ms:integer,time_ms:integer,summary:string,"
+     "problems:[string],kept:integer,rates:<number>,members:[{name:string,key:string,self:boolean,"
+     "address:string|null,state:string,level:string,why:string,lacks:integer|null,"
+     "behind_ms:integer|null,heard_ms:integer|null}],authors:[{name:string,id:string,key:string}],"
+     "next:integer,sample:boolean,events:[{author:integer,seq:integer,time_ms:integer,"
+     "arrived_ms?:integer,clock:[integer],text:string}]}"},
+    {"Proof", "{proof:string,dot:string,key:string,epoch:string,author_id:string,seq:integer,"
+              "cut:integer,a:string,b:string,held:string|null,contested:integer}"},
+    {"Invitation", "{invitation?:string,address?:string,id:string,state:string,uses:integer,"
+                   "used:integer,rights:string,until:string}"},
+};
+
+/* The first of marks that is not within brackets, or the end of the shape. */
+static const char *find_mark(const char *at, const char *marks)
+{
+    for (int depth = 0; *at && (depth > 0 || !(strchr(marks, *at) || strchr("]>}", *at))); at++)
+        depth += (strchr("[<{", *at) != NULL) - (strchr("]>}", *at) != NULL);
+    return at;
+}
+
+static void put_shape(struct text *text, const char *key, const char *shape);
+
+/* NOLINTBEGIN(misc-no-recursion): as deep as the shapes above. */
+static void put_fields(struct text *text, const char *shape)
+{
+    char key[64];
+
+    json_open(text, "properties");
+    for (const char *at = shape; *at != '}'; at = find_mark(at + 1, ",")) {
+        snprintf(key, sizeof(key), "%.*s", (int)strcspn(at + 1, "?:"), at + 1);
+        put_shape(text, key, strchr(at, ':') + 1);
+    }
+    json_close(text);
+    json_open_list(text, "required");
+    for (const char *at = shape; *at != '}'; at = find_mark(at + 1, ","))
+        if (strchr(at, ':')[-1] != '?')
+            json_put_bytes(text, NULL, at + 1, strcspn(at + 1, ":"));
+    json_close_list(text);
+}
+
+static void put_choice(struct text *text, const char *key, const char *shape)
+{
+    int length = (int)(find_mark(shape, "|,") - shape);
+    char place[64];
+
+    json_open(text, key);
+    if (*shape == '[') {
+        json_put_string(text, "type", "array");
+        put_shape(text, "items", shape + 1);
+    } else if (*shape == '<') {
+        json_put_string(text, "type", "object");
+        put_shape(text, "additionalProperties", shape + 1);
+    } else if (*shape == '{') {
+        json_put_string(text, "type", "object");
+        put_fields(text, shape);
+    } else if (isupper((unsigned char)*shape)) {
+        snprintf(place, sizeof(place), "#/components/schemas/%.*s", length, shape);
+        json_put_string(text, "$ref", place);
+    } else {
+        json_put_bytes(text, "type", shape, (size_t)length);
+    }
+    json_close(text);
+}
+
+static void put_shape(struct text *text, const char *key, const char *shape)
+{
+    if (*find_mark(shape, "|,") != '|') {
+        put_choice(text, key, shape);
+        return;
+    }
+    json_open(text, key);
+    json_open_list(text, "anyOf");
+    do {
+        put_choice(text, NULL, shape);
+        shape = find_mark(shape, "|,");
+    } while (*shape++ == '|');
+    json_close_list(text);
+    json_close(text);
+}
+/* NOLINTEND(misc-no-recursion) */
+
+static void put_parameters(struct text *text, const struct route_parameter *parameter)
+{
+    for (; parameter && parameter->name; parameter++) {
+        bool is_number = parameter->type > PARAMETER_FLAG;
+
+        json_open(text, NULL);
+        json_put_string(text, "name", parameter->name);
+        json_put_string(text, "in", "query");
+        json_put_string(text, "description", parameter->text);
+        json_put_flag(text, "required", parameter->is_needed);
+        json_open(text, "schema");
+        json_put_string(text, "type",
+                        is_number                           ? "integer"
+                        : parameter->type == PARAMETER_FLAG ? "boolean"
+                                                            : "string");
+        if (is_number)
+            json_put_number(text, "minimum", !parameter->may_be_zero);
+        if (parameter->maximum > 0)
+            json_put_number(text, "maximum", parameter->maximum);
+        json_close(text);
+        json_close(text);
+    }
+}
+
+/* A request's body, or an answer. shape may be NULL. */
+static void put_content(struct text *text, const char *key, const char *description,
+                        const char *type, const char *shape)
+{
+    json_open(text, key);
+    json_put_string(text, "description", description);
+    json_open(text, "content");
+    json_open(text, type);
+    if (shape)
+        put_shape(text, "schema", shape);
+    json_close(text);
+    json_close(text);
+    json_close(text);
+}
+
+static void put_route(struct text *text, const struct route *route)
+{
+    static const char *const types[] = {[ROUTE_JSON] = "application/json",
+                                        [ROUTE_LINES] = "application/x-ndjson",
+                                        [ROUTE_BYTES] = "application/octet-stream",
+                                        [ROUTE_TEXT] = "text/plain"};
+    char method[8] = "";
+
+    for (size_t i = 0; route->method[i]; i++)
+        method[i] = (char)tolower((unsigned char)route->method[i]);
+    json_open(text, method);
+    json_put_string(text, "operationId", route->name);
+    json_put_string(text, "summary", route->text);
+    json_open_list(text, "parameters");
+    put_parameters(text, route->parameters);
+    put_parameters(text, route->probe ? NULL : route_common);
+    json_close_list(text);
+    if (route->body)
+        put_content(text, "requestBody", route->body, types[ROUTE_BYTES], NULL);
+    json_open(text, "responses");
+    put_content(text, "200", route->form == ROUTE_LINES ? "One object a line." : "The answer.",
+                types[route->form], route->answer);
+    put_content(text, "default", "What is wrong, and what to do.",
+                types[route->probe ? ROUTE_TEXT : ROUTE_JSON], route->probe ? NULL : "Error");
+    json_close(text);
+    json_close(text);
+}
+
+void api_describe(struct text *ret_text)
+{
+    json_open(ret_text, NULL);
+    json_put_string(ret_text, "openapi", "3.1.0");
+    json_open(ret_text, "info");
+    json_put_string(ret_text, "title", "gossip");
+    json_put_string(ret_text, "version", gossip_version());
+    json_put_string(ret_text, "description",
+                    "The local API of a node, on the Unix socket api.sock in its directory. Later "
+                    "versions may add fields. See gossip-api(7).");
+    json_close(ret_text);
+    json_open(ret_text, "paths");
+    /* The routes of one path stand together. */
+    for (const struct route *route = routes; route < routes + route_count; route++) {
+        if (route == routes || strcmp(route->path, route[-1].path) != 0)
+            json_open(ret_text, route->path);
+        put_route(ret_text, route);
+        if (route + 1 == routes + route_count || strcmp(route->path, route[1].path) != 0)
+            json_close(ret_text);
+    }
+    json_close(ret_text);
+    json_open(ret_text, "components");
+    json_open(ret_text, "schemas");
+    for (size_t i = 0; i < sizeof(shapes) / sizeof(shapes[0]); i++)
+        put_shape(ret_text, shapes[i].name, shapes[i].shape);
+    json_close(ret_text);
+    json_close(ret_text);
+    json_close_line(ret_text);
+}
+
+void api_handle_openapi(struct api *api, const struct view *view, const struct api_request *request,
+                        struct api_response *response)
+{
+    (void)api;
+    (void)view;
+    (void)request;
+    api_describe(&response->body);
+    api_answer(response, true);
+    if (response->status == 200)
+        response->type = "application/json";
+}

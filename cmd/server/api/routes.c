@@ -1,0 +1,188 @@
+/* The table of routes.h. */
+#include "cmd/server/api/routes.h"
+
+#include "cmd/answers/log_search.h"
+#include "cmd/server/api/wait.h"
+#include "cmd/server/invite/book.h"
+
+/* clang-format off */
+#define TAKES(...)            (const struct route_parameter[]){__VA_ARGS__, {.name = NULL}}
+#define NEEDED(name_, text_)  {.name = (name_), .text = (text_), .is_needed = true}
+#define TEXT(name_, text_)    {.name = (name_), .text = (text_)}
+#define TYPED(type_, name_, text_, maximum_) \
+    {.name = (name_), .type = PARAMETER_##type_, .text = (text_), .maximum = (maximum_)}
+#define FLAG(name_, text_)    TYPED(FLAG, name_, text_, 0)
+#define COUNT(name_, text_)   TYPED(COUNT, name_, text_, 0)
+#define TIMEOUT(text_) \
+    {.name = "timeout_ms", .type = PARAMETER_TIME, .text = (text_), .may_be_zero = true, \
+     .maximum = API_WAIT_LAST_MS}
+#define ROUTE(method_, path_, name_, text_) \
+    .method = (method_), .path = (path_), .name = (name_), .text = (text_)
+
+#define WRITING \
+    TYPED(BYTES, "once", "1 to 64 bytes; a repeated request writes nothing", 0), \
+    TEXT("seen", "a cursor: what the writer had been shown"), \
+    COUNT("seen_size", "the body begins with a cursor of this length")
+#define KEYED \
+    NEEDED("key", "1 to 256 bytes of UTF-8"), \
+    TEXT("context", "replace only the values that were shown with this context"), \
+    COUNT("context_size", "the body has a context of this length, after a cursor"), \
+    WRITING
+#define CLUSTER_KEY "the cluster's secret key; empty if the node has the right"
+
+const struct route_parameter route_common[] = {
+    FLAG("full", "name authors with all their digits"),
+    FLAG("colour", "colours in text"),
+    TYPED(BYTES, "_", "ignored; against caches", 0),
+    {.name = NULL},
+};
+
+const struct route routes[] = {
+    {ROUTE("POST", "/v1/events", "publish", "Writes an event, and answers once it is on disk."),
+     .parameters = TAKES(FLAG("lines", "each line of the body is an event"), WRITING),
+     .body = "the payload", .answer = "Written"},
+    {ROUTE("GET", "/v1/value", "get", "The values of a key, the newest first, and its context."),
+     .parameters = TAKES(NEEDED("key", "1 to 256 bytes of UTF-8"),
+                         FLAG("newest", "only the newest value"),
+                         FLAG("base", "also the newest value that all of them replace")),
+     .answer = "{key:string,count:integer,values:[Value],base?:Value,context:string}",
+     .handle = api_handle_value},
+    {ROUTE("PUT", "/v1/value", "put", "Writes a value, and answers once it is on disk."),
+     .parameters = TAKES(KEYED), .body = "the value", .answer = "Written"},
+    {ROUTE("DELETE", "/v1/value", "delete", "Deletes the values of a key."),
+     .parameters = TAKES(KEYED), .answer = "Written"},
+    {ROUTE("GET", "/v1/keys", "keys", "The keys that have a value."),
+     .parameters = TAKES(TEXT("prefix", "only keys that begin with this"),
+                         TEXT("after", "only keys after this one"),
+                         COUNT("limit", "at most so many"),
+                         FLAG("conflicts", "only keys with several values")),
+     .form = ROUTE_LINES, .answer = "{key:string,count:integer}", .handle = api_handle_keys},
+    {ROUTE("GET", "/v1/log", "log", "Events, each after all that could have caused it."),
+     .parameters = TAKES(TEXT("since", "a point in time, or how long ago"),
+                         TEXT("author", "nodes or authors, with commas between them"),
+                         TEXT("before", "only what could have caused this event"),
+                         TEXT("after", "only what this event could have caused"),
+                         TEXT("concurrent-with", "only what is concurrent with this event"),
+                         TYPED(COUNT, "limit", "only the last so many", LOG_LIMIT_MAX),
+                         FLAG("all", "also events that nodes write for themselves"),
+                         FLAG("contested", "the events that no longer count")),
+     .form = ROUTE_LINES, .answer = "Event", .handle = api_handle_log},
+    {ROUTE("GET", "/v1/watch", "watch", "Events in the order of their delivery, without an end."),
+     .parameters = TAKES(TEXT("after", "a cursor or an event"),
+                         COUNT("count", "end after so many"),
+                         TEXT("key", "only puts and deletes of keys that begin with this"),
+                         FLAG("all", "also events that nodes write for themselves"),
+                         FLAG("cursors", "in text, the cursor before each line"),
+                         FLAG("senders", "the address that brought each event")),
+     .form = ROUTE_LINES, .answer = "Event|Error", .handle = api_handle_watch},
+    {ROUTE("GET", "/v1/wait", "wait", "Answers once a condition is true."),
+     .parameters = TAKES(TEXT("for", "in-step, received or left"),
+                         TEXT("clock", "a token: wait for all its events"),
+                         TEXT("dot", "the event that is to be received"),
+                         COUNT("by", "by how many other members (1)"),
+                         TIMEOUT("how long to wait (60000)")),
+     .answer = "{in_step:integer}|NodeClock|{dot:string,received_by:integer}",
+     .handle = api_handle_wait},
+    {ROUTE("GET", "/v1/clock", "clock", "The node's clock."),
+     .parameters = TAKES(FLAG("token", "also as a token")),
+     .answer = "NodeClock", .handle = api_handle_clock},
+    {ROUTE("GET", "/v1/relation", "relation", "How two events relate."),
+     .parameters = TAKES(NEEDED("a", "an event, such as n1:1"), NEEDED("b", "another event")),
+     .answer = "{a:string,b:string,relation:string}", .handle = api_handle_relation},
+    {ROUTE("GET", "/v1/peers", "peers", "The nodes that this one knows."),
+     .form = ROUTE_LINES, .answer = "Peer", .handle = api_handle_peers},
+    {ROUTE("GET", "/v1/members", "members", "The members, and last this node."),
+     .form = ROUTE_LINES,
+     .answer = "{name:string,key:string,state:string,self:boolean,absent:boolean|null}",
+     .handle = api_handle_members},
+    {ROUTE("GET", "/v1/status", "status", "The node's state and counters."),
+     .answer = "Status", .handle = api_handle_status},
+    {ROUTE("GET", "/v1/live", "live", "Who lags and why, rates, and the last events."),
+     .parameters = TAKES(COUNT("from", "next of the last answer"),
+                         COUNT("started_ms", "started_ms of the last answer"),
+                         COUNT("limit", "at most so many events (512)"),
+                         FLAG("narrow", "in text, two columns less")),
+     .answer = "Live", .handle = api_handle_live},
+    {ROUTE("GET", "/v1/start", "start", "Whether the node can write, or what it waits for."),
+     .answer = "Start", .handle = api_handle_start},
+    {ROUTE("GET", "/v1/problems", "problems", "What is wrong with the node."),
+     .answer = "{problems:[string]}", .handle = api_handle_problems},
+    {ROUTE("GET", "/v1/proofs", "proofs", "The proofs of forks."),
+     .form = ROUTE_LINES, .answer = "Proof", .handle = api_handle_proofs},
+    {ROUTE("GET", "/v1/proof", "proof", "One proof of a fork."),
+     .parameters = TAKES(NEEDED("id", "the first digits of its id")),
+     .answer = "Proof", .handle = api_handle_proof},
+    {ROUTE("GET", "/v1/proof/record", "proofRecord", "The record of a proof."),
+     .parameters = TAKES(NEEDED("id", "the first digits of its id")),
+     .form = ROUTE_BYTES, .handle = api_handle_proof_record},
+    {ROUTE("GET", "/v1/export", "export", "An archive of events."),
+     .parameters = TAKES(TEXT("author", "only those of this node or author"),
+                         FLAG("unsigned", "in the form that versions before 0.3.0 read")),
+     .form = ROUTE_BYTES, .handle = api_handle_export},
+    {ROUTE("POST", "/v1/backup", "beginBackup", "Starts a backup."),
+     .parameters = TAKES(NEEDED("file", "an absolute path that does not exist")),
+     .answer = "{backup:string,done:boolean}", .handle = api_handle_backup_begin},
+    {ROUTE("GET", "/v1/backup", "backup", "The last backup."),
+     .answer = "{backup:string,done:boolean}", .handle = api_handle_backup},
+    {ROUTE("GET", "/v1/invitations", "invitations", "The invitations of this node."),
+     .form = ROUTE_LINES, .answer = "Invitation", .handle = api_handle_invitations},
+    {ROUTE("POST", "/v1/invitations", "invite", "Makes an invitation."),
+     .parameters = TAKES(TYPED(COUNT, "uses", "how many nodes it admits (1)", INVITE_USES_MAX),
+                         TYPED(TIME, "for_ms", "how long it is valid (1h)", INVITE_FOR_MAX_MS),
+                         TEXT("rights", "admit, evict or admit,evict"),
+                         TEXT("address", "where others reach this node, with commas")),
+     .body = CLUSTER_KEY, .answer = "Invitation", .handle = api_handle_invite},
+    {ROUTE("DELETE", "/v1/invitations", "revoke", "Takes an invitation back."),
+     .parameters = TAKES(NEEDED("id", "its 16 digits")),
+     .form = ROUTE_LINES, .answer = "Invitation", .handle = api_handle_revoke},
+    {ROUTE("POST", "/v1/renew", "renew", "Makes a renewed key the cluster's current one."),
+     .parameters = TAKES(FLAG("check", "change nothing"),
+                         FLAG("force", "also if members have not told their version")),
+     .body = "the cluster's renewed key", .answer = "{renewals:integer}",
+     .handle = api_handle_renew},
+    {ROUTE("POST", "/v1/evict", "evict", "Evicts a member, and takes back what is not here."),
+     .parameters = TAKES(NEEDED("name", "a member's name, or digits of its key"),
+                         FLAG("check", "change nothing"), FLAG("force", "also this node itself")),
+     .body = CLUSTER_KEY,
+     .answer = "{evicted:string,key:string,from:[string],admitted:[string],unheard:[string],"
+               "repeated:boolean}|{alive:integer}",
+     .handle = api_handle_evict},
+    {ROUTE("POST", "/v1/remove", "remove", "Removes members, and takes nothing back."),
+     .parameters = TAKES(NEEDED("name", "members, with commas between them"),
+                         FLAG("force", "also this node itself")),
+     .body = CLUSTER_KEY,
+     .answer = "{removed:[{name:string,key:string}],too_old:[string],repeated:boolean}",
+     .handle = api_handle_remove},
+    {ROUTE("POST", "/v1/admit", "admit", "Admits a node that was refused."),
+     .parameters = TAKES(NEEDED("key", "the first digits of its key")),
+     .body = CLUSTER_KEY, .answer = "{admitted:string,key:string}", .handle = api_handle_admit},
+    {ROUTE("POST", "/v1/take-floor", "takeFloor", "Takes a floor that the node ignores."),
+     .parameters = TAKES(NEEDED("name", "the member that has it")),
+     .answer = "{taking:string,key:string}", .handle = api_handle_take_floor},
+    {ROUTE("POST", "/v1/leave", "leave", "Writes the node's last event."),
+     .answer = "Written", .handle = api_handle_leave},
+    {ROUTE("POST", "/v1/prune", "prune", "Removes old events."),
+     .parameters = TAKES(TYPED(TIME, "keep_ms", "keep events that are younger", 0),
+                         TYPED(SIZE, "keep_bytes", "keep the newest up to this size", 0),
+                         COUNT("keep_events", "keep so many of the newest"),
+                         FLAG("all", "keep none"),
+                         TIMEOUT("how long to wait while it is held back (2000)")),
+     .answer = "{pruned:integer,bytes:integer,kept:integer,why:string,waits_for:[Holder],"
+               "floor:Floor}",
+     .handle = api_handle_prune},
+    {ROUTE("POST", "/v1/stop", "stop", "Ends the node."),
+     .answer = "{stopping:boolean}", .handle = api_handle_stop},
+    {ROUTE("POST", "/v1/faults", "faults", "Loses, delays and duplicates datagrams."),
+     .body = "one fault a line", .answer = "<integer>", .handle = api_handle_faults},
+    {ROUTE("GET", "/v1/openapi.json", "describe", "This description."),
+     .answer = "object", .handle = api_handle_openapi},
+    {ROUTE("GET", "/healthz", "health", "Whether the node lives."),
+     .form = ROUTE_TEXT, .probe = api_handle_healthz},
+    {ROUTE("GET", "/readyz", "readiness", "Whether the node can serve."),
+     .form = ROUTE_TEXT, .probe = api_handle_readyz},
+    {ROUTE("GET", "/metrics", "metrics", "Figures for Prometheus."),
+     .form = ROUTE_TEXT, .probe = api_handle_metrics},
+};
+/* clang-format on */
+
+const size_t route_count = sizeof(routes) / sizeof(routes[0]);

@@ -1,0 +1,59 @@
+/*
+ * The requests of the local API, and their arguments. One check serves them all, and the OpenAPI
+ * description is made from the same table.
+ */
+#ifndef CMD_API_ROUTES_H
+#define CMD_API_ROUTES_H
+
+#include "cmd/server/api/state.h"
+
+enum parameter_type {
+    PARAMETER_TEXT,
+    PARAMETER_BYTES, /* May have zero bytes. */
+    PARAMETER_FLAG,
+    PARAMETER_COUNT,
+    PARAMETER_TIME, /* Milliseconds, unless a unit follows. */
+    PARAMETER_SIZE,
+};
+
+struct route_parameter {
+    const char *name; /* NULL ends the list. */
+    enum parameter_type type;
+    const char *text;
+    bool is_needed;
+    bool may_be_zero;
+    uint64_t maximum; /* Of a number; 0: UNITS_MAX. */
+};
+
+enum route_form { ROUTE_JSON, ROUTE_LINES, ROUTE_BYTES, ROUTE_TEXT };
+
+struct route {
+    const char *method;
+    const char *path;
+    const char *name; /* For programs that are made from the description. */
+    const char *text;
+    const struct route_parameter *parameters; /* NULL: none of its own. */
+    const char *body;                         /* What it is; NULL: there is none. */
+    enum route_form form;
+    const char *answer; /* The shape of the JSON, or of each line: see openapi.c. */
+    /* Without either, the request is a publication. */
+    api_view_handler *handle;
+    api_probe_handler *probe;
+};
+
+extern const struct route routes[];
+extern const size_t route_count;
+
+/* What every request takes. */
+extern const struct route_parameter route_common[];
+
+/* Finds the route of a request. Returns NULL if it has answered with an error. */
+const struct route *route_find(const struct api_request *request, bool only_probes,
+                               struct api_response *response);
+
+/* Holds a request against its route. Returns false if it has answered with an error. A read is
+ * told in response->notice of what it ignores. */
+bool route_check(const struct route *route, const struct api_request *request,
+                 struct api_response *response);
+
+#endif

@@ -1,0 +1,136 @@
+/* Puts a backup in the place of a stopped node's store. */
+#include "cmd/args/command.h"
+
+#include <string.h>
+
+#include "cmd/base/input.h"
+#include "cmd/base/json_writer.h"
+#include "cmd/verbs/recover_files.h"
+#include "cmd/verbs/verify.h"
+#include "gossip/format/identity.h"
+#include "store/base/lock.h"
+
+static enum exit_code check(const struct command_line *line, const struct gossip_identity *own,
+                            const char *backup, struct files *files)
+{
+    /* A plain copy of a store lacks this mark, which makes the node open a new epoch. */
+    static const struct gossip_record mark = {.kind = GOSSIP_RECORD_META,
+                                              .as.meta = {.name = "backup", .number = 1}};
+    enum exit_code code;
+    int error;
+
+    if (memcmp(files->identity->cluster, own->cluster, GOSSIP_KEY_SIZE) != 0 ||
+        !identity_had_key(own, files->identity->key)) {
+        complain("restore: %s is a backup of another node, called %s; nothing was changed: name a "
+                 "backup of the node in %s",
+                 backup, gossip_identity_name(files->identity), line->directory);
+        return EXIT_CONFIGURATION;
+    }
+    code = verify_quietly(files, backup, line->json);
+    error = code == EXIT_OK ? files->store->ops->save(files->store, &mark, 1) : GOSSIP_OK;
+    if (error < 0)
+        complain("restore: %s", files->store->ops->explain(files->store));
+    return error < 0 ? exit_for(error) : code;
+}
+
+/* stamp is NULL if there was no store. */
+static enum exit_code tell(const struct command_line *line, const char *stamp)
+{
+    struct text text = {0};
+
+    if (line->json) {
+        json_open(&text, NULL);
+        json_put_string(&text, "restored", line->directory);
+        json_put_string(&text, "kept", stamp);
+        json_close_line(&text);
+        return output_print(&text);
+    }
+    text_add(&text, "the backup is sound, and is the node's store now\n");
+    if (stamp)
+        text_print(&text, "the old files are kept as " DIRECTORY_STORE ".%s*\n", stamp);
+    text_add(
+        &text,
+        "start the node: it fetches later events from its peers, and goes on in a new epoch\n");
+    return output_print(&text);
+}
+
+static enum exit_code restore(const struct command_line *line, const struct directory *directory,
+                              const char *backup)
+{
+    char stamp[ASIDE_STAMP_SIZE];
+    struct gossip_identity *own = NULL;
+    struct files files = {0};
+    bool is_pending = false;
+    bool had_store = false;
+    enum exit_code code = aside_is_pending(directory, &is_pending);
+
+    if (code == EXIT_OK && is_pending)
+        code = aside_switch(directory, stamp);
+    if (code != EXIT_OK)
+        return code;
+    code = aside_clean(directory);
+    if (code == EXIT_OK)
+        code = directory_key(directory, &own);
+    if (code == EXIT_OK)
+        code = directory_has(directory, DIRECTORY_STORE, &had_store);
+    if (code == EXIT_OK)
+        code = files_open_copy(directory, ASIDE_BUILDING, backup, &files);
+    if (code == EXIT_OK)
+        code = check(line, own, input_name(backup), &files);
+    files_close(&files);
+    gossip_identity_destroy(own);
+    if (code == EXIT_OK)
+        code = aside_finish_building(directory);
+    /* After a failure in the middle of the switch, the next try needs the new store. */
+    if (code == EXIT_OK && (code = aside_switch(directory, stamp)) != EXIT_OK)
+        return code;
+    aside_clean(directory);
+    return code == EXIT_OK ? tell(line, had_store ? stamp : NULL) : code;
+}
+
+static enum exit_code run(const struct command *command, int argc, char **argv)
+{
+    struct command_line line;
+    struct directory directory;
+    struct complaint complaint;
+    bool has_key = false;
+    enum exit_code code;
+    int lock;
+
+    command_line_start(&line, command, argc, argv);
+    command_line_next(&line);
+    if (!command_line_check(&line, 1, 1))
+        return line.code;
+    code = directory_open(line.directory, EXIT_CONFIGURATION, &directory);
+    if (code != EXIT_OK)
+        return code;
+    code = directory_has(&directory, DIRECTORY_KEY, &has_key);
+    if (code == EXIT_OK && !has_key) {
+        code = exit_for(node_files_check(directory.descriptor, directory.path, &complaint));
+        complain("%s", complaint.text);
+    }
+    if (code == EXIT_OK)
+        code = aside_lock(&directory, &lock);
+    if (code == EXIT_OK) {
+        code = restore(&line, &directory, argv[optind]);
+        lock_release(lock);
+    }
+    directory_close(&directory);
+    return code;
+}
+
+const struct command command_restore = {
+    .name = "restore",
+    .group = GROUP_FILES,
+    .offers = OFFER_FILE,
+    .summary = "put a backup in the place of a stopped node's store",
+    .usage = "[--dir D] [--json] FILE",
+    .text =
+        "Checks that FILE is a sound backup of this node, and only then makes it the node's "
+        "store.\n"
+        "The old files are kept, with a date in their names. At its next start the node fetches\n"
+        "later events from other nodes, its own too, and goes on in a new epoch.\n",
+    .json = "{\"restored\":\"n1\",\"kept\":\"20260102T030405Z\"}",
+    .examples = "  gossip stop --dir n1; gossip restore --dir n1 n1-monday.db\n",
+    .run = run,
+};
