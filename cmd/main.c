@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cmd/args/command.h"
+#include "cmd/base/ticker.h"
 #include "gossip/gossip.h"
 #include "gossip/state/museum.h"
 
@@ -14,6 +15,7 @@ static enum exit_code run(int argc, char **argv)
     static char help[] = "help";
     static char version[] = "version";
     const struct command *command;
+    enum exit_code code;
 
     if (argc < 2) {
         complain("say what to do; `gossip help` lists the verbs");
@@ -27,7 +29,11 @@ static enum exit_code run(int argc, char **argv)
     command = command_find(argv[1]);
     if (!command)
         return command_refuse_verb(argv[1]);
-    return command->run(command, argc - 1, argv + 1);
+    if (command->is_long)
+        ticker_start(command->name);
+    code = command->run(command, argc - 1, argv + 1);
+    ticker_stop();
+    return code;
 }
 
 /* If stdin, stdout or stderr is closed, the next file that we open would get its number, and output

@@ -41,10 +41,11 @@ struct gossip_member {
     bool is_absent; /* Not heard for gossip_options.absent_ms: nothing is kept for it. */
     const struct gossip_vclock
         *has; /* Lent likewise: the events that it has confirmed as saved. NULL: it has not told. */
-    uint64_t lacks;   /* How many of the events delivered here it has not confirmed. */
-    uint64_t away_ms; /* For how long this node has run without hearing it, across restarts. */
-    uint64_t version; /* Its GOSSIP_VERSION_NUMBER(); 0: it has not told. A member tells when it is
-                         asked: see GOSSIP_ASK_VERSIONS and gossip_members_ask(). */
+    uint64_t lacks;    /* How many of the events delivered here it has not confirmed. */
+    uint64_t away_ms;  /* For how long this node has run without hearing it, across restarts. */
+    uint64_t version;  /* Its GOSSIP_VERSION_NUMBER(); 0: it has not told. A member tells when it is
+                          asked: see GOSSIP_ASK_VERSIONS and gossip_members_ask(). */
+    bool is_overtaken; /* gossip_options.store_max has pruned events that it has not confirmed. */
 };
 
 /* How many members are known. Their numbers are those of gossip_peer(); the last one is this node.

@@ -29,6 +29,16 @@ struct gossip_retention {
     /* A node that knows no member prunes nothing for so long after its start: its machine may have
      * been restored to a time before they came. If you prune all the time, set GOSSIP_ALONE_MS. */
     uint64_t alone_ms;
+    uint64_t values_max; /* The most values that one call keeps; default 24. More prune faster, and
+                            hold other work up for longer: 128 take about 5 ms. */
+    uint64_t flags;      /* Bits of enum gossip_retention_flag. */
+};
+
+/* For gossip_retention.flags. */
+enum gossip_retention_flag {
+    /* For a program that prunes all the time: an event also stays for keep_ms after it has arrived
+     * here, and a jump of the wall clock halts pruning for up to an hour. */
+    GOSSIP_KEEP_AFTER_ARRIVAL = 1,
 };
 
 /* Why the oldest event that is left stays. All later ones stay with it. */
@@ -53,11 +63,36 @@ struct gossip_pruned {
 };
 
 /* Removes some of the oldest events, in one commit of a few milliseconds. The first call makes the
- * node ask its members what they have, so it may remove nothing. The file does not get smaller:
- * later events use the room. INVALID (a size; or the store's table has no commit), OBSERVER, FULL,
+ * node ask its members what they have, so it may remove nothing. gossip_run() later gives the
+ * room back. INVALID (a size; or the store's table has no commit), OBSERVER, FULL,
  * NOMEM; IO and DAMAGED stop the node, as in gossip_run(). */
 int gossip_prune(struct gossip *gossip, const struct gossip_retention *retention,
                  struct gossip_pruned *ret_pruned);
+
+/* The least gossip_options.store_max. */
+enum { GOSSIP_STORE_MAX_LEAST = 4 << 20 };
+
+/* The room of the node's files, in bytes. */
+struct gossip_room {
+    size_t size;      /* sizeof(struct gossip_room) */
+    uint64_t files;   /* All of them. */
+    uint64_t used;    /* What events and values take. */
+    uint64_t free;    /* Room in the store that is not used. */
+    uint64_t reserve; /* Held back, so that the node can prune and delete on a full disk. */
+    /* The rest is 0 without gossip_options.store_max. */
+    uint64_t limit;
+    uint64_t prunes_at;    /* Above this much used, the node prunes whatever would keep an event. */
+    uint64_t pruned;       /* Events that the limit has pruned in this run. */
+    bool is_full;          /* The limit is reached, and all publications but deletes are refused. */
+    enum gossip_kept kept; /* Then: why no more is pruned. NOTHING or FOR_NOW: values fill it. */
+};
+
+/* Shows the room. INVALID (size; or the store's table cannot measure), IO, DAMAGED, NOMEM. */
+int gossip_room(struct gossip *gossip, struct gossip_room *ret_room);
+
+/* The delivery number of the last event that the limit has pruned in this run, or 0. A reader of
+ * your own that has not passed it has missed events. */
+uint64_t gossip_limit_pruned_until(const struct gossip *gossip);
 
 /* Whether this node lacks events that a peer has pruned. */
 enum gossip_gap {
@@ -93,6 +128,10 @@ struct gossip_saver_ops {
 
     /* Removes an export that is not finished, if there is one. */
     void (*discard)(struct gossip_saver *saver);
+
+    /* Finds the size of the node's files beside its store, for gossip_options.store_max. May be
+     * NULL. After an error the last size counts. */
+    int (*measure)(struct gossip_saver *saver, uint64_t *ret_bytes);
 };
 
 /* Makes a saver that writes files named before-floor-TIME.export into a directory. NOMEM. */

@@ -266,6 +266,24 @@ struct gossip_commit {
     size_t removal_count;
 };
 
+/* The room of a store, in bytes. This struct never grows. */
+struct gossip_usage {
+    uint64_t files;   /* All its files. */
+    uint64_t used;    /* Of these, what records and entries take, */
+    uint64_t free;    /* what later saves use before a file grows, */
+    uint64_t reserve; /* and what is held back for the saves that make room. */
+    uint64_t usable;  /* With a limit: at this much used, saves of GOSSIP_NEED_WRITE are refused. */
+    bool was_limited; /* The limit has caused the last FULL, not the disk. */
+};
+
+/* Which saves get the last room. Each gets more than the one before. */
+enum gossip_need {
+    GOSSIP_NEED_KEEP,   /* Pruning that keeps values. It is refused only if it takes more room. */
+    GOSSIP_NEED_WRITE,  /* The rule. */
+    GOSSIP_NEED_DELETE, /* Deletes, removals of members, and the start of a node. */
+    GOSSIP_NEED_PRUNE,
+};
+
 /* Functions of a table. Errors and visits are as for its store, whose explain() tells more. Back up
  * and restore both together. Until the first commit(), a table may be older than the store's
  * records, or empty. */
@@ -285,6 +303,19 @@ struct gossip_table_ops {
      * contexts and onces: all of it durably, or none. FULL. May be NULL: then no node of the
      * cluster prunes (retention.h). */
     int (*commit)(struct gossip_table *table, const struct gossip_commit *commit);
+
+    /* The next four concern the whole store. All may be NULL; then gossip_options.store_max cannot
+     * be set, and a node cannot prune on a full disk. */
+    int (*measure)(struct gossip_table *table, struct gossip_usage *ret_usage);
+
+    /* From now on the store holds back a reserve, and keeps its files within bytes; 0: any size. */
+    void (*limit)(struct gossip_table *table, uint64_t bytes);
+
+    /* Says what the following saves are for. */
+    void (*need)(struct gossip_table *table, enum gossip_need need);
+
+    /* Gives some free room back to the file system. Returns 1 if it can give more. FULL. */
+    int (*shrink)(struct gossip_table *table);
 };
 
 /* An implementation embeds this, and passes it as gossip_options.table. */

@@ -3,15 +3,18 @@
  */
 #include "gossip/retention.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "store/base/files.h"
+#include "store/base/node_files.h"
 
 enum { NAME_SIZE = 64 };
 
@@ -89,10 +92,44 @@ static void saver_discard(struct gossip_saver *base)
     unlink(saver->part);
 }
 
+static bool is_of_store(const char *name)
+{
+    static const char *const endings[] = {"", "-wal", ".reserve", ".side", ".marker", ".lock"};
+
+    for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
+        if (strncmp(name, DIRECTORY_STORE, strlen(DIRECTORY_STORE)) == 0 &&
+            strcmp(name + strlen(DIRECTORY_STORE), endings[i]) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* In a node's directory all files are the node's; elsewhere only its exports. */
+static int saver_measure(struct gossip_saver *base, uint64_t *ret_bytes)
+{
+    DIR *entries = opendir(((struct file_saver *)base)->directory);
+    const struct dirent *entry;
+    struct stat status;
+    bool is_own;
+
+    if (entries == NULL)
+        return file_error(errno);
+    is_own = fstatat(dirfd(entries), DIRECTORY_KEY, &status, 0) == 0;
+    *ret_bytes = 0;
+    while ((entry = readdir(entries)) != NULL) {
+        if ((is_own ? !is_of_store(entry->d_name)
+                    : strstr(entry->d_name, "before-floor") == entry->d_name) &&
+            fstatat(dirfd(entries), entry->d_name, &status, AT_SYMLINK_NOFOLLOW) == 0)
+            *ret_bytes += strcmp(entry->d_name, "..") == 0 ? 0 : (uint64_t)status.st_blocks * 512;
+    }
+    closedir(entries);
+    return GOSSIP_OK;
+}
+
 int gossip_saver_open(const char *directory, struct gossip_saver **ret_saver)
 {
     static const struct gossip_saver_ops ops = {sizeof(ops), saver_write, saver_finish,
-                                                saver_discard};
+                                                saver_discard, saver_measure};
     struct file_saver *saver = calloc(1, sizeof(*saver) + strlen(directory) + NAME_SIZE);
 
     if (saver == NULL)

@@ -132,8 +132,8 @@ static void put_written(struct text *text, const char *field, const struct names
 }
 
 int json_values(const struct names *names, const char *key, struct gossip_values *values,
-                bool only_newest, const struct gossip_event *base, size_t *ret_count,
-                struct text *ret_text)
+                bool only_newest, const struct gossip_event *base, bool is_base_pruned,
+                size_t *ret_count, struct text *ret_text)
 {
     struct gossip_value value = {.size = sizeof(value)};
     int found = gossip_values_next(values, &value);
@@ -152,6 +152,8 @@ int json_values(const struct names *names, const char *key, struct gossip_values
                                            .time_ms = base->time_ms,
                                            .data = base->data,
                                            .data_size = base->size});
+    if (is_base_pruned)
+        json_put_flag(ret_text, "base_pruned", true);
     json_put_string(ret_text, "context", gossip_values_context(values));
     json_close(ret_text);
     *ret_count = value.count;
@@ -264,9 +266,35 @@ static void put_holders(struct text *text, const char *field, const struct view 
         json_put_hex(text, "key", member.key, GOSSIP_KEY_SIZE);
         json_put_string(text, "why", view_hold(member.hold));
         json_put_known(text, "lacks", member.has ? member.lacks : UINT64_MAX);
+        json_put_number(text, "bytes", view_kept_for(view, &member));
         json_close(text);
     }
     json_close_list(text);
+}
+
+static void put_disk(struct text *text, const char *field, const struct view *view)
+{
+    struct gossip_member member;
+    struct gossip_room room;
+
+    if (!view_room(view, &room)) {
+        json_put_null(text, field);
+        return;
+    }
+    json_open(text, field);
+    json_put_number(text, "files", room.files);
+    json_put_number(text, "used", room.used);
+    json_put_number(text, "free", room.free);
+    json_put_number(text, "reserve", room.reserve);
+    json_put_number(text, "limit", room.limit);
+    json_put_number(text, "prunes_at", room.prunes_at);
+    json_put_number(text, "pruned", room.pruned);
+    json_open_list(text, "overtaken");
+    for (size_t i = 0; view_member(view, i, &member); i++)
+        if (member.is_overtaken)
+            json_put_string(text, NULL, member.name);
+    json_close_list(text);
+    json_close(text);
 }
 
 static void put_floor(struct text *text, const char *field, const struct view *view)
@@ -588,6 +616,7 @@ void json_status(const struct view *view, struct text *ret_text)
     put_verdicts(ret_text, "datagrams", &stats);
     put_counters(ret_text, "counters", &stats);
     put_budgets(ret_text, "budgets", view->gossip);
+    put_disk(ret_text, "disk", view);
     put_floor(ret_text, "floor", view);
     put_pruning(ret_text, "pruning", view);
     json_put_number(ret_text, "renewals", gossip_generation(view->gossip));

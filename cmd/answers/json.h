@@ -24,8 +24,8 @@ bool json_read_cursor(const char *data, size_t size, struct text *ret_text);
 /* The values of one key, and its context. base may be NULL. *ret_count: how many values it has.
  * Errors as gossip_values_next(); the text is then of no use. */
 int json_values(const struct names *names, const char *key, struct gossip_values *values,
-                bool only_newest, const struct gossip_event *base, size_t *ret_count,
-                struct text *ret_text);
+                bool only_newest, const struct gossip_event *base, bool is_base_pruned,
+                size_t *ret_count, struct text *ret_text);
 /* A key, and how many values it has. */
 void json_key(const char *key, size_t count, struct text *ret_text);
 
@@ -40,6 +40,7 @@ struct json_values {
     struct json_value *items; /* The newest first. */
     size_t count;
     struct json_value base; /* All zero: none. */
+    bool is_base_pruned;
     char *context;
 };
 
@@ -161,6 +162,7 @@ void json_made(const struct gossip_identity *identity, const char *directory,
 
 /* The summary of `gossip verify`. */
 void json_verified(uint64_t events, uint64_t faults, uint64_t forks, struct text *ret_text);
+void json_compacted(uint64_t before, uint64_t after, struct text *ret_text);
 
 /* hint may be NULL. */
 void json_error(const char *error, const char *hint, struct text *ret_text);

@@ -83,6 +83,14 @@ void json_verified(uint64_t events, uint64_t faults, uint64_t forks, struct text
     json_close(ret_text);
 }
 
+void json_compacted(uint64_t before, uint64_t after, struct text *ret_text)
+{
+    json_open(ret_text, NULL);
+    json_put_number(ret_text, "before", before);
+    json_put_number(ret_text, "after", after);
+    json_close(ret_text);
+}
+
 void json_made(const struct gossip_identity *identity, const char *directory,
                const char *cluster_key, struct text *ret_text)
 {

@@ -237,6 +237,7 @@ bool json_read_values(const char *data, size_t size, struct json_values *ret_val
         is_whole = read_value(json_array_get(list, values.count), &values.items[values.count]);
     if (is_whole && json_object_get(object, "base"))
         is_whole = read_value(json_object_get(object, "base"), &values.base);
+    values.is_base_pruned = json_is_true(json_object_get(object, "base_pruned"));
     json_decref(object);
     *ret_values = values;
     return is_whole;

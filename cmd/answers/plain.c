@@ -8,7 +8,6 @@
 #include "cmd/answers/members.h"
 #include "cmd/answers/plain_retention.h"
 #include "cmd/base/colour.h"
-#include "cmd/base/full_disk.h"
 #include "cmd/base/units.h"
 #include "gossip/renewal.h"
 
@@ -601,7 +600,7 @@ static void add_writing(const struct view *view, const struct gossip_author *sel
         text_add(ret_text, ": this node has left the cluster");
     } else if (stats->read_only) {
         colour_add(ret_text, view->colour, COLOUR_BAD, "no", 0);
-        text_add(ret_text, ": " FULL_DISK "; " FULL_DISK_REMEDY);
+        text_print(ret_text, ": %s; %s", view_full(view).cause, view_full(view).remedy);
     } else if (start.state != GOSSIP_START_READY) {
         colour_add(ret_text, view->colour, COLOUR_UNSURE, "not yet", 0);
         text_add(ret_text, "; ");

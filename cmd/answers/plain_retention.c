@@ -5,6 +5,7 @@
 
 #include "cmd/args/amount.h"
 #include "cmd/base/colour.h"
+#include "cmd/base/units.h"
 
 enum { KEY_BYTES = 8, HOLDERS_MAX = 5 };
 
@@ -92,6 +93,9 @@ static void add_holders(const struct view *view, struct text *text)
                 continue;
             colour_add_label(text, view->colour, count == 1 ? "waits for" : "");
             add_hold(&member, text);
+            if (view_kept_for(view, &member) >= 100000)
+                text_print(text, " (about %s)",
+                           units_write_size(view_kept_for(view, &member)).text);
             text_add(text, "\n");
         }
     }
@@ -179,10 +183,48 @@ static void add_floor(const struct view *view, struct text *text)
     text_print(text, "%s\n", gap_sentence(floor.gap));
 }
 
+static void add_overtaken(const struct view *view, struct text *text)
+{
+    struct gossip_member member;
+
+    for (size_t i = 0; view_member(view, i, &member); i++) {
+        if (!member.is_overtaken)
+            continue;
+        colour_add_label(text, view->colour, "overtaken");
+        text_print(text, "%s lacks events that the limit has pruned; %s\n", member.name,
+                   member.version >= GOSSIP_VERSION_NUMBER(0, 3, 0)
+                       ? "it takes the floor when it is back"
+                   : member.version == 0
+                       ? "it takes the floor when it is back, unless it is older than 0.3.0"
+                       : "it is older than 0.3.0 and shows the gap `ignored`: upgrade it");
+    }
+}
+
+static void add_disk(const struct view *view, struct text *text)
+{
+    struct gossip_room room;
+
+    if (!view_room(view, &room))
+        return;
+    colour_add_label(text, view->colour, "disk");
+    text_print(text, "%s in files: %s used, %s free, %s held back for pruning\n",
+               units_write_size(room.files).text, units_write_size(room.used).text,
+               units_write_size(room.free).text, units_write_size(room.reserve).text);
+    if (room.limit == 0)
+        return;
+    colour_add_label(text, view->colour, "limit");
+    text_print(text, "%s: prunes above %s used; ", units_write(MEASURE_SIZE, room.limit).text,
+               units_write_size(room.prunes_at).text);
+    add_events(text, room.pruned);
+    text_add(text, " since the start\n");
+    add_overtaken(view, text);
+}
+
 void plain_retention(const struct view *view, struct text *ret_text)
 {
     const struct pruning_view *pruning = view->pruning;
 
+    add_disk(view, ret_text);
     add_floor(view, ret_text);
     colour_add_label(ret_text, view->colour, "pruning");
     if (pruning) {
@@ -205,8 +247,7 @@ void plain_pruned(const struct view *view, const struct pruning_view *pruning,
     colour_add_label(ret_text, view->colour, "pruned");
     add_events(ret_text, pruning->events);
     if (pruning->events > 0)
-        text_print(ret_text, ", about %" PRIu64 " kB; new events will use that room in the file",
-                   (pruning->bytes + 999) / 1000);
+        text_print(ret_text, ", about %" PRIu64 " kB", (pruning->bytes + 999) / 1000);
     text_add(ret_text, "\n");
     colour_add_label(ret_text, view->colour, "kept");
     add_events(ret_text, view_events_kept(view));

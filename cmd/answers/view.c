@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cmd/base/full_disk.h"
 #include "gossip/library/service.h"
 
 bool view_join(const struct view *view, size_t index, struct join_view *ret_join)
@@ -244,6 +245,50 @@ int view_lack(const struct view *view, size_t index, struct lack_view *ret_lack)
     lack.has_since = result > 0;
     *ret_lack = lack;
     return GOSSIP_OK;
+}
+
+bool view_room(const struct view *view, struct gossip_room *ret_room)
+{
+    *ret_room = (struct gossip_room){.size = sizeof(*ret_room)};
+    return gossip_room(view->gossip, ret_room) == GOSSIP_OK;
+}
+
+/* A few of the newest events stand for all: to add them up would read them all. */
+uint64_t view_kept_for(const struct view *view, const struct gossip_member *member)
+{
+    enum { SAMPLES = 4, ROW_BYTES = 100 };
+    uint64_t events = member->hold == GOSSIP_HOLD_NONE ? 0 : view_events_kept(view);
+    uint64_t last = gossip_last_delivery(view->gossip);
+    uint64_t bytes = 0;
+
+    if (member->hold == GOSSIP_HOLD_LACKS && member->lacks < events)
+        events = member->lacks;
+    for (uint64_t i = 0; i < SAMPLES && events > 0 && events <= last; i++) {
+        struct gossip_event event;
+
+        if (gossip_event_after(view->gossip, last - events + events / SAMPLES * i, &event) > 0)
+            bytes += event.size + ROW_BYTES;
+    }
+    return bytes / SAMPLES * events;
+}
+
+#define FULL_VIEW(cause, remedy)                                                                   \
+    ((struct full_view){cause, cause "; the event was not written", remedy})
+
+struct full_view view_full(const struct view *view)
+{
+    struct gossip_room room;
+
+    if (!view_room(view, &room) || !room.is_full)
+        return FULL_VIEW(FULL_DISK, FULL_DISK_REMEDY);
+    if (room.kept == GOSSIP_KEPT_ONLY_COPY)
+        return FULL_VIEW("the store is at --store-max, and no other member has its oldest event",
+                         "bring another member back, or raise the limit");
+    if (room.kept == GOSSIP_KEPT_BUSY || room.kept == GOSSIP_KEPT_UNSEALED)
+        return FULL_VIEW("the store is at --store-max, and cannot be pruned right now",
+                         "try again in a moment");
+    return FULL_VIEW("the store is at --store-max, and values fill it",
+                     "delete values, or raise the limit");
 }
 
 uint64_t view_events_kept(const struct view *view)

@@ -127,6 +127,21 @@ const char *view_hold(enum gossip_hold hold);
 const char *view_kept(enum gossip_kept kept);
 const char *view_gap(enum gossip_gap gap);
 
+/* Returns false if the store cannot measure its room. */
+bool view_room(const struct view *view, struct gossip_room *ret_room);
+
+/* About the room of the events that stay because this member has not confirmed them. */
+uint64_t view_kept_for(const struct view *view, const struct gossip_member *member);
+
+/* Why a node that is read-only writes nothing, and what helps. */
+struct full_view {
+    const char *cause;
+    const char *refusal; /* The cause, and that an event was not written. */
+    const char *remedy;
+};
+
+struct full_view view_full(const struct view *view);
+
 /* Whether somebody must act to close the gap. */
 bool view_gap_lasts(enum gossip_gap gap);
 

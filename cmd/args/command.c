@@ -192,7 +192,7 @@ static void refuse_option(struct command_line *line)
     if (line->command->takes_text)
         command_line_refuse(line,
                             "the option %.40s is not known or needs no value; before a key or text "
-                            "that begins with -, put --",
+                            "that begins with -, put `--`",
                             word);
     else
         command_line_refuse(line, "the option %s is not known or needs no value", word);

@@ -61,6 +61,7 @@ struct command {
     const struct command_option *options; /* Its own options; NULL: none. */
     bool nowhere;                         /* It does not take --dir. */
     bool takes_text;                      /* An argument may begin with a dash. */
+    bool is_long;                         /* It shows its progress on a terminal. */
     const char *json;     /* What --json prints, in one line; NULL: it does not take --json. */
     const char *notes;    /* More text after the options, in paragraphs; NULL: none. */
     const char *examples; /* Example command lines. */

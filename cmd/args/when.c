@@ -129,11 +129,17 @@ static const char *read_point(const char *text, uint64_t *ret_ms)
 const char *when_read(const char *text, uint64_t now_ms, uint64_t *ret_ms)
 {
     const char *fault;
+    size_t digits = strspn(text, "0123456789");
     uint64_t ago;
 
-    if (text[strspn(text, "0123456789")] == '-' && *text != '-')
+    if (text[digits] == '-' && *text != '-')
         return read_point(text, ret_ms);
     fault = units_read(text, strlen(text), MEASURE_TIME, 1000, &ago);
+    /* More days than units_read() takes mean "ever". */
+    if (fault && digits > 0 && digits <= 10 && strcmp(text + digits, "d") == 0) {
+        fault = NULL;
+        ago = UINT64_MAX;
+    }
     if (!fault)
         *ret_ms = ago < now_ms ? now_ms - ago : 0;
     return fault;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cmd/base/journal.h"
+#include "cmd/base/ticker.h"
 #include "gossip/gossip.h"
 #include "store/base/owner.h"
 
@@ -54,6 +55,7 @@ void complain(const char *format, ...)
 {
     va_list arguments;
 
+    ticker_erase();
     va_start(arguments, format);
     fputs(journal_reads(STDERR_FILENO) ? "<3>gossip: " : "gossip: ", stderr);
     vfprintf(stderr, format, arguments);

@@ -5,6 +5,6 @@
 #define CMD_FULL_DISK_H
 
 #define FULL_DISK        "the disk is full"
-#define FULL_DISK_REMEDY "free some space; the node then goes on by itself"
+#define FULL_DISK_REMEDY "free some space, or prune; the node then goes on by itself"
 
 #endif

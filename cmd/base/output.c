@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/ticker.h"
+
 enum exit_code output_create(const char *path, struct output *ret_output)
 {
     int file;
@@ -29,6 +31,8 @@ enum exit_code output_write(struct output *output, const char *data, size_t size
     int file = output->path ? output->file : STDOUT_FILENO;
     struct pollfd ready = {.fd = file, .events = POLLOUT};
 
+    if (!output->path && isatty(STDOUT_FILENO))
+        ticker_erase();
     while (size > 0 && !output->closed) {
         ssize_t written = write(file, data, size);
 

@@ -281,3 +281,19 @@ struct units_text units_write_roughly(uint64_t ms)
                  (int)strcspn(row->words, " "), row->words);
     return written;
 }
+
+struct units_text units_write_size(uint64_t bytes)
+{
+    struct units_text size;
+    uint64_t tenths = bytes / 100;
+    const char *prefix = "kMGTPE";
+
+    for (; tenths >= 10000; tenths /= 1000)
+        prefix++;
+    if (tenths < 100 && tenths % 10 != 0)
+        snprintf(size.text, sizeof(size.text), "%u.%u %cB", (unsigned)tenths / 10,
+                 (unsigned)tenths % 10, *prefix);
+    else
+        snprintf(size.text, sizeof(size.text), "%u %cB", (unsigned)tenths / 10, *prefix);
+    return size;
+}

@@ -48,4 +48,7 @@ struct units_text units_write_seconds(uint64_t ms);
 /* A time, rounded down to what a person wants to know: 1.5 s, 7 min, 3 h, 12 d. */
 struct units_text units_write_roughly(uint64_t ms);
 
+/* A size, rounded likewise: 512 kB, 1.5 MB, 20 GB. */
+struct units_text units_write_size(uint64_t bytes);
+
 #endif

@@ -8,6 +8,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cmd/base/ticker.h"
+
 enum {
     /* A disk may stall for half a minute and then go on. */
     ANSWER_MS = 60000,
@@ -66,6 +68,7 @@ static int open_process(int descriptor)
 
     if (getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &peer, &size) < 0 || peer.pid <= 0)
         return -1;
+    ticker_follow(peer.pid);
     return pidfd_open(peer.pid, 0);
 }
 

@@ -126,7 +126,7 @@ static enum exit_code complain_of_silence(const struct ask *ask, const struct cl
         return EXIT_TIMED_OUT;
     }
     complain("the node on %s ended in the middle of its answer%s; %s", path,
-             ask->files && begun ? ", or has taken a floor that pruned the rest" : "", next);
+             ask->files && begun ? ", or the rest was pruned meanwhile" : "", next);
     return EXIT_INPUT_OUTPUT;
 }
 

@@ -178,6 +178,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
 const struct command command_backup = {
     .name = "backup",
     .group = GROUP_FILES,
+    .is_long = true,
     .offers = OFFER_FILE,
     .summary = "copy the store of a running or stopped node",
     .usage = "[--dir D] [--json] FILE",

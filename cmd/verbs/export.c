@@ -50,6 +50,7 @@ static const struct command_option export_options[] = {
 const struct command command_export = {
     .name = "export",
     .group = GROUP_FILES,
+    .is_long = true,
     .offers = OFFER_FILE,
     .summary = "write events to a file that anybody can verify",
     .usage = "[--dir D] [--author A] [--unsigned] [FILE]",

@@ -377,6 +377,7 @@ static const struct command_option import_options[] = {
 const struct command command_import = {
     .name = "import",
     .group = GROUP_FILES,
+    .is_long = true,
     .offers = OFFER_FILE,
     .summary = "add events from an exported file, or check the file",
     .usage = "[--dir D] [--drop-values] [--json] FILE | --check FILE [--cluster KEY]",

@@ -239,6 +239,7 @@ static enum exit_code open_gossip(struct node *node, const struct node_options *
         .fanout = options->fanout,
         .alone_after_ms = options->alone_after_ms,
         .absent_ms = options->absent_ms,
+        .store_max = options->store_max,
         .flags = GOSSIP_ASK_VERSIONS | (options->is_restorable ? GOSSIP_RESTORABLE : 0),
         .retention = amount_has_rule(&options->keep) ? &options->keep : NULL,
         .choice = options->choice};
@@ -646,7 +647,7 @@ const struct command command_node = {
     .usage = "--dir D --listen ADDR:PORT [--join ADDR:PORT]... [--period MS] [--fanout N]\n"
              "                   [--payload-max BYTES] [--choice HOW] [--alone-after TIME]\n"
              "                   [--budget NAME=N]... [--log-format FORMAT] [--http ADDR:PORT]\n"
-             "                   [--keep AMOUNT]... [--absent-after TIME]\n"
+             "                   [--keep AMOUNT]... [--store-max SIZE] [--absent-after TIME]\n"
              "                   [--page ADDR:PORT] [--page-host NAME]...\n"
              "                   [--allow-faults] [--faults FILE]",
     .text =

@@ -82,14 +82,15 @@ static const struct command_option options[] = {
 const struct command command_prune = {
     .name = "prune",
     .group = GROUP_FILES,
+    .is_long = true,
     .summary = "remove old events that all members have",
     .usage = "[--dir D] [--older-than TIME] [--keep AMOUNT]... [--timeout TIME] [--json]",
     .text =
         "Removes the oldest events from this node, and prints what stays and why. Values stay,\n"
         "and so do events that a member or a connected reader still needs. You cannot undo\n"
         "this. Needs a running node, which goes on with its other work.\n",
-    .notes = "The file does not shrink: new events use the room. `gossip node --keep` prunes all\n"
-             "the time.\n",
+    .notes = "The node then gives the free room back to the file system. `gossip node --keep`\n"
+             "prunes all the time.\n",
     .json = "one object: pruned, bytes, kept, why, waits_for, floor",
     .options = options,
     .examples = "  gossip prune --dir n1 --older-than 30d\n"

@@ -842,6 +842,7 @@ static const struct command_option recover_options[] = {
 const struct command command_recover = {
     .name = "recover",
     .group = GROUP_FILES,
+    .is_long = true,
     .summary = "repair a stopped node whose store is damaged, missing or a copy",
     .usage = "[--dir D] [--empty | --force] [--json]\n"
              "                      | --new-key --name N --cluster KEYFILE | --keep-key",

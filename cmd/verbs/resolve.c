@@ -112,6 +112,12 @@ static enum exit_code resolve(const struct resolving *resolving, const struct js
         }
         return output_print(&text);
     }
+    if (resolving->with_base && values->is_base_pruned) {
+        complain("resolve: the values' common ancestor, if they had one, is pruned; nothing was "
+                 "written; "
+                 "merge without it, as with --edit, or resolve at a node that keeps more events");
+        return EXIT_NO;
+    }
     if (resolving->with_base)
         code = merge_three_way(&resolving->tool, values, &text);
     else

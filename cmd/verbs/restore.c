@@ -122,6 +122,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
 const struct command command_restore = {
     .name = "restore",
     .group = GROUP_FILES,
+    .is_long = true,
     .offers = OFFER_FILE,
     .summary = "put a backup in the place of a stopped node's store",
     .usage = "[--dir D] [--json] FILE",

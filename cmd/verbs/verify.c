@@ -428,6 +428,7 @@ static enum exit_code run_verify(const struct command *command, int argc, char *
 const struct command command_verify = {
     .name = "verify",
     .group = GROUP_FILES,
+    .is_long = true,
     .offers = OFFER_FILE,
     .summary = "check all that a stopped node has stored, or a backup",
     .usage = "[--dir D | FILE] [--json]",

@@ -64,6 +64,8 @@ spec:
             - node
             - --listen=:7001
             - --restorable
+            # Lets the node prune its oldest events before the volume is full: docs/how-to/disk.md.
+            # - --store-max=900MiB
             - --join=gossip-0.gossip:7001
             - --join=gossip-1.gossip:7001
             - --join=gossip-2.gossip:7001

@@ -166,6 +166,14 @@ const char *gossip_notice_name(enum gossip_notice_kind kind)
         return "value-dropped";
     case GOSSIP_NOTICE_EXPORTED:
         return "exported";
+    case GOSSIP_NOTICE_LIMIT_NEAR:
+        return "limit-near";
+    case GOSSIP_NOTICE_LIMIT_PRUNES:
+        return "limit-prunes";
+    case GOSSIP_NOTICE_LIMIT_REACHED:
+        return "limit-reached";
+    case GOSSIP_NOTICE_CLOCK_JUMPED:
+        return "clock-jumped";
     case GOSSIP_NOTICE_STRANGER:
         return "stranger";
     case GOSSIP_NOTICE_REVIVED:

@@ -13,7 +13,8 @@
 
 enum {
     MARKS = sizeof(struct floor_marks) / sizeof(uint64_t),
-    SWEPT_ENTRIES = 128,
+    MARKS_LEAST = offsetof(struct floor_marks, counts_pages) / sizeof(uint64_t),
+    SWEPT_ENTRIES = 512,
     SWEPT_BYTES = 262144,
     ROW_BYTES = 256
 };
@@ -27,7 +28,8 @@ int floor_read_marks(struct gossip_table *table, uint32_t space, struct floor_ma
     struct reader reader = {blob.data, blob.size, 0, false};
     uint64_t marks[MARKS] = {0};
 
-    for (size_t i = 0; i < MARKS && found > 0; i++)
+    for (size_t i = 0; i < MARKS && found > 0 && (i < MARKS_LEAST || reader.offset < reader.size);
+         i++)
         marks[i] = read_varint(&reader);
     free(blob.data);
     memcpy(ret_marks, marks, sizeof(marks));
@@ -287,6 +289,29 @@ int floor_commit_save(struct gossip_node *node, struct floor_commit *commit)
     return error;
 }
 
+bool floor_has_reserve(const struct gossip_node *node)
+{
+    const struct gossip_table *table = node->floor.table;
+
+    return table != NULL && table->ops->size >= sizeof(*table->ops) && table->ops->need != NULL;
+}
+
+void floor_need(const struct gossip_node *node, enum gossip_need need)
+{
+    if (floor_has_reserve(node))
+        node->floor.table->ops->need(node->floor.table, need);
+}
+
+int floor_commit_prune(struct gossip_node *node, struct floor_commit *commit)
+{
+    int error;
+
+    floor_need(node, commit->changes.growth > 0 ? GOSSIP_NEED_KEEP : GOSSIP_NEED_PRUNE);
+    error = floor_commit_save(node, commit);
+    floor_need(node, GOSSIP_NEED_WRITE);
+    return error;
+}
+
 int floor_commit_apply(struct gossip_node *node, const struct floor_commit *commit)
 {
     int error = GOSSIP_OK;
@@ -358,7 +383,7 @@ int floor_sweep(struct gossip_node *node)
         result = sweep_events(node, &commit, &swept);
     commit.marks.is_littered = result != 0;
     if (result >= 0)
-        result = floor_commit_save(node, &commit);
+        result = floor_commit_prune(node, &commit);
     if (result >= 0)
         node->floor.swept = swept;
     floor_commit_clear(&commit);

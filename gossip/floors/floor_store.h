@@ -57,6 +57,14 @@ int floor_commit_remove(struct floor_commit *commit, struct gossip_dot dot);
 /* Saves the commit, and gives the node the new marks. */
 int floor_commit_save(struct gossip_node *node, struct floor_commit *commit);
 
+/* The same for a commit that removes something. It may use the store's reserve. */
+int floor_commit_prune(struct gossip_node *node, struct floor_commit *commit);
+
+/* Whether the store has the functions for room. The second says what the following saves are for.
+ */
+bool floor_has_reserve(const struct gossip_node *node);
+void floor_need(const struct gossip_node *node, enum gossip_need need);
+
 /* Gives the node the floors of a saved commit that has only raised them. */
 int floor_commit_apply(struct gossip_node *node, const struct floor_commit *commit);
 

@@ -3,9 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/hex.h"
 #include "gossip/floors/floor_store.h"
 #include "gossip/floors/proving.h"
 #include "gossip/members/cuts.h"
+#include "gossip/state/outbox.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
 
@@ -61,32 +63,78 @@ static int give_authors(struct gossip_node *node, const struct place *after, str
     return GOSSIP_OK;
 }
 
-static int add_kept(struct gossip_node *node, struct kept_event *event, struct writer *page)
+static int add_bare(const struct kept_event *event, struct writer *page)
 {
-    int error = kept_get_links(kept_of(node), event);
-    size_t start;
+    size_t start = page_begin(page, place_key(&event->place)[0] == '\0' ? PAGE_COPY : PAGE_VALUE);
 
-    if (error < 0)
-        return error;
-    start = page_begin(page, place_key(&event->place)[0] == '\0' ? PAGE_COPY : PAGE_VALUE);
     excerpt_write(&event->excerpt, page);
     page_end(page, start);
     return page->failed ? GOSSIP_ERR_NOMEM : 1;
 }
 
-static int give_kept(struct gossip_node *node, const struct place *after, struct writer *page)
+static int add_kept(struct gossip_node *node, struct kept_event *event, struct writer *page)
 {
-    struct kept_event event = {.place = *after};
+    int error = kept_get_links(kept_of(node), event);
+
+    return error < 0 ? error : add_bare(event, page);
+}
+
+static int give_kept(struct gossip_node *node, const struct query *query, struct writer *page)
+{
+    struct kept_event event = {.place = query->after};
+    bool is_bare = query->kind == QUERY_BARE;
     int result = 1;
 
-    while (result > 0 && page->size < PAGE_ENOUGH) {
+    while (result > 0 && page->size < (is_bare ? PAGE_LARGE : PAGE_ENOUGH)) {
         result = kept_next(kept_of(node), NULL, &event);
         if (result > 0)
-            result = add_kept(node, &event, page);
+            result = is_bare ? add_bare(&event, page) : add_kept(node, &event, page);
     }
     if (result > 0)
-        add_next(page, QUERY_KEPT, &event.place);
+        add_next(page, query->kind, &event.place);
     kept_event_clear(&event);
+    return result;
+}
+
+/* An entry's value is the number of its users, and the links. */
+static int add_links(void *context, const struct gossip_entry *entry)
+{
+    struct writer *page = context;
+    char seal[2 * GOSSIP_SIGNATURE_SIZE + 1];
+    struct place place;
+    size_t start;
+
+    if (entry->key_size != LINKS_KEY_SIZE + 1 || entry->value_size == 0)
+        return GOSSIP_ERR_DAMAGED;
+    start = page_begin(page, PAGE_LINKS);
+    writer_reserve(page, LINKS_KEY_SIZE + entry->value_size);
+    write_bytes(page, entry->key, LINKS_KEY_SIZE);
+    write_bytes(page, entry->value + 1, entry->value_size - 1);
+    page_end(page, start);
+    if (page->size < PAGE_LARGE)
+        return page->failed ? GOSSIP_ERR_NOMEM : 0;
+    hex_write(entry->key + GOSSIP_ID_SIZE, GOSSIP_SIGNATURE_SIZE, seal);
+    place_make(seal, entry->key, 0, &place);
+    add_next(page, QUERY_LINKS, &place);
+    return 1;
+}
+
+static int give_links(struct gossip_node *node, const struct place *after, struct writer *page)
+{
+    struct kept kept = kept_of(node);
+    uint8_t from[LINKS_KEY_SIZE + 1] = {[LINKS_KEY_SIZE] = UINT8_MAX};
+    int result;
+
+    if (after->size > 0) {
+        if (strlen(place_key(after)) != 2 * GOSSIP_SIGNATURE_SIZE ||
+            !hex_read(place_key(after), GOSSIP_SIGNATURE_SIZE, from + GOSSIP_ID_SIZE))
+            return GOSSIP_ERR_NOT_FOUND;
+        memcpy(from, place_author(after), GOSSIP_ID_SIZE);
+    }
+    result = kept.table->ops->scan(kept.table, SPACE_LINKS + kept.side, from,
+                                   after->size > 0 ? sizeof(from) : 0, add_links, page);
+    if (result == 0)
+        add_next(page, QUERY_BARE, &(struct place){0});
     return result;
 }
 
@@ -176,7 +224,7 @@ int give_page(struct gossip_node *node, const struct query *query, struct writer
     uint8_t version[PAGE_VERSION_SIZE];
     int error;
 
-    put_fixed(version, is_of_values ? cuts_sum(node) : marks->passed, 8);
+    put_fixed(version, is_of_values ? cuts_sum(node) : marks_version(marks), 8);
     put_fixed(version + 8, marks->taken, 8);
     page_add(page, PAGE_VERSION, version, sizeof(version));
     if (is_of_values)
@@ -185,8 +233,10 @@ int give_page(struct gossip_node *node, const struct query *query, struct writer
         error = GOSSIP_ERR_NOT_FOUND;
     else if (query->kind == QUERY_AUTHORS)
         error = give_authors(node, &query->after, page);
+    else if (query->kind == QUERY_LINKS)
+        error = give_links(node, &query->after, page);
     else
-        error = give_kept(node, &query->after, page);
+        error = give_kept(node, query, page);
     if (error < 0)
         return error;
     return page->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;

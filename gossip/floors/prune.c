@@ -10,6 +10,12 @@ enum {
     MEASURED_BYTES = 524288,
 
     ROW_BYTES = 72, /* What a stored event takes beside its body and its seal, about. */
+    /* SQLite's pages: their size, the room for rows in one, and what stays there of a longer row.
+     */
+    PAGE_BYTES = 4096,
+    PAGE_ROOM = 4061,
+    LOCAL_LEAST = 489,
+    INDEXED_BYTES = 14, /* Of ROW_BYTES, the part in an index. */
     /* An event from further in the future was written by a wrong clock. */
     FUTURE_MS = 60000,
 };
@@ -21,14 +27,24 @@ struct slice {
     struct gossip_pruned *pruned;
     struct batch events; /* Copies: the store answers nothing else while it shows them. */
     size_t events_max;
+    unsigned flags;
+    bool overtakes; /* It has passed an event that a present member lacks. */
     struct raise raise;
     struct gossip_vclock allowed; /* What the members are known to allow. */
     uint64_t old_until;           /* The events up to this delivery number are old enough. */
 };
 
+/* Counts as if all events on its page were as large. */
 static uint64_t room_of(const struct gossip_event_record *event)
 {
-    return ROW_BYTES + event->body_size + (event->seal == NULL ? 0 : GOSSIP_SIGNATURE_SIZE);
+    uint64_t row = ROW_BYTES - INDEXED_BYTES + event->body_size +
+                   (event->seal == NULL ? 0 : GOSSIP_SIGNATURE_SIZE);
+    uint64_t local = row <= PAGE_ROOM ? row : LOCAL_LEAST + (row - LOCAL_LEAST) % (PAGE_BYTES - 4);
+
+    if (local > PAGE_ROOM)
+        local = LOCAL_LEAST;
+    return INDEXED_BYTES + PAGE_BYTES / (PAGE_ROOM / local) +
+           (row - local + PAGE_BYTES - 5) / (PAGE_BYTES - 4) * PAGE_BYTES;
 }
 
 struct measuring {
@@ -50,6 +66,11 @@ static int measure(struct gossip_node *node)
 {
     struct floor_marks *marks = &node->floor.marks;
 
+    if (!marks->counts_pages) {
+        marks->measured = marks->passed;
+        marks->bytes = 0;
+        marks->counts_pages = 1;
+    }
     return events_follow(&node->contexts, marks->measured, measure_event,
                          &(struct measuring){marks, marks->bytes + MEASURED_BYTES});
 }
@@ -138,10 +159,14 @@ static int ask_members(struct slice *slice, struct gossip_dot dot)
         is_alone = false;
         most = has > most ? has : most;
     }
-    if (least < dot.seq)
+    if (least < dot.seq && (slice->flags & PRUNE_FORCED) == 0)
         return GOSSIP_KEPT_MEMBER;
     if (!is_alone && most < dot.seq)
         return GOSSIP_KEPT_ONLY_COPY;
+    if (least < dot.seq) {
+        slice->overtakes = true;
+        least = GOSSIP_COUNTER_MAX;
+    }
     error = gossip_vclock_set(&slice->allowed, dot.author, is_alone || least < most ? least : most);
     return error < 0 ? error : GOSSIP_KEPT_NOTHING;
 }
@@ -168,7 +193,22 @@ static int judge(struct slice *slice, const struct gossip_event_record *event,
     return ask_members(slice, (struct gossip_dot){event->author, event->seq});
 }
 
-/* The same, and takes the event into the slice if it goes. An event behind a cut stays for its
+static int add_event(struct slice *slice, const struct gossip_event_record *event,
+                     const struct frame *frame)
+{
+    struct floor_marks *marks = &slice->raise.commit.marks;
+    int error = raise_over(slice->node, &slice->raise, event, frame);
+
+    if (error < 0)
+        return error;
+    slice->pruned->events++;
+    slice->pruned->bytes += room_of(event);
+    if (marks->last_gone < event->delivery)
+        marks->last_gone = event->delivery;
+    return GOSSIP_OK;
+}
+
+/* Judges an event, and takes it into the slice if it goes. An event behind a cut stays for its
  * author to write again, and holds up no other. */
 static int pass(struct slice *slice, const struct gossip_event_record *event)
 {
@@ -182,13 +222,9 @@ static int pass(struct slice *slice, const struct gossip_event_record *event)
         result = judge(slice, event, &frame);
         if (result != GOSSIP_KEPT_NOTHING)
             return result;
-        result = raise_over(slice->node, &slice->raise, event, &frame);
+        result = add_event(slice, event, &frame);
         if (result < 0)
             return result;
-        slice->pruned->events++;
-        slice->pruned->bytes += room_of(event);
-        if (marks->last_gone < event->delivery)
-            marks->last_gone = event->delivery;
     }
     marks->passed = event->delivery;
     marks->bytes -= room_of(event) < marks->bytes ? room_of(event) : marks->bytes;
@@ -217,6 +253,81 @@ static int pass_some(struct slice *slice, size_t count)
     return has_more ? GOSSIP_KEPT_FOR_NOW : GOSSIP_KEPT_NOTHING;
 }
 
+static uint64_t floor_in(const struct slice *slice, uint32_t author)
+{
+    uint64_t floor = gossip_vclock_get(&slice->raise.floors, author);
+
+    return floor > 0 ? floor : slice->node->authors.items[author]->stored.floor;
+}
+
+/* Takes an author's oldest event, if another member has it and its causes are gone: 1 or 0. */
+static int take_oldest(struct slice *slice, uint32_t author)
+{
+    struct gossip_node *node = slice->node;
+    struct floor_marks *marks = &slice->raise.commit.marks;
+    uint64_t seq = floor_in(slice, author) + 1;
+    size_t index = slice->events.record_count;
+    const struct gossip_event_record *event;
+    const struct gossip_vclock *causes;
+    struct frame frame;
+    int result;
+
+    if (seq > author_have(node->authors.items[author]) ||
+        author_is_contested(node->authors.items[author], seq))
+        return 0;
+    result = ask_members(slice, (struct gossip_dot){author, seq});
+    if (result != GOSSIP_KEPT_NOTHING)
+        return result < 0 ? result : 0;
+    slice->events_max = SLICE_EVENTS;
+    result = events_read(&node->contexts, author, seq, seq, copy_event, slice);
+    if (result < 0 || slice->events.record_count == index)
+        return result < 0 ? result : 0;
+    event = &slice->events.records[index].as.event;
+    result = context_of_record(&node->contexts, event, &causes);
+    for (size_t i = 0; result >= 0 && i < causes->count; i++) {
+        uint64_t floor = floor_in(slice, causes->authors[i]);
+
+        if (causes->counters[i] > floor &&
+            !author_is_contested(node->authors.items[causes->authors[i]], floor + 1)) {
+            slice->events.record_count = index;
+            slice->events.record_bytes = slice->pruned->bytes;
+            return 0;
+        }
+    }
+    if (result >= 0)
+        result = frame_read(event->body, event->body_size, &frame) ? add_event(slice, event, &frame)
+                                                                   : GOSSIP_ERR_DAMAGED;
+    if (result >= 0 && event->delivery <= marks->measured)
+        marks->bytes -= room_of(event) < marks->bytes ? room_of(event) : marks->bytes;
+    return result < 0 ? result : 1;
+}
+
+/* After a partition, two full nodes each hold the other's events behind their own, which only they
+ * have. Neither could make room for the other by pruning in the order of delivery. */
+static int pass_behind(struct slice *slice)
+{
+    int result = 0;
+
+    slice->events.record_count = slice->events.record_bytes = 0;
+    for (uint32_t i = 0; i < slice->node->authors.count && result >= 0; i++) {
+        for (result = 1; result > 0 && !raise_is_full(&slice->raise);)
+            result = take_oldest(slice, i);
+    }
+    if (result < 0 || slice->pruned->events == 0)
+        return result < 0 ? result : GOSSIP_KEPT_ONLY_COPY;
+    slice->raise.commit.marks.skips++;
+    return GOSSIP_KEPT_FOR_NOW;
+}
+
+static bool has_overtaken(const struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.count; i++) {
+        if (holdings_is_overtaken(node, node->peers.items[i]))
+            return true;
+    }
+    return false;
+}
+
 static int run(struct slice *slice)
 {
     int kept = GOSSIP_KEPT_FOR_NOW;
@@ -228,12 +339,16 @@ static int run(struct slice *slice)
          slice->events.record_bytes < SLICE_BYTES && !raise_is_full(&slice->raise);
          count *= 2)
         kept = pass_some(slice, count);
+    if (kept == GOSSIP_KEPT_ONLY_COPY && slice->pruned->events == 0 &&
+        (slice->flags & PRUNE_FORCED) != 0)
+        kept = pass_behind(slice);
     if (kept < 0)
         return kept;
     if (slice->pruned->events == 0) {
         slice->node->floor.marks = slice->raise.commit.marks;
         return kept;
     }
+    slice->raise.commit.marks.is_forced = slice->overtakes || has_overtaken(slice->node);
     error = raise_save(slice->node, &slice->raise);
     if (error >= 0)
         return kept;
@@ -243,22 +358,24 @@ static int run(struct slice *slice)
 
 /* Nothing is pruned while a floor is given or taken, or while the node checks whether its store was
  * set back, or whether it is alone. */
-static bool is_busy(const struct gossip_node *node, const struct gossip_retention *retention)
+static bool is_busy(const struct gossip_node *node, const struct gossip_retention *retention,
+                    unsigned flags)
 {
-    return node->floor.is_taking || node->floor.still_ms > node->now_ms ||
+    return node->floor.is_taking ||
+           (node->floor.still_ms > node->now_ms && (flags & PRUNE_IMPATIENT) == 0) ||
            !start_is_over(&node->amnesia) ||
            (node->peers.count == 0 && node->now_ms - node->start_ms < retention->alone_ms);
 }
 
-int prune_slice(struct gossip_node *node, const struct gossip_retention *retention,
+int prune_slice(struct gossip_node *node, const struct gossip_retention *retention, unsigned flags,
                 uint64_t wall_ms, struct gossip_pruned *pruned)
 {
     struct slice slice = {
-        .node = node, .retention = retention, .wall_ms = wall_ms, .pruned = pruned};
+        .node = node, .retention = retention, .flags = flags, .wall_ms = wall_ms, .pruned = pruned};
     int result;
 
     pruned->kept = GOSSIP_KEPT_BUSY;
-    if (is_busy(node, retention))
+    if (is_busy(node, retention, flags))
         return GOSSIP_OK;
     pruned->kept = GOSSIP_KEPT_FOR_NOW;
     /* A slice would read and remove all events that a taken floor has left below it. */
@@ -268,6 +385,9 @@ int prune_slice(struct gossip_node *node, const struct gossip_retention *retenti
     if (result != 0)
         return result < 0 ? result : GOSSIP_OK;
     raise_begin(node, &slice.raise);
+    slice.raise.values_max =
+        (size_t)(retention->values_max < SLICE_EVENTS ? retention->values_max : SLICE_EVENTS);
+    slice.raise.is_thinning = (flags & PRUNE_THINNING) != 0;
     result = run(&slice);
     raise_clear(&slice.raise);
     batch_clear(&slice.events);

@@ -7,9 +7,15 @@
 
 #include "gossip/state/state.h"
 
+enum prune_flag {
+    PRUNE_FORCED = 1,    /* By a limit: only the last copy of an event stays. */
+    PRUNE_IMPATIENT = 2, /* Also while a peer takes the floor. */
+    PRUNE_THINNING = 4,  /* See struct raise. key_index_prepare() must have succeeded. */
+};
+
 /* Prunes one slice, as gossip_prune() does; retention->keep_from stands for all readers. Errors as
  * in floor_store.h. */
-int prune_slice(struct gossip_node *node, const struct gossip_retention *retention,
+int prune_slice(struct gossip_node *node, const struct gossip_retention *retention, unsigned flags,
                 uint64_t wall_ms, struct gossip_pruned *pruned);
 
 /* Whether retention would keep a stored event if there were so many more newer ones: 1 or 0. In

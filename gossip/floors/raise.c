@@ -5,13 +5,15 @@
 
 #include "gossip/base/array.h"
 #include "gossip/floors/proving.h"
+#include "gossip/values/siblings.h"
 
 enum {
     /* A slice is full at either of these. Each excerpt changes a few scattered pages. */
     SLICE_EXCERPTS = 24,
     SLICE_READ_BYTES = 524288,
 
-    LOOKUP_BYTES = 4096, /* To look for a kept value counts as reading one page. */
+    DROPPED_AT_ONCE = 128, /* Kept values that raise_drop_deleted() looks at. */
+    LOOKUP_BYTES = 4096,   /* To look for a kept value counts as reading one page. */
 };
 
 struct raised_put {
@@ -45,8 +47,11 @@ void raise_clear(struct raise *raise)
 
 bool raise_is_full(const struct raise *raise)
 {
-    return raise->count + raise->floors.count >= SLICE_EXCERPTS ||
-           raise->read_size >= SLICE_READ_BYTES;
+    size_t most = raise->values_max == 0 ? SLICE_EXCERPTS : raise->values_max;
+
+    return raise->count + raise->floors.count >= most ||
+           raise->read_size >=
+               SLICE_READ_BYTES + (most > SLICE_EXCERPTS ? most * 3 * LOOKUP_BYTES : 0);
 }
 
 static int append(struct raise *raise, const struct raised_put *put)
@@ -202,6 +207,72 @@ static int compare_dots(const void *a, const void *b)
     return (x.seq > y.seq) - (x.seq < y.seq);
 }
 
+/* Whether key has a value now, or this one if dot is not NULL: 1 or 0. */
+static int is_present(struct gossip_node *node, const char *key, const struct gossip_dot *dot)
+{
+    struct siblings siblings = {0};
+    int result = siblings_find(node, key, &node->have, &siblings);
+
+    for (size_t i = 0; i < siblings.count && result == 0; i++) {
+        const struct keyed_event *event = &siblings.events[i];
+
+        result = !event->is_delete &&
+                 (dot == NULL || (event->dot.author == dot->author && event->dot.seq == dot->seq));
+    }
+    siblings_clear(&siblings);
+    return result;
+}
+
+/* Leaves out the puts that events above the floor replace. If a cut takes these events away, peers
+ * bring the values back: see audit.h. */
+static int thin(struct gossip_node *node, struct raise *raise)
+{
+    for (size_t i = raise->count; i-- > 0;) {
+        const struct raised_put *put = &raise->puts[i];
+        const char *key = place_key(&put->place);
+        int stays = put->is_removed || key[0] == '\0' ? 1 : is_present(node, key, &put->dot);
+
+        if (stays < 0)
+            return stays;
+        if (stays)
+            continue;
+        raise->puts[i] = raise->puts[--raise->count];
+        raise->commit.marks.is_thinned = 1;
+    }
+    return GOSSIP_OK;
+}
+
+int raise_drop_deleted(struct gossip_node *node, struct place *place)
+{
+    struct kept_event kept = {.place = *place};
+    struct floor_commit commit;
+    int more = 1;
+    int error = GOSSIP_OK;
+
+    floor_commit_begin(node, kept_of(node), &commit);
+    for (size_t i = 0;
+         i < DROPPED_AT_ONCE && error >= 0 && (more = kept_next(kept_of(node), NULL, &kept)) > 0;
+         i++) {
+        const char *key = place_key(&kept.place);
+        uint32_t author = authors_find(&node->authors, kept.excerpt.author);
+
+        /* The owner of a value behind a cut may still write it again. */
+        error = key[0] == '\0' || author == NO_AUTHOR ||
+                        author_is_contested(node->authors.items[author], kept.excerpt.seq)
+                    ? 1
+                    : is_present(node, key, NULL);
+        if (error == 0)
+            error = kept_remove(&commit.changes, &kept);
+    }
+    commit.marks.is_thinned = 1;
+    if (error >= 0 && more >= 0 && commit.changes.growth < 0)
+        error = floor_commit_prune(node, &commit);
+    *place = kept.place;
+    kept_event_clear(&kept);
+    floor_commit_clear(&commit);
+    return error < 0 ? error : more;
+}
+
 /* Goes along each author's chain, so that the puts under one seal share the work for its links. */
 static int add_puts(struct gossip_node *node, struct raise *raise)
 {
@@ -231,8 +302,10 @@ static int add_puts(struct gossip_node *node, struct raise *raise)
 
 int raise_save(struct gossip_node *node, struct raise *raise)
 {
-    int error = add_puts(node, raise);
+    int error = raise->is_thinning ? thin(node, raise) : GOSSIP_OK;
 
+    if (error >= 0)
+        error = add_puts(node, raise);
     for (size_t i = 0; i < raise->floors.count && error >= 0; i++) {
         struct gossip_dot dot = {raise->floors.authors[i], raise->floors.counters[i]};
 
@@ -244,6 +317,6 @@ int raise_save(struct gossip_node *node, struct raise *raise)
     if (!node->floor.exists)
         raise->commit.marks.is_littered = 1;
     if (error >= 0)
-        error = floor_commit_save(node, &raise->commit);
+        error = floor_commit_prune(node, &raise->commit);
     return error < 0 ? error : floor_commit_apply(node, &raise->commit);
 }

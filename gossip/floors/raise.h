@@ -19,6 +19,8 @@ struct raise {
     size_t count;
     size_t capacity;
     struct gossip_vclock sealed; /* The seals that its excerpts may lead to. */
+    size_t values_max;           /* 0: the default. */
+    bool is_thinning;            /* It keeps only present values. */
     size_t read_size;            /* What it reads beside its own events, about. */
 };
 
@@ -34,5 +36,9 @@ bool raise_is_full(const struct raise *raise);
 
 /* Saves it. NOT_FOUND as in proving_write(). */
 int raise_save(struct gossip_node *node, struct raise *raise);
+
+/* For a store without room: removes some kept values of deleted keys, before the floor has reached
+ * their deletes. Goes on after *place. Returns 1 if more are left to look at. */
+int raise_drop_deleted(struct gossip_node *node, struct place *place);
 
 #endif

@@ -56,8 +56,8 @@ int revived_recount(struct gossip_node *node, struct recount *recount)
 {
     if (!node->floor.exists)
         return 1;
-    if (recount->passed != node->floor.marks.passed)
-        *recount = (struct recount){.passed = node->floor.marks.passed};
+    if (recount->passed != marks_version(&node->floor.marks))
+        *recount = (struct recount){.passed = marks_version(&node->floor.marks)};
     for (size_t i = 0; i < RECOUNTED_AT_ONCE; i++) {
         int found = kept_next_place(kept_of(node), &recount->place);
 

@@ -30,6 +30,7 @@ void take_destroy(struct gossip_node *node, struct take *take)
     gossip_vclock_clear(&take->floors);
     gossip_vclock_clear(&take->own);
     floor_commit_clear(&take->commit);
+    taken_links_clear(&take->links);
     free(take->authors);
     free(take);
 }
@@ -339,6 +340,20 @@ int take_accept(struct gossip_node *node, struct take *take)
 
 /* ---- Kept events. ---- */
 
+static bool is_bare(const struct excerpt *excerpt)
+{
+    return excerpt->link_count > 0 && excerpt->links == NULL;
+}
+
+static bool check_kept(const struct gossip_node *node, struct take *take,
+                       const struct author *author, const struct excerpt *excerpt)
+{
+    struct chain_owner owner = {node->identity->cluster, author->stored.key, author->stored.epoch};
+
+    return is_bare(excerpt) ? taken_links_check(&take->links, node->crypto, &owner, excerpt)
+                            : proving_check(node, owner.key, owner.epoch, excerpt);
+}
+
 int take_kept(struct gossip_node *node, struct take *take, const struct page_item *item)
 {
     struct author *author;
@@ -354,7 +369,7 @@ int take_kept(struct gossip_node *node, struct take *take, const struct page_ite
     if (author == NULL || (excerpt.seq > gossip_vclock_get(&take->floors, author->stored.number) &&
                            !author_is_contested(author, excerpt.seq)))
         return GOSSIP_ERR_FORGED;
-    if (!proving_check(node, author->stored.key, author->stored.epoch, &excerpt))
+    if (!check_kept(node, take, author, &excerpt))
         return excerpt.seal == NULL && author_is_contested(author, excerpt.seq) ? GOSSIP_OK
                                                                                 : GOSSIP_ERR_FORGED;
     if (gossip_vclock_get(&take->own, author->stored.number) != 0) {
@@ -366,13 +381,21 @@ int take_kept(struct gossip_node *node, struct take *take, const struct page_ite
     stays = excerpt.seq > author->stored.floor || item->kind == PAGE_COPY
                 ? 1
                 : kept_has(kept_of(node), &place);
-    return stays <= 0 ? stays : kept_add(&take->commit.changes, &place, &excerpt);
+    if (stays <= 0)
+        return stays;
+    take->unsaved += item->size;
+    if (!is_bare(&excerpt))
+        return kept_add(&take->commit.changes, &place, &excerpt);
+    taken_links_use(&take->links, &excerpt);
+    return kept_add_bare(&take->commit.changes, &place, &excerpt);
 }
 
 void take_end(struct gossip_node *node, struct take *take)
 {
     assert(take->state == TAKE_KEPT);
-    take->state = node->floor.exists ? TAKE_MERGING : TAKE_TURNING;
+    take->state = take->links.count > 0 ? TAKE_LINKING
+                  : node->floor.exists  ? TAKE_MERGING
+                                        : TAKE_TURNING;
     take->place.size = 0;
     for (size_t i = 0; i < take->own.count; i++)
         diverged_end(node, node->authors.items[take->own.authors[i]]);
@@ -389,7 +412,17 @@ static int save_kept(struct gossip_node *node, struct take *take)
     take->commit.marks.is_littered = 1;
     error = floor_commit_save(node, &take->commit);
     kept_changes_clear(&take->commit.changes);
+    take->unsaved = 0;
     return error;
+}
+
+static int save_links(struct gossip_node *node, struct take *take)
+{
+    int more = taken_links_save(&take->links, &take->commit.changes);
+
+    if (more == 0)
+        take->state = node->floor.exists ? TAKE_MERGING : TAKE_TURNING;
+    return more < 0 ? more : save_kept(node, take);
 }
 
 /* Copies stay, and so does what is behind a cut: its author may still write it again. */
@@ -524,6 +557,7 @@ static int turn(struct gossip_node *node, struct take *take)
     marks->kept = take->kept;
     marks->sum = take->sum;
     marks->taken++;
+    marks->is_forced = marks->is_forced || take->is_forced;
     marks->measured = marks->passed;
     marks->bytes = 0;
     marks->is_littered = 1;
@@ -549,11 +583,12 @@ bool take_has_work(const struct gossip_node *node, const struct take *take)
     if (take->state == TAKE_DONE)
         return false;
     if (take->commit.changes.table.count > 0)
-        return true;
+        return !take->shares_commits || take->state != TAKE_KEPT || take->unsaved >= PAGE_LARGE / 2;
     if (take->state == TAKE_TURNING)
         return !reissue->has_diverged || node->has_left ||
                (!reissue->is_due && reissue->waiting_count == 0);
-    return take->state == TAKE_SWEEPING || take->state == TAKE_MERGING;
+    return take->state == TAKE_SWEEPING || take->state == TAKE_LINKING ||
+           take->state == TAKE_MERGING;
 }
 
 bool take_turns_next(const struct take *take)
@@ -568,6 +603,8 @@ int take_work(struct gossip_node *node, struct take *take)
     assert(take_has_work(node, take));
     if (take->commit.changes.table.count > 0)
         return save_kept(node, take);
+    if (take->state == TAKE_LINKING)
+        return save_links(node, take);
     if (take->state == TAKE_MERGING)
         return merge(node, take);
     if (take->state == TAKE_TURNING)

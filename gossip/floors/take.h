@@ -19,11 +19,13 @@
 #define GOSSIP_TAKE_H
 
 #include "gossip/floors/floor_store.h"
+#include "gossip/floors/taken_links.h"
 
 enum take_state {
     TAKE_AUTHORS,  /* It gathers the authors, in memory. */
     TAKE_SWEEPING, /* It empties the spare side. */
     TAKE_KEPT,     /* It gathers the other node's kept events. */
+    TAKE_LINKING,  /* It saves the links that these share. */
     TAKE_MERGING,  /* It adds our own. */
     TAKE_TURNING,  /* It waits until our own forked events are written again. */
     TAKE_DONE,     /* The store has the floor. The node must be made again. */
@@ -40,10 +42,14 @@ struct take {
     struct gossip_vclock own;    /* Those of own authors whose chains it replaces. */
     bool has_other_branch;       /* As take_has_other_branch(), once it is accepted. */
     struct floor_commit commit;
-    struct place place; /* Of the last kept event that was looked at. */
-    uint64_t kept;      /* Events on the spare side. */
-    uint64_t sum;       /* Their floor_marks.sum. */
-    uint64_t skipped;   /* When done: events that were never delivered here. */
+    size_t unsaved;           /* Bytes of the items in it. */
+    struct taken_links links; /* The caller adds them, before the first kept event. */
+    bool is_forced;           /* The caller sets it: as in struct floor_marks. */
+    bool shares_commits;      /* The same: small pages wait for more before they are saved. */
+    struct place place;       /* Of the last kept event that was looked at. */
+    uint64_t kept;            /* Events on the spare side. */
+    uint64_t sum;             /* Their floor_marks.sum. */
+    uint64_t skipped;         /* When done: events that were never delivered here. */
 };
 
 int take_begin(struct take **ret_take);

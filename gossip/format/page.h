@@ -10,6 +10,7 @@
 enum {
     PLACE_MAX = GOSSIP_VALUE_KEY_MAX + 1 + GOSSIP_ID_SIZE + 8,
     PAGE_ENOUGH = 30000, /* A page of this size gets no further item. */
+    PAGE_LARGE = 240000, /* The same for QUERY_LINKS and QUERY_BARE. */
     PAGE_MAX = 4 << 20,  /* Room for the largest event of an author that has named 100,000. */
 };
 
@@ -34,6 +35,9 @@ enum query_kind {
     QUERY_KEPT = 2,    /* What is kept below the floor, after the place. */
     QUERY_PLACES = 3,  /* The places of the present values, after the place. */
     QUERY_VALUES = 4,  /* These values themselves. */
+    /* Instead of QUERY_KEPT, for peers that have RECEIPT_SHARES_LINKS. */
+    QUERY_LINKS = 5, /* The links that kept events share. The place has a seal in hex as its key. */
+    QUERY_BARE = 6,  /* As QUERY_KEPT, without these links. */
 };
 
 struct query {
@@ -51,7 +55,8 @@ enum page_item_kind {
     PAGE_VALUE = 4, /* The excerpt of a put. */
     PAGE_COPY = 5,  /* The excerpt of an event that was written again after a fork. */
     PAGE_PLACE = 6,
-    PAGE_NEXT = 7, /* A query. */
+    PAGE_NEXT = 7,  /* A query. */
+    PAGE_LINKS = 8, /* An author's id, a seal, and the links up to it. */
 };
 
 enum { PAGE_VERSION_SIZE = 16 };

@@ -80,6 +80,7 @@ int ancestor_find(struct gossip *gossip, const char *key, struct gossip_event *r
 {
     struct siblings siblings = {0};
     struct search search = {0};
+    struct kept_event kept = {0};
     bool is_found = false;
     int error = siblings_find(gossip->node, key, gossip_clock(gossip), &siblings);
 
@@ -104,7 +105,11 @@ int ancestor_find(struct gossip *gossip, const char *key, struct gossip_event *r
     siblings_clear(&siblings);
     gossip_vclock_clear(&search.clock);
     free(search.spared);
-    if (error == GOSSIP_ERR_PRUNED)
-        return 0; /* A value lies below the floor, so the events that it replaces are gone. */
+    /* A write below the floor may have replaced the ancestor. */
+    if (error >= 0 && !is_found && gossip->node->floor.exists)
+        error = kept_next(kept_of(gossip->node), key, &kept);
+    kept_event_clear(&kept);
+    if (error > 0 && !is_found)
+        return GOSSIP_ERR_PRUNED;
     return error < 0 ? error : is_found;
 }

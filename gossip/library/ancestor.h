@@ -9,7 +9,7 @@
 
 /* Call this right after gossip_values_open() has succeeded. Shows the ancestor as
  * gossip_event_get() does; below the floor, without clock and delivery number. Returns 1, or 0 if
- * there is none, or it is pruned. IO, DAMAGED, NOMEM. */
+ * there is none. PRUNED (there may have been one), IO, DAMAGED, NOMEM. */
 int ancestor_find(struct gossip *gossip, const char *key, struct gossip_event *ret_event);
 
 #endif

@@ -143,7 +143,7 @@ static int check_right(const struct gossip_node *node, const struct gossip_clust
 int remove_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                  const struct gossip_cluster *cluster)
 {
-    int error = check_writable(gossip);
+    int error = check_reserve(gossip);
 
     if (error >= 0)
         error = check_right(gossip->node, cluster);
@@ -155,7 +155,7 @@ int remove_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]
 int evict_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                 const struct gossip_cluster *cluster)
 {
-    return check_writable(gossip) >= 0 && !node_keeps_events(gossip->node)
+    return check_reserve(gossip) >= 0 && !node_keeps_events(gossip->node)
                ? GOSSIP_ERR_OBSERVER
                : remove_check(gossip, key, cluster);
 }

@@ -49,6 +49,7 @@ int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_m
         member.lacks = holdings_lacks(node, peer);
         member.version = peer->holdings.version;
         member.away_ms = absence_ms(node, peer);
+        member.is_overtaken = holdings_is_overtaken(node, peer);
     }
     member.name = certificate->name;
     memcpy(member.key, certificate->key, GOSSIP_KEY_SIZE);

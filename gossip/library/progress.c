@@ -238,10 +238,11 @@ int progress_follow_floor(struct gossip *gossip)
     bool may_miss = gossip->progress.count == 0;
     int error = GOSSIP_OK;
 
-    if (gone == known->last_gone && marks->passed == known->passed && marks->taken == known->taken)
+    if (gone == known->last_gone && marks_version(marks) == marks_version(known) &&
+        marks->taken == known->taken)
         return GOSSIP_OK;
     /* A taken floor leaves events before the last one that is gone. Pruning takes them later. */
-    if (gone == known->last_gone)
+    if (gone == known->last_gone && marks->skips == known->skips)
         gone = marks->passed > known->passed && marks->passed < gone ? marks->passed : 0;
     /* A cursor of another node may cover events with later delivery numbers. */
     if (gossip->progress.count > 0)

@@ -13,6 +13,13 @@ int check_writable(const struct gossip *gossip)
     return gossip->read_only ? GOSSIP_ERR_FULL : GOSSIP_OK;
 }
 
+int check_reserve(const struct gossip *gossip)
+{
+    int error = check_writable(gossip);
+
+    return error == GOSSIP_ERR_FULL && gossip->node->has_reserve ? GOSSIP_OK : error;
+}
+
 static int settle(struct gossip *gossip, int error, enum gossip_verdict verdict)
 {
     gossip->deadline_ms = 0;
@@ -31,6 +38,7 @@ int service_take_record(struct gossip *gossip, const uint8_t *bytes, size_t size
     enum gossip_verdict verdict = GOSSIP_DATAGRAM_NO_ROOM;
     int error = gossip_node_import(gossip->node, &block, &verdict);
 
+    gossip->room.is_urgent = gossip->room.is_urgent || bytes[0] == GOSSIP_SIGNED_EVICTION;
     return settle(gossip, error, verdict);
 }
 
@@ -48,7 +56,10 @@ int service_take_cluster(struct gossip *gossip, const struct gossip_cluster *clu
 
 int service_save(struct gossip *gossip)
 {
+    uint64_t falls = gossip->falls;
     int error = gossip_run(gossip);
 
-    return error < 0 ? error : check_writable(gossip);
+    if (error >= 0)
+        error = check_reserve(gossip);
+    return error >= 0 && gossip->falls != falls ? GOSSIP_ERR_FULL : error;
 }

@@ -21,20 +21,21 @@ enum {
 
 bool retention_read(const struct gossip_retention *given, struct gossip_retention *ret_retention)
 {
-    return options_read(ret_retention, sizeof(*ret_retention), RETENTION_LEAST, given);
+    return options_read(ret_retention, sizeof(*ret_retention), RETENTION_LEAST, given) &&
+           ret_retention->flags <= GOSSIP_KEEP_AFTER_ARRIVAL;
 }
 
 static bool may_sweep(const struct gossip *gossip)
 {
     const struct gossip_node *node = gossip->node;
 
-    return node->floor.marks.is_littered && !node->floor.is_taking && !gossip->read_only &&
+    return node->floor.marks.is_littered && !node->floor.is_taking && !node_saves_nothing(node) &&
            gossip->options.transport != NULL && gossip->sweep_retry_ms <= node->now_ms;
 }
 
 bool retention_has_work(const struct gossip *gossip)
 {
-    return gap_has_work(gossip->node) || may_sweep(gossip);
+    return gap_has_work(gossip->node) || may_sweep(gossip) || room_has_work(gossip);
 }
 
 static int take_floor(struct gossip *gossip, struct gossip_notice *ret_notice)
@@ -66,15 +67,17 @@ int retention_work(struct gossip *gossip)
     if (!node->floor.is_taking)
         saving_end(gossip);
     if (result == GOSSIP_ERR_FULL) {
-        gossip->sweep_retry_ms = node->now_ms + RETRY_MS;
+        if (!node->floor.is_taking)
+            gossip->sweep_retry_ms = node->now_ms + RETRY_MS;
         return service_fall_read_only(gossip);
     }
     if (result <= 0)
-        return result;
+        return result < 0 ? result : room_work(gossip);
     notice_push(gossip, &notice);
     if (notice.kind != GOSSIP_NOTICE_FLOOR)
         return GOSSIP_OK;
     gossip->deadline_ms = 0;
+    gossip->room.wanted = 0;
     return service_make_again(gossip);
 }
 
@@ -89,11 +92,37 @@ static bool waits_with_once(const struct gossip *gossip)
     return false;
 }
 
+bool retention_must_wait(const struct gossip *gossip, bool ignores_exports)
+{
+    return (gossip->exports > 0 && gossip->exports_end_ms > gossip->node->now_ms &&
+            !ignores_exports) ||
+           waits_with_once(gossip);
+}
+
+static int prune(struct gossip *gossip, struct gossip_retention *retention,
+                 struct gossip_pruned *pruned)
+{
+    struct gossip_time *time = gossip->options.time;
+    uint64_t arrived = UINT64_MAX;
+    int error = GOSSIP_OK;
+
+    if (retention->keep_ms > 0 && (retention->flags & GOSSIP_KEEP_AFTER_ARRIVAL) != 0)
+        error = arrivals_look(gossip->node, &gossip->arrivals, retention->keep_ms,
+                              time->ops->wall_ms(time), gossip->started_at, &arrived);
+    if (gossip->arrivals.jumped_ms > 0)
+        notice_push(gossip, &(struct gossip_notice){.kind = GOSSIP_NOTICE_CLOCK_JUMPED,
+                                                    .number = gossip->arrivals.jumped_ms});
+    gossip->arrivals.jumped_ms = 0;
+    if (arrived < gossip->node->delivery &&
+        retention->keep_events < gossip->node->delivery - arrived)
+        retention->keep_events = gossip->node->delivery - arrived;
+    return error < 0 ? error : room_prune(gossip, retention, 0, pruned);
+}
+
 int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
                  struct gossip_pruned *ret_pruned)
 {
     struct gossip_pruned pruned = {.size = ret_pruned->size, .kept = GOSSIP_KEPT_FOR_NOW};
-    struct gossip_time *time = gossip->options.time;
     struct gossip_node *node = gossip->node;
     struct gossip_retention retention;
     int error = node_keeps_events(node) ? check_readable(gossip) : GOSSIP_ERR_OBSERVER;
@@ -110,11 +139,11 @@ int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
         retention.keep_from = gossip->after + 1;
     if (!node->receipts.are_wanted)
         gossip_members_ask(gossip);
-    if ((gossip->exports > 0 && gossip->exports_end_ms > node->now_ms) || waits_with_once(gossip))
+    if (retention_must_wait(gossip, false))
         pruned.kept = GOSSIP_KEPT_BUSY;
     /* After gossip_evict() the node is ahead of its store until the next run. */
     else if (node->taken || node->batch.record_count == 0)
-        error = prune_slice(node, &retention, time->ops->wall_ms(time), &pruned);
+        error = prune(gossip, &retention, &pruned);
     if (error < 0 && error != GOSSIP_ERR_FULL)
         service_survive(gossip, error);
     if (error >= 0)

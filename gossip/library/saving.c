@@ -193,6 +193,8 @@ int saving_work(struct gossip *gossip, const struct take *take)
     result = may_drop_values(node, take) && (last_gone > 0 || node->floor.marks.kept > 0);
     if (result == 0 && last_gone > 0)
         result = is_retained(gossip, take, last_gone);
+    if (result > 0)
+        result = room_has_export(gossip);
     if (result <= 0)
         return result;
     result = begin(gossip);

@@ -8,10 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossip/library/consumer.h"
-#include "gossip/state/museum.h"
 #include "gossip/base/options.h"
+#include "gossip/floors/floor_store.h"
+#include "gossip/library/consumer.h"
 #include "gossip/library/poison.h"
+#include "gossip/state/museum.h"
 #include "gossip/values/key_index.h"
 
 enum {
@@ -79,6 +80,7 @@ static int make_node(struct gossip *gossip, uint64_t boot_count)
     if (error < 0)
         return error;
     gossip_node_set_read_only(gossip->node, gossip->read_only);
+    room_brief(gossip);
     return GOSSIP_OK;
 }
 
@@ -141,6 +143,14 @@ static void push_own_notice(struct gossip *gossip, enum gossip_notice_kind kind)
     notice_push(gossip, &(struct gossip_notice){.kind = kind});
 }
 
+/* A try that finds room proves little. So only a saved event ends a full disk for the user. */
+static void tell_of_disk(struct gossip *gossip, bool is_full)
+{
+    if (gossip->is_told_full != is_full)
+        push_own_notice(gossip, is_full ? GOSSIP_NOTICE_DISK_FULL : GOSSIP_NOTICE_DISK_FREED);
+    gossip->is_told_full = is_full;
+}
+
 /*
  * Writes the side file, which shows whether the store was set back. It must never be behind the
  * store. So it is written before an own event past its mark, or one of a new epoch, is saved. After
@@ -194,6 +204,7 @@ static int count_start(struct gossip *gossip)
     struct gossip_effects effects;
     int error = gossip_node_take(gossip->node, &effects);
 
+    floor_need(gossip->node, GOSSIP_NEED_DELETE); /* Until the first batch. */
     if (error >= 0 && effects.record_count > 0)
         error = consumer_note(gossip);
     if (error >= 0 && effects.record_count > 0)
@@ -224,7 +235,7 @@ static int start_uncounted(struct gossip *gossip)
     gossip->is_uncounted = true;
     gossip->retry_after_ms = RETRY_MS;
     gossip->retry_ms = now_ms(gossip) + RETRY_MS;
-    push_own_notice(gossip, GOSSIP_NOTICE_DISK_FULL);
+    tell_of_disk(gossip, true);
     return make_node(gossip, boot);
 }
 
@@ -252,6 +263,8 @@ int service_create(const struct gossip_options *given, size_t index_every,
     error = copy_options(gossip, &options);
     if (error >= 0)
         error = make_node(gossip, 0);
+    if (error >= 0)
+        error = room_start(gossip);
     if (error >= 0)
         error = consumer_start(gossip);
     if (error >= 0 && !gossip->read_only)
@@ -485,12 +498,17 @@ static uint64_t later(uint64_t retry_after_ms)
 
 int service_fall_read_only(struct gossip *gossip)
 {
+    /* The deletes among the batch's publications get another try, with the reserve. */
+    if (!gossip->read_only && gossip->node->has_reserve)
+        gossip->next = gossip->first;
+    room_note_full(gossip);
+    gossip->falls++;
     if (!gossip->read_only) {
         bool soon = gossip->retry_after_ms > 0 && now_ms(gossip) - gossip->freed_ms < RETRY_MAX_MS;
 
         gossip->read_only = true;
         gossip->retry_after_ms = soon ? later(gossip->retry_after_ms) : RETRY_MS;
-        push_own_notice(gossip, GOSSIP_NOTICE_DISK_FULL);
+        tell_of_disk(gossip, true);
     }
     gossip->retry_ms = now_ms(gossip) + gossip->retry_after_ms;
     while (gossip->first != gossip->next)
@@ -542,6 +560,7 @@ static int try_writing(struct gossip *gossip)
 
     if (!gossip->read_only || gossip->retry_ms > now_ms(gossip))
         return GOSSIP_OK;
+    floor_need(gossip->node, GOSSIP_NEED_WRITE);
     error = gossip->is_uncounted ? count_late(gossip) : store->ops->save(store, &record, 1);
     if (error == GOSSIP_ERR_FULL) {
         gossip->retry_after_ms = later(gossip->retry_after_ms);
@@ -553,7 +572,7 @@ static int try_writing(struct gossip *gossip)
     gossip->read_only = false;
     gossip->freed_ms = now_ms(gossip);
     gossip_node_set_read_only(gossip->node, false);
-    push_own_notice(gossip, GOSSIP_NOTICE_DISK_FREED);
+    room_brief(gossip);
     return GOSSIP_OK;
 }
 
@@ -596,6 +615,9 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
         show(gossip, &effects);
     else
         ask(gossip, &effects);
+    floor_need(gossip->node, gossip->read_only || gossip->room.is_urgent ? GOSSIP_NEED_DELETE
+                                                                         : GOSSIP_NEED_WRITE);
+    gossip->room.is_urgent = false;
     error = effects.record_count > 0 ? consumer_note(gossip) : GOSSIP_OK;
     if (error >= 0 && effects.record_count > 0)
         error = write_side(gossip, false);
@@ -615,6 +637,8 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
         }
         if (error < 0 && !MUSEUM(GO_ON))
             return error;
+        if (!gossip->read_only && gossip->node->batch.event_count > 0)
+            tell_of_disk(gossip, false);
         gossip->saved = gossip->node->stats;
         /* The batch is saved, so it must not be dropped and tried again: any error is final. */
         error = write_side(gossip, true);
@@ -662,10 +686,12 @@ int gossip_run(struct gossip *gossip)
         return service_survive(gossip, error);
     for (unsigned i = 0; i < BATCHES_AT_ONCE && more; i++) {
         error = run_batch(gossip, &more);
+        floor_need(gossip->node, GOSSIP_NEED_WRITE);
         if (error >= 0)
             error = retention_work(gossip);
         if (error >= 0)
             error = tend_index(gossip);
+        more = more || (gossip->next != NULL && gossip_node_may_publish(gossip->node));
         if (error < 0)
             return service_survive(gossip, error);
         gossip->no_memory = 0;

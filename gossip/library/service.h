@@ -4,8 +4,10 @@
 #ifndef GOSSIP_SERVICE_H
 #define GOSSIP_SERVICE_H
 
+#include "gossip/floors/arrivals.h"
 #include "gossip/library/notices.h"
 #include "gossip/library/progress.h"
+#include "gossip/library/room.h"
 #include "gossip/library/saving.h"
 #include "gossip/state/state.h"
 
@@ -58,6 +60,8 @@ struct gossip {
     uint64_t retry_ms;
     uint64_t retry_after_ms; /* 0 until the disk is full for the first time. */
     uint64_t freed_ms;       /* When there was room again. */
+    bool is_told_full;       /* The last notice about the disk says that it is full. */
+    uint64_t falls;          /* Saves that have found no room. */
     bool is_uncounted;       /* This start is not saved, for lack of room: nothing is sent. */
     uint64_t counted_boot;   /* The boot of this start, when it is saved; 0: it is not. */
 
@@ -67,6 +71,8 @@ struct gossip {
 
     struct gossip_retention retention; /* options.retention points here. */
     struct saving saving;
+    struct room room;
+    struct arrivals arrivals;
 
     size_t exports;          /* Open exports. Nothing is pruned meanwhile, */
     uint64_t exports_end_ms; /* unless none of them is read until then. */
@@ -116,6 +122,9 @@ int service_fall_read_only(struct gossip *gossip);
 /* Reads a program's struct. False if its size is wrong. */
 bool retention_read(const struct gossip_retention *given, struct gossip_retention *ret_retention);
 
+/* Whether something in this process needs the oldest events for a moment. */
+bool retention_must_wait(const struct gossip *gossip, bool ignores_exports);
+
 /* Saves a slice of what concerns the floor, right after a batch. DAMAGED, IO, NOMEM. */
 bool retention_has_work(const struct gossip *gossip);
 int retention_work(struct gossip *gossip);
@@ -132,6 +141,9 @@ int check_readable(const struct gossip *gossip);
 
 /* Whether the node can take records in. FULL, and the errors of check_readable(). */
 int check_writable(const struct gossip *gossip);
+
+/* The same for an eviction, which may use the store's reserve. */
+int check_reserve(const struct gossip *gossip);
 
 /* Give the node a signed record, and the renewal and secret of a cluster's key if it has any. They
  * are saved by the next run. EXISTS (the node has the record), FORGED, LIMIT, and the errors of a
@@ -174,5 +186,9 @@ int import_block(struct gossip *gossip, const struct archive_block *block, uint6
 
 /* Commits what the node has made of the blocks so far. */
 int import_commit(struct gossip *gossip);
+
+/* Lets a listing with deletes leave out the keys that an earlier one has found deleted. */
+struct gossip_values;
+void values_skip_deleted(struct gossip_values *values);
 
 #endif

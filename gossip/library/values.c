@@ -22,8 +22,10 @@ enum {
 struct gossip_values {
     struct gossip *gossip;
     struct gossip_vclock clock; /* What the node held at the opening. */
+    uint64_t delivery;          /* The last one then. */
     enum gossip_match match;
     bool with_deletes;
+    bool skips; /* Past keys that are known to have no value. */
     char prefix[GOSSIP_VALUE_KEY_MAX + 1];
 
     char key[GOSSIP_VALUE_KEY_MAX + 1]; /* The key that was read last, or after which to begin. */
@@ -97,11 +99,16 @@ static int read_next_key(struct gossip_values *values)
 
     if (found >= 0)
         found = key_index_next_key(node, has_begun ? values->key : values->prefix, has_begun, key);
+    if (found > 0 && values->skips)
+        found = key_index_skip_deleted(node, values->delivery, key);
     if (found <= 0)
         return found;
     if (strncmp(key, values->prefix, strlen(values->prefix)) != 0)
         return 0;
     found = read_key(values, key);
+    if (found >= 0 && values->puts == 0 && values->skips && values->delivery == node->delivery &&
+        gossip_vclock_covers(&values->clock, &node->have))
+        found = key_index_note_deleted(node, key);
     return found < 0 ? found : 1;
 }
 
@@ -131,8 +138,10 @@ int gossip_values_open(struct gossip *gossip, const struct gossip_query *given,
     if (values == NULL)
         return GOSSIP_ERR_NOMEM;
     values->gossip = gossip;
+    values->delivery = gossip->node->delivery;
     values->match = query.match;
     values->with_deletes = query.with_deletes;
+    values->skips = !query.with_deletes;
     memcpy(values->prefix, query.key, strlen(query.key) + 1);
     if (query.after != NULL)
         memcpy(values->key, query.after, strlen(query.after) + 1);
@@ -147,6 +156,11 @@ int gossip_values_open(struct gossip *gossip, const struct gossip_query *given,
     }
     *ret_values = values;
     return GOSSIP_OK;
+}
+
+void values_skip_deleted(struct gossip_values *values)
+{
+    values->skips = true;
 }
 
 static int read_frame(struct gossip_values *values, const struct keyed_event *event,
@@ -170,7 +184,7 @@ static int read_frame(struct gossip_values *values, const struct keyed_event *ev
 static bool is_overtaken(struct gossip_values *values)
 {
     const struct gossip_node *node = values->gossip->node;
-    uint64_t version = node->floor.marks.passed + node->floor.marks.taken;
+    uint64_t version = marks_version(&node->floor.marks) + node->floor.marks.taken;
 
     for (uint32_t i = 0; version != values->checked && i < node->authors.count; i++) {
         uint64_t seq = gossip_vclock_get(&values->clock, i);

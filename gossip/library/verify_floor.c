@@ -6,8 +6,6 @@
 #include "gossip/floors/floor_store.h"
 #include "gossip/floors/proving.h"
 
-enum { LINKS_KEY_SIZE = GOSSIP_ID_SIZE + GOSSIP_SIGNATURE_SIZE };
-
 struct check {
     struct gossip_node *node;
     verify_floor_report *report;

@@ -466,7 +466,7 @@ enum gossip_verdict cuts_take_eviction(struct gossip_node *node, struct wire_byt
     if (!eviction_verify(node->crypto, &node->keyring, &eviction, has_issuer ? &issuer : NULL))
         return renewals_miss(node, eviction.generation) ? GOSSIP_DATAGRAM_NO_ROOM
                                                         : GOSSIP_DATAGRAM_FORGED;
-    if (node->read_only)
+    if (node_saves_nothing(node))
         return GOSSIP_DATAGRAM_NO_ROOM;
     if (MUSEUM(FIRST_COMES) && museum_is_cut(node, eviction.key))
         return GOSSIP_DATAGRAM_DUPLICATE;
@@ -669,19 +669,4 @@ int cuts_close(struct gossip_node *node, uint32_t number, bool *ret_links,
         return result;
     *ret_links = true;
     return cuts_vouch(node, author, hash, ret_link);
-}
-
-uint64_t cuts_sum(const struct gossip_node *node)
-{
-    uint64_t sum = 0;
-
-    for (size_t i = 0; i < node->records.eviction_count; i++)
-        sum += get_fixed(node->records.evictions[i]->id, 8);
-    for (size_t i = 0; i < node->authors.count; i++) {
-        const struct author *author = node->authors.items[i];
-
-        if (author->proof != NULL)
-            sum += (get_fixed(author->stored.id, 8) | 1) * author->stored.cut;
-    }
-    return sum;
 }

@@ -69,7 +69,4 @@ int cuts_check_loaded(struct gossip_node *node);
 int cuts_close(struct gossip_node *node, uint32_t author, bool *ret_links,
                uint8_t ret_link[WIRE_LINK_SIZE]);
 
-/* A number that is the same at nodes that know the same cuts. */
-uint64_t cuts_sum(const struct gossip_node *node);
-
 #endif

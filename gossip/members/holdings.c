@@ -128,3 +128,18 @@ enum gossip_hold holdings_hold(const struct gossip_node *node, const struct peer
     return gossip_vclock_covers(&holdings->clock, &node->have) ? GOSSIP_HOLD_NONE
                                                                : GOSSIP_HOLD_LACKS;
 }
+
+bool holdings_is_overtaken(const struct gossip_node *node, const struct peer *peer)
+{
+    if (!node->floor.marks.is_forced || !holdings_takes_part(peer) ||
+        (peer->holdings.has_receipt && !holdings_keeps_events(node, peer)))
+        return false;
+    for (uint32_t i = 0; i < node->authors.count; i++) {
+        const struct author *author = node->authors.items[i];
+
+        if (gossip_vclock_get(&peer->holdings.clock, i) < author->stored.floor &&
+            !author_is_contested(author, author->stored.floor))
+            return true;
+    }
+    return false;
+}

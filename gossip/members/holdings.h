@@ -33,6 +33,9 @@ bool holdings_keeps_events(const struct gossip_node *node, const struct peer *pe
 /* Whether we keep events for it: it takes part, and is not absent. */
 bool holdings_is_present(const struct gossip_node *node, const struct peer *peer);
 
+/* Whether a limit has pruned events that it has not confirmed. */
+bool holdings_is_overtaken(const struct gossip_node *node, const struct peer *peer);
+
 /* Why it keeps this node from pruning. */
 enum gossip_hold holdings_hold(const struct gossip_node *node, const struct peer *peer);
 

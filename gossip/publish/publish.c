@@ -319,7 +319,9 @@ int publish_event(struct gossip_node *node, const struct gossip_input *input)
     }
     if (node->has_left)
         return result_after_leaving(node, input);
-    if (node->read_only)
+    if (input->terms != NULL && (input->terms->deletes || input->terms->leaves)
+            ? node_saves_nothing(node)
+            : node->read_only || node->is_at_limit)
         return result(node, ticket, GOSSIP_ERR_FULL, 0);
     if (size > node->payload_max)
         return result(node, ticket, GOSSIP_ERR_LIMIT, 0);

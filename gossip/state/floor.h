@@ -23,7 +23,18 @@ struct floor_marks {
     uint64_t is_littered; /* 1: events below the floor, or the other side, are still stored. */
     uint64_t sum;         /* Of kept_summand() over the kept events. */
     uint64_t began_ms;    /* floor_began() when the store got its first floor. */
+    /* 0.2.0 does not save the rest. */
+    uint64_t counts_pages; /* 1: bytes includes the room that is lost at the ends of pages. */
+    uint64_t is_forced;    /* 1: a limit has pruned events that a present member lacked. */
+    uint64_t is_thinned;   /* 1: values were dropped that only events above the floor replace. */
+    uint64_t skips;        /* Slices that have pruned events behind one that had to stay. */
 };
+
+/* Grows with each slice of pruning. */
+static inline uint64_t marks_version(const struct floor_marks *marks)
+{
+    return marks->passed + marks->skips;
+}
 
 struct floor {
     struct gossip_table *table; /* NULL: the store cannot have a floor, or keeps no events. */
@@ -42,6 +53,8 @@ enum receipt_flag {
     RECEIPT_SHOWS_VALUES = 4,
     RECEIPT_HAS_FLOOR = 8,
     RECEIPT_TAKES_VALUES = 16, /* It takes values below its floor on the word of others. */
+    RECEIPT_SHARES_LINKS = 32, /* It answers QUERY_LINKS and QUERY_BARE. */
+    RECEIPT_IS_FORCED = 64,    /* As in struct floor_marks. */
 };
 
 /* The sender's version stands above the flags. 0.2.0 leaves these bits zero. */

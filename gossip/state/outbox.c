@@ -80,8 +80,14 @@ int node_send(struct gossip_node *node, uint32_t number, enum message_kind kind,
 
 bool gossip_node_batch_is_full(const struct gossip_node *node)
 {
-    return !node->taken && (node->batch.record_bytes >= GOSSIP_BATCH_BYTES ||
+    return !node->taken && (node->batch.record_bytes >=
+                                (node->batch_bytes == 0 ? GOSSIP_BATCH_BYTES : node->batch_bytes) ||
                             node->batch.datagram_bytes >= GOSSIP_BATCH_BYTES);
+}
+
+bool node_saves_nothing(const struct gossip_node *node)
+{
+    return node->read_only && !node->has_reserve;
 }
 
 bool node_keeps_events(const struct gossip_node *node)
@@ -101,4 +107,19 @@ int node_save_record(struct gossip_node *node, const struct signed_record *signe
     if (record.as.signed_record.bytes == NULL)
         return GOSSIP_ERR_NOMEM;
     return batch_save(&node->batch, &record);
+}
+
+uint64_t cuts_sum(const struct gossip_node *node)
+{
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < node->records.eviction_count; i++)
+        sum += get_fixed(node->records.evictions[i]->id, 8);
+    for (size_t i = 0; i < node->authors.count; i++) {
+        const struct author *author = node->authors.items[i];
+
+        if (author->proof != NULL)
+            sum += (get_fixed(author->stored.id, 8) | 1) * author->stored.cut;
+    }
+    return sum;
 }

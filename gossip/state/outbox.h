@@ -26,4 +26,10 @@ int node_save_record(struct gossip_node *node, const struct signed_record *signe
  * moves its clock, but it writes no events and has none to show. */
 bool node_keeps_events(const struct gossip_node *node);
 
+/* Whether the disk is so full that not even a delete can be saved. */
+bool node_saves_nothing(const struct gossip_node *node);
+
+/* A number that is the same at nodes that know the same cuts. */
+uint64_t cuts_sum(const struct gossip_node *node);
+
 #endif

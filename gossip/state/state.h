@@ -62,6 +62,9 @@ struct gossip_node {
     uint64_t boot_id;
     uint8_t token_key[32];
     bool read_only;
+    bool has_reserve; /* While read_only, the store still takes deletes, evictions and the start. */
+    bool is_at_limit; /* Only deletes are published. */
+    size_t batch_bytes; /* A batch is full with so many bytes of records; 0: GOSSIP_BATCH_BYTES. */
 
     struct authors authors;
     uint32_t self;

@@ -355,7 +355,7 @@ enum gossip_verdict amnesia_receive_boot(struct gossip_node *node, uint32_t peer
         return GOSSIP_DATAGRAM_FORGED;
     if (greeting.message.boot_count <= node->amnesia.known_boot)
         return GOSSIP_DATAGRAM_DUPLICATE;
-    if (node->read_only)
+    if (node_saves_nothing(node))
         return GOSSIP_DATAGRAM_NO_ROOM; /* This node asks again later. */
     /* The next start counts on from here, so that the same boot is not evidence twice. */
     node->amnesia.known_boot = greeting.message.boot_count;
@@ -421,10 +421,11 @@ int amnesia_time(struct gossip_node *node)
 
     /* A node that has waited in vain asks the peers it meets later: evidence is never too late. */
     if (start_is_over(amnesia))
-        return amnesia->start == START_ALONE && !node->read_only ? ask_peers(node) : GOSSIP_OK;
+        return amnesia->start == START_ALONE && !node_saves_nothing(node) ? ask_peers(node)
+                                                                          : GOSSIP_OK;
     /* While the disk is full, answers of peers cannot be saved and would be missing later. So the
      * wait goes on. */
-    if (!node->read_only &&
+    if (!node_saves_nothing(node) &&
         (amnesia->end_ms <= node->now_ms || may_end_wait(node) || has_joined_itself(node)))
         return end_wait(node);
     return ask_peers(node);
@@ -433,7 +434,8 @@ int amnesia_time(struct gossip_node *node)
 uint64_t amnesia_deadline(const struct gossip_node *node)
 {
     const struct amnesia *amnesia = &node->amnesia;
-    uint64_t deadline = start_is_over(amnesia) || node->read_only ? UINT64_MAX : amnesia->end_ms;
+    uint64_t deadline =
+        start_is_over(amnesia) || node_saves_nothing(node) ? UINT64_MAX : amnesia->end_ms;
 
     if (amnesia->start == START_HEARD && node->now_ms + node->period_ms < deadline)
         deadline = node->now_ms + node->period_ms;
@@ -442,7 +444,7 @@ uint64_t amnesia_deadline(const struct gossip_node *node)
         amnesia->heard_ms + node->period_ms < deadline)
         deadline = amnesia->heard_ms + node->period_ms;
     for (size_t i = 0; i < amnesia->asked_count; i++) {
-        if (amnesia->start == START_OVER || (start_is_over(amnesia) && node->read_only))
+        if (amnesia->start == START_OVER || (start_is_over(amnesia) && node_saves_nothing(node)))
             break;
         if (!amnesia->asked[i].has_answered && may_be_asked(node, i) &&
             amnesia->asked[i].due_ms < deadline)

@@ -8,6 +8,7 @@
 #include "gossip/floors/revived.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/cuts.h"
+#include "gossip/state/outbox.h"
 #include "gossip/sync/pages.h"
 #include "gossip/values/key_index.h"
 
@@ -50,7 +51,7 @@ void audit_clear(struct gossip_node *node)
 
 bool audit_is_needed(const struct gossip_node *node)
 {
-    if (!node->floor.exists || node->floor.marks.taken > 0)
+    if (!node->floor.exists || node->floor.marks.taken > 0 || node->floor.marks.is_thinned)
         return node->floor.exists;
     for (size_t i = 0; i < node->authors.count; i++) {
         if (author_is_contested(node->authors.items[i], node->authors.items[i]->stored.floor))
@@ -92,7 +93,7 @@ static int ask(struct gossip_node *node, const struct query *query, uint64_t pau
 {
     struct audit *audit = node->audit;
 
-    audit->passed = node->floor.marks.passed;
+    audit->passed = marks_version(&node->floor.marks);
     fetch_page(node, &audit->fetch, query, pause_ms);
     return gossip_vclock_copy(&audit->clock, &node->peers.items[audit->fetch.peer]->holdings.clock);
 }
@@ -290,7 +291,8 @@ static int read_page(struct gossip_node *node, struct audit *audit)
     if (!has_same_cuts(node, &page) || !has_our_floor(node, peer))
         return GOSSIP_ERR_FORGED;
     /* Meanwhile we may have pruned an event that replaces one of these values. */
-    if (audit->fetch.query.kind == QUERY_VALUES && audit->passed != node->floor.marks.passed) {
+    if (audit->fetch.query.kind == QUERY_VALUES &&
+        audit->passed != marks_version(&node->floor.marks)) {
         next.kind = QUERY_VALUES;
         hold_floor(node, pause_ms);
     }

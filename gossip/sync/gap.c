@@ -10,6 +10,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
 #include "gossip/sync/pages.h"
+#include "gossip/sync/receipts.h"
 
 enum {
     /* For so many periods, other peers may bring the events. */
@@ -195,7 +196,7 @@ static int may_take(struct gossip_node *node, const struct peer *peer, const str
     if (is_unknown < 0)
         return is_unknown;
     may_skip_any = !node_keeps_events(node) || (is_unknown && !peer->absence.was_in_step) ||
-                   peer->holdings.is_trusted ||
+                   peer->holdings.is_trusted || take->is_forced ||
                    ((!MUSEUM(NEED_TWO) || have_all_pruned(node)) &&
                     (absence_was_long(node, peer) ||
                      node->now_ms - peer->holdings.gap_ms >= node->absent_ms / 2));
@@ -276,13 +277,18 @@ static int begin(struct gossip_node *node)
     gap->end_ms = node->now_ms + TAKE_MS + chosen->holdings.overtime_ms;
     fetch_start(node, chosen->number, &gap->fetch);
     fetch_page(node, &gap->fetch, &(struct query){.kind = QUERY_AUTHORS}, 0);
-    return take_begin(&gap->take);
+    /* Its flags say how it gives the floor, and whether a limit has forced that. */
+    return receipts_ask(node, chosen->number) < 0 ? GOSSIP_ERR_NOMEM : take_begin(&gap->take);
 }
 
 static int accept_floor(struct gossip_node *node, struct gap *gap)
 {
-    int result = may_take(node, node->peers.items[gap->fetch.peer], gap->take);
+    const struct peer *peer = node->peers.items[gap->fetch.peer];
+    int result;
 
+    gap->take->shares_commits = true;
+    gap->take->is_forced = (peer->holdings.flags & RECEIPT_IS_FORCED) != 0;
+    result = may_take(node, peer, gap->take);
     if (result <= 0)
         return result < 0 ? result : GOSSIP_ERR_PERMISSION;
     result = take_admit(node, gap->take, gap->fetch.peer);
@@ -315,6 +321,9 @@ static int read_item(struct gossip_node *node, struct gap *gap, const struct pag
         return item->kind == PAGE_PROOF || item->kind == PAGE_AUTHOR
                    ? take_author(node, gap->take, item)
                    : GOSSIP_ERR_FORGED;
+    if (gap->fetch.query.kind == QUERY_LINKS)
+        return item->kind == PAGE_LINKS ? taken_links_add(&gap->take->links, item)
+                                        : GOSSIP_ERR_FORGED;
     error = item->kind == PAGE_VALUE || item->kind == PAGE_COPY ? take_kept(node, gap->take, item)
                                                                 : GOSSIP_ERR_FORGED;
     return error < 0 ? error : fetch_charge(node, &gap->fetch, item);
@@ -334,20 +343,31 @@ static int read_page(struct gossip_node *node, struct gap *gap)
         if (result > 0)
             pause_ms = BUDGET_PAUSE_MS * (1 + page.size / PAGE_ENOUGH);
     }
+    /* With too many links for the memory, each value brings its own. */
+    if (result == GOSSIP_ERR_LIMIT && kind == QUERY_LINKS) {
+        taken_links_clear(&gap->take->links);
+        fetch_page(node, &gap->fetch, &(struct query){.kind = QUERY_KEPT}, 0);
+        return GOSSIP_OK;
+    }
     if (result < 0)
         return result;
     if (page.failed || (item.kind == PAGE_NEXT && !query_read(item.bytes, item.size, &next)))
         return GOSSIP_ERR_FORGED;
     /* Only the last page of a kind is short, so a peer cannot hold us up with empty ones. */
     if (next.kind == kind ? page.size < PAGE_ENOUGH
-                          : next.kind != (kind == QUERY_AUTHORS ? QUERY_KEPT : 0))
+                          : next.kind != (kind == QUERY_AUTHORS ? QUERY_KEPT
+                                          : kind == QUERY_LINKS ? QUERY_BARE
+                                                                : 0))
         return GOSSIP_ERR_FORGED;
     if (kind == QUERY_AUTHORS && next.kind == QUERY_KEPT)
         result = accept_floor(node, gap);
     if (result < 0)
         return result;
     fetch_clear(&gap->fetch);
-    if (next.kind == QUERY_AUTHORS || (next.kind == QUERY_KEPT && node_keeps_events(node)))
+    if (kind == QUERY_AUTHORS && next.kind == QUERY_KEPT &&
+        (node->peers.items[gap->fetch.peer]->holdings.flags & RECEIPT_SHARES_LINKS) != 0)
+        next = (struct query){.kind = QUERY_LINKS};
+    if (next.kind == QUERY_AUTHORS || (next.kind != 0 && node_keeps_events(node)))
         fetch_page(node, &gap->fetch, &next, pause_ms);
     else
         take_end(node, gap->take);

@@ -10,7 +10,8 @@
 #include "gossip/members/holdings.h"
 
 enum {
-    WINDOW_MAX = 64, /* The bits of a request. */
+    WINDOW_MAX = 64,       /* The bits of a request. */
+    WIDE_WINDOW_MAX = 256, /* For large pages, in several requests. */
     WINDOW_MIN = 8,
     ATTEMPTS_MAX = 20,
     /* For the first page of a floor. Nothing is lost yet, and another peer may answer. */
@@ -68,21 +69,32 @@ void fetch_page(struct gossip_node *node, struct fetch *fetch, const struct quer
     fetch->attempts = fetch->awaited = 0;
 }
 
-static int ask(struct gossip_node *node, struct fetch *fetch)
+static bool is_large(const struct query *query)
 {
-    size_t count = fetch->bytes == NULL ? WINDOW_MAX : chunks_of(fetch->size);
-    uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
-    struct writer message = {bytes, sizeof(bytes), 0, false};
-    uint64_t wanted = 0;
-    size_t first = 0;
+    return query->kind == QUERY_LINKS || query->kind == QUERY_BARE;
+}
+
+/* The window of large pages doubles until the first loss. */
+static void adapt_window(struct fetch *fetch)
+{
+    unsigned most = is_large(&fetch->query) ? WIDE_WINDOW_MAX : WINDOW_MAX;
 
     if (fetch->awaited > fetch->window / 2 && fetch->window > WINDOW_MIN)
         fetch->window /= 2;
-    else if (fetch->awaited == 0 && fetch->window < WINDOW_MAX)
-        fetch->window++;
-    while (fetch->has[first])
-        first++;
-    fetch->awaited = 0;
+    else if (fetch->awaited == 0)
+        fetch->window += is_large(&fetch->query) && !fetch->has_lost ? fetch->window : 1;
+    if (fetch->window > most)
+        fetch->window = most;
+    fetch->has_lost = fetch->has_lost || fetch->awaited > fetch->window / 4;
+}
+
+/* Asks for the missing ones of WINDOW_MAX chunks, as far as the window goes. */
+static int ask_from(struct gossip_node *node, struct fetch *fetch, size_t first, size_t count)
+{
+    uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
+    struct writer message = {bytes, sizeof(bytes), 0, false};
+    uint64_t wanted = 0;
+
     for (size_t i = 0; i < WINDOW_MAX && first + i < count && fetch->awaited < fetch->window; i++) {
         wanted |= (uint64_t)!fetch->has[first + i] << i;
         fetch->awaited += !fetch->has[first + i];
@@ -91,9 +103,27 @@ static int ask(struct gossip_node *node, struct fetch *fetch)
     write_fixed(&message, first, 2);
     write_fixed(&message, wanted, 8);
     query_write(&fetch->query, &message);
+    return wanted == 0 ? GOSSIP_OK
+                       : node_send(node, fetch->peer, MESSAGE_PAGE_ASK, bytes, message.size);
+}
+
+static int ask(struct gossip_node *node, struct fetch *fetch)
+{
+    size_t count = fetch->bytes == NULL ? WIDE_WINDOW_MAX : chunks_of(fetch->size);
+    size_t first = 0;
+    int error;
+
+    adapt_window(fetch);
+    while (fetch->has[first])
+        first++;
+    fetch->awaited = 0;
     fetch->attempts++;
     fetch->due_ms = node->now_ms + fetch->attempts * peer_patience(node->peers.items[fetch->peer]);
-    return node_send(node, fetch->peer, MESSAGE_PAGE_ASK, bytes, message.size);
+    do {
+        error = ask_from(node, fetch, first, count);
+        first += WINDOW_MAX;
+    } while (error >= 0 && is_large(&fetch->query) && first < count);
+    return error;
 }
 
 int fetch_time(struct gossip_node *node, struct fetch *fetch)
@@ -203,7 +233,7 @@ static struct offered_page *place_for(struct gossip_node *node, uint32_t peer)
 static int write_page(struct gossip_node *node, const struct query *query,
                       struct offered_page *offered)
 {
-    bool is_of_floor = query->kind == QUERY_AUTHORS || query->kind == QUERY_KEPT;
+    bool is_of_floor = query->kind != QUERY_PLACES && query->kind != QUERY_VALUES;
     struct writer *page = &offered->page;
     int error = give_page(node, query, page);
 

@@ -27,8 +27,9 @@ struct fetch {
     uint64_t due_ms;
     unsigned attempts; /* Requests since the last new chunk. */
     unsigned window;   /* Chunks to ask for at once. */
-    unsigned awaited;  /* Of the last request. */
-    uint8_t *bytes;    /* NULL before the first chunk. */
+    bool has_lost;
+    unsigned awaited; /* Of the last request. */
+    uint8_t *bytes;   /* NULL before the first chunk. */
     size_t size;
     size_t missing; /* Chunks. */
     uint8_t hash[PAGE_HASH_SIZE];

@@ -7,6 +7,7 @@
 #include "gossip/members/members.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/state/museum.h"
+#include "gossip/state/outbox.h"
 
 /* A round has time for a few lost datagrams. Its answers grow old: events may move meanwhile. */
 enum { ROUND_PATIENCES = 4 };
@@ -120,7 +121,8 @@ bool reboot_receive(struct gossip_node *node, uint32_t number, const struct wire
 
 static bool is_asking(const struct gossip_node *node)
 {
-    return node->amnesia.reboot.is_unsure && node->amnesia.evidence == 0 && !node->read_only;
+    return node->amnesia.reboot.is_unsure && node->amnesia.evidence == 0 &&
+           !node_saves_nothing(node);
 }
 
 int reboot_time(struct gossip_node *node)

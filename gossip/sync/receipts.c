@@ -33,8 +33,7 @@ void receipts_want(struct gossip_node *node)
     receipts->pause_ms = FIRST_PAUSE_MS;
 }
 
-/* Asks about the next authors of which the peer has not confirmed all. */
-static int ask(struct gossip_node *node, uint32_t number)
+int receipts_ask(struct gossip_node *node, uint32_t number)
 {
     struct holdings *holdings = &node->peers.items[number]->holdings;
     uint8_t bytes[AUTHORS_MAX * ASKED_SIZE];
@@ -116,7 +115,7 @@ int receipts_review(struct gossip_node *node, uint32_t number, bool is_old)
     else
         is_due = is_long_ago && !peer->in_step && node->authors.count > AUTHORS_MAX &&
                  is_in_doubt(node, holdings);
-    return is_due ? ask(node, number) : audit_review(node, number);
+    return is_due ? receipts_ask(node, number) : audit_review(node, number);
 }
 
 /* A store that was copied or restored may hold other values with the same counts. So the revision
@@ -135,7 +134,8 @@ static unsigned own_flags(const struct gossip_node *node)
         return RECEIPT_TAKES_FLOORS;
     return RECEIPT_KEEPS_EVENTS | (node->floor.table == NULL ? 0 : RECEIPT_TAKES_FLOORS) |
            (node->keys == NULL ? 0 : RECEIPT_SHOWS_VALUES) |
-           (node->floor.exists ? RECEIPT_HAS_FLOOR : 0) |
+           (node->floor.exists ? RECEIPT_HAS_FLOOR : 0) | RECEIPT_SHARES_LINKS |
+           (node->floor.marks.is_forced ? RECEIPT_IS_FORCED : 0) |
            (audit_is_needed(node) ? RECEIPT_TAKES_VALUES : 0);
 }
 
@@ -191,6 +191,22 @@ enum gossip_verdict receipts_answer(struct gossip_node *node, uint32_t peer, str
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
+/* A peer tells of a later event than was asked for if it has pruned that one, so no hash can be
+ * compared. A node without room believes it of other members' events. Else it could neither prune
+ * them nor take the peer's floor. */
+static int note_pruned(struct gossip_node *node, struct peer *peer,
+                       const struct digest_entry *entry)
+{
+    uint32_t number = authors_find(&node->authors, entry->id);
+    const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
+
+    if (author == NULL || !node->has_reserve || !(node->read_only || node->is_at_limit) ||
+        entry->have <= author_have(author) ||
+        memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
+        return GOSSIP_OK;
+    return gossip_vclock_set(&peer->holdings.clock, number, author_have(author));
+}
+
 enum gossip_verdict receipts_receive(struct gossip_node *node, uint32_t number,
                                      struct reader message, int *ret_error)
 {
@@ -204,8 +220,11 @@ enum gossip_verdict receipts_receive(struct gossip_node *node, uint32_t number,
 
     if (holdings->unanswered == 0 && !message.failed)
         return GOSSIP_DATAGRAM_UNASKED;
-    while (*ret_error >= 0 && !message.failed && digest_entry_read(&message, entry.id, &entry))
+    while (*ret_error >= 0 && !message.failed && digest_entry_read(&message, entry.id, &entry)) {
         *ret_error = holdings_note(node, peer, nonce, &entry);
+        if (*ret_error >= 0)
+            *ret_error = note_pruned(node, peer, &entry);
+    }
     if (message.failed)
         return GOSSIP_DATAGRAM_MALFORMED;
     holdings->is_known = holdings->has_receipt = true;
@@ -217,7 +236,7 @@ enum gossip_verdict receipts_receive(struct gossip_node *node, uint32_t number,
     holdings->cuts = cuts;
     holdings->unanswered--;
     if (*ret_error >= 0)
-        *ret_error = holdings->place != 0 ? ask(node, number) : audit_review(node, number);
+        *ret_error = holdings->place != 0 ? receipts_ask(node, number) : audit_review(node, number);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
@@ -232,7 +251,7 @@ int receipts_time(struct gossip_node *node)
         const struct peer *peer = node->peers.items[i];
 
         if (peer->state == GOSSIP_PEER_ALIVE && is_in_doubt(node, &peer->holdings))
-            error = ask(node, i);
+            error = receipts_ask(node, i);
     }
     receipts->due_ms =
         receipts->pause_ms > 4 * (uint64_t)node->period_ms ? 0 : node->now_ms + receipts->pause_ms;

@@ -23,4 +23,7 @@ enum gossip_verdict receipts_receive(struct gossip_node *node, uint32_t peer, st
 int receipts_time(struct gossip_node *node);
 uint64_t receipts_deadline(const struct gossip_node *node);
 
+/* Asks about the next authors of which the peer has not confirmed all. NOMEM. */
+int receipts_ask(struct gossip_node *node, uint32_t peer);
+
 #endif

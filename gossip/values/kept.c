@@ -5,8 +5,6 @@
 
 #include "gossip/base/array.h"
 
-enum { LINKS_KEY_SIZE = GOSSIP_ID_SIZE + GOSSIP_SIGNATURE_SIZE };
-
 /* As stored: the number of users in a byte, and the links of the user that is farthest from the
  * seal. */
 struct shared_links {
@@ -151,7 +149,7 @@ static int find_links(struct kept_changes *changes, const struct excerpt *excerp
     return blob_get(changes->kept.table, links_key(changes->kept, added->key), &added->blob);
 }
 
-static int use_links(struct kept_changes *changes, const struct excerpt *excerpt)
+int kept_add_links(struct kept_changes *changes, const struct excerpt *excerpt, uint8_t users)
 {
     size_t size = excerpt->link_count * PROOF_LINK_SIZE;
     struct writer *blob;
@@ -164,7 +162,7 @@ static int use_links(struct kept_changes *changes, const struct excerpt *excerpt
         write_fixed(blob, 0, 1);
     if (blob->failed)
         return GOSSIP_ERR_NOMEM;
-    blob->data[0]++;
+    blob->data[0] += users;
     if (blob->size <= size) {
         blob->size = 1;
         write_bytes(blob, excerpt->links, size);
@@ -179,7 +177,8 @@ uint64_t kept_summand(const struct place *place)
     return gossip_short_hash(key, place->bytes, place->size);
 }
 
-int kept_add(struct kept_changes *changes, const struct place *place, const struct excerpt *excerpt)
+int kept_add_bare(struct kept_changes *changes, const struct place *place,
+                  const struct excerpt *excerpt)
 {
     struct excerpt stored = *excerpt;
     struct writer blob = {0};
@@ -192,7 +191,14 @@ int kept_add(struct kept_changes *changes, const struct place *place, const stru
     free(blob.data);
     changes->growth++;
     changes->sum += kept_summand(place);
-    return error < 0 || !shares_links(excerpt) ? error : use_links(changes, excerpt);
+    return error;
+}
+
+int kept_add(struct kept_changes *changes, const struct place *place, const struct excerpt *excerpt)
+{
+    int error = kept_add_bare(changes, place, excerpt);
+
+    return error < 0 || !shares_links(excerpt) ? error : kept_add_links(changes, excerpt, 1);
 }
 
 int kept_remove(struct kept_changes *changes, const struct kept_event *event)

@@ -13,6 +13,9 @@
 #include "gossip/state/state.h"
 #include "gossip/values/blobs.h"
 
+/* Shared links are stored under an author's id and a seal. */
+enum { LINKS_KEY_SIZE = GOSSIP_ID_SIZE + GOSSIP_SIGNATURE_SIZE };
+
 /* One of the two sides of a table. */
 struct kept {
     struct gossip_table *table;
@@ -70,6 +73,12 @@ struct kept_changes {
 int kept_add(struct kept_changes *changes, const struct place *place,
              const struct excerpt *excerpt);
 int kept_remove(struct kept_changes *changes, const struct kept_event *event);
+
+/* kept_add() in two parts: an event without its links, and later the links of so many such events.
+ * For the second, the excerpt is the one that is farthest from the seal. */
+int kept_add_bare(struct kept_changes *changes, const struct place *place,
+                  const struct excerpt *excerpt);
+int kept_add_links(struct kept_changes *changes, const struct excerpt *excerpt, uint8_t users);
 
 /* Completes changes->table. */
 int kept_finish(struct kept_changes *changes);

@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "gossip/base/bytes.h"
-#include "gossip/values/sorted_set.h"
+#include "gossip/values/deleted.h"
 #include "gossip/values/kept.h"
+#include "gossip/values/siblings.h"
+#include "gossip/values/sorted_set.h"
 
 enum {
     /* A large event counts as one more for each so many bytes, because it takes longer to read. */
@@ -26,6 +28,9 @@ struct key_index {
     size_t passed;          /* The weight of the events that were delivered while not current. */
     bool is_current;        /* All delivered events are listed. */
     bool is_wanted;
+    bool is_listed; /* A program has listed keys, so deleted is kept up. */
+    struct deleted *deleted;
+    struct writer deletes; /* The keys of deletes in the batch, each with its zero byte. */
 };
 
 int key_index_create(struct gossip_node *node, struct gossip_table *table, size_t every)
@@ -42,6 +47,8 @@ void key_index_destroy(struct key_index *index)
     if (index == NULL)
         return;
     sorted_set_close(index->set);
+    deleted_destroy(index->deleted);
+    free(index->deletes.data);
     free(index);
 }
 
@@ -126,6 +133,70 @@ static int open_set(struct gossip_node *node)
     return GOSSIP_OK;
 }
 
+/* Whether a delete leaves no value is found out when the batch is saved. */
+static int note_write(struct gossip_node *node, const struct frame *frame)
+{
+    struct key_index *index = node->keys;
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    char next[GOSSIP_VALUE_KEY_MAX + 1];
+    const uint8_t *payload;
+    size_t size;
+    int found;
+
+    if (!index->is_listed || !frame_copy_key(frame, key))
+        return GOSSIP_OK;
+    if (!payload_find(frame, &payload, &size)) {
+        writer_reserve(&index->deletes, strlen(key) + 1);
+        write_bytes(&index->deletes, key, strlen(key) + 1);
+        return index->deletes.failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+    }
+    if (deleted_find(node, index->deleted, key, UINT64_MAX) == NULL)
+        return GOSSIP_OK;
+    found = key_index_next_key(node, key, true, next);
+    return found < 0 ? found : deleted_remove(index->deleted, key, found ? next : NULL);
+}
+
+int key_index_note_deleted(struct gossip_node *node, const char *key)
+{
+    char next[GOSSIP_VALUE_KEY_MAX + 1];
+    int found = key_index_next_key(node, key, true, next);
+
+    return found < 0 ? found : deleted_add(node, &node->keys->deleted, key, found ? next : NULL);
+}
+
+static int look_at_deletes(struct gossip_node *node)
+{
+    struct writer *deletes = &node->keys->deletes;
+    struct siblings siblings = {0};
+    int error = GOSSIP_OK;
+
+    for (size_t at = 0; at < deletes->size && error >= 0;
+         at += strlen((const char *)deletes->data + at) + 1) {
+        const char *key = (const char *)deletes->data + at;
+        size_t deleted = 0;
+
+        error = siblings_find(node, key, &node->have, &siblings);
+        while (deleted < siblings.count && siblings.events[deleted].is_delete)
+            deleted++;
+        if (error >= 0 && deleted == siblings.count)
+            error = key_index_note_deleted(node, key);
+    }
+    deletes->size = 0;
+    siblings_clear(&siblings);
+    return error;
+}
+
+int key_index_skip_deleted(struct gossip_node *node, uint64_t delivery,
+                           char key[GOSSIP_VALUE_KEY_MAX + 1])
+{
+    const char *end = deleted_find(node, node->keys->deleted, key, delivery);
+
+    node->keys->is_listed = true;
+    if (end != NULL)
+        memcpy(key, end, strlen(end) + 1);
+    return key[0] != '\0';
+}
+
 int key_index_note(struct gossip_node *node, const struct gossip_event_record *event,
                    const struct frame *frame)
 {
@@ -141,8 +212,11 @@ int key_index_note(struct gossip_node *node, const struct gossip_event_record *e
             return error;
         index->is_current = true;
     }
-    if (index->is_current)
-        return list(index, event, frame);
+    if (index->is_current) {
+        int error = list(index, event, frame);
+
+        return error < 0 ? error : note_write(node, frame);
+    }
     index->passed += weight_of(event);
     return GOSSIP_OK;
 }
@@ -241,8 +315,10 @@ bool key_index_has_work(const struct gossip_node *node, bool may_save)
 int key_index_work(struct gossip_node *node, bool may_save)
 {
     struct key_index *index = node->keys;
-    int error = GOSSIP_OK;
+    int error = index != NULL && index->deletes.size > 0 ? look_at_deletes(node) : GOSSIP_OK;
 
+    if (error < 0)
+        return error;
     if (index != NULL && index->set != NULL && node->floor.exists)
         sorted_set_expire(index->set, node->floor.marks.passed);
     switch (next_work(node, may_save)) {

@@ -44,6 +44,12 @@ int key_index_work(struct gossip_node *node, bool may_save);
 int key_index_next_key(struct gossip_node *node, const char *from, bool is_after,
                        char ret_key[GOSSIP_VALUE_KEY_MAX + 1]);
 
+/* For listings. The first notes that a key has no value now: DAMAGED, IO, NOMEM. The second moves
+ * key past those that are known to have had none at this delivery. It returns 0 if none is left. */
+int key_index_note_deleted(struct gossip_node *node, const char *key);
+int key_index_skip_deleted(struct gossip_node *node, uint64_t delivery,
+                           char key[GOSSIP_VALUE_KEY_MAX + 1]);
+
 /* The events of a key above the floor are listed by author, and those of an author from the newest
  * to the oldest. Finds the first of them at from or behind it. Returns 1, or 0 if there is none.
  * Errors as above. */

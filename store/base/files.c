@@ -240,6 +240,26 @@ static int real_overwrite(struct file_system *files, const char *path, const uin
     return write_file(files, path, 0, bytes, size, false, explanation);
 }
 
+static int real_allocate(struct file_system *files, const char *path, uint64_t size,
+                         struct explanation *explanation)
+{
+    int descriptor = owner_open(path, O_RDWR, owner_for(files, path));
+    off_t before = descriptor < 0 ? -1 : lseek(descriptor, 0, SEEK_END);
+    int number = before < 0 ? errno : 0;
+
+    if (number == 0 && (off_t)size > before)
+        number = posix_fallocate(descriptor, before, (off_t)size - before);
+    /* A file system that cannot allocate has no reserve, and works all the same. */
+    if (number == EOPNOTSUPP)
+        number = 0;
+    if (before >= 0 && ftruncate(descriptor, number == 0 ? (off_t)size : before) < 0 && number == 0)
+        number = errno;
+    if (descriptor >= 0)
+        close(descriptor);
+    errno = number;
+    return number == 0 ? GOSSIP_OK : file_failed(explanation, path, "hold room back in it");
+}
+
 static int real_lock(struct file_system *files, const char *path, const char *what, int *ret_lock,
                      struct explanation *explanation)
 {
@@ -264,6 +284,7 @@ static const struct file_system_ops real_ops = {
     .write = real_write,
     .replace = real_replace,
     .overwrite = real_overwrite,
+    .allocate = real_allocate,
     .lock = real_lock,
     .unlock = real_unlock,
 };

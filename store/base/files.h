@@ -74,6 +74,11 @@ struct file_system_ops {
     int (*overwrite)(struct file_system *files, const char *path, const uint8_t *bytes, size_t size,
                      struct explanation *explanation);
 
+    /* Makes a file take size bytes of the disk, with no content; makes it if it is missing. After a
+     * failure it is as large as before. PERMISSION, FULL, IO. */
+    int (*allocate)(struct file_system *files, const char *path, uint64_t size,
+                    struct explanation *explanation);
+
     /* Takes the lock file path, or fails at once. *ret_lock, which is not negative, stands for the
      * lock until unlock(). what is the locked thing, for explanations. LOCKED, NOT_FOUND (no such
      * directory), PERMISSION, FULL, IO. */

@@ -29,7 +29,7 @@ struct owner owner_of(const char *path)
  * of a file beside a store. */
 static size_t store_length(const char *path)
 {
-    static const char *const endings[] = {".new",  ".state", ".side",    ".marker",
+    static const char *const endings[] = {".new",  ".state", ".side",    ".marker", ".reserve",
                                           ".lock", "-wal",   "-journal", "-shm"};
     size_t length = strlen(path);
 

@@ -146,7 +146,8 @@ static int table_scan(struct gossip_table *base, uint32_t space, const uint8_t *
 void memory_table_start(struct memory_table *table, struct gossip_store *store,
                         struct explanation *explanation)
 {
-    static const struct gossip_table_ops ops = {sizeof(ops), table_save, table_scan, table_commit};
+    static const struct gossip_table_ops ops = {
+        .size = sizeof(ops), .save = table_save, .scan = table_scan, .commit = table_commit};
 
     *table = (struct memory_table){.base.ops = &ops, .store = store, .explanation = explanation};
 }

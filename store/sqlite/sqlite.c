@@ -19,6 +19,7 @@ struct sqlite_store {
     struct builtin_store builtin;
     struct gossip_table table;
     struct sqlite_database database;
+    struct sqlite_room room;
     struct sqlite_rows *rows; /* NULL until the database is open. */
     int lock;                 /* From files->ops->lock(), or -1. */
     bool created;             /* This call has made the file: remove it if the rest fails. */
@@ -74,7 +75,7 @@ static int sqlite_load(struct gossip_store *base, gossip_record_visit *visit, vo
  * scarce, empty the log before it grows into the room that is needed to empty it. */
 static int make_room(struct sqlite_store *store)
 {
-    int error = sqlite_database_copy_log(&store->database);
+    int error = sqlite_room_release(&store->room);
 
     store->was_full = error < 0;
     return error;
@@ -85,17 +86,23 @@ static int save_rows(struct sqlite_store *store, const struct gossip_commit *com
     int error;
 
     store->is_pruned = store->is_pruned || commit->removal_count > 0;
-    if (!store->is_pruned || !store->was_full) {
-        error = sqlite_rows_save(store->rows, commit);
+    if (store->room.is_held || !store->is_pruned || !store->was_full) {
+        error = sqlite_rows_save(store->rows, commit, &store->room);
         store->was_full = store->was_full || error == GOSSIP_ERR_FULL;
-        if (error != GOSSIP_ERR_FULL || !store->is_pruned)
+        if (error != GOSSIP_ERR_FULL || store->room.was_limited ||
+            !(store->room.is_held || store->is_pruned))
             return error;
     }
     error = make_room(store);
-    return error < 0 ? error : sqlite_rows_save(store->rows, commit);
+    if (error >= 0)
+        error = sqlite_rows_save(store->rows, commit, &store->room);
+    if (error == GOSSIP_ERR_FULL)
+        sqlite_room_regain(&store->room);
+    return error;
 }
 
-static int save(struct sqlite_store *store, const struct gossip_commit *commit)
+/* Before a call that writes. */
+static int begin_writing(struct sqlite_store *store)
 {
     int error;
 
@@ -106,12 +113,17 @@ static int save(struct sqlite_store *store, const struct gossip_commit *commit)
     if (store->database.failure != GOSSIP_OK)
         return store->database.failure;
     store->is_used = true;
-    error = sqlite_file_renew(&store->database);
+    return sqlite_file_renew(&store->database);
+}
+
+static int save(struct sqlite_store *store, const struct gossip_commit *commit)
+{
+    int error = begin_writing(store);
+
     if (error < 0 || commit->record_count + commit->entry_count + commit->removal_count == 0)
         return error;
     error = save_rows(store, commit);
-    return error < 0 ? error
-                     : sqlite_database_checkpoint(&store->database, commit->removal_count > 0);
+    return error < 0 ? error : sqlite_room_end(&store->room, commit->removal_count > 0);
 }
 
 static int sqlite_save(struct gossip_store *base, const struct gossip_record *records, size_t count)
@@ -165,8 +177,44 @@ static int table_scan(struct gossip_table *table, uint32_t space, const uint8_t 
                             context);
 }
 
-static const struct gossip_table_ops table_ops = {sizeof(table_ops), table_save, table_scan,
-                                                  table_commit};
+static int table_measure(struct gossip_table *table, struct gossip_usage *ret_usage)
+{
+    int error = sqlite_rows_check_process(store_of(table)->rows);
+
+    return error < 0 ? error : sqlite_room_measure(&store_of(table)->room, ret_usage);
+}
+
+static void table_limit(struct gossip_table *table, uint64_t bytes)
+{
+    sqlite_room_limit(&store_of(table)->room, bytes);
+}
+
+static void table_need(struct gossip_table *table, enum gossip_need need)
+{
+    store_of(table)->room.need = need;
+}
+
+/* A backup would have to copy the moved pages again. */
+static int table_shrink(struct gossip_table *table)
+{
+    struct sqlite_store *store = store_of(table);
+    int error = begin_writing(store);
+
+    return error < 0 || store->backup != NULL ? error : sqlite_room_shrink(&store->room);
+}
+
+static const struct gossip_table_ops table_ops = {sizeof(table_ops), table_save,    table_scan,
+                                                  table_commit,      table_measure, table_limit,
+                                                  table_need,        table_shrink};
+
+int sqlite_store_compact(struct gossip_store *base)
+{
+    struct sqlite_store *store = (struct sqlite_store *)base;
+    int error = begin_writing(store);
+
+    assert(base->ops->save == sqlite_save);
+    return error < 0 ? error : sqlite_room_compact(&store->room);
+}
 
 /* ---- What stands beside the file. ---- */
 
@@ -227,6 +275,8 @@ static int sqlite_write_side(struct gossip_store *base, const struct gossip_side
         .as.meta = {.name = side_note_name, .bytes = note, .size = sizeof(note)}};
     int error = side_prepare(files, &paths, side, note, &store->database.explanation);
 
+    if (error == GOSSIP_ERR_FULL && store->room.need > GOSSIP_NEED_WRITE && make_room(store) >= 0)
+        error = side_prepare(files, &paths, side, note, &store->database.explanation);
     if (error < 0)
         return error;
     error = sqlite_save(base, &record, 1);
@@ -357,6 +407,7 @@ static void destroy(struct sqlite_store *store)
 {
     if (store->lock >= 0)
         store->database.files->ops->unlock(store->database.files, store->lock);
+    free(store->room.reserve_path);
     free(store->side_path);
     free(store->marker_path);
     free(store->database.path);
@@ -369,6 +420,7 @@ static void abandon(struct sqlite_store *store)
 {
     struct explanation ignored;
 
+    sqlite_room_clear(&store->room);
     sqlite_rows_free(store->rows);
     sqlite_database_abandon(&store->database);
     if (store->created) /* If it stays, it is an empty store that can be opened. */
@@ -389,6 +441,11 @@ static void sqlite_close(struct gossip_store *base)
     if (!is_refused && store->database.failure == GOSSIP_OK &&
         sqlite_rows_check_process(store->rows) == GOSSIP_OK)
         sqlite_file_settle(&store->database);
+    if (store->room.is_held && store->database.failure == GOSSIP_OK &&
+        sqlite_rows_check_process(store->rows) == GOSSIP_OK && !store->database.is_renewal_due &&
+        sqlite_room_release(&store->room) >= 0)
+        sqlite_room_regain(&store->room);
+    sqlite_room_clear(&store->room);
     sqlite_rows_free(store->rows);
     if (is_refused)
         sqlite_database_abandon(&store->database);
@@ -457,7 +514,12 @@ int sqlite_store_open(struct file_system *files, const char *path, enum gossip_s
     if (error == GOSSIP_OK) {
         store->side_path = file_beside(store->database.path, ".side");
         store->marker_path = file_beside(store->database.path, ".marker");
-        if (store->side_path == NULL || store->marker_path == NULL)
+        store->room =
+            (struct sqlite_room){.database = &store->database,
+                                 .reserve_path = file_beside(store->database.path, ".reserve"),
+                                 .need = GOSSIP_NEED_WRITE};
+        if (store->side_path == NULL || store->marker_path == NULL ||
+            store->room.reserve_path == NULL)
             error = GOSSIP_ERR_NOMEM;
     }
     if (error == GOSSIP_OK)

@@ -41,4 +41,8 @@ uint64_t sqlite_store_wal_pages(struct gossip_store *store);
 /* Lets the log grow to this many pages before each checkpoint, in place of the usual number. */
 void sqlite_store_checkpoint_every(struct gossip_store *store, uint64_t pages);
 
+/* Gives all free room back at once, and lets a store of an earlier version shrink from then on.
+ * FULL, DAMAGED, IO, NOMEM. */
+int sqlite_store_compact(struct gossip_store *store);
+
 #endif

@@ -9,6 +9,7 @@
 #include "gossip/gossip.h"
 #include "store/sqlite/sqlite_database.h"
 #include "store/sqlite/sqlite_file.h"
+#include "store/sqlite/sqlite_pack.h"
 #include "store/sqlite/sqlite_rows.h"
 
 /* Few enough that a node with a thousand commits a second hardly notices a step. */
@@ -32,6 +33,11 @@ struct sqlite_backup {
     struct sqlite_database checked;
     struct sqlite_rows *rows;
     size_t part;
+
+    /* A copy that has free pages is packed into a second file, which then takes its place. */
+    char *packing;
+    struct sqlite_pack pack;
+    bool is_packing; /* That file exists. */
 };
 
 /* Explains a failure of the copy. It says nothing about the store, so it is never DAMAGED. */
@@ -105,18 +111,24 @@ static void unlock_copy(struct sqlite_backup *backup)
     backup->files->ops->unlock(backup->files, backup->lock);
 }
 
-static int open_copy(struct sqlite_backup *backup, struct explanation *explanation)
+static int connect_to(const struct sqlite_backup *backup, const char *path, sqlite3 **ret_db)
 {
-    int code = sqlite3_open_v2(backup->copying, &backup->copy,
+    int code = sqlite3_open_v2(path, ret_db,
                                SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX |
                                    SQLITE_OPEN_PRIVATECACHE | SQLITE_OPEN_EXRESCODE,
                                backup->files->vfs);
 
     /* Nobody else opens the copy, so its log needs no shared index. */
-    if (code == SQLITE_OK)
-        code =
-            sqlite3_exec(backup->copy, "PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL",
-                         NULL, NULL, NULL);
+    return code != SQLITE_OK
+               ? code
+               : sqlite3_exec(*ret_db, "PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL",
+                              NULL, NULL, NULL);
+}
+
+static int open_copy(struct sqlite_backup *backup, struct explanation *explanation)
+{
+    int code = connect_to(backup, backup->copying, &backup->copy);
+
     if (code != SQLITE_OK)
         return failed(backup, code, explanation);
     backup->backup = sqlite3_backup_init(backup->copy, "main", backup->db, "main");
@@ -138,10 +150,11 @@ int sqlite_backup_begin(sqlite3 *db, struct file_system *files, const char *path
     backup->db = db;
     backup->path = strdup(path);
     backup->copying = file_beside(path, ".copying");
+    backup->packing = file_beside(path, ".packing");
     backup->lock_path = file_beside(path, ".copying.lock");
     backup->checked.path = strdup(sqlite3_db_filename(db, "main"));
-    if (backup->path != NULL && backup->copying != NULL && backup->lock_path != NULL &&
-        backup->checked.path != NULL)
+    if (backup->path != NULL && backup->copying != NULL && backup->packing != NULL &&
+        backup->lock_path != NULL && backup->checked.path != NULL)
         error = check_free(backup, explanation);
     if (error == GOSSIP_OK)
         error = lock_copy(backup, explanation);
@@ -279,6 +292,46 @@ static int finish(struct sqlite_backup *backup, struct explanation *explanation)
     return error < 0 ? error : 1;
 }
 
+/* Returns 1 if the copy is fine as it is. */
+static int begin_packing(struct sqlite_backup *backup, struct explanation *explanation)
+{
+    bool is_needed;
+    int code = sqlite_pack_is_needed(backup->copy, &is_needed);
+    int error;
+
+    if (code != SQLITE_OK || !is_needed)
+        return code == SQLITE_OK ? 1 : failed(backup, code, explanation);
+    error = sqlite_file_discard(backup->files, backup->packing, explanation); /* Left by a kill. */
+    if (error == GOSSIP_OK)
+        error = backup->files->ops->make(backup->files, backup->packing, explanation);
+    if (error < 0)
+        return error;
+    backup->is_packing = true;
+    backup->pack.from = backup->copy;
+    code = connect_to(backup, backup->packing, &backup->pack.to);
+    if (code == SQLITE_OK)
+        code = sqlite_pack_begin(&backup->pack);
+    return code == SQLITE_OK ? GOSSIP_OK : failed(backup, code, explanation);
+}
+
+/* Returns 1 when the packed file has taken the place of the copy. */
+static int pack_rows(struct sqlite_backup *backup, struct explanation *explanation)
+{
+    int code = sqlite_pack_step(&backup->pack, CHECKED_PER_STEP);
+    char *first = backup->copying;
+    int error;
+
+    if (code != SQLITE_DONE)
+        return code == SQLITE_OK ? 0 : failed(backup, code, explanation);
+    sqlite3_close(backup->copy);
+    backup->copy = backup->pack.to;
+    backup->pack.to = NULL;
+    backup->copying = backup->packing;
+    backup->packing = first;
+    error = sqlite_file_discard(backup->files, first, explanation);
+    return error < 0 ? error : 1;
+}
+
 int sqlite_backup_step(struct sqlite_backup *backup, struct explanation *explanation)
 {
     int result;
@@ -287,7 +340,10 @@ int sqlite_backup_step(struct sqlite_backup *backup, struct explanation *explana
         result = copy_pages(backup, explanation);
         return result == 1 ? begin_check(backup, explanation) : result;
     }
-    result = check_rows(backup, explanation);
+    if (backup->is_packing)
+        result = pack_rows(backup, explanation);
+    else if ((result = check_rows(backup, explanation)) == 1)
+        result = begin_packing(backup, explanation);
     return result == 1 ? finish(backup, explanation) : result;
 }
 
@@ -299,13 +355,18 @@ void sqlite_backup_end(struct sqlite_backup *backup)
         return;
     sqlite3_backup_finish(backup->backup);
     sqlite_rows_free(backup->rows);
+    sqlite_pack_clear(&backup->pack);
+    sqlite3_close(backup->pack.to);
     sqlite3_close(backup->copy);
+    if (backup->is_packing)
+        sqlite_file_discard(backup->files, backup->packing, &ignored);
     if (backup->is_made) /* If this fails, the next backup does it. */
         sqlite_file_discard(backup->files, backup->copying, &ignored);
     unlock_copy(backup);
     free(backup->checked.path);
     free(backup->lock_path);
     free(backup->copying);
+    free(backup->packing);
     free(backup->path);
     free(backup);
 }

@@ -350,12 +350,18 @@ int sqlite_database_copy_log(struct sqlite_database *database)
     return sqlite_database_failed(database, PHASE_CHECKPOINTING, code);
 }
 
-int sqlite_database_checkpoint(struct sqlite_database *database, bool is_scattered)
+bool sqlite_database_log_is_long(const struct sqlite_database *database, bool is_scattered)
 {
     uint64_t sooner = is_scattered ? database->checkpoint_pages / 4 * 3 : 0;
-    int error = database->wal_pages + sooner < database->checkpoint_at
-                    ? GOSSIP_OK
-                    : sqlite_database_copy_log(database);
+
+    return database->wal_pages + sooner >= database->checkpoint_at;
+}
+
+int sqlite_database_checkpoint(struct sqlite_database *database, bool is_scattered)
+{
+    int error = sqlite_database_log_is_long(database, is_scattered)
+                    ? sqlite_database_copy_log(database)
+                    : GOSSIP_OK;
 
     return database->failure == GOSSIP_OK ? GOSSIP_OK : error;
 }

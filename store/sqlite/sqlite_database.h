@@ -61,6 +61,7 @@ int sqlite_database_copy_log(struct sqlite_database *database);
  * log grows on, and the next try comes when it has grown by as much again. DAMAGED, IO. Pruning
  * changes scattered pages, which take longer to copy: then a quarter is enough. */
 int sqlite_database_checkpoint(struct sqlite_database *database, bool is_scattered);
+bool sqlite_database_log_is_long(const struct sqlite_database *database, bool is_scattered);
 
 /* Three ways to close the connection, if there is one. No statement may be left. disconnect changes
  * no settings; abandon is for a store that could not be opened; close is for one that was in use.

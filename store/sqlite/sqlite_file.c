@@ -24,7 +24,7 @@ enum {
 };
 
 /* Everything that belongs to a database. The side file comes last. */
-static const char *const endings[] = {"-wal",        "-journal",  ".marker",
+static const char *const endings[] = {"-wal",        "-journal",  ".reserve", ".marker",
                                       ".marker.new", ".side.new", ".side"};
 enum { ENDINGS = sizeof(endings) / sizeof(endings[0]) };
 
@@ -247,7 +247,8 @@ static int build(struct sqlite_database *database, const char *path)
 
     if (error < 0)
         return error;
-    snprintf(text, sizeof(text), "PRAGMA page_size = %d", SCHEMA_PAGE_SIZE);
+    snprintf(text, sizeof(text), "PRAGMA page_size = %d; PRAGMA auto_vacuum = INCREMENTAL",
+             SCHEMA_PAGE_SIZE);
     code = sqlite3_exec(database->db, text, NULL, NULL, NULL);
     if (code != SQLITE_OK)
         return sqlite_database_failed(database, PHASE_OPENING, code);

@@ -649,10 +649,11 @@ int sqlite_rows_check_process(struct sqlite_rows *rows)
     return rows->process != getpid() ? refuse_child(rows) : GOSSIP_OK;
 }
 
-int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_commit *commit)
+int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_commit *commit,
+                     struct sqlite_room *room)
 {
     uint64_t last_delivery = rows->last_delivery;
-    int error = GOSSIP_OK;
+    int error;
     int code;
 
     assert(!rows->database->busy);
@@ -660,7 +661,8 @@ int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_commit *commi
         return refuse_child(rows);
     if (rows->database->failure != GOSSIP_OK)
         return rows->database->failure;
-    code = run_statement(rows, BEGIN);
+    error = sqlite_room_begin(room, commit);
+    code = error < 0 ? SQLITE_OK : run_statement(rows, BEGIN);
     if (code != SQLITE_OK)
         error = sqlite_database_failed(rows->database, PHASE_SAVING, code);
     /* Removals come first, so that the rest uses their pages and the file does not grow. */
@@ -670,6 +672,8 @@ int sqlite_rows_save(struct sqlite_rows *rows, const struct gossip_commit *commi
         error = put_record(rows, &commit->records[i], &last_delivery);
     for (size_t i = 0; i < commit->entry_count && error == GOSSIP_OK; i++)
         error = sqlite_entries_put(&rows->entries, &commit->entries[i]);
+    if (error == GOSSIP_OK)
+        error = sqlite_room_admit(room);
     if (error == GOSSIP_OK) {
         code = run_statement(rows, COMMIT);
         if (code != SQLITE_OK)

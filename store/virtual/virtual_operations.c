@@ -360,6 +360,19 @@ static int table_overwrite(struct file_system *system, const char *path, const u
                      "write to it");
 }
 
+static int table_allocate(struct file_system *system, const char *path, uint64_t size,
+                          struct explanation *explanation)
+{
+    struct virtual_file *file;
+    int number = virtual_open(disk_of(system), path, true, &file);
+
+    if (number == 0) {
+        number = virtual_truncate(disk_of(system), file, size);
+        virtual_close(disk_of(system), file);
+    }
+    return explained(number, explanation, path, "hold room back in it");
+}
+
 static int table_lock(struct file_system *system, const char *path, const char *what, int *ret_lock,
                       struct explanation *explanation)
 {
@@ -399,6 +412,7 @@ const struct file_system_ops virtual_operations = {
     .write = table_write,
     .replace = table_replace,
     .overwrite = table_overwrite,
+    .allocate = table_allocate,
     .lock = table_lock,
     .unlock = table_unlock,
 };

@@ -16,3 +16,7 @@ endforeach
 scripts = {
   'bench': {'args': [tree, meson.project_build_root()], 'depends': [benchmarks, gossip_command]},
 }
+
+# meson test --benchmark disk -v
+benchmark('disk', find_program('disk.py'), args: gossip_command, timeout: 600,
+  env: ['PYTHONDONTWRITEBYTECODE=1'])

@@ -812,6 +812,7 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(excused_runs, "seeds with an excuse");
     COUNT(checker.forks_past_strangers, "forks past forgotten members");
     COUNT(checker.finals, "puts judged at the end");
+    COUNT(checker.pruned_by_limit, "events that a limit has pruned");
     COUNT(world.exports, "retention: exports before floors");
     COUNT(world.backups, "backups");
     COUNT(world.restored, "fault: machines set back");

@@ -118,6 +118,9 @@ void plan_draw_retention(struct plan *plan, uint64_t seed);
 void plan_remove(struct plan *plan);
 void plan_restorable(struct plan *plan, uint64_t seed);
 
+/* Gives all stores the least limit, and adds more events than they can hold. */
+void plan_small_disks(struct plan *plan, uint64_t seed);
+
 /* Sorts the actions by their times. */
 void plan_sort(struct plan *plan);
 

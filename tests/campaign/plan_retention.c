@@ -223,3 +223,30 @@ void plan_restorable(struct plan *plan, uint64_t seed)
     }
     plan_sort(plan);
 }
+
+void plan_small_disks(struct plan *plan, uint64_t seed)
+{
+    struct splitmix lots = {seed ^ UINT64_C(0x736d616c)};
+    struct action absence;
+
+    if (plan->options.nodes > 5)
+        plan->options.nodes = 5;
+    absence = draw_action(plan, &lots, ACTION_STOP);
+    plan->options.store = WORLD_SQLITE;
+    plan->options.store_max = GOSSIP_STORE_MAX_LEAST;
+    if (one_in(&lots, 2))
+        plan->retention =
+            (struct gossip_retention){.size = sizeof(plan->retention), .keep_events = 1000000};
+    absence.at_ms /= 2;
+    plan_add(plan, &absence);
+    add_later(plan, absence, ACTION_START, plan->wild_ms / 2);
+    for (uint64_t bytes = 0; bytes < GOSSIP_STORE_MAX_LEAST / 2 * 3;) {
+        struct action action = draw_action(plan, &lots, ACTION_PUBLISH);
+
+        action.number = splitmix_between(&lots, 1, 12);
+        action.size = splitmix_between(&lots, 2000, 30000);
+        bytes += action.number * action.size;
+        plan_add(plan, &action);
+    }
+    plan_sort(plan);
+}

@@ -35,6 +35,9 @@ static const char usage[] =
     "  --restorable     the same with --retention, restorable nodes, more restores and deaths, and "
     "no\n"
     "                   rogue, clone or flipped bit; nothing is excused\n"
+    "  --small-disks    the same as --retention, with the least --store-max and more events than "
+    "fit;\n"
+    "                   no rogue, clone or flipped bit\n"
     "These repeat what --shrink has printed:\n"
     "  --nodes N        so many nodes at first\n"
     "  --until MS       faults end so early\n"
@@ -56,6 +59,7 @@ struct arguments {
     bool retention;
     bool remove;
     bool restorable;
+    bool small_disks;
     const char *keep;
     const char *crypto;
     uint64_t nodes;
@@ -256,18 +260,21 @@ static void print_violation(const char *program, uint64_t seed, const struct vio
 /* Returns an exit code. */
 static int make_plan(const struct arguments *arguments, uint64_t seed, struct plan *plan)
 {
+    bool is_honest = arguments->restorable || arguments->small_disks;
     const struct plan_faults faults = {.moves = true,
                                        .restores = true,
-                                       .copies = !arguments->restorable,
-                                       .flips = !arguments->restorable,
+                                       .copies = !is_honest,
+                                       .flips = !is_honest,
                                        .evicts = true,
                                        .nights = true,
                                        .ages = true,
-                                       .wrongs = !arguments->restorable,
-                                       .retention = arguments->retention || arguments->restorable,
+                                       .wrongs = !is_honest,
+                                       .retention = arguments->retention || is_honest,
                                        .values = !arguments->no_values};
 
     plan_draw(plan, seed, &faults);
+    if (arguments->small_disks)
+        plan_small_disks(plan, seed);
     if (arguments->restorable)
         plan_restorable(plan, seed);
     else if (arguments->remove)
@@ -338,6 +345,7 @@ static bool set_flag(struct arguments *arguments, const char *argument)
         {"--retention", &arguments->retention},
         {"--remove", &arguments->remove},
         {"--restorable", &arguments->restorable},
+        {"--small-disks", &arguments->small_disks},
     };
 
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
@@ -449,7 +457,9 @@ int main(int argc, char **argv)
     int code = parse(argc, argv, &arguments);
     char program[4096]; /* As it is printed for replays. */
 
-    snprintf(program, sizeof(program), "%s%s", argv[0], arguments.retention ? " --retention" : "");
+    snprintf(program, sizeof(program), "%s%s%s%s", argv[0],
+             arguments.retention ? " --retention" : "", arguments.restorable ? " --restorable" : "",
+             arguments.small_disks ? " --small-disks" : "");
     for (uint64_t seed = arguments.from; code != EXIT_USAGE && seed <= arguments.to; seed++) {
         int result = run_seed(&arguments, program, seed, &sum, &agreement);
 

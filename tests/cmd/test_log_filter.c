@@ -239,8 +239,8 @@ static void test_refusals(void **state)
         int exit_code;
         const char *part;
     } cases[] = {
-        {"since", "yesterday", 400, EXIT_USAGE, "is not a time"},
-        {"since", "", 400, EXIT_USAGE, "is not a time"},
+        {"since", "yesterday", 400, EXIT_USAGE, "does not begin with a number"},
+        {"since", "", 400, EXIT_USAGE, "does not begin with a number"},
         {"author", "n9", 404, EXIT_NO, "no author is called n9 here"},
         {"author", "n1,", 400, EXIT_USAGE, "a name is missing"},
         {"author", "n1,n9", 404, EXIT_NO, "n9"},
@@ -349,14 +349,15 @@ static void test_points_in_time(void **state)
         {"1h", 1767319445678},
         {"1d", 1767236645678},
         {"4294967295d", 0},
+        {"1.5h", 1767317645678},
+        {"5 m", 1767322745678},
+        {"2026-01-02T03:04Z", 1767323040000},
+        {"4294967296", 0},
     };
     static const char *const bad[] = {"",
                                       "now",
                                       "-5m",
-                                      "5 m",
-                                      "5w",
-                                      "1.5h",
-                                      "4294967296",
+                                      "5x",
                                       "99999999999999999999999999d",
                                       "2026-1-2",
                                       "2026-13-01",
@@ -364,8 +365,6 @@ static void test_points_in_time(void **state)
                                       "2026-02-29",
                                       "1900-01-01",
                                       "2026-01-02T",
-                                      "2026-01-02T03:04Z",
-                                      "2026-01-02T03:04:05",
                                       "2026-01-02T24:00:00Z",
                                       "2026-01-02T03:60:00Z",
                                       "2026-01-02T03:04:61Z",
@@ -381,11 +380,11 @@ static void test_points_in_time(void **state)
 
     (void)state;
     for (size_t i = 0; i < COUNT(good); i++) {
-        if (!when_read(good[i].text, now, &ms) || ms != good[i].ms)
+        if (when_read(good[i].text, now, &ms) || ms != good[i].ms)
             fail_msg("%s: %" PRIu64, good[i].text, ms);
     }
     for (size_t i = 0; i < COUNT(bad); i++)
-        if (when_read(bad[i], now, &ms))
+        if (!when_read(bad[i], now, &ms))
             fail_msg("\"%s\" was taken for a time", bad[i]);
 }
 

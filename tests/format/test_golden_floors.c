@@ -137,7 +137,7 @@ static void make_floor(void)
         assert_int_equal(gossip_vclock_copy(&holdings->clock, &node->have), GOSSIP_OK);
     }
     assert_int_equal(
-        prune_slice(node, &(struct gossip_retention){.keep_events = 1}, node->wall_ms, &pruned),
+        prune_slice(node, &(struct gossip_retention){.keep_events = 1}, 0, node->wall_ms, &pruned),
         GOSSIP_OK);
     assert_int_equal(pruned.kept, GOSSIP_KEPT_RETAINED);
     assert_int_equal(pruned.events, 8);
@@ -171,7 +171,7 @@ static void test_node_gives_a_receipt(void **state)
     make_floor();
     meeting.node->version = GOSSIP_VERSION_NUMBER(1, 2, 3);
     tell(12, "receipt_ask");
-    check_sent(13, "receipt");
+    check_sent(13, "receipt_sharing");
 }
 
 static void test_node_says_pruned(void **state)

@@ -83,7 +83,7 @@ ROWS = {
 }
 ROWS.update(dict.fromkeys(["put", "delete", "resolve", "prune"], ROWS["publish"]))
 ROWS.update(dict.fromkeys(["remove", "admit", "take-floor"], ROWS["evict"]))
-ROWS["restore"] = ROWS["verify"]
+ROWS["restore"] = ROWS["compact"] = ROWS["verify"]
 ROWS.update(dict.fromkeys(["get", "keys", "members"], ROWS["log"]))
 ROWS.update(dict.fromkeys(["top", "invite"], ROWS["status"]))
 

@@ -64,7 +64,7 @@ class ConventionsTest(CommandFixture):
         self.check(gossip("proof", "--dir", "n1", "check", "-", stdin=b"x"), DAMAGED, err="no proof")
         self.check(gossip("lab", "run", "-", stdin=b"nodes 2\npublish n1\n"), OK)
         self.check(gossip("watch", "--dir", "n1", "--cursor", "-"), USAGE)
-        self.check(gossip("put", "--dir", "n1", "k", "-5"), USAGE, err="put --")
+        self.check(gossip("put", "--dir", "n1", "k", "-5"), USAGE, err="put `--`")
         self.assertEqual(sorted(os.listdir(".")), ["gossip-lab", "n1"])
         self.assertEqual([name for name in os.listdir("n1") if "print" in name], [])
 

@@ -45,7 +45,7 @@ RUNNING = [
     ("wait", "received n1:1", ["dot received_by"]),
     ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor"]),
     ("status", "", ["node version cluster key author author_id epoch address boot clock read_only start "
-                    "standing epochs cuts held peers strangers restorable datagrams counters budgets floor pruning renewals "
+                    "standing epochs cuts held peers strangers restorable datagrams counters budgets disk floor pruning renewals "
                     "transport joins"]),
     ("top", "", ["node version started_ms time_ms summary problems kept rates members authors next sample events"]),
     ("key", "", ["node key cluster rights issuer certificate"]),
@@ -62,6 +62,7 @@ STOPPED = [
     ("log", "--limit 1", [EVENT]),
     ("clock", "", ["node clock"]),
     ("verify", "", ["events faults forks"]),
+    ("compact", "", ["before after"]),
     ("import", "ARCHIVE", ["cluster authors events records new waiting refused signer signer_key all_authors"]),
     ("import", "--check ARCHIVE", ["cluster authors events records signer signer_key all_authors"]),
     ("restore", "COPY", ["restored kept"]),

@@ -260,6 +260,7 @@ class TablesTest(CommandFixture):
         lines("restore", copy)
         lines("recover", "--force")
         os.chown(odd + "/store.db.lock", 1 if os.getuid() == 0 else -1, -1)
+        lines("compact")
         lines("verify", has=ODD if os.getuid() == 0 else None)
         self.start(odd, "--alone-after", "1ms")
         lines("leave", has=None)

@@ -9,6 +9,7 @@ scripts = {
   'cli_dev': {'alone': true},
   'cli_events': {'timeout': 600, 'priority': 10},
   'cli_files': {'timeout': 600, 'priority': 10},
+  'cli_disk': {},
   'cli_finality': {'args': [gossip_command, tree], 'quick': true},
   'cli_invite': {'quick': true},
   'cli_json': {'quick': true},

@@ -12,6 +12,7 @@ programs = {
   'migration': {'with': fast_lab},
   'owner': {},
   'restarts': {'with': fast_lab, 'suites': ['long']},
+  'room': {'with': fast_lab},
   'salvage': {'joined': 'library'},
   'sqlite': {'sources': sqlite_fixture, 'suites': ['processes'], 'timeout': 300},
   'sqlite_damage': {'sources': sqlite_fixture, 'suites': ['processes'], 'timeout': 300},

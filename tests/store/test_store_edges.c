@@ -648,7 +648,7 @@ static void test_backup_of_damage(void **state)
     /* The first page of table meta, which the copy is marked in. */
     assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store),
                      GOSSIP_OK);
-    assert_true(virtual_disk_flip(disk, "node.db", 4096, 1));
+    assert_true(virtual_disk_flip(disk, "node.db", 2 * UINT64_C(4096), 1));
     assert_int_equal(store->ops->backup_begin(store, "copy.db"), GOSSIP_OK);
     assert_int_equal(step_to_end(store), GOSSIP_ERR_DAMAGED);
     assert_non_null(strstr(store->ops->explain(store), "node.db: cannot be copied"));

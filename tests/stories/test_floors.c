@@ -474,14 +474,14 @@ static bool is_half_way(struct world *world)
 /* Many pages, one of many chunks, over a link that loses; and nothing is left after the deletes. */
 static void many_values(struct story *story)
 {
-    enum { COUNT = 130, LARGE = 200000 };
+    enum { COUNT = 130, LARGE = 200000, USUAL = 8000 };
     struct world *world = begin(story, 2);
     struct virtual_link link = virtual_network_link(world_network(world), 0, 1);
     struct gossip_value value = {.size = sizeof(value)};
     struct gossip_values *values;
 
     for (unsigned i = 0; i < COUNT; i++)
-        put_numbered(world, 0, i, i == 70 ? LARGE : 100);
+        put_numbered(world, 0, i, i == 70 ? LARGE : USUAL);
     prunes_all(world, 0);
     prunes_all(world, 1);
     world_add(world);
@@ -501,7 +501,7 @@ static void many_values(struct story *story)
                      GOSSIP_OK);
     for (unsigned i = 0; i < COUNT; i++) {
         assert_int_equal(gossip_values_next(values, &value), 1);
-        assert_int_equal(value.data_size, i == 70 ? LARGE : 100);
+        assert_int_equal(value.data_size, i == 70 ? LARGE : USUAL);
         assert_int_equal(value.data[value.data_size - 1], 'a' + i % 26);
         put_numbered(world, 2, i, 0);
     }

@@ -344,7 +344,7 @@ static void ancestor(struct story *story)
     assert_int_equal(event.size, 4);
     assert_memory_equal(event.data, "base", 4);
     prune(gossip, 2);
-    assert_int_equal(ancestor_find(gossip, STORY_KEY, &event), 0);
+    assert_int_equal(ancestor_find(gossip, STORY_KEY, &event), GOSSIP_ERR_PRUNED);
     story_end(story);
 }
 

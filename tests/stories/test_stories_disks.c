@@ -192,7 +192,7 @@ static void count_full(void *context, uint64_t time_ms, const char *line)
 }
 
 /* D7: there is room for what is tried, and none for what is to be written: the node does not take
- * the disk for freed again and again, but more and more rarely, and once a minute in the end. */
+ * the disk for freed as long as no event is written. */
 static void full_for_what_is_large(struct story *story)
 {
     static char large[60000];
@@ -207,7 +207,7 @@ static void full_for_what_is_large(struct story *story)
         world_publish(world, 0, large, sizeof(large));
         world_run(world, STORY_SECOND_MS);
     }
-    assert_in_range(full, 2, 12);
+    assert_int_equal(full, 1);
     assert_string_equal(story_clock(world, 0), "{n1:1}");
     world_fill_disk(world, 0, UINT64_MAX);
     world_run(world, STORY_MINUTE_MS);

@@ -85,6 +85,8 @@ static const struct symbol {
     SYMBOL(gossip_stranger_get),
     SYMBOL(gossip_system_boot),
     SYMBOL(gossip_take_floor),
+    SYMBOL(gossip_room),
+    SYMBOL(gossip_limit_pruned_until),
     SYMBOL(gossip_log_close),
     SYMBOL(gossip_log_next),
     SYMBOL(gossip_log_open),

@@ -1479,6 +1479,7 @@ version of its floor: here it is the number of pruned events, and 0.
     entries = b"".join(a + varint(2 * seq) + head_hash(EXCHANGE, a, seq, h) for a, seq, h in heads)
     file.put("receipt_ask", b"".join(a + u64(seq) for a, seq, _ in heads))
     file.put("receipt", EXCHANGE + varint(15 | 0x010203 << 16) + varint(0) + u64(0) + entries)
+    file.put("receipt_sharing", EXCHANGE + varint(47 | 0x010203 << 16) + varint(0) + u64(0) + entries)
     file.put("cuts", REQUEST)
     file.put("receipt_other", EXCHANGE + varint(3) + varint(300) + u64(REQUEST) + entries)
     file.put("pruned", writer.id + u64(5))

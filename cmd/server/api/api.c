@@ -23,6 +23,7 @@ int api_create(const struct api_options *options, struct api **ret_api)
                         .start_ms = time->ops->wall_ms(time),
                         .live = live_create()};
     api->keeping.rules.alone_ms = GOSSIP_ALONE_MS;
+    api->keeping.rules.flags = GOSSIP_KEEP_AFTER_ARRIVAL;
     if (!api->live) {
         free(api);
         return GOSSIP_ERR_NOMEM;

@@ -5,6 +5,7 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/server/api/state.h"
+#include "gossip/library/service.h"
 
 /* Values and deletes to look at in one turn, a few milliseconds' work. */
 enum { LOOK_AT_ONCE = 256 };
@@ -39,10 +40,12 @@ struct api_keys *api_keys_open(struct api *api, const struct api_request *reques
                               .left = api_number(request, "limit", UINT64_MAX),
                               .least = api_is_set(request, "conflicts") ? 2 : 1,
                               .plain = request->plain};
-    if (keys->values)
-        return keys;
-    free(keys);
-    return NULL;
+    if (!keys->values) {
+        free(keys);
+        return NULL;
+    }
+    values_skip_deleted(keys->values);
+    return keys;
 }
 
 void api_keys_close(struct api_keys *keys)

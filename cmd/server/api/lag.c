@@ -250,7 +250,8 @@ static void judge_self(const struct view *view, struct lag *lag)
     lag->is_known = true;
     lag->lacks = stats.held_events;
     if (stats.read_only) {
-        say(lag, LAG_BAD, "read-only", "takes no events: its disk is full");
+        say(lag, LAG_BAD, "read-only",
+            "takes no events: its disk is full, or its store at the limit");
     } else if (gossip_floor(view->gossip, &floor) == GOSSIP_OK && floor.gap != GOSSIP_GAP_NONE) {
         say(lag, view_gap_lasts(floor.gap) ? LAG_BAD : LAG_UNSURE, "gap",
             floor.gap == GOSSIP_GAP_FORKED ? "differs from a peer: a fork below a floor"

@@ -66,7 +66,8 @@ static void answer_lines(struct api_response *response, bool plain)
         names_show_all(names);
     for (size_t i = 0; i < lines->count && !response->body.failed; i++) {
         const struct gossip_result *result = &lines->results[i];
-        struct api_fault fault = i < lines->done ? api_publish_fault(result->error) : unknown;
+        struct api_fault fault =
+            i < lines->done ? api_publish_fault(lines->api, result->error) : unknown;
 
         if (i >= lines->done || result->error < 0) {
             add_fault(response, &fault, i + 1);
@@ -122,7 +123,7 @@ static bool publish_line(struct api_lines *lines, const char *line, size_t size,
     }
     error = gossip_publish_with(api->options.gossip, &publication, &ticket);
     if (error < 0) {
-        lines->refused = api_publish_fault(error);
+        lines->refused = api_publish_fault(api, error);
         if (error == GOSSIP_ERR_LIMIT)
             lines->refused = (struct api_fault){503, EXIT_NO, "too many events wait to be written",
                                                 "try again in a moment"};

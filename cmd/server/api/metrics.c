@@ -361,6 +361,35 @@ static void add_files(const struct directory *directory, struct text *text)
                   "Room left for the node on the disk of the store.");
 }
 
+static void add_room(const struct view *view, struct text *text)
+{
+    struct gossip_member member;
+    struct gossip_room room;
+    uint64_t overtaken = 0;
+    uint64_t kept = 0;
+
+    if (!view_room(view, &room))
+        return;
+    for (size_t i = 0; view_member(view, i, &member); i++) {
+        uint64_t bytes = view_kept_for(view, &member);
+
+        overtaken += member.is_overtaken;
+        kept = bytes > kept ? bytes : kept;
+    }
+    add_gauge(text, "gossip_store_files_bytes", room.files, "The size of all files of the node.");
+    add_gauge(text, "gossip_store_used_bytes", room.used, "The room that events and values take.");
+    add_gauge(text, "gossip_store_free_bytes", room.free, "Room in the store that is not used.");
+    add_gauge(text, "gossip_store_reserve_bytes", room.reserve,
+              "Room that is held back for pruning.");
+    add_gauge(text, "gossip_store_limit_bytes", room.limit, "The --store-max; 0 without one.");
+    add_gauge(text, "gossip_pruning_holder_bytes", kept,
+              "About the room of the events that stay for the member that holds back most.");
+    add_counter(text, "gossip_limit_pruned_events_total", room.pruned,
+                "Events that --store-max has pruned.");
+    add_gauge(text, "gossip_members_overtaken", overtaken,
+              "Members that lack events that --store-max has pruned.");
+}
+
 /* ---- The process, under the metric names that all exporters share. ---- */
 
 static void add_process(const struct api *api, struct text *text)
@@ -412,6 +441,7 @@ void api_handle_metrics(struct api *api, struct api_response *response)
         add_calls(api->options.counted, text);
     if (api->options.directory)
         add_files(api->options.directory, text);
+    add_room(&view, text);
     add_gauge(text, "gossip_api_watchers", api->watchers,
               "Open requests that watch or wait, at most 128.");
     add_process(api, text);

@@ -29,7 +29,9 @@ static const struct {
              "in_step:boolean,heard_ms:integer|null,exchanges:integer,answered:integer,"
              "author:string|null,lacks:integer|null,lacks_since:string|null,version:string|null}"},
     {"Start", "{state:string,evidence:[string],asked:integer,answered:integer,left_ms:integer}"},
-    {"Holder", "{name:string,key:string,why:string,lacks:integer|null}"},
+    {"Holder", "{name:string,key:string,why:string,lacks:integer|null,bytes:integer}"},
+    {"Disk", "{files:integer,used:integer,free:integer,reserve:integer,limit:integer,prunes_at:"
+             "integer,pruned:integer,overtaken:[string]}"},
     {"Floor", "{events:integer,clock:Clock,kept:integer,taken:integer,gap:string,"
               "gap_peer:string|null}"},
     {"Status",
@@ -39,7 +41,8 @@ static const struct {
      "cuts:[{author:string,from:integer,by:string,contested:integer}],"
      "held:[{dot:string,waits_for:string}],peers:<integer>,"
      "strangers:[{name:string,key:string,address:string|null,heard_ms:integer}],"
-     "restorable:boolean,datagrams:<integer>,counters:<integer>,budgets:<<integer>>,floor:Floor,"
+     "restorable:boolean,datagrams:<integer>,counters:<integer>,budgets:<<integer>>,"
+     "disk:Disk|null,floor:Floor,"
      "pruning:{keep_ms?:integer,keep_bytes?:integer,keep_events?:integer,why?:string,"
      "waits_for:[Holder]},renewals:integer,transport?:<integer>,"
      "joins?:[{join:string,trouble:string|null}]}"},

@@ -108,8 +108,11 @@ static const struct {
     const char *sentence;
     bool (*is_there)(const struct judged *judged);
 } problems[PROBLEMS] = {
-    [PROBLEM_READ_ONLY] = {"read-only", FULL_DISK ", and no event is written; " FULL_DISK_REMEDY,
-                           is_read_only},
+    [PROBLEM_READ_ONLY] =
+        {"read-only",
+         FULL_DISK
+         ", or the store is at its limit, and no event is written; look at `gossip status`",
+         is_read_only},
     [PROBLEM_WAITING] =
         {"waiting",
          "events are not written yet: the node asks others which of its events they have",

@@ -15,6 +15,11 @@ enum {
     /* Between two slices. A request takes several turns of the loop: without a pause, it would wait
      * for a slice in each. */
     PAUSE_MS = 2,
+    /* Values that one slice keeps: as many as writers have earned, between these. */
+    BUSY_VALUES = 24,
+    IDLE_VALUES = 512,
+    BUSY_MS = 1000,
+    DEBT_MAX = 8192,
 };
 
 /* Prunes one slice of the events before the delivery number end. Returns whether it got on. */
@@ -23,18 +28,37 @@ static bool prune_some(struct api *api, struct pruning_view *pruning, uint64_t e
     struct gossip_retention rules = pruning->rules;
     struct gossip_pruned pruned = {.size = sizeof(pruned)};
     uint64_t unread = api_first_unread(api);
+    uint64_t arrived = gossip_last_delivery(api->options.gossip) - api->prune_seen;
 
+    api->prune_seen += arrived;
+    api->prune_debt += arrived < DEBT_MAX ? 2 * arrived : DEBT_MAX;
+    if (api->prune_debt > DEBT_MAX)
+        api->prune_debt = DEBT_MAX;
+    if (arrived > 0)
+        api->prune_busy_ms = now_ms() + BUSY_MS;
+    rules.values_max = api->prune_debt > BUSY_VALUES ? api->prune_debt : BUSY_VALUES;
+    if (api->prune_busy_ms <= now_ms() || rules.values_max > IDLE_VALUES)
+        rules.values_max = IDLE_VALUES;
     rules.size = sizeof(rules);
     rules.prunes_unread = true; /* This process pops no events. */
     rules.keep_from = unread < end ? unread : end;
     pruning->error = gossip_prune(api->options.gossip, &rules, &pruned);
     if (pruning->error < 0)
         return false;
+    api->prune_debt -= pruned.kept == GOSSIP_KEPT_FOR_NOW && pruned.events < api->prune_debt
+                           ? pruned.events
+                           : api->prune_debt;
     pruning->events += pruned.events;
     pruning->bytes += pruned.bytes;
     pruning->kept =
         pruned.kept == GOSSIP_KEPT_UNREAD && end <= unread ? GOSSIP_KEPT_RETAINED : pruned.kept;
     return pruned.events > 0 || pruned.kept == GOSSIP_KEPT_FOR_NOW;
+}
+
+/* While more is to be pruned, each event that arrives earns two that go without a pause. */
+static uint64_t pause_ms(const struct api *api)
+{
+    return api->prune_debt > 0 ? 0 : PAUSE_MS;
 }
 
 static void serve_request(struct api *api, struct prune_request *request)
@@ -48,7 +72,7 @@ static void serve_request(struct api *api, struct prune_request *request)
         (pruning->kept == GOSSIP_KEPT_FOR_NOW ||
          (pruning->kept != GOSSIP_KEPT_NOTHING && pruning->kept != GOSSIP_KEPT_RETAINED &&
           now_ms() - request->moved_ms < request->patience_ms));
-    api->prune_due_ms = now_ms() + (pruning->kept == GOSSIP_KEPT_FOR_NOW ? PAUSE_MS : LOOK_MS);
+    api->prune_due_ms = now_ms() + (pruning->kept == GOSSIP_KEPT_FOR_NOW ? pause_ms(api) : LOOK_MS);
 }
 
 const struct pruning_view *api_keeping(const struct api *api)
@@ -76,7 +100,7 @@ void api_prune(struct api *api)
              api->keeping.kept != GOSSIP_KEPT_FOR_NOW)
         api->prune_due_ms = now_ms() + api->options.period_ms;
     else
-        api->prune_due_ms = now_ms() + PAUSE_MS;
+        api->prune_due_ms = now_ms() + pause_ms(api);
 }
 
 static bool is_pruned(const struct view *view, const struct api_wait *wait)
@@ -91,7 +115,8 @@ static void answer_pruned(const struct view *view, const struct api_wait *wait,
     const struct pruning_view *pruning = &wait->api->prune.pruning;
 
     if (pruning->error == GOSSIP_ERR_FULL) {
-        api_answer_error(response, 507, EXIT_NO, FULL_DISK ", and pruning needs a little room too",
+        api_answer_error(response, 507, EXIT_NO,
+                         FULL_DISK ", and the room that the node held back for pruning is used up",
                          "free a few megabytes, and prune again");
     } else if (pruning->error < 0) {
         api_answer_failure(response, pruning->error);

@@ -7,7 +7,6 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
-#include "cmd/base/full_disk.h"
 #include "gossip/format/token.h"
 
 static const struct api_fault stopping = {503, EXIT_NO_NODE,
@@ -22,12 +21,18 @@ struct api_fault api_size_fault(const struct api *api, char message[96])
         "publish less at once, or start the node with a greater --payload-max"};
 }
 
-struct api_fault api_publish_fault(int error)
+static struct api_fault full_fault(const struct api *api)
+{
+    struct full_view full = view_full(&(struct view){.gossip = api->options.gossip});
+
+    return (struct api_fault){507, EXIT_NO, full.refusal, full.remedy};
+}
+
+struct api_fault api_publish_fault(const struct api *api, int error)
 {
     switch (error) {
     case GOSSIP_ERR_FULL:
-        return (struct api_fault){507, EXIT_NO, FULL_DISK "; the event was not written",
-                                  FULL_DISK_REMEDY};
+        return full_fault(api);
     case GOSSIP_ERR_EVICTED:
         return (struct api_fault){403, EXIT_PERMISSION,
                                   "the cluster has evicted this node; the event was not written",
@@ -270,7 +275,7 @@ bool api_result(struct api *api, const struct gossip_result *result, bool plain,
         return api_lines_result(result, plain, response);
     *response = (struct api_response){0};
     if (result->error < 0 && result->error != GOSSIP_ERR_EXISTS) {
-        answer_fault(response, api_publish_fault(result->error));
+        answer_fault(response, api_publish_fault(api, result->error));
         return true;
     }
     if (names_of(api->options.gossip, &names) < 0) {

@@ -45,7 +45,7 @@ const struct route routes[] = {
      .parameters = TAKES(NEEDED("key", "1 to 256 bytes of UTF-8"),
                          FLAG("newest", "only the newest value"),
                          FLAG("base", "also the newest value that all of them replace")),
-     .answer = "{key:string,count:integer,values:[Value],base?:Value,context:string}",
+     .answer = "{key:string,count:integer,values:[Value],base?:Value,base_pruned?:boolean,context:string}",
      .handle = api_handle_value},
     {ROUTE("PUT", "/v1/value", "put", "Writes a value, and answers once it is on disk."),
      .parameters = TAKES(KEYED), .body = "the value", .answer = "Written"},

@@ -36,6 +36,9 @@ struct api {
     struct prune_request prune;
     struct pruning_view keeping; /* By --keep. */
     uint64_t prune_due_ms;
+    uint64_t prune_busy_ms;     /* Until then, slices are small. */
+    uint64_t prune_seen;        /* The last delivery at the last slice, */
+    uint64_t prune_debt;        /* and by how many events pruning has fallen behind the writers. */
     struct api_stream *streams; /* The list of open logs, keys, watches and exports. */
     size_t watchers; /* Requests without an end: watches and waits. At most WATCHERS_MAX. */
     bool ends;       /* The node ends; see api_end_streams(). */
@@ -181,7 +184,7 @@ struct api_fault {
 };
 
 /* How to answer an error of gossip_publish() or of its result. */
-struct api_fault api_publish_fault(int error);
+struct api_fault api_publish_fault(const struct api *api, int error);
 
 /* How to answer a payload that is too large. Writes the error's text to message. */
 struct api_fault api_size_fault(const struct api *api, char message[96]);

@@ -21,6 +21,7 @@ struct api_stream {
     struct api_stream *next; /* In api.streams. */
     uint64_t needs_from; /* Unless it is a watch: events from this delivery number on must stay. */
     uint64_t floors_taken;     /* By the node, when the stream was opened. */
+    uint64_t forced;           /* Up to where the limit had pruned then. */
     struct log_search *search; /* Only one of search, archive, watch and keys is set. */
     struct gossip_export *archive;
     struct api_watch *watch;
@@ -49,6 +50,7 @@ static void enlist(struct api_stream *stream)
     /* Keys are shown as of now, and pruning keeps the values as of the floor. */
     stream->needs_from = stream->keys ? gossip_last_delivery(api->options.gossip) + 1 : 1;
     stream->floors_taken = floor_of(api).taken;
+    stream->forced = gossip_limit_pruned_until(api->options.gossip);
     stream->next = api->streams;
     api->streams = stream;
 }
@@ -62,23 +64,29 @@ static void delist(struct api_stream *stream)
     *link = stream->next;
 }
 
+static uint64_t unread_of(const struct api_stream *stream)
+{
+    return stream->watch ? api_watch_unread(stream->watch) : stream->needs_from;
+}
+
 uint64_t api_first_unread(const struct api *api)
 {
     uint64_t first = UINT64_MAX;
 
     for (const struct api_stream *stream = api->streams; stream; stream = stream->next) {
-        uint64_t needs = stream->watch ? api_watch_unread(stream->watch) : stream->needs_from;
-
-        if (!stream->ended && needs < first)
-            first = needs;
+        if (!stream->ended && unread_of(stream) < first)
+            first = unread_of(stream);
     }
     return first;
 }
 
-/* The node's own pruning waits for streams. Taking a peer's floor does not. */
+/* The node's own pruning waits for streams. Its limit does not, nor does taking a peer's floor. */
 static bool is_overtaken(const struct api_stream *stream)
 {
-    return floor_of(stream->api).taken > stream->floors_taken;
+    uint64_t forced = gossip_limit_pruned_until(stream->api->options.gossip);
+
+    return floor_of(stream->api).taken > stream->floors_taken ||
+           (forced > stream->forced && forced >= unread_of(stream));
 }
 
 /* Says that events are pruned, unless the request asks only for newer ones. */

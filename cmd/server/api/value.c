@@ -53,9 +53,9 @@ static void answer_json(const struct view *view, const char *key, struct gossip_
     size_t count = 0;
     int error = api_is_set(request, "base") ? ancestor_find(view->gossip, key, &base) : GOSSIP_OK;
 
-    if (error >= 0)
-        error = json_values(view->names, key, values, only_newest, base.data ? &base : NULL, &count,
-                            &response->body);
+    if (error >= 0 || error == GOSSIP_ERR_PRUNED)
+        error = json_values(view->names, key, values, only_newest, base.data ? &base : NULL,
+                            error == GOSSIP_ERR_PRUNED, &count, &response->body);
     if (error < 0) {
         api_answer_failure(response, error);
         return;

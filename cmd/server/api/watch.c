@@ -267,7 +267,8 @@ int api_watch_overtake(struct api_watch *watch, struct text *ret_line)
         return 0;
     watch->left = 0;
     json_error("pruned",
-               "the node has skipped events that its peers have pruned; read your values again, "
+               "events were pruned before this watch had them, by peers or by --store-max; read "
+               "your values again, "
                "and watch again from your cursor",
                ret_line);
     text_add(ret_line, "\n");

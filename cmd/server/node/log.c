@@ -391,6 +391,13 @@ static const char *next_of(const struct gossip_notice *notice)
     switch (notice->kind) {
     case GOSSIP_NOTICE_DISK_FULL:
         return FULL_DISK_REMEDY;
+    case GOSSIP_NOTICE_LIMIT_NEAR:
+    case GOSSIP_NOTICE_LIMIT_PRUNES:
+        return "gossip status shows who lacks old events; to keep more of them, raise --store-max";
+    case GOSSIP_NOTICE_LIMIT_REACHED:
+        return "gossip status says why no more is pruned, and what helps";
+    case GOSSIP_NOTICE_CLOCK_JUMPED:
+        return "if the clock is wrong, set it within an hour: then pruning by age goes on";
     case GOSSIP_NOTICE_NAMESAKE:
         return "tell them apart by their keys; if one has replaced the other, there is nothing to "
                "do";

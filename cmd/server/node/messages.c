@@ -47,6 +47,10 @@ static const struct message_row messages[MESSAGES] = {
     [MESSAGE_POISON] = {"poison", LEVEL_ERROR, &all, BIT(DOT), BIT(NODE)},
     [MESSAGE_DISK_FULL] = {"disk-full", LEVEL_ERROR, &all, BIT(NEXT), 0},
     [MESSAGE_DISK_FREED] = {"disk-freed", LEVEL_INFO, &all, 0, 0},
+    [MESSAGE_LIMIT_NEAR] = {"limit-near", LEVEL_WARN, &few, BIT(COUNT) | BIT(NEXT), 0},
+    [MESSAGE_LIMIT_PRUNES] = {"limit-prunes", LEVEL_WARN, &all, BIT(COUNT) | BIT(NEXT), 0},
+    [MESSAGE_LIMIT_REACHED] = {"limit-reached", LEVEL_ERROR, &all, BIT(NEXT), 0},
+    [MESSAGE_CLOCK_JUMPED] = {"clock-jumped", LEVEL_WARN, &few, BIT(AHEAD_MS) | BIT(NEXT), 0},
     [MESSAGE_NO_MEMORY] = {"no-memory", LEVEL_WARN, &few, 0, 0},
     [MESSAGE_STORE_SET_BACK] = {"store-set-back", LEVEL_WARN, &all, BIT(EVIDENCE),
                                 BIT(DOT) | BIT(NEXT)},
@@ -137,6 +141,14 @@ enum message message_of_notice(enum gossip_notice_kind kind)
         return MESSAGE_DISK_FULL;
     case GOSSIP_NOTICE_DISK_FREED:
         return MESSAGE_DISK_FREED;
+    case GOSSIP_NOTICE_LIMIT_NEAR:
+        return MESSAGE_LIMIT_NEAR;
+    case GOSSIP_NOTICE_LIMIT_PRUNES:
+        return MESSAGE_LIMIT_PRUNES;
+    case GOSSIP_NOTICE_LIMIT_REACHED:
+        return MESSAGE_LIMIT_REACHED;
+    case GOSSIP_NOTICE_CLOCK_JUMPED:
+        return MESSAGE_CLOCK_JUMPED;
     case GOSSIP_NOTICE_NO_MEMORY:
         return MESSAGE_NO_MEMORY;
     case GOSSIP_NOTICE_LOST:

@@ -184,6 +184,12 @@ static void read_option(struct command_line *line, int option, struct node_optio
         options->keep.size = sizeof(options->keep);
         amount_read_keep(line, &options->keep);
         break;
+    case 'Z':
+        command_line_read_amount(
+            line, "--store-max",
+            (struct command_range){MEASURE_SIZE, 1, GOSSIP_STORE_MAX_LEAST, UINT64_C(1) << 60},
+            &options->store_max);
+        break;
     case 'S':
         if (amount_read_time(line, "--absent-after", &options->absent_ms) &&
             options->absent_ms == 0)
@@ -284,6 +290,12 @@ const struct command_option node_option_table[] = {
      .value = "AMOUNT",
      .text = "prune all but the newest events: keep a time (30d), a size (10GB) or a number (1e6); "
              "with several rules, an event stays if any of them keeps it (keep all)"},
+    {.name = "store-max",
+     .id = 'Z',
+     .is_newer = true,
+     .value = "SIZE",
+     .text = "the most that the node's files may take, from 4MiB; near it the oldest events are "
+             "pruned, whatever would keep them, but never a value or the only copy (any size)"},
     {.name = "absent-after",
      .id = 'S',
      .is_newer = true,

@@ -20,6 +20,7 @@ struct node_options {
     uint32_t alone_after_ms;
     uint64_t absent_ms; /* 0: use the default. */
     struct gossip_retention keep;
+    uint64_t store_max; /* 0: any size. */
     enum gossip_peer_choice choice;
     bool is_restorable;
     bool has_http;

@@ -108,6 +108,7 @@ struct checker_stats {
     uint64_t refused_indexing;   /* and INDEXING. */
     uint64_t pruned;             /* Events, at all nodes. */
     uint64_t pruned_past_absent; /* Of those, how many an absent member lacked. */
+    uint64_t pruned_by_limit;
     uint64_t floors_taken;
     uint64_t floors_unknown;  /* Commits of unknown outcome, */
     uint64_t floors_returned; /* and those that had raised a floor. */
@@ -153,6 +154,9 @@ void checker_rebooted(struct checker *checker, unsigned node);
 
 /* The cluster has one more secret. */
 void checker_renewed(struct checker *checker, const uint8_t *secret);
+
+/* Whether the limit of the node's store makes the next commit. */
+void checker_set_forced(struct checker *checker, bool is_forced);
 
 /* Whether the node's process must export all events that a floor removes; and that it has written
  * an export. */

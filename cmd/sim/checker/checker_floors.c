@@ -10,7 +10,11 @@
 #include "cmd/base/allocate.h"
 #include "gossip/floors/floor_store.h"
 
-enum { ROW_BYTES_MOST = 200 }; /* What a node may count for an event beside its body. */
+/* What a node may count for an event beside its body: its row, and the rest of its last page. */
+static uint64_t overhead_most(uint64_t size)
+{
+    return 200 + (size < 1800 ? size / 2 : 4096);
+}
 
 bool checker_is_below(const struct node_record *node, const struct history_event *event)
 {
@@ -134,6 +138,11 @@ void checker_set_retention(struct checker *checker, const struct gossip_retentio
     checker->retention = retention;
 }
 
+void checker_set_forced(struct checker *checker, bool is_forced)
+{
+    checker->is_forced = is_forced;
+}
+
 /* What the deliveries from one on have in sum. */
 struct newer {
     uint64_t bytes;
@@ -170,7 +179,7 @@ static void check_pruned(struct checker *checker, unsigned number)
         if (node->deliveries[i] == HISTORY_NONE)
             continue;
         event = &checker->history.events[node->deliveries[i]];
-        newer.bytes += event->size + ROW_BYTES_MOST;
+        newer.bytes += event->size + overhead_most(event->size);
         if (event->wall_ms < newer.oldest_ms)
             newer.oldest_ms = event->wall_ms;
         if (!counts_include(&node->floors_tried, event))
@@ -179,7 +188,9 @@ static void check_pruned(struct checker *checker, unsigned number)
         checker->stats.pruned++;
         if (checker_is_cut(node, event->author, event->seq))
             report(checker, number, "prunes an event behind a cut", node->deliveries[i]);
-        check_retention(checker, number, i, &newer);
+        checker->stats.pruned_by_limit += checker->is_forced;
+        if (!checker->is_forced)
+            check_retention(checker, number, i, &newer);
         checker_check_holders(checker, number, node->deliveries[i]);
         event->is_pruned = true;
     }
@@ -325,7 +336,7 @@ void checker_committed(struct checker *checker, unsigned number, const struct go
         return;
     skips = read_floors(checker, number, commit);
     node->had_floor = true;
-    if (checker->retention != NULL)
+    if (checker->retention != NULL || checker->is_forced)
         check_pruned(checker, number);
     else if (!skips && !counts_equal(&node->floors, &node->floors_tried))
         checker_report(checker, INVARIANT_RETENTION, "n%u prunes, and nobody has asked it to",

@@ -181,7 +181,7 @@ void checker_check_holders(struct checker *checker, unsigned number, uint32_t ev
             is_held = true;
         } else if (!is_evicted(checker, member->identity)) {
             is_alone = false;
-            if (pair->present_ms > checker->nodes[number].running_ms)
+            if (!checker->is_forced && pair->present_ms > checker->nodes[number].running_ms)
                 checker_report(checker, INVARIANT_RETENTION,
                                "n%u prunes an event that n%u lacks, which is present\n  %s",
                                number + 1, i + 1, checker_event_text(checker, event, text));

@@ -133,7 +133,8 @@ struct checker {
     bool has_liar; /* There is a rogue. It may show a hash of an event that nobody wrote. */
     const struct checker_request *requests; /* Of the save that is being checked. */
     size_t request_count;
-    const struct gossip_retention *retention;     /* NULL: no node is pruning. */
+    const struct gossip_retention *retention; /* NULL: no node is pruning. */
+    bool is_forced; /* A limit prunes. Only the last copy of an event must stay then. */
     uint8_t (*gates)[GOSSIP_CLUSTER_SECRET_SIZE]; /* The secrets of renewals. */
     size_t gate_count;
     size_t gate_capacity;

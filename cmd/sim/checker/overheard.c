@@ -21,6 +21,7 @@ struct overheard {
     struct checker *checker;
     unsigned from;
     unsigned to;
+    unsigned receiver; /* Whom a box is for. It may have left that address. */
     size_t size;
     const char *kind;
     bool may_show_less; /* A receipt confirms no more than it was asked about. */
@@ -341,8 +342,7 @@ static void hear_hashes(struct overheard *overheard, const struct wire_hashes *h
             return;
         }
         /* An author is told of its own events that are held back. */
-        if (seq > hashes->have && overheard->to != UINT_MAX &&
-            checker_is_own(checker, overheard->to, author) &&
+        if (seq > hashes->have && checker_is_own(checker, overheard->receiver, author) &&
             history_find_content(&checker->history, author, seq, hashes->entries.data + i + 8) !=
                 HISTORY_NONE)
             continue;
@@ -445,6 +445,7 @@ static void hear_box(struct overheard *overheard, const struct gossip_datagram *
         return;
     }
     checker->stats.boxes++;
+    overheard->receiver = to;
     hear_message(overheard, plain, size);
 }
 
@@ -487,7 +488,7 @@ static void hear_greeting(struct overheard *overheard, enum datagram_kind kind,
 void checker_sent(struct checker *checker, unsigned from, unsigned to,
                   const struct gossip_datagram *datagram)
 {
-    struct overheard overheard = {checker, from, to, datagram->size, "box", false};
+    struct overheard overheard = {checker, from, to, to, datagram->size, "box", false};
     enum datagram_kind kind;
     char text[128];
 

@@ -7,6 +7,7 @@
 #include "gossip/floors/give.h"
 #include "gossip/library/service.h"
 #include "gossip/members/cuts.h"
+#include "gossip/state/outbox.h"
 #include "gossip/sync/pages.h"
 
 /* What is wrong with a page. */

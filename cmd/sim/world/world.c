@@ -133,7 +133,8 @@ struct world_node *world_add_node(struct world *world, struct gossip_identity *i
     if (node->is_observer)
         node->watched.base.ops = &world_watched_observer_ops;
     node->watched.node = node;
-    node->table = (struct watched_table){{&world_watched_table_ops}, node};
+    node->table = (struct watched_table){
+        {world->options.store_max > 0 ? &world_limited_table_ops : &world_watched_table_ops}, node};
     node->lots = splitmix_split(&world->lots);
     node->clock.since_ms = world->now_ms;
     node->clock.passed_ms = world->now_ms; /* So the wall clock of a late node is right too. */

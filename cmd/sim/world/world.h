@@ -51,6 +51,7 @@ struct world_options {
                              shipped. */
     unsigned keys;        /* Campaigns and the rogue write the first so many of world_key(). */
     uint64_t absent_ms;   /* As in gossip_options. */
+    uint64_t store_max;   /* The same; only for WORLD_SQLITE. */
     bool restorable;      /* All nodes have GOSSIP_RESTORABLE. */
     bool has_rogue;       /* There is a rogue member (rogue.h) beside the nodes. */
 };

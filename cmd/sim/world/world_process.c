@@ -283,6 +283,7 @@ void world_start(struct world *world, unsigned number)
         .joins = joins,
         .period_ms = world->options.period_ms,
         .absent_ms = world->options.absent_ms,
+        .store_max = node->is_observer ? 0 : world->options.store_max,
         .payload_max = world->options.payload_max,
         .fanout = world->options.fanout,
         .choice = world->options.choice,
@@ -341,7 +342,8 @@ void world_start(struct world *world, unsigned number)
     put_fixed(options.machine_boot, node->reboots + 1, 8);
     put_fixed(options.machine_boot + 8, number, 8);
     if (world_checker_of(node) != NULL)
-        checker_set_keeps_all(world->checker, number, options.retention == NULL);
+        checker_set_keeps_all(world->checker, number,
+                              options.retention == NULL && options.store_max == 0);
     if (world_checker_of(node) != NULL && options.flags != 0 && node->reboots != node->reboots_told)
         checker_rebooted(world->checker, number);
     node->reboots_told = node->reboots;

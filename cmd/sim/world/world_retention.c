@@ -132,5 +132,7 @@ static int saver_finish(struct gossip_saver *base, const char **ret_name)
     return GOSSIP_OK;
 }
 
-const struct gossip_saver_ops world_saver_ops = {sizeof(world_saver_ops), saver_write, saver_finish,
-                                                 saver_discard};
+const struct gossip_saver_ops world_saver_ops = {.size = sizeof(world_saver_ops),
+                                                 .write = saver_write,
+                                                 .finish = saver_finish,
+                                                 .discard = saver_discard};

@@ -206,6 +206,7 @@ extern const struct gossip_store_ops world_watched_ops;      /* Over the memory 
 extern const struct gossip_store_ops world_watched_disk_ops; /* over SQLite on a disk, */
 extern const struct gossip_store_ops world_watched_observer_ops;
 extern const struct gossip_table_ops world_watched_table_ops;
+extern const struct gossip_table_ops world_limited_table_ops; /* With world_options.store_max. */
 bool world_overhear(void *context, unsigned from, unsigned to,
                     const struct gossip_datagram *datagram);
 

@@ -1,6 +1,7 @@
 /* Watches what nodes save and send, for the trace, the checker and taps. */
 #include "cmd/sim/world/world_state.h"
 
+#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -353,6 +354,7 @@ static int watched_table_commit(struct gossip_table *table, const struct gossip_
         trace_bytes(&world->trace, commit->entries[i].key, commit->entries[i].key_size);
     if (world_checker_of(node) != NULL) {
         checker_set_wall(world->checker, node->number, node->time.ops->wall_ms(&node->time));
+        checker_set_forced(world->checker, node->gossip != NULL && node->gossip->room.is_forcing);
         checker_committed(world->checker, node->number, commit, result,
                           result == GOSSIP_OK &&
                               would_outlive_a_crash(node, commit->records, commit->record_count));
@@ -360,12 +362,16 @@ static int watched_table_commit(struct gossip_table *table, const struct gossip_
     return result;
 }
 
+static struct gossip_table *inner_table(struct gossip_table *table)
+{
+    return gossip_store_table(((struct watched_table *)table)->node->store);
+}
+
 static int watched_table_scan(struct gossip_table *table, uint32_t space, const uint8_t *from,
                               size_t from_size, gossip_entry_visit *visit, void *context)
 {
-    struct gossip_table *inner = gossip_store_table(((struct watched_table *)table)->node->store);
-
-    return inner->ops->scan(inner, space, from, from_size, visit, context);
+    return inner_table(table)->ops->scan(inner_table(table), space, from, from_size, visit,
+                                         context);
 }
 
 const struct gossip_table_ops world_watched_table_ops = {
@@ -373,6 +379,45 @@ const struct gossip_table_ops world_watched_table_ops = {
     .save = watched_table_save,
     .scan = watched_table_scan,
     .commit = watched_table_commit,
+};
+
+/* A node with a limit measures after each commit. */
+static int watched_table_measure(struct gossip_table *table, struct gossip_usage *ret_usage)
+{
+    struct world_node *node = ((struct watched_table *)table)->node;
+    uint64_t limit = node->world->options.store_max;
+
+    if (world_checker_of(node) != NULL && virtual_disk_used(node->disk) > limit)
+        checker_report(node->world->checker, INVARIANT_BOUNDS,
+                       "the files of n%u take %" PRIu64 " bytes, and its limit is %" PRIu64,
+                       node->number + 1, virtual_disk_used(node->disk), limit);
+    return inner_table(table)->ops->measure(inner_table(table), ret_usage);
+}
+
+static void watched_table_limit(struct gossip_table *table, uint64_t bytes)
+{
+    inner_table(table)->ops->limit(inner_table(table), bytes);
+}
+
+static void watched_table_need(struct gossip_table *table, enum gossip_need need)
+{
+    inner_table(table)->ops->need(inner_table(table), need);
+}
+
+static int watched_table_shrink(struct gossip_table *table)
+{
+    return inner_table(table)->ops->shrink(inner_table(table));
+}
+
+const struct gossip_table_ops world_limited_table_ops = {
+    .size = sizeof(struct gossip_table_ops),
+    .save = watched_table_save,
+    .scan = watched_table_scan,
+    .commit = watched_table_commit,
+    .measure = watched_table_measure,
+    .limit = watched_table_limit,
+    .need = watched_table_need,
+    .shrink = watched_table_shrink,
 };
 
 /* Notes that node knows where other is: it sends boxes only to nodes that it has met. It has stored

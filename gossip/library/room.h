@@ -1,0 +1,61 @@
+/*
+ * Keeps a node within its room: prunes when gossip_options.store_max demands it, finds a way out of
+ * a full disk, and gives free room back. docs/how-to/disk.md.
+ */
+#ifndef GOSSIP_ROOM_H
+#define GOSSIP_ROOM_H
+
+#include "gossip/format/page.h"
+#include "gossip/retention.h"
+
+/* All zero at first. */
+struct room {
+    bool is_held;      /* The store holds back a reserve. */
+    bool is_exhausted; /* Not even the reserve has taken the last save. */
+    bool is_urgent;    /* The batch has a removal of a member. */
+    bool is_due;       /* room_work() has something to look at. */
+    bool is_shrinking;
+    bool is_forcing;   /* The limit prunes right now. */
+    uint64_t retry_ms; /* Shrinking has found no room: do not try before then. */
+    uint64_t commits;  /* At the last look. */
+
+    uint64_t others;    /* The files beside the store, */
+    uint64_t others_ms; /* and when to measure them again. */
+    uint64_t wanted;    /* What a large save has needed, beyond the usual free room, */
+    uint64_t wanted_ms; /* and when to forget that. */
+
+    bool is_near;
+    bool is_full;
+    uint64_t full_ms; /* Since when. */
+    enum gossip_kept kept;
+    uint64_t pruned;
+    uint64_t pruned_until;
+    uint64_t tell_pruned_ms; /* Not before these times. */
+    uint64_t tell_full_ms;
+
+    bool is_dropping; /* See raise_drop_deleted(). */
+    struct place dropped;
+    uint64_t dropped_at; /* The last delivery when that last began. */
+};
+
+/* Call this before the node's start is saved. INVALID if the store cannot keep store_max. */
+int room_start(struct gossip *gossip);
+
+/* Call this for each new node, and when read_only has changed. */
+void room_brief(struct gossip *gossip);
+
+/* Call this when a save has found no room. */
+void room_note_full(struct gossip *gossip);
+
+/* prune_slice(), which also works if the values that it keeps have no room. */
+int room_prune(struct gossip *gossip, const struct gossip_retention *retention, unsigned flags,
+               struct gossip_pruned *pruned);
+
+/* Whether an export of all events leaves enough of store_max: 1 or 0. */
+int room_has_export(struct gossip *gossip);
+
+/* Does a slice of work, right after a batch. DAMAGED, IO, NOMEM. */
+bool room_has_work(const struct gossip *gossip);
+int room_work(struct gossip *gossip);
+
+#endif

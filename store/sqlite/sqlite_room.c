@@ -1,0 +1,347 @@
+#include "store/sqlite/sqlite_room.h"
+
+#include <inttypes.h>
+#include <sqlite3.h>
+#include <stdio.h>
+
+#include "gossip/gossip.h"
+#include "store/sqlite/schema.h"
+
+enum {
+    KIB = 1024,
+    MIB = 1024 * KIB,
+    PAGE = SCHEMA_PAGE_SIZE,
+    FRAME = PAGE + 24,        /* A page in the log. */
+    SMALL_FILES = 5 * PAGE,   /* The side file, the marker, the lock, and their replacements. */
+    SHRUNK_PAGES = 64,        /* In one commit. */
+    REWRITTEN_MAX = 16 * MIB, /* An older store with so little in it is rewritten while in use. */
+};
+
+struct sizes {
+    uint64_t pages; /* All of the database's, also those that are only in the log. */
+    uint64_t free;
+    uint64_t file;
+    uint64_t log;
+};
+
+static uint64_t clamp(uint64_t value, uint64_t least, uint64_t most)
+{
+    return value < least ? least : value > most ? most : value;
+}
+
+static uint64_t less(uint64_t from, uint64_t part)
+{
+    return from > part ? from - part : 0;
+}
+
+/* The share of a limit that the log gets. */
+static uint64_t log_share(uint64_t limit)
+{
+    return limit < 16 * MIB ? limit / 4 : clamp(limit / 8, 4 * MIB, 16 * MIB);
+}
+
+/* What the reserve holds for the saves that make room. */
+static uint64_t spare_of(const struct sizes *sizes)
+{
+    return clamp(sizes->pages / 8, 256 * KIB, 4 * MIB);
+}
+
+static int count_pages(struct sqlite_room *room, size_t which, uint64_t *ret_bytes)
+{
+    static const char *const texts[] = {"PRAGMA page_count", "PRAGMA freelist_count"};
+    int code = room->counts[which] != NULL ? SQLITE_OK
+                                           : sqlite3_prepare_v2(room->database->db, texts[which],
+                                                                -1, &room->counts[which], NULL);
+
+    if (code == SQLITE_OK)
+        code = sqlite3_step(room->counts[which]);
+    *ret_bytes =
+        code == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(room->counts[which], 0) * PAGE : 0;
+    sqlite3_reset(room->counts[which]);
+    return code == SQLITE_ROW ? SQLITE_OK : code;
+}
+
+static int size_file(const struct sqlite_room *room, int pointer, uint64_t *ret_bytes)
+{
+    sqlite3_file *file = NULL;
+    sqlite3_int64 size = 0;
+    int code = sqlite3_file_control(room->database->db, "main", pointer, &file);
+
+    if (code == SQLITE_OK && file != NULL && file->pMethods != NULL)
+        code = file->pMethods->xFileSize(file, &size);
+    *ret_bytes = (uint64_t)size;
+    return code;
+}
+
+static int read_sizes(struct sqlite_room *room, struct sizes *ret_sizes)
+{
+    int code;
+
+    *ret_sizes = (struct sizes){0};
+    code = count_pages(room, 0, &ret_sizes->pages);
+    if (code == SQLITE_OK)
+        code = count_pages(room, 1, &ret_sizes->free);
+    if (code == SQLITE_OK)
+        code = size_file(room, SQLITE_FCNTL_FILE_POINTER, &ret_sizes->file);
+    if (code == SQLITE_OK)
+        code = size_file(room, SQLITE_FCNTL_JOURNAL_POINTER, &ret_sizes->log);
+    return code == SQLITE_OK ? GOSSIP_OK
+                             : sqlite_database_failed(room->database, PHASE_READING, code);
+}
+
+void sqlite_room_clear(struct sqlite_room *room)
+{
+    for (size_t i = 0; i < 2; i++) {
+        sqlite3_finalize(room->counts[i]);
+        room->counts[i] = NULL;
+    }
+}
+
+/* ---- The limit. ---- */
+
+/* How much the database may use after a save of this need. The log gets its whole share, and the
+ * reserve as much as it can come to, so that this does not change from save to save. */
+static uint64_t usable(const struct sqlite_room *room, enum gossip_need need, uint64_t log)
+{
+    static const unsigned quarters[] = {[GOSSIP_NEED_KEEP] = 8,
+                                        [GOSSIP_NEED_WRITE] = 4,
+                                        [GOSSIP_NEED_DELETE] = 1,
+                                        [GOSSIP_NEED_PRUNE] = 0};
+    uint64_t spare = spare_of(&(struct sizes){.pages = room->limit / 4 * 3}) / 8 * 9;
+    uint64_t margin = clamp(room->limit / 16, 0, 64 * MIB) / 4 * quarters[need];
+    uint64_t share = log_share(room->limit);
+
+    return less(room->limit, (log > share ? log : share) + spare + margin + SMALL_FILES);
+}
+
+void sqlite_room_limit(struct sqlite_room *room, uint64_t bytes)
+{
+    struct sqlite_database *database = room->database;
+    struct explanation ignored;
+    enum file_kind kind;
+
+    /* If this fails, the next allocation tells. */
+    if (!room->is_held)
+        database->files->ops->examine(database->files, room->reserve_path, &kind, &room->reserve,
+                                      &ignored);
+    room->is_held = true;
+    room->limit = bytes;
+    if (bytes > 0 && database->checkpoint_pages > log_share(bytes) / 2 / FRAME)
+        database->checkpoint_at = database->checkpoint_pages = 1 + log_share(bytes) / 2 / FRAME;
+}
+
+int sqlite_room_measure(struct sqlite_room *room, struct gossip_usage *ret_usage)
+{
+    struct sizes sizes;
+    int error = read_sizes(room, &sizes);
+
+    *ret_usage =
+        (struct gossip_usage){.files = sizes.file + sizes.log + room->reserve + SMALL_FILES,
+                              .used = sizes.pages - sizes.free,
+                              .free = sizes.free,
+                              .reserve = room->reserve,
+                              .usable = usable(room, GOSSIP_NEED_WRITE, 0),
+                              .was_limited = room->was_limited};
+    return error;
+}
+
+/* ---- The reserve. ---- */
+
+static int allocate(struct sqlite_room *room, uint64_t bytes)
+{
+    struct file_system *files = room->database->files;
+    int error = bytes == room->reserve ? GOSSIP_OK
+                                       : files->ops->allocate(files, room->reserve_path, bytes,
+                                                              &room->database->explanation);
+
+    if (error >= 0)
+        room->reserve = bytes;
+    if (error >= 0 || error == GOSSIP_ERR_FULL || error == GOSSIP_ERR_NOMEM)
+        return error;
+    return room->database->failure = GOSSIP_ERR_IO;
+}
+
+/* Under a limit, the room that a checkpoint takes must leave the reserve first. */
+static int copy_log(struct sqlite_room *room, uint64_t reserve)
+{
+    int error = reserve < room->reserve ? allocate(room, reserve) : GOSSIP_OK;
+
+    if (error >= 0)
+        error = sqlite_database_copy_log(room->database);
+    if (error >= 0)
+        room->database->wal_pages = 0;
+    return error;
+}
+
+int sqlite_room_release(struct sqlite_room *room)
+{
+    return copy_log(room, 0);
+}
+
+void sqlite_room_regain(struct sqlite_room *room)
+{
+    struct explanation explanation = room->database->explanation;
+    struct sizes sizes;
+    uint64_t bytes = room->is_held && read_sizes(room, &sizes) >= 0 ? spare_of(&sizes) : 0;
+
+    while (bytes > room->reserve && bytes >= PAGE && allocate(room, bytes) == GOSSIP_ERR_FULL)
+        bytes -= bytes / 4;
+    if (room->database->failure == GOSSIP_OK)
+        room->database->explanation = explanation;
+}
+
+static uint64_t bytes_of(const struct gossip_commit *commit)
+{
+    uint64_t bytes = 0;
+
+    for (size_t i = 0; i < commit->record_count; i++) {
+        if (commit->records[i].kind == GOSSIP_RECORD_EVENT)
+            bytes += 128 + commit->records[i].as.event.body_size +
+                     commit->records[i].as.event.context_size;
+    }
+    for (size_t i = 0; i < commit->entry_count; i++)
+        bytes += 2 * commit->entries[i].key_size + commit->entries[i].value_size;
+    return bytes;
+}
+
+int sqlite_room_begin(struct sqlite_room *room, const struct gossip_commit *commit)
+{
+    /* Rows may fill only half of a page, and each entry may be on a page of its own. */
+    uint64_t bytes = bytes_of(commit);
+    uint64_t most = 2 * bytes + (32 + 2 * commit->entry_count) * FRAME;
+    struct sqlite_database *database = room->database;
+    struct sizes sizes;
+    int error;
+
+    if (!room->is_held)
+        return GOSSIP_OK;
+    error = read_sizes(room, &sizes);
+    room->used_before = sizes.pages - sizes.free;
+    room->log_after = bytes + bytes / 4;
+    room->was_limited = false;
+    if (error < 0 || room->limit == 0 ||
+        database->wal_pages * FRAME + most <= log_share(room->limit))
+        return error;
+    return copy_log(room, spare_of(&sizes));
+}
+
+static int refuse(struct sqlite_room *room)
+{
+    explanation_set(&room->database->explanation,
+                    "%s: has reached its limit of %" PRIu64 " bytes; nothing was changed",
+                    room->database->path, room->limit);
+    room->was_limited = true;
+    return GOSSIP_ERR_FULL;
+}
+
+int sqlite_room_admit(struct sqlite_room *room)
+{
+    enum gossip_need need = room->need;
+    struct sizes sizes;
+    uint64_t spare;
+    uint64_t debt;
+    int error = room->is_held ? read_sizes(room, &sizes) : GOSSIP_OK;
+
+    if (error < 0 || !room->is_held)
+        return error;
+    if (sizes.pages - sizes.free > room->used_before || need == GOSSIP_NEED_WRITE) {
+        if (room->limit > 0 && sizes.pages - sizes.free > usable(room, need, room->log_after))
+            return refuse(room);
+    } else {
+        need = GOSSIP_NEED_PRUNE;
+    }
+    debt = less(sizes.pages, sizes.file);
+    spare = need == GOSSIP_NEED_PRUNE ? 0 : spare_of(&sizes) / (need == GOSSIP_NEED_DELETE ? 4 : 1);
+    if (room->reserve >= debt + spare)
+        return GOSSIP_OK;
+    error = allocate(room, debt + spare +
+                               spare / (room->limit > 0 ? 8 : 2)); /* So that it grows seldom. */
+    if (error == GOSSIP_ERR_FULL)
+        error = allocate(room, debt + spare);
+    /* Free pages serve as well, if the log has room already. */
+    return error == GOSSIP_ERR_FULL && debt == 0 && sizes.free >= spare && sizes.log >= spare
+               ? GOSSIP_OK
+               : error;
+}
+
+int sqlite_room_end(struct sqlite_room *room, bool is_scattered)
+{
+    struct sqlite_database *database = room->database;
+    struct sizes sizes;
+    int error;
+
+    if (room->limit == 0 || !sqlite_database_log_is_long(database, is_scattered))
+        return sqlite_database_checkpoint(database, is_scattered);
+    error = read_sizes(room, &sizes);
+    if (error >= 0)
+        error = copy_log(room, spare_of(&sizes));
+    return database->failure == GOSSIP_OK ? GOSSIP_OK : error;
+}
+
+/* ---- Giving room back. ---- */
+
+static int run(struct sqlite_room *room, const char *sql)
+{
+    int code = sqlite3_exec(room->database->db, sql, NULL, NULL, NULL);
+
+    return code == SQLITE_OK ? GOSSIP_OK
+                             : sqlite_database_failed(room->database, PHASE_COMMITTING, code);
+}
+
+/* The database's file gets shorter at a checkpoint. So does the log, which a rewrite has made long.
+ */
+static int cut_files(struct sqlite_room *room)
+{
+    int code = sqlite3_wal_checkpoint_v2(room->database->db, "main", SQLITE_CHECKPOINT_TRUNCATE,
+                                         NULL, NULL);
+    struct sizes sizes;
+    int error = code == SQLITE_OK
+                    ? read_sizes(room, &sizes)
+                    : sqlite_database_failed(room->database, PHASE_CHECKPOINTING, code);
+
+    room->database->wal_pages = 0;
+    return code != SQLITE_OK || error < 0 || room->reserve <= spare_of(&sizes)
+               ? error
+               : allocate(room, spare_of(&sizes));
+}
+
+int sqlite_room_compact(struct sqlite_room *room)
+{
+    sqlite3 *db = room->database->db;
+    struct sizes sizes;
+    int error = read_sizes(room, &sizes);
+
+    if (error >= 0 && sizes.pages - sizes.free > REWRITTEN_MAX)
+        error = run(room, "PRAGMA temp_store = FILE");
+    sqlite3_limit(db, SQLITE_LIMIT_ATTACHED, 1);
+    if (error >= 0)
+        error = run(room, "PRAGMA auto_vacuum = INCREMENTAL; VACUUM; PRAGMA temp_store = MEMORY");
+    sqlite3_limit(db, SQLITE_LIMIT_ATTACHED, 0);
+    return error < 0 ? error : cut_files(room);
+}
+
+int sqlite_room_shrink(struct sqlite_room *room)
+{
+    struct sizes sizes;
+    char text[48];
+    int error = read_sizes(room, &sizes);
+
+    if (error >= 0)
+        error = sqlite_database_ask(room->database, "PRAGMA auto_vacuum", text, sizeof(text));
+    if (error < 0)
+        return error;
+    if (text[0] == '0')
+        return sizes.pages - sizes.free <= REWRITTEN_MAX && sizes.free > sizes.pages / 2
+                   ? sqlite_room_compact(room)
+                   : GOSSIP_OK;
+    if (sizes.free == 0)
+        return cut_files(room);
+    snprintf(text, sizeof(text), "PRAGMA incremental_vacuum(%d)", SHRUNK_PAGES);
+    error = run(room, text);
+    if (error == GOSSIP_ERR_FULL && (error = sqlite_room_release(room)) >= 0)
+        error = run(room, text);
+    if (error >= 0)
+        error = sqlite_room_end(room, true);
+    sqlite_room_regain(room);
+    return error < 0 ? error : 1;
+}

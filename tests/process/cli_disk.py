@@ -1,0 +1,231 @@
+#!/usr/bin/env python3
+"""A disk that one can leave alone: the limit, a full volume, and room that comes back.
+
+usage: cli_disk.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
+
+With GOSSIP_DISK_MINUTES=N, test_left_alone takes so long, on volumes of 64 MiB. Start it with
+`unshare -rm` then.
+"""
+
+import contextlib
+import fcntl
+import os
+import pty
+import random
+import select
+import signal
+import subprocess
+import sys
+import termios
+import time
+import unittest
+
+from cli_retention import ALL, RetentionFixture
+from clients import Clients, request
+from fixture import GOSSIP, NO, PATIENCE, USAGE, environment, wait_until
+
+MIB = 1 << 20
+LIMIT = ("--store-max", "4MiB")
+
+
+class DiskTest(RetentionFixture):
+    def size(self, name):
+        total = 0
+        for entry in os.scandir(self.path(name)):
+            with contextlib.suppress(FileNotFoundError):
+                total += entry.stat().st_blocks * 512
+        return total
+
+    def send(self, name, requests):
+        with contextlib.closing(Clients([self.path(name)], 32)) as clients:
+            clients.run(iter(requests))
+        return clients.statuses
+
+    def follow(self, name, other):
+        self.do(name, "wait", "clock", self.do(other, "clock", "--token").strip(), "--timeout", "5min")
+
+    def write_all(self, name, count, size):
+        """At the limit a write may be refused for a moment, until a member has confirmed older ones."""
+        for _ in range(count // 20):
+            lines = (b"x" * size + b"\n") * 20
+            wait_until(lambda lines=lines: self.call(name, "publish", "--lines", stdin=lines).code == 0, "is written")
+            self.assertLessEqual(self.size(name), 4 * MIB)
+
+    def test_limit_overtakes_member_and_reader(self):
+        a, _ = self.pair(*LIMIT, "--keep", "30d")
+        self.up("c", *LIMIT, join=a)
+        self.follow("c", "a")
+        self.do("a", "wait", "received", "a:1", "--by", "2")
+        self.do("c", "stop")
+        reader = self.request("a", "/v1/watch")
+        self.write_all("a", 100, 5000)
+        status = self.one("a", "status")
+        self.assertEqual((status["floor"]["events"], status["disk"]["limit"]), (0, 4 * MIB))
+        (holder,) = (member for member in status["pruning"]["waits_for"] if member["name"] == "c")
+        self.assertAlmostEqual(holder["bytes"], 500000, delta=50000)
+        self.write_all("a", 1500, 5000)
+        self.assertLess(a.lines.index(a.wait_line("event=limit-near")), a.lines.index(a.wait_line("event=limit-prunes")))
+        self.assertEqual(self.one("a", "status")["disk"]["overtaken"], ["c"])
+        self.assertIn("c lacks events that the limit has pruned", self.do("a", "status"))
+        self.assertIn("gossip_members_overtaken 1", self.metrics("a"))
+        self.assertIn(b'{"error":"pruned"', reader.read().splitlines()[-1])
+        self.up("c", *LIMIT, join=a).wait_line("event=floor")
+        self.follow("c", "a")
+        self.assertEqual(self.do("c", "get", "key"), "value")
+
+    def test_limit_keeps_the_only_copy(self):
+        a, b = self.pair(*LIMIT)
+        b.end()
+        refused = self.call("a", "publish", "--lines", stdin=(b"x" * 5000 + b"\n") * 1000)
+        self.assertEqual(refused.code, NO)
+        self.assertIn("no other member has its oldest event", self.call("a", "put", "k", "v").err)
+        a.wait_line("event=limit-reached")
+        status = self.one("a", "status")
+        self.assertTrue(status["read_only"])
+        self.assertLessEqual(status["floor"]["events"], 1)
+        self.assertLessEqual(self.size("a"), 4 * MIB)
+        self.up("b", *LIMIT, join=a)
+        wait_until(lambda: self.call("a", "put", "k", "v").code == 0, "writes again")
+
+    def test_limit_keeps_values(self):
+        self.pair(*LIMIT)
+        taken = []
+
+        def fill():
+            while (result := self.call("a", "put", f"k{len(taken)}", "v" * 30000)).code == 0:
+                taken.append(len(taken))
+                self.assertLessEqual(self.size("a"), 4 * MIB)
+            return "values fill it" in result.err
+
+        wait_until(fill, "values fill the store")
+        self.assertGreater(len(taken), 50)
+        self.assertEqual(len(self.do("a", "keys", "k").split()), len(taken) + 1)
+        for number in taken[:40]:
+            wait_until(lambda number=number: self.call("a", "delete", f"k{number}").code == 0, "deletes")
+        wait_until(lambda: self.call("a", "put", "k", "v").code == 0, "writes again")
+
+    def test_limit_is_checked(self):
+        self.refuse_node(self.init(), USAGE, "--store-max", "--store-max", "1MB")
+
+    def test_room_comes_back(self):
+        self.up("a")
+        keys = [f"/v1/value?key=k{i}" for i in range(300)]
+        self.send("a", (request("PUT", key, b"secret" * 5000) for key in keys))
+        self.send("a", (request("DELETE", key) for key in keys[1:]))
+        self.do("a", "put", "k0", "kept")
+        self.assertGreater(self.size("a"), 9000000)
+        self.assertEqual(self.prune("a", *ALL)[1], 0)
+        self.do("a", "backup", self.path("copy"))
+        with open(self.path("copy"), "rb") as file:
+            copy = file.read()
+        self.assertLess(len(copy), 200000)
+        self.assertNotIn(b"secret", copy)
+        wait_until(lambda: self.size("a") < 3 * MIB, "the files shrink")
+        self.do("a", "stop")
+        self.assertLess(self.one("a", "compact")["after"], MIB)
+        self.do("a", "verify")
+        self.do("a", "restore", self.path("copy"))
+        self.assertEqual(self.do("a", "keys"), "k0\n")
+
+    def test_size_counts_pages(self):
+        self.up("a")
+        self.write("a", 2000, 2100)
+        self.prune("a", "--keep", "4MB")
+        self.assertAlmostEqual(self.one("a", "status")["disk"]["used"], 4000000, delta=400000)
+
+    def test_progress_on_a_terminal(self):
+        self.pair()[1].end()
+        self.write("a", 1)
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        with subprocess.Popen([GOSSIP, "prune", "--dir", self.path("a"), *ALL, "--timeout", "1h"], stderr=theirs,
+                              env=environment(TERM="xterm"), start_new_session=True,
+                              preexec_fn=lambda: fcntl.ioctl(2, termios.TIOCSCTTY, 0)) as process:
+            shown = os.read(ours, 100) if select.select([ours], [], [], PATIENCE)[0] else b""
+            process.kill()
+        os.close(theirs)
+        self.assertRegex(shown, rb"^\rprune: [0-9.]+ s")
+
+    def test_full_volume(self):
+        if "GOSSIP_DISK_MOUNTS" in os.environ:
+            self.on_full_volume()
+            return
+        if subprocess.run(["unshare", "-Urm", "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("no mount namespace of our own")
+        done = subprocess.run(["unshare", "-Urm", sys.executable, __file__, GOSSIP, "test_full_volume"],
+                              env={**os.environ, "GOSSIP_DISK_MOUNTS": "1"},
+                              capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def mount(self, name, size):
+        os.mkdir(self.path(name + "-volume"))
+        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}", "volume", self.path(name + "-volume")], check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", self.path(name + "-volume")], check=True)
+        self.init(name, self.path(name + "-volume/node"), None if name == "a" else self.path("a/cluster.key"))
+        os.symlink(name + "-volume/node", self.path(name))
+
+    def on_full_volume(self):
+        self.mount("a", 8 * MIB)
+        a, b = self.pair()
+        b.end()
+        self.assertEqual(self.call("a", "publish", "--lines", stdin=(b"x" * 1000 + b"\n") * 10000).code, NO)
+        a.wait_line("event=disk-full")
+        a.end(signal.SIGKILL)
+        self.up("a")
+        self.do("a", "delete", "key")
+        self.do("a", "remove", "b", "--cluster", self.path("a/cluster.key"))
+        self.assertGreater(self.prune("a", "--keep", "10")[0], 1000)
+        wait_until(lambda: self.call("a", "put", "k", "v").code == 0, "writes again")
+
+    def test_left_alone(self):
+        """128 clients write as fast as they can, c is down for half of the time, and nodes are killed."""
+        seconds = 60 * float(os.environ.get("GOSSIP_DISK_MINUTES", 0))
+        limit, keys = (64 * MIB, 20000) if seconds else (4 * MIB, 200)
+        lots = random.Random(int(os.environ.get("GOSSIP_TEST_SEED", 1)))
+        nodes = {}
+
+        def start(name):
+            if seconds and name not in nodes:
+                self.mount(name, limit)
+            nodes[name] = self.up(name, "--store-max", str(limit),
+                                  join=next((node for other, node in nodes.items() if other != name), None))
+
+        def requests():
+            while True:
+                key = f"/v1/value?key=k{lots.randrange(keys)}"
+                yield lots.choice([request("PUT", key, b"v" * 200), request("PUT", key, b"w" * 200),
+                                   request("DELETE", key), request("POST", "/v1/events", b"e" * 2100)])
+
+        for name in "abc":
+            start(name)
+        rounds, load = max(int(2 * seconds), 24), requests()
+        with contextlib.closing(Clients([self.path(name) for name in nodes], 128)) as clients:
+            for turn in range(rounds):
+                clients.run(load, 0.5)
+                for name in nodes:
+                    self.assertLessEqual(self.size(name), limit, name)
+                if turn == rounds // 4:
+                    nodes["c"].end()
+                elif turn == rounds * 3 // 4:
+                    start("c")
+                elif turn % max(rounds // 12, 8) == 7:
+                    name = lots.choice("ab")
+                    nodes[name].end(signal.SIGKILL)
+                    start(name)
+        began = time.monotonic()
+        for name in nodes:
+            wait_until(lambda name=name: self.call(name, "put", name, "last").code == 0, "writes")
+        for name, other in "ab", "ac", "ba", "ca", "bc", "cb":
+            self.follow(name, other)
+        wait_until(lambda: len({self.do(name, "keys", "--json") for name in nodes}) == 1, "all have the same keys")
+        for key in lots.sample(self.do("a", "keys").split(), 20):
+            self.assertEqual(len({self.call(name, "get", key, "--json").out for name in nodes}), 1, key)
+        print(clients.statuses, f"in step after {time.monotonic() - began:.1f} s", file=sys.stderr)
+        self.assertLessEqual(set(clients.statuses), {200, 201, 404, 503, 507})
+        for name, node in nodes.items():
+            node.end()
+            self.do(name, "verify")
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], "-v", *(part for name in sys.argv[2:] for part in ("-k", name))])
