@@ -300,7 +300,7 @@ bool command_line_read_amount(struct command_line *line, const char *option,
 {
     static const char *const kinds[][2] = {
         [MEASURE_TIME] = {"a time", ", such as 500ms, 10s or 1h30m"},
-        [MEASURE_SIZE] = {"a size", ", such as 4096, 64KiB or 1.5GB"},
+        [MEASURE_SIZE] = {"a size", ", such as 64KiB, 500MB or 1.5GB"},
         [MEASURE_RATE] = {"a rate", ", such as 64KiB/s or 2Mbit/s"},
         [MEASURE_COUNT] = {"a whole number", ""},
     };

@@ -38,8 +38,8 @@ enum {
     DRAIN_MS = 1000,
     EXPLANATION_SIZE = 1024,
     /* Other verbs use the store of a stopped node for a moment. Try again so often. */
-    LOCKED_TRIES = 10,
-    LOCKED_WAIT_MS = 50,
+    LOCKED_TRIES = 200,
+    LOCKED_WAIT_MS = 5,
     FAULTS_FILE_MAX = 65536,
 };
 

@@ -9,6 +9,7 @@ With GOSSIP_DISK_MINUTES=N, test_left_alone takes so long, on volumes of 64 MiB.
 
 import contextlib
 import fcntl
+import json
 import os
 import pty
 import random
@@ -22,7 +23,7 @@ import unittest
 
 from cli_retention import ALL, RetentionFixture
 from clients import Clients, request
-from fixture import GOSSIP, NO, PATIENCE, USAGE, environment, wait_until
+from fixture import GOSSIP, NO, PATIENCE, USAGE, Connection, environment, wait_until
 
 MIB = 1 << 20
 LIMIT = ("--store-max", "4MiB")
@@ -218,8 +219,15 @@ class DiskTest(RetentionFixture):
         for name, other in "ab", "ac", "ba", "ca", "bc", "cb":
             self.follow(name, other)
         wait_until(lambda: len({self.do(name, "keys", "--json") for name in nodes}) == 1, "all have the same keys")
-        for key in lots.sample(self.do("a", "keys").split(), 20):
-            self.assertEqual(len({self.call(name, "get", key, "--json").out for name in nodes}), 1, key)
+        connections = [Connection(self.path(name)) for name in nodes]
+        for number in range(keys):
+            values = []
+            for connection in connections:
+                connection.request("GET", f"/v1/value?key=k{number}&full=1")
+                values.append(json.load(connection.getresponse())["values"])
+            self.assertEqual(values, values[:1] * 3, number)
+        for connection in connections:
+            connection.close()
         print(clients.statuses, f"in step after {time.monotonic() - began:.1f} s", file=sys.stderr)
         self.assertLessEqual(set(clients.statuses), {200, 201, 404, 503, 507})
         for name, node in nodes.items():

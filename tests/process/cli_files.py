@@ -124,7 +124,8 @@ class CommandTest(CommandFixture):
         told = json.loads(result.out)
         after = self.tree(directory)
         for name, content in before.items():
-            if name.startswith("store.db") and name.count(".2") == 0 and told["kept"]:
+            # The reserve is only room, and stays for the new store.
+            if name.startswith("store.db") and name != "store.db.reserve" and name.count(".2") == 0 and told["kept"]:
                 self.assertEqual(after["store.db." + told["kept"] + name[len("store.db"):]], content)
         self.assertEqual([name for name in after if "salvage" in name or "recover" in name], [])
         self.check(gossip("verify", "--dir", directory), OK)
@@ -352,7 +353,8 @@ class CommandTest(CommandFixture):
             self.check(result, OK)
             self.assertEqual(json.loads(result.out), {
                 "cluster": key, "authors": 2, "events": 80, "records": 2, "new": new, "waiting": 0,
-                "refused": 0})
+                "refused": 0, "signer": "n1", "all_authors": True,
+                "signer_key": json.loads(gossip("key", "--dir", first, "--json").out)["key"]})
         self.check(gossip("verify", "--dir", third), OK,
                    out=b"80 events checked, 0 faults found\n")
         self.assertEqual(gossip("log", "--dir", third, "--json").out, log)

@@ -165,7 +165,7 @@ class LogTest(unittest.TestCase):
             self.assertEqual(process.wait(PATIENCE), 74)
             failed, stopped = self.read_lines(data, form)[-2:]
             self.assertEqual((failed["event"], failed["level"]), ("failed", "error"))
-            self.assertIn("store.db: saving failed", failed["store"])
+            self.assertRegex(failed["store"], r"store\.db(: saving failed|\.reserve: cannot hold room back)")
             self.assertIn("look at the disk", failed["next"])
             self.assertEqual((stopped["event"], int(stopped["code"])), ("stopped", 74))
 

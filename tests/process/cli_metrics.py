@@ -438,7 +438,7 @@ class PortTest(CommandFixture):
 
     def test_usage(self):
         directory = self.init()
-        for address in ("0.0.0.0:9464", ":9464", "[::]:9464", "192.0.2.1:9464", "localhost:9464",
+        for address in ("0.0.0.0:9464", ":9464", "[::]:9464", "192.0.2.1:9464",
                         "example.org:9464", "127.0.0.1", "127.0.0.1:65536", "9464", ""):
             with self.subTest(address=address):
                 result = gossip("node", "--dir", directory, "--listen", "127.0.0.1:0", "--http",

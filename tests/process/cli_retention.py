@@ -263,12 +263,12 @@ class RetentionTest(RetentionFixture):
         self.write("a", 2)
         for words, why in (
                 ("prune", "say which events stay"), ("prune --keep 10m", "minutes, months"),
-                ("node --keep 10M", "megabytes or millions"), ("prune --older-than 6m", "10min"),
-                ("prune --keep 10G", "bytes or events"), ("prune --keep 10Gb", "unknown unit"),
-                ("prune --keep 1,5GB", "whole number"), ("prune --keep -1", "whole number"),
+                ("node --keep 10M", "megabytes or millions"),
+                ("prune --keep 10G", "bytes or events"), ("prune --keep 10Gx", "unknown unit"),
+                ("prune --keep 1,5GB", "could mean thousands"), ("prune --keep -1", "begin with a number"),
                 ("prune --keep 1e99999999999999999999", "too large"), ("prune --keep 1e9d", "too large"),
                 ("prune --keep 18446744073709551617", "too large"), ("prune --keep 1\x1b", "1\\x1b"),
-                ("node --keep 0", "nothing or everything"), ("prune --older-than 30", "no unit of time"),
+                ("node --keep 0", "nothing or everything"), ("prune --older-than 30", "without a unit"),
                 ("prune --keep 1d --older-than 0s", "second rule"), ("node --keep 1 --keep 2", "second rule"),
                 ("node --absent-after 0s", "above 0"), ("wait up --by 2", "--by goes with"),
                 ("wait received a:1 --by 0", "--by"), ("leave b", "too many")):

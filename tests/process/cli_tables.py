@@ -212,7 +212,8 @@ class TablesTest(CommandFixture):
 
     def test_times_and_sizes(self):
         forms = {"TIME": ("1min", "1m", "60s", "0h1m", "60000ms", "1 minute", "0.5MIN", "30sec"),
-                 "SIZE": ("64KiB", "64Ki", "0.5MB", "64kb", "65536", "64 kB")}
+                 "SIZE": ("64KiB", "64Ki", "0.5MB", "64kb", "65536", "64 kB"),
+                 "--store-max": ("64MiB", "64Mi", "0.5GB", "64mb", "65536000", "64 MB")}
         tried = 0
         for verb in VERBS:
             text = gossip(verb, "-h").out.decode()
@@ -222,7 +223,7 @@ class TablesTest(CommandFixture):
                 with self.subTest(verb=verb, option=option):
                     self.check(gossip(verb, option, "1 parsec", "--last"), USAGE, err="1 parsec")
                     # Options are read in their order, so the value has passed.
-                    for form in forms[kind]:
+                    for form in forms.get(option, forms[kind]):
                         self.check(gossip(verb, option, form, "--last"), USAGE, err="--last is not")
         self.assertGreater(tried, 15)
 
@@ -260,7 +261,7 @@ class TablesTest(CommandFixture):
         lines("restore", copy)
         lines("recover", "--force")
         os.chown(odd + "/store.db.lock", 1 if os.getuid() == 0 else -1, -1)
-        lines("compact")
+        lines("compact", has=None)
         lines("verify", has=ODD if os.getuid() == 0 else None)
         self.start(odd, "--alone-after", "1ms")
         lines("leave", has=None)
