@@ -273,7 +273,7 @@ class RetentionTest(RetentionFixture):
                 ("node --absent-after 0s", "above 0"), ("wait up --by 2", "--by goes with"),
                 ("wait received a:1 --by 0", "--by"), ("leave b", "too many")):
             self.check(self.call("a", *words.split()), USAGE, out=b"", err=why)
-        for query in "", "keep=1", "keep_ms=30d", "keep_events=0", "all=1&keep_ms=1", "all=1&timeout_ms=x":
+        for query in "", "keep=1", "keep_ms=30x", "keep_events=0", "all=1&keep_ms=1", "all=1&timeout_ms=x":
             self.assertEqual(self.request("a", "/v1/prune?" + query, "POST").status, 400, query)
         self.assertEqual(self.request("a", "/v1/wait?for=received").status, 400)
         self.assertEqual(self.request("a", "/v1/wait?for=left").status, 409)
