@@ -5,11 +5,13 @@ fuzzers = {
   'files': gossip_internal,
   'tree': gossip_internal,
   'script': not get_option('fuzz') ? cmd_internal : declare_dependency(dependencies: gossip_internal,
-    sources: [script_sources, '../../cmd/base/text.c', '../../cmd/base/allocate.c']),
+    sources: [script_sources, '../../cmd/base/text.c', '../../cmd/base/allocate.c',
+      '../../cmd/base/units.c']),
   'invite': not get_option('fuzz') ? cmd_internal : declare_dependency(dependencies: gossip_internal,
     sources: ['../../cmd/server/invite/line.c', '../../cmd/base/exit.c',
       '../../cmd/base/input.c', '../../cmd/base/text.c', '../../cmd/base/text_file.c',
-      '../../cmd/base/journal.c']),
+      '../../cmd/base/journal.c', '../../cmd/base/output.c', '../../cmd/base/ticker.c',
+      '../../cmd/base/units.c']),
 }
 
 foreach name, dependency : fuzzers
