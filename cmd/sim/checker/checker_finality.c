@@ -108,11 +108,24 @@ static bool has_rival(const struct checker *checker, const struct history_event 
     return false;
 }
 
+/* Whether the owner has given up its own branch for a floor. It cannot compare with that one then.
+ */
+static bool has_yielded(const struct history *history, uint32_t author)
+{
+    for (size_t i = 0; i < history->event_count; i++) {
+        if (history->events[i].author == author && history->events[i].is_yielded_to)
+            return true;
+    }
+    return false;
+}
+
 /* Whether node holds a write that tells it, beyond doubt, that put was replaced. */
 static bool can_tell(const struct checker *checker, const struct node_record *node, uint32_t put)
 {
     bool is_stored = event_set_has(&node->delivered, put);
 
+    if (!is_stored && has_yielded(&checker->history, event_at(checker, put)->author))
+        return false;
     for (uint32_t i = 0; i < checker->history.event_count; i++) {
         const struct history_event *write = event_at(checker, i);
 
@@ -204,6 +217,21 @@ static bool is_evicted(const struct checker *checker, const struct history_event
     return evicted != 0 && event->seq >= evicted;
 }
 
+/* Whether the author can write an event again: it takes part, and has not left in that branch. */
+static bool has_writer(const struct ending *ending, uint32_t number)
+{
+    const struct checker *checker = ending->checker;
+    const struct history_event *event = event_at(checker, number);
+
+    for (uint32_t i = number; i < checker->history.event_count; i++) {
+        if (event_at(checker, i)->kind == GOSSIP_EVENT_LEAVE &&
+            event_at(checker, i)->author == event->author &&
+            ancestor(checker, i, event->seq) == number)
+            return false;
+    }
+    return checker_has_writer(checker, ending->nodes, ending->count, event->author);
+}
+
 /* Why neither an original nor a copy of it counts. */
 static enum checker_excuse why_gone(const struct ending *ending, uint32_t original)
 {
@@ -218,14 +246,13 @@ static enum checker_excuse why_gone(const struct ending *ending, uint32_t origin
                 return EXCUSES;
             /* No proof shows a fork whose other branch is pruned. */
             if (history_is_forked(&checker->history, event->author, event->seq) &&
-                !event->is_spread &&
-                !checker_has_writer(checker, ending->nodes, ending->count, event->author))
+                !event->is_spread && !has_writer(ending, i))
                 excuse = EXCUSE_OWNER_GONE;
         } else if (checker->nodes[event->node].is_liar) {
             excuse = EXCUSE_LIAR;
         } else if (is_evicted(checker, event)) {
             excuse = EXCUSE_EVICTION;
-        } else if (!checker_has_writer(checker, ending->nodes, ending->count, event->author)) {
+        } else if (!has_writer(ending, i)) {
             excuse = EXCUSE_OWNER_GONE;
         } else if (event->is_overlooked) {
             excuse = EXCUSE_HASH;

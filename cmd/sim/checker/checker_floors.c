@@ -421,6 +421,17 @@ static bool is_apart_unnoticed(const struct node_record *a, const struct node_re
     return checker_is_cut(a, author, counts_get(&a->floors, author)) && is_apart(a, b, author);
 }
 
+/* A member that lies can confirm a branch that it does not have. The owner then keeps that branch.
+ */
+static bool has_liar(const struct checker *checker)
+{
+    for (unsigned i = 0; i < checker->node_max; i++) {
+        if (checker->nodes[i].is_liar)
+            return true;
+    }
+    return false;
+}
+
 bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count,
                           bool is_noticed)
 {
@@ -428,9 +439,10 @@ bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t
         for (size_t i = 0; i < count * count; i++) {
             if (!(is_noticed ? is_apart : is_apart_unnoticed)(
                     &checker->nodes[nodes[i / count]], &checker->nodes[nodes[i % count]], author) ||
-                !checker_is_split(checker, author))
+                !(checker_is_split(checker, author) || (is_noticed && has_liar(checker))))
                 continue;
-            checker->stats.excuses[EXCUSE_APART] = true;
+            checker->stats.excuses[checker_is_split(checker, author) ? EXCUSE_APART : EXCUSE_LIAR] =
+                true;
             return true;
         }
     }
