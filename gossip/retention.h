@@ -102,7 +102,7 @@ enum gossip_gap {
     GOSSIP_GAP_IGNORED, /* It is not new, set back or long away, so the peer had to keep them. */
     GOSSIP_GAP_FORKED,  /* The two hold different events under one dot; the proof is pruned. */
     GOSSIP_GAP_UNABLE,  /* Its store cannot take a floor. */
-    GOSSIP_GAP_UNSAVED, /* The export that must come first has failed. It is tried again. */
+    GOSSIP_GAP_UNSAVED, /* No room for the floor, or for the export before it. It is tried again. */
 };
 
 /* Makes the node take the floor of this member, although the gap is IGNORED. The floor may lack

@@ -148,8 +148,8 @@ static const char *gap_sentence(enum gossip_gap gap)
     case GOSSIP_GAP_UNABLE:
         return "this node's store cannot take a floor: replace this node by a new one";
     case GOSSIP_GAP_UNSAVED:
-        return "its floor would remove events that this node keeps, and their export cannot be "
-               "written to the node's directory: make room there";
+        return "there is no room for its floor, or for the export of the events that the floor "
+               "would remove: make room in the node's directory, or raise --store-max";
     }
     return "";
 }

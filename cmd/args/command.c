@@ -300,7 +300,7 @@ bool command_line_read_amount(struct command_line *line, const char *option,
 {
     static const char *const kinds[][2] = {
         [MEASURE_TIME] = {"a time", ", such as 500ms, 10s or 1h30m"},
-        [MEASURE_SIZE] = {"a size", ", such as 64KiB, 500MB or 1.5GB"},
+        [MEASURE_SIZE] = {"a size", ", such as 64MiB, 500MB or 1.5GB"},
         [MEASURE_RATE] = {"a rate", ", such as 64KiB/s or 2Mbit/s"},
         [MEASURE_COUNT] = {"a whole number", ""},
     };
@@ -315,7 +315,8 @@ bool command_line_read_amount(struct command_line *line, const char *option,
     command_line_refuse(
         line, "%s is %s from %s %s%s%s, not \"%s\"%s%s", option, kinds[range.measure][0],
         units_write(range.measure, range.minimum).text, has_maximum ? "to " : "on",
-        has_maximum ? units_write(range.measure, range.maximum).text : "", kinds[range.measure][1],
+        has_maximum ? units_write(range.measure, range.maximum).text : "",
+        has_maximum && range.measure == MEASURE_SIZE ? ", such as 64KiB" : kinds[range.measure][1],
         optarg, fault ? ", which " : "", fault ? fault : "");
     return false;
 }

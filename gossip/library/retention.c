@@ -29,7 +29,9 @@ static bool may_sweep(const struct gossip *gossip)
 {
     const struct gossip_node *node = gossip->node;
 
-    return node->floor.marks.is_littered && !node->floor.is_taking && !node_saves_nothing(node) &&
+    /* A floor that had no room may have used up what the reserve holds for deletes. */
+    return node->floor.marks.is_littered && !node->floor.is_taking &&
+           (!node->read_only || (gossip->room.is_held && !gossip->is_uncounted)) &&
            gossip->options.transport != NULL && gossip->sweep_retry_ms <= node->now_ms;
 }
 
@@ -56,17 +58,20 @@ int retention_work(struct gossip *gossip)
 {
     struct gossip_node *node = gossip->node;
     struct gossip_notice notice = {0};
+    bool is_floor = !audit_has_work(node) && gap_has_work(node);
     int result = GOSSIP_OK;
 
     if (audit_has_work(node))
         result = audit_work(node, &notice);
-    else if (gap_has_work(node))
+    else if (is_floor)
         result = take_floor(gossip, &notice);
-    else if (may_sweep(gossip))
-        result = floor_sweep(node);
+    else if (may_sweep(gossip) && (result = floor_sweep(node)) >= 0)
+        room_note_freed(gossip);
     if (!node->floor.is_taking)
         saving_end(gossip);
     if (result == GOSSIP_ERR_FULL) {
+        /* gap_work() has given the floor up, and room_note_full() must know that it was one. */
+        node->floor.is_taking = node->floor.is_taking || is_floor;
         if (!node->floor.is_taking)
             gossip->sweep_retry_ms = node->now_ms + RETRY_MS;
         return service_fall_read_only(gossip);
@@ -77,7 +82,7 @@ int retention_work(struct gossip *gossip)
     if (notice.kind != GOSSIP_NOTICE_FLOOR)
         return GOSSIP_OK;
     gossip->deadline_ms = 0;
-    gossip->room.wanted = 0;
+    gossip->room.wanted = gossip->room.floor_falls = 0;
     return service_make_again(gossip);
 }
 
@@ -170,6 +175,9 @@ int gossip_floor(const struct gossip *gossip, struct gossip_floor *ret_floor)
             floor.member = i;
         }
     }
+    if (gossip->room.floor_falls >= ROOM_FLOOR_FALLS &&
+        (floor.gap == GOSSIP_GAP_WAITING || floor.gap == GOSSIP_GAP_TAKING))
+        floor.gap = GOSSIP_GAP_UNSAVED;
     options_write(ret_floor, &floor, sizeof(floor));
     return GOSSIP_OK;
 }

@@ -76,6 +76,7 @@ void room_brief(struct gossip *gossip)
 
     gossip->room.is_exhausted = gossip->room.is_exhausted && gossip->read_only;
     node->has_reserve = gossip->room.is_held && !gossip->room.is_exhausted && !gossip->is_uncounted;
+    node->floor.room_ms = gossip->room.floor_ms;
     node->is_at_limit = gossip->room.is_full;
     node->batch_bytes = step / 2 < GOSSIP_BATCH_BYTES ? (size_t)step / 2 : 0;
 }
@@ -88,12 +89,24 @@ void room_note_full(struct gossip *gossip)
 
     room->is_exhausted = gossip->read_only;
     room->is_due = room->is_held;
+    if (gossip->node->floor.is_taking && ++room->floor_falls >= ROOM_FLOOR_FALLS)
+        room->floor_ms = gossip->node->now_ms + 2 * MINUTE_MS;
     if (!room->is_held || (room->is_full && !gossip->node->floor.is_taking) ||
         table_of(gossip)->ops->measure(table_of(gossip), &usage) < 0 || !usage.was_limited)
         return;
     if (room->wanted < usage.usable)
         room->wanted += room->wanted + step_of(gossip);
     room->wanted_ms = gossip->node->now_ms + 10 * MINUTE_MS;
+}
+
+void room_note_freed(struct gossip *gossip)
+{
+    if (!gossip->room.is_held)
+        return;
+    gossip->room.is_due = true;
+    gossip->room.is_exhausted = false;
+    room_brief(gossip);
+    gossip->retry_ms = 0;
 }
 
 int room_has_export(struct gossip *gossip)
@@ -160,13 +173,9 @@ int room_prune(struct gossip *gossip, const struct gossip_retention *retention, 
 
     if (room->is_held && (error == GOSSIP_ERR_FULL || is_held_up))
         error = prune_without_room(gossip, retention, flags, wall_ms, error, pruned);
-    if (error < 0 || !room->is_held || (pruned->events == 0 && pruned->kept != GOSSIP_KEPT_FOR_NOW))
-        return error;
-    room->is_due = true;
-    room->is_exhausted = false;
-    room_brief(gossip);
-    gossip->retry_ms = 0;
-    return GOSSIP_OK;
+    if (error >= 0 && (pruned->events > 0 || pruned->kept == GOSSIP_KEPT_FOR_NOW))
+        room_note_freed(gossip);
+    return error;
 }
 
 /* Readers and peers that take the floor get a minute. Writes are refused meanwhile. */

@@ -8,6 +8,9 @@
 #include "gossip/format/page.h"
 #include "gossip/retention.h"
 
+/* After so many floors without room, a limit has pruned all that it can for them. */
+enum { ROOM_FLOOR_FALLS = 5 };
+
 /* All zero at first. */
 struct room {
     bool is_held;      /* The store holds back a reserve. */
@@ -19,10 +22,12 @@ struct room {
     uint64_t retry_ms; /* Shrinking has found no room: do not try before then. */
     uint64_t commits;  /* At the last look. */
 
-    uint64_t others;    /* The files beside the store, */
-    uint64_t others_ms; /* and when to measure them again. */
-    uint64_t wanted;    /* What a large save has needed, beyond the usual free room, */
-    uint64_t wanted_ms; /* and when to forget that. */
+    uint64_t others;      /* The files beside the store, */
+    uint64_t others_ms;   /* and when to measure them again. */
+    uint64_t wanted;      /* What a large save has needed, beyond the usual free room, */
+    uint64_t wanted_ms;   /* and when to forget that. */
+    uint64_t floor_falls; /* Attempts in a row to take a floor that had no room. */
+    uint64_t floor_ms;    /* The next one waits until then. */
 
     bool is_near;
     bool is_full;
@@ -44,8 +49,9 @@ int room_start(struct gossip *gossip);
 /* Call this for each new node, and when read_only has changed. */
 void room_brief(struct gossip *gossip);
 
-/* Call this when a save has found no room. */
+/* Call these when a save has found no room, and when room was made. */
 void room_note_full(struct gossip *gossip);
+void room_note_freed(struct gossip *gossip);
 
 /* prune_slice(), which also works if the values that it keeps have no room. */
 int room_prune(struct gossip *gossip, const struct gossip_retention *retention, unsigned flags,

@@ -173,9 +173,15 @@ static int write_side(struct gossip *gossip, bool is_saved)
     if (!gossip->has_side && !is_saved)
         return GOSSIP_OK;
     same_epoch = gossip->has_side && memcmp(side.epoch, gossip->side.epoch, GOSSIP_EPOCH_SIZE) == 0;
+    if (is_saved || !same_epoch)
+        gossip->saved_have = is_saved ? have : 0;
     if (same_epoch && have <= gossip->side.mark)
         return GOSSIP_OK;
-    side.mark = have + GOSSIP_LEASE < GOSSIP_COUNTER_MAX ? have + GOSSIP_LEASE : GOSSIP_COUNTER_MAX;
+    /* The lease counts from what is saved. A mark further ahead would show a store that was set
+     * back, if the process ended before this batch is saved. */
+    side.mark = gossip->saved_have + GOSSIP_LEASE < have ? have : gossip->saved_have + GOSSIP_LEASE;
+    if (side.mark > GOSSIP_COUNTER_MAX)
+        side.mark = GOSSIP_COUNTER_MAX;
     error = store->ops->write_side(store, &side);
     if (error < 0)
         return error;

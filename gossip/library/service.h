@@ -40,7 +40,8 @@ struct gossip {
     bool has_dated;          /* Own events, dated by the wall clock, were saved since the start. */
     struct gossip_side side; /* As it was last written. */
     bool has_side;
-    bool is_stale; /* The node is ahead of the store and must be made again. */
+    uint64_t saved_have; /* The last own event of its epoch that is in the store. */
+    bool is_stale;       /* The node is ahead of the store and must be made again. */
     uint64_t deadline_ms;
 
     struct publication *first; /* Publications; those in the present batch come first. */

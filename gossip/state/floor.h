@@ -44,6 +44,7 @@ struct floor {
     bool is_turning;   /* All values of that floor are on the spare side. */
     uint32_t swept;    /* The authors before this one have no litter. */
     uint64_t still_ms; /* A peer is taking our floor: it must not move before then. */
+    uint64_t room_ms;  /* Floors have found no room: take none before then. */
 };
 
 /* What a peer has said of itself in a receipt. */

@@ -271,7 +271,7 @@ static int begin(struct gossip_node *node)
             (chosen == NULL || peer->holdings.gap_due_ms < chosen->holdings.gap_due_ms))
             chosen = peer;
     }
-    if (chosen == NULL || node->read_only)
+    if (chosen == NULL || node->read_only || node->floor.room_ms > node->now_ms)
         return GOSSIP_OK;
     gap->has_version = false;
     gap->end_ms = node->now_ms + TAKE_MS + chosen->holdings.overtime_ms;

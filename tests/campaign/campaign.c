@@ -345,8 +345,13 @@ static void narrate_floors(struct world *world, const unsigned *nodes, size_t co
 {
     for (size_t i = 0; i < count; i++) {
         struct gossip_floor floor = {.size = sizeof(floor)};
+        struct gossip_room room = {.size = sizeof(room)};
         char text[HISTORY_TEXT_MAX];
 
+        if (gossip_room(world_gossip(world, nodes[i]), &room) == GOSSIP_OK)
+            world_narrate(world, "n%u uses %" PRIu64 " bytes, prunes at %" PRIu64 "%s, kept by %d",
+                          nodes[i] + 1, room.used, room.prunes_at, room.is_full ? ", is full" : "",
+                          (int)room.kept);
         checker_floor_text(world_checker(world), nodes[i], text);
         if (gossip_floor(world_gossip(world, nodes[i]), &floor) == GOSSIP_OK)
             world_narrate(world, "n%u has gap %d and floor %s", nodes[i] + 1, (int)floor.gap, text);
@@ -388,6 +393,38 @@ static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
     free(nodes);
 }
 
+/* Two things can be too large for a limit: a floor beside the old values, and events behind a fork
+ * or a cut, which nobody can confirm. The node says so, and its operator raises the limit. Returns
+ * whether that was done now; it is done at most once. */
+static bool raise_limit(struct campaign *campaign)
+{
+    struct world *world = campaign->world;
+    struct checker_stats stats;
+    bool is_told = false;
+
+    if (campaign->plan->options.store_max == 0 || campaign->coverage.limits_raised > 0)
+        return false;
+    checker_stats(world_checker(world), &stats);
+    for (unsigned i = 0; i < world_nodes(world) && !is_told; i++) {
+        struct gossip_floor floor = {.size = sizeof(floor)};
+        struct gossip_room room = {.size = sizeof(room)};
+
+        if (world_takes_part(world, i) && gossip_room(world_gossip(world, i), &room) == GOSSIP_OK &&
+            gossip_floor(world_gossip(world, i), &floor) == GOSSIP_OK)
+            is_told = floor.gap == GOSSIP_GAP_UNSAVED ||
+                      (room.is_full && room.kept == GOSSIP_KEPT_ONLY_COPY &&
+                       stats.forks + stats.cuts > 0);
+    }
+    if (!is_told)
+        return false;
+    campaign->coverage.limits_raised++;
+    world_raise_limit(world, 4);
+    for (unsigned i = 0; i < world_nodes(world); i++)
+        world_stop(world, i);
+    start_all(world);
+    return true;
+}
+
 /* All nodes must agree within the plan's time and one second more for every 16 KiB of events,
  * because a node may have to fetch them all over bad links. */
 static void require_agreement(struct campaign *campaign)
@@ -408,7 +445,10 @@ static void require_agreement(struct campaign *campaign)
     }
     if (world_is_sound(campaign->world) &&
         (!world_is_all_up(campaign->world) || !world_in_step(campaign->world))) {
-        report_disagreement(campaign, bound_ms);
+        if (raise_limit(campaign))
+            require_agreement(campaign);
+        else
+            report_disagreement(campaign, bound_ms);
         return;
     }
     took = world_now(campaign->world) - began;
@@ -809,6 +849,7 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
         snprintf(name, sizeof(name), "excused: %s", checker_excuse_name(i));
         COUNT(excused[i], name);
     }
+    COUNT(limits_raised, "excused: a limit had to be raised");
     COUNT(excused_runs, "seeds with an excuse");
     COUNT(checker.forks_past_strangers, "forks past forgotten members");
     COUNT(checker.finals, "puts judged at the end");

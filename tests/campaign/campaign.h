@@ -22,7 +22,8 @@ struct campaign_coverage {
     struct virtual_disk_stats disk;
     struct checker_stats checker;
     uint64_t excused[EXCUSES]; /* Runs that have met each limit, */
-    uint64_t excused_runs;     /* and any of them. */
+    uint64_t limits_raised;
+    uint64_t excused_runs; /* and any of them. */
 };
 
 struct campaign_result {

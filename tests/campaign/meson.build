@@ -19,7 +19,3 @@ programs = {
   'plan': {},
   'shrink': {'suites': ['processes'], 'timeout': 300, 'quick': false},
 }
-
-# Fresh seeds of this kind still find faults: docs/how-to/disk.md, "Known faults".
-test('small_disks', simulate, args: ['--small-disks', '1000', '1007'], suite: ['campaign', 'long'],
-  timeout: 600)

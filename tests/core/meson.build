@@ -8,6 +8,7 @@ programs = {
   'consumer': {'joined': 'library'},
   'contexts': {'wrap': allocations},
   'deadlines': {'wrap': allocations},
+  'deleted': {},
   'held': {'wrap': allocations},
   'hlc': {'joined': 'library'},
   'once': {'with': fast_lab, 'joined': 'worlds'},

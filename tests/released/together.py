@@ -343,6 +343,28 @@ class RetentionTest(TogetherFixture):
     def test_floor_for_release(self):
         self.give_floor(GOSSIP, RELEASE)
 
+    @unittest.skipIf(IS_FIRST, "0.1.0 knows no floors")
+    def test_limit_overtakes_release(self):
+        """0.2.0 does not know that a limit has forced the floor. It takes it after its upgrade."""
+        options = ["--period", "50", "--store-max", "4MiB"]
+        a = self.member("a", GOSSIP, options=options)
+        self.member("b", GOSSIP, a, options=options)
+        old = self.member("old", RELEASE, a, options=options[:2])
+        a.run("put", "key", "value")
+        a.run("wait", "received", "a:1", "--by", "2")
+        old.run("wait", "in-step")
+        os.kill(old.node.process.pid, signal.SIGSTOP)
+        while a.lines("status")[0]["floor"]["events"] < 100:
+            gossip("publish", "--dir", a.directory, "--lines", stdin=(b"x" * 5000 + b"\n") * 20)
+        os.kill(old.node.process.pid, signal.SIGCONT)
+        wait_until(lambda: old.lines("status")[0]["floor"]["gap"] == "ignored", "old shows the gap")
+        self.assertRegex(a.run("status"), r"old lacks events that the limit has pruned")
+        old.stop()
+        old.command = GOSSIP
+        old.start(a, options=options)
+        wait_until(lambda: old.clock() == a.clock(), "old has caught up")
+        self.assertEqual(old.run("get", "key"), "value")
+
     @unittest.skipUnless(IS_FIRST, "later releases take floors")
     def test_nothing_is_pruned(self):
         """0.1.0 cannot take a floor, so all events stay until it is upgraded."""

@@ -1181,6 +1181,27 @@ static void log_is_damaged(struct story *story)
     story_end(story);
 }
 
+/* The side file is renewed before the event that passes its mark is saved. A kill in between is no
+ * sign that the store was set back. */
+static void killed_at_the_mark(struct story *story)
+{
+    struct world *world = story_begin(story, 1);
+
+    for (uint64_t operation = 1 + story->seed % 4; operation < 12; operation += 4) {
+        for (unsigned i = 1; i < GOSSIP_LEASE; i++) {
+            world_publish(world, 0, "", 0);
+            if (i % 128 == 0)
+                world_run(world, 1);
+        }
+        story_tells(world, 0, "at the mark");
+        world_publish(world, 0, "past it", 7);
+        world_kill_at_work(world, 0, operation, VIRTUAL_DAMAGE_NONE);
+        world_start(world, 0);
+        assert_int_equal(start_of(world, 0).evidence, 0);
+    }
+    story_end(story);
+}
+
 /* Evidence that was found outlives a crash before it is acted upon. */
 static void evidence_outlives_a_crash(struct story *story)
 {
@@ -1399,6 +1420,7 @@ STORY_OF_DISKS(first_event_after_an_answer)
 STORY_OF_DISKS(container_made_anew)
 STORY_OF_DISKS(side_file_is_missing)
 STORY_OF_DISKS(log_is_damaged)
+STORY_OF_DISKS(killed_at_the_mark)
 STORY_OF_DISKS(evidence_outlives_a_crash)
 STORY_OF_DISKS(cloned)
 STORY_OF_DISKS(cloned_without_room)
@@ -1445,6 +1467,7 @@ int main(int argc, char **argv)
         STORY_TEST(container_made_anew),
         STORY_TEST(side_file_is_missing),
         STORY_TEST(log_is_damaged),
+        STORY_TEST(killed_at_the_mark),
         STORY_TEST(evidence_outlives_a_crash),
         STORY_TEST(cloned),
         STORY_TEST(cloned_without_room),

@@ -187,7 +187,7 @@ static void read_option(struct command_line *line, int option, struct node_optio
     case 'Z':
         command_line_read_amount(
             line, "--store-max",
-            (struct command_range){MEASURE_SIZE, 1, GOSSIP_STORE_MAX_LEAST, UINT64_C(1) << 60},
+            (struct command_range){MEASURE_SIZE, 1, GOSSIP_STORE_MAX_LEAST, UNITS_MAX},
             &options->store_max);
         break;
     case 'S':

@@ -385,7 +385,9 @@ bool checker_may_lack(const struct checker *checker, unsigned number,
     for (size_t i = 0; i < history->event_count; i++) {
         const struct history_event *other = &history->events[i];
 
-        if (other->is_pruned && history_is_contested(history, other->author, other->seq) &&
+        /* A limit drops a replaced value before it prunes the write that replaces it. */
+        if ((other->is_pruned || checker->stats.pruned_by_limit > 0) &&
+            history_is_contested(history, other->author, other->seq) &&
             history_has_key(other, value->key) && history_replaces(other, value))
             return true;
     }

@@ -341,6 +341,9 @@ int world_prune(struct world *world, unsigned node, const struct gossip_retentio
 void world_keep(struct world *world, unsigned node, const struct gossip_retention *retention,
                 uint64_t every_ms);
 
+/* Multiplies the store_max of all nodes, from their next start on. */
+void world_raise_limit(struct world *world, unsigned factor);
+
 /* Whether all members that are up show the same values. False if one cannot answer now. */
 bool world_values_agree(struct world *world);
 

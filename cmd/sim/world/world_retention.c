@@ -136,3 +136,9 @@ const struct gossip_saver_ops world_saver_ops = {.size = sizeof(world_saver_ops)
                                                  .write = saver_write,
                                                  .finish = saver_finish,
                                                  .discard = saver_discard};
+
+void world_raise_limit(struct world *world, unsigned factor)
+{
+    world->options.store_max *= factor;
+    world_narrate(world, "the limit of all stores is raised");
+}
