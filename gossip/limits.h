@@ -68,6 +68,10 @@ enum gossip_limit {
     GOSSIP_RUNS_HELD = 256,
     GOSSIP_RUNS_BYTES = 8388608,
 
+    /* With so much memory in parts for all peers together, a node queues no more. */
+    GOSSIP_FLOWS_BYTES = 16777216,
+    GOSSIP_RATE_LEAST = 2000, /* Of gossip_options.rate_max. */
+
     /* Passing on: what is kept of each peer. */
     GOSSIP_SPREAD_IDS = 64, /* Nodes that it hears, or does not hear; as many fit a datagram. */
     GOSSIP_SPREAD_AUTHORS = 1024, /* Authors whose events it may get from others. */

@@ -1,7 +1,8 @@
 /*
  * Members: who takes part, which events each one has, and leaving. docs/how-to/retention.md.
  *
- * A node knows only what members have told it themselves, since it and they last started.
+ * A node knows what members have told it since it and they last started. Of members that it does
+ * not hear, it knows what its neighbours report.
  */
 #ifndef GOSSIP_MEMBERSHIP_H
 #define GOSSIP_MEMBERSHIP_H
@@ -42,11 +43,19 @@ struct gossip_member {
     const struct gossip_vclock
         *has; /* Lent likewise: the events that it has confirmed as saved. NULL: it has not told. */
     uint64_t lacks;    /* How many of the events delivered here it has not confirmed. */
-    uint64_t away_ms;  /* For how long this node has run without hearing it, across restarts. */
+    uint64_t away_ms;  /* For how long this node has run without word of it, across restarts. */
     uint64_t version;  /* Its GOSSIP_VERSION_NUMBER(); 0: it has not told. A member tells when it is
                           asked: see GOSSIP_ASK_VERSIONS and gossip_members_ask(). */
     bool is_overtaken; /* gossip_options.store_max has pruned events that it has not confirmed. */
+    bool is_indirect;  /* This node does not hear it, and others do. */
+    bool is_reported;  /* has, hold and version are partly a neighbour's word. */
+    uint64_t expiry_ms; /* It is removed after so long a silence; 0: never. */
 };
+
+/* Add this to the rights in gossip_identity_create() for a member that goes by itself: after so
+ * many seconds of silence, up to 16,777,215, it holds nothing back, and a node with the right to
+ * evict removes it. */
+#define GOSSIP_EXPIRE_AFTER(seconds) ((unsigned)(seconds) << 8)
 
 /* How many members are known. Their numbers are those of gossip_peer(); the last one is this node.
  */
@@ -69,6 +78,9 @@ void gossip_members_ask(struct gossip *gossip);
  * take part and keep events. Call gossip_members_ask() once before you wait for a number. NOT_FOUND
  * (not delivered here, or behind a cut). */
 int gossip_received_by(const struct gossip *gossip, struct gossip_dot dot);
+
+/* The same without the members of which only a neighbour has told. A neighbour can lie. */
+int gossip_received_directly_by(const struct gossip *gossip, struct gossip_dot dot);
 
 /* Writes this node's last event, which says that it leaves for good; the result comes from
  * gossip_result_pop(). A second call gives the same dot, as repeated. Later publications have the

@@ -22,7 +22,8 @@ extern "C" {
 /* A store: defined below. */
 struct gossip_store;
 
-/* An address and port. IPv4 as ::ffff:a.b.c.d. Link-local scopes are not kept. */
+/* An address and port. IPv4 as ::ffff:a.b.c.d. An address in fe80::/64 has the number of its
+ * interface in ip[4] to ip[7], the highest byte first. */
 struct gossip_address {
     uint8_t ip[16];
     uint16_t port; /* In host order; 0 is no address. */

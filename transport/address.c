@@ -2,9 +2,12 @@
 
 #include <arpa/inet.h>
 #include <assert.h>
+#include <net/if.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "gossip/format/datagram.h"
 #include "gossip/gossip.h"
 
 /* We keep an IPv4 address as ::ffff:a.b.c.d (RFC 4291, 2.5.5.2). */
@@ -33,13 +36,22 @@ void gossip_address_to_text(const struct gossip_address *address,
                             char ret_text[GOSSIP_ADDRESS_TEXT_MAX])
 {
     char host[INET6_ADDRSTRLEN];
+    union socket_address plain;
     const char *written;
 
+    address_to_socket(address, &plain);
     if (address_is_ipv4(address))
-        written = inet_ntop(AF_INET, address->ip + 12, host, sizeof(host));
+        written = inet_ntop(AF_INET, &plain.ipv4.sin_addr, host, sizeof(host));
     else
-        written = inet_ntop(AF_INET6, address->ip, host, sizeof(host));
+        written = inet_ntop(AF_INET6, &plain.ipv6.sin6_addr, host, sizeof(host));
     assert(written != NULL);
+    if (address_zone(address) != 0) {
+        char *zone = host + strlen(host);
+
+        *zone++ = '%';
+        if (if_indextoname(address_zone(address), zone) == NULL)
+            snprintf(zone, IF_NAMESIZE, "%u", (unsigned)address_zone(address));
+    }
     snprintf(ret_text, GOSSIP_ADDRESS_TEXT_MAX, address_is_ipv4(address) ? "%s:%u" : "[%s]:%u",
              host, (unsigned)address->port);
 }
@@ -123,14 +135,38 @@ static bool is_name(const char *host)
            strstr(host, "..") == NULL;
 }
 
-static const char *parse_host(const struct host *host, struct address_parts *parts)
+/* A zone is the name or the number of an interface. */
+static const char *parse_zone(const char *zone, struct address_parts *parts)
+{
+    struct gossip_address address = {0};
+    unsigned long long number;
+
+    memcpy(address.ip, parts->ip, sizeof(address.ip));
+    if (!address_may_have_zone(&address) || address_zone(&address) != 0)
+        return "only an address that begins with fe80:: has a zone (what follows the %)";
+    if (zone[0] == '\0' || strlen(zone) >= IF_NAMESIZE || !is_name(zone))
+        return "the name of an interface must follow the %, as in [fe80::1%eth0]:7001";
+    number = if_nametoindex(zone);
+    if (number == 0 && zone[strspn(zone, "0123456789")] == '\0')
+        number = strtoull(zone, NULL, 10);
+    parts->lacks_interface = number == 0 || number > UINT32_MAX;
+    address_set_zone(&address, parts->lacks_interface ? 0 : (uint32_t)number);
+    memcpy(parts->ip, address.ip, sizeof(address.ip));
+    return NULL;
+}
+
+static const char *parse_host(struct host *host, struct address_parts *parts)
 {
     if (host->bracketed) {
-        if (strchr(host->text, '%') != NULL)
-            return "a zone (what follows the %) is not supported; use an address that needs none";
+        char *zone = strchr(host->text, '%');
+
+        if (zone != NULL)
+            *zone++ = '\0';
         if (inet_pton(AF_INET6, host->text, parts->ip) != 1)
             return "what stands in the brackets is no IPv6 address";
         parts->host = ADDRESS_HOST_NUMERIC;
+        if (zone != NULL)
+            return parse_zone(zone, parts);
     } else if (host->text[0] == '\0') {
         parts->host = ADDRESS_HOST_EMPTY;
     } else if (ends_in_number(host->text)) {
@@ -173,7 +209,7 @@ int address_from_text(const char *text, struct gossip_address *ret_address)
 
     if (error < 0)
         return error;
-    if (parts.host != ADDRESS_HOST_NUMERIC || parts.port == 0)
+    if (parts.host != ADDRESS_HOST_NUMERIC || parts.port == 0 || parts.lacks_interface)
         return GOSSIP_ERR_INVALID;
     memcpy(ret_address->ip, parts.ip, sizeof(ret_address->ip));
     ret_address->port = parts.port;
@@ -193,6 +229,9 @@ socklen_t address_to_socket(const struct gossip_address *address,
     ret_socket_address->ipv6.sin6_family = AF_INET6;
     ret_socket_address->ipv6.sin6_port = htons(address->port);
     memcpy(&ret_socket_address->ipv6.sin6_addr, address->ip, 16);
+    ret_socket_address->ipv6.sin6_scope_id = address_zone(address);
+    if (address_may_have_zone(address))
+        memset(ret_socket_address->ipv6.sin6_addr.s6_addr + ZONE_OFFSET, 0, ZONE_SIZE);
     return sizeof(ret_socket_address->ipv6);
 }
 
@@ -208,6 +247,7 @@ int address_from_socket(const union socket_address *socket_address, size_t size,
     if (size >= sizeof(socket_address->ipv6) && socket_address->any.sa_family == AF_INET6) {
         memcpy(ret_address->ip, &socket_address->ipv6.sin6_addr, 16);
         ret_address->port = ntohs(socket_address->ipv6.sin6_port);
+        address_set_zone(ret_address, socket_address->ipv6.sin6_scope_id);
         return GOSSIP_OK;
     }
     return GOSSIP_ERR_INVALID;

@@ -24,6 +24,7 @@ struct address_parts {
     uint8_t ip[16];                  /* Only for ADDRESS_HOST_NUMERIC. */
     char name[ADDRESS_NAME_MAX + 1]; /* Only for ADDRESS_HOST_NAME. */
     uint16_t port;                   /* May be 0. */
+    bool lacks_interface;            /* It has a zone that this machine does not know. */
 };
 
 /* Parses "HOST:PORT". Sets *reason to NULL, or on INVALID to what is wrong: a constant text that

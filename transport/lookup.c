@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/format/datagram.h"
 #include "gossip/gossip.h"
 #include "transport/address.h"
 
@@ -49,8 +50,12 @@ static int explain_resolver(const char *name, int result, struct explanation *ex
     }
 }
 
-/* Copies the usable addresses. Skips link-local ones, because we do not store the interface that
- * they need. */
+static bool lacks_zone(const struct gossip_address *address)
+{
+    return address_is_link_local(address) && address_zone(address) == 0;
+}
+
+/* Copies the usable addresses. */
 static size_t collect(const struct addrinfo *answers, uint16_t port,
                       struct gossip_address *ret_addresses)
 {
@@ -66,7 +71,7 @@ static size_t collect(const struct addrinfo *answers, uint16_t port,
         if (address_from_socket(&socket_address, answer->ai_addrlen, &address) < 0)
             continue;
         address.port = port;
-        if (!address_is_link_local(&address) && !contains(ret_addresses, count, &address))
+        if (!lacks_zone(&address) && !contains(ret_addresses, count, &address))
             ret_addresses[count++] = address;
     }
     return count;
@@ -141,9 +146,8 @@ static const char *objection(const struct address_parts *parts, enum lookup_purp
     struct gossip_address address = {.port = parts->port};
 
     memcpy(address.ip, parts->ip, sizeof(address.ip));
-    if (parts->host == ADDRESS_HOST_NUMERIC && address_is_link_local(&address))
-        return "a link-local address needs an interface, which is not supported; use another "
-               "address";
+    if (parts->host == ADDRESS_HOST_NUMERIC && lacks_zone(&address) && !parts->lacks_interface)
+        return "a link-local address needs its interface, as in [fe80::1%eth0]:7001";
     if (purpose == LOOKUP_TO_SEND && parts->host == ADDRESS_HOST_EMPTY)
         return "the host is missing, as in 127.0.0.1:7001";
     if (purpose == LOOKUP_TO_SEND && parts->port == 0)
@@ -163,6 +167,12 @@ int lookup(const struct transport_system *system, const char *text, enum lookup_
     if (reason != NULL) {
         explain(explanation, "\"%.100s\" is no address to use: %s", text, reason);
         return GOSSIP_ERR_INVALID;
+    }
+    if (parts.lacks_interface) {
+        explain(explanation,
+                "this machine has no interface as in \"%.100s\"; \"ip link\" lists those it has",
+                text);
+        return GOSSIP_ERR_NOT_FOUND;
     }
     if (parts.host == ADDRESS_HOST_NAME)
         return lookup_name(system, &parts, explanation, ret_addresses, ret_count);

@@ -189,6 +189,8 @@ static bool enter(struct virtual_network *network, struct link *link, size_t siz
 
     if (link->does.is_cut)
         counter = &stats->lost_in_cuts;
+    else if (link->does.size_max != 0 && size > link->does.size_max)
+        counter = &stats->lost;
     else if (is_down(network, link))
         counter = &stats->lost_in_flaps;
     else if (is_in_burst(network, link))

@@ -37,6 +37,7 @@ struct virtual_link {
                             empty always passes. 0 means 65536. */
     uint32_t flap_up_ms; /* Up for so long, then down, again and again; 0: always up. */
     uint32_t flap_down_ms; /* Down for so long. The link is up at first, when it is set. */
+    uint32_t size_max;     /* Larger datagrams are lost; 0: none are. */
     bool is_cut;           /* Nothing passes. Datagrams already on their way arrive. */
 };
 

@@ -244,11 +244,12 @@ void json_member(const struct view *view, const struct gossip_member *member, st
 }
 
 void json_received(const struct names *names, struct gossip_dot dot, uint64_t count,
-                   struct text *ret_text)
+                   uint64_t indirect, struct text *ret_text)
 {
     json_open(ret_text, NULL);
     put_dot(ret_text, "dot", names, dot);
     json_put_number(ret_text, "received_by", count);
+    json_put_number(ret_text, "indirect", indirect);
     json_close(ret_text);
 }
 
@@ -434,7 +435,8 @@ static void put_peers(struct text *text, const char *field, const struct view *v
     for (size_t i = 0; i < gossip_peer_count(view->gossip); i++) {
         struct gossip_peer peer;
 
-        if (gossip_peer(view->gossip, i, &peer) < 0 || view_peer_state(view, i, &peer) == VIEW_LEFT)
+        if (gossip_peer(view->gossip, i, &peer) < 0 || view_is_out(view, peer.key) ||
+            view_peer_state(view, i, &peer) == VIEW_LEFT)
             continue;
         count++;
         alive += peer.state == GOSSIP_PEER_ALIVE;

@@ -111,7 +111,7 @@ void json_member(const struct view *view, const struct gossip_member *member,
                  struct text *ret_text);
 /* An event, and how many other members have it. */
 void json_received(const struct names *names, struct gossip_dot dot, uint64_t count,
-                   struct text *ret_text);
+                   uint64_t indirect, struct text *ret_text);
 /* What a request to prune has removed, and why the rest stays. */
 void json_pruned(const struct view *view, const struct pruning_view *pruning,
                  struct text *ret_text);

@@ -179,6 +179,11 @@ bool members_is_unheard(const struct view *view, size_t index)
            gossip_peer(view->gossip, index, &peer) == GOSSIP_OK && peer.state != GOSSIP_PEER_ALIVE;
 }
 
+bool members_is_out_of_reach(const struct view *view, size_t index)
+{
+    return members_is_unheard(view, index) && !gossip_peer_is_indirect(view->gossip, index);
+}
+
 bool members_is_before_0_3(const struct view *view, size_t index)
 {
     struct gossip_member member;

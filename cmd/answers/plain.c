@@ -285,8 +285,14 @@ static void add_strangers(const struct view *view, struct text *ret_text)
                  "a machine of yours shows this key, let it in with `gossip admit KEY`\n");
 }
 
+static bool is_former(const struct view *view, size_t index, const struct gossip_peer *peer)
+{
+    return view_is_out(view, peer->key) || view_peer_state(view, index, peer) == VIEW_LEFT;
+}
+
 int plain_peers(const struct view *view, struct text *ret_text)
 {
+    enum { FORMER_SHOWN = 10 };
     static const struct cell headings[PEER_COLUMNS] = {
         {"NAME", COLOUR_HEADING},    {"KEY", COLOUR_HEADING},      {"ADDRESS", COLOUR_HEADING},
         {"STATE", COLOUR_HEADING},   {"STANDING", COLOUR_HEADING}, {"IN STEP", COLOUR_HEADING},
@@ -297,6 +303,7 @@ int plain_peers(const struct view *view, struct text *ret_text)
     struct widths widths = {strlen("NAME"), strlen("unknown")};
     struct gossip_member member;
     struct gossip_peer peer;
+    size_t former = 0;
     int error = GOSSIP_OK;
 
     if (count == 0) {
@@ -305,7 +312,13 @@ int plain_peers(const struct view *view, struct text *ret_text)
         add_strangers(view, ret_text);
         return GOSSIP_OK;
     }
+    for (size_t i = 0; gossip_peer(view->gossip, i, &peer) == GOSSIP_OK; i++)
+        former += is_former(view, i, &peer);
+    if (former <= FORMER_SHOWN)
+        former = 0;
     for (size_t i = 0; gossip_peer(view->gossip, i, &peer) == GOSSIP_OK; i++) {
+        if (former > 0 && is_former(view, i, &peer))
+            continue;
         if (strlen(peer_name(view, &peer)) > widths.name)
             widths.name = strlen(peer_name(view, &peer));
         if (view_member(view, i, &member) && member.hold == GOSSIP_HOLD_LACKS)
@@ -313,8 +326,11 @@ int plain_peers(const struct view *view, struct text *ret_text)
     }
     add_row(headings, widths, view->colour, ret_text);
     for (size_t i = 0; i < count && error >= 0; i++)
-        if (gossip_peer(view->gossip, i, &peer) == GOSSIP_OK)
+        if (gossip_peer(view->gossip, i, &peer) == GOSSIP_OK &&
+            (former == 0 || !is_former(view, i, &peer)))
             error = add_peer(view, i, &peer, widths, ret_text);
+    if (former > 0)
+        text_print(ret_text, "and %zu that are out or have left; --json lists them\n", former);
     add_joins(view, ret_text);
     add_strangers(view, ret_text);
     return error;
@@ -464,13 +480,15 @@ static void add_peers(const struct view *view, struct text *ret_text)
     size_t count = 0;
     size_t alive = 0;
     size_t in_step = 0;
+    size_t indirect = 0;
 
     for (size_t i = 0; i < gossip_peer_count(view->gossip); i++) {
         struct gossip_peer peer;
 
-        if (gossip_peer(view->gossip, i, &peer) < 0 || view_peer_state(view, i, &peer) == VIEW_LEFT)
+        if (gossip_peer(view->gossip, i, &peer) < 0 || is_former(view, i, &peer))
             continue;
         count++;
+        indirect += view_peer_state(view, i, &peer) == VIEW_INDIRECT;
         alive += peer.state == GOSSIP_PEER_ALIVE;
         in_step += peer.in_step;
     }
@@ -481,7 +499,10 @@ static void add_peers(const struct view *view, struct text *ret_text)
                : count > 0 ? COLOUR_UNSURE
                            : COLOUR_NONE,
                "alive", 0);
-    text_print(ret_text, ", %zu in step\n", in_step);
+    text_print(ret_text, ", %zu in step", in_step);
+    if (indirect > 0)
+        text_print(ret_text, ", %zu heard through others", indirect);
+    text_add(ret_text, "\n");
 }
 
 static void add_datagrams(const struct view *view, const struct gossip_stats *stats,

@@ -64,7 +64,7 @@ enum view_state view_peer_state(const struct view *view, size_t index,
     case GOSSIP_PEER_SILENT:
         return gossip_peer_is_indirect(view->gossip, index) ? VIEW_INDIRECT : VIEW_SILENT;
     }
-    return VIEW_UNREACHED;
+    return gossip_peer_is_indirect(view->gossip, index) ? VIEW_INDIRECT : VIEW_UNREACHED;
 }
 
 const char *view_state_name(enum view_state state)

@@ -64,7 +64,7 @@ int view_proof(const struct view *view, const struct gossip_signed *record,
 /* An answer shows at most so many held-back events. */
 enum { VIEW_HELD_MAX = 256 };
 
-/* The state of a peer: as in gossip_peer(), but "indirect" if it is silent here and
+/* The state of a peer: as in gossip_peer(), but "indirect" if it is not heard here and
  * other nodes hear it, and "left" once it has left. */
 enum view_state {
     VIEW_UNREACHED,

@@ -14,6 +14,7 @@
 struct invite_options {
     char uses[24];
     char for_ms[24];
+    char expiry_ms[24];
     unsigned rights;
     char addresses[INVITE_ADDRESSES_SIZE];
     const char *cluster;
@@ -44,6 +45,8 @@ static void read_option(struct command_line *line, int option, struct invite_opt
         snprintf(options->uses, sizeof(options->uses), "%" PRIu64, number);
     else if (option == 'F' && amount_read_time(line, "--for", &number))
         snprintf(options->for_ms, sizeof(options->for_ms), "%" PRIu64, number);
+    else if (option == 'E' && amount_read_time(line, "--expire-after", &number))
+        snprintf(options->expiry_ms, sizeof(options->expiry_ms), "%" PRIu64, number);
     else if (option == 'R')
         rights_read_option(line, &options->rights);
     else if (option == 'A')
@@ -56,6 +59,8 @@ static void read_option(struct command_line *line, int option, struct invite_opt
         options->lists = true;
     if (strcmp(options->for_ms, "0") == 0)
         command_line_refuse(line, "--for is a time above 0, such as 1h");
+    else if (strcmp(options->expiry_ms, "0") == 0)
+        command_line_refuse(line, "--expire-after is a time above 0, such as 1h");
 }
 
 static enum exit_code revoke_one(const struct command_line *line, const char *which)
@@ -101,6 +106,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
         question.unsure = "an invitation may be open that nobody has: see `gossip invite --list`";
         ask_add(&question, "uses", *options.uses ? options.uses : NULL);
         ask_add(&question, "for_ms", *options.for_ms ? options.for_ms : NULL);
+        ask_add(&question, "expire_after_ms", *options.expiry_ms ? options.expiry_ms : NULL);
         ask_add(&question, "rights", rights_text(options.rights));
         ask_add(&question, "address", *options.addresses ? options.addresses : NULL);
     }
@@ -117,12 +123,18 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
 static const struct command_option options[] = {
     {.name = "uses", .id = 'U', .value = "N", .text = "how many nodes it admits, up to 10000 (1)"},
     {.name = "for", .id = 'F', .value = "TIME", .text = "how long it is valid, up to 366d (1h)"},
+    {.name = "expire-after",
+     .id = 'E',
+     .is_newer = true,
+     .value = "TIME",
+     .text =
+         "remove each of its members once no node has heard it for so long, up to 194d (never)"},
     {.name = "address",
      .repeats = true,
      .id = 'A',
      .value = "ADDR:PORT",
-     .text = "where others reach this node, by address or name; may be repeated (the addresses "
-             "that it listens on)"},
+     .text = "where others reach this node, by address or name; may be repeated (that of "
+             "--advertise, or those it listens on)"},
     {.name = "rights",
      .id = 'R',
      .value = "LIST",
@@ -145,9 +157,10 @@ const struct command command_invite = {
     .name = "invite",
     .group = GROUP_RUN,
     .summary = "print a line with which another machine can join",
-    .usage = "[--dir D] [--uses N] [--for TIME] [--address ADDR:PORT]...\n"
-             "                     [--rights LIST] [--cluster KEYFILE] [--json]\n"
-             "       gossip invite [--dir D] --list | --revoke ID [--json]",
+    .usage =
+        "[--dir D] [--uses N] [--for TIME] [--address ADDR:PORT]...\n"
+        "                     [--expire-after TIME] [--rights LIST] [--cluster KEYFILE] [--json]\n"
+        "       gossip invite [--dir D] --list | --revoke ID [--json]",
     .text =
         "Prints an invitation for `gossip join`. Whoever has the line is admitted, until its uses\n"
         "or its time run out, so pass it on like a password. The node must run, and needs\n"
@@ -157,6 +170,7 @@ const struct command command_invite = {
     .options = options,
     .examples = "  gossip invite --dir n1\n"
                 "  gossip invite --dir n1 --uses 5 --for 2d --address n1.example.org:7001\n"
+                "  gossip invite --dir n1 --uses 1000 --for 30d --expire-after 1h\n"
                 "  gossip invite --dir n1 --list\n"
                 "  gossip invite --dir n1 --revoke 5df6e0e2761359d3\n",
     .run = run,

@@ -87,7 +87,7 @@ const struct command command_leave = {
     .notes =
         "After the timeout it exits with 4, and the node runs on to pass the event on. Repeat\n"
         "the command: it writes no second event.\n",
-    .json = "{\"dot\":\"n2:6\",\"received_by\":1}",
+    .json = "{\"dot\":\"n2:6\",\"received_by\":1,\"indirect\":0}",
     .options = options,
     .examples = "  gossip leave --dir n2\n",
     .run = run,

@@ -16,6 +16,7 @@
 #include "cmd/args/amount.h"
 #include "cmd/args/fault_lines.h"
 #include "cmd/base/loopback.h"
+#include "cmd/base/now.h"
 #include "cmd/base/signals.h"
 #include "cmd/base/text_file.h"
 #include "cmd/client/client.h"
@@ -41,6 +42,9 @@ enum {
     LOCKED_TRIES = 200,
     LOCKED_WAIT_MS = 5,
     FAULTS_FILE_MAX = 65536,
+    /* At boot an interface may get its address, and a resolver its network, after we start. */
+    ADDRESS_WAIT_MS = 10000,
+    ADDRESS_TRY_MS = 200,
 };
 
 /* A TCP port, of --http or --page. */
@@ -58,6 +62,7 @@ struct node {
     struct text inviter_address;
     struct joins *joins;
     struct gossip_transport *transport;
+    struct gossip_address advertised;
     struct inviter *inviter; /* Belongs to transport. */
     bool allows_faults;      /* transport is then one of faults_open(). */
     size_t fault_count;
@@ -240,6 +245,8 @@ static enum exit_code open_gossip(struct node *node, const struct node_options *
         .alone_after_ms = options->alone_after_ms,
         .absent_ms = options->absent_ms,
         .store_max = options->store_max,
+        .rate_max = options->rate_max,
+        .advertised = options->advertise ? &node->advertised : NULL,
         .flags = GOSSIP_ASK_VERSIONS | (options->is_restorable ? GOSSIP_RESTORABLE : 0),
         .retention = amount_has_rule(&options->keep) ? &options->keep : NULL,
         .choice = options->choice};
@@ -250,6 +257,8 @@ static enum exit_code open_gossip(struct node *node, const struct node_options *
     gossip_system_boot(complete.machine_boot);
     if (error >= 0)
         error = gossip_create(&complete, &node->gossip);
+    if (error >= 0)
+        inviter_lend_key(node->inviter, node->gossip);
     return error < 0 ? files_complain_of_start(&node->directory, node->store, error) : EXIT_OK;
 }
 
@@ -272,6 +281,7 @@ static enum exit_code open_api(struct node *node, const struct node_options *opt
                                   .payload_max = options->payload_max,
                                   .joins = joins_list(node->joins),
                                   .inviter = node->inviter,
+                                  .advertise = options->advertise,
                                   .keep = options->keep,
                                   .period_ms = options->period_ms,
                                   .faults = node->allows_faults ? node->transport : NULL},
@@ -303,11 +313,44 @@ static enum exit_code open_joins(struct node *node, struct node_options *options
     return code != EXIT_OK ? code : joins_open(options->joins, options->join_count, &node->joins);
 }
 
-static enum exit_code open_node(struct node *node, struct node_options *options)
+static int try_addresses(struct node *node, const struct node_options *options,
+                         char explanation[EXPLANATION_SIZE])
+{
+    int error = GOSSIP_OK;
+
+    if (options->advertise)
+        error = gossip_udp_resolve(options->advertise, &node->advertised, 1, explanation,
+                                   EXPLANATION_SIZE);
+    return error < 0
+               ? error
+               : gossip_udp_open(options->listen, explanation, EXPLANATION_SIZE, &node->transport);
+}
+
+/* Ends with a code after which a service is started again, if an address does not come. */
+static enum exit_code open_transport(struct node *node, const struct node_options *options)
 {
     char explanation[EXPLANATION_SIZE];
+    uint64_t end_ms = now_ms() + ADDRESS_WAIT_MS;
+    int error = try_addresses(node, options, explanation);
+
+    if (error < 0)
+        complain("%s", explanation);
+    if (error != GOSSIP_ERR_NOT_FOUND)
+        return exit_for(error);
+    complain("the address may come late, as that of a VPN; this waits up to %d s",
+             ADDRESS_WAIT_MS / 1000);
+    while (error == GOSSIP_ERR_NOT_FOUND && now_ms() < end_ms) {
+        nanosleep(&(struct timespec){.tv_nsec = ADDRESS_TRY_MS * 1000000L}, NULL);
+        error = try_addresses(node, options, explanation);
+    }
+    if (error < 0)
+        complain("%s", explanation);
+    return error == GOSSIP_ERR_NOT_FOUND ? EXIT_LOCKED : exit_for(error);
+}
+
+static enum exit_code open_node(struct node *node, struct node_options *options)
+{
     enum exit_code code = directory_identity(&node->directory, &node->identity);
-    int error;
 
     if (code == EXIT_OK)
         code = open_store(node);
@@ -315,14 +358,10 @@ static enum exit_code open_node(struct node *node, struct node_options *options)
         directory_tell_of_renewals(&node->directory, node->identity);
     if (code == EXIT_OK)
         code = open_joins(node, options);
-    if (code != EXIT_OK)
-        return code;
-    error = gossip_udp_open(options->listen, explanation, sizeof(explanation), &node->transport);
-    if (error < 0) {
-        complain("%s", explanation);
-        return exit_for(error);
-    }
-    code = check_families(node, options);
+    if (code == EXIT_OK)
+        code = open_transport(node, options);
+    if (code == EXIT_OK)
+        code = check_families(node, options);
     if (code == EXIT_OK)
         code = inviter_open(&node->directory, node->identity, &node->transport, &node->inviter);
     if (code == EXIT_OK)
@@ -648,6 +687,7 @@ const struct command command_node = {
              "                   [--payload-max BYTES] [--choice HOW] [--alone-after TIME]\n"
              "                   [--budget NAME=N]... [--log-format FORMAT] [--http ADDR:PORT]\n"
              "                   [--keep AMOUNT]... [--store-max SIZE] [--absent-after TIME]\n"
+             "                   [--advertise ADDR:PORT] [--rate-max SPEED]\n"
              "                   [--page ADDR:PORT] [--page-host NAME]...\n"
              "                   [--allow-faults] [--faults FILE]",
     .text =

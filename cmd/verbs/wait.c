@@ -140,19 +140,21 @@ static enum exit_code wait_node(const struct command_line *line, const char *nam
 }
 
 static enum exit_code wait_received(const struct command_line *line, const char *dot,
-                                    const char *by, uint32_t timeout_ms)
+                                    const char *by, bool is_direct, uint32_t timeout_ms)
 {
     char timeout[16];
 
     snprintf(timeout, sizeof(timeout), "%" PRIu32, timeout_ms);
-    return ask(
-        &(struct ask){
-            .method = "GET",
-            .path = "/v1/wait",
-            .arguments = {{"for", "received"}, {"dot", dot}, {"by", by}, {"timeout_ms", timeout}},
-            .plain = !line->json,
-            .patience_ms = (int)timeout_ms + GRACE_MS},
-        line->directory);
+    return ask(&(struct ask){.method = "GET",
+                             .path = "/v1/wait",
+                             .arguments = {{"for", "received"},
+                                           {"dot", dot},
+                                           {"by", by},
+                                           {"timeout_ms", timeout},
+                                           {"direct", is_direct ? "1" : "0"}},
+                             .plain = !line->json,
+                             .patience_ms = (int)timeout_ms + GRACE_MS},
+               line->directory);
 }
 
 static enum exit_code run(const struct command *command, int argc, char **argv)
@@ -164,6 +166,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     bool clock;
     bool up;
     const char *by = NULL;
+    bool is_direct = false;
     uint64_t count;
     int option;
 
@@ -171,15 +174,17 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     while (!line.ended && (option = command_line_next(&line)) != -1) {
         if (option == 'T')
             command_line_read_duration(&line, "--timeout", 0, LAST_MS, &timeout_ms);
+        else if (option == 'I')
+            is_direct = true;
         else if (command_line_read_count(&line, "--by", &count))
             by = optarg;
     }
     if (!command_line_check(&line, 1, 2))
         return line.code;
     if (strcmp(argv[optind], "received") == 0 && argc - optind == 2)
-        return wait_received(&line, argv[optind + 1], by ? by : "1", timeout_ms);
-    if (by) {
-        command_line_refuse(&line, "--by goes with received EVENT");
+        return wait_received(&line, argv[optind + 1], by ? by : "1", is_direct, timeout_ms);
+    if (by || is_direct) {
+        command_line_refuse(&line, "%s goes with received EVENT", by ? "--by" : "--direct");
         return line.code;
     }
     in_step = strcmp(argv[optind], "in-step") == 0 && argc - optind == 1;
@@ -211,6 +216,10 @@ static const struct command_option wait_options[] = {
      .is_newer = true,
      .value = "K",
      .text = "for received: how many other members (1)"},
+    {.name = "direct",
+     .id = 'I',
+     .is_newer = true,
+     .text = "for received: count no member of which only a neighbour tells"},
     {.name = NULL},
 };
 
@@ -221,7 +230,7 @@ const struct command command_wait = {
     .words = "up in-step clock received",
     .summary = "wait until a node is up, in step, or has certain events",
     .usage = "[--dir D] [--timeout TIME] [--json]\n"
-             "                   up | in-step | clock TOKEN | received EVENT [--by K]",
+             "                   up | in-step | clock TOKEN | received EVENT [--by K] [--direct]",
     .text =
         "up: waits until a node runs on the directory and answers. The directory need not exist\n"
         "yet.\n"
@@ -234,7 +243,8 @@ const struct command command_wait = {
         "\n"
         "received EVENT: waits until K other members have confirmed that they saved the event.\n",
     .notes = "After the timeout it exits with 4 and says what is missing.\n",
-    .json = "{\"up\":true}, {\"in_step\":2}, as clock, or {\"dot\":\"n1:7\",\"received_by\":2}",
+    .json = "{\"up\":true}, {\"in_step\":2}, as clock, or "
+            "{\"dot\":\"n1:7\",\"received_by\":2,\"indirect\":0}",
     .options = wait_options,
     .examples = "  gossip node --dir n1 --listen :7001 & gossip wait --dir n1 up\n"
                 "  gossip wait --dir n1 in-step\n"

@@ -174,6 +174,8 @@ const char *gossip_notice_name(enum gossip_notice_kind kind)
         return "limit-reached";
     case GOSSIP_NOTICE_CLOCK_JUMPED:
         return "clock-jumped";
+    case GOSSIP_NOTICE_EXPIRED:
+        return "expired";
     case GOSSIP_NOTICE_STRANGER:
         return "stranger";
     case GOSSIP_NOTICE_REVIVED:

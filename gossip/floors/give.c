@@ -19,7 +19,7 @@ static void add_next(struct writer *page, enum query_kind kind, const struct pla
     size_t start = page_begin(page, PAGE_NEXT);
 
     writer_reserve(page, 1 + after->size);
-    query_write(&(struct query){kind, *after}, page);
+    query_write(&(struct query){.kind = kind, .after = *after}, page);
     page_end(page, start);
 }
 
@@ -217,17 +217,23 @@ static int give_values(struct gossip_node *node, struct query query, struct writ
     return result;
 }
 
-int give_page(struct gossip_node *node, const struct query *query, struct writer *page)
+static void add_version(const struct gossip_node *node, const struct query *query,
+                        struct writer *page)
 {
     const struct floor_marks *marks = &node->floor.marks;
-    bool is_of_values = query->kind == QUERY_PLACES || query->kind == QUERY_VALUES;
     uint8_t version[PAGE_VERSION_SIZE];
-    int error;
 
-    put_fixed(version, is_of_values ? cuts_sum(node) : marks_version(marks), 8);
+    put_fixed(version, query_is_of_values(query) ? cuts_sum(node) : marks_version(marks), 8);
     put_fixed(version + 8, marks->taken, 8);
     page_add(page, PAGE_VERSION, version, sizeof(version));
-    if (is_of_values)
+}
+
+int give_page(struct gossip_node *node, const struct query *query, struct writer *page)
+{
+    int error;
+
+    add_version(node, query, page);
+    if (query_is_of_values(query))
         error = give_values(node, *query, page);
     else if (!node->floor.exists)
         error = GOSSIP_ERR_NOT_FOUND;
@@ -240,4 +246,70 @@ int give_page(struct gossip_node *node, const struct query *query, struct writer
     if (error < 0)
         return error;
     return page->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+}
+
+int give_roster(const struct gossip_node *node, struct writer *bytes, struct roster *roster)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < node->authors.count; i++)
+        count += node->authors.items[i]->base != NULL;
+    for (size_t i = 0; i < node->authors.count && count >= ROSTER_LEAST; i++) {
+        const struct author *author = node->authors.items[i];
+
+        if (author->base != NULL)
+            roster_write_entry(bytes, author->stored.id, author->stored.floor);
+    }
+    if (bytes->failed)
+        return GOSSIP_ERR_NOMEM;
+    return bytes->size == 0 ? GOSSIP_OK : roster_read(bytes->data, bytes->size, roster);
+}
+
+/* Adds the packed items of a plain page but its version and its end, which becomes *next. */
+static int add_packed(const struct roster *roster, const struct writer *plain, struct query *next,
+                      struct writer *page)
+{
+    struct reader items = {plain->data, plain->size, 0, false};
+    struct writer buffer = {0};
+    struct page_item item;
+    int error = GOSSIP_OK;
+
+    next->kind = 0;
+    while (error >= 0 && page_next(&items, &item)) {
+        if (item.kind == PAGE_NEXT && !query_read(item.bytes, item.size, next))
+            error = GOSSIP_ERR_DAMAGED;
+        if (item.kind == PAGE_NEXT || item.kind == PAGE_VERSION)
+            continue;
+        error = roster_pack(roster, &item, &buffer);
+        page_add(page, item.kind, item.bytes, item.size);
+    }
+    free(buffer.data);
+    return error;
+}
+
+int give_packed_page(struct gossip_node *node, const struct query *query, struct writer *page,
+                     size_t *ret_read)
+{
+    struct query next = *query;
+    struct roster roster = {0};
+    struct writer plain = {0};
+    int error = give_roster(node, &plain, &roster);
+
+    *ret_read = 0;
+    add_version(node, query, page);
+    if (query->kind == QUERY_AUTHORS && query->after.size == 0 && plain.size > 0)
+        page_add(page, PAGE_ROSTER, plain.data, plain.size);
+    while (error >= 0 && next.kind == query->kind &&
+           (*ret_read == 0 || (page->size < PAGE_LARGE / 2 && *ret_read < PAGE_MAX))) {
+        plain.size = 0;
+        error = give_page(node, &next, &plain);
+        *ret_read += plain.size;
+        if (error >= 0)
+            error = add_packed(&roster, &plain, &next, page);
+    }
+    if (next.kind != 0)
+        add_next(page, next.kind, &next.after);
+    free(plain.data);
+    roster_clear(&roster);
+    return error >= 0 && page->failed ? GOSSIP_ERR_NOMEM : error;
 }

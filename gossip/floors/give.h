@@ -5,11 +5,21 @@
 #define GOSSIP_GIVE_H
 
 #include "gossip/format/page.h"
+#include "gossip/format/roster.h"
 #include "gossip/state/state.h"
 
 /* Writes the page that a query names to an empty writer that can grow. A whole floor begins with
  * QUERY_AUTHORS before the first place. NOT_FOUND (this node has no floor, or no values), INDEXING,
  * DAMAGED, IO, NOMEM. */
 int give_page(struct gossip_node *node, const struct query *query, struct writer *page);
+
+/* Writes the bytes of the floor's PAGE_ROSTER, and reads them into an empty roster. With too few
+ * authors both stay empty. NOMEM. */
+int give_roster(const struct gossip_node *node, struct writer *bytes, struct roster *roster);
+
+/* As give_page(), for a query of the floor with is_packed. One such page holds several plain ones;
+ * *ret_read is their size. */
+int give_packed_page(struct gossip_node *node, const struct query *query, struct writer *page,
+                     size_t *ret_read);
 
 #endif

@@ -157,7 +157,7 @@ static int ask_members(struct slice *slice, struct gossip_dot dot)
             (holdings->has_receipt && !holdings_keeps_events(node, peer)))
             continue;
         is_alone = false;
-        most = has > most ? has : most;
+        most = has > most && !holdings->is_reported ? has : most;
     }
     if (least < dot.seq && (slice->flags & PRUNE_FORCED) == 0)
         return GOSSIP_KEPT_MEMBER;

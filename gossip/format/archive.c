@@ -235,6 +235,8 @@ void archive_writer_clear(struct archive_writer *writer)
 
 /* ---- Reading. ---- */
 
+enum { READ_ON = 2 }; /* The block is for the reader alone. */
+
 int archive_fault(struct archive_reader *reader, const char *format, ...)
 {
     va_list arguments;
@@ -373,6 +375,15 @@ static int decode_block(struct archive_reader *reader, size_t size, struct archi
         if (!reader->is_pruned || size == 0)
             break;
         block.item = (struct page_item){bytes.data[0], bytes.data + 1, size - 1};
+        count = block.item.kind == PAGE_ROSTER
+                    ? roster_read(block.item.bytes, block.item.size, &reader->roster)
+                    : roster_unpack(&reader->roster, &block.item, &reader->unpacked);
+        if (count == GOSSIP_ERR_NOMEM)
+            return count;
+        if (count < 0)
+            break;
+        if (bytes.data[0] == PAGE_ROSTER)
+            return READ_ON;
         if (block.item.kind != PAGE_AUTHOR &&
             (block.kind == ARCHIVE_START ||
              (block.item.kind != PAGE_VALUE && block.item.kind != PAGE_COPY)))
@@ -418,7 +429,7 @@ static int check_order(struct archive_reader *reader, const struct archive_block
     return 1;
 }
 
-int archive_next(struct archive_reader *reader, struct archive_block *ret_block)
+static int read_block(struct archive_reader *reader, struct archive_block *ret_block)
 {
     uint8_t *bytes = reader->payload;
     uint8_t hash[GOSSIP_HASH_SIZE];
@@ -449,8 +460,21 @@ int archive_next(struct archive_reader *reader, struct archive_block *ret_block)
     return error == 1 && reader->is_pruned ? check_order(reader, ret_block) : error;
 }
 
+int archive_next(struct archive_reader *reader, struct archive_block *ret_block)
+{
+    int result;
+
+    do
+        result = read_block(reader, ret_block);
+    while (result == READ_ON);
+    return result;
+}
+
 void archive_close(struct archive_reader *reader)
 {
+    roster_clear(&reader->roster);
+    free(reader->unpacked.data);
+    reader->unpacked = (struct writer){0};
     free(reader->payload);
     reader->payload = NULL;
 }

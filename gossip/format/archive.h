@@ -11,6 +11,7 @@
 #include "gossip/format/event.h"
 #include "gossip/format/page.h"
 #include "gossip/format/proof.h"
+#include "gossip/format/roster.h"
 #include "gossip/format/wire.h"
 #include "gossip/gossip.h"
 
@@ -117,8 +118,10 @@ struct archive_reader {
     uint64_t events; /* Events shown so far. */
     uint8_t *payload;
     size_t payload_max;
-    bool is_pruned; /* The header says so. */
-    unsigned stage; /* Of the last block: such an archive has its blocks in a fixed order. */
+    bool is_pruned;       /* The header says so. */
+    unsigned stage;       /* Of the last block: such an archive has its blocks in a fixed order. */
+    struct roster roster; /* The reader shows packed items as plain ones. */
+    struct writer unpacked;
     bool ended;
     bool is_signed; /* At the end: signer has signed the archive. */
     bool has_all_authors;

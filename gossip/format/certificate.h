@@ -28,6 +28,16 @@ struct certificate {
     size_t size;
 };
 
+/* The upper bits of rights are no rights: after so many seconds of silence the member is removed.
+ * Versions before 0.3.0 keep and ignore them. */
+enum { EXPIRY_SHIFT = 8, EXPIRY_MAX_S = 0xffffff, RIGHTS_MASK = (1 << EXPIRY_SHIFT) - 1 };
+
+/* 0: the member does not expire. */
+static inline uint64_t rights_expiry_ms(uint32_t rights)
+{
+    return (uint64_t)(rights >> EXPIRY_SHIFT) * 1000;
+}
+
 /* Who signs a certificate or an eviction. Everything is lent. */
 struct signer {
     const uint8_t *cluster;

@@ -345,3 +345,25 @@ bool address_equal(const struct gossip_address *a, const struct gossip_address *
 {
     return a->port == b->port && memcmp(a->ip, b->ip, 16) == 0;
 }
+
+bool address_may_have_zone(const struct gossip_address *address)
+{
+    static const uint8_t link_local[ZONE_OFFSET] = {0xfe, 0x80};
+
+    return memcmp(address->ip, link_local, sizeof(link_local)) == 0;
+}
+
+uint32_t address_zone(const struct gossip_address *address)
+{
+    uint32_t zone = 0;
+
+    for (size_t i = 0; i < ZONE_SIZE && address_may_have_zone(address); i++)
+        zone = zone << 8 | address->ip[ZONE_OFFSET + i];
+    return zone;
+}
+
+void address_set_zone(struct gossip_address *address, uint32_t zone)
+{
+    for (size_t i = 0; i < ZONE_SIZE && address_may_have_zone(address); i++)
+        address->ip[ZONE_OFFSET + i] = (uint8_t)(zone >> 8 * (ZONE_SIZE - 1 - i));
+}

@@ -38,6 +38,11 @@ enum message_kind {
     MESSAGE_PAGE = 16,
     MESSAGE_RENEWALS_ASK = 17,
     MESSAGE_RENEWALS = 18,
+    MESSAGE_ACK = 19, /* Version 0.2.0 does not know this and the following ones. */
+    MESSAGE_PIECE = 20,
+    MESSAGE_REPORT_ASK = 21,
+    MESSAGE_REPORT = 22,
+    MESSAGE_KINDS,
 };
 
 /* Checks what all datagrams have in common, and returns the kind. */
@@ -138,5 +143,13 @@ enum { ADDRESS_SIZE = 18 };
 void address_write(const struct gossip_address *address, uint8_t ret_bytes[ADDRESS_SIZE]);
 void address_read(const uint8_t bytes[ADDRESS_SIZE], struct gossip_address *ret_address);
 bool address_equal(const struct gossip_address *a, const struct gossip_address *b);
+
+/* An address in fe80::/64 has the number of its interface in bytes that are zero on the link. */
+enum { ZONE_OFFSET = 4, ZONE_SIZE = 4 };
+bool address_may_have_zone(const struct gossip_address *address);
+
+/* 0: it has none. */
+uint32_t address_zone(const struct gossip_address *address);
+void address_set_zone(struct gossip_address *address, uint32_t zone);
 
 #endif

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-enum { SEQ_SIZE = 8, DOT_SIZE = GOSSIP_ID_SIZE + SEQ_SIZE, LENGTH_SIZE = 4 };
+enum { SEQ_SIZE = 8, DOT_SIZE = GOSSIP_ID_SIZE + SEQ_SIZE, LENGTH_SIZE = 4, PACKED = 0x80 };
 
 void place_make(const char *key, const uint8_t *author, uint64_t seq, struct place *ret_place)
 {
@@ -48,15 +48,15 @@ uint64_t place_seq(const struct place *place)
 
 void query_write(const struct query *query, struct writer *writer)
 {
-    write_fixed(writer, query->kind, 1);
+    write_fixed(writer, query->kind | (query->is_packed ? PACKED : 0), 1);
     write_bytes(writer, query->after.bytes, query->after.size);
 }
 
 bool query_read(const uint8_t *bytes, size_t size, struct query *ret_query)
 {
-    if (size == 0 || bytes[0] < QUERY_AUTHORS || bytes[0] > QUERY_BARE)
+    if (size == 0 || bytes[0] % PACKED < QUERY_AUTHORS || bytes[0] % PACKED > QUERY_BARE)
         return false;
-    *ret_query = (struct query){.kind = bytes[0]};
+    *ret_query = (struct query){.kind = bytes[0] % PACKED, .is_packed = bytes[0] >= PACKED};
     return size == 1 || place_read(bytes + 1, size - 1, &ret_query->after);
 }
 

@@ -43,7 +43,13 @@ enum query_kind {
 struct query {
     enum query_kind kind;
     struct place after;
+    bool is_packed; /* The asker reads PAGE_ROSTER and PAGE_PACKED. */
 };
+
+static inline bool query_is_of_values(const struct query *query)
+{
+    return query->kind == QUERY_PLACES || query->kind == QUERY_VALUES;
+}
 
 void query_write(const struct query *query, struct writer *writer);
 bool query_read(const uint8_t *bytes, size_t size, struct query *ret_query);
@@ -55,8 +61,10 @@ enum page_item_kind {
     PAGE_VALUE = 4, /* The excerpt of a put. */
     PAGE_COPY = 5,  /* The excerpt of an event that was written again after a fork. */
     PAGE_PLACE = 6,
-    PAGE_NEXT = 7,  /* A query. */
-    PAGE_LINKS = 8, /* An author's id, a seal, and the links up to it. */
+    PAGE_NEXT = 7,   /* A query. */
+    PAGE_LINKS = 8,  /* An author's id, a seal, and the links up to it. */
+    PAGE_ROSTER = 9, /* This and the next: roster.h. */
+    PAGE_PACKED = 10,
 };
 
 enum { PAGE_VERSION_SIZE = 16 };

@@ -25,7 +25,8 @@ int admit_check(const struct gossip *gossip, const struct gossip_cluster *cluste
     if (cluster != NULL)
         return renewals_check(node, cluster);
     /* Rights count only in a certificate of the cluster's key. */
-    return !own->has_issuer && (own->rights & GOSSIP_RIGHT_ADMIT) != 0 && rights == 0
+    return !own->has_issuer && (own->rights & GOSSIP_RIGHT_ADMIT) != 0 &&
+                   (rights & RIGHTS_MASK) == 0
                ? GOSSIP_OK
                : GOSSIP_ERR_PERMISSION;
 }

@@ -59,6 +59,9 @@ struct gossip_export {
     struct query query;     /* For the next page of the floor. Kind 0: there is none. */
     struct writer page;
     struct reader items; /* The rest of the page. */
+    bool has_tried_roster;
+    struct roster roster;
+    struct writer packed;
 
     struct event_copy event;
     uint8_t *stream;
@@ -259,6 +262,8 @@ void gossip_export_close(struct gossip_export *archive)
     arena_clear(&archive->records);
     free(archive->authors);
     free(archive->page.data);
+    free(archive->packed.data);
+    roster_clear(&archive->roster);
     free(archive->stream);
     free(archive);
 }
@@ -296,6 +301,23 @@ static bool is_exported(const struct gossip_export *archive, const struct page_i
     return number < archive->author_count && archive->authors[number].is_in_floor;
 }
 
+/* Versions that read no signed archive read no roster either. */
+static int next_roster(struct gossip_export *archive)
+{
+    struct writer *bytes = &archive->packed;
+    int error;
+
+    if (archive->has_tried_roster || !archive->all || !archive->is_signed)
+        return 0;
+    archive->has_tried_roster = true;
+    error = give_roster(archive->gossip->node, bytes, &archive->roster);
+    if (error < 0 || bytes->size == 0)
+        return error;
+    error = archive_write_item(&archive->writer, ARCHIVE_FLOOR,
+                               &(struct page_item){PAGE_ROSTER, bytes->data, bytes->size});
+    return error < 0 ? error : 1;
+}
+
 /* Writes the next item of the floor. Nobody can take the floor of only some authors, so their
  * archive has no values: it only shows where their chains begin. */
 static int next_item(struct gossip_export *archive)
@@ -315,8 +337,11 @@ static int next_item(struct gossip_export *archive)
             error =
                 query_read(item.bytes, item.size, &archive->query) ? GOSSIP_OK : GOSSIP_ERR_DAMAGED;
         } else if (is_exported(archive, &item)) {
-            error = archive_write_item(&archive->writer,
-                                       archive->all ? ARCHIVE_FLOOR : ARCHIVE_START, &item);
+            if (archive->roster.count > 0)
+                error = roster_pack(&archive->roster, &item, &archive->packed);
+            if (error >= 0)
+                error = archive_write_item(&archive->writer,
+                                           archive->all ? ARCHIVE_FLOOR : ARCHIVE_START, &item);
             return error < 0 ? error : 1;
         }
     }
@@ -465,6 +490,8 @@ static int make_next(struct gossip_export *archive)
         return result < 0 ? result : 1;
     }
     result = next_record(archive);
+    if (result == 0)
+        result = next_roster(archive);
     if (result == 0)
         result = next_item(archive);
     if (result == 0)

@@ -50,7 +50,10 @@ int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_m
         member.version = peer->holdings.version;
         member.away_ms = absence_ms(node, peer);
         member.is_overtaken = holdings_is_overtaken(node, peer);
+        member.is_indirect = suspicion_is_indirect(node, peer);
+        member.is_reported = peer->holdings.is_reported;
     }
+    member.expiry_ms = rights_expiry_ms(certificate->rights);
     member.name = certificate->name;
     memcpy(member.key, certificate->key, GOSSIP_KEY_SIZE);
     options_write(ret_member, &member, sizeof(member));
@@ -93,7 +96,7 @@ void gossip_members_ask(struct gossip *gossip)
     gossip->deadline_ms = 0;
 }
 
-int gossip_received_by(const struct gossip *gossip, struct gossip_dot dot)
+static int count_receipts(const struct gossip *gossip, struct gossip_dot dot, bool is_direct)
 {
     const struct gossip_node *node = gossip->node;
     int count = check_readable(gossip);
@@ -105,9 +108,19 @@ int gossip_received_by(const struct gossip *gossip, struct gossip_dot dot)
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.items[i];
 
-        count += holdings_takes_part(peer) &&
+        count += holdings_takes_part(peer) && !(is_direct && peer->holdings.is_reported) &&
                  gossip_vclock_covers_dot(&peer->holdings.clock, dot.author, dot.seq) &&
                  holdings_keeps_events(node, peer);
     }
     return count;
+}
+
+int gossip_received_by(const struct gossip *gossip, struct gossip_dot dot)
+{
+    return count_receipts(gossip, dot, false);
+}
+
+int gossip_received_directly_by(const struct gossip *gossip, struct gossip_dot dot)
+{
+    return count_receipts(gossip, dot, true);
 }

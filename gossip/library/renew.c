@@ -19,14 +19,17 @@ uint32_t gossip_generation(const struct gossip *gossip)
     return keyring_generation(&gossip->node->keyring);
 }
 
-/* The rights that the cluster has given a key. Those in a member's certificate mean nothing. */
+/* The rights that the cluster has given a key. Those in a member's certificate mean nothing,
+ * but its expiry does. */
 static uint32_t rights_of(const struct gossip_node *node, const struct certificate *certificate)
 {
     struct certificate direct;
 
     if (!certificate->has_issuer)
         return certificate->rights;
-    return members_issuer(node, certificate->key, UINT32_MAX, &direct) ? direct.rights : 0;
+    return members_issuer(node, certificate->key, UINT32_MAX, &direct)
+               ? direct.rights
+               : certificate->rights & ~(uint32_t)RIGHTS_MASK;
 }
 
 static int certify(struct gossip *gossip, const struct gossip_cluster *cluster,

@@ -11,6 +11,7 @@
 #include "gossip/base/options.h"
 #include "gossip/floors/floor_store.h"
 #include "gossip/library/consumer.h"
+#include "gossip/library/expiry.h"
 #include "gossip/library/poison.h"
 #include "gossip/state/museum.h"
 #include "gossip/values/key_index.h"
@@ -66,6 +67,8 @@ static int make_node(struct gossip *gossip, uint64_t boot_count)
         .table = options->table,
         .index_every = gossip->index_every,
         .absent_ms = options->absent_ms,
+        .rate_max = options->rate_max,
+        .advertised = options->advertised,
         .asks_versions = (options->flags & GOSSIP_ASK_VERSIONS) != 0,
         .machine_boot = (options->flags & GOSSIP_RESTORABLE) != 0 ? options->machine_boot : NULL,
         /* A node that cannot write need not ask its peers before it writes. */
@@ -91,7 +94,8 @@ static int check_options(const struct gossip_options *options)
         options->fanout > GOSSIP_FANOUT_MAX || options->payload_max > GOSSIP_PAYLOAD_MAX ||
         options->choice > GOSSIP_CHOOSE_MOST_RELIABLE || options->absent_ms > GOSSIP_COUNTER_MAX)
         return GOSSIP_ERR_INVALID;
-    if ((options->flags & ~(uint64_t)FLAGS_KNOWN) != 0)
+    if ((options->flags & ~(uint64_t)FLAGS_KNOWN) != 0 ||
+        (options->rate_max != 0 && options->rate_max < GOSSIP_RATE_LEAST))
         return GOSSIP_ERR_INVALID;
     if ((options->table != NULL && options->table->ops->size < TABLE_OPS_LEAST) ||
         (options->saver != NULL && options->saver->ops->size < SAVER_OPS_LEAST))
@@ -697,6 +701,8 @@ int gossip_run(struct gossip *gossip)
             error = retention_work(gossip);
         if (error >= 0)
             error = tend_index(gossip);
+        if (error >= 0)
+            error = expiry_work(gossip);
         more = more || (gossip->next != NULL && gossip_node_may_publish(gossip->node));
         if (error < 0)
             return service_survive(gossip, error);

@@ -70,6 +70,13 @@ struct gossip {
     uint64_t index_retry_ms; /* The index of keys had no room: do not save it before then. */
     uint64_t sweep_retry_ms; /* The same for removing what a taken floor has left. */
 
+    uint64_t expiry_ms; /* Look for members that have expired no sooner. */
+    /* For a node without the right to remove them: returns the cluster's key, or NULL. */
+    struct {
+        struct gossip_cluster *(*read)(void *context);
+        void *context;
+    } key_reader;
+
     struct gossip_retention retention; /* options.retention points here. */
     struct saving saving;
     struct room room;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "gossip/base/bytes.h"
+#include "gossip/base/least.h"
 
 /* The meta record has, for each member that is away, its node id and the milliseconds. */
 static const char name[] = "away";
@@ -14,22 +15,51 @@ uint64_t absence_ms(const struct gossip_node *node, const struct peer *peer)
     return peer->absence.before_ms + (node->now_ms - peer->absence.since_ms);
 }
 
+uint64_t absence_limit_ms(const struct gossip_node *node, const struct certificate *member)
+{
+    uint64_t expiry_ms = rights_expiry_ms(member->rights);
+
+    return expiry_ms != 0 ? expiry_ms : node->absent_ms;
+}
+
+bool absence_is_over_limit(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->state != GOSSIP_PEER_ALIVE &&
+           absence_ms(node, peer) >= absence_limit_ms(node, &peer->certificate);
+}
+
 /* The wall clock tells of a machine that slept. Half the limit leaves room for clocks that differ.
  */
 bool absence_was_long(const struct gossip_node *node, const struct peer *peer)
 {
-    return peer->absence.was_long || absence_ms(node, peer) >= node->absent_ms / 2 ||
-           node->wall_ms >= peer->absence.since_wall_ms + node->absent_ms / 2;
+    uint64_t limit_ms = least(absence_limit_ms(node, &peer->certificate),
+                              absence_limit_ms(node, &node->identity->certificate));
+
+    return peer->absence.was_long || absence_ms(node, peer) >= limit_ms / 2 ||
+           node->wall_ms >= peer->absence.since_wall_ms + limit_ms / 2;
 }
 
-void absence_end(struct gossip_node *node, struct peer *peer)
+void absence_end(struct gossip_node *node, struct peer *peer, uint64_t ago_ms)
 {
+    if (ago_ms > absence_ms(node, peer))
+        return;
     peer->absence.was_long = absence_was_long(node, peer);
-    peer->absence.before_ms = 0;
+    peer->absence.before_ms = ago_ms;
     peer->absence.since_ms = node->now_ms;
     peer->absence.since_wall_ms = node->wall_ms;
-    if (peer->absence.saved_ms > 0)
+    if (peer->absence.saved_ms > ago_ms)
         node->absences_ms = 0; /* Or the next start would give it up too early. */
+}
+
+bool absence_is_indirect(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->state != GOSSIP_PEER_ALIVE && peer->end == NULL &&
+           peer->reported.fresh_ms > node->now_ms;
+}
+
+uint64_t absence_settled_ms(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->state == GOSSIP_PEER_SILENT ? peer->heard_ms + 30 * (uint64_t)node->period_ms : 0;
 }
 
 uint64_t absence_hour_ms(const struct gossip_node *node)
@@ -42,9 +72,15 @@ static uint64_t time_to_save(const struct gossip_node *node, const struct peer *
     uint64_t ms = absence_ms(node, peer);
 
     if (peer->state == GOSSIP_PEER_ALIVE || peer->end != NULL || peer->has_left ||
-        ms < absence_hour_ms(node))
+        absence_is_indirect(node, peer) || ms < absence_hour_ms(node))
         return 0;
-    return ms < node->absent_ms ? ms : node->absent_ms;
+    /* Past the limit the time still counts, for `remove --silent-for`, but less and less often. */
+    for (uint64_t limit_ms = absence_limit_ms(node, &peer->certificate); ms >= limit_ms;
+         limit_ms *= 2) {
+        if (ms < 2 * limit_ms)
+            return limit_ms;
+    }
+    return ms;
 }
 
 int absence_time(struct gossip_node *node)

@@ -12,8 +12,19 @@ uint64_t absence_ms(const struct gossip_node *node, const struct peer *peer);
 /* Whether one of us may have pruned without the other, and we were not in step since. */
 bool absence_was_long(const struct gossip_node *node, const struct peer *peer);
 
-/* Call this when peer was heard. */
-void absence_end(struct gossip_node *node, struct peer *peer);
+/* After so long a silence nothing is kept for a member; and whether peer is silent for so long. */
+uint64_t absence_limit_ms(const struct gossip_node *node, const struct certificate *member);
+bool absence_is_over_limit(const struct gossip_node *node, const struct peer *peer);
+
+/* Call this when peer was heard so long ago, by this node or another. */
+void absence_end(struct gossip_node *node, struct peer *peer, uint64_t ago_ms);
+
+/* Whether this node does not hear peer, and a neighbour reports that some node does. */
+bool absence_is_indirect(const struct gossip_node *node, const struct peer *peer);
+
+/* Until then neighbours may not have noticed that peer, which this node has heard itself, is gone.
+ */
+uint64_t absence_settled_ms(const struct gossip_node *node, const struct peer *peer);
 
 /* The limit of absence divided by 720: an hour by default, and at least a period. */
 uint64_t absence_hour_ms(const struct gossip_node *node);

@@ -111,8 +111,7 @@ bool holdings_keeps_events(const struct gossip_node *node, const struct peer *pe
 
 bool holdings_is_present(const struct gossip_node *node, const struct peer *peer)
 {
-    return holdings_takes_part(peer) &&
-           (peer->state == GOSSIP_PEER_ALIVE || absence_ms(node, peer) < node->absent_ms);
+    return holdings_takes_part(peer) && !absence_is_over_limit(node, peer);
 }
 
 enum gossip_hold holdings_hold(const struct gossip_node *node, const struct peer *peer)

@@ -123,6 +123,7 @@ int standing_review(struct gossip_node *node, uint32_t number)
     bool was_out = peer->end != NULL;
 
     peer->end = standing_end(node, peer->certificate.key);
+    node->peers.out_count = node->peers.out_count - was_out + (peer->end != NULL);
     if (peer->end == NULL || was_out)
         return GOSSIP_OK;
     if (peer->state == GOSSIP_PEER_ALIVE)
@@ -152,7 +153,9 @@ int standing_evicted(struct gossip_node *node, const struct eviction *eviction)
     for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
         const struct certificate *certificate = &node->peers.items[i]->certificate;
 
-        if (certificate->has_issuer ||
+        /* A removal makes no certificate void. */
+        if ((certificate->has_issuer &&
+             memcmp(eviction->key, node->identity->cluster, GOSSIP_KEY_SIZE) != 0) ||
             eviction_excludes(eviction, node->identity->cluster, certificate->key))
             error = standing_review(node, i);
     }

@@ -66,6 +66,7 @@ enum { AUDIT_STAMP_SIZE = 3 * 8 };
 /* What a peer has, as far as its present process has told us. */
 struct holdings {
     bool is_known;
+    bool is_reported; /* Some of this is a neighbour's word. */
     struct gossip_vclock clock;
     bool has_receipt; /* The next three are known. */
     unsigned flags;
@@ -105,6 +106,35 @@ struct absence {
     uint64_t saved_ms; /* What the store says. */
     bool was_in_step;  /* In this run. */
     bool was_long;     /* One of us may have given the other up, and we were not in step since. */
+};
+
+/* What neighbours have reported of a member that we do not hear. */
+struct reported {
+    uint64_t heard_ms;  /* When some node last heard it; 0: we do not know. */
+    uint64_t fresh_ms;  /* Until then it counts as heard. */
+    uint32_t informant; /* The neighbour that has told so. */
+    uint8_t boot;       /* Of its boot id, to notice a restart. */
+};
+
+/* Our questions to one neighbour. */
+struct reporter {
+    struct question *question; /* The last one; NULL before the first. */
+    uint64_t asked_ms;
+    unsigned unanswered;
+    uint64_t surveyed_ms; /* When we last began a question about all that it has answered. */
+};
+
+/* When to ask neighbours for reports. */
+struct reports {
+    uint64_t due_ms;       /* When to look whether a question is due; 0: never. */
+    uint64_t round_ms;     /* When to ask about all present members that we do not hear. */
+    uint64_t absent_ms;    /* When to ask about absent ones too. */
+    uint64_t explored_ms;  /* When we last asked a neighbour that is nobody's informant. */
+    uint64_t pruning_ms;   /* When pruning may next cause a question, */
+    uint64_t pause_ms;     /* and the pause after that one. */
+    uint64_t survey_ms;    /* When the last survey began. */
+    uint64_t surveying_ms; /* Until when it is repeated. */
+    uint32_t next;         /* The neighbour to explore next. */
 };
 
 /* When to ask peers for receipts. */

@@ -47,35 +47,62 @@ static void make_nonce(struct gossip_node *node, const struct box_header *header
     memcpy(ret_nonce, hash, sizeof(hash));
 }
 
+static struct box_header next_header(const struct gossip_node *node, const struct peer *peer)
+{
+    return (struct box_header){.receiver = peer->certificate.node,
+                               .sender = node->identity->node,
+                               .boot_id = node->boot_id,
+                               .counter = peer->counter + 1};
+}
+
+/* Pulls and acks claim nothing that a crash could make false. */
+static int send_box(struct gossip_node *node, struct peer *peer, const uint8_t *plain, size_t size)
+{
+    struct box_header header = next_header(node, peer);
+    uint8_t data[GOSSIP_DATAGRAM_MAX];
+    uint8_t nonce[GOSSIP_BOX_NONCE_SIZE];
+
+    peer->counter++;
+    make_nonce(node, &header, plain, size, nonce);
+    size = box_write(node->crypto, peer->pair_key, &header, nonce, plain, size, data);
+    path_note_sent(&peer->path, header.counter, size, node->now_ms);
+    return (plain[0] == MESSAGE_PULL || plain[0] == MESSAGE_ACK ? batch_ask : batch_send)(
+        &node->batch, &peer->address, data, size);
+}
+
 int node_send(struct gossip_node *node, uint32_t number, enum message_kind kind,
               const uint8_t *message, size_t size)
 {
     struct peer *peer = node->peers.items[number];
-    struct box_header header = {.receiver = peer->certificate.node,
-                                .sender = node->identity->node,
-                                .boot_id = node->boot_id};
     uint8_t plain[GOSSIP_PLAIN_MAX];
-    uint8_t data[GOSSIP_DATAGRAM_MAX];
-    uint8_t nonce[GOSSIP_BOX_NONCE_SIZE];
     size_t plain_size = 1 + size;
+    unsigned count;
+    int error = GOSSIP_OK;
 
     /* The peer's address is proven. To unproven addresses this node sends only hellos. */
     assert(peer->state == GOSSIP_PEER_ALIVE || peer->end != NULL);
     assert(plain_size <= sizeof(plain));
     if (!node_pair(node, number))
         return GOSSIP_OK; /* The peer's key is unfit for encryption. Admission refuses such keys. */
-    header.counter = ++peer->counter;
     plain[0] = (uint8_t)kind;
     memcpy(plain + 1, message, size);
     if (kind == MESSAGE_DIGEST) {
+        struct box_header header = next_header(node, peer);
+
         assert(plain_size + GOSSIP_SIGNATURE_SIZE <= sizeof(plain));
         digest_sign(node->crypto, node->identity, &header, message, size, plain + plain_size);
         plain_size += GOSSIP_SIGNATURE_SIZE;
     }
-    make_nonce(node, &header, plain, plain_size, nonce);
-    size = box_write(node->crypto, peer->pair_key, &header, nonce, plain, plain_size, data);
-    return (kind == MESSAGE_PULL ? batch_ask : batch_send)(&node->batch, &peer->address, data,
-                                                           size);
+    count = path_count_pieces(&peer->path, plain_size - 1, node->now_ms);
+    if (count == 1)
+        return send_box(node, peer, plain, plain_size);
+    for (unsigned i = 0; i < count && error >= 0; i++) {
+        uint8_t piece[GOSSIP_PLAIN_MAX] = {MESSAGE_PIECE};
+
+        error =
+            send_box(node, peer, piece, 1 + piece_write(plain, plain_size, i, count, piece + 1));
+    }
+    return error;
 }
 
 bool gossip_node_batch_is_full(const struct gossip_node *node)

@@ -38,7 +38,20 @@ void node_wake(struct gossip_node *node)
 
 void node_hearing_changed(struct gossip_node *node)
 {
+    reports_soon(node);
     if (node->tell_ms == UINT64_MAX)
         node->tell_ms = node->now_ms + TELL_AFTER_MS +
                         random_below(&node->random, 1 + TELL_APART_MS * node->peers.count);
+}
+
+/* Many changes come together, as when a cluster starts. */
+void reports_soon(struct gossip_node *node)
+{
+    struct reports *reports = &node->reports;
+    uint64_t soon_ms = node->now_ms + 3 * (uint64_t)node->period_ms;
+
+    if (reports->round_ms > soon_ms || reports->due_ms == 0)
+        reports->round_ms = soon_ms;
+    if (reports->due_ms > soon_ms || reports->due_ms == 0)
+        reports->due_ms = soon_ms;
 }

@@ -14,4 +14,7 @@ void node_wake(struct gossip_node *node);
  * hears, with all such changes in one message. */
 void node_hearing_changed(struct gossip_node *node);
 
+/* Call this when a neighbour may know something new of the members that we do not hear. */
+void reports_soon(struct gossip_node *node);
+
 #endif

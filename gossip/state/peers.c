@@ -118,6 +118,7 @@ void peers_clear(struct peers *peers)
     for (size_t i = 0; i < peers->count; i++) {
         gossip_wipe(peers->items[i]->pair_key, sizeof(peers->items[i]->pair_key));
         free(peers->items[i]->pull.seen);
+        path_drop_pieces(&peers->items[i]->path);
         gossip_vclock_clear(&peers->items[i]->holdings.clock);
         for (size_t j = 0; j < WITNESSES_OF_PEER; j++)
             free(peers->items[i]->witnesses[j]);
@@ -262,6 +263,12 @@ static size_t past_boots_kept(const struct peer *peer)
     return peer->past_boot_count < PAST_BOOTS_KEPT ? peer->past_boot_count : PAST_BOOTS_KEPT;
 }
 
+void peer_forget_holdings(struct peer *peer)
+{
+    gossip_vclock_clear(&peer->holdings.clock);
+    peer->holdings = (struct holdings){0};
+}
+
 void peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
 {
     size_t place = peer->past_boot_count;
@@ -279,9 +286,15 @@ void peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
     peer->has_boot = true;
     peer->boot_id = boot_id;
     peer->keep_ms = 0;
+    peer->acks = false;
+    peer->advertised.port = 0;
+    peer->reporter.unanswered = 0;
+    peer->reporter.surveyed_ms = 0;
+    peer->pull.fails = 0;
+    path_forget(&peer->path);
+    path_drop_pieces(&peer->path);
     /* Its store may have been set back. */
-    gossip_vclock_clear(&peer->holdings.clock);
-    peer->holdings = (struct holdings){0};
+    peer_forget_holdings(peer);
     peer->spread =
         /* The new process has told us nothing yet, and we have told it nothing. */
         (struct spread_peer){0};

@@ -6,12 +6,14 @@
 #define GOSSIP_PEERS_H
 
 #include "gossip/base/deadlines.h"
-#include "gossip/state/budget.h"
 #include "gossip/format/datagram.h"
+#include "gossip/state/budget.h"
 #include "gossip/state/floor.h"
+#include "gossip/state/path.h"
 #include "gossip/state/replay.h"
 #include "gossip/sync/spread.h"
 
+struct flow;
 struct proof_half;
 struct signed_record;
 
@@ -66,8 +68,12 @@ struct pull {
     uint8_t *seen;     /* A bit for each part that has arrived. */
     size_t seen_size;
     bool more;
-    bool brought; /* The answer has brought something new. */
-    bool again;   /* We needed more while this pull was open. */
+    bool brought;     /* The answer has brought something new. */
+    bool again;       /* We needed more while this pull was open. */
+    bool is_kept;     /* That was records: the next pull is kept for them. */
+    bool has_refused; /* A part of the answer was not taken. */
+    unsigned fails;   /* Pulls in a row that have brought nothing. */
+    uint64_t dropped; /* stats.dropped when the last window of the answer began. */
     uint64_t begun_ms;
     uint64_t deadline_ms; /* Give up then, unless something new comes. */
     /* Ask no other peer for the same before then. UINT64_MAX: others may be asked. */
@@ -133,7 +139,9 @@ struct peer {
     enum gossip_peer_state state;
     /* Proven in this boot, or loaded from the store. Port 0: none. */
     struct gossip_address address;
-    struct gossip_address saved; /* The address in the store. */
+    struct gossip_address saved;      /* The address in the store. */
+    struct gossip_address advertised; /* Where it says that others reach it. Port 0: nowhere. */
+    unsigned advertise;               /* So many more exchanges tell it ours. */
 
     uint64_t boot_count;            /* From its last hello or welcome. */
     struct heard_greeting greeting; /* The one with the greatest boot count. */
@@ -195,6 +203,10 @@ struct peer {
     uint64_t read_bytes;
     uint64_t read_ms;
 
+    struct flow *flow; /* NULL until parts go to it or come from it. */
+    bool acks;         /* Its process sends acks, reads pieces, and repeats lost parts. */
+    struct path path;
+
     struct pull pull;
     size_t window_bytes; /* How much to ask for in the next pull. */
     /* Ask for no more than this, since a larger window was lost; 0: none was lost. */
@@ -216,6 +228,8 @@ struct peer {
     struct peer_budget budget;
     struct holdings holdings;
     struct absence absence;
+    struct reported reported;
+    struct reporter reporter;
     uint64_t audit_ms;    /* Do not compare values with it before then. */
     uint64_t renewals_ms; /* Do not ask it for renewals before then. */
     bool has_left;
@@ -248,6 +262,7 @@ struct peers {
     uint32_t *by_node; /* Peer numbers, ascending by node id. */
     uint32_t *by_key;  /* Peer numbers, ascending by key. */
     size_t count;
+    size_t out_count; /* Of those, how many are out of the cluster. */
     size_t capacity;
     struct target *targets;
     size_t target_count;
@@ -256,6 +271,8 @@ struct peers {
      * at every datagram would take longer than all the rest. */
     struct deadlines due;
     uint64_t target_due_ms; /* When the next target is due; 0: compute it again. */
+    uint64_t absent_due_ms; /* When the last hello is planned that goes to an absent member. */
+    size_t next_woken;      /* The target that an own event wakes first. */
     bool has_leaning;       /* Some peer hears of events only from us, or did. */
 };
 
@@ -326,6 +343,8 @@ size_t peers_place_of_key(const struct peers *peers, const uint8_t key[GOSSIP_KE
 /* The number of a peer by node id or key, or NO_PEER. */
 uint32_t peers_find_node(const struct peers *peers, const uint8_t node[GOSSIP_ID_SIZE]);
 uint32_t peers_find_key(const struct peers *peers, const uint8_t key[GOSSIP_KEY_SIZE]);
+
+void peer_forget_holdings(struct peer *peer);
 
 /* Notes that the peer has proven a new boot. */
 void peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter);

@@ -39,6 +39,16 @@ struct inquiry {
     uint64_t due_ms; /* When to ask again. */
 };
 
+/* The flows to all peers: see flow.h. */
+struct flows {
+    struct flow *first; /* Those that have work. */
+    struct flow *last;
+    uint64_t due_ms;
+    size_t bytes;      /* Of the memory of all. */
+    uint64_t rate_max; /* Bytes a second; 0: no limit. */
+    uint64_t rate_us;  /* When that limit allows the next part. */
+};
+
 struct audit;
 struct gap;
 struct key_index;
@@ -92,6 +102,7 @@ struct gossip_node {
     bool has_new_wait;         /* An event waits for something that we have not asked for. */
     uint64_t repair_delivered; /* stats.delivered at the last time. */
 
+    struct flows flows;
     uint64_t box_counter; /* Counter of the box that is being received. */
     struct amnesia amnesia;
     /* When this node was made from the store. Not always the start of the process. */
@@ -116,6 +127,10 @@ struct gossip_node {
     struct heard_hellos own_hellos; /* Hellos in the name of our own key. */
     uint64_t addresses_ms;          /* When to ask a peer where missing ones are. */
     uint64_t addresses_interval_ms;
+    struct gossip_address advertised; /* Port 0: none. */
+    struct bucket wakes;              /* Limits the hellos that own events cause. */
+    uint64_t wake_ms;                 /* The next event that may cause some comes after this. */
+    uint64_t records_from_ms; /* No peer is asked for a long range of records before then. */
 
     /* When to tell peers which nodes we hear; UINT64_MAX: there is nothing new to tell. */
     uint64_t tell_ms;
@@ -132,6 +147,7 @@ struct gossip_node {
     uint64_t absent_ms;
     uint64_t absences_ms; /* When to save for how long members have been away. */
     struct receipts receipts;
+    struct reports reports;
     struct floor floor;
     bool was_away;       /* At the start, nothing had been delivered for a long time, or ever. */
     struct gap *gap;     /* NULL until a peer has pruned what we ask for. */

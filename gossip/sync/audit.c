@@ -281,7 +281,7 @@ static int read_page(struct gossip_node *node, struct audit *audit)
 {
     const struct peer *peer = node->peers.items[audit->fetch.peer];
     struct reader page = {audit->fetch.bytes, audit->fetch.size, 0, false};
-    struct query next = {QUERY_PLACES, audit->fetch.query.after};
+    struct query next = {.kind = QUERY_PLACES, .after = audit->fetch.query.after};
     uint64_t pause_ms = PAUSE_MS;
     struct page_item item = {0};
     int error = audit->corrects ? key_index_prepare(node) : GOSSIP_OK;

@@ -10,9 +10,12 @@
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
+#include "gossip/sync/addresses.h"
 #include "gossip/sync/comparison.h"
 #include "gossip/sync/door.h"
+#include "gossip/sync/flow.h"
 #include "gossip/sync/gap.h"
+#include "gossip/sync/greet.h"
 #include "gossip/sync/pull.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/sync/walk.h"
@@ -21,6 +24,7 @@ enum {
     STEP_OPEN = 1,
     STEP_ANSWER = 2,
     STEP_CLOSE = 3,
+    LACKED_IF_NEW = 15,
 };
 
 static void roots(struct gossip_node *node, const uint8_t *exchange, struct digest_roots *ret_roots)
@@ -66,7 +70,10 @@ int exchange_begin(struct gossip_node *node, uint32_t number)
     peer_stir(&node->peers, peer);
     peer->exchanges++;
     node->stats.exchanges++;
-    return send_digest(node, number, &digest);
+    if (peer->flow != NULL)
+        peer->flow->exchange_counter = peer->counter + 1;
+    error = send_digest(node, number, &digest);
+    return error < 0 ? error : addresses_advertise(node, peer);
 }
 
 /* Whether exchange is one that we began with peer. Each one counts once. */
@@ -288,6 +295,23 @@ static void slow_down(struct gossip_node *node)
     node->interval_ms = node->interval_ms * 2 < limit ? node->interval_ms * 2 : limit;
 }
 
+/* A node that lacks most records of a list is new. It asks one peer for the later ones too, since
+ * lists would show only 20 in each round trip. */
+static void want_later_records(struct gossip_node *node, const struct peer *peer,
+                               const struct wire_list *list, struct comparison *comparison)
+{
+    uint8_t *id = comparison->records + GOSSIP_ID_SIZE * comparison->record_count;
+
+    if (list->last == NULL || comparison->record_count < LACKED_IF_NEW ||
+        comparison->record_count == NEEDED_RECORDS_MAX || peer->pull.open ||
+        node->records_from_ms > node->now_ms)
+        return;
+    node->records_from_ms = node->now_ms + node->period_ms + 2 * peer_patience(peer);
+    memset(id, 0, GOSSIP_ID_SIZE);
+    memcpy(id, list->last, RECORDS_FROM_SIZE);
+    comparison->record_count++;
+}
+
 static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number,
                                        const struct wire_digest *digest, int *ret_error)
 {
@@ -343,6 +367,8 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
         peer->shown = comparison.need_count == 0 ? SHOWN_ALL : SHOWN_OWN;
     if (result > 0 && digest->step == STEP_ANSWER)
         result = close_exchange(node, number, digest, &comparison);
+    if (digest->records.present)
+        want_later_records(node, peer, &digest->records, &comparison);
     if (result >= 0)
         result = pull_begin(node, number, comparison.needs, comparison.need_count,
                             comparison.records, comparison.record_count);
@@ -354,8 +380,14 @@ enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t number,
                                      const struct wire_digest *digest, int *ret_error)
 {
     bool is_old = digest->step == STEP_OPEN && !walk_is_marked(digest->exchange);
+    struct peer *peer = node->peers.items[number];
+    bool answers_last =
+        digest->step == STEP_ANSWER && memcmp(peer->asked[(peer->asked_next - 1) % EXCHANGES_KEPT],
+                                              digest->exchange, GOSSIP_NONCE_SIZE) == 0;
     enum gossip_verdict verdict = take_digest(node, number, digest, ret_error);
 
+    if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED)
+        *ret_error = flow_note_digest(node, peer, digest->step == STEP_OPEN, answers_last);
     if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED)
         *ret_error = receipts_review(node, number, is_old);
     if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED)

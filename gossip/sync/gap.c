@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "gossip/floors/take.h"
+#include "gossip/format/roster.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/state/museum.h"
@@ -34,6 +35,7 @@ struct gap {
     struct fetch fetch;
     bool has_version;
     uint8_t version[PAGE_VERSION_SIZE];
+    struct roster roster; /* Empty unless the giver packs its items. */
 };
 
 static uint64_t periods(const struct gossip_node *node, unsigned count)
@@ -226,6 +228,7 @@ static void give_up(struct gossip_node *node, enum gossip_gap why)
     take_destroy(node, gap->take);
     gap->take = NULL;
     fetch_clear(&gap->fetch);
+    roster_clear(&gap->roster);
     gap->due_ms = node->now_ms + node->period_ms;
     if (pause_ms > periods(node, RETRY_PERIODS_MAX))
         pause_ms = periods(node, RETRY_PERIODS_MAX);
@@ -276,7 +279,8 @@ static int begin(struct gossip_node *node)
     gap->has_version = false;
     gap->end_ms = node->now_ms + TAKE_MS + chosen->holdings.overtime_ms;
     fetch_start(node, chosen->number, &gap->fetch);
-    fetch_page(node, &gap->fetch, &(struct query){.kind = QUERY_AUTHORS}, 0);
+    fetch_page(node, &gap->fetch, &(struct query){.kind = QUERY_AUTHORS, .is_packed = chosen->acks},
+               0);
     /* Its flags say how it gives the floor, and whether a limit has forced that. */
     return receipts_ask(node, chosen->number) < 0 ? GOSSIP_ERR_NOMEM : take_begin(&gap->take);
 }
@@ -317,6 +321,8 @@ static int read_item(struct gossip_node *node, struct gap *gap, const struct pag
 {
     int error;
 
+    if (gap->take->state == TAKE_AUTHORS && item->kind == PAGE_ROSTER)
+        return roster_read(item->bytes, item->size, &gap->roster);
     if (gap->take->state == TAKE_AUTHORS)
         return item->kind == PAGE_PROOF || item->kind == PAGE_AUTHOR
                    ? take_author(node, gap->take, item)
@@ -335,14 +341,24 @@ static int read_page(struct gossip_node *node, struct gap *gap)
     enum query_kind kind = gap->fetch.query.kind;
     struct page_item item = {0};
     struct query next = {0};
+    struct writer unpacked = {0};
+    size_t size = page.size; /* With all items unpacked. */
     uint64_t pause_ms = 0;
     int result = read_version(gap, &page) ? GOSSIP_OK : GOSSIP_ERR_FORGED;
 
     while (result >= 0 && page_next(&page, &item) && item.kind != PAGE_NEXT) {
-        result = read_item(node, gap, &item);
+        size -= item.size;
+        result = roster_unpack(&gap->roster, &item, &unpacked);
+        size += item.size;
+        /* An honest giver stops at PAGE_MAX, and one more plain page. */
+        if (result >= 0)
+            result = size > 3 * (size_t)PAGE_MAX || item.kind == PAGE_NEXT
+                         ? GOSSIP_ERR_FORGED
+                         : read_item(node, gap, &item);
         if (result > 0)
-            pause_ms = BUDGET_PAUSE_MS * (1 + page.size / PAGE_ENOUGH);
+            pause_ms = BUDGET_PAUSE_MS * (1 + size / PAGE_ENOUGH);
     }
+    free(unpacked.data);
     /* With too many links for the memory, each value brings its own. */
     if (result == GOSSIP_ERR_LIMIT && kind == QUERY_LINKS) {
         taken_links_clear(&gap->take->links);
@@ -354,7 +370,7 @@ static int read_page(struct gossip_node *node, struct gap *gap)
     if (page.failed || (item.kind == PAGE_NEXT && !query_read(item.bytes, item.size, &next)))
         return GOSSIP_ERR_FORGED;
     /* Only the last page of a kind is short, so a peer cannot hold us up with empty ones. */
-    if (next.kind == kind ? page.size < PAGE_ENOUGH
+    if (next.kind == kind ? size < PAGE_ENOUGH
                           : next.kind != (kind == QUERY_AUTHORS ? QUERY_KEPT
                                           : kind == QUERY_LINKS ? QUERY_BARE
                                                                 : 0))
@@ -367,6 +383,7 @@ static int read_page(struct gossip_node *node, struct gap *gap)
     if (kind == QUERY_AUTHORS && next.kind == QUERY_KEPT &&
         (node->peers.items[gap->fetch.peer]->holdings.flags & RECEIPT_SHARES_LINKS) != 0)
         next = (struct query){.kind = QUERY_LINKS};
+    next.is_packed = gap->roster.count > 0 && next.kind != QUERY_LINKS;
     if (next.kind == QUERY_AUTHORS || (next.kind != 0 && node_keeps_events(node)))
         fetch_page(node, &gap->fetch, &next, pause_ms);
     else
@@ -463,5 +480,6 @@ void gap_clear(struct gossip_node *node)
         return;
     take_destroy(node, node->gap->take);
     fetch_clear(&node->gap->fetch);
+    roster_clear(&node->gap->roster);
     free(node->gap);
 }

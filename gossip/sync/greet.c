@@ -1,5 +1,5 @@
 /*
- * Hellos and welcomes, certificates, tokens, and the addresses that nodes pass on. A node stores
+ * Hellos and welcomes, certificates and tokens. A node stores
  * something about an address only when the address is proven. A responder proves its address by the
  * nonce that it echoes, an initiator by the token that it echoes.
  */
@@ -8,30 +8,34 @@
 #include <assert.h>
 #include <string.h>
 
-#include "gossip/members/standing.h"
+#include "gossip/base/least.h"
+#include "gossip/members/absence.h"
+#include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
+#include "gossip/members/standing.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
+#include "gossip/sync/addresses.h"
 #include "gossip/sync/door.h"
+#include "gossip/sync/flow.h"
 
 enum {
-    /* How many peers learn of a newly proven peer at once. In a large cluster others tell the
-     * rest. */
-    INTRODUCED_TO = 4,
-    INTRODUCED_TO_IF_MANY = 1,
-    MANY = 8,
-    ADDRESSES_SHOWN = 30, /* What fits into a datagram. */
     /* How long we wait for a late welcome from an address that we only heard of. */
     WELCOME_PERIODS = 10,
     TOKEN_FRESH_MS = GOSSIP_TOKEN_SLOT_MS,
     SECOND_MS = 1000,
+    ADVERTISE_TIMES = 4, /* In case messages are lost. */
+    /* An own event causes hellos to so many addresses, of those whose next one is further away than
+     * so many periods. */
+    WOKEN_MAX = 3,
+    WAKE_PERIODS = 2,
 };
 
 static const struct rate of_strangers = {GOSSIP_STRANGERS_PER_SECOND, SECOND_MS,
                                          GOSSIP_STRANGERS_PER_SECOND};
 static const struct rate of_hellos = {GOSSIP_HELLOS_PER_SECOND, SECOND_MS, GOSSIP_HELLOS_MAX};
 static const struct rate of_greeted = {1, SECOND_MS, GREETED_MAX};
-static const struct rate of_told = {GOSSIP_TOLD_PER_SECOND, SECOND_MS, GOSSIP_TOLD_MAX};
+static const struct rate of_wakes = {1, 30 * SECOND_MS, 4};
 
 /* Sends a hello or welcome with the secret of entry. message has what is special to its kind. */
 static int send_greeting(struct gossip_node *node, const struct keyring_entry *entry,
@@ -117,67 +121,6 @@ static int save_address(struct gossip_node *node, struct peer *peer)
     return batch_save(&node->batch, &record);
 }
 
-static void write_entry(const struct peer *peer, const struct gossip_address *address,
-                        uint8_t *ret_entry)
-{
-    memcpy(ret_entry, peer->certificate.node, GOSSIP_ID_SIZE);
-    address_write(address, ret_entry + GOSSIP_ID_SIZE);
-}
-
-static int send_entries(struct gossip_node *node, uint32_t to, enum message_kind kind,
-                        const uint8_t *entries, size_t size)
-{
-    struct wire_addresses addresses = {.entries = {entries, size}};
-    uint8_t message[GOSSIP_PLAIN_MAX];
-
-    if (size == 0)
-        return GOSSIP_OK;
-    return node_send(node, to, kind, message,
-                     wire_encode_addresses(&addresses, message, sizeof(message) - 1));
-}
-
-/* Tells a newly proven peer where others are, and tells a few of them where the new peer is. That
- * is enough: the new peer says hello to the others, and a node that misses an address asks for it.
- * Telling everybody would take n^3 datagrams to bring n nodes together. */
-static int introduce(struct gossip_node *node, uint32_t number)
-{
-    uint8_t entries[ADDRESSES_SHOWN * (GOSSIP_ID_SIZE + ADDRESS_SIZE)];
-    uint8_t entry[GOSSIP_ID_SIZE + ADDRESS_SIZE];
-    size_t told = 0;
-    size_t size = 0;
-    size_t start = (size_t)random_below(&node->random, node->peers.count);
-
-    write_entry(node->peers.items[number], &node->peers.items[number]->address, entry);
-    for (size_t i = 0; i < node->peers.count; i++) {
-        uint32_t other = (uint32_t)((start + i) % node->peers.count);
-        int error;
-
-        if (other == number || node->peers.items[other]->state != GOSSIP_PEER_ALIVE)
-            continue;
-        if (size == sizeof(entries))
-            break;
-        write_entry(node->peers.items[other], &node->peers.items[other]->address, entries + size);
-        size += sizeof(entry);
-        if (told == (node->peers.count > MANY ? INTRODUCED_TO_IF_MANY : INTRODUCED_TO))
-            continue;
-        told++;
-        error = send_entries(node, other, MESSAGE_ADDRESSES, entry, sizeof(entry));
-        if (error < 0)
-            return error;
-    }
-    return send_entries(node, number, MESSAGE_ADDRESSES, entries, size);
-}
-
-/* Tells a peer that another process with its key may be at address. */
-static int tell_where(struct gossip_node *node, uint32_t number,
-                      const struct gossip_address *address)
-{
-    uint8_t entry[GOSSIP_ID_SIZE + ADDRESS_SIZE];
-
-    write_entry(node->peers.items[number], address, entry);
-    return send_entries(node, number, MESSAGE_ADDRESSES, entry, sizeof(entry));
-}
-
 /* A peer has moved. We no longer try its old address for ever. */
 static void forget_address(struct gossip_node *node, const struct gossip_address *address)
 {
@@ -206,12 +149,17 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     if (peer->state == GOSSIP_PEER_SILENT && peer->boot_id == boot_id &&
         (counter == 0 || !address_equal(&peer->address, address)))
         peers_note_firewall(&node->peers, peer);
+    if (peer->holdings.is_reported)
+        peer_forget_holdings(peer);
     if (!peer->has_boot || peer->boot_id != boot_id) {
         peer_set_boot(peer, boot_id, counter);
         peer->pull.open = false;
+        flow_reset(node, peer);
     }
-    if (!address_equal(&peer->address, address))
+    if (!address_equal(&peer->address, address)) {
         forget_address(node, &peer->address);
+        path_forget(&peer->path);
+    }
     peer->address = *address;
     if (peer->end != NULL)
         return GOSSIP_OK; /* The peer is out. Now that its address is proven, it can be told so. */
@@ -234,6 +182,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     node_hearing_changed(node);
     peer->in_step = false;
     peer->shown = SHOWN_NOTHING;
+    peer->advertise = node->advertised.port == 0 ? 0 : ADVERTISE_TIMES;
     reissue_met(node);
     error = save_address(node, peer);
     if (error < 0)
@@ -244,8 +193,8 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
         return error;
     node_wake(node);
     peer_want_exchange(peer);
-    error = is_double ? tell_where(node, number, &before) : GOSSIP_OK;
-    return error < 0 ? error : introduce(node, number);
+    error = is_double ? addresses_tell_where(node, number, &before) : GOSSIP_OK;
+    return error < 0 ? error : addresses_introduce(node, number);
 }
 
 /* Finds our hello with this nonce, and the target that got it. Returns NULL if no such hello waits
@@ -307,25 +256,7 @@ static void note_hello(struct heard_hellos *heard, const uint8_t *nonce)
     memcpy(heard->nonces[heard->count++ % HELLOS_HEARD], nonce, GOSSIP_NONCE_SIZE);
 }
 
-/* Something has come from address. Sends our hello there soon, at most one a period. */
-static int try_address(struct gossip_node *node, uint32_t peer,
-                       const struct gossip_address *address)
-{
-    uint64_t soon = node->now_ms + node->period_ms;
-    struct target *target;
-    int error = targets_add(&node->peers, address, peer, node->now_ms, node->period_ms, &target);
-
-    if (error >= 0)
-        target->is_hearsay = false;
-    if (error >= 0 && target->due_ms > soon && !target_is_spent(target)) {
-        targets_stir(&node->peers);
-        target->interval_ms = node->period_ms;
-        target->due_ms = soon;
-    }
-    return error;
-}
-
-/* The same for an address at which this peer is not proven. */
+/* As addresses_try(), for an address at which this peer is not proven. */
 static int greet_back(struct gossip_node *node, uint32_t number,
                       const struct gossip_address *address, struct target **ret_target)
 {
@@ -335,7 +266,7 @@ static int greet_back(struct gossip_node *node, uint32_t number,
     *ret_target = NULL;
     if (!bucket_take_one(&peer->greeted, &of_greeted, node->now_ms))
         return GOSSIP_OK;
-    error = try_address(node, number, address);
+    error = addresses_try(node, number, address);
     if (error < 0)
         return error == GOSSIP_ERR_LIMIT ? GOSSIP_OK : error;
     *ret_target = targets_find(&node->peers, address);
@@ -390,7 +321,7 @@ static void note_greeting(struct peer *peer, enum datagram_kind kind,
 
 int greet_try(struct gossip_node *node, const struct gossip_address *address, bool now)
 {
-    int error = try_address(node, NO_PEER, address);
+    int error = addresses_try(node, NO_PEER, address);
     struct target *target;
 
     if (error < 0)
@@ -423,7 +354,7 @@ static int tell_of_double(struct gossip_node *node, uint32_t number,
     if (peer->state != GOSSIP_PEER_ALIVE || peer->boot_id == hello->boot_id ||
         address_equal(&peer->address, address))
         return GOSSIP_OK;
-    return tell_where(node, number, address);
+    return addresses_tell_where(node, number, address);
 }
 
 /* An evicted member can make any number of certificates. We accept a void one only if we hold it
@@ -618,158 +549,20 @@ enum gossip_verdict greet_receive(struct gossip_node *node, enum datagram_kind k
     return receive_hello(node, datagram, &greeting, entry, ret_error);
 }
 
-static enum gossip_verdict take_entry(struct gossip_node *node, struct peer *teller,
-                                      const uint8_t *entry, int *ret_error)
-{
-    struct gossip_address address;
-    uint32_t peer = peers_find_node(&node->peers, entry);
-
-    address_read(entry + GOSSIP_ID_SIZE, &address);
-    if (address.port == 0)
-        return GOSSIP_DATAGRAM_MALFORMED;
-    if (peer != NO_PEER && (node->peers.items[peer]->state == GOSSIP_PEER_ALIVE ||
-                            node->peers.items[peer]->end != NULL))
-        return GOSSIP_DATAGRAM_DUPLICATE;
-    if (!bucket_take_one(&teller->told, &of_told, node->now_ms))
-        return GOSSIP_DATAGRAM_NO_ROOM; /* We ask for it again later. */
-    /* Somebody else at this address uses our key. Our hello finds out: a process there proves its
-     * key, or the address is our own. */
-    if (memcmp(entry, node->identity->node, GOSSIP_ID_SIZE) == 0) {
-        *ret_error = double_heard_of(node, &address);
-        return GOSSIP_DATAGRAM_ACCEPTED;
-    }
-    if (peer != NO_PEER)
-        suspicion_refute(node, node->peers.items[peer]);
-    *ret_error = try_address(node, peer, &address);
-    if (*ret_error == GOSSIP_ERR_LIMIT) {
-        *ret_error = GOSSIP_OK;
-        return GOSSIP_DATAGRAM_NO_ROOM;
-    }
-    return GOSSIP_DATAGRAM_ACCEPTED;
-}
-
-static struct target *target_of(const struct gossip_node *node, uint32_t peer)
-{
-    for (size_t i = 0; i < node->peers.target_count; i++) {
-        if (node->peers.targets[i].peer == peer)
-            return &node->peers.targets[i];
-    }
-    return NULL;
-}
-
-enum gossip_verdict greet_hearsay(struct gossip_node *node, const struct wire_addresses *addresses,
-                                  int *ret_error)
-{
-    enum gossip_verdict verdict = GOSSIP_DATAGRAM_DUPLICATE;
-
-    for (size_t i = 0; i < addresses->entries.size; i += GOSSIP_ID_SIZE + ADDRESS_SIZE) {
-        const uint8_t *entry = addresses->entries.data + i;
-        uint32_t peer = peers_find_node(&node->peers, entry);
-        struct gossip_address address;
-        struct target *target;
-
-        address_read(entry + GOSSIP_ID_SIZE, &address);
-        if (address.port == 0)
-            return GOSSIP_DATAGRAM_MALFORMED;
-        /* This address helps only if we know no other one of the peer. Known addresses keep their
-         * pace. */
-        if (peer == NO_PEER || node->peers.items[peer]->state == GOSSIP_PEER_ALIVE ||
-            node->peers.items[peer]->end != NULL || target_of(node, peer) != NULL ||
-            targets_find(&node->peers, &address) != NULL)
-            continue;
-        *ret_error =
-            targets_add(&node->peers, &address, peer, node->now_ms, node->period_ms, &target);
-        if (*ret_error == GOSSIP_ERR_LIMIT) {
-            *ret_error = GOSSIP_OK;
-            return GOSSIP_DATAGRAM_NO_ROOM;
-        }
-        if (*ret_error < 0)
-            return GOSSIP_DATAGRAM_NO_ROOM;
-        target->is_hearsay = true;
-        verdict = GOSSIP_DATAGRAM_ACCEPTED;
-    }
-    return verdict;
-}
-
-/* Answers where nodes are. For nodes that we hear, sends their address. For others, sends an
- * address that we got from a node that hears them. We never pass on hearsay: a wrong address would
- * go round for ever. */
-static int answer_ask(struct gossip_node *node, uint32_t peer, const struct wire_bytes *ask)
-{
-    uint8_t entries[2][ADDRESSES_SHOWN * (GOSSIP_ID_SIZE + ADDRESS_SIZE)];
-    size_t sizes[2] = {0};
-    int error;
-
-    for (size_t i = 0; i < ask->size; i += GOSSIP_ID_SIZE) {
-        uint32_t number = peers_find_node(&node->peers, ask->data + i);
-        struct peer *other = number == NO_PEER ? NULL : node->peers.items[number];
-        bool is_heard = other != NULL && other->state == GOSSIP_PEER_ALIVE;
-        const struct target *target = other == NULL ? NULL : target_of(node, number);
-
-        if (sizes[is_heard] == sizeof(entries[is_heard]) ||
-            (is_heard ? !suspicion_vouch(node, other) : target == NULL || target->is_hearsay))
-            continue;
-        write_entry(other, is_heard ? &other->address : &target->address,
-                    entries[is_heard] + sizes[is_heard]);
-        sizes[is_heard] += GOSSIP_ID_SIZE + ADDRESS_SIZE;
-    }
-    error = send_entries(node, peer, MESSAGE_ADDRESSES, entries[true], sizes[true]);
-    return error < 0 ? error
-                     : send_entries(node, peer, MESSAGE_HEARSAY, entries[false], sizes[false]);
-}
-
-enum gossip_verdict greet_addresses(struct gossip_node *node, uint32_t peer,
-                                    const struct wire_addresses *addresses, int *ret_error)
-{
-    enum gossip_verdict verdict = GOSSIP_DATAGRAM_DUPLICATE;
-
-    for (size_t i = 0; i < addresses->entries.size; i += GOSSIP_ID_SIZE + ADDRESS_SIZE) {
-        enum gossip_verdict taken =
-            take_entry(node, node->peers.items[peer], addresses->entries.data + i, ret_error);
-
-        if (*ret_error < 0 || taken == GOSSIP_DATAGRAM_MALFORMED)
-            return taken;
-        if (taken != GOSSIP_DATAGRAM_DUPLICATE)
-            verdict = taken;
-    }
-    if (addresses->ask.size == 0)
-        return verdict;
-    *ret_error = answer_ask(node, peer, &addresses->ask);
-    return GOSSIP_DATAGRAM_ACCEPTED;
-}
-
-/* Asks one alive peer about nodes whose address we do not know, and about silent ones. A silent
- * node may have moved, and other nodes may hear it. */
-static int ask_addresses(struct gossip_node *node)
-{
-    uint8_t message[GOSSIP_PLAIN_MAX];
-    uint8_t ids[32 * GOSSIP_ID_SIZE];
-    struct wire_addresses addresses = {.ask = {ids, 0}};
-    uint32_t asked = NO_PEER;
-    uint64_t alive = 0;
-
-    for (uint32_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.items[i];
-
-        if (peer->state == GOSSIP_PEER_ALIVE) {
-            if (random_below(&node->random, ++alive) == 0)
-                asked = i;
-        } else if (peer->end == NULL && !peer->has_left && addresses.ask.size < sizeof(ids) &&
-                   (peer->state == GOSSIP_PEER_SILENT || target_of(node, i) == NULL)) {
-            memcpy(ids + addresses.ask.size, peer->certificate.node, GOSSIP_ID_SIZE);
-            addresses.ask.size += GOSSIP_ID_SIZE;
-        }
-    }
-    if (asked == NO_PEER || addresses.ask.size == 0)
-        return GOSSIP_OK;
-    return node_send(node, asked, MESSAGE_ADDRESSES, message,
-                     wire_encode_addresses(&addresses, message, sizeof(message) - 1));
-}
-
 /* Returns interval, give or take a tenth, so that nodes do not all send at the same time. */
 static uint64_t jittered(struct gossip_node *node, uint64_t interval)
 {
     return interval - interval / 10 + random_below(&node->random, interval / 5 + 1);
+}
+
+/* The member at a target that nobody has configured, if it is absent; else NULL. */
+static const struct peer *absent_at(const struct gossip_node *node, const struct target *target)
+{
+    const struct peer *peer = target->peer == NO_PEER ? NULL : node->peers.items[target->peer];
+
+    return peer != NULL && !target->configured && target->kept && absence_is_over_limit(node, peer)
+               ? peer
+               : NULL;
 }
 
 static int hello_due(struct gossip_node *node, struct target *target)
@@ -782,6 +575,11 @@ static int hello_due(struct gossip_node *node, struct target *target)
     target->tries++;
     target->due_ms = node->now_ms + jittered(node, target->interval_ms);
     target->interval_ms = target->interval_ms * 2 < limit ? target->interval_ms * 2 : limit;
+    /* Absent members take turns, so many of them cost as much as one. */
+    if (absent_at(node, target) != NULL) {
+        target->due_ms = most(node->now_ms, node->peers.absent_due_ms) + jittered(node, limit);
+        node->peers.absent_due_ms = target->due_ms;
+    }
     if (target_is_spent(target))
         target->due_ms = node->now_ms + WELCOME_PERIODS * (uint64_t)node->period_ms;
     return GOSSIP_OK;
@@ -810,7 +608,9 @@ static int greet_targets(struct gossip_node *node)
             i++;
             continue;
         }
-        if (target_is_spent(target)) {
+        if (target_is_spent(target) ||
+            (absent_at(node, target) != NULL && !target->urgent && target->tries > 0 &&
+             rights_expiry_ms(absent_at(node, target)->certificate.rights) != 0)) {
             targets_remove(&node->peers, target);
             continue;
         }
@@ -821,6 +621,38 @@ static int greet_targets(struct gossip_node *node)
     }
     node->peers.target_due_ms = find_target_due(node);
     return GOSSIP_OK;
+}
+
+static bool is_worth_waking(const struct gossip_node *node, const struct target *target)
+{
+    const struct peer *peer = target->peer == NO_PEER ? NULL : node->peers.items[target->peer];
+
+    return (target->configured || target->kept) && !target->is_self &&
+           !target_rests(&node->peers, target) &&
+           target->due_ms > node->now_ms + WAKE_PERIODS * (uint64_t)node->period_ms &&
+           (peer == NULL || (peer->end == NULL && !suspicion_is_indirect(node, peer) &&
+                             absent_at(node, target) == NULL));
+}
+
+void greet_wake(struct gossip_node *node)
+{
+    struct peers *peers = &node->peers;
+    size_t woken = 0;
+
+    if (node->wake_ms > node->now_ms)
+        return;
+    node->wake_ms = node->now_ms + node->period_ms;
+    for (size_t i = 0; i < peers->target_count && woken < WOKEN_MAX; i++) {
+        size_t place = (peers->next_woken + i) % peers->target_count;
+
+        if (!is_worth_waking(node, &peers->targets[place]))
+            continue;
+        if (woken++ == 0 && !bucket_take_one(&node->wakes, &of_wakes, node->now_ms))
+            return;
+        peers->targets[place].due_ms = node->now_ms;
+        targets_stir(peers);
+    }
+    peers->next_woken += woken;
 }
 
 int greet_time(struct gossip_node *node)
@@ -835,7 +667,7 @@ int greet_time(struct gossip_node *node)
         node->addresses_ms = node->now_ms + jittered(node, node->addresses_interval_ms);
         if (node->addresses_interval_ms < GOSSIP_HELLO_MAX_MS)
             node->addresses_interval_ms *= 2;
-        return ask_addresses(node);
+        return addresses_ask(node);
     }
     return GOSSIP_OK;
 }

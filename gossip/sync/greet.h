@@ -27,15 +27,10 @@ int greet_unproven(struct gossip_node *node, uint32_t peer, const struct gossip_
 bool greet_token_fits(struct gossip_node *node, uint32_t peer, const struct gossip_address *address,
                       uint64_t boot_id, const uint8_t *token);
 
-/* Handles addresses of nodes, or a peer's question for them. */
-enum gossip_verdict greet_addresses(struct gossip_node *node, uint32_t peer,
-                                    const struct wire_addresses *addresses, int *ret_error);
-
-/* Handles addresses of nodes that the sender does not hear itself. */
-enum gossip_verdict greet_hearsay(struct gossip_node *node, const struct wire_addresses *addresses,
-                                  int *ret_error);
-
 int greet_time(struct gossip_node *node);
 uint64_t greet_deadline(const struct gossip_node *node);
+
+/* This node has written an event. A few addresses whose hellos have slowed down get one at once. */
+void greet_wake(struct gossip_node *node);
 
 #endif

@@ -1,6 +1,7 @@
 #include "gossip/sync/liveness.h"
 
 #include "gossip/state/pace.h"
+#include "gossip/sync/flow.h"
 
 enum {
     /* At 5 % loss each way one exchange in ten stays unanswered by chance; three in a row, one in a
@@ -61,6 +62,9 @@ static int fall_silent(struct gossip_node *node, uint32_t number)
     peer_want_no_exchange(peer);
     peer->check_ms = 0;
     peer->pull.open = false;
+    peer->pull.fails = 0;
+    flow_reset(node, peer);
+    path_doubt(&peer->path);
     /* Other nodes may know where the peer is now. */
     node->addresses_ms = node->now_ms + node->period_ms;
     node->addresses_interval_ms = node->period_ms;
@@ -106,6 +110,8 @@ int liveness_review(struct gossip_node *node, uint32_t number)
         node->now_ms - peer->asked_ms < liveness_patience(node, peer))
         return GOSSIP_OK;
     peer_end_exchange(peer);
+    if (flow_busy_until(node, peer) > node->now_ms)
+        return GOSSIP_OK; /* The peer is there, and the exchange waits in a queue. */
     if (peer->missed++ == 0) {
         peer->quiet_ms = peer->heard_ms < peer->asked_ms ? peer->asked_ms - peer->heard_ms : 0;
         relay_missed(node, number);

@@ -5,9 +5,10 @@
 #include <string.h>
 
 #include "gossip/floors/give.h"
-#include "gossip/state/outbox.h"
-#include "gossip/sync/serve.h"
 #include "gossip/members/holdings.h"
+#include "gossip/state/outbox.h"
+#include "gossip/sync/flow.h"
+#include "gossip/sync/serve.h"
 
 enum {
     WINDOW_MAX = 64,       /* The bits of a request. */
@@ -71,7 +72,7 @@ void fetch_page(struct gossip_node *node, struct fetch *fetch, const struct quer
 
 static bool is_large(const struct query *query)
 {
-    return query->kind == QUERY_LINKS || query->kind == QUERY_BARE;
+    return query->kind == QUERY_LINKS || query->kind == QUERY_BARE || query->is_packed;
 }
 
 /* The window of large pages doubles until the first loss. */
@@ -233,12 +234,15 @@ static struct offered_page *place_for(struct gossip_node *node, uint32_t peer)
 static int write_page(struct gossip_node *node, const struct query *query,
                       struct offered_page *offered)
 {
-    bool is_of_floor = query->kind != QUERY_PLACES && query->kind != QUERY_VALUES;
+    bool is_of_floor = !query_is_of_values(query);
     struct writer *page = &offered->page;
-    int error = give_page(node, query, page);
+    size_t read = 0;
+    int error = is_of_floor && query->is_packed ? give_packed_page(node, query, page, &read)
+                                                : give_page(node, query, page);
 
     serve_note_read(node, offered->peer,
-                    page->size + (is_of_floor ? FLOOR_PAGE_COST : VALUES_PAGE_COST));
+                    (read > page->size ? read : page->size) +
+                        (is_of_floor ? FLOOR_PAGE_COST : VALUES_PAGE_COST));
     if (error < 0 || page->size > PAGE_MAX) {
         page->size = 0;
         return error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_INDEXING ? GOSSIP_OK : error;
@@ -261,7 +265,8 @@ static int send_chunk(struct gossip_node *node, const struct offered_page *offer
     write_bytes(&message, offered->page.data + chunk * PAGE_CHUNK,
                 chunk_size(offered->page.size, chunk));
     serve_note_read(node, offered->peer, message.size);
-    return node_send(node, offered->peer, MESSAGE_PAGE, bytes, message.size);
+    return flow_add_chunk(node, node->peers.items[offered->peer], offered->request + chunk,
+                          (struct wire_bytes){bytes, message.size});
 }
 
 enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct reader message,

@@ -3,12 +3,14 @@
  * one answer holds. It grows while windows arrive whole, and halves when one does not.
  */
 #include "gossip/sync/pull.h"
-#include "gossip/state/outbox.h"
-#include "gossip/state/pace.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "gossip/state/outbox.h"
+#include "gossip/state/pace.h"
+#include "gossip/sync/flow.h"
 
 enum {
     /* A pull ends after this many times our patience, whatever still comes. Only the end of a run
@@ -35,6 +37,9 @@ enum {
      * path. Fewer are lost by chance. */
     CROWDED_PART = 8,
     CROWDED_MIN = 8,
+    /* After so many pulls in a row that brought nothing, each waits twice as long as the last. */
+    FAILS_FREE = 3,
+    FAILS_MAX = FAILS_FREE + 8,
 };
 
 /* A window has come whole, so the next one may be larger. It does not grow past the size at which
@@ -155,6 +160,15 @@ static uint64_t promise_end(const struct gossip_node *node, const struct peer *p
     return node->now_ms + (patience < GOSSIP_PROMISE_MS ? patience : GOSSIP_PROMISE_MS);
 }
 
+/* How long a pull may bring nothing. A peer that repeats lost parts gets time for that. */
+static uint64_t pull_patience(const struct peer *peer)
+{
+    unsigned fails = peer->pull.fails > FAILS_FREE ? peer->pull.fails - FAILS_FREE : 0;
+    uint64_t patience = peer_patience(peer) << (fails + (peer->acks && peer->pull.known_count));
+
+    return patience < PATIENCE_MAX_MS ? patience : PATIENCE_MAX_MS;
+}
+
 int pull_begin(struct gossip_node *node, uint32_t number, const struct need *needs, size_t count,
                const uint8_t *records, size_t record_count)
 {
@@ -167,8 +181,10 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
         return GOSSIP_OK;
     if (peer->pull.open) {
         peer->pull.again = true;
+        peer->pull.is_kept = peer->pull.is_kept || record_count > 0;
         return GOSSIP_OK;
     }
+    peer->pull.is_kept = false;
     peer->pull.want_count = 0;
     if (record_count > NEEDED_RECORDS_MAX)
         record_count = NEEDED_RECORDS_MAX;
@@ -216,7 +232,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     if (plan.message.want_count == 0 && record_count == 0)
         return GOSSIP_OK;
     random_bytes(&node->random, (uint8_t *)&plan.message.request, sizeof(plan.message.request));
-    plan.message.events = GOSSIP_WINDOW_EVENTS;
+    plan.message.events = FLOW_PULL_EVENTS;
     plan.message.size = (uint32_t)peer->window_bytes;
     size = wire_encode_pull(&plan.message, message, sizeof(message) - 1);
     assert(size > 0);
@@ -229,8 +245,9 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     peer->pull.more = false;
     peer->pull.brought = false;
     peer->pull.again = false;
+    peer->pull.has_refused = false;
     peer->pull.begun_ms = node->now_ms;
-    peer->pull.deadline_ms = node->now_ms + peer_patience(peer);
+    peer->pull.deadline_ms = node->now_ms + pull_patience(peer);
     peer->pull.promise_ms = promise_end(node, peer);
     peer->pull.proven_ms = node->now_ms;
     peer_stir(&node->peers, peer);
@@ -322,13 +339,17 @@ static bool mark_part(struct pull *pull, const struct wire_part *part)
 /* Something new has come, so more is probably on its way. */
 static void postpone(struct gossip_node *node, uint32_t number)
 {
-    struct pull *pull = &node->peers.items[number]->pull;
-    uint64_t patience = peer_patience(node->peers.items[number]);
-    uint64_t end = pull->begun_ms + PULL_PATIENCES * patience;
+    struct peer *peer = node->peers.items[number];
+    struct pull *pull = &peer->pull;
+    uint64_t patience;
+    uint64_t end;
 
+    pull->fails = 0;
+    patience = pull_patience(peer);
+    end = (peer->acks ? pull->proven_ms : pull->begun_ms) + PULL_PATIENCES * patience;
     pull->deadline_ms = node->now_ms + patience < end ? node->now_ms + patience : end;
     /* The deadline can also move forward, if our patience is shorter now. */
-    peer_stir(&node->peers, node->peers.items[number]);
+    peer_stir(&node->peers, peer);
 }
 
 static bool is_asked_for(const struct pull *pull, const struct wire_run_part *run)
@@ -366,46 +387,92 @@ static void prolong_promise(struct gossip_node *node, uint32_t number,
     }
 }
 
-int pull_note_part(struct gossip_node *node, uint32_t number, const struct wire_part *part,
-                   bool is_accepted)
+/* The peer goes on with another window, as if we had asked again. Returns false if we would not
+ * have: we had no room for its runs, or another peer is bringing the events. */
+static bool goes_on(struct gossip_node *node, uint32_t number)
 {
-    struct pull *pull = &node->peers.items[number]->pull;
-    bool new_data =
-        is_accepted && (part->run.present || part->record.present || part->has_introduction);
+    struct peer *peer = node->peers.items[number];
 
-    if (!pull->open || !part->has_request || part->request != pull->request)
-        return GOSSIP_OK;
-    if (new_data)
+    if (peer->pull.dropped != node->stats.dropped || node->read_only)
+        return false;
+    peer->pull.promise_ms = promise_end(node, peer);
+    for (size_t i = 0; i < peer->pull.want_count; i++) {
+        struct pull_want *want = &peer->pull.wants[i];
+        struct author *author;
+
+        want->number = authors_find(&node->authors, want->author);
+        if (want->number == NO_AUTHOR)
+            continue;
+        author = node->authors.items[want->number];
+        if (author->asked_until > node->now_ms && author->asked_peer != number)
+            return false;
+        author->asked_peer = number;
+        author->asked_until = peer->pull.promise_ms;
+    }
+    return true;
+}
+
+/* The answer has so many parts, as far as the peer knows by now. */
+static int expect_parts(struct pull *pull, uint32_t count)
+{
+    size_t size = (count + 7) / 8;
+    size_t used = (pull->count + 7) / 8;
+
+    if (pull->seen_size < size) {
+        uint8_t *seen = realloc(pull->seen, size);
+
+        if (seen == NULL)
+            return GOSSIP_ERR_NOMEM;
+        pull->seen = seen;
+        pull->seen_size = size;
+    }
+    memset(pull->seen + used, 0, size - used);
+    pull->known_count = true;
+    pull->count = count;
+    return GOSSIP_OK;
+}
+
+int pull_note_part(struct gossip_node *node, uint32_t number, const struct wire_part *part,
+                   enum gossip_verdict verdict)
+{
+    struct peer *peer = node->peers.items[number];
+    struct pull *pull = &peer->pull;
+    bool new_data = verdict == GOSSIP_DATAGRAM_ACCEPTED &&
+                    (part->run.present || part->record.present || part->has_introduction);
+
+    /* The answer may wait in a queue behind this part. */
+    if (pull->open && !pull->known_count && new_data && peer->acks)
         postpone(node, number);
+    /* No answer has more parts. */
+    if (!pull->open || !part->has_request || part->request != pull->request ||
+        part->count > GOSSIP_RUN_SIZE_MAX)
+        return GOSSIP_OK;
     if (new_data && part->run.present && is_asked_for(pull, &part->run))
         prolong_promise(node, number, &part->run);
     if (part->count == 0)
         return window_whole(node, number);
-    if (!pull->known_count) {
-        size_t size = (part->count + 7) / 8;
-
-        if (part->count > GOSSIP_RUN_SIZE_MAX)
-            return GOSSIP_OK; /* No window has that many parts. */
-        if (pull->seen_size < size) {
-            uint8_t *seen = realloc(pull->seen, size);
-
-            if (seen == NULL)
-                return GOSSIP_ERR_NOMEM;
-            pull->seen = seen;
-            pull->seen_size = size;
-        }
-        memset(pull->seen, 0, size);
-        pull->known_count = true;
-        pull->count = part->count;
-    }
-    if (part->count != pull->count)
+    /* Further windows would lie behind a run that we have not taken. */
+    if (verdict != GOSSIP_DATAGRAM_ACCEPTED && verdict != GOSSIP_DATAGRAM_DUPLICATE)
+        pull->has_refused = true;
+    if (pull->known_count && part->count > pull->count &&
+        (pull->has_refused || !goes_on(node, number))) {
+        end_pull(node, number);
+        peer_want_exchange(peer);
         return GOSSIP_OK;
+    }
+    if (part->count > pull->count) {
+        pull->dropped = node->stats.dropped;
+        if (expect_parts(pull, part->count) < 0)
+            return GOSSIP_ERR_NOMEM;
+    }
+    if (new_data)
+        postpone(node, number);
     pull->more = pull->more || part->more;
     pull->brought = pull->brought || new_data;
     if (mark_part(pull, part) && pull->received == pull->count)
         return window_whole(node, number);
     /* The last part is here. A missing part was overtaken, or it is lost. */
-    if (pull->seen[(pull->count - 1) / 8] & 1 << (pull->count - 1) % 8 &&
+    if (!peer->acks && pull->seen[(pull->count - 1) / 8] & 1 << (pull->count - 1) % 8 &&
         pull->deadline_ms > node->now_ms + GAP_PATIENCE_MS) {
         pull->deadline_ms = node->now_ms + GAP_PATIENCE_MS;
         peer_stir(&node->peers, node->peers.items[number]);
@@ -519,6 +586,7 @@ int pull_time(struct gossip_node *node)
             continue;
         end_pull(node, i);
         narrow(peer);
+        peer->pull.fails += !peer->pull.brought && peer->pull.fails < FAILS_MAX;
         peer_want_exchange(peer);
     }
     if (node->repair_ms <= node->now_ms)

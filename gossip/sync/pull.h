@@ -13,15 +13,18 @@ struct need {
 };
 enum { NEEDS_MAX = 64, NEEDED_RECORDS_MAX = 24 };
 
+/* In a pull, a record id whose bytes from this one on are zero asks for the records from there on.
+ * Versions before 0.3.0 find no such record. */
+enum { RECORDS_FROM_SIZE = 8, RECORDS_FROM_MAX = 2048 };
+
 /* Asks peer for what is needed, unless it is here already or another peer is being asked for it.
  * records are ids of GOSSIP_ID_SIZE bytes each. NOMEM. */
 int pull_begin(struct gossip_node *node, uint32_t peer, const struct need *needs, size_t count,
                const uint8_t *records, size_t record_count);
 
-/* Counts a part of the answer to a pull. is_accepted tells whether the part brought anything
- * new. */
+/* Counts a part of the answer to a pull. verdict is what became of the part. NOMEM. */
 int pull_note_part(struct gossip_node *node, uint32_t peer, const struct wire_part *part,
-                   bool is_accepted);
+                   enum gossip_verdict verdict);
 void pull_plan_repair(struct gossip_node *node);
 int pull_time(struct gossip_node *node);
 uint64_t pull_deadline(const struct gossip_node *node);

@@ -3,13 +3,14 @@
 #include <assert.h>
 #include <string.h>
 
+#include "gossip/history/branch.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
-#include "gossip/history/branch.h"
 #include "gossip/sync/gap.h"
+#include "gossip/sync/reports.h"
 #include "gossip/sync/serve.h"
 
 enum {
@@ -253,6 +254,8 @@ int receipts_time(struct gossip_node *node)
         if (peer->state == GOSSIP_PEER_ALIVE && is_in_doubt(node, &peer->holdings))
             error = receipts_ask(node, i);
     }
+    if (error >= 0)
+        error = reports_want(node);
     receipts->due_ms =
         receipts->pause_ms > 4 * (uint64_t)node->period_ms ? 0 : node->now_ms + receipts->pause_ms;
     receipts->pause_ms *= 2;

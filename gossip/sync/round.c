@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "gossip/sync/exchange.h"
+#include "gossip/sync/flow.h"
 #include "gossip/sync/liveness.h"
 
 enum {
@@ -52,7 +53,7 @@ static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer
     if (peer_leans(peer) && peer->in_step_number != node->delivery &&
         peer->asked_ms + node->period_ms < due)
         due = peer->asked_ms + node->period_ms;
-    return due;
+    return due > flow_busy_until(node, peer) ? due : flow_busy_until(node, peer);
 }
 
 /* Whether a's turn comes before b's. */
@@ -78,7 +79,8 @@ static uint32_t choose(struct gossip_node *node)
         uint32_t number = (uint32_t)((node->next_peer + i) % node->peers.count);
         const struct peer *peer = node->peers.items[number];
 
-        if (peer->state != GOSSIP_PEER_ALIVE || peer_has_open_exchange(peer))
+        if (peer->state != GOSSIP_PEER_ALIVE || peer_has_open_exchange(peer) ||
+            flow_busy_until(node, peer) > node->now_ms)
             continue;
         candidates++;
         if (chosen == NO_PEER || (at_random && random_below(&node->random, candidates) == 0) ||

@@ -9,20 +9,26 @@
 #include <string.h>
 
 #include "gossip/base/arena.h"
-#include "gossip/history/branch.h"
+#include "gossip/base/array.h"
 #include "gossip/base/bytes.h"
-#include "gossip/members/cuts.h"
+#include "gossip/history/branch.h"
 #include "gossip/history/witness.h"
+#include "gossip/members/cuts.h"
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
-#include "gossip/sync/window.h"
-#include "gossip/base/array.h"
+#include "gossip/sync/flow.h"
 #include "gossip/sync/gap.h"
+#include "gossip/sync/pull.h"
+#include "gossip/sync/window.h"
 
 enum {
     /* With this many bytes waiting to be sent, we do not answer pulls. A pull of a few bytes asks
      * for a whole window, and pulls may come faster than batches end. */
     SENDING_MAX = 4 * GOSSIP_WINDOW_BYTES,
+    /* An answer that flows is read in windows of at least this size, and ends after so many parts.
+     */
+    FLOW_READ = 65536,
+    FLOW_PARTS = 1 << 18,
 };
 
 static int by_delivery(const void *a, const void *b)
@@ -166,9 +172,16 @@ static bool same_run(const struct slice *a, const struct slice *b)
 static int send_slices(struct gossip_node *node, const struct window *window, uint64_t request,
                        const uint32_t *peers, size_t peer_count)
 {
+    struct flow *flow = node->peers.items[peers[0]]->flow;
+    bool flows = flow_answers(flow, request);
+    /* If another window follows, count promises its first part. */
+    bool goes_on = flows && flow->rest_count > 0;
+    uint32_t start = flows ? flow->index : 0;
     struct stream stream = {0};
     int error = GOSSIP_OK;
 
+    if (flows)
+        flow->index += (uint32_t)window->slice_count;
     for (size_t i = 0; i < window->slice_count && error >= 0; i++) {
         const struct slice *slice = &window->slices[i];
         struct wire_part part = {0};
@@ -178,9 +191,9 @@ static int send_slices(struct gossip_node *node, const struct window *window, ui
         if (request != 0) {
             part.has_request = true;
             part.request = request;
-            part.index = (uint32_t)i;
-            part.count = (uint32_t)window->slice_count;
-            part.more = window->more;
+            part.index = start + (uint32_t)i;
+            part.count = start + (uint32_t)window->slice_count + goes_on;
+            part.more = window->more && !goes_on;
         }
         if (slice->record != NULL) {
             part.record = (struct wire_record_part){
@@ -205,20 +218,43 @@ static int send_slices(struct gossip_node *node, const struct window *window, ui
         size = wire_encode_part(&part, message, sizeof(message) - 1);
         assert(size > 0);
         for (size_t j = 0; j < peer_count && error >= 0; j++)
-            error = node_send(node, peers[j], MESSAGE_PART, message, size);
+            error = flow_add_part(node, node->peers.items[peers[j]], request, slice->offset == 0,
+                                  (struct wire_bytes){message, size});
     }
     free(stream.bytes);
     return error;
 }
 
-static int cut_records(struct window *window, const struct wire_bytes *ids)
+static int cut_records_from(struct window *window, uint32_t peer, const uint8_t *id)
 {
+    const struct records *records = &window->node->records;
+    size_t place = records_place(records, id);
+    size_t bytes = 0;
+    int error = GOSSIP_OK;
+
+    for (; place < records->count && window->slice_count < RECORDS_FROM_MAX &&
+           bytes < GOSSIP_WINDOW_BYTES && error >= 0;
+         place++) {
+        bytes += records->items[place]->size;
+        error = window_add_record(window, records->items[place]);
+    }
+    window->node->peers.items[peer]->records_place = place;
+    serve_note_read(window->node, peer, bytes);
+    return error;
+}
+
+static int cut_records(struct window *window, uint32_t peer, const struct wire_bytes *ids)
+{
+    static const uint8_t zeros[GOSSIP_ID_SIZE - RECORDS_FROM_SIZE];
+
     for (size_t i = 0; i < ids->size; i += GOSSIP_ID_SIZE) {
         const struct signed_record *record = records_find(&window->node->records, ids->data + i);
         int error = record == NULL ? GOSSIP_OK : window_add_record(window, record);
 
         if (error < 0)
             return error;
+        if (memcmp(ids->data + i + RECORDS_FROM_SIZE, zeros, sizeof(zeros)) == 0)
+            return cut_records_from(window, peer, ids->data + i);
     }
     return GOSSIP_OK;
 }
@@ -235,7 +271,7 @@ static int cut_ending(struct window *window, uint32_t author)
     return window_add(window, &(struct slice){.author = author, .is_introduction = true});
 }
 
-static int send_nothing(struct gossip_node *node, uint32_t peer, uint64_t request)
+int serve_nothing(struct gossip_node *node, uint32_t peer, uint64_t request)
 {
     struct wire_part part = {.has_request = true, .request = request};
     uint8_t message[64];
@@ -258,14 +294,33 @@ static int tell_pruned(struct gossip_node *node, uint32_t peer, const struct wir
     return GOSSIP_OK;
 }
 
-static int answer_pull(struct gossip_node *node, uint32_t peer, const struct wire_pull *pull,
+/* Notes what the next windows of a flowing answer are to bring. */
+static void note_rest(struct flow *flow, const struct window *window)
+{
+    bool has_moved = false;
+
+    for (size_t i = 0; i < window->offer_count; i++) {
+        const struct offer *offer = &window->offers[i];
+        struct flow_want *rest = &flow->rest[flow->rest_count];
+
+        has_moved = has_moved || offer->chosen > 0 || offer->want->gap_count > 0;
+        if (offer->want->gap_count > 0 || offer->count == 0 ||
+            offer->want->first + offer->chosen > offer->last)
+            continue;
+        memcpy(rest->author, offer->want->author, GOSSIP_ID_SIZE);
+        rest->first = offer->want->first + offer->chosen;
+        rest->last = offer->want->last;
+        flow->rest_count++;
+    }
+    if (!has_moved || window->slice_count == 0)
+        flow->rest_count = 0;
+}
+
+/* Fills the window with the records that a pull asks for, and an offer for each of its wants. */
+static int make_offers(struct gossip_node *node, uint32_t peer, const struct wire_pull *pull,
                        struct window *window)
 {
-    uint32_t bytes_max = pull->size < GOSSIP_WINDOW_BYTES ? pull->size : GOSSIP_WINDOW_BYTES;
-    uint32_t events_max = pull->events < GOSSIP_WINDOW_EVENTS ? pull->events : GOSSIP_WINDOW_EVENTS;
-    uint32_t gaps_room;
-    size_t bytes;
-    int error = cut_records(window, &pull->records);
+    int error = cut_records(window, peer, &pull->records);
 
     if (error >= 0)
         error = tell_pruned(node, peer, pull);
@@ -295,11 +350,29 @@ static int answer_pull(struct gossip_node *node, uint32_t peer, const struct wir
         else
             error = window_collect(window, offer, 1, OFFER_BYTES);
     }
+    return error;
+}
+
+static int answer_pull(struct gossip_node *node, uint32_t peer, const struct wire_pull *pull,
+                       struct window *window)
+{
+    struct flow *flow = node->peers.items[peer]->flow;
+    uint32_t bytes_max = pull->size < GOSSIP_WINDOW_BYTES ? pull->size : GOSSIP_WINDOW_BYTES;
+    uint32_t events_max = pull->events < GOSSIP_WINDOW_EVENTS ? pull->events : GOSSIP_WINDOW_EVENTS;
+    int error = make_offers(node, peer, pull, window);
+    /* If wants were left out, the peer must ask again. */
+    bool flows = flow_answers(flow, pull->request) && !window->more;
+    uint32_t gaps_room;
+    size_t bytes;
+    bool is_full;
+
     if (error >= 0)
         error = window_choose(window, events_max, bytes_max, &bytes);
     if (error < 0)
         return error;
-    gaps_room = bytes_max - (uint32_t)bytes;
+    is_full = window->more;
+    window->more = is_full && !flows;
+    gaps_room = flows ? GOSSIP_RUN_SIZE_MAX : bytes_max - (uint32_t)bytes;
     if (gaps_room < GOSSIP_WINDOW_BYTES_MIN)
         gaps_room = GOSSIP_WINDOW_BYTES_MIN;
     qsort(window->offers, window->offer_count, sizeof(*window->offers), by_delivery);
@@ -311,8 +384,13 @@ static int answer_pull(struct gossip_node *node, uint32_t peer, const struct wir
     }
     if (error < 0)
         return error;
+    if (flows && is_full && !window->more && flow->index < FLOW_PARTS)
+        note_rest(flow, window);
+    window->more = window->more || is_full;
+    flow->hold_ms = node->now_ms + 3 * peer_patience(flow->peer);
+    flow->is_behind = flow->is_behind && window->more;
     if (window->slice_count == 0)
-        return send_nothing(node, peer, pull->request);
+        return serve_nothing(node, peer, pull->request);
     return send_slices(node, window, pull->request, &peer, 1);
 }
 
@@ -374,16 +452,69 @@ int serve_cut(struct gossip_node *node, uint32_t peer, uint32_t author)
     return serve_record(node, peer, record->id, record->bytes, record->size);
 }
 
-enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t peer,
-                               const struct wire_pull *pull, int *ret_error)
+/* The answer also brings the own events whose pushes were left out since the peer asked. */
+static void want_newest(const struct gossip_node *node, struct wire_pull *pull)
+{
+    const struct author *self = node->authors.items[node->self];
+
+    for (size_t i = pull->want_count; i-- > 0;) {
+        struct wire_want *want = &pull->wants[i];
+
+        if (memcmp(want->author, self->stored.id, GOSSIP_ID_SIZE) != 0)
+            continue;
+        if (want->gap_count == 0 && want->last < self->saved)
+            want->last = self->saved;
+        return;
+    }
+}
+
+static int serve_window(struct gossip_node *node, const struct flow *flow, struct wire_pull *pull)
 {
     struct window window = {.node = node};
+    int error;
 
-    if (!serve_may_answer(node) || !serve_may_read(node, peer))
-        return GOSSIP_DATAGRAM_LIMITED;
-    *ret_error = answer_pull(node, peer, pull, &window);
-    serve_note_read(node, peer, window.read_bytes);
+    if (flow_answers(flow, pull->request))
+        pull->size =
+            flow->congestion.window > FLOW_READ ? (uint32_t)flow->congestion.window : FLOW_READ;
+    if (flow->is_behind && node->self != NO_AUTHOR)
+        want_newest(node, pull);
+    error = answer_pull(node, flow->peer->number, pull, &window);
+    serve_note_read(node, flow->peer->number, window.read_bytes);
     window_clear(&window);
+    return error;
+}
+
+int serve_rest(struct gossip_node *node, uint32_t peer)
+{
+    struct flow *flow = node->peers.items[peer]->flow;
+    struct flow_want rest[GOSSIP_WANTS_MAX];
+    struct wire_pull pull = {
+        .request = flow->request, .events = GOSSIP_WINDOW_EVENTS, .want_count = flow->rest_count};
+
+    memcpy(rest, flow->rest, sizeof(rest));
+    for (size_t i = 0; i < pull.want_count; i++)
+        pull.wants[i] = (struct wire_want){
+            .author = rest[i].author, .first = rest[i].first, .last = rest[i].last};
+    flow->rest_count = 0;
+    return serve_window(node, flow, &pull);
+}
+
+/* Without room in the flows, and for older nodes, the answer is one window that goes at once. */
+enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t number,
+                               const struct wire_pull *pull, int *ret_error)
+{
+    struct peer *peer = node->peers.items[number];
+    bool flows = pull->events == FLOW_PULL_EVENTS && pull->request != 0 && flows_have_room(node);
+    struct wire_pull copy = *pull;
+
+    /* The answer to request 0 waits like a push. */
+    if (!serve_may_answer(node) || !serve_may_read(node, number) ||
+        (pull->request == 0 && peer->flow != NULL && peer->flow->pushes > 0) ||
+        (!flows && !flows_may_send(node)))
+        return GOSSIP_DATAGRAM_LIMITED;
+    *ret_error = flow_begin_answer(node, peer, flows ? pull->request : 0);
+    if (*ret_error >= 0)
+        *ret_error = serve_window(node, peer->flow, &copy);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
@@ -415,9 +546,15 @@ int serve_push(struct gossip_node *node, uint32_t number, uint64_t first, size_t
             peer_want_exchange(peer);
             peer_stir(&node->peers, peer);
         }
-    } else if (error >= 0) {
-        error = send_slices(node, &window, 0, peers, count);
+        /* The beginning of one large event goes all the same. Its acks open the window, and the
+         * peer asks for the rest sooner than after an exchange. */
+        if (offer->count > 1)
+            window.slice_count = 0;
+        else if (window.slice_count > most / PART_ROOM + 1)
+            window.slice_count = most / PART_ROOM + 1;
     }
+    if (error >= 0)
+        error = send_slices(node, &window, 0, peers, count);
     window_clear(&window);
     return error;
 }

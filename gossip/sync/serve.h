@@ -9,6 +9,9 @@
 enum gossip_verdict serve_pull(struct gossip_node *node, uint32_t peer,
                                const struct wire_pull *pull, int *ret_error);
 
+/* Queues the next window of the answer that flows to peer. IO, DAMAGED, NOMEM. */
+int serve_rest(struct gossip_node *node, uint32_t peer);
+
 /* Pushes an author's events from first on to these peers, which are alive. If the events have more
  * than most bytes, begins exchanges instead, and the peers ask for what they lack. IO, DAMAGED,
  * NOMEM. */
@@ -28,5 +31,8 @@ int serve_record(struct gossip_node *node, uint32_t peer, const uint8_t *id, con
 
 /* Sends the record that made an author's cut. NOMEM. */
 int serve_cut(struct gossip_node *node, uint32_t peer, uint32_t author);
+
+/* Sends the empty answer to a pull. NOMEM. */
+int serve_nothing(struct gossip_node *node, uint32_t peer, uint64_t request);
 
 #endif

@@ -3,13 +3,14 @@
 #include <string.h>
 
 #include "gossip/base/bytes.h"
-#include "gossip/state/state.h"
 #include "gossip/state/outbox.h"
-#include "gossip/sync/serve.h"
-#include "gossip/sync/window.h"
+#include "gossip/state/pace.h"
+#include "gossip/state/state.h"
+#include "gossip/sync/flow.h"
 #include "gossip/sync/liveness.h"
 #include "gossip/sync/round.h"
-#include "gossip/state/pace.h"
+#include "gossip/sync/serve.h"
+#include "gossip/sync/window.h"
 
 enum {
     /* So each peer gets four messages. At 30 % loss all four are lost once in a hundred times. */
@@ -118,6 +119,8 @@ enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t number,
         peer->id_count = ids->size / GOSSIP_ID_SIZE;
         memcpy(peer->ids, ids->data, ids->size);
         check_missed(node, peer);
+        node->reports.absent_ms = 0; /* It may hear an absent member again. */
+        reports_soon(node);
         if (peer->told != unheard(node) && has_use(node, peer))
             node_hearing_changed(node);
     }
@@ -270,7 +273,8 @@ static bool is_remote(const struct gossip_node *node, const struct peer *peer)
 {
     size_t count = 2 * peer->spread.id_count;
 
-    return peer->spread.hears_only ? count <= node->peers.count : count >= node->peers.count;
+    return peer->spread.hears_only ? count <= node->peers.count - node->peers.out_count
+                                   : count >= node->peers.count + node->peers.out_count;
 }
 
 /* Pushes the events of an author from first on, if they have at most so many bytes. With is_own, to
@@ -300,7 +304,8 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
             continue;
         if (is_passed_on || parts[i] == RELAY_FOR_GROUP || is_remote(node, peer))
             round_check(node, peer);
-        receivers[count++] = i;
+        if (flow_takes_push(node, peer))
+            receivers[count++] = i;
     }
     return count == 0 ? GOSSIP_OK : serve_push(node, number, first, most, receivers, count);
 }

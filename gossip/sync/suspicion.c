@@ -2,8 +2,10 @@
 
 #include <string.h>
 
-#include "gossip/state/state.h"
+#include "gossip/base/least.h"
+#include "gossip/members/absence.h"
 #include "gossip/state/outbox.h"
+#include "gossip/state/state.h"
 
 enum {
     /* How many peers learn of a first doubt, and then check for themselves. In a small cluster
@@ -83,7 +85,7 @@ void suspicion_begin(struct gossip_node *node, struct peer *peer)
 
 void suspicion_confirm(struct gossip_node *node, struct peer *peer)
 {
-    peer->vouched_ms = 0;
+    peer->vouched_ms = peer->reported.fresh_ms = 0;
     peer->suspicion = SUSPICION_CONFIRMING;
     plan_verdict(node, peer, node->now_ms + GATHER_MS);
 }
@@ -109,8 +111,9 @@ bool suspicion_vouch(struct gossip_node *node, struct peer *other)
 
 bool suspicion_is_indirect(const struct gossip_node *node, const struct peer *peer)
 {
-    return peer->state == GOSSIP_PEER_SILENT && peer->vouched_ms != 0 &&
-           node->now_ms - peer->vouched_ms < HEARD_BY_OTHERS_MS;
+    return (absence_is_indirect(node, peer) && absence_settled_ms(node, peer) <= node->now_ms) ||
+           (peer->state == GOSSIP_PEER_SILENT && peer->vouched_ms != 0 &&
+            node->now_ms - peer->vouched_ms < HEARD_BY_OTHERS_MS);
 }
 
 /* Decides whether to report a peer as silent. If others hear the peer, decides again when their
@@ -128,7 +131,8 @@ static int judge(struct gossip_node *node, uint32_t number)
         return GOSSIP_OK;
     }
     if (suspicion_is_indirect(node, peer)) {
-        peer->verdict_ms = peer->vouched_ms + HEARD_BY_OTHERS_MS;
+        peer->verdict_ms = most(peer->vouched_ms == 0 ? 0 : peer->vouched_ms + HEARD_BY_OTHERS_MS,
+                                peer->reported.fresh_ms);
         return GOSSIP_OK;
     }
     if (peer->has_left)

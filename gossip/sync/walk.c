@@ -180,7 +180,8 @@ enum gossip_verdict walk_receive(struct gossip_node *node, uint32_t number,
     if (result >= 0)
         result = compare_authors(node, number, tree->exchange, &shown, false, &comparison);
     /* If a pull is open and brings anything, the next exchange follows at once. */
-    if (result >= 0 && !node->peers.items[number]->pull.open)
+    if (result >= 0 && !node->peers.items[number]->pull.open &&
+        !node->peers.items[number]->pull.is_kept)
         result = pull_begin(node, number, comparison.needs, comparison.need_count, NULL, 0);
     *ret_error = result < 0 ? result : GOSSIP_OK;
     return GOSSIP_DATAGRAM_ACCEPTED;

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import jetstream
+import links
 import redis_streams
 import serf
 from place import CannotRun, Failure, end_with_parent
@@ -31,10 +32,11 @@ class Sizes:
     burst: int = 500  # and at once: what Serf's agents remember.
     idle_seconds: int = 30  # In which Serf's agents exchange their state once.
     keys: int = 1000000
+    links: str = "^(?!.* 100000 )"  # The rows of links.py: up to 10 Mbit/s.
 
 
 QUICK = Sizes(singly=100, batched=5000, stored=5000, calm=20, busy=4000, burst=100, idle_seconds=5,
-              keys=20000)
+              keys=20000, links=" 64 kbit/s  50 ms (1 %$|0 %, load  50)")
 
 
 @dataclass(frozen=True)
@@ -81,6 +83,11 @@ PARTS = {
         Column("disk: a value", "bytes"),
         Column("disk: an event", "bytes"),
         Column("memory at most", "MiB"),
+    ]),
+    "links": Part("Slow and long links", [
+        Column("catching up: at least", "% of the link"),
+        Column("its bytes: at most", "% of the needed"),
+        Column("a steady writer: at least", "% arrive in time"),
     ]),
 }
 
@@ -222,6 +229,13 @@ def gossip_values(context: Context) -> Figures:
             many["event_bytes"], many["peak_mib"]]
 
 
+def gossip_links(context: Context) -> Figures:
+    rows = list(links.rows(context.programs.parent.parent / "cmd/gossip", context.sizes.links))
+    late = [row for row in rows if row[0].startswith("catch-up")]
+    return [100 * min(row[1] for row in late), 100 * max(row[2] for row in late),
+            100 * min(row[1] for row in rows if row not in late)]
+
+
 @dataclass(frozen=True)
 class Measure:
     """One system in one part."""
@@ -251,4 +265,5 @@ MEASURES = [
     Measure("idle", GOSSIP, gossip_idle, "word of a failed node within seconds; it takes half a minute"),
     Measure("idle", "Serf", serf_idle, "signatures, storage, causal order"),
     Measure("values", GOSSIP, gossip_values),
+    Measure("links", GOSSIP, gossip_links),
 ]

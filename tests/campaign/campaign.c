@@ -411,9 +411,8 @@ static bool raise_limit(struct campaign *campaign)
 
         if (world_takes_part(world, i) && gossip_room(world_gossip(world, i), &room) == GOSSIP_OK &&
             gossip_floor(world_gossip(world, i), &floor) == GOSSIP_OK)
-            is_told = floor.gap == GOSSIP_GAP_UNSAVED ||
-                      (room.is_full && room.kept == GOSSIP_KEPT_ONLY_COPY &&
-                       stats.forks + stats.cuts > 0);
+            is_told =
+                floor.gap == GOSSIP_GAP_UNSAVED || (room.is_full && stats.forks + stats.cuts > 0);
     }
     if (!is_told)
         return false;
@@ -870,7 +869,10 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(world.evictions, "fault: evictions");
     for (enum world_wrong i = 0; i < WRONGS; i++) {
         snprintf(name, sizeof(name), "%s wrong %s",
-                 i < WRONG_RECEIPTS ? "fault: a member's" : "retention:", world_wrong_name(i));
+                 i < WRONG_RECEIPTS ? "fault: a member's"
+                 : i < WRONG_ACKS   ? "retention:"
+                                    : "layouts:",
+                 world_wrong_name(i));
         COUNT(world.wrongs[i], name);
     }
     for (enum gossip_budget i = 0; i < GOSSIP_BUDGETS; i++) {

@@ -96,10 +96,11 @@ static void link_text(const struct virtual_link *link, char *ret_text, size_t si
 {
     snprintf(ret_text, size,
              "latency %u+%u ms, tail %u ppm, loss %u ppm, bursts %u ppm, duplicates %u ppm, "
-             "reorder %u ppm, corrupt %u ppm, truncate %u ppm, %u bytes/s, flaps %u/%u ms",
+             "reorder %u ppm, corrupt %u ppm, truncate %u ppm, %u bytes/s, flaps %u/%u ms, size up "
+             "to %u",
              link->latency_ms, link->jitter_ms, link->tail_ppm, link->loss_ppm, link->burst_ppm,
              link->duplicate_ppm, link->reorder_ppm, link->corrupt_ppm, link->truncate_ppm,
-             link->bandwidth, link->flap_up_ms, link->flap_down_ms);
+             link->bandwidth, link->flap_up_ms, link->flap_down_ms, link->size_max);
 }
 
 static void wrongs_text(const struct world_wrongs *wrongs, char *ret_text, size_t size)

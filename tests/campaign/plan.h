@@ -121,6 +121,10 @@ void plan_restorable(struct plan *plan, uint64_t seed);
 /* Gives all stores the least limit, and adds more events than they can hold. */
 void plan_small_disks(struct plan *plan, uint64_t seed);
 
+/* Lets only some nodes hear each other while faults last, makes links slow or narrow, and lets the
+ * rogue ack falsely. */
+void plan_layouts(struct plan *plan, uint64_t seed);
+
 /* Sorts the actions by their times. */
 void plan_sort(struct plan *plan);
 

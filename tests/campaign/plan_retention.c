@@ -144,7 +144,7 @@ void plan_draw_retention(struct plan *plan, uint64_t seed)
 
     for (size_t i = 0; i < plan->action_count; i++) {
         for (enum world_wrong j = WRONG_RECEIPTS;
-             plan->actions[i].kind == ACTION_WRONG && j < WRONGS; j++)
+             plan->actions[i].kind == ACTION_WRONG && j <= WRONG_FLOORS; j++)
             plan->actions[i].wrongs.kinds |= (uint32_t)!one_in(&lots, 4) << j;
     }
     /* With the limit as shipped, no node can wait until it may take a floor. */
@@ -247,6 +247,56 @@ void plan_small_disks(struct plan *plan, uint64_t seed)
         action.size = splitmix_between(&lots, 2000, 30000);
         bytes += action.number * action.size;
         plan_add(plan, &action);
+    }
+    plan_sort(plan);
+}
+
+/* Whether two nodes hear each other: in a star, in a line, or at two sites with one gateway. */
+static bool are_neighbours(unsigned layout, unsigned a, unsigned b)
+{
+    if (layout == 1)
+        return a + 1 == b || b + 1 == a;
+    return a == 0 || b == 0 || (layout == 2 && a % 2 == b % 2);
+}
+
+static void add_layout(struct plan *plan, unsigned layout, uint64_t at_ms)
+{
+    for (unsigned a = 0; a < plan->options.nodes; a++) {
+        for (unsigned b = 0; b < plan->options.nodes; b++) {
+            if (a != b && !are_neighbours(layout, a, b))
+                plan_add(plan, &(struct action){
+                                   .at_ms = at_ms, .kind = ACTION_CUT, .node = a, .other = b});
+        }
+    }
+}
+
+static void make_narrow(struct virtual_link *link, struct splitmix *lots)
+{
+    if (one_in(lots, 2))
+        link->size_max = (uint32_t)splitmix_between(lots, GOSSIP_HELLO_SIZE, GOSSIP_DATAGRAM_MAX);
+    if (one_in(lots, 3)) {
+        link->bandwidth = (uint32_t)splitmix_between(lots, 4000, 100000);
+        link->queue_size = (uint32_t)splitmix_between(lots, 3000, 100000);
+    }
+}
+
+void plan_layouts(struct plan *plan, uint64_t seed)
+{
+    struct splitmix lots = {seed ^ UINT64_C(0x6c61796f)};
+    unsigned layout = (unsigned)splitmix_below(&lots, 3);
+    size_t count = plan->action_count;
+
+    make_narrow(&plan->links, &lots);
+    add_layout(plan, layout, one_in(&lots, 2) ? 0 : splitmix_below(&lots, plan->wild_ms / 2));
+    for (size_t i = 0; i < count; i++) {
+        struct action *action = &plan->actions[i];
+
+        if (action->kind == ACTION_LINKS || action->kind == ACTION_LINK)
+            make_narrow(&action->link, &lots);
+        else if (action->kind == ACTION_WRONG)
+            action->wrongs.kinds |= 1U << WRONG_ACKS;
+        else if (action->kind == ACTION_HEAL && action->at_ms < plan->wild_ms)
+            add_layout(plan, layout, action->at_ms);
     }
     plan_sort(plan);
 }

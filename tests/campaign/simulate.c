@@ -38,6 +38,8 @@ static const char usage[] =
     "  --small-disks    the same as --retention, with the least --store-max and more events than "
     "fit;\n"
     "                   no rogue, clone or flipped bit\n"
+    "  --layouts        the same as --retention, in a star, a line or two sites, over narrow "
+    "links\n"
     "These repeat what --shrink has printed:\n"
     "  --nodes N        so many nodes at first\n"
     "  --until MS       faults end so early\n"
@@ -60,6 +62,7 @@ struct arguments {
     bool remove;
     bool restorable;
     bool small_disks;
+    bool layouts;
     const char *keep;
     const char *crypto;
     uint64_t nodes;
@@ -269,12 +272,15 @@ static int make_plan(const struct arguments *arguments, uint64_t seed, struct pl
                                        .nights = true,
                                        .ages = true,
                                        .wrongs = !is_honest,
-                                       .retention = arguments->retention || is_honest,
+                                       .retention =
+                                           arguments->retention || arguments->layouts || is_honest,
                                        .values = !arguments->no_values};
 
     plan_draw(plan, seed, &faults);
     if (arguments->small_disks)
         plan_small_disks(plan, seed);
+    if (arguments->layouts)
+        plan_layouts(plan, seed);
     if (arguments->restorable)
         plan_restorable(plan, seed);
     else if (arguments->remove)
@@ -346,6 +352,7 @@ static bool set_flag(struct arguments *arguments, const char *argument)
         {"--remove", &arguments->remove},
         {"--restorable", &arguments->restorable},
         {"--small-disks", &arguments->small_disks},
+        {"--layouts", &arguments->layouts},
     };
 
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
@@ -457,9 +464,9 @@ int main(int argc, char **argv)
     int code = parse(argc, argv, &arguments);
     char program[4096]; /* As it is printed for replays. */
 
-    snprintf(program, sizeof(program), "%s%s%s%s", argv[0],
+    snprintf(program, sizeof(program), "%s%s%s%s%s", argv[0],
              arguments.retention ? " --retention" : "", arguments.restorable ? " --restorable" : "",
-             arguments.small_disks ? " --small-disks" : "");
+             arguments.small_disks ? " --small-disks" : "", arguments.layouts ? " --layouts" : "");
     for (uint64_t seed = arguments.from; code != EXIT_USAGE && seed <= arguments.to; seed++) {
         int result = run_seed(&arguments, program, seed, &sum, &agreement);
 

@@ -10,6 +10,7 @@ programs = {
   'encoding': {'joined': 'library'},
   'event': {'sources': vectors},
   'eviction': {'joined': 'library'},
+  'flow': {'sources': vectors},
   'frame': {'sources': vectors},
   'golden': {'sources': [vectors, files('golden.c')]},
   'golden_floors': {'sources': [vectors, files('golden.c')], 'wrap': ['random_bytes']},

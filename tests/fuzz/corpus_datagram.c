@@ -14,7 +14,7 @@
 #include "gossip/format/datagram.h"
 #include "gossip/state/digest.h"
 
-enum { KINDS = 8 + MESSAGE_TREE + 1, OF_EACH = 3, PROGRAM_MAX = 4096 };
+enum { KINDS = 8 + MESSAGE_KINDS, OF_EACH = 3, PROGRAM_MAX = 4096 };
 
 struct recorder {
     struct world *world;
@@ -169,6 +169,7 @@ int main(int argc, char **argv)
 {
     static const struct virtual_link link = {.latency_ms = 5, .jitter_ms = 35, .loss_ppm = 200000};
     struct world_options options = {.seed = 1, .nodes = 3, .crypto = WORLD_SODIUM};
+    static const uint8_t large[8000];
     struct recorder recorder = {0};
 
     if (argc != 2) {
@@ -183,6 +184,14 @@ int main(int argc, char **argv)
         world_tell(recorder.world, i % 3, i % 7 == 0 ? "an event with a longer text" : "event");
         world_run(recorder.world, 500);
     }
+    /* Acks and pieces, then reports. */
+    virtual_network_set_default(world_network(recorder.world),
+                                &(struct virtual_link){.latency_ms = 5, .size_max = 1000});
+    world_publish(recorder.world, 0, large, sizeof(large));
+    world_run(recorder.world, 60000);
+    world_cut(recorder.world, 1, 2);
+    world_cut(recorder.world, 2, 1);
+    world_run(recorder.world, 600000);
     world_destroy(recorder.world);
     write_by_hand(recorder.directory);
     write_trees(recorder.directory);

@@ -266,6 +266,7 @@ static void check_bounds(const struct gossip_node *node)
 {
     assert(node->held.count <= GOSSIP_PENDING_EVENTS && node->held.bytes <= GOSSIP_PENDING_BYTES);
     assert(node->runs.count <= GOSSIP_RUNS_HELD && node->runs.bytes <= GOSSIP_RUNS_BYTES);
+    assert(node->flows.bytes <= GOSSIP_FLOWS_BYTES);
     assert(node->peers.target_count <= TARGETS_MAX);
     assert(node->peers.count <= MEMBERS); /* Nobody else has a certificate. */
 }

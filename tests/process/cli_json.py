@@ -42,7 +42,7 @@ RUNNING = [
     ("peers", "", ["name key address state standing in_step heard_ms exchanges answered author "
                    "lacks lacks_since version"]),
     ("members", "", ["name key state self absent"] * 2),
-    ("wait", "received n1:1", ["dot received_by"]),
+    ("wait", "received n1:1", ["dot received_by indirect"]),
     ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor"]),
     ("status", "", ["node version cluster key author author_id epoch address boot clock read_only start "
                     "standing epochs cuts held peers strangers restorable datagrams counters budgets disk floor pruning renewals "
@@ -131,7 +131,7 @@ class JsonTest(CommandFixture):
         joined = gossip("join", "-", "--dir", self.path("n4"), "--name", "n4", "--json",
                         stdin=gossip("invite", "--dir", third).out)
         self.hold("init", [json.loads(joined.out)], ["node key cluster dir cluster_key"])
-        tried |= self.run_all([("leave", "", ["dot received_by"])], self.start(self.init("n5")).directory)
+        tried |= self.run_all([("leave", "", ["dot received_by indirect"])], self.start(self.init("n5")).directory)
         # The verbs that have --json and are tried elsewhere: what runs on, and what needs a fork.
         with_json = {verb for verb in re.findall(r"(?m)^## ([a-z-]+)$", (TREE / "docs/reference/cli.md").read_text(
             encoding="utf-8")) if "--json" in section_of_usage(verb)}

@@ -67,7 +67,7 @@ class RetentionFixture(CommandFixture):
         a = self.up("a", *options)
         b = self.up("b", *options, join=a)
         self.do("a", "put", "key", "value")
-        self.assertEqual(self.one("a", "wait", "received", "a:1"), {"dot": "a:1", "received_by": 1})
+        self.assertEqual(self.one("a", "wait", "received", "a:1"), {"dot": "a:1", "received_by": 1, "indirect": 0})
         return a, b
 
 
@@ -120,7 +120,7 @@ class RetentionTest(RetentionFixture):
             self.check(self.call("a", *words), NO, err="has left the cluster")
         self.assertEqual(self.request("a", "/readyz").read()[:5], b"left:")
         b = self.up("b", join=a)
-        self.assertEqual(self.one("a", "leave"), {"dot": "a:2", "received_by": 1})
+        self.assertEqual(self.one("a", "leave"), {"dot": "a:2", "received_by": 1, "indirect": 0})
         self.assertEqual(a.process.wait(PATIENCE), OK)
         self.check(self.call("a", "leave"), NO_NODE, err="has left already")
         b.wait_line("event=left node=a dot=a:2")

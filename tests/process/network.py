@@ -247,6 +247,98 @@ class NetworkTest(unittest.TestCase):
         for never in ("127.0.0.300:1", "name", "name:0", "a..b:1", "[fe80::1]:1"):
             two.gossip("node", "--listen", "127.0.0.1:7002", "--join", never, codes=(78,))
 
+    def test_name_lists_only_this_node(self):
+        one, two, _ = self.trio()
+        for node, address in (one, "127.0.1.1"), (two, "127.0.1.2"):
+            self.names({"ring": address})
+            node.start("--listen", address + ":7001", "--join", "ring:7001")
+            until(lambda node=node: "--join" not in node.gossip("peers"), "it finds itself")
+        self.await_agreement([one, two], ["127.0.1.1", "127.0.1.2"], 20)
+
+    def test_address_comes_late(self):
+        one = self.node("n1")
+        with open(one.log_path, "wb") as log:
+            one.process = subprocess.Popen([GOSSIP, "node", "--dir", one.directory, "--listen",
+                                            "10.9.0.1:7001"], stderr=log)
+        until(lambda: "this waits" in one.log(), "it says that it waits")
+        self.addresses(["10.9.0.1"])
+        one.gossip("wait", "up")
+        self.node("n2").gossip("node", "--listen", "10.9.0.2:7001", codes=(75,))
+
+    def test_only_a_cable(self):
+        system("ip", "link", "add", "cable1", "type", "veth", "peer", "name", "cable2")
+        self.addCleanup(system, "ip", "link", "delete", "cable1")
+        for end in "12":
+            system("ip", "link", "set", "cable" + end, "up")
+            system("ip", "address", "add", "fe80::%s/64" % end, "dev", "cable" + end, "nodad")
+        one, two, _ = self.trio()
+        one.start("--listen", ":7001")
+        two.start("--listen", "[fe80::2%cable2]:7002", "--join", "[fe80::1%cable2]:7001")
+        self.await_agreement([one, two], ["[fe80::1%cable2]", "[fe80::2%cable1]"], 20)
+        done = subprocess.run([GOSSIP, "invite", "--dir", one.directory], capture_output=True,
+                              text=True, check=True)
+        self.assertIn("no other machine can use this line", done.stderr)
+
+    def rules(self, *rules):
+        """Filters datagrams between the addresses of this machine."""
+        if not shutil.which("nft"):
+            self.skipTest("nft is not installed")
+        subprocess.run(["nft", "-f", "-"], text=True, check=True, input="table ip t {\n%s\n}\n" % "\n".join(rules))
+        self.addCleanup(system, "nft", "delete", "table", "ip", "t")
+
+    def test_published_port(self):
+        """n1 sees n2 at an address that n3 cannot reach. n2 cannot begin a talk with n3."""
+        self.rules("chain d { type nat hook output priority -100;",
+                   "  ip daddr 127.0.9.9 udp dport 8001 dnat to 127.0.1.2:7001; }",
+                   "chain f { type filter hook output priority -150;",
+                   "  ip saddr 127.0.1.3 ip daddr 127.0.1.2 drop",
+                   "  ip saddr 127.0.1.2 ip daddr 127.0.1.3 ct state new drop; }")
+        one, two, three = self.trio()
+        one.start("--listen", "127.0.1.1:7001")
+        two.start("--listen", "127.0.1.2:7001", "--join", "127.0.1.1:7001", "--advertise", "127.0.9.9:8001")
+        three.start("--listen", "127.0.1.3:7001", "--join", "127.0.1.1:7001")
+        until(lambda: ("n2", "127.0.9.9:8001", "alive") in
+              [(peer["name"], peer["address"], peer["state"]) for peer in three.peers()], "n3 meets n2")
+
+    def test_behind_a_hub(self):
+        self.rules("chain f { type filter hook output priority 0;",
+                   "  ip saddr . ip daddr { 127.0.1.2 . 127.0.1.3, 127.0.1.3 . 127.0.1.2 } drop; }")
+        one, two, three = self.trio()
+        key = os.path.join(one.directory, "cluster.key")
+        for number, node in enumerate((one, two, three), 1):
+            node.start("--listen", "127.0.1.%d:7001" % number, "--join", "127.0.1.1:7001", "--period", "100ms")
+        dot = two.gossip("publish", "x").strip()
+        self.assertEqual(json.loads(two.gossip("wait", "received", dot, "--by", "2", "--json")),
+                         {"dot": dot, "received_by": 2, "indirect": 1})
+        two.gossip("wait", "received", dot, "--by", "2", "--direct", "--timeout", "0", codes=(4,))
+        self.assertIn("1 heard through others", two.gossip("status"))
+        self.assertIn("no member", two.gossip("remove", "--cluster", key, "--silent-for", "1ms"))
+        two.stop()
+        two.gossip("renew", "node", "--cluster", key)
+        two.start("--listen", "127.0.1.2:7001", "--join", "127.0.1.1:7001", "--period", "100ms")
+        two.gossip("wait", "received", two.gossip("publish", "y").strip(), "--by", "2")
+        two.gossip("renew", "cluster", "--cluster", key)
+        three.stop()
+        until(lambda: "n3 is out" in two.gossip("remove", "--cluster", key, "--silent-for", "1s"), "n3 is removed")
+        one.stop()
+        until(lambda: all(peer["state"] != "alive" for peer in two.peers()), "n2 is alone")
+        two.gossip("remove", "--cluster", key, "--silent-for", "1ms", codes=(1,))
+
+    def test_guest_expires(self):
+        one = self.node("n1")
+        one.start("--listen", "127.0.0.1:7001", "--period", "100ms")
+        line = one.gossip("invite", "--expire-after", "2s").strip()
+        self.assertEqual(json.loads(one.gossip("invite", "--list", "--json"))["expire_after_ms"], 2000)
+        guest = self.node("n2")
+        shutil.rmtree(guest.directory)
+        guest.gossip("join", "--name", "n2", line)
+        guest.start("--listen", "127.0.0.1:7002", "--period", "100ms")
+        guest.gossip("wait", "received", guest.gossip("publish", "kept").strip())
+        guest.stop()
+        until(lambda: one.lines("expired"), "the guest is removed")
+        self.assertIn('"state":"evicted"', one.gossip("members", "--json"))
+        self.assertIn("kept", one.gossip("log"))
+
 
 def run_inside():
     """Starts this script anew, in namespaces of its own."""

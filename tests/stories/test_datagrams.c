@@ -463,7 +463,7 @@ static void altered_addresses(void **state)
 static struct wire *wire_recorded(uint64_t seed)
 {
     struct wire *wire = wire_create(seed, 0, 0);
-    unsigned kinds[FIRST_MESSAGE + MESSAGE_TREE + 1] = {0};
+    unsigned kinds[FIRST_MESSAGE + MESSAGE_KINDS] = {0};
 
     wire->all = calloc(RECORDED_MAX, sizeof(*wire->all));
     assert_non_null(wire->all);

@@ -732,30 +732,10 @@ static void lost_row_deletes_nothing(struct story *story)
     story_end(story);
 }
 
-struct trickle {
-    struct world *world;
-    uint64_t next_ms;
-};
-
-/* Lets a chunk of n1 pass every five seconds. */
-static bool drop_most_chunks(void *context, unsigned from, unsigned to,
-                             const struct gossip_datagram *datagram)
-{
-    struct trickle *trickle = context;
-
-    if (from != 0 || to != 2 || datagram->size < 1000)
-        return false;
-    if (world_now(trickle->world) < trickle->next_ms)
-        return true;
-    trickle->next_ms = world_now(trickle->world) + 5 * STORY_SECOND_MS;
-    return false;
-}
-
 /* The floor of n1 takes over 20 minutes. n2 gets its turn before; without n2, n1 gets more time. */
 static void slow_giver(struct story *story)
 {
     struct world *world = begin(story, 2);
-    struct trickle trickle = {.world = world};
     bool has_choice = story->seed % 2 == 0;
 
     put_numbered(world, 0, 0, 200000);
@@ -764,7 +744,7 @@ static void slow_giver(struct story *story)
     prunes_all(world, 0);
     prunes_all(world, 1);
     world_isolate(world, 1);
-    world_set_tap(world, drop_most_chunks, &trickle);
+    world_gossip(world, 0)->node->flows.rate_max = 230; /* A chunk in five seconds. */
     world_add(world);
     settle(world);
     if (has_choice)

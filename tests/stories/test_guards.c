@@ -262,7 +262,8 @@ static void test_one_member_at_its_worst(void **state)
         /* What is done, for each thing that it does. */
         assert_in_range(with.forged, 0, NODES * (AT_ONCE + MINUTES + 1) * SEALS_A_MINUTE);
         assert_in_range(excess(with.verified, without.verified), 0, 5 * with.deeds);
-        assert_in_range(with.sent - without.sent, 0, 3 * with.deeds);
+        /* Three datagrams, and an ack for every second part among them. */
+        assert_in_range(with.sent - without.sent, 0, 4 * with.deeds);
         /* An event that a node has stored may also have come along with an honest one. */
         assert_in_range(with.sent_bytes - without.sent_bytes, 0,
                         1500 * with.deeds +

@@ -23,7 +23,7 @@ enum {
     CUT_MS = 2 * STORY_MINUTE_MS,
     EVENTS = 10, /* A cluster writes so many, one every ten seconds. */
     EVENT_MS = 10 * STORY_SECOND_MS,
-    KINDS = MESSAGE_RELAY_AGREE + 1,
+    KINDS = MESSAGE_KINDS,
 };
 
 /* ---- What a peer has said. ---- */
@@ -415,7 +415,8 @@ static void in_a_mesh(struct story *story)
     assert_int_equal(wire.counts[MESSAGE_SPREAD], 0);
     for (unsigned i = 0; i < KINDS; i++)
         sum += wire.counts[i];
-    assert_true(sum <= EVENTS * 100);
+    assert_int_equal(sum, wire.counts[MESSAGE_PART] + wire.counts[MESSAGE_DIGEST]);
+    assert_true(sum <= EVENTS * 110); /* 95 to 107 with 80 seeds. */
     end(story);
 }
 

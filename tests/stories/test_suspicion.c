@@ -110,8 +110,9 @@ static bool pass(void *context, unsigned from, unsigned to, const struct gossip_
     (void)context;
     if (from == 0 && to == 1 && deafness.exchanges > 0)
         deafness.exchanges--;
-    /* In an idle cluster nothing else is as small: a digest has a signature. */
-    if (from == 0 && to != 1 && datagram->size < GOSSIP_BOX_HEADER_SIZE + GOSSIP_SIGNATURE_SIZE)
+    /* A kind, and one field with one id. */
+    if (from == 0 && to != 1 &&
+        datagram->size == GOSSIP_BOX_HEADER_SIZE + GOSSIP_BOX_TAG_SIZE + 3 + GOSSIP_ID_SIZE)
         deafness.asked++;
     return from == 1 && to == 0 && deafness.exchanges > 0;
 }

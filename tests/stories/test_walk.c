@@ -20,7 +20,7 @@
 #include "gossip/base/splitmix.h"
 #include "gossip/sync/walk.h"
 
-enum { NODES = 2, LATENCY_MS = 10, KINDS = 16 };
+enum { NODES = 2, LATENCY_MS = 10, KINDS = MESSAGE_KINDS };
 
 static struct gossip_node *inside(struct world *world, unsigned node)
 {

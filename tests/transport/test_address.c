@@ -129,6 +129,10 @@ static void test_text_both_ways(void **state)
         {"[0:0:0:0:0:0:0:1]:7001", "[::1]:7001"},
         {"[2001:DB8::A]:7001", "[2001:db8::a]:7001"},
         {"[fe80::1]:7001", "[fe80::1]:7001"},
+        {"[fe80::1%lo]:7001", "[fe80::1%lo]:7001"},
+        {"[fe80::1%1]:7001", "[fe80::1%lo]:7001"},
+        {"[fe80::ffff:ffff:ffff:ffff%4000000000]:65535",
+         "[fe80::ffff:ffff:ffff:ffff%4000000000]:65535"},
         {"[ffff:ffff:ffff:ffff:ffff:ffff:255.255.255.255]:65535",
          "[ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff]:65535"},
     };

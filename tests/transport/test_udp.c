@@ -42,7 +42,8 @@ static void test_malformed_is_invalid(void **state)
         "127.1:7001",
         "127.0.0.300:1",
         "[fe80::1]:7001",
-        "[fe80::1%lo]:7001",
+        "[fe80::1%]:7001",
+        "[2001:db8::1%lo]:7001",
         "a\x1b[31m b:7001",
         "two\nlines:7001",
     };

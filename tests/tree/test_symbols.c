@@ -123,6 +123,7 @@ static const struct symbol {
     SYMBOL(gossip_publish_once),
     SYMBOL(gossip_publish_with),
     SYMBOL(gossip_received_by),
+    SYMBOL(gossip_received_directly_by),
     SYMBOL(gossip_recover),
     SYMBOL(gossip_relation),
     SYMBOL(gossip_relation_name),

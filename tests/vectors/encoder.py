@@ -1207,6 +1207,32 @@ shown to her in hashes_boot.
     return file
 
 
+def ack(asks, request, greatest, arrived, size=16):
+    bits = sum(1 << greatest - counter for counter in arrived)
+    return bytes([asks]) + u64(request) + u64(greatest) + bits.to_bytes(size, "little")
+
+
+def flow_file():
+    file = File(
+        """
+An ack of the boxes 1000, 999, 991 and 873 that asks for one in return; a message in three pieces; a roster,
+and an item that names the roster's last two authors, one of them at another seq, plain and packed.
+"""
+    )
+    file.put("ack", ack(1, 0x1122334455667788, 1000, [1000, 999, 991, 873]))
+    message = bytes(i % 251 for i in range(1100))
+    file.put("message", message)
+    for i in range(3):
+        file.put(f"piece_{i}", bytes([i, 3]) + u16(1100) + message[1100 * i // 3 : 1100 * (i + 1) // 3])
+    a, b, c = (bytes([byte]) * 16 for byte in (0xC0, 0xB0, 0xA0))
+    file.put("roster", a + varint(5) + b + varint(300) + c + varint(7))
+    file.put("item", b"head" + c + u64(7) + b + u64(299) + b"end")
+    stretches = varint(2) + varint(1) + varint(0)
+    exceptions = varint(2) + varint(299) + varint(0)
+    file.put("packed", bytes([3]) + varint(2 * 4 + 1) + b"head" + stretches + exceptions + varint(2 * 3) + b"end")
+    return file
+
+
 def branch_message(author, seq, last):
     links = b"".join(link_of(event) for event in author.events[seq - 1 : last])
     return (
@@ -1500,6 +1526,7 @@ FILES = {
     "event": event_file,
     "eviction": eviction_file,
     "floor": floor_file,
+    "flow": flow_file,
     "hello": hello_file,
     "identity": identity_file,
     "message": message_file,

@@ -12,6 +12,8 @@
 #include "cmd/server/node/inviter.h"
 #include "cmd/server/node/own_addresses.h"
 #include "gossip/base/hex.h"
+#include "gossip/format/certificate.h"
+#include "gossip/membership.h"
 #include "transport/address.h"
 
 enum { FOR_MS = 3600 * 1000, OWN_ADDRESSES_MAX = 64, NAMED_ADDRESSES_MAX = 10, NOTICE_SIZE = 400 };
@@ -76,6 +78,7 @@ static void add_invitation(const struct invitation *invitation, bool plain, stru
 {
     const char *state = invite_outcome_name(book_state(invitation, wall_ms()));
     const char *rights = rights_text(invitation->rights);
+    uint64_t expiry_ms = rights_expiry_ms(invitation->rights);
     char id[2 * INVITE_ID_SIZE + 1];
 
     hex_write(invitation->id, INVITE_ID_SIZE, id);
@@ -83,6 +86,8 @@ static void add_invitation(const struct invitation *invitation, bool plain, stru
         text_print(text, "%s  %-7s  %5" PRIu32 "  %5" PRIu32 "  %-11s  ", id, state,
                    invitation->uses, invitation->used, rights);
         text_add_time(text, invitation->until_ms);
+        if (expiry_ms != 0)
+            text_print(text, "  (members expire after %" PRIu64 " s)", expiry_ms / 1000);
         text_add(text, "\n");
         return;
     }
@@ -92,6 +97,8 @@ static void add_invitation(const struct invitation *invitation, bool plain, stru
     json_put_number(text, "used", invitation->used);
     json_put_string(text, "rights", rights);
     json_put_time(text, "until", invitation->until_ms);
+    if (expiry_ms != 0)
+        json_put_number(text, "expire_after_ms", expiry_ms);
 }
 
 static void answer_list(const struct invitation *invitations, size_t count, bool plain,
@@ -153,6 +160,13 @@ static void find_addresses(struct gossip_transport *transport, struct invite_lin
 
     transport->ops->address(transport, &bound);
     count = own_addresses_of(&bound, addresses, OWN_ADDRESSES_MAX);
+    if (address_is_link_local(&addresses[0]) ||
+        (address_is_loopback(&addresses[0]) && !address_is_loopback(&bound)))
+        text_add(
+            ret_notice,
+            "no other machine can use this line: this one has no address that reaches beyond a "
+            "link; over a cable, add --address '[fe80::...%IF]:PORT' with this machine's address "
+            "and the interface of the other machine");
     for (size_t i = 0; i < count; i++) {
         bool is_first_ipv6 =
             i > 0 && address_is_ipv4(&addresses[i - 1]) && !address_is_ipv4(&addresses[i]);
@@ -183,6 +197,8 @@ static bool read_terms(const struct api_request *request, struct invitation *inv
     else if (rights && !rights_read(rights, &invitation->rights))
         api_answer_error(response, 400, EXIT_USAGE, "the rights are not known",
                          "write admit, evict or admit,evict");
+    invitation->rights |=
+        GOSSIP_EXPIRE_AFTER((api_number(request, "expire_after_ms", 0) + 999) / 1000);
     invitation->uses = (uint32_t)api_number(request, "uses", 1);
     invitation->made_ms = wall_ms();
     invitation->until_ms = invitation->made_ms + api_number(request, "for_ms", FOR_MS);
@@ -240,9 +256,17 @@ void api_handle_invite(struct api *api, const struct view *view, const struct ap
     memcpy(line.cluster, gossip_identity_cluster(view->identity), sizeof(line.cluster));
     memcpy(line.inviter, gossip_identity_key(view->identity), sizeof(line.inviter));
     memcpy(line.secret, invitation.secret, sizeof(line.secret));
-    if (addresses)
-        snprintf(line.addresses, sizeof(line.addresses), "%s", addresses);
+    if (addresses || api->options.advertise)
+        snprintf(line.addresses, sizeof(line.addresses), "%s",
+                 addresses ? addresses : api->options.advertise);
     else
         find_addresses(view->transport, &line, &response->notice);
+    if (rights_expiry_ms(invitation.rights) != 0 &&
+        !inviter_may_remove(api->options.inviter, view->gossip))
+        text_print(
+            &response->notice,
+            "%sthis node cannot remove members that have expired: some node needs the right to "
+            "evict, or cluster.key in its directory",
+            response->notice.size > 0 ? "; " : "");
     answer_line(&line, &invitation, request->plain, response);
 }

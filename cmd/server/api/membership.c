@@ -2,12 +2,14 @@
 #include "cmd/server/api/state.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/answers/json.h"
 #include "cmd/answers/members.h"
 #include "cmd/answers/plain.h"
 #include "cmd/base/full_disk.h"
+#include "gossip/library/expiry.h"
 #include "gossip/library/service.h"
 
 static void answer_refusal(struct api_response *response, int error)
@@ -217,7 +219,7 @@ static void remove_members(const struct view *view, const uint8_t *keys, size_t 
                            const struct gossip_cluster *cluster, bool plain,
                            struct api_response *response)
 {
-    int error = gossip_remove(view->gossip, keys, count, cluster);
+    int error = count == 0 ? GOSSIP_OK : gossip_remove(view->gossip, keys, count, cluster);
 
     if (error >= 0)
         error = service_save(view->gossip);
@@ -228,21 +230,70 @@ static void remove_members(const struct view *view, const uint8_t *keys, size_t 
     for (size_t i = 0; plain && i < count; i++)
         text_print(&response->body, "%s is out of the cluster; what members have of it stays\n",
                    members_name(view, keys + i * GOSSIP_KEY_SIZE));
+    if (plain && count == 0)
+        text_add(&response->body, "no member has been silent for so long\n");
     if (!plain)
         json_removed(view, keys, count, error == GOSSIP_ERR_EXISTS, &response->body);
     notice_old(view, "removals, and keeps events for a removed member", response);
     api_answer(response, plain);
 }
 
+/* Returns false if it has answered with an error. */
+static bool find_silent(const struct view *view, const struct api_request *request,
+                        const struct gossip_cluster *cluster, struct text *ret_keys,
+                        struct api_response *response)
+{
+    bool force = api_is_set(request, "force");
+    struct writer keys = {0};
+    int error = remove_check(view->gossip, gossip_identity_key(view->identity), cluster);
+
+    if (error >= 0)
+        error = expiry_find_silent(view->gossip, api_number(request, "silent_for_ms", 0), &keys);
+    if (api_argument(request, "name"))
+        api_answer_error(response, 400, EXIT_USAGE, "names and a time of silence are both given",
+                         "give one of them");
+    else if (!view->transport)
+        api_answer_error(response, 503, EXIT_NO_NODE,
+                         "no node is running, and only a running one knows who is silent",
+                         "start it with `gossip node`, or name the members");
+    else if (error == GOSSIP_ERR_NOT_FOUND)
+        api_answer_error(response, 503, EXIT_TIMED_OUT,
+                         "not all neighbours have told whom they hear; nothing was changed",
+                         "try again");
+    else if (error == GOSSIP_ERR_OLD && !force)
+        api_answer_error(response, 409, EXIT_NO,
+                         "a neighbour before 0.3.0 cannot tell whom it hears; nothing was changed",
+                         "upgrade it, or name the members; if this node hears every member that "
+                         "runs, add --force");
+    else if (error < 0 && error != GOSSIP_ERR_OLD)
+        answer_refusal(response, error);
+    else if (keys.size > 0 && !force && !expiry_hears_most(view->gossip->node))
+        api_answer_error(response, 409, EXIT_NO,
+                         "half of the members or more are silent, so this node may be cut off; "
+                         "nothing was changed",
+                         "look at `gossip peers`; if they are gone for good, add --force");
+    else if (keys.size > 0)
+        text_add_bytes(ret_keys, keys.data, keys.size);
+    if (ret_keys->failed)
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+    free(keys.data);
+    return response->status == 0;
+}
+
 void api_handle_remove(struct api *api, const struct view *view, const struct api_request *request,
                        struct api_response *response)
 {
+    bool is_by_time = api_argument(request, "silent_for_ms") != NULL;
     struct gossip_cluster *cluster = NULL;
     struct text keys = {0};
 
     (void)api;
-    if (read_victims(view, request, &keys, response) &&
-        api_read_cluster(request, &cluster, response))
+    if (!is_by_time && !api_argument(request, "name"))
+        api_answer_error(response, 400, EXIT_USAGE, "the argument name is missing",
+                         "ask as /v1/remove?name=n2,n3 or /v1/remove?silent_for_ms=86400000");
+    else if ((is_by_time || read_victims(view, request, &keys, response)) &&
+             api_read_cluster(request, &cluster, response) &&
+             (!is_by_time || find_silent(view, request, cluster, &keys, response)))
         remove_members(view, (const uint8_t *)keys.data, keys.size / GOSSIP_KEY_SIZE, cluster,
                        request->plain, response);
     gossip_cluster_destroy(cluster);

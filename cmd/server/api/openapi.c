@@ -56,7 +56,7 @@ static const struct {
     {"Proof", "{proof:string,dot:string,key:string,epoch:string,author_id:string,seq:integer,"
               "cut:integer,a:string,b:string,held:string|null,contested:integer}"},
     {"Invitation", "{invitation?:string,address?:string,id:string,state:string,uses:integer,"
-                   "used:integer,rights:string,until:string}"},
+                   "used:integer,rights:string,until:string,expire_after_ms?:integer}"},
 };
 
 /* The first of marks that is not within brackets, or the end of the shape. */

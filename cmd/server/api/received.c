@@ -10,10 +10,19 @@
 
 enum { NAMED_MAX = 3 };
 
+/* The members among the receipts of which only a neighbour has told. */
+static uint64_t count_indirect(const struct view *view, const struct api_wait *wait)
+{
+    int count = gossip_received_by(view->gossip, wait->dot);
+
+    return count < 0 ? 0 : (uint64_t)(count - gossip_received_directly_by(view->gossip, wait->dot));
+}
+
 /* An event that has not arrived here, or no longer counts, has no receipts. */
 static uint64_t count_receipts(const struct view *view, const struct api_wait *wait)
 {
-    int count = gossip_received_by(view->gossip, wait->dot);
+    int count = (wait->is_direct ? gossip_received_directly_by : gossip_received_by)(view->gossip,
+                                                                                     wait->dot);
 
     return count < 0 ? 0 : (uint64_t)count;
 }
@@ -49,7 +58,8 @@ static void answer_received(const struct view *view, const struct api_wait *wait
         add_receipts(view, wait, &response->body);
         text_add(&response->body, "\n");
     } else {
-        json_received(view->names, wait->dot, count_receipts(view, wait), &response->body);
+        json_received(view->names, wait->dot, count_receipts(view, wait),
+                      wait->is_direct ? 0 : count_indirect(view, wait), &response->body);
     }
     api_answer(response, wait->plain);
 }
@@ -66,7 +76,8 @@ static void explain_received(const struct view *view, const struct api_wait *wai
         text_print(ret_text, " (this node knows of only %zu)", count_others(view));
     for (size_t i = 0; view_member(view, i, &member); i++) {
         if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE ||
-            (member.has && gossip_vclock_covers_dot(member.has, wait->dot.author, wait->dot.seq)))
+            (member.has && !(wait->is_direct && member.is_reported) &&
+             gossip_vclock_covers_dot(member.has, wait->dot.author, wait->dot.seq)))
             continue;
         if (named++ < NAMED_MAX)
             text_print(ret_text, "%s %s", named == 1 ? ": no receipt from" : ",", member.name);
@@ -94,6 +105,7 @@ bool api_await_received(const struct view *view, const struct api_request *reque
         return false;
     }
     wait->by = api_number(request, "by", 1);
+    wait->is_direct = api_is_set(request, "direct");
     wait->condition = &received;
     gossip_members_ask(view->gossip);
     return true;
@@ -146,6 +158,7 @@ bool api_await_left(const struct view *view, struct api_wait *wait, struct api_r
     }
     wait->dot = (struct gossip_dot){author, gossip_vclock_get(gossip_clock(view->gossip), author)};
     wait->by = 1;
+    wait->is_direct = true;
     wait->condition = &left;
     gossip_members_ask(view->gossip);
     return true;

@@ -97,7 +97,7 @@ void api_handle_renew(struct api *api, const struct view *view, const struct api
         else
             json_count("renewals", gossip_generation(view->gossip), &response->body);
         if (!api_is_set(request, "check") &&
-            members_add_names(view, members_is_unheard, NULL, &response->notice) > 0)
+            members_add_names(view, members_is_out_of_reach, NULL, &response->notice) > 0)
             text_add(&response->notice,
                      ": no answer, so the old key still admits there until the renewal arrives");
         api_answer(response, request->plain);

@@ -4,6 +4,7 @@
 #include "cmd/answers/log_search.h"
 #include "cmd/server/api/wait.h"
 #include "cmd/server/invite/book.h"
+#include "gossip/format/certificate.h"
 
 /* clang-format off */
 #define TAKES(...)            (const struct route_parameter[]){__VA_ARGS__, {.name = NULL}}
@@ -80,8 +81,9 @@ const struct route routes[] = {
                          TEXT("clock", "a token: wait for all its events"),
                          TEXT("dot", "the event that is to be received"),
                          COUNT("by", "by how many other members (1)"),
+                         FLAG("direct", "count no member that only a neighbour reports on"),
                          TIMEOUT("how long to wait (60000)")),
-     .answer = "{in_step:integer}|NodeClock|{dot:string,received_by:integer}",
+     .answer = "{in_step:integer}|NodeClock|{dot:string,received_by:integer,indirect:integer}",
      .handle = api_handle_wait},
     {ROUTE("GET", "/v1/clock", "clock", "The node's clock."),
      .parameters = TAKES(FLAG("token", "also as a token")),
@@ -129,6 +131,8 @@ const struct route routes[] = {
     {ROUTE("POST", "/v1/invitations", "invite", "Makes an invitation."),
      .parameters = TAKES(TYPED(COUNT, "uses", "how many nodes it admits (1)", INVITE_USES_MAX),
                          TYPED(TIME, "for_ms", "how long it is valid (1h)", INVITE_FOR_MAX_MS),
+                         TYPED(TIME, "expire_after_ms", "remove its members after so long a silence",
+                               EXPIRY_MAX_S * UINT64_C(1000)),
                          TEXT("rights", "admit, evict or admit,evict"),
                          TEXT("address", "where others reach this node, with commas")),
      .body = CLUSTER_KEY, .answer = "Invitation", .handle = api_handle_invite},
@@ -148,8 +152,9 @@ const struct route routes[] = {
                "repeated:boolean}|{alive:integer}",
      .handle = api_handle_evict},
     {ROUTE("POST", "/v1/remove", "remove", "Removes members, and takes nothing back."),
-     .parameters = TAKES(NEEDED("name", "members, with commas between them"),
-                         FLAG("force", "also this node itself")),
+     .parameters = TAKES(TEXT("name", "members, with commas between them"),
+                         TYPED(TIME, "silent_for_ms", "or all that no node has heard for so long", 0),
+                         FLAG("force", "also this node itself, or if it hears few members")),
      .body = CLUSTER_KEY,
      .answer = "{removed:[{name:string,key:string}],too_old:[string],repeated:boolean}",
      .handle = api_handle_remove},

@@ -28,6 +28,7 @@ struct api_wait {
     struct token token;    /* The clock to wait for. */
     struct gossip_dot dot; /* The event that others are to have, */
     uint64_t by;           /* and how many of them. */
+    bool is_direct;        /* A neighbour's report does not count. */
     bool plain;
 };
 

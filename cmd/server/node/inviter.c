@@ -152,6 +152,33 @@ static int choose_signer(const struct inviter *inviter, const struct gossip *gos
     return own == GOSSIP_ERR_PERMISSION && error != GOSSIP_ERR_NOT_FOUND ? error : own;
 }
 
+static struct gossip_cluster *read_cluster(void *inviter)
+{
+    char *path = directory_file(((struct inviter *)inviter)->book.directory, DIRECTORY_CLUSTER);
+    struct gossip_cluster *cluster = NULL;
+    struct complaint complaint;
+
+    (void)node_files_cluster(path, false, &complaint, &cluster); /* Most nodes have none. */
+    free(path);
+    return cluster;
+}
+
+void inviter_lend_key(struct inviter *inviter, struct gossip *gossip)
+{
+    gossip->key_reader.read = read_cluster;
+    gossip->key_reader.context = inviter;
+}
+
+bool inviter_may_remove(struct inviter *inviter, const struct gossip *gossip)
+{
+    const uint8_t *key = gossip_identity_key(inviter->identity);
+    struct gossip_cluster *cluster = read_cluster(inviter);
+    bool may = remove_check(gossip, key, NULL) >= 0 || remove_check(gossip, key, cluster) >= 0;
+
+    gossip_cluster_destroy(cluster);
+    return may;
+}
+
 int inviter_prepare(struct inviter *inviter, const struct gossip *gossip,
                     const struct invitation *invitation, struct gossip_cluster *given)
 {

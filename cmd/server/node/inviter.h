@@ -24,6 +24,10 @@ struct invite_book *inviter_book(struct inviter *inviter);
 int inviter_prepare(struct inviter *inviter, const struct gossip *gossip,
                     const struct invitation *invitation, struct gossip_cluster *given);
 
+/* Lets the node remove members that have expired with cluster.key, if that is in the directory. */
+void inviter_lend_key(struct inviter *inviter, struct gossip *gossip);
+bool inviter_may_remove(struct inviter *inviter, const struct gossip *gossip);
+
 /* Answers the requests that have come. Call it after each gossip_run(), and after
  * inviter_timeout_ms() at the latest; -1: no limit. It may run the gossip. */
 void inviter_run(struct inviter *inviter, struct gossip *gossip, struct log *log);

@@ -21,6 +21,8 @@ enum {
      * expect after a move. */
     LOOKUP_MS = 1000,
     LOOKUP_MAX_MS = 4000,
+    /* A name whose node answers may come to list more, as one name for all members does. */
+    ANSWERED_MS = 30000,
     /* After this machine has moved to another network, look up all names for so long: peers still
      * count as alive though we may no longer reach them. */
     MOVED_MS = 60000,
@@ -36,6 +38,8 @@ struct join {
     size_t count;
     bool is_asked; /* A look-up is running. */
     uint64_t due_ms;
+    uint64_t found_ms; /* When the last look-up ended. */
+    bool has_other;    /* Another node than this one answers. */
     uint64_t interval_ms;
     char trouble[RESOLVER_EXPLANATION_SIZE]; /* The last error that the log has shown. */
     bool is_answered;
@@ -126,6 +130,7 @@ static void take_answers(struct joins *joins, struct log *log)
         struct join *join = &joins->items[answer.number];
 
         join->is_asked = false;
+        join->found_ms = now_ms();
         join->due_ms = now_ms() + join->interval_ms;
         if (join->interval_ms < LOOKUP_MAX_MS)
             join->interval_ms *= 2;
@@ -147,30 +152,42 @@ static void ask(struct joins *joins, struct join *join)
         join->due_ms = now_ms() + LOOKUP_MAX_MS; /* No memory or no thread now. */
 }
 
-static void look_up_due(struct joins *joins)
+static uint64_t look_up_ms(const struct joins *joins, const struct join *join)
 {
     bool has_moved = joins->has_moved && now_ms() - joins->moved_ms < MOVED_MS;
 
-    for (size_t i = 0; i < joins->count; i++) {
-        struct join *join = &joins->items[i];
+    if (!join->is_name || join->is_asked)
+        return UINT64_MAX;
+    return join->has_other && !has_moved && join->found_ms + ANSWERED_MS > join->due_ms
+               ? join->found_ms + ANSWERED_MS
+               : join->due_ms;
+}
 
-        if (join->is_name && !join->is_asked && (!join->is_answered || has_moved) &&
-            join->due_ms <= now_ms())
-            ask(joins, join);
+static void look_up_due(struct joins *joins)
+{
+    for (size_t i = 0; i < joins->count; i++) {
+        if (look_up_ms(joins, &joins->items[i]) <= now_ms())
+            ask(joins, &joins->items[i]);
     }
 }
 
 /* ---- Does a node answer? ---- */
 
-static bool answers_now(const struct join *join, const struct gossip *gossip)
+static bool has_state(const struct join *join, const struct gossip *gossip,
+                      enum gossip_join_state state)
 {
     struct gossip_join found;
 
     for (size_t i = 0; gossip_join(gossip, i, &found) == GOSSIP_OK; i++)
-        if ((found.state == GOSSIP_JOIN_ANSWERED || found.state == GOSSIP_JOIN_SELF) &&
-            has_address(join, &found.address))
+        if (found.state == state && has_address(join, &found.address))
             return true;
     return false;
+}
+
+static bool answers_now(const struct join *join, const struct gossip *gossip)
+{
+    return has_state(join, gossip, GOSSIP_JOIN_ANSWERED) ||
+           has_state(join, gossip, GOSSIP_JOIN_SELF);
 }
 
 static void look_for_answers(struct joins *joins, const struct gossip *gossip)
@@ -185,6 +202,7 @@ static void look_for_answers(struct joins *joins, const struct gossip *gossip)
             join->interval_ms = LOOKUP_MS;
         }
         join->is_answered = is_answered;
+        join->has_other = has_state(join, gossip, GOSSIP_JOIN_ANSWERED);
         if (is_answered)
             join->reason = "the node there no longer answers";
         join->is_told = join->is_told || is_answered;
@@ -206,16 +224,6 @@ static bool is_out_of_family(const struct join *join, struct gossip_transport *t
     return true;
 }
 
-static bool is_foreign(const struct join *join, const struct gossip *gossip)
-{
-    struct gossip_join found;
-
-    for (size_t i = 0; gossip_join(gossip, i, &found) == GOSSIP_OK; i++)
-        if (found.state == GOSSIP_JOIN_FOREIGN && has_address(join, &found.address))
-            return true;
-    return false;
-}
-
 /* Nodes of another cluster usually do not answer. So we guess the likely cause
  * from what else we know. */
 static void tell_alone(struct join *join, const struct gossip *gossip,
@@ -231,7 +239,7 @@ static void tell_alone(struct join *join, const struct gossip *gossip,
     if (is_out_of_family(join, transport)) {
         reason = "one address is IPv4 and the other IPv6";
         next = "listen on :PORT for both, or join an address of the same kind";
-    } else if (is_foreign(join, gossip)) {
+    } else if (has_state(join, gossip, GOSSIP_JOIN_FOREIGN)) {
         reason = "a node of another cluster is there";
         next = forgotten;
     } else if (gossip_peer_count(gossip) == 0) {
@@ -301,15 +309,13 @@ int joins_run(struct joins *joins, bool is_ready, struct gossip *gossip,
 int joins_timeout_ms(const struct joins *joins)
 {
     uint64_t now = now_ms();
-    bool has_moved = joins->has_moved && now - joins->moved_ms < MOVED_MS;
     uint64_t due = UINT64_MAX;
 
     for (size_t i = 0; i < joins->count; i++) {
         const struct join *join = &joins->items[i];
 
-        if (join->is_name && !join->is_asked && (!join->is_answered || has_moved) &&
-            join->due_ms < due)
-            due = join->due_ms;
+        if (look_up_ms(joins, join) < due)
+            due = look_up_ms(joins, join);
         if (!join->is_told && join->count > 0 && join->alone_ms + ALONE_MS < due)
             due = join->alone_ms + ALONE_MS;
     }

@@ -51,6 +51,7 @@ static const struct message_row messages[MESSAGES] = {
     [MESSAGE_LIMIT_PRUNES] = {"limit-prunes", LEVEL_WARN, &all, BIT(COUNT) | BIT(NEXT), 0},
     [MESSAGE_LIMIT_REACHED] = {"limit-reached", LEVEL_ERROR, &all, BIT(NEXT), 0},
     [MESSAGE_CLOCK_JUMPED] = {"clock-jumped", LEVEL_WARN, &few, BIT(AHEAD_MS) | BIT(NEXT), 0},
+    [MESSAGE_EXPIRED] = {"expired", LEVEL_INFO, &few, BIT(COUNT), 0},
     [MESSAGE_NO_MEMORY] = {"no-memory", LEVEL_WARN, &few, 0, 0},
     [MESSAGE_STORE_SET_BACK] = {"store-set-back", LEVEL_WARN, &all, BIT(EVIDENCE),
                                 BIT(DOT) | BIT(NEXT)},
@@ -149,6 +150,8 @@ enum message message_of_notice(enum gossip_notice_kind kind)
         return MESSAGE_LIMIT_REACHED;
     case GOSSIP_NOTICE_CLOCK_JUMPED:
         return MESSAGE_CLOCK_JUMPED;
+    case GOSSIP_NOTICE_EXPIRED:
+        return MESSAGE_EXPIRED;
     case GOSSIP_NOTICE_NO_MEMORY:
         return MESSAGE_NO_MEMORY;
     case GOSSIP_NOTICE_LOST:

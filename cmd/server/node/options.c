@@ -154,6 +154,9 @@ static void read_option(struct command_line *line, int option, struct node_optio
     case 'L':
         options->listen = optarg;
         break;
+    case 'V':
+        options->advertise = optarg;
+        break;
     case 'J':
         read_joins(line, options);
         break;
@@ -189,6 +192,12 @@ static void read_option(struct command_line *line, int option, struct node_optio
             line, "--store-max",
             (struct command_range){MEASURE_SIZE, 1, GOSSIP_STORE_MAX_LEAST, UNITS_MAX},
             &options->store_max);
+        break;
+    case 'U':
+        command_line_read_amount(
+            line, "--rate-max",
+            (struct command_range){MEASURE_RATE, 1, GOSSIP_RATE_LEAST, UNITS_MAX},
+            &options->rate_max);
         break;
     case 'S':
         if (amount_read_time(line, "--absent-after", &options->absent_ms) &&
@@ -258,6 +267,12 @@ const struct command_option node_option_table[] = {
      .id = 'J',
      .value = "ADDR:PORT",
      .text = "a node to contact, by address or name; may be repeated"},
+    {.name = "advertise",
+     .id = 'V',
+     .is_newer = true,
+     .value = "ADDR:PORT",
+     .text = "where others reach this node, if some see it at another address, as behind a "
+             "published port"},
     {.name = "period",
      .id = 'P',
      .value = "TIME",
@@ -296,6 +311,12 @@ const struct command_option node_option_table[] = {
      .value = "SIZE",
      .text = "the most that the node's files may take, from 4MiB; near it the oldest events are "
              "pruned, whatever would keep them, but never a value or the only copy (any size)"},
+    {.name = "rate-max",
+     .id = 'U',
+     .is_newer = true,
+     .value = "SPEED",
+     .text = "send events and values no faster, to all nodes together, such as 100kB/s or 1Mbit/s "
+             "(what the links carry)"},
     {.name = "absent-after",
      .id = 'S',
      .is_newer = true,

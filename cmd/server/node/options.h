@@ -20,7 +20,9 @@ struct node_options {
     uint32_t alone_after_ms;
     uint64_t absent_ms; /* 0: use the default. */
     struct gossip_retention keep;
-    uint64_t store_max; /* 0: any size. */
+    uint64_t store_max;    /* 0: any size. */
+    const char *advertise; /* NULL: none. */
+    uint64_t rate_max;     /* 0: any rate. */
     enum gossip_peer_choice choice;
     bool is_restorable;
     bool has_http;

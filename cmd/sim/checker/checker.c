@@ -75,6 +75,7 @@ void checker_destroy(struct checker *checker)
 {
     if (checker == NULL)
         return;
+    path_drop_pieces(&checker->path);
     for (unsigned i = 0; i < checker->node_max; i++) {
         struct node_record *node = &checker->nodes[i];
 

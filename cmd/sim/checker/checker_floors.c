@@ -179,6 +179,7 @@ static void check_pruned(struct checker *checker, unsigned number)
         if (node->deliveries[i] == HISTORY_NONE)
             continue;
         event = &checker->history.events[node->deliveries[i]];
+        event->has_met_limit = event->has_met_limit || checker->is_forced;
         newer.bytes += event->size + overhead_most(event->size);
         if (event->wall_ms < newer.oldest_ms)
             newer.oldest_ms = event->wall_ms;
@@ -385,9 +386,8 @@ bool checker_may_lack(const struct checker *checker, unsigned number,
     for (size_t i = 0; i < history->event_count; i++) {
         const struct history_event *other = &history->events[i];
 
-        /* A limit drops a replaced value before it prunes the write that replaces it. */
-        if ((other->is_pruned || checker->stats.pruned_by_limit > 0) &&
-            history_is_contested(history, other->author, other->seq) &&
+        if ((other->has_met_limit ||
+             (other->is_pruned && history_is_contested(history, other->author, other->seq))) &&
             history_has_key(other, value->key) && history_replaces(other, value))
             return true;
     }

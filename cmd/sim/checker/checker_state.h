@@ -10,10 +10,11 @@
 
 #include "cmd/sim/checker/checker.h"
 #include "gossip/format/datagram.h"
-#include "gossip/state/digest.h"
 #include "gossip/format/eviction.h"
 #include "gossip/format/token.h"
+#include "gossip/state/digest.h"
 #include "gossip/state/floor.h"
+#include "gossip/state/path.h"
 
 enum { DOT_TEXT = 64 };
 
@@ -134,6 +135,7 @@ struct checker {
     const struct checker_request *requests; /* Of the save that is being checked. */
     size_t request_count;
     const struct gossip_retention *retention; /* NULL: no node is pruning. */
+    struct path path;                         /* For messages in pieces. */
     bool is_forced; /* A limit prunes. Only the last copy of an event must stay then. */
     uint8_t (*gates)[GOSSIP_CLUSTER_SECRET_SIZE]; /* The secrets of renewals. */
     size_t gate_count;

@@ -392,6 +392,23 @@ static void hear_message(struct overheard *overheard, const uint8_t *plain, size
     }
 }
 
+/* The pieces of a message leave one after the other. */
+static void hear_piece(struct overheard *overheard, uint64_t counter, struct reader piece)
+{
+    uint8_t plain[GOSSIP_PLAIN_MAX];
+    char text[128];
+    size_t size;
+
+    if (piece.size > 0 && piece.data[0] == 0)
+        path_drop_pieces(&overheard->checker->path);
+    if (path_take_piece(&overheard->checker->path, piece, &counter, plain, &size) !=
+        GOSSIP_DATAGRAM_ACCEPTED)
+        checker_report(overheard->checker, INVARIANT_BYTES, "a %s is no piece",
+                       where(overheard, text));
+    else if (size > 0)
+        hear_message(overheard, plain, size);
+}
+
 static void hear_box(struct overheard *overheard, const struct gossip_datagram *datagram)
 {
     struct checker *checker = overheard->checker;
@@ -446,7 +463,10 @@ static void hear_box(struct overheard *overheard, const struct gossip_datagram *
     }
     checker->stats.boxes++;
     overheard->receiver = to;
-    hear_message(overheard, plain, size);
+    if (plain[0] == MESSAGE_PIECE)
+        hear_piece(overheard, header.counter, (struct reader){plain + 1, size - 1, 0, false});
+    else
+        hear_message(overheard, plain, size);
 }
 
 static void hear_greeting(struct overheard *overheard, enum datagram_kind kind,

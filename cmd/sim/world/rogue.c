@@ -3,11 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/sim/world/rogue_state.h"
 #include "cmd/base/allocate.h"
+#include "cmd/sim/world/rogue_state.h"
 #include "cmd/sim/world/world_state.h"
 #include "gossip/base/bytes.h"
 #include "gossip/library/service.h"
+#include "gossip/sync/flow.h"
 
 enum {
     ROGUE_PORT = 6001,
@@ -22,7 +23,7 @@ static const char *const names[WRONGS] = {
     [WRONG_EVENTS] = "events",       [WRONG_EPOCHS] = "epochs",       [WRONG_WAITING] = "waiting",
     [WRONG_SEALS] = "seals",         [WRONG_QUESTIONS] = "questions", [WRONG_CLAIMS] = "claims",
     [WRONG_ADDRESSES] = "addresses", [WRONG_REPLAYS] = "replays",     [WRONG_RECEIPTS] = "receipts",
-    [WRONG_FLOORS] = "floors",
+    [WRONG_FLOORS] = "floors",       [WRONG_ACKS] = "acks",
 };
 
 const char *world_wrong_name(enum world_wrong wrong)
@@ -278,6 +279,49 @@ static bool ask(struct rogue *rogue, unsigned node)
     return true;
 }
 
+static void pull_all(struct rogue *rogue, unsigned node, const struct gossip_author *honest)
+{
+    struct wire_pull pull = {.events = FLOW_PULL_EVENTS, .want_count = GOSSIP_WANTS_MAX};
+    uint8_t message[GOSSIP_PLAIN_MAX];
+
+    pull.request = rogue->ties[node].pulled = 1 + (splitmix_next(&rogue->lots) >> 2);
+    for (size_t i = 0; i < pull.want_count; i++)
+        pull.wants[i] = (struct wire_want){honest->id, .first = 1, .last = honest->have};
+    rogue_say(rogue, node, MESSAGE_PULL, message,
+              wire_encode_pull(&pull, message, sizeof(message) - 1));
+}
+
+static bool ack_falsely(struct rogue *rogue, unsigned node)
+{
+    const struct rogue_tie *tie = &rogue->ties[node];
+    struct ack ack = {.asks = true, .request = tie->pulled, .size = ACK_BITS_MOST / 8};
+    uint8_t message[GOSSIP_PLAIN_MAX];
+    struct gossip_author honest;
+    uint64_t lot = below(rogue, 64);
+
+    if (!choose_honest(rogue, &honest) || honest.have == 0)
+        return false;
+    if (tie->pulled == 0 || lot == 0) {
+        pull_all(rogue, node, &honest);
+    } else if (lot % 4 == 1) {
+        rogue_fill(rogue, message, 400);
+        rogue_say(rogue, node, MESSAGE_PIECE, message + 400,
+                  piece_write(message, 400, (unsigned)below(rogue, PIECES_MAX), PIECES_MAX,
+                              message + 400));
+    } else if (lot % 4 == 2) {
+        memset(message, 0xff, 400);
+        memcpy(message + 4, world_gossip(rogue->world, node)->node->set, 8);
+        message[12] = message[13] = 0; /* No hops, no authors. */
+        rogue_say(rogue, node, MESSAGE_REPORT_ASK, message, 400);
+    } else {
+        ack.greatest = tie->heard + below(rogue, 4);
+        /* It may ack all but one box in eight, so that the node keeps those. */
+        memset(ack.bits, (int[]){0, 0xff, 0xff, 0x7f}[below(rogue, 4)], sizeof(ack.bits));
+        rogue_say(rogue, node, MESSAGE_ACK, message, ack_write(&ack, message));
+    }
+    return true;
+}
+
 /* Claims to have the next event of somebody else; when it is asked for that, it sends parts in
  * which there is nothing. */
 static bool claim(struct rogue *rogue, unsigned node)
@@ -392,6 +436,7 @@ static wrong_deed *const deeds[WRONGS] = {
     [WRONG_QUESTIONS] = ask,          [WRONG_CLAIMS] = claim,
     [WRONG_ADDRESSES] = mislead,      [WRONG_REPLAYS] = replay,
     [WRONG_RECEIPTS] = rogue_confirm, [WRONG_FLOORS] = rogue_say_pruned,
+    [WRONG_ACKS] = ack_falsely,
 };
 
 void rogue_run(struct rogue *rogue)
@@ -454,11 +499,14 @@ static void hear_box(struct rogue *rogue, unsigned node, const struct gossip_dat
     struct rogue_tie *tie = &rogue->ties[node];
     uint8_t plain[GOSSIP_PLAIN_MAX];
     size_t size = rogue_open(rogue, node, datagram, plain);
+    struct box_header header;
     struct wire_digest digest;
     struct wire_pull pull;
 
     if (size == 0)
         return;
+    box_header_read(datagram->data, &header);
+    tie->heard = header.counter;
     if (plain[0] == MESSAGE_DIGEST && size > 1 + GOSSIP_SIGNATURE_SIZE &&
         wire_decode_digest(arena, plain + 1, size - 1 - GOSSIP_SIGNATURE_SIZE, &digest) &&
         digest.step == 1) {

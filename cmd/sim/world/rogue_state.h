@@ -23,6 +23,8 @@ struct rogue_tie {
     uint8_t exchange[GOSSIP_NONCE_SIZE]; /* ... this one. */
     uint64_t request;                    /* The last pull of the node; 0: there was none. */
     uint32_t index;                      /* How many parts have answered it. */
+    uint64_t pulled;                     /* Its own last pull at the node; 0: there was none. */
+    uint64_t heard;                      /* The counter of the node's last box. */
 };
 
 struct rogue_event {

@@ -118,6 +118,14 @@ struct checker *world_checker_of(const struct world_node *node)
     return world->checker;
 }
 
+static unsigned rights_of(const struct world *world, unsigned number)
+{
+    if (world->options.expiry_s == 0)
+        return 0;
+    return number < world->options.nodes ? GOSSIP_RIGHT_EVICT
+                                         : GOSSIP_EXPIRE_AFTER(world->options.expiry_s);
+}
+
 struct world_node *world_add_node(struct world *world, struct gossip_identity *identity)
 {
     struct world_node *node = &world->nodes[world->count];
@@ -143,7 +151,8 @@ struct world_node *world_add_node(struct world *world, struct gossip_identity *i
         for (size_t i = 0; i < sizeof(seed); i++)
             seed[i] = (uint8_t)(splitmix_next(&node->lots) >> 56);
         snprintf(name, sizeof(name), "n%u", node->number + 1);
-        if (identity_make(world->crypto, world->cluster, name, 0, seed, &node->identity) < 0)
+        if (identity_make(world->crypto, world->cluster, name, rights_of(world, node->number), seed,
+                          &node->identity) < 0)
             abort(); /* No memory for secrets. */
         node->owns_identity = true;
     }

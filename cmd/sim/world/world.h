@@ -52,6 +52,8 @@ struct world_options {
     unsigned keys;        /* Campaigns and the rogue write the first so many of world_key(). */
     uint64_t absent_ms;   /* As in gossip_options. */
     uint64_t store_max;   /* The same; only for WORLD_SQLITE. */
+    uint64_t rate_max;    /* As in gossip_options. */
+    uint32_t expiry_s;    /* If not 0, nodes that are added expire, and the first ones may evict. */
     bool restorable;      /* All nodes have GOSSIP_RESTORABLE. */
     bool has_rogue;       /* There is a rogue member (rogue.h) beside the nodes. */
 };
@@ -70,6 +72,8 @@ enum world_wrong {
     WRONG_RECEIPTS,  /* It confirms all events, and has none. */
     WRONG_FLOORS, /* It says "pruned" of any event, and gives floors that are broken or leave values
                      out. */
+    WRONG_ACKS,   /* It pulls all events, and acks what it has not got, or nothing. It sends pieces
+                     that   fit to no message, and asks about all members. */
     WRONGS,
 };
 

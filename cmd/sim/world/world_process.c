@@ -283,6 +283,7 @@ void world_start(struct world *world, unsigned number)
         .joins = joins,
         .period_ms = world->options.period_ms,
         .absent_ms = world->options.absent_ms,
+        .rate_max = world->options.rate_max,
         .store_max = node->is_observer ? 0 : world->options.store_max,
         .payload_max = world->options.payload_max,
         .fanout = world->options.fanout,

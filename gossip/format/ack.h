@@ -1,0 +1,35 @@
+/*
+ * Acks: which of the last boxes of a peer have arrived. An ack says nothing of what is saved.
+ */
+#ifndef GOSSIP_ACK_H
+#define GOSSIP_ACK_H
+
+#include "gossip/base/bytes.h"
+#include "gossip/limits.h"
+
+enum {
+    ACK_BITS_LEAST = 128,
+    ACK_BITS_MOST = GOSSIP_REPLAY_WINDOW,
+    ACK_SIZE_MAX = 1 + 8 + 8 + ACK_BITS_MOST / 8,
+    ACK_BYTES = 2000, /* A node acks after each batch that completes so many bytes of parts. */
+};
+
+struct ack {
+    bool asks;         /* For an ack in return. */
+    uint64_t request;  /* Of the pull that its sender has open; 0: none. */
+    uint64_t greatest; /* The greatest counter that has arrived. */
+    size_t size;       /* Of bits. */
+    uint8_t bits[ACK_BITS_MOST / 8];
+};
+
+size_t ack_write(const struct ack *ack, uint8_t ret_message[ACK_SIZE_MAX]); /* Returns its size. */
+bool ack_read(struct reader message, struct ack *ret_ack);
+
+/* Whether the ack tells of the box with this counter at all, and whether that box has arrived. */
+bool ack_covers(const struct ack *ack, uint64_t counter);
+bool ack_has(const struct ack *ack, uint64_t counter);
+
+/* Notes that a box has arrived. The ack must cover it. */
+void ack_add(struct ack *ack, uint64_t counter);
+
+#endif

@@ -1,0 +1,62 @@
+/*
+ * The path to one peer may drop large datagrams without a word. Acks show that: the node notes the
+ * boxes that are larger than any that has arrived. If all of them are lost, it sends large messages
+ * in pieces for a while, as in RFC 8899. A path that carries hellos carries pieces.
+ */
+#ifndef GOSSIP_PATH_H
+#define GOSSIP_PATH_H
+
+#include "gossip/format/ack.h"
+#include "gossip/gossip.h"
+
+enum {
+    PATH_TRIALS = 3,
+    BOX_OVERHEAD = GOSSIP_DATAGRAM_MAX - GOSSIP_PLAIN_MAX + 1, /* What a box adds to a message. */
+    PIECE_HEADER_SIZE = 4,
+    PIECES_MAX = 3,
+};
+
+struct pieces;
+
+/* All zero: nothing is known. */
+struct path {
+    size_t proven;     /* The largest datagram that has arrived. */
+    bool is_narrow;    /* Larger ones do not. */
+    uint64_t until_ms; /* Then both are forgotten. */
+    struct {
+        uint64_t counter;
+        size_t size;
+        uint64_t sent_ms;
+    } trials[PATH_TRIALS]; /* Larger boxes that no ack has told of yet. */
+    unsigned trial_count;
+    unsigned lost; /* Trials in a row. */
+
+    struct pieces *pieces; /* Messages of the peer that are arriving; NULL before the first. */
+};
+
+/* Forgets what is known of sizes. path_doubt() does so unless the path is known to be narrow. */
+void path_forget(struct path *path);
+void path_doubt(struct path *path);
+
+/* Into how many pieces a message of this size, without its kind, must be cut; 1: it goes whole. */
+unsigned path_count_pieces(struct path *path, size_t size, uint64_t now_ms);
+
+void path_note_sent(struct path *path, uint64_t counter, size_t size, uint64_t now_ms);
+
+/* A box that is younger than late_ms may only have been overtaken. */
+void path_note_ack(struct path *path, const struct ack *ack, uint64_t late_ms, uint64_t now_ms);
+
+/* Writes one piece of plain, which is a kind and its message. Returns its size. */
+size_t piece_write(const uint8_t *plain, size_t size, unsigned index, unsigned count,
+                   uint8_t *ret_piece);
+
+/* Takes the piece that came in the box with *counter. If it completes a message, fills ret_plain
+ * and *ret_size, and sets *counter to that of the first piece. Else *ret_size is 0. NO_ROOM: there
+ * is no memory. */
+enum gossip_verdict path_take_piece(struct path *path, struct reader piece, uint64_t *counter,
+                                    uint8_t ret_plain[GOSSIP_PLAIN_MAX], size_t *ret_size);
+
+/* Drops the messages that are arriving. */
+void path_drop_pieces(struct path *path);
+
+#endif

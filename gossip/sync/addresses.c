@@ -1,0 +1,279 @@
+#include "gossip/sync/addresses.h"
+
+#include <string.h>
+
+#include "gossip/members/holdings.h"
+#include "gossip/state/outbox.h"
+
+enum {
+    /* How many peers learn of a newly proven peer at once. In a large cluster others tell the
+     * rest. */
+    INTRODUCED_TO = 4,
+    INTRODUCED_TO_IF_MANY = 1,
+    MANY = 8,
+    ADDRESSES_SHOWN = 30, /* What fits into a datagram. */
+    ENTRY_SIZE = GOSSIP_ID_SIZE + ADDRESS_SIZE,
+};
+
+static const struct rate of_told = {GOSSIP_TOLD_PER_SECOND, 1000, GOSSIP_TOLD_MAX};
+
+static void write_entry(const struct peer *peer, const struct gossip_address *address,
+                        uint8_t *ret_entry)
+{
+    memcpy(ret_entry, peer->certificate.node, GOSSIP_ID_SIZE);
+    address_write(address, ret_entry + GOSSIP_ID_SIZE);
+}
+
+/* Writes where we hear a peer, and where it says that it is. Returns the size. */
+static size_t write_entries(const struct peer *peer, uint8_t ret_entries[2 * ENTRY_SIZE])
+{
+    bool has_other =
+        peer->advertised.port != 0 && !address_equal(&peer->advertised, &peer->address);
+
+    write_entry(peer, &peer->address, ret_entries);
+    if (has_other)
+        write_entry(peer, &peer->advertised, ret_entries + ENTRY_SIZE);
+    return has_other ? 2 * ENTRY_SIZE : ENTRY_SIZE;
+}
+
+static int send_entries(struct gossip_node *node, uint32_t to, enum message_kind kind,
+                        const uint8_t *entries, size_t size)
+{
+    struct wire_addresses addresses = {.entries = {entries, size}};
+    uint8_t message[GOSSIP_PLAIN_MAX];
+
+    if (size == 0)
+        return GOSSIP_OK;
+    return node_send(node, to, kind, message,
+                     wire_encode_addresses(&addresses, message, sizeof(message) - 1));
+}
+
+int addresses_introduce(struct gossip_node *node, uint32_t number)
+{
+    uint8_t entries[(ADDRESSES_SHOWN + 1) * ENTRY_SIZE];
+    uint8_t entry[2 * ENTRY_SIZE];
+    size_t entry_size = write_entries(node->peers.items[number], entry);
+    size_t told = 0;
+    size_t size = 0;
+    size_t start = (size_t)random_below(&node->random, node->peers.count);
+
+    for (size_t i = 0; i < node->peers.count; i++) {
+        uint32_t other = (uint32_t)((start + i) % node->peers.count);
+        int error;
+
+        if (other == number || node->peers.items[other]->state != GOSSIP_PEER_ALIVE)
+            continue;
+        if (size + sizeof(entry) > sizeof(entries))
+            break;
+        size += write_entries(node->peers.items[other], entries + size);
+        if (told == (node->peers.count > MANY ? INTRODUCED_TO_IF_MANY : INTRODUCED_TO))
+            continue;
+        told++;
+        error = send_entries(node, other, MESSAGE_ADDRESSES, entry, entry_size);
+        if (error < 0)
+            return error;
+    }
+    return send_entries(node, number, MESSAGE_ADDRESSES, entries, size);
+}
+
+int addresses_tell_where(struct gossip_node *node, uint32_t number,
+                         const struct gossip_address *address)
+{
+    uint8_t entry[GOSSIP_ID_SIZE + ADDRESS_SIZE];
+
+    write_entry(node->peers.items[number], address, entry);
+    return send_entries(node, number, MESSAGE_ADDRESSES, entry, sizeof(entry));
+}
+
+int addresses_advertise(struct gossip_node *node, struct peer *peer)
+{
+    uint8_t entry[ENTRY_SIZE];
+
+    if (peer->advertise == 0)
+        return GOSSIP_OK;
+    peer->advertise--;
+    memcpy(entry, node->identity->node, GOSSIP_ID_SIZE);
+    address_write(&node->advertised, entry + GOSSIP_ID_SIZE);
+    return send_entries(node, peer->number, MESSAGE_ADDRESSES, entry, sizeof(entry));
+}
+
+int addresses_try(struct gossip_node *node, uint32_t peer, const struct gossip_address *address)
+{
+    uint64_t soon = node->now_ms + node->period_ms;
+    struct target *target;
+    int error = targets_add(&node->peers, address, peer, node->now_ms, node->period_ms, &target);
+
+    if (error >= 0)
+        target->is_hearsay = false;
+    if (error >= 0 && target->due_ms > soon && !target_is_spent(target)) {
+        targets_stir(&node->peers);
+        target->interval_ms = node->period_ms;
+        target->due_ms = soon;
+    }
+    return error;
+}
+
+/* The zone of a link-local address names an interface of the teller's machine. The address helps
+ * only if we hear the teller on a link ourselves; then it gets our zone. */
+static bool take_zone(const struct peer *teller, struct gossip_address *address)
+{
+    address_set_zone(address, address_zone(&teller->address));
+    return !address_may_have_zone(address) || address_zone(address) != 0;
+}
+
+static enum gossip_verdict take_entry(struct gossip_node *node, struct peer *teller,
+                                      const uint8_t *entry, int *ret_error)
+{
+    struct gossip_address address;
+    uint32_t peer = peers_find_node(&node->peers, entry);
+
+    address_read(entry + GOSSIP_ID_SIZE, &address);
+    if (address.port == 0)
+        return GOSSIP_DATAGRAM_MALFORMED;
+    if (!take_zone(teller, &address))
+        return GOSSIP_DATAGRAM_DUPLICATE;
+    if (peer == teller->number && teller->advertised.port == 0) {
+        teller->advertised = address;
+        *ret_error = addresses_introduce(node, peer);
+        return GOSSIP_DATAGRAM_ACCEPTED;
+    }
+    if (peer != NO_PEER && (node->peers.items[peer]->state == GOSSIP_PEER_ALIVE ||
+                            node->peers.items[peer]->end != NULL))
+        return GOSSIP_DATAGRAM_DUPLICATE;
+    if (!bucket_take_one(&teller->told, &of_told, node->now_ms))
+        return GOSSIP_DATAGRAM_NO_ROOM; /* We ask for it again later. */
+    /* Somebody else at this address uses our key. Our hello finds out: a process there proves its
+     * key, or the address is our own. */
+    if (memcmp(entry, node->identity->node, GOSSIP_ID_SIZE) == 0) {
+        *ret_error = double_heard_of(node, &address);
+        return GOSSIP_DATAGRAM_ACCEPTED;
+    }
+    if (peer != NO_PEER)
+        suspicion_refute(node, node->peers.items[peer]);
+    *ret_error = addresses_try(node, peer, &address);
+    if (*ret_error == GOSSIP_ERR_LIMIT) {
+        *ret_error = GOSSIP_OK;
+        return GOSSIP_DATAGRAM_NO_ROOM;
+    }
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+static struct target *target_of(const struct gossip_node *node, uint32_t peer)
+{
+    for (size_t i = 0; i < node->peers.target_count; i++) {
+        if (node->peers.targets[i].peer == peer)
+            return &node->peers.targets[i];
+    }
+    return NULL;
+}
+
+enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node,
+                                              const struct wire_addresses *addresses,
+                                              int *ret_error)
+{
+    enum gossip_verdict verdict = GOSSIP_DATAGRAM_DUPLICATE;
+
+    for (size_t i = 0; i < addresses->entries.size; i += GOSSIP_ID_SIZE + ADDRESS_SIZE) {
+        const uint8_t *entry = addresses->entries.data + i;
+        uint32_t peer = peers_find_node(&node->peers, entry);
+        struct gossip_address address;
+        struct target *target;
+
+        address_read(entry + GOSSIP_ID_SIZE, &address);
+        if (address.port == 0)
+            return GOSSIP_DATAGRAM_MALFORMED;
+        /* This address helps only if we know no other one of the peer. Known addresses keep their
+         * pace. */
+        if (peer == NO_PEER || node->peers.items[peer]->state == GOSSIP_PEER_ALIVE ||
+            node->peers.items[peer]->end != NULL || target_of(node, peer) != NULL ||
+            address_may_have_zone(&address) || targets_find(&node->peers, &address) != NULL)
+            continue;
+        *ret_error =
+            targets_add(&node->peers, &address, peer, node->now_ms, node->period_ms, &target);
+        if (*ret_error == GOSSIP_ERR_LIMIT) {
+            *ret_error = GOSSIP_OK;
+            return GOSSIP_DATAGRAM_NO_ROOM;
+        }
+        if (*ret_error < 0)
+            return GOSSIP_DATAGRAM_NO_ROOM;
+        target->is_hearsay = true;
+        verdict = GOSSIP_DATAGRAM_ACCEPTED;
+    }
+    return verdict;
+}
+
+/* Answers where nodes are. For nodes that we hear, sends their address. For others, sends an
+ * address that we got from a node that hears them. We never pass on hearsay: a wrong address would
+ * go round for ever. */
+static int answer_ask(struct gossip_node *node, uint32_t peer, const struct wire_bytes *ask)
+{
+    uint8_t entries[2][(ADDRESSES_SHOWN + 1) * ENTRY_SIZE];
+    size_t sizes[2] = {0};
+    int error;
+
+    for (size_t i = 0; i < ask->size; i += GOSSIP_ID_SIZE) {
+        uint32_t number = peers_find_node(&node->peers, ask->data + i);
+        struct peer *other = number == NO_PEER ? NULL : node->peers.items[number];
+        bool is_heard = other != NULL && other->state == GOSSIP_PEER_ALIVE;
+        const struct target *target = other == NULL ? NULL : target_of(node, number);
+
+        if (sizes[is_heard] >= (size_t)ADDRESSES_SHOWN * ENTRY_SIZE ||
+            (is_heard ? !suspicion_vouch(node, other) : target == NULL || target->is_hearsay))
+            continue;
+        if (is_heard) {
+            sizes[true] += write_entries(other, entries[true] + sizes[true]);
+        } else {
+            write_entry(other, &target->address, entries[false] + sizes[false]);
+            sizes[false] += ENTRY_SIZE;
+        }
+    }
+    error = send_entries(node, peer, MESSAGE_ADDRESSES, entries[true], sizes[true]);
+    return error < 0 ? error
+                     : send_entries(node, peer, MESSAGE_HEARSAY, entries[false], sizes[false]);
+}
+
+enum gossip_verdict addresses_receive(struct gossip_node *node, uint32_t peer,
+                                      const struct wire_addresses *addresses, int *ret_error)
+{
+    enum gossip_verdict verdict = GOSSIP_DATAGRAM_DUPLICATE;
+
+    for (size_t i = 0; i < addresses->entries.size; i += GOSSIP_ID_SIZE + ADDRESS_SIZE) {
+        enum gossip_verdict taken =
+            take_entry(node, node->peers.items[peer], addresses->entries.data + i, ret_error);
+
+        if (*ret_error < 0 || taken == GOSSIP_DATAGRAM_MALFORMED)
+            return taken;
+        if (taken != GOSSIP_DATAGRAM_DUPLICATE)
+            verdict = taken;
+    }
+    if (addresses->ask.size == 0)
+        return verdict;
+    *ret_error = answer_ask(node, peer, &addresses->ask);
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+int addresses_ask(struct gossip_node *node)
+{
+    uint8_t message[GOSSIP_PLAIN_MAX];
+    uint8_t ids[32 * GOSSIP_ID_SIZE];
+    struct wire_addresses addresses = {.ask = {ids, 0}};
+    uint32_t asked = NO_PEER;
+    uint64_t alive = 0;
+
+    for (uint32_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        if (peer->state == GOSSIP_PEER_ALIVE) {
+            if (random_below(&node->random, ++alive) == 0)
+                asked = i;
+        } else if (holdings_is_present(node, peer) && addresses.ask.size < sizeof(ids) &&
+                   (peer->state == GOSSIP_PEER_SILENT || target_of(node, i) == NULL)) {
+            memcpy(ids + addresses.ask.size, peer->certificate.node, GOSSIP_ID_SIZE);
+            addresses.ask.size += GOSSIP_ID_SIZE;
+        }
+    }
+    if (asked == NO_PEER || addresses.ask.size == 0)
+        return GOSSIP_OK;
+    return node_send(node, asked, MESSAGE_ADDRESSES, message,
+                     wire_encode_addresses(&addresses, message, sizeof(message) - 1));
+}

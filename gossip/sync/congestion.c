@@ -1,0 +1,176 @@
+#include "gossip/sync/congestion.h"
+
+#include "gossip/base/least.h"
+#include "gossip/format/ack.h"
+
+enum {
+    /* After congestion the window grows by 1/32 in a round; after three quiet ones, twice as fast.
+     * At first it doubles, up to WINDOW_LARGE. */
+    CAUTION_MOST = 3 * 5,
+    WINDOW_LARGE = 256 << 10,
+    /* If the last of so many bytes takes an eighth longer than the first at most, the path carries
+     * eight times as many in a round trip. */
+    TRAIN_BYTES = 8 * 1000,
+    WINDOW_OPEN = 8 * TRAIN_BYTES,
+    /* A link that has carried the 400 bytes of an exchange in one round trip carries the first
+     * window in four seconds. */
+    PROVEN_BYTE_MS = 400 * 4000,
+    QUEUE_MAX_MS = 100,       /* A longer queue is congestion (RFC 6817), */
+    QUEUE_SEEN_MS = 3,        /* and so is loss behind a queue this long, */
+    CROWDED_PART = 8,         /* and the loss of one part in 8 beyond chance, */
+    CROWDED_LEAST = 3 * 1000, /* if that is three parts. */
+    WHOLE = 1024,
+    CHANCE_MOST = WHOLE / 2,
+};
+
+void congestion_start(struct congestion *congestion, uint64_t rtt_ms, uint64_t sent)
+{
+    uint64_t first = least(most(WINDOW_FIRST, PROVEN_BYTE_MS / (rtt_ms + 1)), WINDOW_OPEN);
+
+    *congestion = (struct congestion){.window = first,
+                                      .burst = first,
+                                      .base_ms = UINT64_MAX,
+                                      .peak_ms = rtt_ms,
+                                      .round = {.counter = sent, .rtt_ms = UINT64_MAX}};
+}
+
+/* Whether parts overtake one another. Then the delay scatters by itself. */
+static bool is_mixed(const struct congestion *congestion)
+{
+    return congestion->mixed_ms != 0 &&
+           congestion->mixed_ms + 64 * congestion->peak_ms > congestion->acked_ms;
+}
+
+/* How long the boxes of a round have waited in queues that a smaller window would shorten. */
+static uint64_t queue_of(const struct congestion *congestion, const struct congestion_round *round)
+{
+    uint64_t queue_ms = round->rtt_ms - congestion->base_ms;
+
+    /* A queue keeps acks coming. A pause as long as four of them is the peer's disk. */
+    if (least(round->pause_ms, round->rtt_ms) * round->acked > round->rtt_ms * 4 * ACK_BYTES)
+        queue_ms -= least(queue_ms, round->pause_ms);
+    /* On a thin link the two parts that share an ack look like a queue. */
+    if (queue_ms * congestion->window < ACK_BYTES * round->rtt_ms)
+        return 0;
+    if (is_mixed(congestion))
+        queue_ms -= least(queue_ms, congestion->scatter_ms);
+    return queue_ms;
+}
+
+/* Learns how much is lost by chance: the loss that goes on after a cut, with no queue to explain
+ * it. Returns whether this round has lost clearly more. */
+static bool judge_loss(struct congestion *congestion, const struct congestion_round *round,
+                       uint64_t queue_ms)
+{
+    uint64_t sent = round->lost + round->acked;
+    uint64_t share = sent == 0 ? congestion->chance : round->lost * WHOLE / sent;
+    uint64_t expected;
+
+    if (share < congestion->chance)
+        congestion->chance -= (congestion->chance - share + 15) / 16;
+    else if (queue_ms < QUEUE_SEEN_MS &&
+             (congestion->was_cut || congestion->window <= WINDOW_FIRST))
+        congestion->chance += (least(share, CHANCE_MOST) - congestion->chance) / 4;
+    expected = sent * congestion->chance / WHOLE;
+    return round->lost >= expected + expected / 4 + most(CROWDED_LEAST, sent / CROWDED_PART);
+}
+
+/* Leaves what the path has carried in this round, less half the queue. */
+static void cut(struct congestion *congestion, const struct congestion_round *round,
+                uint64_t queue_ms)
+{
+    uint64_t carried = round->acked * WHOLE / (WHOLE - congestion->chance);
+
+    carried = least(congestion->window, most(carried, congestion->window / 4));
+    congestion->window = most(WINDOW_LEAST, carried - carried * queue_ms / (2 * round->rtt_ms + 1));
+    congestion->burst = WINDOW_FIRST;
+    congestion->caution = CAUTION_MOST;
+    congestion->round.is_stale = true;
+}
+
+static void grow(struct congestion *congestion, const struct congestion_round *round,
+                 uint64_t queue_ms)
+{
+    /* Where parts overtake one another, a round ends before most of them are acked. */
+    uint64_t proven = is_mixed(congestion) ? 2 * round->acked : UINT64_MAX;
+
+    if (queue_ms >= most(QUEUE_SEEN_MS, congestion->base_ms / 8))
+        congestion->caution = CAUTION_MOST;
+    if (congestion->caution == 0 && congestion->window > WINDOW_LARGE)
+        congestion->caution = 1;
+    congestion->window +=
+        most(least(congestion->window >> (congestion->caution + 2) / 3, proven), WINDOW_LEAST / 4);
+    congestion->window = least(congestion->window, WINDOW_MOST);
+    congestion->caution -= congestion->caution > 0;
+}
+
+void congestion_end_round(struct congestion *congestion, uint64_t sent)
+{
+    const struct congestion_round round = congestion->round;
+    uint64_t queue_ms;
+
+    congestion->round = (struct congestion_round){.counter = sent, .rtt_ms = UINT64_MAX};
+    congestion->rtt_ms = round.rtt_ms;
+    congestion->peak_ms =
+        most(round.peak_ms, congestion->base_ms == UINT64_MAX ? 0 : congestion->peak_ms * 7 / 8);
+    congestion->scatter_ms = most(round.peak_ms - round.rtt_ms, congestion->scatter_ms * 15 / 16);
+    if (round.is_stale)
+        return;
+    /* A delay that the least window does not end is not ours: another route, or a slow disk. */
+    if (round.rtt_ms < congestion->base_ms || congestion->window == WINDOW_LEAST)
+        congestion->base_ms = round.rtt_ms;
+    queue_ms = queue_of(congestion, &round);
+    congestion->was_cut = judge_loss(congestion, &round, queue_ms);
+    if (congestion->was_cut ||
+        (round.was_full && queue_ms >= (round.lost > 0 ? QUEUE_SEEN_MS : QUEUE_MAX_MS)))
+        cut(congestion, &round, queue_ms);
+    else if (round.was_full)
+        grow(congestion, &round, queue_ms);
+}
+
+void congestion_note_rtt(struct congestion *congestion, uint64_t rtt_ms)
+{
+    congestion->round.rtt_ms = least(congestion->round.rtt_ms, rtt_ms);
+    congestion->round.peak_ms = most(congestion->round.peak_ms, rtt_ms);
+    congestion->peak_ms = most(congestion->peak_ms, rtt_ms);
+}
+
+void congestion_note_acked(struct congestion *congestion, uint64_t counter, uint64_t bytes,
+                           uint64_t sent_ms, uint64_t now_ms)
+{
+    congestion->round.acked += bytes;
+    if (counter < congestion->greatest)
+        congestion->mixed_ms = now_ms;
+    if (congestion->train.bytes == 0 || congestion->train.sent_ms != sent_ms) {
+        congestion->train.sent_ms = sent_ms;
+        congestion->train.rtt_ms = now_ms - sent_ms;
+        congestion->train.bytes = 0;
+    }
+    congestion->train.bytes += bytes;
+    if (congestion->train.bytes >= TRAIN_BYTES && congestion->caution == 0 &&
+        congestion->train.rtt_ms >= QUEUE_SEEN_MS &&
+        now_ms - sent_ms <= congestion->train.rtt_ms + congestion->train.rtt_ms / 8)
+        congestion->window = most(congestion->window, WINDOW_OPEN);
+}
+
+bool congestion_is_late(const struct congestion *congestion, uint64_t age_ms)
+{
+    return age_ms > congestion->peak_ms + congestion->peak_ms / 16 +
+                        (is_mixed(congestion) ? congestion->scatter_ms : 0);
+}
+
+void congestion_note_ack(struct congestion *congestion, uint64_t greatest, uint64_t sent,
+                         uint64_t now_ms)
+{
+    congestion->round.pause_ms = most(congestion->round.pause_ms, now_ms - congestion->acked_ms);
+    congestion->acked_ms = now_ms;
+    congestion->greatest = most(congestion->greatest, greatest);
+    if (greatest > congestion->round.counter && congestion->round.rtt_ms != UINT64_MAX)
+        congestion_end_round(congestion, sent);
+}
+
+/* A window in 4/5 of a round trip (RFC 9002, 7.7). */
+uint64_t congestion_pace_us(const struct congestion *congestion, uint64_t bytes)
+{
+    return bytes * congestion->rtt_ms * 800 / congestion->window;
+}

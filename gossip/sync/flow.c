@@ -1,0 +1,654 @@
+#include "gossip/sync/flow.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/least.h"
+#include "gossip/state/outbox.h"
+#include "gossip/sync/serve.h"
+
+enum {
+    /* The peer holds all that follows a lost part. Each run counts as at least its share. */
+    RUN_SPAN = GOSSIP_RUNS_BYTES / GOSSIP_RUNS_HELD,
+    SPAN_MAX = GOSSIP_RUNS_BYTES / 4 * 3,
+    ACK_BYTES_MOST = 16 * 1150, /* So many bytes are acked before their batch ends. */
+    CHUNKS_BYTES = 512 << 10,   /* More than a peer asks for at once. */
+    BUSY_PERIODS = 30,
+    INVITATIONS_MAX = 6,
+    PROBES_MAX = 12,
+    ROOM_PAUSE_MS = 4,
+    JITTER_MS = 50, /* Few samples show too short a peak. */
+};
+
+struct packet {
+    struct packet *next;
+    enum message_kind kind;
+    uint64_t request; /* Not 0: it is part of the flow's answer, and is repeated if it is lost. */
+    uint64_t place;   /* Of a part in that answer; the name of a chunk. */
+    uint64_t first;   /* Counters of its boxes. */
+    uint64_t last;
+    uint64_t sent_ms;
+    size_t bytes; /* As a datagram. */
+    size_t size;  /* Of message; 0: it is not needed any more. */
+    uint8_t message[];
+};
+
+static struct packet *make_packet(struct gossip_node *node, const struct packet *model,
+                                  const uint8_t *message, size_t size)
+{
+    struct packet *packet = malloc(sizeof(*packet) + size);
+
+    if (packet == NULL)
+        return NULL;
+    *packet = *model;
+    packet->size = size;
+    memcpy(packet->message, message, size);
+    node->flows.bytes += sizeof(*packet) + size;
+    return packet;
+}
+
+static void destroy_packet(struct gossip_node *node, struct packet *packet)
+{
+    node->flows.bytes -= sizeof(*packet) + packet->size;
+    free(packet);
+}
+
+static void append(struct packets *list, struct packet *packet)
+{
+    packet->next = NULL;
+    *(list->first == NULL ? &list->first : &list->last->next) = packet;
+    list->last = packet;
+    list->bytes += packet->bytes;
+}
+
+/* Takes out the packet after before; with NULL, the first. */
+static struct packet *take(struct packets *list, struct packet *before)
+{
+    struct packet **place = before == NULL ? &list->first : &before->next;
+    struct packet *packet = *place;
+
+    *place = packet->next;
+    if (list->last == packet)
+        list->last = before;
+    list->bytes -= packet->bytes;
+    return packet;
+}
+
+static bool is_push(const struct packet *packet)
+{
+    return packet->kind == MESSAGE_PART && packet->request == 0;
+}
+
+static bool is_answer(const struct packet *packet)
+{
+    return packet->request != 0;
+}
+
+/* With NULL, drops all. */
+static void drop(struct gossip_node *node, struct packets *list,
+                 bool (*is_dropped)(const struct packet *packet))
+{
+    struct packet *before = NULL;
+
+    for (struct packet *packet = list->first, *next; packet != NULL; packet = next) {
+        next = packet->next;
+        if (is_dropped == NULL || is_dropped(packet))
+            destroy_packet(node, take(list, before));
+        else
+            before = packet;
+    }
+}
+
+static void end_answer(struct gossip_node *node, struct flow *flow)
+{
+    drop(node, &flow->waiting, is_answer);
+    drop(node, &flow->lost, NULL);
+    for (struct packet *packet = flow->flying.first; packet != NULL; packet = packet->next)
+        packet->request = 0;
+    flow->request = 0;
+    flow->open = 0;
+    flow->rest_count = 0;
+}
+
+static void enlist(struct flows *flows, struct flow *flow)
+{
+    flow->is_listed = true;
+    flow->next = NULL;
+    *(flows->first == NULL ? &flows->first : &flows->last->next) = flow;
+    flows->last = flow;
+}
+
+/* Call this when the flow may have something to send. */
+static void stir(struct gossip_node *node, struct flow *flow)
+{
+    if (!flow->is_listed)
+        enlist(&node->flows, flow);
+    node->flows.due_ms = 0;
+}
+
+void flow_reset(struct gossip_node *node, struct peer *peer)
+{
+    struct flow *flow = peer->flow;
+
+    if (flow == NULL)
+        return;
+    drop(node, &flow->waiting, NULL);
+    drop(node, &flow->lost, NULL);
+    drop(node, &flow->flying, NULL);
+    *flow = (struct flow){.peer = peer, .next = flow->next, .is_listed = flow->is_listed};
+    congestion_start(&flow->congestion, peer->rtt_ms, peer->counter);
+}
+
+struct flow *flow_of(struct gossip_node *node, struct peer *peer)
+{
+    if (peer->flow == NULL && (peer->flow = calloc(1, sizeof(*peer->flow))) != NULL)
+        flow_reset(node, peer);
+    return peer->flow;
+}
+
+void flows_clear(struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.count; i++) {
+        flow_reset(node, node->peers.items[i]);
+        free(node->peers.items[i]->flow);
+    }
+}
+
+bool flows_have_room(const struct gossip_node *node)
+{
+    return node->flows.bytes < GOSSIP_FLOWS_BYTES;
+}
+
+bool flows_may_send(const struct gossip_node *node)
+{
+    return node->flows.rate_us / 1000 <= node->now_ms;
+}
+
+/* ---- Acks. ---- */
+
+static int send_ack(struct gossip_node *node, struct flow *flow, bool asks)
+{
+    const struct peer *peer = flow->peer;
+    struct ack ack = {.asks = asks,
+                      .request = peer->pull.open ? peer->pull.request : 0,
+                      .greatest = peer->window.greatest};
+    uint8_t message[ACK_SIZE_MAX];
+    uint64_t span = ACK_BITS_LEAST;
+
+    /* A part that was overtaken by many stands in two acks, in case one is lost. */
+    for (size_t i = 0; i < 2; i++) {
+        if (flow->oldest[i] != 0)
+            span = most(span, ack.greatest - flow->oldest[i] + 1);
+    }
+    flow->oldest[1] = flow->oldest[0];
+    flow->oldest[0] = 0;
+    ack.size = (size_t)(least(span, ACK_BITS_MOST) + 7) / 8;
+    for (uint64_t counter = ack.greatest; ack_covers(&ack, counter); counter--) {
+        if (!replay_is_new(&peer->window, counter))
+            ack_add(&ack, counter);
+    }
+    flow->unacked = 0;
+    flow->must_ack = false;
+    return node_send(node, peer->number, MESSAGE_ACK, message, ack_write(&ack, message));
+}
+
+/* Asks for an ack. A peer that may be too old for that is asked only a few times. */
+static int ask(struct gossip_node *node, struct flow *flow)
+{
+    const struct holdings *holdings = &flow->peer->holdings;
+
+    if (!flow->peer->acks &&
+        (flow->invitations == INVITATIONS_MAX ||
+         (holdings->version != 0 && holdings->version < GOSSIP_VERSION_NUMBER(0, 3, 0))))
+        return GOSSIP_OK;
+    flow->invitations += !flow->peer->acks;
+    return send_ack(node, flow, true);
+}
+
+int flow_note_arrival(struct gossip_node *node, struct peer *peer, size_t size, bool is_last)
+{
+    struct flow *flow = flow_of(node, peer);
+
+    if (flow == NULL)
+        return GOSSIP_ERR_NOMEM;
+    flow->unacked += size + BOX_OVERHEAD;
+    if (flow->oldest[0] == 0 || node->box_counter < flow->oldest[0])
+        flow->oldest[0] = node->box_counter;
+    if (!peer->acks)
+        return GOSSIP_OK;
+    if (flow->unacked >= ACK_BYTES_MOST)
+        return send_ack(node, flow, false);
+    if (flow->unacked >= ACK_BYTES || is_last) {
+        flow->must_ack = true;
+        stir(node, flow);
+    }
+    return GOSSIP_OK;
+}
+
+static bool has_arrived(const struct ack *ack, const struct packet *packet)
+{
+    for (uint64_t counter = packet->first; counter <= packet->last; counter++) {
+        if (!ack_has(ack, counter))
+            return false;
+    }
+    return true;
+}
+
+/* Takes the packets out of the network that have arrived or are lost. */
+static void settle(struct gossip_node *node, struct flow *flow, const struct ack *ack)
+{
+    struct congestion *congestion = &flow->congestion;
+    bool was_probed = flow->probes > 0;
+    struct packet *before = NULL;
+
+    for (struct packet *packet = flow->flying.first, *next;
+         packet != NULL && packet->last <= ack->greatest; packet = next) {
+        uint64_t age_ms = node->now_ms - packet->sent_ms;
+
+        next = packet->next;
+        if (has_arrived(ack, packet)) {
+            /* A push may have waited long for company. */
+            if (packet->last == ack->greatest || (!is_push(packet) && !was_probed))
+                congestion_note_rtt(congestion, age_ms);
+            congestion_note_acked(congestion, packet->last, packet->bytes, packet->sent_ms,
+                                  node->now_ms);
+            flow->open -= is_answer(packet);
+            flow->stirred_ms = node->now_ms;
+            flow->probes = 0;
+            destroy_packet(node, take(&flow->flying, before));
+        } else if (!congestion_is_late(congestion, age_ms) ||
+                   age_ms < (is_push(packet) ? peer_patience(flow->peer)
+                                             : least(2 * flow->peer->rtt_ms,
+                                                     congestion->peak_ms + JITTER_MS))) {
+            /* Only the fastest pushes are timed, and none is repeated: so they get more time. */
+            before = packet;
+        } else {
+            congestion->round.lost += packet->bytes;
+            if (is_answer(packet))
+                append(&flow->lost, take(&flow->flying, before));
+            else
+                destroy_packet(node, take(&flow->flying, before));
+        }
+    }
+}
+
+/* The pull, or an empty answer, was lost. While pushes arrive, the peer would wait long for an
+ * answer behind them. One ack alone may have overtaken the pull. */
+static int end_idle_pull(struct gossip_node *node, struct flow *flow, uint64_t request)
+{
+    bool is_idle =
+        request != 0 && (request != flow->request || (flow->open == 0 && flow->rest_count == 0));
+    bool is_again = is_idle && request == flow->idle_request;
+
+    flow->idle_request = is_idle && !is_again ? request : 0;
+    return is_again ? serve_nothing(node, flow->peer->number, request) : GOSSIP_OK;
+}
+
+enum gossip_verdict flow_receive_ack(struct gossip_node *node, struct peer *peer,
+                                     struct reader message, int *ret_error)
+{
+    struct flow *flow;
+    struct ack ack;
+
+    if (!ack_read(message, &ack))
+        return GOSSIP_DATAGRAM_MALFORMED;
+    if (ack.greatest > peer->counter)
+        return GOSSIP_DATAGRAM_UNASKED;
+    flow = flow_of(node, peer);
+    if (flow == NULL) {
+        *ret_error = GOSSIP_ERR_NOMEM;
+        return GOSSIP_DATAGRAM_NO_ROOM;
+    }
+    peer->acks = true;
+    flow->must_ack = flow->must_ack || ack.asks;
+    stir(node, flow);
+    if (flow->request != 0 && ack.request != flow->request &&
+        node->box_counter > flow->pull_counter) {
+        end_answer(node, flow); /* The peer has all, or has given up. */
+        peer_stir(&node->peers, peer);
+    }
+    path_note_ack(&peer->path, &ack, peer_patience(peer), node->now_ms);
+    settle(node, flow, &ack);
+    /* The peer hears our questions, but no part. */
+    if (flow->probes >= 2)
+        path_doubt(&peer->path);
+    congestion_note_ack(&flow->congestion, ack.greatest, peer->counter, node->now_ms);
+    *ret_error = end_idle_pull(node, flow, ack.request);
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+/* The answer to an exchange shows that what went before has left the network. That is all that
+ * older nodes tell, and it settles pushes that were too few for an ack. */
+static void note_answer(struct gossip_node *node, struct flow *flow)
+{
+    const struct peer *peer = flow->peer;
+
+    while (flow->flying.first != NULL && flow->flying.first->last < flow->exchange_counter &&
+           !is_answer(flow->flying.first)) {
+        flow->congestion.round.acked += flow->flying.first->bytes;
+        destroy_packet(node, take(&flow->flying, NULL));
+    }
+    if (!peer->acks) {
+        flow->probes = 0;
+        congestion_note_rtt(&flow->congestion, node->now_ms - peer->asked_ms);
+        congestion_end_round(&flow->congestion, peer->counter);
+    }
+    if (flow->waiting.first != NULL)
+        stir(node, flow);
+}
+
+int flow_note_digest(struct gossip_node *node, struct peer *peer, bool opens, bool answers_last)
+{
+    if (opens && peer->flow != NULL && !peer->pull.open)
+        peer->flow->unacked = 0; /* Our answer settles its pushes. */
+    if (answers_last && peer->flow != NULL && peer->flow->flying.first != NULL)
+        note_answer(node, peer->flow);
+    if (peer->path.trial_count < PATH_TRIALS || (peer->flow != NULL && peer->flow->open > 0))
+        return GOSSIP_OK;
+    return flow_of(node, peer) == NULL ? GOSSIP_ERR_NOMEM : ask(node, peer->flow);
+}
+
+/* ---- Sending. ---- */
+
+/* Sends a message, and notes it as on its way. */
+static int transmit(struct gossip_node *node, struct flow *flow, struct packet *packet,
+                    struct wire_bytes message)
+{
+    struct flows *flows = &node->flows;
+    uint64_t now_us = node->now_ms * 1000;
+    int error;
+
+    packet->first = flow->peer->counter + 1;
+    error = node_send(node, flow->peer->number, packet->kind, message.data, message.size);
+    packet->last = flow->peer->counter;
+    packet->sent_ms = flow->stirred_ms = node->now_ms;
+    append(&flow->flying, packet);
+    flow->send_us =
+        flow->flying.bytes < flow->congestion.burst ||
+                (is_push(packet) && flow->congestion.caution == 0)
+            ? now_us
+            : most(flow->send_us, now_us) + congestion_pace_us(&flow->congestion, packet->bytes);
+    if (flows->rate_max != 0)
+        flows->rate_us = most(flows->rate_us, now_us) +
+                         (packet->bytes + (packet->last - packet->first) * BOX_OVERHEAD) * 1000000 /
+                             flows->rate_max;
+    if (error >= 0 && !flow->peer->acks && flow->invitations == 0 &&
+        flow->flying.bytes >= ACK_BYTES)
+        error = ask(node, flow);
+    return error;
+}
+
+/* For a message that is not repeated. A full window of these is enough to hold back others. */
+static int send_once(struct gossip_node *node, struct flow *flow, const struct packet *model,
+                     struct wire_bytes message)
+{
+    struct packet *before = flow->flying.bytes < flow->congestion.window + WINDOW_LEAST &&
+                                    (flows_have_room(node) || flow->flying.bytes < WINDOW_FIRST)
+                                ? NULL
+                                : flow->flying.last;
+    struct packet *packet = make_packet(node, model, message.data, 0);
+    int error;
+
+    if (packet == NULL)
+        return GOSSIP_ERR_NOMEM;
+    error = transmit(node, flow, packet, message);
+    if (before != NULL)
+        destroy_packet(node, take(&flow->flying, before));
+    return error;
+}
+
+static uint64_t next_due(const struct gossip_node *node, const struct flow *flow)
+{
+    return most(flow->send_us, node->flows.rate_us) / 1000;
+}
+
+static int add(struct gossip_node *node, struct flow *flow, const struct packet *model,
+               struct wire_bytes message)
+{
+    struct packet *packet;
+
+    if (!is_answer(model) && flow->waiting.first == NULL && flow->lost.first == NULL &&
+        flow->flying.bytes < flow->congestion.window && next_due(node, flow) <= node->now_ms)
+        return send_once(node, flow, model, message);
+    /* The peer asks for what is left out. */
+    if (!is_answer(model) && !flows_have_room(node))
+        return flows_may_send(node) ? send_once(node, flow, model, message) : GOSSIP_OK;
+    packet = make_packet(node, model, message.data, message.size);
+    if (packet == NULL)
+        return GOSSIP_ERR_NOMEM;
+    flow->pushes += is_push(packet) ? packet->bytes : 0;
+    flow->open += is_answer(packet);
+    append(&flow->waiting, packet);
+    stir(node, flow);
+    return GOSSIP_OK;
+}
+
+int flow_add_part(struct gossip_node *node, struct peer *peer, uint64_t request, bool begins_run,
+                  struct wire_bytes message)
+{
+    struct packet model = {.kind = MESSAGE_PART, .bytes = message.size + BOX_OVERHEAD};
+    struct flow *flow = flow_of(node, peer);
+
+    if (flow == NULL)
+        return GOSSIP_ERR_NOMEM;
+    if (request != 0 && request != flow->request)
+        return send_once(node, flow, &model, message);
+    if (request != 0) {
+        flow->place += message.size;
+        if (begins_run)
+            flow->place += RUN_SPAN - 1 - (flow->place - 1) % RUN_SPAN;
+        model.request = request;
+        model.place = flow->place;
+    }
+    return add(node, flow, &model, message);
+}
+
+int flow_add_chunk(struct gossip_node *node, struct peer *peer, uint64_t name,
+                   struct wire_bytes message)
+{
+    struct packet model = {
+        .kind = MESSAGE_PAGE, .place = name, .bytes = message.size + BOX_OVERHEAD};
+    struct flow *flow = flow_of(node, peer);
+    size_t bytes = 0;
+
+    if (flow == NULL)
+        return GOSSIP_ERR_NOMEM;
+    if (!peer->acks && node->flows.rate_max == 0)
+        return send_once(node, flow, &model, message);
+    for (const struct packet *packet = flow->waiting.first; packet != NULL; packet = packet->next) {
+        bytes += packet->kind == MESSAGE_PAGE ? packet->bytes : 0;
+        if ((packet->kind == MESSAGE_PAGE && packet->place == name) || bytes >= CHUNKS_BYTES)
+            return GOSSIP_OK;
+    }
+    return add(node, flow, &model, message);
+}
+
+int flow_begin_answer(struct gossip_node *node, struct peer *peer, uint64_t request)
+{
+    struct flow *flow = flow_of(node, peer);
+    bool is_first;
+
+    if (flow == NULL)
+        return GOSSIP_ERR_NOMEM;
+    is_first = flow->pull_counter == 0;
+    end_answer(node, flow);
+    if (request == 0)
+        return GOSSIP_OK;
+    /* The peer asks for their events itself. */
+    flow->is_behind = flow->is_behind || flow->pushes > 0;
+    drop(node, &flow->waiting, is_push);
+    flow->pushes = 0;
+    flow->request = request;
+    flow->pull_counter = node->box_counter;
+    flow->index = 0;
+    peer->acks = true;
+    return is_first ? send_ack(node, flow, false) : GOSSIP_OK; /* It learns that we repeat. */
+}
+
+bool flow_takes_push(struct gossip_node *node, struct peer *peer)
+{
+    struct flow *flow = peer->flow;
+    bool will_pull;
+
+    if (flow == NULL)
+        return true;
+    will_pull = flow->rest_count > 0 ||
+                (flow->is_behind && (flow->open > 0 || node->now_ms < flow->hold_ms));
+    if (!will_pull && flow->pushes < flow->congestion.window) {
+        flow->is_behind = false;
+        return true;
+    }
+    if (!will_pull) {
+        flow->hold_ms = node->now_ms + 3 * peer_patience(peer);
+        peer_want_exchange(peer);
+        peer_stir(&node->peers, peer);
+    }
+    if (flow->pushes > 0)
+        drop(node, &flow->waiting, is_push);
+    flow->pushes = 0;
+    flow->is_behind = true;
+    return false;
+}
+
+uint64_t flow_busy_until(const struct gossip_node *node, const struct peer *peer)
+{
+    bool sends = peer->flow != NULL && peer->flow->open > 0 && peer->flow->probes < 2;
+    bool gets = peer->acks && peer->pull.open && peer->pull.brought;
+    uint64_t until_ms = peer->asked_ms + BUSY_PERIODS * (uint64_t)node->period_ms;
+
+    if (gets || !sends)
+        return gets ? until_ms : 0;
+    /* Pushes put off probes, so these alone do not show that the peer is gone. */
+    return least(until_ms, peer->heard_ms + node->period_ms + 2 * peer->flow->congestion.peak_ms);
+}
+
+/* The place of the first part that the peer still lacks. */
+static uint64_t first_open(const struct flow *flow)
+{
+    uint64_t place = flow->waiting.first->place;
+
+    for (const struct packet *packet = flow->flying.first; packet != NULL; packet = packet->next) {
+        if (is_answer(packet))
+            place = least(place, packet->place);
+    }
+    return place;
+}
+
+static uint64_t probe_due(const struct flow *flow)
+{
+    uint64_t pause_ms = flow->congestion.peak_ms + flow->congestion.peak_ms / 4 + 10;
+
+    return flow->stirred_ms + least(pause_ms << flow->probes, PATIENCE_MAX_MS);
+}
+
+/* No ack has come: the last parts, or their acks, may be lost. Asks for one, less and less often.
+ */
+static int probe(struct gossip_node *node, struct flow *flow, uint64_t *ret_due_ms)
+{
+    struct peer *peer = flow->peer;
+    int error = GOSSIP_OK;
+
+    if (!peer->acks && peer->exchange == EXCHANGE_NONE) {
+        peer_want_exchange(peer);
+        peer_stir(&node->peers, peer);
+    }
+    if (probe_due(flow) <= node->now_ms) {
+        error = ask(node, flow);
+        flow->stirred_ms = node->now_ms;
+        flow->probes += flow->probes < PROBES_MAX;
+        peer_stir(&node->peers, peer);
+    }
+    *ret_due_ms = probe_due(flow);
+    return error;
+}
+
+static int send_next(struct gossip_node *node, struct flow *flow, struct packets *list)
+{
+    struct packet *packet = take(list, NULL);
+    struct wire_bytes message = {packet->message, packet->size};
+    int error;
+
+    if (is_answer(packet))
+        return transmit(node, flow, packet, message);
+    flow->pushes -= is_push(packet) ? packet->bytes : 0;
+    error = send_once(node, flow, packet, message);
+    destroy_packet(node, packet);
+    return error;
+}
+
+/* Sends as much as may go now. Sets *due_ms if there is more to do later. */
+static int pump(struct gossip_node *node, struct flow *flow, uint64_t *due_ms)
+{
+    uint64_t span_end = 0;
+    int error = flow->must_ack ? send_ack(node, flow, false) : GOSSIP_OK;
+
+    while (error >= 0) {
+        struct packets *list = flow->lost.first != NULL ? &flow->lost : &flow->waiting;
+
+        if (list->first == NULL && flow->rest_count == 0)
+            break;
+        if (flow->flying.bytes >= flow->congestion.window) {
+            flow->congestion.round.was_full = true;
+            return probe(node, flow, due_ms);
+        }
+        if (next_due(node, flow) > node->now_ms) {
+            *due_ms = next_due(node, flow);
+            return GOSSIP_OK;
+        }
+        if (list->first == NULL) {
+            if (!flows_have_room(node) || !serve_may_answer(node) ||
+                !serve_may_read(node, flow->peer->number)) {
+                *due_ms = node->now_ms + ROOM_PAUSE_MS;
+                return GOSSIP_OK;
+            }
+            error = serve_rest(node, flow->peer->number);
+            continue;
+        }
+        if (list == &flow->waiting && is_answer(list->first) && list->first->place > span_end) {
+            span_end = first_open(flow) + SPAN_MAX;
+            if (list->first->place > span_end)
+                break;
+        }
+        error = send_next(node, flow, list);
+    }
+    return error < 0 || flow->open == 0 ? error : probe(node, flow, due_ms);
+}
+
+int flows_time(struct gossip_node *node)
+{
+    struct flows *flows = &node->flows;
+    struct flows served = {0};
+    struct flow *flow = flows->first;
+    uint64_t first_ms = UINT64_MAX;
+    int error = GOSSIP_OK;
+
+    if (flows_deadline(node) > node->now_ms)
+        return GOSSIP_OK;
+    flows->first = NULL;
+    for (struct flow *next; flow != NULL; flow = next) {
+        uint64_t rate_us = flows->rate_us;
+        uint64_t due_ms = UINT64_MAX;
+
+        next = flow->next;
+        if (flow->peer->state != GOSSIP_PEER_ALIVE)
+            flow_reset(node, flow->peer);
+        else if (error >= 0)
+            error = pump(node, flow, &due_ms);
+        first_ms = least(first_ms, due_ms);
+        flow->is_listed = false;
+        /* A flow that has used the limited rate comes last next time. */
+        if (due_ms != UINT64_MAX)
+            enlist(flows->rate_us == rate_us ? flows : &served, flow);
+    }
+    for (struct flow *next; served.first != NULL; served.first = next) {
+        next = served.first->next;
+        enlist(flows, served.first);
+    }
+    flows->due_ms = first_ms;
+    return error;
+}
+
+uint64_t flows_deadline(const struct gossip_node *node)
+{
+    return node->flows.first == NULL || node->end != NULL ? UINT64_MAX : node->flows.due_ms;
+}

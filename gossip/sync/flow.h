@@ -1,0 +1,110 @@
+/*
+ * Flows: the parts and pages on their way to one peer. Only a window of them is in the network
+ * (congestion.h); the peer's acks make room. Lost parts of answers are repeated. Pushes that find
+ * no room are left out: the peer pulls their events later, as runs, which take fewer bytes.
+ *
+ * Versions before 0.3.0 send no acks. Their answer to an exchange serves as one.
+ */
+#ifndef GOSSIP_FLOW_H
+#define GOSSIP_FLOW_H
+
+#include "gossip/state/state.h"
+#include "gossip/sync/congestion.h"
+
+/* A pull for so many events says that its sender acks. Older nodes read it as the greatest
+ * window. */
+enum { FLOW_PULL_EVENTS = GOSSIP_WINDOW_EVENTS + 1 };
+
+struct packets {
+    struct packet *first;
+    struct packet *last;
+    size_t bytes; /* As datagrams. */
+};
+
+struct flow {
+    struct peer *peer;
+    struct flow *next; /* In the list of flows with work. */
+    bool is_listed;
+
+    struct packets waiting;
+    struct packets lost;   /* They go before those that wait. */
+    struct packets flying; /* Ascending by counter. */
+    size_t pushes;         /* Bytes of waiting that are pushes. */
+    struct congestion congestion;
+    uint64_t send_us;          /* When the pace allows the next part. */
+    uint64_t stirred_ms;       /* When a part or probe was last sent, or a part acked. */
+    unsigned probes;           /* Since a part was last acked. */
+    unsigned invitations;      /* Requests for an ack, to a peer that has sent none. */
+    uint64_t exchange_counter; /* Of the box with which our last exchange began. */
+    bool is_behind;            /* A push was left out. */
+    uint64_t hold_ms;          /* Then no pushes follow until it pulls, or until this time. */
+
+    /* The answer that is being sent; serve.c makes its windows. */
+    uint64_t request;      /* 0: none. */
+    uint64_t pull_counter; /* Of the box that brought the pull. */
+    uint32_t index;        /* Of the next part. */
+    size_t open;           /* Parts that are not acked. */
+    uint64_t place;        /* Of the next part: see SPAN_MAX. */
+    struct flow_want {
+        uint8_t author[GOSSIP_ID_SIZE];
+        uint64_t first;
+        uint64_t last;
+    } rest[GOSSIP_WANTS_MAX]; /* What further windows will bring. */
+    size_t rest_count;
+    uint64_t idle_request; /* The last ack named this pull, and nothing was on its way for it. */
+
+    /* The other direction. */
+    size_t unacked;
+    uint64_t oldest[2]; /* The least counter of a part since the last ack, and before it. */
+    bool must_ack;
+};
+
+static inline bool flow_answers(const struct flow *flow, uint64_t request)
+{
+    return request != 0 && request == flow->request;
+}
+
+/* The flow of a peer, made at the first call; NULL if there is no memory. */
+struct flow *flow_of(struct gossip_node *node, struct peer *peer);
+
+/* Drops all that waits for peer, and what is known of its link. */
+void flow_reset(struct gossip_node *node, struct peer *peer);
+void flows_clear(struct gossip_node *node);
+
+/* Whether flows may hold more, and whether the limit of the rate lets a part go now. */
+bool flows_have_room(const struct gossip_node *node);
+bool flows_may_send(const struct gossip_node *node);
+
+/* Ends the answer that is being sent to peer, if there is one. With a request other than 0, another
+ * begins. NOMEM, as all functions below. */
+int flow_begin_answer(struct gossip_node *node, struct peer *peer, uint64_t request);
+
+/* Sends or queues a part of a push (request 0) or of the flow's answer. Parts of other answers go
+ * at once. */
+int flow_add_part(struct gossip_node *node, struct peer *peer, uint64_t request, bool begins_run,
+                  struct wire_bytes message);
+
+/* The same for a chunk of a page. It is left out if one with this name still waits. */
+int flow_add_chunk(struct gossip_node *node, struct peer *peer, uint64_t name,
+                   struct wire_bytes message);
+
+/* Whether to push to peer. If not, it will learn of the events by an exchange. */
+bool flow_takes_push(struct gossip_node *node, struct peer *peer);
+
+/* Until when exchanges that only check on peer can wait, because an answer is flowing. */
+uint64_t flow_busy_until(const struct gossip_node *node, const struct peer *peer);
+
+/* A part or chunk of this size has come. is_last: it has ended an answer. */
+int flow_note_arrival(struct gossip_node *node, struct peer *peer, size_t size, bool is_last);
+
+/* A digest has come: it opens an exchange, answers the last one that we have begun, or neither. */
+int flow_note_digest(struct gossip_node *node, struct peer *peer, bool opens, bool answers_last);
+
+enum gossip_verdict flow_receive_ack(struct gossip_node *node, struct peer *peer,
+                                     struct reader message, int *ret_error);
+
+/* Sends what is due. Also IO and DAMAGED. */
+int flows_time(struct gossip_node *node);
+uint64_t flows_deadline(const struct gossip_node *node);
+
+#endif

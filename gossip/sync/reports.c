@@ -1,0 +1,622 @@
+#include "gossip/sync/reports.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/least.h"
+#include "gossip/members/absence.h"
+#include "gossip/members/holdings.h"
+#include "gossip/state/outbox.h"
+#include "gossip/state/pace.h"
+#include "gossip/sync/receipts.h"
+#include "gossip/sync/serve.h"
+
+enum {
+    AUTHORS_MAX = 24,
+    SET_SIZE = 8,
+    BITS_SIZE = 448, /* What is left of a datagram: 3,584 members. */
+    MEMBER_SIZE_MAX = 2 + (2 + AUTHORS_MAX) * VARINT_MAX_SIZE,
+    AGE_UNIT_MS = 128,
+    HOPS = 16, /* How far a question that cannot wait is passed on. */
+    ROUND_MS = 60000,
+    ABSENT_ROUND_MS = 30 * 60000,
+    PRUNING_PERIODS = 4,
+    SURVEY_MS = 20000, /* For so long the answers of a survey count. */
+    UNANSWERED_MAX = 12,
+    OLDEST = GOSSIP_VERSION_NUMBER(0, 1, 0),
+};
+
+enum member_flag {
+    IS_HEARD = 1,
+    HAS_TOLD = 2, /* The next two. */
+    KEEPS_EVENTS = 4,
+    TAKES_FLOORS = 8,
+    HAS_RECORDS = 16,
+    HAS_EVENTS = 32,  /* All that the sender has. */
+    HAS_VERSION = 64, /* Another one than the sender. */
+    HAS_LACKS = 128,
+};
+
+/* Which members a question is about. */
+enum scope { SCOPE_PRESENT, SCOPE_ALL };
+
+struct question {
+    uint64_t request; /* 0: it is answered. */
+    uint64_t begun_ms;
+    size_t records; /* How many we had. With more, the bits mean other members. */
+    enum scope scope;
+    unsigned hops;
+    /* What the neighbour had confirmed, with hashes. Up to there its events are ours. */
+    struct gossip_vclock common;
+    uint32_t authors[AUTHORS_MAX];
+    size_t author_count;
+    size_t place; /* In common, where the authors of the next question begin. */
+    uint8_t bits[BITS_SIZE];
+};
+
+void reports_clear(struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.count; i++) {
+        struct question *question = node->peers.items[i]->reporter.question;
+
+        if (question != NULL)
+            gossip_vclock_clear(&question->common);
+        free(question);
+    }
+}
+
+/* Two nodes with the same records number the other members alike: by key, without those that are
+ * out. Begin with all zero. */
+struct walk {
+    size_t place;
+    size_t count;
+    size_t bit; /* Of the member that was returned last. */
+};
+
+static struct peer *next_member(const struct gossip_node *node, const struct peer *neighbour,
+                                struct walk *walk)
+{
+    while (walk->place < node->peers.count && walk->count < (size_t)BITS_SIZE * 8) {
+        struct peer *member = node->peers.items[node->peers.by_key[walk->place++]];
+
+        if (member != neighbour && member->end == NULL) {
+            walk->bit = walk->count++;
+            return member;
+        }
+    }
+    return NULL;
+}
+
+static bool has_bit(const uint8_t *bits, size_t size, size_t bit)
+{
+    return bit / 8 < size && (bits[bit / 8] >> bit % 8 & 1) != 0;
+}
+
+static bool is_unheard(const struct gossip_node *node, const struct peer *member, enum scope scope)
+{
+    return member->state != GOSSIP_PEER_ALIVE &&
+           (scope == SCOPE_ALL ? holdings_takes_part(member) : holdings_is_present(node, member));
+}
+
+static bool is_in_doubt(const struct gossip_node *node, const struct peer *member)
+{
+    const struct holdings *holdings = &member->holdings;
+
+    return (!holdings->has_receipt && !holdings->seems_old) ||
+           holdings->records != node->records.count ||
+           !gossip_vclock_covers(&holdings->clock, &node->have);
+}
+
+static bool any_member(const struct gossip_node *node, enum scope scope, bool is_holding)
+{
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *member = node->peers.items[i];
+
+        if (is_unheard(node, member, scope) &&
+            (!is_holding || (absence_is_indirect(node, member) && is_in_doubt(node, member))))
+            return true;
+    }
+    return false;
+}
+
+/* The time between two rounds. A member must not seem absent for lack of a question. */
+static uint64_t round_ms(const struct gossip_node *node)
+{
+    uint64_t ms = least(ROUND_MS, node->absent_ms / 4);
+
+    for (size_t i = 0; i < node->peers.count; i++) {
+        if (is_unheard(node, node->peers.items[i], SCOPE_PRESENT))
+            ms = least(ms, absence_limit_ms(node, &node->peers.items[i]->certificate) / 4);
+    }
+    return most(ms, node->period_ms);
+}
+
+/* ---- Asking. ---- */
+
+static bool is_old(const struct peer *neighbour)
+{
+    uint32_t version = neighbour->holdings.version;
+
+    return version != 0 ? version < GOSSIP_VERSION_NUMBER(0, 3, 0)
+                        : !neighbour->acks && neighbour->reporter.unanswered >= UNANSWERED_MAX;
+}
+
+static bool may_ask(const struct peer *neighbour)
+{
+    return neighbour->state == GOSSIP_PEER_ALIVE && !is_old(neighbour);
+}
+
+static int send_question(struct gossip_node *node, struct peer *neighbour)
+{
+    struct question *question = neighbour->reporter.question;
+    uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
+    struct writer message = {bytes, sizeof(bytes), 0, false};
+    size_t size = BITS_SIZE;
+
+    while (size > 0 && question->bits[size - 1] == 0)
+        size--;
+    question->request = size == 0 ? 0 : 1 + random_below(&node->random, UINT32_MAX);
+    if (size == 0) {
+        if (question->scope == SCOPE_ALL)
+            neighbour->reporter.surveyed_ms = question->begun_ms;
+        return GOSSIP_OK;
+    }
+    write_fixed(&message, question->request, 4);
+    write_bytes(&message, node->set, SET_SIZE);
+    write_fixed(&message, question->hops, 1);
+    write_fixed(&message, question->author_count, 1);
+    for (size_t i = 0; i < question->author_count; i++) {
+        write_bytes(&message, node->authors.items[question->authors[i]]->stored.id, GOSSIP_ID_SIZE);
+        write_varint(&message, gossip_vclock_get(&question->common, question->authors[i]));
+    }
+    write_bytes(&message, question->bits, size);
+    neighbour->reporter.asked_ms = node->now_ms;
+    neighbour->reporter.unanswered++;
+    return node_send(node, neighbour->number, MESSAGE_REPORT_ASK, bytes, message.size);
+}
+
+static bool is_lacked(const struct gossip_node *node, uint32_t author, uint64_t seq)
+{
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *member = node->peers.items[i];
+
+        if (absence_is_indirect(node, member) &&
+            gossip_vclock_get(&member->holdings.clock, author) < seq)
+            return true;
+    }
+    return false;
+}
+
+/* Most members have all that the neighbour has, and need no list. Under load they always lack a
+ * little. */
+static void choose_authors(const struct gossip_node *node, struct question *question)
+{
+    const struct gossip_vclock *common = &question->common;
+
+    question->author_count = 0;
+    if (!any_member(node, SCOPE_ALL, true))
+        return;
+    for (size_t i = 0; i < common->count && question->author_count < AUTHORS_MAX; i++) {
+        question->place = (question->place + 1) % common->count;
+        if (is_lacked(node, common->authors[question->place], common->counters[question->place]))
+            question->authors[question->author_count++] = common->authors[question->place];
+    }
+}
+
+static int ask(struct gossip_node *node, struct peer *neighbour, enum scope scope, unsigned hops)
+{
+    struct reporter *reporter = &neighbour->reporter;
+    struct question *question = reporter->question;
+    struct walk walk = {0};
+    int error;
+
+    /* A new question would make us drop the answer that is on its way. */
+    if (question != NULL && question->request != 0 &&
+        node->now_ms - reporter->asked_ms < peer_patience(neighbour))
+        return GOSSIP_OK;
+    if (question == NULL && (question = reporter->question = calloc(1, sizeof(*question))) == NULL)
+        return GOSSIP_ERR_NOMEM;
+    error = gossip_vclock_copy(&question->common, &neighbour->holdings.clock);
+    if (error < 0)
+        return error;
+    question->begun_ms = node->now_ms;
+    question->records = node->records.count;
+    question->scope = scope;
+    question->hops = hops;
+    choose_authors(node, question);
+    memset(question->bits, 0, sizeof(question->bits));
+    for (const struct peer *member; (member = next_member(node, neighbour, &walk)) != NULL;)
+        question->bits[walk.bit / 8] |= (uint8_t)(is_unheard(node, member, scope) << walk.bit % 8);
+    return send_question(node, neighbour);
+}
+
+/* The neighbour that reports on a member; NULL: none does. */
+static struct peer *informant_of(const struct gossip_node *node, const struct peer *member)
+{
+    struct peer *informant = node->peers.items[member->reported.informant];
+
+    return absence_is_indirect(node, member) && may_ask(informant) ? informant : NULL;
+}
+
+/* The next neighbour in turn; best one that has not denied that it hears member. */
+static struct peer *choose_explored(struct gossip_node *node, const struct peer *member)
+{
+    struct peer *chosen = NULL;
+
+    for (size_t i = 0; i < node->peers.count; i++) {
+        struct peer *neighbour = node->peers.items[(node->reports.next + i) % node->peers.count];
+        bool hears = spread_hears(&neighbour->spread, member->certificate.node);
+
+        if (!may_ask(neighbour) || (chosen != NULL && !hears))
+            continue;
+        chosen = neighbour;
+        if (hears)
+            break;
+    }
+    if (chosen != NULL)
+        node->reports.next = chosen->number + 1;
+    return chosen;
+}
+
+/* Asks the informants of members that we do not hear, and one more neighbour if some member has
+ * none. With only_doubts, leaves out the members that are known to have all. */
+static int ask_about(struct gossip_node *node, enum scope scope, unsigned hops, bool only_doubts)
+{
+    const struct peer *unknown = NULL;
+    struct peer *explored;
+    uint64_t count = 0;
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < node->peers.count && error >= 0; i++) {
+        const struct peer *member = node->peers.items[i];
+
+        if (!is_unheard(node, member, scope) || (only_doubts && !is_in_doubt(node, member)))
+            continue;
+        if (informant_of(node, member) != NULL)
+            error = ask(node, informant_of(node, member), scope, hops);
+        else if (random_below(&node->random, ++count) == 0)
+            unknown = member;
+    }
+    if (error < 0 || unknown == NULL ||
+        (only_doubts && (hops == 0 || node->now_ms < node->reports.explored_ms + node->period_ms)))
+        return error;
+    node->reports.explored_ms = node->now_ms;
+    explored = choose_explored(node, unknown);
+    return explored == NULL ? GOSSIP_OK : ask(node, explored, scope, hops);
+}
+
+int reports_want(struct gossip_node *node)
+{
+    return ask_about(node, SCOPE_PRESENT, HOPS, true);
+}
+
+static bool is_surveyed(const struct gossip_node *node, const struct peer *neighbour)
+{
+    return neighbour->state != GOSSIP_PEER_ALIVE ||
+           neighbour->reporter.surveyed_ms >= node->reports.survey_ms;
+}
+
+int reports_survey(struct gossip_node *node)
+{
+    struct reports *reports = &node->reports;
+    int result = GOSSIP_OK;
+
+    if (reports->surveying_ms <= node->now_ms) {
+        reports->survey_ms = node->now_ms + 1;
+        reports->surveying_ms = node->now_ms + most(SURVEY_MS, 4 * (uint64_t)node->period_ms);
+        reports->due_ms = node->now_ms + 1;
+    }
+    for (size_t i = 0; i < node->peers.count && result != GOSSIP_ERR_OLD; i++) {
+        if (!is_surveyed(node, node->peers.items[i]))
+            result = is_old(node->peers.items[i]) ? GOSSIP_ERR_OLD : GOSSIP_ERR_NOT_FOUND;
+    }
+    if (result != GOSSIP_ERR_NOT_FOUND)
+        reports->surveying_ms = 0;
+    return result;
+}
+
+/* Asks the neighbours that the survey still waits for. Returns 1 if there are any. */
+static int go_on_with_survey(struct gossip_node *node)
+{
+    int result = 0;
+
+    for (size_t i = 0;
+         i < node->peers.count && result >= 0 && node->reports.surveying_ms > node->now_ms; i++) {
+        struct peer *neighbour = node->peers.items[i];
+
+        if (!is_surveyed(node, neighbour) && may_ask(neighbour))
+            result = ask(node, neighbour, SCOPE_ALL, HOPS) < 0 ? GOSSIP_ERR_NOMEM : 1;
+    }
+    return result;
+}
+
+int reports_time(struct gossip_node *node)
+{
+    struct reports *reports = &node->reports;
+    uint64_t pruning_ms = PRUNING_PERIODS * (uint64_t)node->period_ms;
+    int result;
+
+    if (reports_deadline(node) > node->now_ms)
+        return GOSSIP_OK;
+    result = go_on_with_survey(node);
+    reports->due_ms = result > 0 ? node->now_ms + node->period_ms : 0;
+    if (result < 0 || !any_member(node, SCOPE_ALL, false))
+        return result < 0 ? result : GOSSIP_OK;
+    if (reports->round_ms <= node->now_ms) {
+        bool is_all = reports->absent_ms <= node->now_ms;
+
+        result = ask_about(node, is_all ? SCOPE_ALL : SCOPE_PRESENT, 0, false);
+        reports->absent_ms = is_all ? node->now_ms + ABSENT_ROUND_MS : reports->absent_ms;
+        reports->round_ms = node->now_ms + round_ms(node);
+    } else if (node->receipts.are_wanted && reports->pruning_ms <= node->now_ms &&
+               any_member(node, SCOPE_PRESENT, true)) {
+        result = ask_about(node, SCOPE_PRESENT, 0, true);
+        reports->pruning_ms = node->now_ms + reports->pause_ms;
+        reports->pause_ms = least(2 * reports->pause_ms + pruning_ms, ROUND_MS);
+    }
+    if (reports->due_ms == 0)
+        reports->due_ms = node->receipts.are_wanted && any_member(node, SCOPE_PRESENT, false)
+                              ? least(reports->round_ms, node->now_ms + pruning_ms)
+                              : reports->round_ms;
+    return result < 0 ? result : GOSSIP_OK;
+}
+
+uint64_t reports_deadline(const struct gossip_node *node)
+{
+    return node->reports.due_ms == 0 ? UINT64_MAX : node->reports.due_ms;
+}
+
+/* ---- Answering. ---- */
+
+struct asked {
+    unsigned hops;
+    size_t count;
+    uint32_t authors[AUTHORS_MAX]; /* NO_AUTHOR: unknown here. */
+    uint64_t seqs[AUTHORS_MAX];
+};
+
+static uint64_t lack_of(const struct peer *member, const struct asked *asked, size_t index)
+{
+    uint64_t has = asked->authors[index] == NO_AUTHOR
+                       ? 0
+                       : gossip_vclock_get(&member->holdings.clock, asked->authors[index]);
+
+    return asked->seqs[index] - least(has, asked->seqs[index]);
+}
+
+static unsigned flags_of(const struct gossip_node *node, const struct peer *member,
+                         const struct asked *asked)
+{
+    const struct holdings *holdings = &member->holdings;
+    unsigned flags = holdings->records == node->records.count ? HAS_RECORDS : 0;
+
+    if (holdings->has_receipt)
+        flags |= HAS_TOLD | (holdings->flags & RECEIPT_KEEPS_EVENTS ? KEEPS_EVENTS : 0) |
+                 (holdings->flags & RECEIPT_TAKES_FLOORS ? TAKES_FLOORS : 0);
+    if (holdings->is_known && gossip_vclock_covers(&holdings->clock, &node->have))
+        flags |= HAS_EVENTS;
+    else if (holdings->is_known && asked->count > 0)
+        flags |= HAS_LACKS;
+    return flags | IS_HEARD | (holdings->version != node->version ? HAS_VERSION : 0);
+}
+
+/* Of a member that nobody hears, only the age is told. What the asker has told us itself is not
+ * told back. */
+static void write_member(const struct gossip_node *node, const struct peer *asker,
+                         const struct peer *member, const struct asked *asked,
+                         struct writer *report)
+{
+    bool is_alive = member->state == GOSSIP_PEER_ALIVE;
+    bool is_heard = is_alive || (absence_is_indirect(node, member) &&
+                                 member->reported.informant != asker->number);
+    unsigned flags = is_heard ? flags_of(node, member, asked) : 0;
+    uint64_t age_ms =
+        is_heard && !is_alive ? node->now_ms - member->reported.heard_ms : absence_ms(node, member);
+
+    write_fixed(report, flags, 1);
+    /* A node that has only just learnt of a member has not heard it. */
+    if (!is_heard && !member->heard && member->reported.heard_ms == 0)
+        write_varint(report, UINT32_MAX);
+    else
+        write_varint(report, is_alive && member->missed == 0 ? 0 : age_ms / AGE_UNIT_MS + 2);
+    if (is_heard)
+        write_fixed(report, is_alive ? (uint8_t)member->boot_id : member->reported.boot, 1);
+    if (flags & HAS_VERSION)
+        write_varint(report, member->holdings.seems_old && !member->holdings.has_receipt
+                                 ? OLDEST
+                                 : member->holdings.version);
+    for (size_t i = 0; i < asked->count && (flags & HAS_LACKS); i++)
+        write_varint(report, lack_of(member, asked, i));
+}
+
+/* Finds out more for the next question, which comes soon if the asker waits. */
+static int refresh(struct gossip_node *node, const struct peer *asker, struct peer *member,
+                   const struct asked *asked)
+{
+    struct peer *informant = informant_of(node, member);
+    uint64_t pause_ms = asked->hops > 0 ? member->rtt_ms + 1 : node->period_ms;
+
+    if (!is_in_doubt(node, member))
+        return GOSSIP_OK;
+    if (member->state != GOSSIP_PEER_ALIVE)
+        return asked->hops > 0 && informant != NULL && informant != asker
+                   ? ask(node, informant, SCOPE_PRESENT, asked->hops - 1)
+                   : GOSSIP_OK;
+    if (member->holdings.records != node->records.count && member->exchange == EXCHANGE_NONE &&
+        node->now_ms - member->asked_ms >= node->period_ms) {
+        peer_want_exchange(member);
+        peer_stir(&node->peers, member);
+    }
+    return member->missed > 0 || member->holdings.seems_old ||
+                   node->now_ms - member->holdings.asked_ms < pause_ms
+               ? GOSSIP_OK
+               : receipts_ask(node, member->number);
+}
+
+enum gossip_verdict reports_answer(struct gossip_node *node, struct peer *peer,
+                                   struct reader message, int *ret_error)
+{
+    uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
+    struct writer report = {bytes, sizeof(bytes), 0, false};
+    uint64_t request = read_fixed(&message, 4);
+    const uint8_t *set = read_bytes(&message, SET_SIZE);
+    struct asked asked = {.hops = (unsigned)read_fixed(&message, 1)};
+    struct walk walk = {0};
+
+    asked.count = (size_t)read_fixed(&message, 1);
+    for (size_t i = 0; i < asked.count && i < AUTHORS_MAX; i++) {
+        const uint8_t *id = read_bytes(&message, GOSSIP_ID_SIZE);
+
+        asked.authors[i] = id == NULL ? NO_AUTHOR : authors_find(&node->authors, id);
+        asked.seqs[i] = read_varint(&message);
+    }
+    if (message.failed || asked.count > AUTHORS_MAX || asked.hops > HOPS)
+        return GOSSIP_DATAGRAM_MALFORMED;
+    if (!serve_may_read(node, peer->number))
+        return GOSSIP_DATAGRAM_LIMITED;
+    write_fixed(&report, request, 4);
+    write_varint(&report, node->version);
+    for (struct peer *member; memcmp(set, node->set, SET_SIZE) == 0 && *ret_error >= 0 &&
+                              report.size + MEMBER_SIZE_MAX <= report.capacity &&
+                              (member = next_member(node, peer, &walk)) != NULL;) {
+        if (!has_bit(message.data + message.offset, message.size - message.offset, walk.bit))
+            continue;
+        /* To compare two clocks costs about as much as to read them. */
+        serve_note_read(node, peer->number, 1024 + 64 * node->have.count);
+        write_member(node, peer, member, &asked, &report);
+        *ret_error = refresh(node, peer, member, &asked);
+    }
+    if (*ret_error >= 0)
+        *ret_error = node_send(node, peer->number, MESSAGE_REPORT, bytes, report.size);
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}
+
+/* ---- Reading. ---- */
+
+struct told {
+    unsigned flags;
+    uint64_t age_ms;
+    uint8_t boot;
+    uint64_t version;
+    uint64_t lacks[AUTHORS_MAX];
+};
+
+/* told->version is the sender's at first. */
+static bool read_member(struct reader *report, size_t author_count, struct told *told)
+{
+    told->flags = (unsigned)read_fixed(report, 1);
+    told->age_ms = least(read_varint(report), UINT32_MAX) * AGE_UNIT_MS;
+    if (told->flags & IS_HEARD)
+        told->boot = (uint8_t)read_fixed(report, 1);
+    if (told->flags & HAS_VERSION)
+        told->version = read_varint(report);
+    for (size_t i = 0; i < author_count && (told->flags & HAS_LACKS); i++)
+        told->lacks[i] = read_varint(report);
+    return !report->failed && told->version <= RECEIPT_VERSION_MASK;
+}
+
+static int note_holdings(struct gossip_node *node, const struct question *question,
+                         struct peer *member, const struct told *told)
+{
+    struct holdings *holdings = &member->holdings;
+    uint64_t lacks = holdings_lacks(node, member);
+    int error = GOSSIP_OK;
+
+    /* After a restart its store may have been set back. */
+    if (told->boot != (holdings->is_reported ? member->reported.boot : (uint8_t)member->boot_id))
+        peer_forget_holdings(member);
+    member->reported.boot = told->boot;
+    holdings->is_reported = true;
+    holdings->is_known = holdings->is_known || (told->flags & (HAS_EVENTS | HAS_LACKS)) != 0;
+    holdings->version = told->version != 0 ? (uint32_t)told->version : holdings->version;
+    holdings->seems_old = told->version == OLDEST;
+    if (told->flags & HAS_TOLD) {
+        holdings->has_receipt = true;
+        holdings->flags = (told->flags & KEEPS_EVENTS ? RECEIPT_KEEPS_EVENTS : 0U) |
+                          (told->flags & TAKES_FLOORS ? RECEIPT_TAKES_FLOORS : 0U);
+    }
+    if (told->flags & HAS_RECORDS)
+        holdings->records = question->records;
+    if (told->flags & HAS_EVENTS)
+        error = gossip_vclock_merge(&holdings->clock, &question->common);
+    for (size_t i = 0; i < question->author_count && (told->flags & HAS_LACKS) && error >= 0; i++) {
+        uint32_t author = question->authors[i];
+        uint64_t seq = gossip_vclock_get(&question->common, author);
+
+        if (told->lacks[i] < seq &&
+            seq - told->lacks[i] > gossip_vclock_get(&holdings->clock, author))
+            error = gossip_vclock_set(&holdings->clock, author, seq - told->lacks[i]);
+    }
+    if (holdings_lacks(node, member) < lacks)
+        node->reports.pause_ms = node->reports.pruning_ms = 0;
+    return error;
+}
+
+static int note_member(struct gossip_node *node, const struct peer *neighbour, struct peer *member,
+                       const struct told *told, uint64_t fresh_ms)
+{
+    struct reported *reported = &member->reported;
+    uint64_t asked_ms = neighbour->reporter.asked_ms;
+    uint64_t heard_ms = asked_ms - least(told->age_ms, asked_ms);
+    bool is_informant = informant_of(node, member) == neighbour;
+
+    if (member->state == GOSSIP_PEER_ALIVE)
+        return GOSSIP_OK;
+    if (absence_settled_ms(node, member) > node->now_ms)
+        fresh_ms = least(fresh_ms, absence_settled_ms(node, member));
+    absence_end(node, member, told->age_ms + (node->now_ms - asked_ms));
+    if ((told->flags & IS_HEARD) == 0) {
+        if (is_informant) {
+            reported->fresh_ms = 0;
+            reports_soon(node); /* Another neighbour may hear it. */
+        }
+        return GOSSIP_OK;
+    }
+    if (heard_ms > most(reported->heard_ms, member->heard_ms)) {
+        /* The first report names no authors, so another follows soon. */
+        if (!absence_is_indirect(node, member))
+            reports_soon(node);
+        *reported = (struct reported){heard_ms, fresh_ms, neighbour->number, reported->boot};
+    } else if (!is_informant) {
+        return GOSSIP_OK;
+    }
+    return note_holdings(node, neighbour->reporter.question, member, told);
+}
+
+enum gossip_verdict reports_receive(struct gossip_node *node, struct peer *peer,
+                                    struct reader message, int *ret_error)
+{
+    struct question *question = peer->reporter.question;
+    uint64_t request = read_fixed(&message, 4);
+    uint64_t version = read_varint(&message);
+    uint64_t fresh_ms;
+    struct walk walk = {0};
+    bool has_any = message.offset < message.size;
+
+    if (message.failed)
+        return GOSSIP_DATAGRAM_MALFORMED;
+    if (question == NULL || question->request == 0 || question->request != request)
+        return GOSSIP_DATAGRAM_UNASKED;
+    question->request = 0;
+    peer->reporter.unanswered = 0;
+    /* An exchange will soon have brought the records that one of us lacks. */
+    if (!has_any || question->records != node->records.count) {
+        reports_soon(node);
+        return GOSSIP_DATAGRAM_ACCEPTED;
+    }
+    fresh_ms = node->now_ms + round_ms(node) * 7 / 2; /* Two answers in a row may be lost. */
+    for (struct peer *member; message.offset < message.size && *ret_error >= 0 &&
+                              (member = next_member(node, peer, &walk)) != NULL;) {
+        struct told told = {.version = version};
+
+        if (!has_bit(question->bits, BITS_SIZE, walk.bit))
+            continue;
+        if (!read_member(&message, question->author_count, &told))
+            return GOSSIP_DATAGRAM_MALFORMED;
+        question->bits[walk.bit / 8] &= (uint8_t) ~(1U << walk.bit % 8);
+        *ret_error = note_member(node, peer, member, &told, fresh_ms);
+    }
+    if (*ret_error >= 0)
+        *ret_error = send_question(node, peer); /* About the members that found no room. */
+    return GOSSIP_DATAGRAM_ACCEPTED;
+}

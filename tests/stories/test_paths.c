@@ -1,0 +1,170 @@
+/*
+ * Slow, narrow and lossy links: events get through at about the link's speed, and no peer can make
+ * a sender hold much memory.
+ */
+#include "tests/support/story.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "gossip/library/service.h"
+
+static uint8_t payload[60000];
+
+static void write_events(struct world *world, unsigned count, size_t size)
+{
+    for (unsigned i = 0; i < count; i++) {
+        while (!world_publish(world, 0, payload, size))
+            world_run(world, 1);
+    }
+    while (world_asked(world, 0) > 0)
+        world_run(world, 1);
+}
+
+static struct world *begin(struct story *story, struct world_options options)
+{
+    struct world *world = story_begin_with(story, 2, &options);
+
+    story_tells(world, 0, "x");
+    story_meet(world);
+    return world;
+}
+
+/* n2 fetches so many events of 1,000 bytes over a link. Returns the time. */
+static uint64_t catch_up(struct world *world, const struct virtual_link *link, unsigned count)
+{
+    uint64_t begun_ms;
+
+    world_stop(world, 1);
+    write_events(world, count, 1000);
+    world_run(world, 10 * STORY_SECOND_MS);
+    virtual_network_set_default(world_network(world), link);
+    begun_ms = world_now(world);
+    world_start(world, 1);
+    story_await(world, 1, 0, 1 + count);
+    return world_now(world) - begun_ms;
+}
+
+static void slow_link_is_filled(struct story *story)
+{
+    struct world *world = begin(story, (struct world_options){0});
+    uint64_t before = story_stats(world, 0).bytes_sent;
+    struct virtual_link link = {.latency_ms = 40, .bandwidth = 32000, .queue_size = 8000};
+
+    /* With their seals and boxes these are 1.15 MB, or 36 s. */
+    assert_in_range(catch_up(world, &link, 1000), 31000, 45000);
+    assert_in_range(story_stats(world, 0).bytes_sent - before, 1000000, 1450000);
+    story_end(story);
+}
+
+static void heavy_loss(struct story *story)
+{
+    struct world *world = begin(story, (struct world_options){0});
+    struct virtual_link link = {.latency_ms = 20, .bandwidth = 1250000, .loss_ppm = 150000};
+
+    assert_in_range(catch_up(world, &link, 2000), 1600, 20000);
+    story_end(story);
+}
+
+static void rate_is_capped(struct story *story)
+{
+    struct world *world = begin(story, (struct world_options){.rate_max = 50000});
+
+    assert_in_range(catch_up(world, &(struct virtual_link){.latency_ms = 5}, 1000), 20000, 28000);
+    story_end(story);
+}
+
+/* The writer needs half of the link. Now and then a pull is lost. */
+static void steady_writer(struct story *story)
+{
+    struct world *world = begin(story, (struct world_options){0});
+
+    virtual_network_set_default(
+        world_network(world),
+        &(struct virtual_link){.latency_ms = 300, .loss_ppm = 50000, .bandwidth = 8000});
+    for (unsigned i = 1; i <= 1200; i++) {
+        write_events(world, 1, 200);
+        world_run(world, 62);
+        assert_true(story_have(world, 1, 0) + 300 > i);
+    }
+    story_end(story);
+}
+
+static void large_datagrams_are_lost(struct story *story)
+{
+    struct world *world = begin(story, (struct world_options){0});
+    uint64_t begun_ms = world_now(world);
+
+    virtual_network_set_default(world_network(world),
+                                &(struct virtual_link){.latency_ms = 10, .size_max = 1096});
+    write_events(world, 3, 2000);
+    write_events(world, 1, sizeof(payload));
+    story_await(world, 1, 0, 5);
+    assert_in_range(world_now(world) - begun_ms, 1, 15 * STORY_SECOND_MS);
+    story_end(story);
+}
+
+/* The node has more events than flows may hold. */
+static void false_acks(struct story *story)
+{
+    struct world *world =
+        begin(story, (struct world_options){.has_rogue = true, .unchecked = true});
+    const struct gossip_node *node = world_gossip(world, 0)->node;
+    size_t most = 0;
+
+    write_events(world, 400, sizeof(payload));
+    world_go_wrong(world, &(struct world_wrongs){.kinds = 1U << WRONG_ACKS, .every_ms = 5});
+    for (unsigned i = 0; i < 2000; i++) {
+        world_run(world, 5);
+        most = node->flows.bytes > most ? node->flows.bytes : most;
+    }
+    assert_in_range(most, 1, GOSSIP_FLOWS_BYTES / 2);
+    story_tells(world, 0, "still heard");
+    assert_true(world_run_until(world, story_agrees, STORY_MINUTE_MS));
+    story_end(story);
+}
+
+/* Hellos have slowed down to one a minute. */
+static void new_event_wakes(struct story *story)
+{
+    struct world *world = begin(story, (struct world_options){0});
+    uint64_t begun_ms;
+
+    story_unlink(world, 0, 1);
+    world_run(world, STORY_HOUR_MS + story->seed * 1000);
+    story_link(world, 0, 1);
+    begun_ms = world_now(world);
+    story_await(world, 1, 0, story_tells(world, 0, "back"));
+    assert_in_range(world_now(world) - begun_ms, 0, 3 * STORY_SECOND_MS);
+    story_end(story);
+}
+
+#define LINK_STORY(name, seeds)                                                                    \
+    static void test_##name(void **state)                                                          \
+    {                                                                                              \
+        (void)state;                                                                               \
+        story_tell_over(name, WORLD_MEMORY, seeds);                                                \
+    }
+
+LINK_STORY(slow_link_is_filled, 3)
+LINK_STORY(heavy_loss, 3)
+LINK_STORY(rate_is_capped, 3)
+LINK_STORY(steady_writer, 10)
+LINK_STORY(large_datagrams_are_lost, STORY_SEEDS)
+LINK_STORY(false_acks, 1)
+LINK_STORY(new_event_wakes, STORY_SEEDS)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(slow_link_is_filled),      STORY_TEST(heavy_loss),
+        STORY_TEST(rate_is_capped),           STORY_TEST(steady_writer),
+        STORY_TEST(large_datagrams_are_lost), STORY_TEST(false_acks),
+        STORY_TEST(new_event_wakes),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
