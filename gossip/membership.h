@@ -64,6 +64,46 @@ size_t gossip_member_count(const struct gossip *gossip);
 /* Shows a member. NOT_FOUND, INVALID (size), and the error that has stopped the node. */
 int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_member *ret_member);
 
+/* How a member stands to this node, or this node to the members that answer it. Later ones are
+ * worse.
+ */
+enum gossip_progress {
+    GOSSIP_PROGRESS_CAUGHT_UP, /* It is known to lack nothing. */
+    GOSSIP_PROGRESS_FOLLOWING, /* It lacks only what is new. */
+    GOSSIP_PROGRESS_BEHIND,    /* It has lacked an event for ten periods, and advances. */
+    GOSSIP_PROGRESS_STUCK,     /* It has not advanced for thirty periods. */
+    GOSSIP_PROGRESS_BUDGET,    /* It takes an author's events no faster than a budget allows. */
+    GOSSIP_PROGRESS_TOO_OLD,   /* It lacks pruned events, and its version cannot take a floor. */
+    GOSSIP_PROGRESS_UNHEARD,   /* No node hears it; this node hears none. */
+};
+
+/* The judgement of a member. Set size before the call. */
+struct gossip_health {
+    size_t size; /* sizeof(struct gossip_health) */
+    enum gossip_progress progress;
+    uint64_t for_ms; /* From BEHIND on: for how long it has lagged, stood still or been unheard. */
+    uint8_t author[GOSSIP_ID_SIZE]; /* An event that it lacks; */
+    uint64_t seq;                   /* 0: none is known. */
+    size_t holder;                  /* The member that has that event. */
+    bool lacks_values;  /* Only this node: it is new or takes a floor, so keys may seem to have no
+                           value. */
+    bool has_caught_up; /* Only this node: with some member, since its start. */
+};
+
+/* Judges a member that takes part; the last one is this node. It reads no store. NOT_FOUND (also if
+ * the member has left or is out), INVALID (size), and the error that has stopped the node. */
+int gossip_health(struct gossip *gossip, size_t index, struct gossip_health *ret_health);
+
+/* Begins an exchange with each member, and returns a mark for the next two calls. */
+uint64_t gossip_catch_up(struct gossip *gossip);
+
+/* Whether this node has all that a member had when the mark was made. Call it after each
+ * gossip_run(). */
+bool gossip_has_caught_up(struct gossip *gossip, size_t index, uint64_t mark);
+
+/* Likewise, whether the member has answered an exchange that began after the mark. */
+bool gossip_has_answered(struct gossip *gossip, size_t index, uint64_t mark);
+
 /* Finds when the oldest event was written that a member lacks and this node still holds, in
  * milliseconds since 1970. Returns 1, or 0 if there is none. Reads one event for each author that
  * it lacks. NOT_FOUND, DAMAGED, IO, NOMEM. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/answers/health.h"
 #include "cmd/answers/members.h"
 #include "cmd/base/json_writer.h"
 #include "gossip/base/utf8.h"
@@ -133,7 +134,7 @@ static void put_written(struct text *text, const char *field, const struct names
 
 int json_values(const struct names *names, const char *key, struct gossip_values *values,
                 bool only_newest, const struct gossip_event *base, bool is_base_pruned,
-                size_t *ret_count, struct text *ret_text)
+                bool has_delete, size_t *ret_count, struct text *ret_text)
 {
     struct gossip_value value = {.size = sizeof(value)};
     int found = gossip_values_next(values, &value);
@@ -154,6 +155,8 @@ int json_values(const struct names *names, const char *key, struct gossip_values
                                            .data_size = base->size});
     if (is_base_pruned)
         json_put_flag(ret_text, "base_pruned", true);
+    if (has_delete && value.count > 0)
+        json_put_flag(ret_text, "concurrent_delete", true);
     json_put_string(ret_text, "context", gossip_values_context(values));
     json_close(ret_text);
     *ret_count = value.count;
@@ -205,6 +208,7 @@ int json_peer(const struct view *view, size_t index, const struct gossip_peer *p
     const char *author = view_author_of(view, peer->key);
     char version[VIEW_VERSION_SIZE];
     struct lack_view lack = {0};
+    struct gossip_health health;
     int error = view_lack(view, index, &lack);
 
     json_open(ret_text, NULL);
@@ -224,6 +228,8 @@ int json_peer(const struct view *view, size_t index, const struct gossip_peer *p
     else
         json_put_null(ret_text, "lacks_since");
     json_put_string(ret_text, "version", view_version(view, index, version) ? version : NULL);
+    json_put_string(ret_text, "progress",
+                    health_of(view, index, &health) ? health_word(health.progress) : NULL);
     json_close(ret_text);
     return error;
 }
@@ -613,6 +619,10 @@ void json_status(const struct view *view, struct text *ret_text)
     put_cuts(ret_text, "cuts", view);
     put_held(ret_text, "held", view);
     put_peers(ret_text, "peers", view);
+    json_put_string(ret_text, "progress", health_word(health_of_self(view).progress));
+    json_put_flag(ret_text, "outruns_budget", health_is_outrunning(view));
+    json_put_known(ret_text, "keys", view->keys ? view->keys->keys : UINT64_MAX);
+    json_put_known(ret_text, "conflicts", view->keys ? view->keys->conflicts : UINT64_MAX);
     put_strangers(ret_text, "strangers", view);
     json_put_flag(ret_text, "restorable", view_is_restorable(view));
     put_verdicts(ret_text, "datagrams", &stats);

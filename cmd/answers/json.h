@@ -25,7 +25,7 @@ bool json_read_cursor(const char *data, size_t size, struct text *ret_text);
  * Errors as gossip_values_next(); the text is then of no use. */
 int json_values(const struct names *names, const char *key, struct gossip_values *values,
                 bool only_newest, const struct gossip_event *base, bool is_base_pruned,
-                size_t *ret_count, struct text *ret_text);
+                bool has_delete, size_t *ret_count, struct text *ret_text);
 /* A key, and how many values it has. */
 void json_key(const char *key, size_t count, struct text *ret_text);
 

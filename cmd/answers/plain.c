@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/answers/health.h"
 #include "cmd/answers/members.h"
 #include "cmd/answers/plain_retention.h"
 #include "cmd/base/colour.h"
@@ -331,6 +332,7 @@ int plain_peers(const struct view *view, struct text *ret_text)
             error = add_peer(view, i, &peer, widths, ret_text);
     if (former > 0)
         text_print(ret_text, "and %zu that are out or have left; --json lists them\n", former);
+    health_add_warnings(view, strlen("warning  "), ret_text);
     add_joins(view, ret_text);
     add_strangers(view, ret_text);
     return error;
@@ -503,6 +505,24 @@ static void add_peers(const struct view *view, struct text *ret_text)
     if (indirect > 0)
         text_print(ret_text, ", %zu heard through others", indirect);
     text_add(ret_text, "\n");
+}
+
+static void add_progress(const struct view *view, struct text *ret_text)
+{
+    struct text label = {0};
+
+    colour_add_label(&label, false, "warning");
+    if (view->transport) {
+        colour_add_label(ret_text, view->colour, "progress");
+        text_print(ret_text, "%s\n", health_word(health_of_self(view).progress));
+    }
+    health_add_warnings(view, label.size, ret_text);
+    text_clear(&label);
+    if (view->keys && view->keys->keys > 0) {
+        colour_add_label(ret_text, view->colour, "keys");
+        text_print(ret_text, "%" PRIu64 ", %" PRIu64 " in conflict\n", view->keys->keys,
+                   view->keys->conflicts);
+    }
 }
 
 static void add_datagrams(const struct view *view, const struct gossip_stats *stats,
@@ -700,6 +720,7 @@ void plain_status(const struct view *view, struct text *ret_text)
     add_cuts(view, ret_text);
     add_held(view, &stats, ret_text);
     add_peers(view, ret_text);
+    add_progress(view, ret_text);
     plain_retention(view, ret_text);
     add_datagrams(view, &stats, ret_text);
     add_budgets(view, ret_text);

@@ -30,6 +30,11 @@ struct pruning_view {
     int error;             /* Of the last slice. */
 };
 
+struct key_count {
+    uint64_t keys;      /* That have a value. */
+    uint64_t conflicts; /* That have several. */
+};
+
 struct view {
     struct gossip *gossip;
     const struct gossip_identity *identity;
@@ -37,6 +42,8 @@ struct view {
     const struct names *names;
     const struct join_list *joins;      /* The nodes to join; NULL: the node is not running. */
     const struct pruning_view *pruning; /* By --keep; or NULL. */
+    uint64_t unheard_ms;                /* --unheard-after; 0: none. */
+    const struct key_count *keys;       /* NULL: they are not counted. */
     bool colour;                        /* Use colours in text for people. */
 };
 

@@ -4,6 +4,7 @@ server_sources = files(
   'api/api.c',
   'api/arguments.c',
   'api/backup.c',
+  'api/census.c',
   'api/exposition.c',
   'api/faults.c',
   'api/filter.c',
@@ -49,5 +50,6 @@ server_sources = files(
   'node/options.c',
   'node/own_addresses.c',
   'node/process.c',
+  'node/troubles.c',
 )
 subdir('api/page')

@@ -31,6 +31,7 @@
 #include "cmd/server/node/log.h"
 #include "cmd/server/node/notify.h"
 #include "cmd/server/node/options.h"
+#include "cmd/server/node/troubles.h"
 #include "transport/address.h"
 #include "transport/faults.h"
 
@@ -75,6 +76,7 @@ struct node {
     struct http *http;
     struct port probes;
     struct port page;
+    struct troubles troubles;
     bool stopping;
 };
 
@@ -283,6 +285,7 @@ static enum exit_code open_api(struct node *node, const struct node_options *opt
                                   .inviter = node->inviter,
                                   .advertise = options->advertise,
                                   .keep = options->keep,
+                                  .unheard_ms = options->unheard_ms,
                                   .period_ms = options->period_ms,
                                   .faults = node->allows_faults ? node->transport : NULL},
             &node->api);
@@ -291,7 +294,8 @@ static enum exit_code open_api(struct node *node, const struct node_options *opt
     if (error == GOSSIP_OK && node->directory.owner.is_known)
         http_admit(node->http, node->directory.owner.user);
     if (error == GOSSIP_OK && options->has_http)
-        error = http_tcp_open(node->probes.listener, node->api, &node->probes.server);
+        error = (options->is_http_open ? http_tcp_open_to_all : http_tcp_open)(
+            node->probes.listener, node->api, &node->probes.server);
     if (error == GOSSIP_OK && options->has_page)
         error = http_tcp_open_page(node->page.listener, node->api, options->page_hosts,
                                    &node->page.server);
@@ -310,7 +314,11 @@ static enum exit_code open_joins(struct node *node, struct node_options *options
         code = files_find_inviter(&node->directory, node->store, &node->inviter_address);
     if (node->inviter_address.size > 0)
         options->joins[options->join_count++] = node->inviter_address.data;
-    return code != EXIT_OK ? code : joins_open(options->joins, options->join_count, &node->joins);
+    if (code == EXIT_OK)
+        code = joins_open(options->joins, options->join_count, &node->joins);
+    if (code == EXIT_OK && faccessat(node->directory.descriptor, DIRECTORY_CLUSTER, F_OK, 0) == 0)
+        joins_note_founder(node->joins);
+    return code;
 }
 
 static int try_addresses(struct node *node, const struct node_options *options,
@@ -403,6 +411,7 @@ static void close_node(struct node *node)
         node->transport->ops->close(node->transport);
     if (node->store)
         node->store->ops->close(node->store);
+    troubles_clear(&node->troubles);
     joins_close(node->joins);
     text_clear(&node->inviter_address);
     gossip_identity_destroy(node->identity);
@@ -524,6 +533,12 @@ static int run_gossip(struct node *node)
         http_wake(node->http);
     }
     log_notices(node);
+    if (error == GOSSIP_OK)
+        troubles_run(&node->troubles,
+                     (struct view){.gossip = node->gossip,
+                                   .identity = node->identity,
+                                   .transport = node->transport},
+                     node->log);
     return error;
 }
 
@@ -574,6 +589,7 @@ static int run_node(struct node *node)
                     earlier(joins_timeout_ms(node->joins), api_prune_timeout_ms(node->api)));
 
         timeout_ms = earlier(timeout_ms, inviter_timeout_ms(node->inviter));
+        timeout_ms = earlier(timeout_ms, troubles_timeout_ms(&node->troubles));
         if (poll(waits, sizeof(waits) / sizeof(waits[0]),
                  api_backs_up(node->api) ? 0 : earlier(timeout_ms, page_ms)) < 0 &&
             errno != EINTR && errno != ENOMEM)
@@ -688,6 +704,7 @@ const struct command command_node = {
              "                   [--budget NAME=N]... [--log-format FORMAT] [--http ADDR:PORT]\n"
              "                   [--keep AMOUNT]... [--store-max SIZE] [--absent-after TIME]\n"
              "                   [--advertise ADDR:PORT] [--rate-max SPEED]\n"
+             "                   [--unheard-after TIME] [--http-open]\n"
              "                   [--page ADDR:PORT] [--page-host NAME]...\n"
              "                   [--allow-faults] [--faults FILE]",
     .text =

@@ -24,7 +24,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     int option;
 
     command_line_start(&line, command, argc, argv);
-    while ((option = command_line_next(&line)) != -1) {
+    while (!line.ended && (option = command_line_next(&line)) != -1) {
         if (option == 'F')
             force = true;
         else if (option == 'C')

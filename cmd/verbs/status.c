@@ -44,7 +44,8 @@ static const struct command_option status_options[] = {
     {.name = "exit-code",
      .id = 'E',
      .text = "exit with 1 if something is wrong, and name it on standard error: read-only, "
-             "waiting, set-back, evicted, alone, held, poisonous, stamps-ahead, left or gap"},
+             "waiting, set-back, evicted, alone, held, poisonous, stamps-ahead, left, gap, "
+             "no-values, stuck, unheard or too-old"},
     {.name = NULL},
 };
 

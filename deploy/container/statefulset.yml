@@ -28,7 +28,19 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: gossip
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "9464"
     spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: gossip
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
@@ -64,6 +76,9 @@ spec:
             - node
             - --listen=:7001
             - --restorable
+            - --unheard-after=5m
+            - --http=:9464
+            - --http-open
             # Lets the node prune its oldest events before the volume is full: docs/how-to/disk.md.
             # - --store-max=900MiB
             - --join=gossip-0.gossip:7001
@@ -71,6 +86,7 @@ spec:
             - --join=gossip-2.gossip:7001
           ports:
             - {name: gossip, containerPort: 7001, protocol: UDP}
+            - {name: metrics, containerPort: 9464, protocol: TCP}
           # The first start after an upgrade may migrate a large store.
           startupProbe:
             exec:
@@ -108,3 +124,13 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: {storage: 1Gi}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: gossip
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: gossip

@@ -24,7 +24,8 @@ int holdings_note_all(struct gossip_node *node, struct peer *peer)
     peer->holdings.is_known = true;
     peer->holdings.gap = GOSSIP_GAP_NONE;
     peer->holdings.differs.seq = 0;
-    peer->absence.was_in_step = true;
+    peer->holdings.ours.seq = peer->holdings.theirs.seq = 0;
+    peer->absence.was_in_step = node->has_caught_up = true;
     peer->absence.was_long = false;
     return gossip_vclock_copy(&peer->holdings.clock, &node->have);
 }
@@ -53,6 +54,7 @@ int holdings_note(struct gossip_node *node, struct peer *peer, const uint8_t *ex
         }
     }
     confirm(node->authors.items[number], entry->have);
+    peer->holdings.advanced_ms = node->now_ms;
     return gossip_vclock_set(&peer->holdings.clock, number, entry->have);
 }
 

@@ -158,6 +158,7 @@ int publish_write(struct gossip_node *node, enum gossip_event_kind kind,
     if (ahead_ms == 0)
         node->amnesia.has_dated = true;
     node->stats.published++;
+    budget_note_own(node, size);
     return deliver_waiting(node, node->self);
 }
 

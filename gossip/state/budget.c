@@ -291,3 +291,21 @@ size_t budget_members_above(const struct gossip_node *node, enum gossip_budget b
         count += !has_room(node, i, i, budget);
     return count;
 }
+
+void budget_note_own(struct gossip_node *node, uint64_t size)
+{
+    struct rate events = rate_of(node, GOSSIP_BUDGET_EVENTS);
+    struct rate bytes = rate_of(node, GOSSIP_BUDGET_BYTES);
+
+    bucket_take(&node->budgets.own[GOSSIP_BUDGET_EVENTS], &events, node->now_ms, 0, 1);
+    bucket_take(&node->budgets.own[GOSSIP_BUDGET_BYTES], &bytes, node->now_ms, 0, size);
+}
+
+bool budget_is_outrun(struct gossip_node *node)
+{
+    struct rate events = rate_of(node, GOSSIP_BUDGET_EVENTS);
+    struct rate bytes = rate_of(node, GOSSIP_BUDGET_BYTES);
+
+    return !bucket_has_room(&node->budgets.own[GOSSIP_BUDGET_EVENTS], &events, node->now_ms) ||
+           !bucket_has_room(&node->budgets.own[GOSSIP_BUDGET_BYTES], &bytes, node->now_ms);
+}

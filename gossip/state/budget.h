@@ -34,9 +34,10 @@ struct postponed {
 
 struct budgets {
     uint64_t limits[GOSSIP_BUDGETS];
-    uint64_t above[GOSSIP_BUDGETS]; /* How often something had no room. */
-    struct postponed *postponed;    /* A ring of POSTPONED_MAX; NULL: none yet. */
-    size_t postponed_count;         /* How many there have been. */
+    uint64_t above[GOSSIP_BUDGETS];    /* How often something had no room. */
+    struct bucket own[GOSSIP_BUDGETS]; /* What this node would have used up at its peers. */
+    struct postponed *postponed;       /* A ring of POSTPONED_MAX; NULL: none yet. */
+    size_t postponed_count;            /* How many there have been. */
 };
 
 /* Who has written something, and who brings it. */
@@ -82,6 +83,11 @@ int budget_note_held(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE
 bool budget_postpones_author(struct gossip_node *node, uint32_t peer,
                              const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq);
 bool budget_postpones_record(struct gossip_node *node, const uint8_t id[GOSSIP_ID_SIZE]);
+
+/* Counts an own event of this size; and whether peers with this node's limits now take its events
+ * more slowly than it has written them. */
+void budget_note_own(struct gossip_node *node, uint64_t size);
+bool budget_is_outrun(struct gossip_node *node);
 
 /* How many peers have used up a budget. */
 size_t budget_members_above(const struct gossip_node *node, enum gossip_budget budget);

@@ -63,8 +63,23 @@ enum { RECEIPT_VERSION_SHIFT = 16, RECEIPT_VERSION_MASK = 0xffffff };
 
 enum { AUDIT_STAMP_SIZE = 3 * 8 };
 
+/* One author of which one of two nodes has less than the other: lacks.h. */
+struct lack {
+    uint8_t author[GOSSIP_ID_SIZE];
+    uint64_t seq; /* What the other had at since_ms; 0: there is none. */
+    uint64_t has;
+    uint64_t offset; /* The furthest part of a run that has come since has grew. */
+    uint64_t since_ms;
+    uint64_t moved_ms;
+    uint64_t seen_ms; /* When an exchange last showed it, */
+    unsigned seen;    /* and how many have since moved_ms. */
+};
+
 /* What a peer has, as far as its present process has told us. */
 struct holdings {
+    struct lack ours; /* What this node lacks. */
+    struct lack theirs;
+    uint64_t advanced_ms; /* When clock last grew. */
     bool is_known;
     bool is_reported; /* Some of this is a neighbour's word. */
     struct gossip_vclock clock;

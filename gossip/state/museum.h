@@ -32,6 +32,8 @@ enum museum_exhibit {
     MUSEUM_OLD_EPOCH,      /* After its store was set back, a node goes on in the old epoch. */
     MUSEUM_STAND_STILL,    /* A forked author ends wherever each node is, without a common cut. */
     MUSEUM_FIRST_COMES,    /* The first cut that a node hears of counts. */
+    MUSEUM_ALL_IS_WELL,    /* A member that nobody hears counts as sound. */
+    MUSEUM_CRY_WOLF,       /* A member that has sent nothing for a period counts as unheard. */
     MUSEUM_REVIVE,       /* After a fork, a put that was replaced is written again with its key. */
     MUSEUM_REMOVE_CUTS,  /* A member that is gone is evicted. */
     MUSEUM_LOCK_OUT,     /* A stranger with an old key of the cluster is refused without a word. */

@@ -81,6 +81,23 @@ struct pull {
     uint64_t proven_ms; /* When the last complete events that we asked for came. */
 };
 
+/* What this node must get to have caught up with a peer: goals.h. */
+struct goal {
+    uint64_t asked[EXCHANGES_KEPT]; /* The node's mark when each exchange in the ring began, */
+    uint64_t answered;              /* and when the last one began that was answered. */
+    uint64_t reached;               /* We have all that the peer had when this mark was made. */
+    uint64_t mark;                  /* The same, once we have events; 0: none are being listed. */
+    uint64_t boot_id;
+    bool is_listed;                 /* Else the peer has listed its authors only */
+    uint8_t listed[GOSSIP_ID_SIZE]; /* up to this one. */
+    struct goal_entry {
+        uint8_t author[GOSSIP_ID_SIZE];
+        uint64_t seq;
+    } * events;
+    size_t count;
+    size_t capacity;
+};
+
 /* The signed hello or welcome of a peer's latest boot. If the peer forgets that boot, we can show
  * it this proof. */
 struct heard_greeting {
@@ -227,6 +244,7 @@ struct peer {
     struct spread_peer spread; /* Which events to pass on to it. */
     struct peer_budget budget;
     struct holdings holdings;
+    struct goal goal;
     struct absence absence;
     struct reported reported;
     struct reporter reporter;

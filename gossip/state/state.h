@@ -130,6 +130,10 @@ struct gossip_node {
     struct gossip_address advertised; /* Port 0: none. */
     struct bucket wakes;              /* Limits the hellos that own events cause. */
     uint64_t wake_ms;                 /* The next event that may cause some comes after this. */
+    uint64_t pulled_ms;               /* When a pull last got further. */
+    uint64_t marks;                   /* Calls of goals_mark(). */
+    bool has_caught_up;               /* With some peer, since the start. */
+    bool has_goals;                   /* Somebody has asked for that. */
     uint64_t records_from_ms; /* No peer is asked for a long range of records before then. */
 
     /* When to tell peers which nodes we hear; UINT64_MAX: there is nothing new to tell. */

@@ -3,11 +3,12 @@
 #include <assert.h>
 #include <string.h>
 
-#include "gossip/history/branch.h"
 #include "gossip/base/bytes.h"
+#include "gossip/history/branch.h"
+#include "gossip/members/holdings.h"
+#include "gossip/members/lacks.h"
 #include "gossip/state/museum.h"
 #include "gossip/sync/receive.h"
-#include "gossip/members/holdings.h"
 
 void comparison_start(struct comparison *comparison, size_t room)
 {
@@ -36,6 +37,14 @@ static void show_author(struct gossip_node *node, const uint8_t *exchange,
             digest_entry_write(node->crypto, exchange, author, comparison->authors + entries->size);
     else
         comparison->is_crowded = true;
+}
+
+/* The same for an author that the peer does not know at all. */
+static void show_unknown(struct gossip_node *node, uint32_t peer, const uint8_t *exchange,
+                         const struct author *author, struct comparison *comparison)
+{
+    lacks_note(node, node->peers.items[peer], author->stored.id, 0, false);
+    show_author(node, exchange, author, comparison);
 }
 
 /* 0 means no cut, and counts as later than any cut. */
@@ -167,10 +176,11 @@ int compare_authors(struct gossip_node *node, uint32_t peer, const uint8_t *exch
             int order = memcmp(author->stored.id, entry.id, GOSSIP_ID_SIZE);
 
             if (order < 0)
-                show_author(node, exchange, author, comparison);
+                show_unknown(node, peer, exchange, author, comparison);
             else if (order > 0)
                 break;
         }
+        lacks_note(node, node->peers.items[peer], entry.id, entry.have, entry.cut != 0);
         error = holdings_note(node, node->peers.items[peer], exchange, &entry);
         if (error >= 0)
             error = compare_entry(node, peer, exchange, &entry, comparison);
@@ -187,7 +197,7 @@ int compare_authors(struct gossip_node *node, uint32_t peer, const uint8_t *exch
 
         if (!is_within(list, author->stored.id))
             break;
-        show_author(node, exchange, author, comparison);
+        show_unknown(node, peer, exchange, author, comparison);
     }
     return 1;
 }

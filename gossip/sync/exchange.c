@@ -15,6 +15,7 @@
 #include "gossip/sync/door.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/gap.h"
+#include "gossip/sync/goals.h"
 #include "gossip/sync/greet.h"
 #include "gossip/sync/pull.h"
 #include "gossip/sync/receipts.h"
@@ -63,6 +64,7 @@ int exchange_begin(struct gossip_node *node, uint32_t number)
         return error;
     random_bytes(&node->random, exchange, GOSSIP_NONCE_SIZE);
     walk_mark(exchange);
+    goals_ask(node, peer, exchange);
     digest.exchange = exchange;
     peer_begin_exchange(peer);
     peer->asked_ms = node->now_ms;
@@ -76,23 +78,30 @@ int exchange_begin(struct gossip_node *node, uint32_t number)
     return error < 0 ? error : addresses_advertise(node, peer);
 }
 
-/* Whether exchange is one that we began with peer. Each one counts once. */
+/* Where in the ring an exchange is that we began with peer; EXCHANGES_KEPT: it is none. */
+static size_t place_of(const struct peer *peer, const uint8_t *exchange)
+{
+    for (size_t i = 0; i < peer->asked_next && i < EXCHANGES_KEPT; i++) {
+        if (gossip_equal(peer->asked[i], exchange, GOSSIP_NONCE_SIZE))
+            return i;
+    }
+    return EXCHANGES_KEPT;
+}
+
+/* Each exchange counts once. */
 static bool take_exchange(struct peer *peer, const uint8_t *exchange)
 {
-    size_t kept = peer->asked_next < EXCHANGES_KEPT ? peer->asked_next : EXCHANGES_KEPT;
+    size_t place = place_of(peer, exchange);
 
-    for (size_t i = 0; i < kept; i++) {
-        if (gossip_equal(peer->asked[i], exchange, GOSSIP_NONCE_SIZE)) {
-            memset(peer->asked[i], 0, GOSSIP_NONCE_SIZE);
-            return true;
-        }
-    }
-    return false;
+    if (place < EXCHANGES_KEPT)
+        memset(peer->asked[place], 0, GOSSIP_NONCE_SIZE);
+    return place < EXCHANGES_KEPT;
 }
 
 struct list {
     uint8_t authors[LIST_ROOM];
     uint8_t records[RECORDS_ROOM];
+    uint8_t first[GOSSIP_ID_SIZE];
 };
 
 /* Lists as many of our authors as fit. The next list begins where this one ends. */
@@ -202,6 +211,16 @@ static bool list_all(struct gossip_node *node, struct peer *peer, bool records_d
     if (records_differ) {
         list_records(node, peer, list->records, &digest->records);
         room -= digest->records.entries.size;
+    }
+    if (goals_is_asked(digest->exchange, list->first)) {
+        peer->list_place = authors_place(&node->authors, list->first);
+        if (peer->list_place == node->authors.count && peer->list_place > 0)
+            peer->list_place--;
+        list_authors(node, peer, digest->exchange, room, list->authors, &digest->authors);
+        if (digest->authors.first != NULL &&
+            memcmp(list->first, digest->authors.first, GOSSIP_ID_SIZE) < 0)
+            digest->authors.first = list->first;
+        return !is_whole(&digest->authors);
     }
     if (may_walk && !has_many)
         peer->list_place = 0;
@@ -381,11 +400,12 @@ enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t number,
 {
     bool is_old = digest->step == STEP_OPEN && !walk_is_marked(digest->exchange);
     struct peer *peer = node->peers.items[number];
-    bool answers_last =
-        digest->step == STEP_ANSWER && memcmp(peer->asked[(peer->asked_next - 1) % EXCHANGES_KEPT],
-                                              digest->exchange, GOSSIP_NONCE_SIZE) == 0;
+    size_t place = digest->step == STEP_ANSWER ? place_of(peer, digest->exchange) : EXCHANGES_KEPT;
+    bool answers_last = place == (peer->asked_next - 1) % EXCHANGES_KEPT;
     enum gossip_verdict verdict = take_digest(node, number, digest, ret_error);
 
+    if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED && place < EXCHANGES_KEPT)
+        *ret_error = goals_note_answer(node, peer, place, &digest->authors);
     if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED)
         *ret_error = flow_note_digest(node, peer, digest->step == STEP_OPEN, answers_last);
     if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED)

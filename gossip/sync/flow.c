@@ -13,6 +13,9 @@ enum {
     SPAN_MAX = GOSSIP_RUNS_BYTES / 4 * 3,
     ACK_BYTES_MOST = 16 * 1150, /* So many bytes are acked before their batch ends. */
     CHUNKS_BYTES = 512 << 10,   /* More than a peer asks for at once. */
+    ACK_BYTES_PUSHED = 4 * ACK_BYTES,
+    EAGER_MS = 30000,
+    FAST_MS = 25, /* With a shorter round trip, the first window holds many acks of pushes. */
     BUSY_PERIODS = 30,
     INVITATIONS_MAX = 6,
     PROBES_MAX = 12,
@@ -208,6 +211,7 @@ static int ask(struct gossip_node *node, struct flow *flow)
 int flow_note_arrival(struct gossip_node *node, struct peer *peer, size_t size, bool is_last)
 {
     struct flow *flow = flow_of(node, peer);
+    bool is_eager;
 
     if (flow == NULL)
         return GOSSIP_ERR_NOMEM;
@@ -218,7 +222,11 @@ int flow_note_arrival(struct gossip_node *node, struct peer *peer, size_t size, 
         return GOSSIP_OK;
     if (flow->unacked >= ACK_BYTES_MOST)
         return send_ack(node, flow, false);
-    if (flow->unacked >= ACK_BYTES || is_last) {
+    /* Pushes need fewer acks, unless the link is slow or their sender has had to ask for one
+     * lately. */
+    is_eager = peer->pull.open || node->gap != NULL || peer->rtt_ms > FAST_MS ||
+               (flow->asked_ms != 0 && node->now_ms - flow->asked_ms < EAGER_MS);
+    if (flow->unacked >= (is_eager ? ACK_BYTES : ACK_BYTES_PUSHED) || is_last) {
         flow->must_ack = true;
         stir(node, flow);
     }
@@ -299,6 +307,8 @@ enum gossip_verdict flow_receive_ack(struct gossip_node *node, struct peer *peer
         *ret_error = GOSSIP_ERR_NOMEM;
         return GOSSIP_DATAGRAM_NO_ROOM;
     }
+    if (ack.asks && peer->acks)
+        flow->asked_ms = node->now_ms;
     peer->acks = true;
     flow->must_ack = flow->must_ack || ack.asks;
     stir(node, flow);

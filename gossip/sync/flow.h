@@ -57,6 +57,7 @@ struct flow {
     size_t unacked;
     uint64_t oldest[2]; /* The least counter of a part since the last ack, and before it. */
     bool must_ack;
+    uint64_t asked_ms; /* When the peer last asked for an ack. */
 };
 
 static inline bool flow_answers(const struct flow *flow, uint64_t request)

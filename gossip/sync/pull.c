@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/members/lacks.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
@@ -370,7 +371,8 @@ static void prolong_promise(struct gossip_node *node, uint32_t number,
     uint64_t end;
 
     if (tail_of(node, run->author) >= run->last)
-        pull->proven_ms = node->now_ms;
+        pull->proven_ms = node->pulled_ms = node->now_ms;
+    lacks_note_part(node, peer, run);
     end = pull->proven_ms + GOSSIP_PROMISES_MAX * (uint64_t)GOSSIP_PROMISE_MS;
     if (pull->promise_ms == UINT64_MAX || pull->promise_ms >= end)
         return;

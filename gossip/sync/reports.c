@@ -562,8 +562,11 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
 
     if (member->state == GOSSIP_PEER_ALIVE)
         return GOSSIP_OK;
-    if (absence_settled_ms(node, member) > node->now_ms)
-        fresh_ms = least(fresh_ms, absence_settled_ms(node, member));
+    if (absence_settled_ms(node, member) > node->now_ms) {
+        fresh_ms =
+            least(fresh_ms, absence_settled_ms(node, member) + 10 * (uint64_t)node->period_ms);
+        reports_soon(node);
+    }
     absence_end(node, member, told->age_ms + (node->now_ms - asked_ms));
     if ((told->flags & IS_HEARD) == 0) {
         if (is_informant) {

@@ -17,6 +17,8 @@ scripts = {
   'bench': {'args': [tree, meson.project_build_root()], 'depends': [benchmarks, gossip_command]},
 }
 
-# meson test --benchmark disk -v
+# meson test --benchmark NAME -v
+benchmark('links', find_program('links.py'), args: gossip_command, timeout: 900,
+  env: ['PYTHONDONTWRITEBYTECODE=1'])
 benchmark('disk', find_program('disk.py'), args: gossip_command, timeout: 600,
   env: ['PYTHONDONTWRITEBYTECODE=1'])

@@ -9,6 +9,7 @@
 #include "cmd/base/allocate.h"
 #include "cmd/sim/world/world_state.h"
 #include "gossip/base/splitmix.h"
+#include "tests/campaign/campaign_health.h"
 #include "tests/campaign/campaign_writers.h"
 
 enum {
@@ -733,12 +734,12 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
         if (action->at_ms > plan->wild_ms)
             break;
         if (action->at_ms > world_now(world))
-            world_run(world, action->at_ms - world_now(world));
+            health_run(world, action->at_ms - world_now(world));
         if (!action->is_early)
             perform(&campaign, action);
     }
     if (world_now(world) < plan->wild_ms)
-        world_run(world, plan->wild_ms - world_now(world));
+        health_run(world, plan->wild_ms - world_now(world));
     end_faults(world);
     calm_wrongs(&campaign, ~(1u << WRONG_EVENTS | 1u << WRONG_EPOCHS));
     retire_all_left(&campaign);
@@ -747,6 +748,8 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
     calm_wrongs(&campaign, 0);
     if (world_is_sound(world) && !campaign.is_apart)
         require_quiet(&campaign);
+    if (!campaign.is_apart)
+        health_require_sound(world);
     if (world_is_sound(world) && !campaign.is_apart)
         require_reissues(&campaign);
     if (world_is_sound(world) && !campaign.is_apart && plan->late_joiner)

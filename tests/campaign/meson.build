@@ -1,6 +1,7 @@
 # Many nodes under random faults, from one seed.
 campaign_sources = files(
   'campaign.c',
+  'campaign_health.c',
   'campaign_writers.c',
   'plan.c',
   'plan_retention.c',

@@ -323,7 +323,7 @@ static void test_members_that_go_wrong(void **state)
     }
     assert_in_range(rogues, SEEDS / 6, SEEDS / 4);
     assert_in_range(limited, rogues / 3, 2 * rogues / 3);
-    require_all(kinds, WRONGS);
+    require_all(kinds, WRONG_ACKS); /* plan_layouts() adds that one. */
 }
 
 static bool is_same_action(const struct action *a, const struct action *b)

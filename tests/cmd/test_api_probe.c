@@ -120,6 +120,14 @@ static void test_failed(void **state)
     destroy_world(world);
 }
 
+/* New nodes are ready once they have caught up with each other. */
+static void get_ready(struct world *world)
+{
+    world->time.ms += 11000;
+    for (int i = 0; i < 5; i++)
+        run_world(world);
+}
+
 /* While the disk is full the node writes nothing, and says so in the words of `status`. */
 static void test_full_disk(void **state)
 {
@@ -130,8 +138,7 @@ static void test_full_disk(void **state)
     struct api_response problems;
 
     (void)state;
-    world->time.ms += 11000;
-    run_world(world);
+    get_ready(world);
     assert_probe(node, "/readyz", 200, "ready\n");
     before = fill_disk(node, &full);
     assert_probe(node, "/healthz", 200, "ok\n");
@@ -179,8 +186,7 @@ static void test_methods(void **state)
     struct node *node = &world->nodes[0];
 
     (void)state;
-    world->time.ms += 11000;
-    run_world(world);
+    get_ready(world);
     for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
         struct api_response response = request(node, "HEAD", paths[i], none, PLAIN);
 
@@ -219,8 +225,7 @@ static void test_probes_alone(void **state)
     struct node *node = &world->nodes[0];
 
     (void)state;
-    world->time.ms += 11000;
-    run_world(world);
+    get_ready(world);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct api_response response;
 

@@ -54,7 +54,7 @@ struct row {
     enum lag_level level;
     uint64_t lacks; /* UINT64_MAX: not known. */
     uint64_t behind_ms;
-    char why[80];
+    char why[200];
 };
 
 static struct row look(struct world *world, size_t index, const char *name)
@@ -173,7 +173,7 @@ static void test_a_peer_falls_behind_and_its_link_gets_lossy(void **state)
         run_world(world);
     }
     world->queues[N2].cut = false;
-    assert_non_null(strstr(await(world, N1, "n2", "lossy", LAG_UNSURE).why, " exchanges"));
+    assert_non_null(strstr(await(world, N1, "n2", "stuck", LAG_BAD).why, " exchanges"));
     world->queues[N1].base.ops = &queue_ops;
     await(world, N1, "n2", "in-step", LAG_GOOD);
 }

@@ -90,6 +90,8 @@ SHOWN = {
 NOT_SHOWN = {
     "IGNORE_SIDE": "`restore` sets the side file back together with the database, and nothing in the "
                    "language sets back one without the other",
+    "ALL_IS_WELL": "no statement asks for a node's health",
+    "CRY_WOLF": "no statement asks for a node's health",
 }
 
 # Scripts that would show those if any did: who makes the mistake passes them.

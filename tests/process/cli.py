@@ -235,7 +235,9 @@ class CommandTest(CommandFixture):
         taken.bind(("127.0.0.1", 0))
         port = "127.0.0.1:%d" % taken.getsockname()[1]
         self.refuse_addresses(directory, port, [], port)
-        self.refuse_addresses(directory, "nowhere.invalid:7001", [], "nowhere.invalid")
+        late = gossip("node", "--dir", directory, "--listen", "nowhere.invalid:7001")
+        self.assertEqual((late.code, late.out), (75, b""))
+        self.assertIn('"nowhere.invalid" has no address', late.err)
         self.refuse_addresses(directory, "127.0.0.1", [], "127.0.0.1")
         self.refuse_addresses(directory, "127.0.0.1:99999", [], "99999")
         self.refuse_addresses(directory, "127.0.0.1:0", ["--join", "nowhere.invalid:0"], "port 0")

@@ -199,7 +199,7 @@ class ConventionsTest(CommandFixture):
             pid, terminal = pty.fork()
             if pid == 0:
                 os.execv(GOSSIP, [GOSSIP, "watch", "--dir", "n1", "--count", "1", "--", "sh", "-c",
-                                  "exec >answer; read x </dev/tty; echo ready >&2; head -n 1 /dev/tty"])
+                                  "exec >answer; read x </dev/tty; echo ready >&2; read x </dev/tty; echo $x"])
             os.write(terminal, b"\n")
             shown = b""
             while b"ready" not in shown:

@@ -40,12 +40,13 @@ RUNNING = [
     ("log", "--limit 2", [EVENT.replace("data", "key data"), EVENT.replace("data", "key deleted data")]),
     ("publish", "x", ["dot"]),
     ("peers", "", ["name key address state standing in_step heard_ms exchanges answered author "
-                   "lacks lacks_since version"]),
+                   "lacks lacks_since version progress"]),
     ("members", "", ["name key state self absent"] * 2),
     ("wait", "received n1:1", ["dot received_by indirect"]),
     ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor"]),
     ("status", "", ["node version cluster key author author_id epoch address boot clock read_only start "
-                    "standing epochs cuts held peers strangers restorable datagrams counters budgets disk floor pruning renewals "
+                    "standing epochs cuts held peers progress outruns_budget keys conflicts "
+                    "strangers restorable datagrams counters budgets disk floor pruning renewals "
                     "transport joins"]),
     ("top", "", ["node version started_ms time_ms summary problems kept rates members authors next sample events"]),
     ("key", "", ["node key cluster rights issuer certificate"]),

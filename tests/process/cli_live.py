@@ -186,7 +186,7 @@ class Answers(Fixture):
         member(self.n1, "n3", state="in-step")
         request(Connection(self.n1), "/v1/faults", "POST", body=f"both {third.address} cut")
         self.publish(self.n1, b"question")
-        member(self.n1, "n3", state="indirect", lacks=1)
+        member(self.n1, "n3", state="indirect")
         live(third.directory, lambda answer: answer["kept"] == 1)
         self.publish(third.directory, b"its clock confirms the question")
         member(self.n1, "n3", state="indirect", lacks=0)

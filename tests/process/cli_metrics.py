@@ -86,12 +86,15 @@ def read_document():
     return document
 
 
+SHIPPED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../deploy/prometheus")
+
+
 def read_alerts():
-    """The expressions that docs/reference/metrics.md says to alert on."""
-    with open(DOCUMENT, encoding="utf-8") as file:
-        table = file.read().split("\n## What to alert on\n")[1].split("\n## ")[0]
-    rows = [row.replace("\\|", "\0") for row in table.splitlines() if row.startswith("| `")]
-    return [re.match(r"\| `([^`]+)`", row).group(1).replace("\0", "|") for row in rows]
+    """The expressions of the shipped rules and of the dashboard."""
+    with open(os.path.join(SHIPPED, "gossip.rules.yml"), encoding="utf-8") as file:
+        alerts = re.findall(r"expr: (.*)", file.read())
+    with open(os.path.join(SHIPPED, "gossip.dashboard.json"), encoding="utf-8") as file:
+        return alerts + [target["expr"] for panel in json.load(file)["panels"] for target in panel["targets"]]
 
 
 def labels_of(figures, name):
@@ -202,7 +205,7 @@ class MetricsTest(CommandFixture):
         self.assertEqual(read_document(), shown)
 
     def test_alerts(self):
-        """What docs/reference/metrics.md says to alert on asks for figures that there are."""
+        """The rules and the dashboard ask for figures that there are."""
         first, _ = self.cluster()
         figures = self.figures(first)
         alerts = read_alerts()
@@ -218,14 +221,10 @@ class MetricsTest(CommandFixture):
         if not shutil.which("promtool"):
             SKIPPED.append("test_promtool_alerts: there is no promtool (Debian package prometheus)")
             return
-        rules = self.path("rules.yml")
-        with open(rules, "w", encoding="utf-8") as file:
-            json.dump({"groups": [{"name": "gossip", "rules": [
-                {"alert": "alert%d" % number, "expr": alert}
-                for number, alert in enumerate(read_alerts())]}]}, file)
-        done = subprocess.run(["promtool", "check", "rules", rules], capture_output=True,
-                              timeout=PATIENCE, text=True)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        for verb, rules in ("check", "gossip.rules.yml"), ("test", "../../tests/process/rules_test.yml"):
+            done = subprocess.run(["promtool", verb, "rules", os.path.join(SHIPPED, rules)],
+                                  capture_output=True, timeout=PATIENCE, text=True)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_promtool(self):
         if not shutil.which("promtool"):

@@ -171,7 +171,7 @@ class TypedTest(CommandFixture):
         self.check(gossip("log", "--c"), USAGE, err="--c is not known")
 
     def test_usage_in_one_line(self):
-        self.check(gossip("wait"), USAGE, err="[--json] up | in-step")
+        self.check(gossip("wait"), USAGE, err="[--json] up | caught-up | in-step")
         self.check(gossip("lab"), USAGE, err="[--json | --csv]; see")
 
     def test_payload_as_it_is(self):

@@ -9,12 +9,14 @@ anything. Exits with 77, skipped, where this system makes no such namespaces.
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
 import time
 import unittest
+import urllib.request
 
 GOSSIP = None
 SKIPPED = 77
@@ -338,6 +340,97 @@ class NetworkTest(unittest.TestCase):
         until(lambda: one.lines("expired"), "the guest is removed")
         self.assertIn('"state":"evicted"', one.gossip("members", "--json"))
         self.assertIn("kept", one.gossip("log"))
+
+    def watch(self, targets):
+        """Starts Prometheus with the shipped rules, a minute made half a second. Returns who fires."""
+        if not shutil.which("prometheus"):
+            self.skipTest("prometheus is not installed")
+        with open(os.path.join(os.path.dirname(__file__), "../../deploy/prometheus/gossip.rules.yml"),
+                  encoding="utf-8") as file:
+            rules = re.sub(r"for: (\d+)m", lambda match: "for: %dms" % (500 * int(match[1])), file.read())
+        settings = {"global": {"scrape_interval": "250ms", "evaluation_interval": "250ms"},
+                    "rule_files": ["rules.yml"],
+                    "scrape_configs": [{"job_name": "gossip", "static_configs": [{"targets": targets}]}]}
+        for name, text in ("rules.yml", rules), ("prometheus.yml", json.dumps(settings)):
+            with open(os.path.join(self.place, name), "w", encoding="utf-8") as file:
+                file.write(text)
+        server = subprocess.Popen(["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data",
+                                   "--web.listen-address=127.0.0.1:9090"], cwd=self.place,
+                                  stderr=subprocess.DEVNULL)
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+        def ask(query):
+            try:
+                with opener.open("http://127.0.0.1:9090/api/v1/query?query=" + query, timeout=PATIENCE) as answer:
+                    return [one["metric"] for one in json.load(answer)["data"]["result"]]
+            except OSError:
+                return []
+        until(lambda: len(ask("gossip_ready")) == len(targets), "Prometheus scrapes all")
+        return lambda over="": {(one["alertname"], one["instance"].split(":")[0])
+                                for one in ask("ALERTS" + over) if one["alertstate"] == "firing"}
+
+    def test_alerts(self):
+        self.rules("chain f { type filter hook output priority 0; }")
+        self.addresses(["10.8.0.1", "10.8.0.2", "10.8.0.3"])
+        small = os.path.join(self.place, "small")
+        os.mkdir(small)
+        system("mount", "-t", "tmpfs", "-o", "size=64m", "none", small)
+        self.addCleanup(system, "umount", small)
+        nodes = [self.node("n1"), self.node("n2", "n1"), Node(small, "n3", self.place + "/n1/cluster.key")]
+        self.addCleanup(nodes[2].stop)
+
+        def start(number):
+            nodes[number - 1].start("--listen", "10.8.0.%d:7001" % number, "--join", "10.8.0.1:7001", "--period",
+                                    "100ms", "--unheard-after", "8s", "--http", "10.8.0.%d:9464" % number,
+                                    "--http-open")
+            if number > 1 or nodes[1].process:
+                nodes[number - 1].gossip("wait", "caught-up")
+
+        def fires(alert, number):
+            until(lambda: (alert, "10.8.0.%d" % number) in firing(), alert)
+
+        def ends(*alerts):
+            until(lambda: not any(alert in alerts for alert, _ in firing()), "the end of " + alerts[0])
+
+        for number in 1, 2, 3:
+            start(number)
+        firing = self.watch(["10.8.0.%d:9464" % number for number in (1, 2, 3)])
+        for number in 3, 2, 1:
+            writer = subprocess.Popen("while echo x; do sleep 0.01; done | %s publish --dir %s --lines" % (
+                GOSSIP, nodes[number % 3].directory), shell=True, stdout=subprocess.DEVNULL, start_new_session=True)
+            nodes[number - 1].gossip("stop")
+            nodes[number - 1].stop()
+            start(number)
+            os.killpg(writer.pid, 9)
+            writer.wait()
+        # A busy machine may take longer for a start than the shortened rules allow. The small disk
+        # does fill under such a load.
+        self.assertEqual({alert for alert, _ in firing("[5m]")} - {"GossipDown", "GossipDiskFills"}, set())
+
+        system("nft", "add rule ip t f ip saddr 10.8.0.3 udp dport 7001 drop")
+        fires("GossipMemberUnheard", 1)
+        self.assertIn("n3 is unheard", nodes[0].gossip("status", "--exit-code", codes=(1,)))
+        system("nft", "flush chain ip t f")
+        for node in nodes:
+            node.gossip("wait", "received", node.gossip("publish", "back").strip(), "--by", "2")
+        ends("GossipMemberUnheard", "GossipAlone")
+
+        system("nft", "add rule ip t f ip daddr 10.8.0.2 udp length > 420 drop")
+        nodes[0].gossip("publish", "x" * 5000)
+        fires("GossipStuck", 2)
+        self.assertIn("this node is stuck: it lacks n1:", nodes[1].gossip("status"))
+        until(lambda: "kind=stuck" in "".join(nodes[1].lines("trouble")), "the log tells")
+        system("nft", "flush chain ip t f")
+        ends("GossipStuck")
+
+        with open(os.path.join(small, "other"), "wb") as file:
+            room = os.statvfs(small)
+            file.write(bytes(room.f_bavail * room.f_frsize - 8000000))
+        fires("GossipDiskLow", 3)
+        os.remove(os.path.join(small, "other"))
+        ends("GossipDiskLow")
 
 
 def run_inside():

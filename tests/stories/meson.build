@@ -13,6 +13,7 @@ programs = {
   'floors_served': {'timeout': 300},
   'forks': {'suites': ['long']},
   'guards': {'suites': ['long'], 'quick': false},
+  'health': {'suites': ['long']},
   'honest': {'suites': ['long'], 'quick': false},
   'hostile': {'suites': ['long']},
   'joins': {'joined': 'worlds', 'timeout': 600},

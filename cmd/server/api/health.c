@@ -1,6 +1,7 @@
 /* /healthz and /readyz, for programs that start and watch processes. */
 #include "cmd/server/api/state.h"
 
+#include "cmd/answers/health.h"
 #include "cmd/server/api/problems.h"
 
 static void answer(struct api_response *response, int status)
@@ -25,19 +26,25 @@ void api_handle_healthz(struct api *api, struct api_response *response)
     answer(response, 200);
 }
 
-/* The problem for which the node writes no event that counts, although it has started; PROBLEMS:
- * there is none. */
+/* The problem for which the node writes no event that counts or lacks its values, although it has
+ * started; PROBLEMS: there is none. */
 static enum problem_kind find_obstacle(const struct api *api)
 {
     const struct view view = {.gossip = api->options.gossip, .identity = api->options.identity};
     struct gossip_stats stats;
+    struct gossip_start start;
 
     gossip_stats(view.gossip, &stats);
     if (view_has_left(&view))
         return PROBLEM_LEFT;
     if (stats.read_only)
         return PROBLEM_READ_ONLY;
-    return view_is_out(&view, gossip_identity_key(view.identity)) ? PROBLEM_EVICTED : PROBLEMS;
+    if (view_is_out(&view, gossip_identity_key(view.identity)))
+        return PROBLEM_EVICTED;
+    gossip_start_state(view.gossip, &start);
+    return start.state == GOSSIP_START_READY && health_of_self(&view).lacks_values
+               ? PROBLEM_NO_VALUES
+               : PROBLEMS;
 }
 
 bool api_is_ready(const struct api *api)

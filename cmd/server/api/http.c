@@ -529,6 +529,8 @@ static void look(struct exchange *exchange, uint64_t now)
     if (!api_wait_look(exchange->http->api, exchange->response.wait, now >= exchange->deadline_ms,
                        &response))
         return;
+    if (response.notice.size == 0 && exchange->response.notice.size > 0)
+        text_add(&response.notice, exchange->response.notice.data);
     api_response_clear(&exchange->response);
     exchange->response = response;
     resume(exchange);

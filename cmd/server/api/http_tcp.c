@@ -47,6 +47,7 @@ struct http_tcp {
     struct MHD_Daemon *daemon;
     struct api *api;
     const char *const *page_hosts; /* NULL: it serves the probes. */
+    bool is_open;                  /* To any Host header. */
     struct guest *guests;
     unsigned guest_count;
     bool has_room; /* A place is free, but the daemon has not taken a waiting client yet. */
@@ -78,7 +79,7 @@ static bool is_for_us(const struct http_tcp *http, struct MHD_Connection *connec
     /* HTTP/1.0 needs no Host header, and no browser uses HTTP/1.0. */
     if (!host)
         return strcmp(version, MHD_HTTP_VERSION_1_0) == 0;
-    return loopback_is_host(host) || is_named(http->page_hosts, host);
+    return http->is_open || loopback_is_host(host) || is_named(http->page_hosts, host);
 }
 
 static bool add_page_headers(struct MHD_Response *response)
@@ -213,6 +214,15 @@ static int open_server(int listener, struct api *api, const char *const *page_ho
 int http_tcp_open(int listener, struct api *api, struct http_tcp **ret_http)
 {
     return open_server(listener, api, NULL, ret_http);
+}
+
+int http_tcp_open_to_all(int listener, struct api *api, struct http_tcp **ret_http)
+{
+    int error = open_server(listener, api, NULL, ret_http);
+
+    if (error == GOSSIP_OK)
+        (*ret_http)->is_open = true;
+    return error;
 }
 
 int http_tcp_open_page(int listener, struct api *api, const char *const *hosts,

@@ -15,6 +15,9 @@ struct http_tcp;
  * http_tcp. NOMEM, IO. */
 int http_tcp_open(int listener, struct api *api, struct http_tcp **ret_http);
 
+/* The same for requests with any Host header. */
+int http_tcp_open_to_all(int listener, struct api *api, struct http_tcp **ret_http);
+
 /* The same for the live page. hosts are the names that a Host header may have besides those of
  * loopback; NULL ends the list, which must live as long as the http_tcp. */
 int http_tcp_open_page(int listener, struct api *api, const char *const *hosts,

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/answers/health.h"
 #include "gossip/format/frame.h"
 
 enum {
@@ -175,6 +176,34 @@ static void say(struct lag *lag, enum lag_level level, const char *state, const 
     text_add(&lag->why, why);
 }
 
+/* Returns false if the library's judgement is no worse than "behind". */
+static bool say_trouble(const struct view *view, size_t index, struct lag *lag)
+{
+    struct gossip_health health;
+
+    if (!health_of(view, index, &health) || health.progress == GOSSIP_PROGRESS_UNHEARD ||
+        health.progress < (lag->is_self ? GOSSIP_PROGRESS_BEHIND : GOSSIP_PROGRESS_STUCK))
+        return false;
+    say(lag,
+        health.progress == GOSSIP_PROGRESS_BEHIND || health.progress == GOSSIP_PROGRESS_BUDGET
+            ? LAG_UNSURE
+            : LAG_BAD,
+        health_word(health.progress), "");
+    (void)health_explain(view, index, &health, &lag->why);
+    return true;
+}
+
+static bool is_lossy(const struct gossip_peer *peer)
+{
+    return peer->exchanges >= EXCHANGES_LEAST && peer->answered < peer->exchanges / 4 * 3;
+}
+
+static void add_losses(const struct gossip_peer *peer, struct lag *lag)
+{
+    text_print(&lag->why, "%shas answered only %" PRIu64 " of %" PRIu64 " exchanges",
+               lag->why.size > 0 ? "; it " : "", peer->answered, peer->exchanges);
+}
+
 static void explain_alive(const struct survey *survey, const struct gossip_peer *peer,
                           struct lag *lag)
 {
@@ -188,10 +217,9 @@ static void explain_alive(const struct survey *survey, const struct gossip_peer 
         say(lag, LAG_UNSURE, "behind", "answers, but pruned events are unconfirmed");
     } else if (!is_late || peer->in_step) {
         say(lag, LAG_GOOD, "following", "has yet to confirm the newest");
-    } else if (peer->exchanges >= EXCHANGES_LEAST && peer->answered < peer->exchanges / 4 * 3) {
-        say(lag, LAG_UNSURE, "lossy", "has answered only ");
-        text_print(&lag->why, "%" PRIu64 " of %" PRIu64 " exchanges", peer->answered,
-                   peer->exchanges);
+    } else if (is_lossy(peer)) {
+        say(lag, LAG_UNSURE, "lossy", "");
+        add_losses(peer, lag);
     } else {
         say(lag, LAG_UNSURE, "behind", "answers, but old events are unconfirmed");
     }
@@ -203,10 +231,16 @@ static void explain_peer(const struct survey *survey, size_t index,
 {
     enum view_state state = view_peer_state(survey->view, index, peer);
 
+    if (say_trouble(survey->view, index, lag)) {
+        if (is_lossy(peer))
+            add_losses(peer, lag);
+        return;
+    }
     if (state == VIEW_ALIVE)
         explain_alive(survey, peer, lag);
     else if (state == VIEW_INDIRECT)
-        say(lag, LAG_UNSURE, "indirect", "does not answer; others heard it lately");
+        say(lag, member->is_reported ? LAG_GOOD : LAG_UNSURE, "indirect",
+            "does not answer; others heard it lately");
     else if (member->is_absent)
         say(lag, LAG_BAD, "absent", "is long away; nothing is kept for it");
     else if (state == VIEW_SILENT)
@@ -260,7 +294,7 @@ static void judge_self(const struct view *view, struct lag *lag)
         say(lag, LAG_UNSURE, "waiting", "holds events back until it gets ");
         view_add_author(view, held.waits_id, &lag->why);
         text_print(&lag->why, ":%" PRIu64, held.waits_seq);
-    } else {
+    } else if (!say_trouble(view, gossip_peer_count(view->gossip), lag)) {
         say(lag, LAG_GOOD, "self", "is this node");
     }
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cmd/answers/health.h"
 #include "cmd/base/colour.h"
 #include "cmd/server/api/problems.h"
 
@@ -54,7 +55,9 @@ static void add_rate(struct text *text, double rate, const char *words)
 static void add_health(const struct view *view, struct text *text)
 {
     struct problem problems[PROBLEMS];
+    struct text warnings = {0};
     size_t size = text->size;
+    size_t count;
 
     problems_look(view, problems);
     for (enum problem_kind i = 0; i < PROBLEMS; i++) {
@@ -66,8 +69,12 @@ static void add_health(const struct view *view, struct text *text)
     }
     if (text->size > size)
         return;
+    /* The rows of the members tell which. */
+    count = health_add_warnings(view, 0, &warnings);
+    text_clear(&warnings);
     colour_add(text, view->colour, COLOUR_HEADING, "health", 9);
-    colour_add(text, view->colour, COLOUR_GOOD, "ok", 0);
+    colour_add(text, view->colour, count > 0 ? COLOUR_UNSURE : COLOUR_GOOD,
+               count > 0 ? "warning: look at `gossip status`" : "ok", 0);
     text_add(text, "\n");
 }
 

@@ -6,10 +6,12 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include "cmd/answers/health.h"
 #include "cmd/client/directory.h"
 #include "cmd/server/api/exposition.h"
 #include "cmd/server/api/problems.h"
 #include "cmd/server/node/process.h"
+#include "gossip/base/hex.h"
 
 #define LABEL(name, value) ((const struct exposition_label[]){{name, value}, {NULL, NULL}})
 
@@ -241,6 +243,65 @@ static void add_peers(const struct view *view, struct text *text)
     add_gauge(text, "gossip_peers_out", out, "Other nodes that are out of the cluster.");
 }
 
+/* Of the members that lack most, so that a large cluster has no more series. */
+static void add_lags(const struct view *view, struct text *text)
+{
+    enum { SHOWN = 10 };
+    struct gossip_member worst[SHOWN + 1];
+    struct gossip_member member;
+    size_t count = 0;
+
+    for (size_t i = 0; view_member(view, i, &member); i++) {
+        size_t place = count;
+
+        if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE)
+            continue;
+        for (; place > 0 && worst[place - 1].lacks < member.lacks; place--)
+            worst[place] = worst[place - 1];
+        worst[place] = member;
+        count += count < SHOWN;
+    }
+    exposition_begin(text, "gossip_member_lacks_events", EXPOSITION_GAUGE,
+                     "Events here that a member has not confirmed, for the ten that lack most.");
+    for (size_t i = 0; i < count; i++) {
+        char key[17];
+
+        hex_write(worst[i].key, 8, key);
+        exposition_add(text, "gossip_member_lacks_events",
+                       (const struct exposition_label[]){
+                           {"member", worst[i].name}, {"key", key}, {NULL, NULL}},
+                       worst[i].lacks);
+    }
+}
+
+static void add_progress(const struct view *view, struct text *text)
+{
+    enum gossip_progress own = health_of_self(view).progress;
+    uint64_t counts[PROGRESSES] = {0};
+    struct gossip_health health;
+
+    for (size_t i = 0; i < gossip_peer_count(view->gossip); i++) {
+        if (health_of(view, i, &health))
+            counts[health.progress]++;
+    }
+    exposition_begin(text, "gossip_progress", EXPOSITION_GAUGE,
+                     "1 for how this node stands to its peers.");
+    for (enum gossip_progress i = 0; i <= GOSSIP_PROGRESS_UNHEARD; i++)
+        exposition_add(text, "gossip_progress", LABEL("state", health_word(i)), own == i);
+    exposition_begin(text, "gossip_members", EXPOSITION_GAUGE,
+                     "Other members, by how they stand to this node.");
+    for (enum gossip_progress i = 0; i <= GOSSIP_PROGRESS_UNHEARD; i++)
+        exposition_add(text, "gossip_members", LABEL("state", health_word(i)), counts[i]);
+    add_gauge(text, "gossip_outruns_budget", health_is_outrunning(view),
+              "1 while this node writes more than the budget lets its peers take.");
+    add_lags(view, text);
+    if (view->keys) {
+        add_gauge(text, "gossip_keys", view->keys->keys, "Keys that have a value.");
+        add_gauge(text, "gossip_conflicts", view->keys->conflicts,
+                  "Keys that have several values.");
+    }
+}
+
 /* ---- Pruning. ---- */
 
 static void add_floor(const struct view *view, struct text *text)
@@ -416,6 +477,7 @@ void api_handle_metrics(struct api *api, struct api_response *response)
 {
     struct view view = {.gossip = api->options.gossip,
                         .joins = api->options.joins,
+                        .unheard_ms = api->options.unheard_ms,
                         .identity = api->options.identity,
                         .transport = api->options.transport};
     struct text *text = &response->body;
@@ -434,6 +496,8 @@ void api_handle_metrics(struct api *api, struct api_response *response)
         add_transport(view.transport, text);
     add_clock(&view, text);
     add_peers(&view, text);
+    view.keys = census_go_on(&api->census, view.gossip);
+    add_progress(&view, text);
     add_floor(&view, text);
     add_holders(&view, text);
     add_keeping(api_keeping(api), text);

@@ -27,7 +27,8 @@ static const struct {
     {"Value", "{dot:string,time:string,hlc:string," DATA "}"},
     {"Peer", "{name:string|null,key:string,address:string|null,state:string,standing:string,"
              "in_step:boolean,heard_ms:integer|null,exchanges:integer,answered:integer,"
-             "author:string|null,lacks:integer|null,lacks_since:string|null,version:string|null}"},
+             "author:string|null,lacks:integer|null,lacks_since:string|null,version:string|null,"
+             "progress:string|null}"},
     {"Start", "{state:string,evidence:[string],asked:integer,answered:integer,left_ms:integer}"},
     {"Holder", "{name:string,key:string,why:string,lacks:integer|null,bytes:integer}"},
     {"Disk", "{files:integer,used:integer,free:integer,reserve:integer,limit:integer,prunes_at:"
@@ -39,7 +40,8 @@ static const struct {
      "epoch:string,address:string|null,boot:integer,clock:Clock,read_only:boolean,start:Start,"
      "standing:string,epochs:[{author:string,epoch:string,have:integer,open:boolean}],"
      "cuts:[{author:string,from:integer,by:string,contested:integer}],"
-     "held:[{dot:string,waits_for:string}],peers:<integer>,"
+     "held:[{dot:string,waits_for:string}],peers:<integer>,progress:string,outruns_budget:boolean,"
+     "keys:integer|null,conflicts:integer|null,"
      "strangers:[{name:string,key:string,address:string|null,heard_ms:integer}],"
      "restorable:boolean,datagrams:<integer>,counters:<integer>,budgets:<<integer>>,"
      "disk:Disk|null,floor:Floor,"

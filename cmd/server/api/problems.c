@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "cmd/answers/health.h"
 #include "cmd/answers/json.h"
 #include "cmd/answers/plain.h"
 #include "cmd/base/full_disk.h"
@@ -17,12 +18,16 @@ struct judged {
     bool is_evicted;
     bool has_left;
     bool has_gap;
+    struct gossip_health health;
+    bool has_unheard; /* For longer than --unheard-after. */
+    bool has_too_old;
     size_t left; /* Peers that have left. */
 };
 
 static void judge(const struct view *view, struct judged *ret_judged)
 {
     struct judged judged = {0};
+    struct gossip_health health;
     struct gossip_peer peer;
     struct join_view join;
     struct gossip_floor floor = {.size = sizeof(floor)};
@@ -36,12 +41,18 @@ static void judge(const struct view *view, struct judged *ret_judged)
             judged.left++;
             continue;
         }
+        if (health_of(view, i, &health) && health_is_warning(view, i, &health)) {
+            judged.has_too_old |= health.progress == GOSSIP_PROGRESS_TOO_OLD;
+            judged.has_unheard |= health.progress == GOSSIP_PROGRESS_UNHEARD &&
+                                  view->unheard_ms != 0 && health.for_ms >= view->unheard_ms;
+        }
         judged.peers++;
         judged.alive += peer.state == GOSSIP_PEER_ALIVE;
         judged.in_step += peer.state == GOSSIP_PEER_ALIVE && peer.in_step;
     }
     for (size_t i = 0; view_join(view, i, &join); i++)
         judged.unanswered += join.trouble != NULL;
+    judged.health = health_of_self(view);
     judged.ahead_ms = gossip_stamps_ahead_ms(view->gossip);
     judged.is_evicted = view_is_out(view, gossip_identity_key(view->identity));
     judged.has_left = view_has_left(view);
@@ -61,7 +72,7 @@ static bool is_waiting(const struct judged *judged)
 
 static bool is_set_back(const struct judged *judged)
 {
-    return judged->start.evidence != 0;
+    return judged->start.evidence != 0 && !judged->health.has_caught_up;
 }
 
 static bool is_evicted(const struct judged *judged)
@@ -103,6 +114,26 @@ static bool is_stamped_ahead(const struct judged *judged)
     return judged->ahead_ms >= GOSSIP_AHEAD_TOLD_MS;
 }
 
+static bool lacks_values(const struct judged *judged)
+{
+    return judged->health.lacks_values;
+}
+
+static bool is_stuck(const struct judged *judged)
+{
+    return judged->health.progress == GOSSIP_PROGRESS_STUCK;
+}
+
+static bool has_unheard(const struct judged *judged)
+{
+    return judged->has_unheard;
+}
+
+static bool has_too_old(const struct judged *judged)
+{
+    return judged->has_too_old;
+}
+
 static const struct {
     const char *word;
     const char *sentence;
@@ -117,7 +148,9 @@ static const struct {
         {"waiting",
          "events are not written yet: the node asks others which of its events they have",
          is_waiting},
-    [PROBLEM_SET_BACK] = {"set-back", "the store was set back; the next event opens a new epoch",
+    [PROBLEM_SET_BACK] = {"set-back",
+                          "the store was set back, and the node has not caught up yet; the next "
+                          "event opens a new epoch",
                           is_set_back},
     [PROBLEM_EVICTED] = {"evicted",
                          "the cluster has evicted this node; ask whoever looks after the cluster",
@@ -144,6 +177,19 @@ static const struct {
          "a peer has pruned events that this node lacks, and this node does not take "
          "its floor, or a fork below a floor keeps the two apart; look at `gossip status`",
          has_gap},
+    [PROBLEM_NO_VALUES] =
+        {"no-values", "the node is fetching its values; `gossip wait caught-up` waits for that",
+         lacks_values},
+    [PROBLEM_STUCK] = {"stuck",
+                       "a member has events that do not arrive here; look at `gossip status`",
+                       is_stuck},
+    [PROBLEM_UNHEARD] = {"unheard",
+                         "no node has heard a member for --unheard-after; look at `gossip status`",
+                         has_unheard},
+    [PROBLEM_TOO_OLD] =
+        {"too-old",
+         "a member lacks pruned events, and its version cannot catch up; look at `gossip status`",
+         has_too_old},
 };
 
 void problem_text(enum problem_kind kind, struct text *ret_text)

@@ -133,11 +133,13 @@ void api_handle_members(struct api *api, const struct view *view, const struct a
 void api_handle_status(struct api *api, const struct view *view, const struct api_request *request,
                        struct api_response *response)
 {
-    (void)api;
+    struct view counted = *view;
+
+    counted.keys = census_go_on(&api->census, view->gossip);
     if (request->plain)
-        plain_status(view, &response->body);
+        plain_status(&counted, &response->body);
     else
-        json_status(view, &response->body);
+        json_status(&counted, &response->body);
     api_answer(response, request->plain);
 }
 

@@ -8,6 +8,7 @@
 #include "cmd/answers/plain.h"
 #include "cmd/answers/view.h"
 #include "cmd/server/api/api.h"
+#include "cmd/server/api/census.h"
 #include "gossip/values.h"
 
 /* A backup of the store, made while the node runs. */
@@ -47,6 +48,7 @@ struct api {
     bool refuses_publications;
     uint64_t start_ms; /* About when the process started, by the wall clock. */
     struct live *live;
+    struct census census;
 };
 
 /* What --keep does; NULL without it. */

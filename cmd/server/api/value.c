@@ -45,17 +45,37 @@ static void answer_bytes(struct gossip_values *values, bool only_newest,
     }
 }
 
+/* Whether a delete of the key stands that nothing replaces: 1 or 0. */
+static int find_delete(struct gossip *gossip, const char *key)
+{
+    struct gossip_query query = {.size = sizeof(query), .key = key, .with_deletes = true};
+    struct gossip_value value = {.size = sizeof(value)};
+    struct gossip_values *values;
+    int found = gossip_values_open(gossip, &query, &values);
+
+    if (found < 0)
+        return found;
+    do
+        found = gossip_values_next(values, &value);
+    while (found > 0 && value.data);
+    gossip_values_close(values);
+    return found;
+}
+
 static void answer_json(const struct view *view, const char *key, struct gossip_values *values,
                         const struct api_request *request, struct api_response *response)
 {
     bool only_newest = api_is_set(request, "newest");
     struct gossip_event base = {0};
     size_t count = 0;
+    int has_delete = find_delete(view->gossip, key);
     int error = api_is_set(request, "base") ? ancestor_find(view->gossip, key, &base) : GOSSIP_OK;
 
-    if (error >= 0 || error == GOSSIP_ERR_PRUNED)
+    if (has_delete < 0)
+        error = has_delete;
+    else if (error >= 0 || error == GOSSIP_ERR_PRUNED)
         error = json_values(view->names, key, values, only_newest, base.data ? &base : NULL,
-                            error == GOSSIP_ERR_PRUNED, &count, &response->body);
+                            error == GOSSIP_ERR_PRUNED, has_delete > 0, &count, &response->body);
     if (error < 0) {
         api_answer_failure(response, error);
         return;

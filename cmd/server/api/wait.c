@@ -4,16 +4,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/answers/health.h"
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
 #include "cmd/answers/plain.h"
 #include "cmd/args/token.h"
 #include "cmd/server/api/state.h"
+#include "gossip/library/service.h"
 
 enum {
     DEFAULT_MS = 60000,
     /* An error names at most so many missing nodes or authors. */
     NAMED_MAX = 3,
+    STARTING_PERIODS = 3,
 };
 
 void api_wait_close(struct api_wait *wait)
@@ -27,9 +30,20 @@ void api_wait_close(struct api_wait *wait)
     free(wait);
 }
 
-/* ---- In step. ---- */
+/* ---- In step, and caught up. ---- */
 
-static void count_peers(const struct view *view, size_t *ret_alive, size_t *ret_in_step)
+static const struct api_condition caught_up;
+
+static bool is_done(const struct view *view, const struct api_wait *wait, size_t index,
+                    const struct gossip_peer *peer)
+{
+    if (wait->condition == &caught_up)
+        return gossip_has_caught_up(view->gossip, index, wait->mark);
+    return gossip_has_answered(view->gossip, index, wait->mark) && peer->still_in_step;
+}
+
+static void count_peers(const struct view *view, const struct api_wait *wait, size_t *ret_alive,
+                        size_t *ret_in_step)
 {
     const struct gossip *gossip = view->gossip;
     struct gossip_peer peer;
@@ -39,7 +53,7 @@ static void count_peers(const struct view *view, size_t *ret_alive, size_t *ret_
         if (gossip_peer(gossip, i, &peer) < 0 || view_peer_state(view, i, &peer) != VIEW_ALIVE)
             continue;
         (*ret_alive)++;
-        *ret_in_step += peer.still_in_step;
+        *ret_in_step += is_done(view, wait, i, &peer);
     }
 }
 
@@ -52,19 +66,22 @@ static void explain_step(const struct view *view, const struct api_wait *wait,
     size_t in_step;
     size_t named = 0;
 
-    (void)wait;
-    count_peers(view, &alive, &in_step);
+    count_peers(view, wait, &alive, &in_step);
     if (alive == 0) {
-        text_add(ret_text, "not in step: no other node answers");
+        text_print(ret_text, "not %s: no other node answers",
+                   wait->condition == &caught_up ? "caught up" : "in step");
         return;
     }
-    text_print(ret_text,
-               "not in step: of %zu node%s that answer%s, %zu %s not known to hold the same:",
-               alive, alive == 1 ? "" : "s", alive == 1 ? "s" : "", alive - in_step,
-               alive - in_step == 1 ? "is" : "are");
+    if (wait->condition == &caught_up)
+        text_add(ret_text, "not caught up: this node is not known to have all events of");
+    else
+        text_print(ret_text,
+                   "not in step: of %zu node%s that answer%s, %zu %s not known to hold the same:",
+                   alive, alive == 1 ? "" : "s", alive == 1 ? "s" : "", alive - in_step,
+                   alive - in_step == 1 ? "is" : "are");
     for (size_t i = 0; i < gossip_peer_count(gossip) && named < NAMED_MAX; i++) {
         if (gossip_peer(gossip, i, &peer) < 0 || view_peer_state(view, i, &peer) != VIEW_ALIVE ||
-            peer.still_in_step)
+            is_done(view, wait, i, &peer))
             continue;
         text_print(ret_text, "%s %s", named > 0 ? "," : "", peer.name ? peer.name : "?");
         named++;
@@ -78,8 +95,7 @@ static bool is_in_step(const struct view *view, const struct api_wait *wait)
     size_t alive;
     size_t in_step;
 
-    (void)wait;
-    count_peers(view, &alive, &in_step);
+    count_peers(view, wait, &alive, &in_step);
     return alive > 0 && in_step == alive;
 }
 
@@ -89,7 +105,7 @@ static void answer_step(const struct view *view, const struct api_wait *wait,
     size_t alive;
     size_t in_step;
 
-    count_peers(view, &alive, &in_step);
+    count_peers(view, wait, &alive, &in_step);
     if (wait->plain)
         text_print(&response->body, "in step with %zu node%s\n", alive, alive == 1 ? "" : "s");
     else
@@ -99,6 +115,47 @@ static void answer_step(const struct view *view, const struct api_wait *wait,
 
 static const struct api_condition step_reached = {
     .is_met = is_in_step, .answer = answer_step, .explain = explain_step};
+
+/* A node that has just started gives its members a moment to answer. The only member has all. */
+static bool is_caught_up(const struct view *view, const struct api_wait *wait)
+{
+    const struct gossip_node *node = view->gossip->node;
+    struct gossip_health health;
+    struct join_view join;
+    bool has_others = false;
+
+    for (size_t i = 0; i < gossip_peer_count(view->gossip); i++) {
+        if (!health_of(view, i, &health))
+            continue;
+        has_others = true;
+        if (health.progress == GOSSIP_PROGRESS_UNHEARD &&
+            node->now_ms - node->start_ms < STARTING_PERIODS * (uint64_t)node->period_ms)
+            return false;
+    }
+    if (!has_others)
+        return gossip_peer_count(view->gossip) > 0 || !view_join(view, 0, &join);
+    return is_in_step(view, wait) && !health_of_self(view).lacks_values;
+}
+
+static void answer_caught_up(const struct view *view, const struct api_wait *wait,
+                             struct api_response *response)
+{
+    size_t alive;
+    size_t done;
+
+    count_peers(view, wait, &alive, &done);
+    if (wait->plain)
+        text_print(&response->body, "caught up with %zu node%s\n", alive, alive == 1 ? "" : "s");
+    else
+        json_count("caught_up", alive, &response->body);
+    api_answer(response, wait->plain);
+}
+
+static const struct api_condition caught_up = {
+    .is_met = is_caught_up,
+    .answer = answer_caught_up,
+    .explain = explain_step,
+    .hint = "`gossip status` says whether it advances; wait again, or with a longer --timeout"};
 
 /* ---- The clock. ---- */
 
@@ -197,6 +254,7 @@ bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
     struct api_response response = {0};
     struct view view = {.gossip = api->options.gossip,
                         .joins = api->options.joins,
+                        .unheard_ms = api->options.unheard_ms,
                         .identity = api->options.identity,
                         .transport = api->options.transport};
     struct names *names;
@@ -242,18 +300,24 @@ static bool read_condition(const struct view *view, const struct api_request *re
             return api_await_received(view, request, wait, response);
         if (strcmp(step, "left") == 0)
             return api_await_left(view, wait, response);
-        wait->condition = &step_reached;
-        if (strcmp(step, "in-step") == 0)
+        wait->condition = strcmp(step, "caught-up") == 0 ? &caught_up : &step_reached;
+        if (wait->condition == &caught_up || strcmp(step, "in-step") == 0) {
+            /* A request that only looks cannot wait for an exchange. */
+            if (api_number(request, "timeout_ms", DEFAULT_MS) > 0)
+                wait->mark = gossip_catch_up(view->gossip);
+            else
+                wait->mark = wait->condition == &caught_up;
             return true;
+        }
     }
     if (!step && !api_read_token(request, "clock", &clock, response)) {
         text_clear(&clock);
         return false;
     }
     if (step || (clock.size == 0 && !api_argument(request, "clock"))) {
-        api_answer_error(
-            response, 400, EXIT_USAGE, "the request does not say what to wait for",
-            "ask as /v1/wait?for=in-step, /v1/wait?for=received&dot=DOT or /v1/wait?clock=TOKEN");
+        api_answer_error(response, 400, EXIT_USAGE, "the request does not say what to wait for",
+                         "ask as /v1/wait?for=caught-up, /v1/wait?for=in-step, "
+                         "/v1/wait?for=received&dot=DOT or /v1/wait?clock=TOKEN");
         return false;
     }
     wait->condition = &clock_reached;

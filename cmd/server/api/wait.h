@@ -29,6 +29,7 @@ struct api_wait {
     struct gossip_dot dot; /* The event that others are to have, */
     uint64_t by;           /* and how many of them. */
     bool is_direct;        /* A neighbour's report does not count. */
+    uint64_t mark;         /* Of gossip_catch_up(); 0: any exchange counts. */
     bool plain;
 };
 

@@ -61,6 +61,7 @@ struct joins {
     int poll; /* An epoll descriptor for resolver and own. */
     uint64_t moved_ms;
     bool has_moved;
+    bool is_founder;
     bool is_changed; /* The gossip does not have the new addresses yet. */
     uint64_t check_ms;
     bool is_unchecked; /* joins_run() was called since the last check. */
@@ -226,7 +227,7 @@ static bool is_out_of_family(const struct join *join, struct gossip_transport *t
 
 /* Nodes of another cluster usually do not answer. So we guess the likely cause
  * from what else we know. */
-static void tell_alone(struct join *join, const struct gossip *gossip,
+static void tell_alone(struct join *join, bool is_founder, const struct gossip *gossip,
                        struct gossip_transport *transport, struct log *log)
 {
     static const char forgotten[] =
@@ -241,10 +242,16 @@ static void tell_alone(struct join *join, const struct gossip *gossip,
         next = "listen on :PORT for both, or join an address of the same kind";
     } else if (has_state(join, gossip, GOSSIP_JOIN_FOREIGN)) {
         reason = "a node of another cluster is there";
-        next = forgotten;
+        next =
+            is_founder
+                ? forgotten
+                : "check the address, and that this node was made with that cluster's current key";
     } else if (gossip_peer_count(gossip) == 0) {
         reason = "nobody of this node's cluster answers there, and it has never met another member";
-        next = forgotten;
+        next = is_founder ? forgotten
+                          : "check that the node there runs, that the address is right, that "
+                            "firewalls let UDP through, and that this node was not made with a "
+                            "cluster.key from before a renewal";
     }
     join->reason = reason;
     log_begin(log, MESSAGE_JOIN_UNANSWERED);
@@ -263,7 +270,7 @@ static void tell_all_alone(struct joins *joins, const struct gossip *gossip,
         if (join->is_told || join->count == 0 || now_ms() - join->alone_ms < ALONE_MS)
             continue;
         join->is_told = true;
-        tell_alone(join, gossip, transport, log);
+        tell_alone(join, joins->is_founder, gossip, transport, log);
     }
 }
 
@@ -410,6 +417,11 @@ static bool get_join(const struct join_list *list, const struct gossip *gossip, 
     else if (!answers_now(join, gossip))
         ret_join->trouble = join->reason ? join->reason : "nobody has answered there yet";
     return true;
+}
+
+void joins_note_founder(struct joins *joins)
+{
+    joins->is_founder = true;
 }
 
 enum exit_code joins_open(const char *const *texts, size_t count, struct joins **ret_joins)

@@ -19,6 +19,9 @@ struct joins;
 enum exit_code joins_open(const char *const *texts, size_t count, struct joins **ret_joins);
 void joins_close(struct joins *joins); /* NULL is allowed. */
 
+/* This node has started a cluster of its own. That changes the advice if nobody answers. */
+void joins_note_founder(struct joins *joins);
+
 /* All addresses known so far. Valid until joins_run(). */
 const struct gossip_address *joins_addresses(const struct joins *joins, size_t *ret_count);
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "cmd/args/amount.h"
 #include "cmd/base/loopback.h"
@@ -72,13 +73,31 @@ static void read_budget(struct command_line *line, uint64_t budgets[GOSSIP_BUDGE
                         optarg);
 }
 
-static void read_http(struct command_line *line, struct node_options *options)
+/* With --http-open, :PORT means all addresses: those of IPv6 and IPv4, or of IPv4 if there is no
+ * other. */
+static bool read_http(struct command_line *line, struct node_options *options)
 {
-    const char *reason = loopback_read(optarg, &options->http);
+    const char *reason =
+        options->http_text ? loopback_read(options->http_text, &options->http) : NULL;
+    struct address_parts parts;
+    const char *fault;
 
-    options->has_http = reason == NULL;
-    if (reason)
-        command_line_refuse(line, "--http \"%s\": %s", optarg, reason);
+    if (options->is_http_open && !options->http_text) {
+        command_line_refuse(line, "--http-open needs --http ADDR:PORT");
+    } else if (reason && address_parse(options->http_text, &parts, &fault) == GOSSIP_OK &&
+               parts.host != ADDRESS_HOST_NAME) {
+        if (!options->is_http_open)
+            command_line_refuse(line, "--http \"%s\": %s; or allow that with --http-open",
+                                options->http_text, reason);
+        memcpy(options->http.ip, parts.ip, sizeof(parts.ip));
+        options->http.port = parts.port;
+        if (parts.host == ADDRESS_HOST_EMPTY && access("/proc/net/if_inet6", F_OK) != 0)
+            options->http.ip[10] = options->http.ip[11] = 0xff;
+    } else if (reason) {
+        command_line_refuse(line, "--http \"%s\": %s", options->http_text, reason);
+    }
+    options->has_http = options->http_text != NULL;
+    return !line->ended;
 }
 
 /* A port alone, :PORT and localhost:PORT mean 127.0.0.1. */
@@ -205,7 +224,15 @@ static void read_option(struct command_line *line, int option, struct node_optio
             command_line_refuse(line, "--absent-after is a time above 0, such as 30d");
         break;
     case 'H':
-        read_http(line, options);
+        options->http_text = optarg;
+        break;
+    case 'W':
+        options->is_http_open = true;
+        break;
+    case 'N':
+        if (amount_read_time(line, "--unheard-after", &options->unheard_ms) &&
+            options->unheard_ms == 0)
+            command_line_refuse(line, "--unheard-after is a time above 0, such as 5m");
         break;
     case 'G':
         read_page(line, options);
@@ -242,7 +269,8 @@ bool node_options_read(struct command_line *line, struct node_options *ret_optio
 
     while (!line->ended && (option = command_line_next(line)) != -1)
         read_option(line, option, &options);
-    if (!command_line_check(line, 0, 0) || !check_page(line, &options))
+    if (!command_line_check(line, 0, 0) || !read_http(line, &options) ||
+        !check_page(line, &options))
         return false;
     if (!options.listen) {
         command_line_refuse(line, "the node needs an address to listen on: --listen ADDR:PORT");
@@ -341,6 +369,16 @@ const struct command_option node_option_table[] = {
      .value = "ADDR:PORT",
      .text = "serve /healthz, /readyz and /metrics on a loopback address too; with port 0 the "
              "system chooses"},
+    {.name = "http-open",
+     .id = 'W',
+     .is_newer = true,
+     .text = "allow --http on an address that other machines reach, without a password"},
+    {.name = "unheard-after",
+     .id = 'N',
+     .is_newer = true,
+     .value = "TIME",
+     .text = "a member that no node has heard for so long is a problem, and not only a warning "
+             "(never)"},
     {.name = "page",
      .id = 'G',
      .is_newer = true,

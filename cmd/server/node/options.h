@@ -25,6 +25,9 @@ struct node_options {
     uint64_t rate_max;     /* 0: any rate. */
     enum gossip_peer_choice choice;
     bool is_restorable;
+    uint64_t unheard_ms; /* 0: never. */
+    const char *http_text;
+    bool is_http_open;
     bool has_http;
     struct gossip_address http; /* The address for /healthz, /readyz and /metrics. */
     bool has_page;

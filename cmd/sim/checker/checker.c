@@ -33,6 +33,7 @@ static const struct {
     [INVARIANT_VALUES] = {"I10", "values"},
     [INVARIANT_RETENTION] = {"I11", "retention"},
     [INVARIANT_FINALITY] = {"I12", "finality"},
+    [INVARIANT_HEALTH] = {"I13", "health"},
 };
 
 const char *invariant_name(enum invariant invariant)

@@ -34,6 +34,8 @@ enum invariant {
                             left. */
     INVARIANT_FINALITY,  /* I12 No put that a remaining node has had is lost, and no replaced value
                             is back. */
+    INVARIANT_HEALTH,    /* I13 A node says that a member is unheard when it is, and a sound cluster
+                            reports no trouble. */
     INVARIANTS,
 };
 

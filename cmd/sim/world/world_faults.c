@@ -290,7 +290,8 @@ void world_mend(struct world *world, unsigned from, unsigned to)
 static void set_part(struct world *world, unsigned node, unsigned part)
 {
     /* world_split() uses parts 0 and 1. */
-    virtual_network_set_part(world->network, node, world->nodes[node].is_apart ? 2 + node : part);
+    world->nodes[node].part = world->nodes[node].is_apart ? 2 + node : part;
+    virtual_network_set_part(world->network, node, world->nodes[node].part);
 }
 
 void world_split(struct world *world, unsigned first_of_second_part)

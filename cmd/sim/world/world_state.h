@@ -100,6 +100,7 @@ struct world_node {
     bool has_double;  /* It is a clone or was cloned, so one of the two has to stop. */
     bool was_stopped; /* Because of its double. Its next start settles which of the two goes on. */
     bool is_retired;  /* It never starts again. */
+    unsigned part;    /* Of the network. */
     bool is_apart;    /* It is cut off from all others, whatever heals. */
     struct gossip_address
         joined[JOINS];   /* Where it has met the nodes that it joins, as far as its store knows. */

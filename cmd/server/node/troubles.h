@@ -1,0 +1,25 @@
+/*
+ * Logs when this node or a member gets into trouble, and when that ends.
+ */
+#ifndef CMD_TROUBLES_H
+#define CMD_TROUBLES_H
+
+#include "cmd/answers/view.h"
+#include "cmd/server/node/log.h"
+
+/* All zero at first. */
+struct troubles {
+    uint8_t
+        *told; /* For this node and then each peer: the progress that the log has shown; 0: none. */
+    size_t capacity;
+    uint64_t due_ms;
+    bool is_pending; /* A member is silent, and the log has not told yet. */
+};
+
+/* Call this in each turn of the loop, and after troubles_timeout_ms() at the latest; -1: no limit.
+ */
+void troubles_run(struct troubles *troubles, struct view view, struct log *log);
+int troubles_timeout_ms(const struct troubles *troubles);
+void troubles_clear(struct troubles *troubles);
+
+#endif

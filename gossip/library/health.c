@@ -1,0 +1,177 @@
+/* The one judgement of this node and of each member. */
+#include "gossip/membership.h"
+
+#include <string.h>
+
+#include "gossip/base/least.h"
+#include "gossip/base/options.h"
+#include "gossip/library/service.h"
+#include "gossip/members/absence.h"
+#include "gossip/members/holdings.h"
+#include "gossip/members/lacks.h"
+#include "gossip/state/museum.h"
+#include "gossip/state/outbox.h"
+#include "gossip/sync/goals.h"
+
+/* Lets gossip_run() begin the exchange if one is wanted now. */
+static bool is_reached(struct gossip *gossip, struct peer *peer, uint64_t mark)
+{
+    enum exchange_state before = peer->exchange;
+    bool is = goals_is_reached(gossip->node, peer, mark);
+
+    if (peer->exchange != before)
+        gossip->deadline_ms = 0;
+    return is;
+}
+
+uint64_t gossip_catch_up(struct gossip *gossip)
+{
+    gossip->deadline_ms = 0;
+    return goals_mark(gossip->node);
+}
+
+bool gossip_has_caught_up(struct gossip *gossip, size_t index, uint64_t mark)
+{
+    return index < gossip->node->peers.count &&
+           is_reached(gossip, gossip->node->peers.items[index], mark);
+}
+
+bool gossip_has_answered(struct gossip *gossip, size_t index, uint64_t mark)
+{
+    struct peer *peer = index < gossip->node->peers.count ? gossip->node->peers.items[index] : NULL;
+
+    if (peer == NULL || peer->goal.answered >= mark)
+        return peer != NULL;
+    if (peer->state == GOSSIP_PEER_ALIVE && peer->exchange == EXCHANGE_NONE) {
+        peer_want_exchange(peer);
+        peer_stir(&gossip->node->peers, peer);
+        gossip->deadline_ms = 0;
+    }
+    return false;
+}
+
+static void show_lack(const struct gossip_node *node, const struct lack *lack, size_t holder,
+                      struct gossip_health *health)
+{
+    if (health->progress < GOSSIP_PROGRESS_BEHIND)
+        return;
+    health->for_ms = node->now_ms -
+                     (health->progress == GOSSIP_PROGRESS_STUCK ? lack->moved_ms : lack->since_ms);
+    memcpy(health->author, lack->author, GOSSIP_ID_SIZE);
+    health->seq = lack->has + 1;
+    health->holder = holder;
+}
+
+/* An idle node hears a member only every few minutes, so the time counts from when it was missed.
+ */
+static uint64_t unheard_ms(const struct gossip_node *node, const struct peer *peer)
+{
+    return least(absence_ms(node, peer), node->now_ms - most(node->start_ms, peer->silent_ms));
+}
+
+static bool is_heard(const struct gossip_node *node, const struct peer *peer)
+{
+    if (MUSEUM(CRY_WOLF))
+        return node->now_ms - peer->heard_ms < node->period_ms;
+    return peer->state == GOSSIP_PEER_ALIVE || suspicion_is_indirect(node, peer) ||
+           MUSEUM(ALL_IS_WELL);
+}
+
+static void judge_member(struct gossip_node *node, const struct peer *peer,
+                         struct gossip_health *health)
+{
+    const struct lack *lack = &peer->holdings.theirs;
+    const struct author *author;
+
+    if (!is_heard(node, peer)) {
+        health->progress = GOSSIP_PROGRESS_UNHEARD;
+        health->for_ms = unheard_ms(node, peer);
+        return;
+    }
+    health->progress = lacks_judge_theirs(node, peer);
+    show_lack(node, lack, node->peers.count, health);
+    if (health->progress < GOSSIP_PROGRESS_BEHIND)
+        return;
+    author = node->authors.items[authors_find(&node->authors, lack->author)];
+    if (holdings_hold(node, peer) == GOSSIP_HOLD_OLD && lack->has < author->stored.floor)
+        health->progress = GOSSIP_PROGRESS_TOO_OLD;
+    else if (author->stored.number == node->self && budget_is_outrun(node))
+        health->progress = GOSSIP_PROGRESS_BUDGET;
+}
+
+static void judge_lack(struct gossip_node *node, const struct peer *peer,
+                       struct gossip_health *worst)
+{
+    const struct lack *lack = &peer->holdings.ours;
+    enum gossip_progress progress = lacks_judge_ours(node, peer);
+
+    if (progress >= GOSSIP_PROGRESS_BEHIND &&
+        budget_postpones_author(node, peer->number, lack->author, lack->has + 1))
+        progress = GOSSIP_PROGRESS_BUDGET;
+    /* A budget is no fault, and must not hide one. */
+    if (worst->progress != GOSSIP_PROGRESS_STUCK &&
+        (progress > worst->progress || progress == GOSSIP_PROGRESS_STUCK)) {
+        worst->progress = progress;
+        show_lack(node, lack, peer->number, worst);
+    }
+}
+
+/* A node that joins nobody does not expect values from those that join it. */
+static bool joins_any(const struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.target_count; i++) {
+        if (node->peers.targets[i].configured)
+            return true;
+    }
+    return false;
+}
+
+static void judge_self(struct gossip *gossip, struct gossip_health *health)
+{
+    struct gossip_node *node = gossip->node;
+    uint64_t alone_ms = UINT64_MAX;
+    bool is_alone = true;
+
+    for (size_t i = 0; i < node->peers.count; i++) {
+        struct peer *peer = node->peers.items[i];
+
+        if (!holdings_takes_part(peer))
+            continue;
+        if (peer->state != GOSSIP_PEER_ALIVE) {
+            alone_ms = least(alone_ms, unheard_ms(node, peer));
+            continue;
+        }
+        is_alone = false;
+        judge_lack(node, peer, health);
+        if (!node->has_caught_up)
+            (void)is_reached(gossip, peer, 1);
+    }
+    if (is_alone && alone_ms != UINT64_MAX) {
+        health->progress = GOSSIP_PROGRESS_UNHEARD;
+        health->for_ms = alone_ms;
+    }
+    health->has_caught_up = node->has_caught_up;
+    health->lacks_values = node_keeps_events(node) &&
+                           (node->floor.is_taking ||
+                            (node->was_away && !is_alone && !node->has_caught_up &&
+                             (health->progress != GOSSIP_PROGRESS_CAUGHT_UP || joins_any(node))));
+}
+
+int gossip_health(struct gossip *gossip, size_t index, struct gossip_health *ret_health)
+{
+    struct gossip_node *node = gossip->node;
+    struct gossip_health health = {.size = ret_health->size};
+    int error = health.size < sizeof(health) ? GOSSIP_ERR_INVALID : check_readable(gossip);
+
+    if (error < 0)
+        return error;
+    if (index > node->peers.count ||
+        (index < node->peers.count && !holdings_takes_part(node->peers.items[index])))
+        return GOSSIP_ERR_NOT_FOUND;
+    if (index == node->peers.count)
+        judge_self(gossip, &health);
+    else
+        judge_member(node, node->peers.items[index], &health);
+    options_write(ret_health, &health, sizeof(health));
+    return GOSSIP_OK;
+}

@@ -1,0 +1,145 @@
+#include "gossip/members/lacks.h"
+
+#include <string.h>
+
+#include "gossip/base/bytes.h"
+#include "gossip/base/least.h"
+
+enum {
+    BEHIND_PERIODS = 10,
+    STUCK_PERIODS = 30,
+    /* While other authors advance, this one may only be waiting for its turn. */
+    STUCK_AT_LAST_PERIODS = 600,
+    SEEN_IF_STUCK = 3, /* The first exchange after a sleep proves nothing. */
+};
+
+static uint64_t periods(const struct gossip_node *node, const struct peer *peer, uint64_t count)
+{
+    return count * most(node->period_ms, peer_patience(peer) / 2);
+}
+
+static const struct author *author_of(const struct gossip_node *node, const uint8_t *id)
+{
+    uint32_t number = authors_find(&node->authors, id);
+
+    return number == NO_AUTHOR ? NULL : node->authors.items[number];
+}
+
+static bool is_ours_open(const struct gossip_node *node, const struct lack *lack)
+{
+    return lack->seq != 0 && author_missing(author_of(node, lack->author), lack->seq) > 0;
+}
+
+/* A walk does not show the authors that are equal, so old word counts no more. */
+static bool is_theirs_open(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct lack *lack = &peer->holdings.theirs;
+    const struct author *author = lack->seq == 0 ? NULL : author_of(node, lack->author);
+
+    return author != NULL && !author_is_contested(author, lack->seq) &&
+           gossip_vclock_get(&peer->holdings.clock, author->stored.number) < lack->seq &&
+           node->now_ms - lack->seen_ms <
+               periods(node, peer, STUCK_PERIODS + 3 * (node->peers.count - node->peers.out_count));
+}
+
+static uint64_t lot_of(const struct gossip_node *node, const uint8_t *id)
+{
+    return (get_fixed(id, 8) ^ node->now_ms) * UINT64_C(0x9e3779b97f4a7c15);
+}
+
+/* now has the author, what is wanted of it, and what is there. */
+static void follow(const struct gossip_node *node, struct lack *lack, bool is_open,
+                   const struct lack *now)
+{
+    if (is_open && memcmp(lack->author, now->author, GOSSIP_ID_SIZE) == 0) {
+        if (now->has > lack->has) {
+            lack->has = now->has;
+            lack->moved_ms = node->now_ms;
+            lack->offset = lack->seen = 0;
+        }
+        lack->seen += lack->seen < SEEN_IF_STUCK;
+        lack->seen_ms = node->now_ms;
+        is_open = now->has < least(lack->seq, now->seq);
+    }
+    if (!is_open)
+        lack->seq = 0;
+    if (now->has < now->seq &&
+        (!is_open || (lack->since_ms == node->now_ms &&
+                      lot_of(node, now->author) < lot_of(node, lack->author))))
+        *lack = *now;
+}
+
+void lacks_note(struct gossip_node *node, struct peer *peer, const uint8_t id[GOSSIP_ID_SIZE],
+                uint64_t has, bool is_cut)
+{
+    const struct author *author = author_of(node, id);
+    uint64_t have = author == NULL ? 0 : author_have(author);
+    struct holdings *holdings = &peer->holdings;
+    struct lack now = {.seq = author_missing(author, has),
+                       .has = have,
+                       .since_ms = node->now_ms,
+                       .moved_ms = node->now_ms,
+                       .seen_ms = node->now_ms};
+
+    memcpy(now.author, id, GOSSIP_ID_SIZE);
+    if (now.seq > have || memcmp(holdings->ours.author, id, GOSSIP_ID_SIZE) == 0)
+        follow(node, &holdings->ours, is_ours_open(node, &holdings->ours), &now);
+    now.seq = is_cut ? 0 : have;
+    now.has = has;
+    if (now.seq > has || memcmp(holdings->theirs.author, id, GOSSIP_ID_SIZE) == 0)
+        follow(node, &holdings->theirs, is_theirs_open(node, peer), &now);
+}
+
+/* One large event over a thin link takes minutes. */
+void lacks_note_part(struct gossip_node *node, struct peer *peer, const struct wire_run_part *run)
+{
+    struct lack *lack = &peer->holdings.ours;
+
+    if (memcmp(lack->author, run->author, GOSSIP_ID_SIZE) != 0 || run->first > lack->has + 1 ||
+        run->offset <= lack->offset)
+        return;
+    lack->offset = run->offset;
+    lack->moved_ms = node->pulled_ms = node->now_ms;
+    lack->seen = 0;
+}
+
+static enum gossip_progress judge(const struct gossip_node *node, const struct peer *peer,
+                                  const struct lack *lack, uint64_t others_ms)
+{
+    uint64_t stuck_ms = periods(node, peer, STUCK_PERIODS);
+
+    if (lack->seen == SEEN_IF_STUCK &&
+        lack->seen_ms >= least(most(lack->moved_ms, others_ms) + stuck_ms,
+                               lack->moved_ms + periods(node, peer, STUCK_AT_LAST_PERIODS)))
+        return GOSSIP_PROGRESS_STUCK;
+    return lack->seen_ms - lack->since_ms >= periods(node, peer, BEHIND_PERIODS)
+               ? GOSSIP_PROGRESS_BEHIND
+               : GOSSIP_PROGRESS_FOLLOWING;
+}
+
+enum gossip_progress lacks_judge_ours(const struct gossip_node *node, const struct peer *peer)
+{
+    struct lack lack = peer->holdings.ours;
+    const struct author *author;
+
+    if (!is_ours_open(node, &lack))
+        return GOSSIP_PROGRESS_CAUGHT_UP;
+    author = author_of(node, lack.author);
+    if (node->floor.is_taking || (author != NULL && author_have(author) > lack.has))
+        lack.seen = 0;
+    return judge(node, peer, &lack, node->pulled_ms);
+}
+
+enum gossip_progress lacks_judge_theirs(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct holdings *holdings = &peer->holdings;
+
+    if (!is_theirs_open(node, peer))
+        return gossip_vclock_covers(&holdings->clock, &node->have) ? GOSSIP_PROGRESS_CAUGHT_UP
+                                                                   : GOSSIP_PROGRESS_FOLLOWING;
+    /* Nothing shows here how far it is with a floor. */
+    return judge(node, peer, &holdings->theirs,
+                 holdings->theirs.has < author_of(node, holdings->theirs.author)->stored.floor
+                     ? node->now_ms
+                     : holdings->advanced_ms);
+}

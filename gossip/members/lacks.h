@@ -1,0 +1,23 @@
+/*
+ * Who lags behind whom, as exchanges show it. For each peer and direction the node follows one
+ * author, until the one that lacked its events has what the other had then. It draws the next by
+ * lot, so an author that never arrives is soon found among busy ones.
+ */
+#ifndef GOSSIP_LACKS_H
+#define GOSSIP_LACKS_H
+
+#include "gossip/membership.h"
+#include "gossip/state/state.h"
+
+/* An exchange shows that peer has so many events of an author, and whether it has a cut there. */
+void lacks_note(struct gossip_node *node, struct peer *peer, const uint8_t id[GOSSIP_ID_SIZE],
+                uint64_t has, bool is_cut);
+
+/* A new part of a run has come from peer. */
+void lacks_note_part(struct gossip_node *node, struct peer *peer, const struct wire_run_part *run);
+
+/* How this node stands to peer, and peer to this node: from CAUGHT_UP to STUCK. */
+enum gossip_progress lacks_judge_ours(const struct gossip_node *node, const struct peer *peer);
+enum gossip_progress lacks_judge_theirs(const struct gossip_node *node, const struct peer *peer);
+
+#endif

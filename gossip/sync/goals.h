@@ -1,0 +1,31 @@
+/*
+ * Catching up: whether this node has all that a peer had at some moment, however busy both are. The
+ * moment is a mark. The first exchanges after it list the peer's authors, and what is missing here
+ * of them is the goal. The start of the node is mark 1.
+ */
+#ifndef GOSSIP_GOALS_H
+#define GOSSIP_GOALS_H
+
+#include "gossip/state/state.h"
+
+/* Makes a mark, and begins an exchange with each peer. */
+uint64_t goals_mark(struct gossip_node *node);
+
+/* Whether the node has all that peer had at mark. If more exchanges are needed, wants one. */
+bool goals_is_reached(struct gossip_node *node, struct peer *peer, uint64_t mark);
+
+/* An exchange begins. It may ask peer to list its authors from some id on. */
+void goals_ask(const struct gossip_node *node, struct peer *peer,
+               uint8_t exchange[GOSSIP_NONCE_SIZE]);
+
+/* Whether an exchange asks that, and from where on. */
+bool goals_is_asked(const uint8_t exchange[GOSSIP_NONCE_SIZE], uint8_t ret_first[GOSSIP_ID_SIZE]);
+
+/* Takes the answer to the exchange at this place in the ring, whose list has been read once. NOMEM.
+ */
+int goals_note_answer(struct gossip_node *node, struct peer *peer, size_t place,
+                      const struct wire_list *authors);
+
+void goals_clear(struct gossip_node *node);
+
+#endif

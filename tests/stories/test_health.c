@@ -1,0 +1,159 @@
+/*
+ * The judgement of members, and catching up with busy ones.
+ */
+#include "tests/support/story.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "gossip/membership.h"
+
+enum { NODES = 4, LAST = NODES - 1 };
+
+static struct gossip_health health_at(struct world *world, unsigned node, size_t index)
+{
+    struct gossip_health health = {.size = sizeof(health)};
+
+    assert_int_equal(gossip_health(world_gossip(world, node), index, &health), GOSSIP_OK);
+    return health;
+}
+
+static struct gossip_health own_health(struct world *world, unsigned node)
+{
+    return health_at(world, node, gossip_peer_count(world_gossip(world, node)));
+}
+
+static enum gossip_progress worst_member(struct world *world, unsigned node)
+{
+    enum gossip_progress worst = GOSSIP_PROGRESS_CAUGHT_UP;
+
+    for (size_t i = 0; i < gossip_peer_count(world_gossip(world, node)); i++) {
+        if (health_at(world, node, i).progress > worst)
+            worst = health_at(world, node, i).progress;
+    }
+    return worst;
+}
+
+/* The first so many nodes write ten events a second each. */
+static void be_busy(struct world *world, unsigned writers, uint64_t ms)
+{
+    for (uint64_t end_ms = world_now(world) + ms; world_now(world) < end_ms;
+         world_run(world, 100)) {
+        for (unsigned node = 0; node < writers; node++)
+            assert_true(world_publish(world, node, "x", 1));
+    }
+}
+
+static void busy_is_sound(struct story *story)
+{
+    struct world *world = story_begin(story, NODES);
+
+    if (story->seed % 2 == 0)
+        story_unlink(world, 1, 2);
+    virtual_network_set_default(world_network(world),
+                                &(struct virtual_link){.latency_ms = 20, .jitter_ms = 50});
+    be_busy(world, NODES, 30 * STORY_SECOND_MS);
+    for (unsigned i = 0; i < 60; i++) {
+        be_busy(world, NODES, STORY_SECOND_MS);
+        for (unsigned node = 0; node < NODES; node++) {
+            assert_in_range(own_health(world, node).progress, 0, GOSSIP_PROGRESS_FOLLOWING);
+            assert_in_range(worst_member(world, node), 0, GOSSIP_PROGRESS_FOLLOWING);
+        }
+    }
+    story_end(story);
+}
+
+/* Digests pass, and no piece of a large event. */
+static void stuck_says_so(struct story *story)
+{
+    static const uint8_t large[3000];
+    struct world *world = story_begin(story, NODES);
+
+    for (unsigned node = 0; node < LAST; node++)
+        virtual_network_set_link(world_network(world), node, LAST,
+                                 &(struct virtual_link){.latency_ms = 10, .size_max = 400});
+    assert_true(world_publish(world, 0, large, sizeof(large)));
+    world_run(world, 2 * (uint64_t)STORY_MINUTE_MS);
+    assert_int_equal(own_health(world, LAST).progress, GOSSIP_PROGRESS_STUCK);
+    assert_int_equal(own_health(world, LAST).seq, 1);
+    assert_int_equal(worst_member(world, 0), GOSSIP_PROGRESS_STUCK);
+    for (unsigned node = 0; node < LAST; node++)
+        world_mend(world, node, LAST);
+    story_meet(world);
+    assert_int_equal(own_health(world, LAST).progress, GOSSIP_PROGRESS_CAUGHT_UP);
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(worst_member(world, 0), GOSSIP_PROGRESS_CAUGHT_UP);
+    story_end(story);
+}
+
+static void budget_is_told(struct story *story)
+{
+    struct world *world = story_begin_with(
+        story, 2, &(struct world_options){.budgets = {[GOSSIP_BUDGET_EVENTS] = 20}});
+    unsigned told[2] = {0};
+
+    story_meet(world);
+    be_busy(world, 1, STORY_MINUTE_MS);
+    for (unsigned i = 0; i < 20; i++) {
+        be_busy(world, 1, STORY_SECOND_MS);
+        told[0] += worst_member(world, 0) == GOSSIP_PROGRESS_BUDGET;
+        told[1] += own_health(world, 1).progress == GOSSIP_PROGRESS_BUDGET;
+        assert_int_not_equal(own_health(world, 1).progress, GOSSIP_PROGRESS_STUCK);
+    }
+    assert_true(told[0] > 10 && told[1] > 10);
+    story_end(story);
+}
+
+/* With even seeds the authors need several lists. */
+static void catches_up_with_the_busy(struct story *story)
+{
+    unsigned writers = story->seed % 2 == 0 ? 45 : 2;
+    struct world *world =
+        story_begin_with(story, writers, &(struct world_options){.unchecked = true});
+    uint64_t had[45];
+    uint64_t mark;
+    unsigned late;
+
+    for (unsigned node = 0; node < writers; node++)
+        story_tells(world, node, "x");
+    assert_true(world_run_until(world, story_agrees, STORY_MINUTE_MS));
+    for (unsigned node = 2; node < writers; node++)
+        world_stop(world, node);
+    virtual_network_set_default(world_network(world), &(struct virtual_link){.latency_ms = 80});
+    be_busy(world, 2, 20 * STORY_SECOND_MS);
+    late = world_add(world);
+    while (gossip_peer_count(world_gossip(world, late)) == 0)
+        be_busy(world, 2, 100);
+    assert_true(own_health(world, late).lacks_values);
+    for (unsigned node = 0; node < writers; node++)
+        had[node] = story_have(world, 0, node) - (node < 2 ? 3 : 0); /* The peer may be n2. */
+    mark = gossip_catch_up(world_gossip(world, late));
+    for (unsigned i = 0; !gossip_has_caught_up(world_gossip(world, late), 0, mark); i++) {
+        assert_true(i < 100);
+        be_busy(world, 2, 100);
+    }
+    for (unsigned node = 0; node < writers; node++)
+        assert_true(story_have(world, late, node) >= had[node]);
+    assert_false(own_health(world, late).lacks_values);
+    story_end(story);
+}
+
+LONG_STORY(busy_is_sound, 2)
+LONG_STORY(stuck_says_so, 4)
+LONG_STORY(budget_is_told, 2)
+LONG_STORY(catches_up_with_the_busy, 2)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(busy_is_sound),
+        STORY_TEST(stuck_says_so),
+        STORY_TEST(budget_is_told),
+        STORY_TEST(catches_up_with_the_busy),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
