@@ -27,6 +27,7 @@ static bool is_reached(struct gossip *gossip, struct peer *peer, uint64_t mark)
 uint64_t gossip_catch_up(struct gossip *gossip)
 {
     gossip->deadline_ms = 0;
+    gossip->marks++;
     return goals_mark(gossip->node);
 }
 

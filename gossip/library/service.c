@@ -83,6 +83,7 @@ static int make_node(struct gossip *gossip, uint64_t boot_count)
     if (error < 0)
         return error;
     gossip_node_set_read_only(gossip->node, gossip->read_only);
+    gossip->node->marks = gossip->marks;
     room_brief(gossip);
     return GOSSIP_OK;
 }

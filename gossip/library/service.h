@@ -70,6 +70,7 @@ struct gossip {
     uint64_t index_retry_ms; /* The index of keys had no room: do not save it before then. */
     uint64_t sweep_retry_ms; /* The same for removing what a taken floor has left. */
 
+    uint64_t marks;     /* Of gossip_catch_up(). They outlive the node, which a floor replaces. */
     uint64_t expiry_ms; /* Look for members that have expired no sooner. */
     /* For a node without the right to remove them: returns the cluster's key, or NULL. */
     struct {
