@@ -39,10 +39,10 @@ struct join {
     bool is_asked; /* A look-up is running. */
     uint64_t due_ms;
     uint64_t found_ms; /* When the last look-up ended. */
-    bool has_other;    /* Another node than this one answers. */
     uint64_t interval_ms;
     char trouble[RESOLVER_EXPLANATION_SIZE]; /* The last error that the log has shown. */
     bool is_answered;
+    bool has_other;    /* Another node than this one answers. */
     uint64_t alone_ms; /* Since when no node has answered. */
     /* The log has reported that no node answers. Also true once a node has answered: then the log
      * reports the peer instead. */

@@ -290,6 +290,15 @@ static enum checker_excuse why_lost(const struct ending *ending, uint32_t put)
         if (issue->key == NULL && event_set_has(&checker->nodes[ending->nodes[0]].delivered, i))
             return EXCUSE_MISJUDGED;
     }
+    /* It was pruned as replaced, and then an eviction took back the write that had replaced it. */
+    for (uint32_t i = put; i < checker->history.event_count; i++) {
+        const struct history_event *write = event_at(checker, i);
+
+        if (write->is_pruned && is_evicted(checker, write) &&
+            history_is_contested(&checker->history, write->author, write->seq) &&
+            has_seen(checker, i, put))
+            return EXCUSE_EVICTION;
+    }
     return why_gone(ending, put);
 }
 
