@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "gossip/base/least.h"
+#include "gossip/membership.h"
+#include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/serve.h"
 
@@ -417,6 +419,9 @@ static int add(struct gossip_node *node, struct flow *flow, const struct packet 
 {
     struct packet *packet;
 
+    /* Only a sender that keeps no pace, as those of 0.2.0, can fill the memory of a deaf node. */
+    if (MUSEUM(UNBOUNDED_HOLD) && is_push(model))
+        return send_once(node, flow, model, message);
     if (!is_answer(model) && flow->waiting.first == NULL && flow->lost.first == NULL &&
         flow->flying.bytes < flow->congestion.window && next_due(node, flow) <= node->now_ms)
         return send_once(node, flow, model, message);

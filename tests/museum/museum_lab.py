@@ -75,8 +75,7 @@ SHOWN = {
         None),
     "FIRST_COMES": (
         "three-branches", "expect converged within 4m",
-        r'n1:6 "6", published by n1 at 61\.000 s, is at n2\n'
-        r'n1:6 "9", published by n1 at 130\.000 s, is at n1 n3 n4\n', None),
+        r"n2 has \{n1:5 .*\nn3 has \{n1:8 ", None),
     "REVIVE": ("revived-value", 'expect values * "door/ann" none', r'"allowed"', "I12 finality"),
     "REMOVE_CUTS": ("removed-while-lagging", 'expect values * "order" "paid"', r"none", None),
     "LOCK_OUT": ("locked-out", "admit n3 by n1", r"has not refused that node", None),

@@ -14,6 +14,11 @@ void plan_draw_usual(struct plan *plan, uint64_t seed)
     plan_draw(plan, seed, &faults);
 }
 
+void plan_draw_nights(struct plan *plan, uint64_t seed)
+{
+    plan_draw(plan, seed, &(struct plan_faults){.nights = true});
+}
+
 void plan_draw_empty(struct plan *plan, uint64_t seed)
 {
     struct splitmix lots = {seed};

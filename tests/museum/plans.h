@@ -18,4 +18,7 @@ void plan_draw_empty(struct plan *plan, uint64_t seed);
  * and cannot ask anybody for that: all links from it are cut, and the one from its author. */
 void plan_draw_flood(struct plan *plan, uint64_t seed);
 
+/* The usual ones, some of which end in a split of hours. */
+plan_drawer plan_draw_nights;
+
 #endif

@@ -51,7 +51,7 @@ static struct exhibit exhibits[] = {
     {MUSEUM_OLD_EPOCH, INVARIANT_NO_REUSE, NULL, scene_copied_back, 0},
     {MUSEUM_STAND_STILL, INVARIANT_AGREEMENT, NULL, scene_uneven_fork, 0},
     {MUSEUM_FIRST_COMES, INVARIANT_ORDER, NULL, scene_later_records, 0},
-    {MUSEUM_ALL_IS_WELL, INVARIANT_HEALTH, plan_draw_usual, NULL, 0},
+    {MUSEUM_ALL_IS_WELL, INVARIANT_HEALTH, plan_draw_nights, NULL, 0},
     {MUSEUM_CRY_WOLF, INVARIANT_HEALTH, plan_draw_usual, NULL, 0},
 };
 

@@ -388,7 +388,7 @@ class RetentionTest(TogetherFixture):
         old.publish("shows that it keeps events")
         a = self.member("a", GOSSIP, old)
         self.assert_agree([a, old], {"old": 1})
-        self.assertEqual(a.lines("leave"), [{"dot": "a:1", "received_by": 1}])
+        self.assertEqual(a.lines("leave"), [{"dot": "a:1", "received_by": 1, "indirect": 0}])
         c = self.member("c", GOSSIP, old)
         self.assert_agree([old, c], {"a": 1, "old": 1})
         self.assertEqual({member["name"]: member["state"] for member in c.lines("members")},
