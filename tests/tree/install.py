@@ -50,7 +50,8 @@ def check_files(prefix, library):
     wanted = {"bin/gossip", f"{libraries}/pkgconfig/gossip.pc", f"{libraries}/libgossip.so",
               f"{libraries}/libgossip.so.0", f"{libraries}/libgossip.a"} | {f"include/gossip/{name}" for name in HEADERS}
     wanted |= {f"{libraries}/cmake/gossip/gossip-config{end}.cmake" for end in ("", "-version")}
-    wanted |= {"share/gossip/openapi.json", "share/gossip/wire.proto"}
+    wanted |= {"share/gossip/openapi.json", "share/gossip/wire.proto",
+               "share/gossip/gossip.dashboard.json", "share/gossip/gossip.rules.yml"}
     found = {path.relative_to(prefix).as_posix() for path in prefix.rglob("*")
              if path.is_symlink() or path.is_file()}
     versioned = {name for name in found
