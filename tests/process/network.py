@@ -326,6 +326,21 @@ class NetworkTest(unittest.TestCase):
         until(lambda: all(peer["state"] != "alive" for peer in two.peers()), "n2 is alone")
         two.gossip("remove", "--cluster", key, "--silent-for", "1ms", codes=(1,))
 
+    def test_keys_and_conflicts_are_counted(self):
+        one, two, _ = self.trio()
+        one.start("--listen", "127.0.0.1:7001")
+        two.start("--listen", "127.0.0.1:7002")
+        for node, words in ((one, "put both 1"), (two, "put both 2"), (one, "put kept 1"), (two, "put kept 2"),
+                            (two, "delete kept"), (one, "put gone 1"), (one, "delete gone")):
+            node.gossip(*words.split())
+        two.stop()
+        two.start("--listen", "127.0.0.1:7002", "--join", "127.0.0.1:7001")
+        two.gossip("wait", "caught-up")
+        status = json.loads(two.gossip("status", "--json"))
+        self.assertEqual((status["keys"], status["conflicts"]), (2, 1))
+        self.assertTrue(json.loads(two.gossip("get", "kept", "--json"))["concurrent_delete"])
+        self.assertNotIn("concurrent_delete", two.gossip("get", "both", "--json", codes=(5,)))
+
     def test_guest_expires(self):
         one = self.node("n1")
         one.start("--listen", "127.0.0.1:7001", "--period", "100ms")
