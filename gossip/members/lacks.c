@@ -27,7 +27,7 @@ static const struct author *author_of(const struct gossip_node *node, const uint
 
 static bool is_ours_open(const struct gossip_node *node, const struct lack *lack)
 {
-    return lack->seq != 0 && author_missing(author_of(node, lack->author), lack->seq) > 0;
+    return lack->seq != 0 && authors_lack(&node->authors, lack->author, lack->seq);
 }
 
 /* A walk does not show the authors that are equal, so old word counts no more. */

@@ -235,6 +235,13 @@ uint64_t author_missing(const struct author *author, uint64_t needed)
     return author == NULL || author_have(author) < needed ? needed : 0;
 }
 
+bool authors_lack(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq)
+{
+    uint32_t number = authors_find(authors, id);
+
+    return author_missing(number == NO_AUTHOR ? NULL : authors->items[number], seq) > 0;
+}
+
 struct frame_entries author_waits(const struct author *author)
 {
     struct frame frame;

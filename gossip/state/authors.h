@@ -164,6 +164,9 @@ struct chain author_stored_chain(const struct author *author);
  * come; else 0. author is NULL if it is unknown here. */
 uint64_t author_missing(const struct author *author, uint64_t needed);
 
+/* Whether any are missing, for the author with this id. */
+bool authors_lack(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq);
+
 /* Everything that the first held-back event of a blocked author waits for. authors_next_wait()
  * returns one after the other, by author id (lent) and seq; false: there are no more. */
 struct frame_entries author_waits(const struct author *author);

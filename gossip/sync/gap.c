@@ -53,13 +53,6 @@ int gap_tell(struct gossip_node *node, uint32_t peer, const uint8_t author[GOSSI
     return node_send(node, peer, MESSAGE_PRUNED, message, sizeof(message));
 }
 
-static bool is_missing(const struct gossip_node *node, const uint8_t *id, uint64_t seq)
-{
-    uint32_t number = authors_find(&node->authors, id);
-
-    return author_missing(number == NO_AUTHOR ? NULL : node->authors.items[number], seq) > 0;
-}
-
 static enum gossip_gap lack_state(const struct gossip_node *node, const struct peer *peer)
 {
     const struct holdings *holdings = &peer->holdings;
@@ -67,8 +60,9 @@ static enum gossip_gap lack_state(const struct gossip_node *node, const struct p
     if (node->floor.is_taking && node->gap != NULL && node->gap->fetch.peer == peer->number)
         return GOSSIP_GAP_TAKING;
     if (holdings->gap == GOSSIP_GAP_NONE || peer->state != GOSSIP_PEER_ALIVE ||
-        (holdings->gap_seq == 0 ? !holdings_differ_in_own(node, peer)
-                                : !is_missing(node, holdings->gap_author, holdings->gap_seq)))
+        (holdings->gap_seq == 0
+             ? !holdings_differ_in_own(node, peer)
+             : !authors_lack(&node->authors, holdings->gap_author, holdings->gap_seq)))
         return GOSSIP_GAP_NONE;
     return node_keeps_events(node) && node->floor.table == NULL ? GOSSIP_GAP_UNABLE : holdings->gap;
 }
@@ -122,7 +116,7 @@ enum gossip_verdict gap_receive(struct gossip_node *node, uint32_t number, struc
 
     if (message.failed || message.offset != message.size || seq == 0 || seq > GOSSIP_COUNTER_MAX)
         return GOSSIP_DATAGRAM_MALFORMED;
-    result = is_missing(node, author, seq) ? open_gap(node, peer, seq) : 0;
+    result = authors_lack(&node->authors, author, seq) ? open_gap(node, peer, seq) : 0;
     if (result < 0)
         *ret_error = result;
     if (result <= 0)

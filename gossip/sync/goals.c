@@ -29,13 +29,6 @@ uint64_t goals_mark(struct gossip_node *node)
     return 1 + ++node->marks;
 }
 
-static bool is_missing(const struct gossip_node *node, const uint8_t *id, uint64_t seq)
-{
-    uint32_t number = authors_find(&node->authors, id);
-
-    return author_missing(number == NO_AUTHOR ? NULL : node->authors.items[number], seq) > 0;
-}
-
 static void reach(struct gossip_node *node, struct goal *goal, uint64_t mark)
 {
     goal->reached = mark;
@@ -50,8 +43,8 @@ static void review(struct gossip_node *node, struct peer *peer)
 
     if (goal->boot_id != peer->boot_id)
         goal->mark = goal->count = 0;
-    while (goal->count > 0 && !is_missing(node, goal->events[goal->count - 1].author,
-                                          goal->events[goal->count - 1].seq))
+    while (goal->count > 0 && !authors_lack(&node->authors, goal->events[goal->count - 1].author,
+                                            goal->events[goal->count - 1].seq))
         goal->count--;
     if (goal->mark != 0 && goal->is_listed && goal->count == 0)
         reach(node, goal, goal->mark);
@@ -99,7 +92,7 @@ static int add_missing(const struct gossip_node *node, struct goal *goal,
     while (digest_entry_read(&reader, entry.id, &entry)) {
         struct goal_entry *events;
 
-        if (!is_missing(node, entry.id, entry.have) || entry.have == 0)
+        if (!authors_lack(&node->authors, entry.id, entry.have) || entry.have == 0)
             continue;
         events = array_reserve(goal->events, &goal->capacity, goal->count + 1, sizeof(*events));
         if (events == NULL)
