@@ -81,7 +81,9 @@ const struct command command_remove = {
     .group = GROUP_RUN,
     .offers = OFFER_AUTHOR,
     .summary = "put out members that are gone, and keep what they wrote",
-    .usage = "[--dir D] [--cluster KEYFILE] [--force] [--json] NAME... | --silent-for TIME",
+    .usage =
+        "[--dir D] [--cluster KEYFILE] [--force] [--json] NAME...\n"
+        "       gossip remove [--dir D] [--cluster KEYFILE] [--force] [--json] --silent-for TIME",
     .text =
         "Puts members out for ever, at once. Nobody talks to them or keeps events for them any\n"
         "more, and their names are free. All that any member has of them still counts. For a\n"

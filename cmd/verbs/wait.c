@@ -221,7 +221,7 @@ static const struct command_option wait_options[] = {
     {.name = "direct",
      .id = 'I',
      .is_newer = true,
-     .text = "for received: count no member of which only a neighbour tells"},
+     .text = "for received: count only members that answer this node"},
     {.name = NULL},
 };
 
@@ -238,8 +238,8 @@ const struct command command_wait = {
         "up: waits until a node runs on the directory and answers. The directory need not exist\n"
         "yet.\n"
         "\n"
-        "caught-up: waits until the node has all that the nodes which answer have now, however\n"
-        "busy they are.\n"
+        "caught-up: waits until the node has every event that its peers have now. They may go\n"
+        "on writing.\n"
         "\n"
         "in-step: waits until a new exchange shows that every node that answers has the same\n"
         "events, and there is at least one. While nodes write, that may never be so.\n"
