@@ -26,6 +26,7 @@ enum {
     /* If a publication takes longer than this, tell the user why. */
     WONDER_MS = 1000,
     RETRY_WAIT_MS = 50,
+    HANGUPS_MAX = 5,
 };
 
 void ask_add(struct ask *ask, const char *name, const char *value)
@@ -109,14 +110,28 @@ static void complain_of_answer(const char *data, size_t size, int status)
     text_clear(&message);
 }
 
-/* Prints why there was no answer, or only a part of it. */
+/* The tries of one request. */
+struct tries {
+    uint64_t start_ms;
+    unsigned hangups;
+    bool has_told;
+    bool goes_on; /* The last one did nothing, and there is time for another. */
+};
+
+/* Prints why there was no answer, or only a part of it. If a node ends before it has answered, its
+ * files or its next process can answer instead. */
 static enum exit_code complain_of_silence(const struct ask *ask, const struct client *client,
-                                          const char *path, int error, bool begun)
+                                          const char *path, int error, bool begun,
+                                          struct tries *tries)
 {
     const char *next = ask->unsure ? ask->unsure
                        : begun     ? "what was printed is not complete"
                                    : "look at its log, and ask again";
 
+    tries->goes_on =
+        ask->files && !begun && error == HTTP_ERR_CUT && tries->hangups++ < HANGUPS_MAX;
+    if (tries->goes_on)
+        return EXIT_INPUT_OUTPUT;
     if (error == HTTP_ERR_MALFORMED) {
         complain("what listens in %s does not answer as a node does; %s", path, next);
         return EXIT_INPUT_OUTPUT;
@@ -148,7 +163,8 @@ static enum exit_code take_answer(const struct ask *ask, struct output *output, 
 }
 
 /* Reads the body of an answer. */
-static enum exit_code copy_answer(const struct ask *ask, struct client *client, const char *path)
+static enum exit_code copy_answer(const struct ask *ask, struct client *client, const char *path,
+                                  struct tries *tries)
 {
     char *block = malloc(BLOCK_SIZE);
     struct output output = {0};
@@ -165,7 +181,7 @@ static enum exit_code copy_answer(const struct ask *ask, struct client *client, 
     while (code == EXIT_OK && !output.closed) {
         count = client_body(client, block, BLOCK_SIZE);
         if (count < 0)
-            code = complain_of_silence(ask, client, path, count, begun);
+            code = complain_of_silence(ask, client, path, count, begun, tries);
         if (count <= 0)
             break;
         begun = true;
@@ -176,7 +192,7 @@ static enum exit_code copy_answer(const struct ask *ask, struct client *client, 
 }
 
 static enum exit_code read_error(const struct ask *ask, struct client *client, const char *path,
-                                 const struct http_head *head)
+                                 const struct http_head *head, struct tries *tries)
 {
     struct text body = {0};
     char block[4096];
@@ -186,7 +202,7 @@ static enum exit_code read_error(const struct ask *ask, struct client *client, c
         text_add_bytes(&body, block, (size_t)count);
     if (count < 0) {
         text_clear(&body);
-        return complain_of_silence(ask, client, path, count, false);
+        return complain_of_silence(ask, client, path, count, false, tries);
     }
     complain_of_answer(body.data ? body.data : "", body.size, head->status);
     text_clear(&body);
@@ -237,13 +253,6 @@ static void tell_wait(struct client *client, const struct directory *directory)
     }
 }
 
-/* The tries of one request. */
-struct tries {
-    uint64_t start_ms;
-    bool has_told;
-    bool goes_on; /* The last one did nothing, and there is time for another. */
-};
-
 /* Whether to repeat a request after this answer. Says once why it takes long. */
 static bool tries_again(const struct ask *ask, struct client *client, const struct http_head *head,
                         struct tries *tries)
@@ -281,15 +290,15 @@ static enum exit_code ask_node(const struct ask *ask, struct client *client,
         tell_wait(client, directory);
     error = client_head(client, &head);
     if (error < 0)
-        return complain_of_silence(ask, client, directory->path, error, false);
+        return complain_of_silence(ask, client, directory->path, error, false, tries);
     tries->goes_on = tries_again(ask, client, &head, tries);
     if (tries->goes_on)
         return EXIT_TIMED_OUT;
     if (head.status != 200 && !ask->whole)
-        return read_error(ask, client, directory->path, &head);
+        return read_error(ask, client, directory->path, &head, tries);
     if (*head.notice)
         complain("%s", head.notice);
-    code = copy_answer(ask, client, directory->path);
+    code = copy_answer(ask, client, directory->path, tries);
     if (code == EXIT_OK && head.status != 200)
         code = head.exit_code > 0 ? (enum exit_code)head.exit_code : EXIT_NO;
     if (code == EXIT_OK && ask->ends)

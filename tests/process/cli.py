@@ -686,6 +686,15 @@ class CommandTest(CommandFixture):
         thread.start()
         return thread
 
+    def test_files_answer_for_a_node_that_ends(self):
+        directory = self.init()
+        for answer in b"", b"HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\n":
+            with self.subTest(answer=answer):
+                thread = self.serve(directory, answer)
+                result = gossip("clock", "--dir", directory)
+                thread.join()
+                self.check(result, OK, out=b"{}\n")
+
     def test_answers_that_are_none(self):
         directory = self.init()
         head = b"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n"
