@@ -50,12 +50,19 @@ struct gossip_member {
     bool is_indirect;  /* This node does not hear it, and others do. */
     bool is_reported;  /* has, hold and version are partly a neighbour's word. */
     uint64_t expiry_ms; /* It is removed after so long a silence; 0: never. */
+    /* It takes part, and is not known to have every eviction, removal and renewal that this node
+     * has. Until it has, a revoked key can act through it. */
+    bool lacks_revocation;
 };
 
 /* Add this to the rights in gossip_identity_create() for a member that goes by itself: after so
  * many seconds of silence, up to 16,777,215, it holds nothing back, and a node with the right to
- * evict removes it. */
+ * remove or evict removes it. */
 #define GOSSIP_EXPIRE_AFTER(seconds) ((unsigned)(seconds) << 8)
+
+/* A right in place of GOSSIP_RIGHT_EVICT: to remove members that expire, and nothing else. Versions
+ * before 0.3.0 take it for the right to evict. */
+#define GOSSIP_RIGHT_REMOVE (GOSSIP_RIGHT_EVICT | 4U)
 
 /* How many members are known. Their numbers are those of gossip_peer(); the last one is this node.
  */
@@ -110,7 +117,7 @@ bool gossip_has_answered(struct gossip *gossip, size_t index, uint64_t mark);
 int gossip_member_lacks_since(struct gossip *gossip, size_t index, uint64_t *ret_time_ms);
 
 /* Makes gossip_run() ask the members what they have: at once, and for a few periods again while
- * they lack something. Without this call the node learns it from exchanges, which takes a period
+ * they lack an event. Without this call the node learns it from exchanges, which takes a period
  * for each member. */
 void gossip_members_ask(struct gossip *gossip);
 
@@ -134,6 +141,17 @@ int gossip_leave(struct gossip *gossip, uint64_t *ret_ticket);
  * EXISTS (all are out already), INVALID (count is 0). */
 int gossip_remove(struct gossip *gossip, const uint8_t *keys, size_t count,
                   const struct gossip_cluster *cluster);
+
+/* Shows an alarm: a record that an evicted, removed, left or replaced key has signed, and that came
+ * after this node knew of that; or a second renewal of one key. The record counts. Either the key
+ * is stolen, or it signed in a partition. *ret_record is lent until gossip_run(). NOT_FOUND past
+ * the last one. */
+int gossip_alarm_get(const struct gossip *gossip, size_t index, struct gossip_signed *ret_record);
+
+/* Ends all alarms of this node; durable after the next gossip_run(). With the cluster's key or the
+ * right to evict it ends the same alarms at all members, and returns 1; else 0. FOREIGN, RENEWED,
+ * LEFT, FULL, and the errors of gossip_run(). */
+int gossip_alarms_dismiss(struct gossip *gossip, const struct gossip_cluster *cluster);
 
 /* A node that was refused because a replaced key of the cluster has signed its certificate.
  * Whoever has that key can make one, with any name. Set size before the call. */

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "cmd/answers/revocations.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/units.h"
 #include "gossip/library/service.h"
@@ -87,6 +88,7 @@ const char *health_explain(const struct view *view, size_t index,
 
 size_t health_add_warnings(const struct view *view, size_t label_width, struct text *ret_text)
 {
+    size_t of_keys = revocations_add_warnings(view, label_width, ret_text);
     size_t count = 0;
 
     if (health_is_outrunning(view)) {
@@ -114,5 +116,5 @@ size_t health_add_warnings(const struct view *view, size_t label_width, struct t
         text_print(ret_text, "and %zu more; `gossip peers --json` has the progress of each\n",
                    count - WARNINGS_SHOWN);
     }
-    return count + health_is_outrunning(view);
+    return of_keys + count + health_is_outrunning(view);
 }

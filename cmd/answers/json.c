@@ -6,6 +6,7 @@
 
 #include "cmd/answers/health.h"
 #include "cmd/answers/members.h"
+#include "cmd/answers/revocations.h"
 #include "cmd/base/json_writer.h"
 #include "gossip/base/utf8.h"
 #include "gossip/format/identity.h"
@@ -230,6 +231,7 @@ int json_peer(const struct view *view, size_t index, const struct gossip_peer *p
     json_put_string(ret_text, "version", view_version(view, index, version) ? version : NULL);
     json_put_string(ret_text, "progress",
                     health_of(view, index, &health) ? health_word(health.progress) : NULL);
+    json_put_flag(ret_text, "lacks_revocation", members_lacks_revocation(view, index));
     json_close(ret_text);
     return error;
 }
@@ -621,6 +623,7 @@ void json_status(const struct view *view, struct text *ret_text)
     put_peers(ret_text, "peers", view);
     json_put_string(ret_text, "progress", health_word(health_of_self(view).progress));
     json_put_flag(ret_text, "outruns_budget", health_is_outrunning(view));
+    revocations_put_alarms(view, "alarms", ret_text);
     json_put_known(ret_text, "keys", view->keys ? view->keys->keys : UINT64_MAX);
     json_put_known(ret_text, "conflicts", view->keys ? view->keys->conflicts : UINT64_MAX);
     put_strangers(ret_text, "strangers", view);

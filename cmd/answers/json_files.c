@@ -1,6 +1,7 @@
 /* Answers about files and keys, and errors. */
 #include "cmd/answers/json.h"
 
+#include "cmd/args/rights.h"
 #include "cmd/base/json_writer.h"
 #include "gossip/format/identity.h"
 
@@ -134,7 +135,7 @@ void json_identity(const struct gossip_identity *identity, struct text *ret_text
     if (certificate->rights & GOSSIP_RIGHT_ADMIT)
         json_put_string(ret_text, NULL, "admit");
     if (certificate->rights & GOSSIP_RIGHT_EVICT)
-        json_put_string(ret_text, NULL, "evict");
+        json_put_string(ret_text, NULL, rights_to_put_out(certificate->rights));
     json_close_list(ret_text);
     if (certificate->has_issuer)
         json_put_hex(ret_text, "issuer", certificate->issuer, GOSSIP_KEY_SIZE);

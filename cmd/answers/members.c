@@ -64,10 +64,15 @@ static bool has_digits(const struct member *member, const char *text)
     return fits;
 }
 
+static bool has_name_or_digits(const struct member *member, const char *text)
+{
+    return has_name(member, text) || has_digits(member, text);
+}
+
 typedef bool member_test(const struct member *member, const char *text);
 
 static void explain_several(const struct view *view, const char *text, member_test *fits,
-                            struct text *ret_explanation)
+                            size_t shown, struct text *ret_explanation)
 {
     const char *separator = "";
     struct member member;
@@ -77,7 +82,7 @@ static void explain_several(const struct view *view, const char *text, member_te
         if (!fits(&member, text))
             continue;
         text_add(ret_explanation, separator);
-        text_add_hex(ret_explanation, member.key, SHOWN);
+        text_add_hex(ret_explanation, member.key, shown);
         text_print(ret_explanation, " (%s)", member.state);
         separator = ", ";
     }
@@ -120,13 +125,20 @@ int members_find(const struct view *view, const char *text, uint8_t ret_key[GOSS
 
     if (strpbrk(text, "#?"))
         return find_author(view, text, ret_key, ret_explanation);
+    /* A member can choose the digits of another as its name. No name is as long as a whole key. */
+    if (count_members(view, text, has_name, ret_key) > 0 &&
+        count_members(view, text, has_digits, ret_key) > 0 &&
+        count_members(view, text, has_name_or_digits, ret_key) > 1) {
+        explain_several(view, text, has_name_or_digits, GOSSIP_KEY_SIZE, ret_explanation);
+        return GOSSIP_ERR_INVALID;
+    }
     for (size_t i = 0; i < sizeof(tests) / sizeof(tests[0]); i++) {
         size_t count = count_members(view, text, tests[i], ret_key);
 
         if (count == 1)
             return GOSSIP_OK;
         if (count > 1) {
-            explain_several(view, text, tests[i], ret_explanation);
+            explain_several(view, text, tests[i], SHOWN, ret_explanation);
             return GOSSIP_ERR_INVALID;
         }
     }
@@ -182,6 +194,13 @@ bool members_is_unheard(const struct view *view, size_t index)
 bool members_is_out_of_reach(const struct view *view, size_t index)
 {
     return members_is_unheard(view, index) && !gossip_peer_is_indirect(view->gossip, index);
+}
+
+bool members_lacks_revocation(const struct view *view, size_t index)
+{
+    struct gossip_member member;
+
+    return view_member(view, index, &member) && member.lacks_revocation;
 }
 
 bool members_is_before_0_3(const struct view *view, size_t index)

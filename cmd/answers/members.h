@@ -22,9 +22,10 @@ bool members_next_admitted(const struct view *view, const uint8_t key[GOSSIP_KEY
 
 /* Tests of a peer, by its number. */
 typedef bool members_test(const struct view *view, size_t index);
-members_test members_is_unheard;      /* It takes part, and does not answer here. */
-members_test members_is_out_of_reach; /* Nor do others hear it. */
-members_test members_is_before_0_3;   /* It takes part, and has told such a version. */
+members_test members_is_unheard;       /* It takes part, and does not answer here. */
+members_test members_is_out_of_reach;  /* Nor do others hear it. */
+members_test members_lacks_revocation; /* As in struct gossip_member. */
+members_test members_is_before_0_3;    /* It takes part, and has told such a version. */
 
 /* Finds the next peer that passes test, other than except (which may be NULL). Start with *index =
  * 0. Returns its name, or NULL at the end. */

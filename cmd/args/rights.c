@@ -3,30 +3,51 @@
 #include <string.h>
 
 #include "gossip/gossip.h"
+#include "gossip/membership.h"
 
-enum { ALL = GOSSIP_RIGHT_ADMIT | GOSSIP_RIGHT_EVICT };
+static const struct {
+    const char *text;
+    const char *reversed;
+    unsigned rights;
+} lists[] = {
+    {"none", "none", 0},
+    {"admit", "admit", GOSSIP_RIGHT_ADMIT},
+    {"evict", "evict", GOSSIP_RIGHT_EVICT},
+    {"admit,evict", "evict,admit", GOSSIP_RIGHT_ADMIT | GOSSIP_RIGHT_EVICT},
+    {"remove", "remove", GOSSIP_RIGHT_REMOVE},
+    {"admit,remove", "remove,admit", GOSSIP_RIGHT_ADMIT | GOSSIP_RIGHT_REMOVE},
+};
 
 const char *rights_text(unsigned rights)
 {
-    static const char *const texts[] = {"none", "admit", "evict", "admit,evict"};
+    size_t i = sizeof(lists) / sizeof(lists[0]) - 1;
 
-    return texts[rights & ALL];
+    while ((rights & lists[i].rights) != lists[i].rights)
+        i--;
+    return lists[i].text;
 }
 
 bool rights_read(const char *text, unsigned *ret_rights)
 {
-    for (unsigned rights = 0; rights <= ALL; rights++) {
-        if (strcmp(text, rights_text(rights)) == 0 ||
-            (rights == ALL && strcmp(text, "evict,admit") == 0)) {
-            *ret_rights = rights;
+    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+        if (strcmp(text, lists[i].text) == 0 || strcmp(text, lists[i].reversed) == 0) {
+            *ret_rights = lists[i].rights;
             return true;
         }
     }
     return false;
 }
 
+const char *rights_to_put_out(unsigned rights)
+{
+    return (rights & GOSSIP_RIGHT_EVICT) == 0 ? NULL : rights_text(rights & GOSSIP_RIGHT_REMOVE);
+}
+
 void rights_read_option(struct command_line *line, unsigned *ret_rights)
 {
     if (!rights_read(optarg, ret_rights))
-        command_line_refuse(line, "--rights is admit, evict or admit,evict, not \"%s\"", optarg);
+        command_line_refuse(
+            line,
+            "--rights is admit, evict or admit,evict, or remove in place of evict; not \"%s\"",
+            optarg);
 }

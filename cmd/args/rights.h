@@ -1,5 +1,5 @@
 /*
- * The rights of a certificate as people write them: admit, evict, or both with a comma.
+ * The rights of a certificate as people write them: admit, evict or remove, or two with a comma.
  */
 #ifndef CMD_RIGHTS_H
 #define CMD_RIGHTS_H
@@ -14,5 +14,8 @@ void rights_read_option(struct command_line *line, unsigned *ret_rights);
 
 /* What rights_read() reads; "none" for none. */
 const char *rights_text(unsigned rights);
+
+/* "evict", "remove", or NULL. */
+const char *rights_to_put_out(unsigned rights);
 
 #endif

@@ -1,8 +1,11 @@
 #include "cmd/base/exit.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "cmd/base/journal.h"
@@ -51,16 +54,51 @@ enum exit_code exit_for(int error)
     return EXIT_NO;
 }
 
+enum { INVITATION_LEAST = 24 }; /* Shorter text after its prefix is a name. */
+
+/* An invitation is a password, and a user may have put one anywhere in the command line. */
+static void hide_invitations(char *message)
+{
+    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+
+    for (char *at = message; (at = strstr(at, "gossip1_")) != NULL;) {
+        size_t size = strspn(at += strlen("gossip1_"), digits);
+
+        if (size < INVITATION_LEAST)
+            continue;
+        memset(at, '.', 3);
+        memmove(at + 3, at + size, strlen(at + size) + 1);
+    }
+}
+
 void complain(const char *format, ...)
 {
+    char short_of_memory[1024];
     va_list arguments;
+    char *message;
 
     ticker_erase();
     va_start(arguments, format);
-    fputs(journal_reads(STDERR_FILENO) ? "<3>gossip: " : "gossip: ", stderr);
-    vfprintf(stderr, format, arguments);
-    fputc('\n', stderr);
+    if (vasprintf(&message, format, arguments) < 0)
+        message = NULL;
     va_end(arguments);
+    va_start(arguments, format);
+    vsnprintf(short_of_memory, sizeof(short_of_memory), format, arguments);
+    va_end(arguments);
+    hide_invitations(message ? message : short_of_memory);
+    fprintf(stderr, "%sgossip: %s\n", journal_reads(STDERR_FILENO) ? "<3>" : "",
+            message ? message : short_of_memory);
+    free(message);
+}
+
+void keep_secrets_from_dumps(void)
+{
+    int file = open("/proc/self/coredump_filter", O_WRONLY | O_CLOEXEC);
+
+    if (file < 0 || write(file, "0", 1) != 1)
+        (void)prctl(PR_SET_DUMPABLE, 0);
+    if (file >= 0)
+        close(file);
 }
 
 enum exit_code complain_of_system(const char *what, const char *path, const char *next)

@@ -35,4 +35,7 @@ enum exit_code complain_of_system(const char *what, const char *path, const char
 /* Prints that verb cannot make a key, and what the user can do. */
 void complain_of_making_key(const char *verb, int error);
 
+/* Leaves all memory of this process and its children out of core dumps. */
+void keep_secrets_from_dumps(void);
+
 #endif

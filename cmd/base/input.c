@@ -3,10 +3,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "cmd/base/text_file.h"
+#include "cmd/base/ticker.h"
 #include "gossip/limits.h"
 
 const char *input_name(const char *path)
@@ -98,4 +101,19 @@ enum exit_code input_read_token(const char *value, struct text *ret_token)
         return code;
     complain("no memory for the token; free some and try again");
     return EXIT_MEMORY;
+}
+
+bool input_confirm(const char *verb, const char *question)
+{
+    char answer[16] = "";
+
+    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
+        return true;
+    ticker_erase();
+    fprintf(stderr, "%s [y/N] ", question);
+    if (fgets(answer, sizeof(answer), stdin) &&
+        (strcasecmp(answer, "y\n") == 0 || strcasecmp(answer, "yes\n") == 0))
+        return true;
+    complain("%s: nothing was changed", verb);
+    return false;
 }

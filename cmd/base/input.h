@@ -30,4 +30,7 @@ enum exit_code input_read(const char *verb, const char *path, struct text *ret_d
  * value is NULL. */
 enum exit_code input_read_token(const char *value, struct text *ret_token);
 
+/* Asks on a terminal, and says so if the answer is no. Without a terminal the answer is yes. */
+bool input_confirm(const char *verb, const char *question);
+
 #endif

@@ -243,6 +243,7 @@ enum exit_code directory_cluster_quietly(const char *path, struct gossip_cluster
 {
     struct complaint complaint;
 
+    keep_secrets_from_dumps();
     return report(node_files_cluster(path, true, &complaint, ret_cluster), &complaint);
 }
 

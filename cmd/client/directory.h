@@ -16,10 +16,6 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#define DIRECTORY_SOCKET      "api.sock"
-#define DIRECTORY_INVITATIONS "invitations" /* Those that the node has given out. */
-#define DIRECTORY_INVITER     "inviter"     /* The address at which the node was admitted. */
-
 struct directory {
     const char *path; /* As the user wrote it, lent. */
     int descriptor;

@@ -32,6 +32,7 @@ server_sources = files(
   'api/received.c',
   'api/recent.c',
   'api/renew.c',
+  'api/revocations.c',
   'api/routes.c',
   'api/show.c',
   'api/stream.c',

@@ -6,8 +6,9 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "cmd/verbs/ask.h"
+#include "cmd/base/input.h"
 #include "cmd/client/directory.h"
+#include "cmd/verbs/ask.h"
 #include "gossip/base/crypto.h"
 
 enum { STEP_MS = 10000, GRACE_MS = 5000 };
@@ -28,20 +29,6 @@ static void get_in_step(const char *directory)
     if (code == EXIT_TIMED_OUT)
         complain("evict: not in step yet; the events that this node has will count");
     text_clear(&answer);
-}
-
-static bool is_confirmed(void)
-{
-    char answer[16] = "";
-
-    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
-        return true;
-    fputs("evict all the same? [y/N] ", stderr);
-    if (fgets(answer, sizeof(answer), stdin) &&
-        (strcasecmp(answer, "y\n") == 0 || strcasecmp(answer, "yes\n") == 0))
-        return true;
-    complain("evict: nothing was changed");
-    return false;
 }
 
 static enum exit_code evict(const struct command_line *line, const char *name, bool force, bool yes,
@@ -70,7 +57,7 @@ static enum exit_code evict(const struct command_line *line, const char *name, b
     warning = code == EXIT_OK && answer.data ? strchr(answer.data, '\n') : NULL;
     if (warning && warning[1]) {
         complain("evict: %.*s", (int)strcspn(warning + 1, "\n"), warning + 1);
-        if (!yes && !is_confirmed())
+        if (!yes && !input_confirm("evict", "evict all the same?"))
             code = EXIT_NO;
     }
     text_clear(&answer);
@@ -138,9 +125,12 @@ const struct command command_evict = {
         "\n"
         "The node first waits up to 10 s until it has the events of the nodes that answer.\n"
         "The command warns of members that do not answer, and asks first on a terminal.\n"
-        "Members that the evicted one had admitted stay; the answer lists them.\n",
+        "Members that the evicted one had admitted stay; the answer lists them.\n"
+        "\n"
+        "The key can still read and sign through a member that lacks the eviction. The answer\n"
+        "names such members, and `gossip wait revocations` waits until there is none.\n",
     .json = "{\"evicted\":\"n2\",\"key\":\"64 hex digits\",\"from\":[\"n2:6\"],\"admitted\":[],"
-            "\"unheard\":[],\"repeated\":false}",
+            "\"unheard\":[],\"repeated\":false,\"lacking\":[]}",
     .options = options,
     .examples = "  gossip evict --dir n1 n2\n"
                 "  gossip evict --dir n3 --cluster n1/cluster.key 5df6e0e2761359d3\n",

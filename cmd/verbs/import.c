@@ -11,20 +11,26 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
+#include "cmd/answers/revocations.h"
 #include "cmd/answers/view.h"
 #include "cmd/base/input.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "cmd/client/directory.h"
 #include "cmd/client/files.h"
+#include "gossip/format/archive.h"
+#include "gossip/library/service.h"
+#include "gossip/members/revocations.h"
 
 /* The archive's file. It is read several times. */
 struct source {
     const char *path;
     int file;
-    int error;     /* The errno of a failed read; 0: none. */
-    bool may_drop; /* Its floor may drop values of the node. */
+    int error;         /* The errno of a failed read; 0: none. */
+    bool may_drop;     /* Its floor may drop values of the node. */
+    bool is_confirmed; /* Do not ask about records of revoked keys. */
     struct gossip_archive_floor floor;
+    struct text revocations; /* The ids of those in it that the node lacks. */
 };
 
 static int read_source(void *context, void *buffer, size_t size)
@@ -269,18 +275,96 @@ static void tell_of_losses(struct gossip *gossip)
     }
 }
 
+static void tell_of_record(const struct view *view, const char *verb, const uint8_t *bytes,
+                           size_t size)
+{
+    struct text text = {0};
+
+    revocations_describe(view, bytes, size, &text);
+    complain("import: %s: %s", verb, text.failed ? "a record" : text.data);
+    text_clear(&text);
+}
+
+/* Notes the evictions, removals and renewals that are new here. Returns how many of them a revoked
+ * key has signed. */
+static int find_revocations(struct source *source, const struct view *view)
+{
+    const struct gossip_node *node = view->gossip->node;
+    struct gossip_archive archive = {0};
+    struct archive_reader reader;
+    struct archive_block block;
+    int result = archive_open(&reader, node->crypto, read_source, source, &archive);
+    int count = 0;
+
+    while (result >= 0 && (result = archive_next(&reader, &block)) > 0) {
+        const struct wire_bytes *record = &block.record;
+        uint8_t id[GOSSIP_HASH_SIZE];
+
+        if (block.kind != ARCHIVE_RECORD ||
+            (record->data[0] != GOSSIP_SIGNED_EVICTION && record->data[0] != GOSSIP_SIGNED_RENEWAL))
+            continue;
+        record_id(node->crypto, record->data, record->size, id);
+        if (records_find(&node->records, id))
+            continue;
+        text_add_bytes(&source->revocations, id, GOSSIP_ID_SIZE);
+        result = revocations_would_be_late(node, record->data, record->size);
+        if (result <= 0)
+            continue;
+        tell_of_record(view, "a key that is out or replaced has signed", record->data,
+                       record->size);
+        count++;
+    }
+    archive_close(&reader);
+    if (result >= 0 && lseek(source->file, 0, SEEK_SET) < 0)
+        result = GOSSIP_ERR_IO;
+    if (result >= 0 && source->revocations.failed)
+        result = GOSSIP_ERR_NOMEM;
+    return result < 0 ? result : count;
+}
+
+static enum exit_code look_at_revocations(struct source *source, const struct view *view,
+                                          const struct gossip_archive *archive)
+{
+    int count = find_revocations(source, view);
+
+    if (count < 0)
+        return complain_of_archive(source, archive,
+                                   count == GOSSIP_ERR_DAMAGED ? GOSSIP_ERR_IO : count);
+    return count == 0 || source->is_confirmed ||
+                   input_confirm("import",
+                                 "that counts at every node, for ever; import all the same?")
+               ? EXIT_OK
+               : EXIT_NO;
+}
+
+static void tell_of_revocations(const struct source *source, const struct view *view)
+{
+    for (size_t i = 0; i < source->revocations.size; i += GOSSIP_ID_SIZE) {
+        const struct signed_record *record = records_find(
+            &view->gossip->node->records, (const uint8_t *)source->revocations.data + i);
+
+        if (record)
+            tell_of_record(view, "taken", record->bytes, record->size);
+    }
+}
+
 static enum exit_code import(struct source *source, struct files *files, bool json)
 {
     struct gossip_archive archive;
     struct gossip_imported imported;
+    struct view view = {.gossip = files->gossip, .identity = files->identity};
     enum exit_code code = check(source, &archive);
     int error;
 
     if (code == EXIT_OK)
         code = compare_cluster(source, &archive, gossip_identity_cluster(files->identity));
+    if (code == EXIT_OK)
+        code = look_at_revocations(source, &view, &archive);
     if (code != EXIT_OK)
         return code;
     error = take_in(source, files->gossip, &archive, &imported);
+    if (check_readable(files->gossip) >= 0)
+        tell_of_revocations(source, &view);
     tell_of_losses(files->gossip);
     if (error == GOSSIP_ERR_DAMAGED || source->error != 0)
         return complain_of_archive(source, &archive, error);
@@ -326,6 +410,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     const char *cluster_text = NULL;
     bool only_check = false;
     bool may_drop = false;
+    bool yes = false;
     enum exit_code code;
     int option;
 
@@ -335,6 +420,8 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
             only_check = true;
         else if (option == 'V')
             may_drop = true;
+        else if (option == 'Y')
+            yes = true;
         else
             cluster_text = optarg;
     }
@@ -344,6 +431,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
         return line.code;
     code = open_source(argv[optind], &source);
     source.may_drop = may_drop;
+    source.is_confirmed = yes;
     if (code == EXIT_OK && !only_check) {
         code = run_import(&line, &source);
     } else if (code == EXIT_OK) {
@@ -355,6 +443,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     }
     if (source.file >= 0)
         close(source.file);
+    text_clear(&source.revocations);
     return code;
 }
 
@@ -363,6 +452,7 @@ static const struct command_option import_options[] = {
      .id = 'V',
      .is_newer = true,
      .text = "take the file's floor even if it lacks values that this node has"},
+    {.name = "yes", .id = 'Y', .is_newer = true, .text = "do not ask on a terminal"},
     {.name = "check",
      .id = 'K',
      .text =
@@ -380,14 +470,16 @@ const struct command command_import = {
     .is_long = true,
     .offers = OFFER_FILE,
     .summary = "add events from an exported file, or check the file",
-    .usage = "[--dir D] [--drop-values] [--json] FILE | --check FILE [--cluster KEY]",
+    .usage = "[--dir D] [--drop-values] [--yes] [--json] FILE | --check FILE [--cluster KEY]",
     .text =
         "Adds the events of a file that `gossip export` has written. It first verifies the whole\n"
         "file, and refuses it if it was cut short or altered (exit code 65). Events that are here\n"
         "already are skipped. Works on a stopped node.\n",
     .notes = "Exits with 1 if events were left out because their causes are not here.\n"
              "If this node lacks events that were pruned before the export, it takes the\n"
-             "file's floor with its values, and so prunes the same events.\n",
+             "file's floor with its values, and so prunes the same events.\n"
+             "It names each eviction, removal and renewal that it brings. On a terminal it asks\n"
+             "first if a key that is out or replaced has signed one.\n",
     .json =
         "{\"cluster\":...,\"authors\":2,\"events\":12,\"records\":3,\"signer\":\"n1\",\"new\":12, "
         "\"waiting\":0,\"refused\":0}, the last three not of --check",

@@ -72,8 +72,9 @@ static const struct command_option init_options[] = {
      .is_newer = true,
      .value = "LIST",
      .offers = OFFER_WORDS,
-     .words = "admit evict admit,evict",
-     .text = "let the node admit or evict others without the cluster's key (none)"},
+     .words = "admit evict remove admit,evict admit,remove",
+     .text = "let the node admit others, evict any, or remove those that expire (none); to evict "
+             "is as dangerous as the cluster's key"},
     {.name = NULL},
 };
 

@@ -91,6 +91,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     enum exit_code code = EXIT_OK;
     int option;
 
+    keep_secrets_from_dumps();
     command_line_start(&line, command, argc, argv);
     while (!line.ended && (option = command_line_next(&line)) != -1)
         read_option(&line, option, &options);
@@ -139,8 +140,9 @@ static const struct command_option options[] = {
      .id = 'R',
      .value = "LIST",
      .offers = OFFER_WORDS,
-     .words = "admit evict admit,evict",
-     .text = "let the new nodes admit or evict others; needs the cluster's key (none)"},
+     .words = "admit evict remove admit,evict admit,remove",
+     .text = "let the new nodes admit others, evict any, or remove those that expire; needs the "
+             "cluster's key (none)"},
     {.name = "cluster",
      .id = 'C',
      .is_newer = true,

@@ -32,6 +32,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     enum exit_code code;
     int option;
 
+    keep_secrets_from_dumps();
     command_line_start(&line, command, argc, argv);
     while (!line.ended && (option = command_line_next(&line)) != -1) {
         if (option == 'N')

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "cmd/answers/json.h"
+#include "cmd/args/rights.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/output.h"
 #include "cmd/client/directory.h"
@@ -21,7 +22,7 @@ static void add_identity(const struct gossip_identity *identity, struct text *te
 {
     const struct certificate *certificate = &identity->certificate;
     bool admits = certificate->rights & GOSSIP_RIGHT_ADMIT;
-    bool evicts = certificate->rights & GOSSIP_RIGHT_EVICT;
+    const char *evicts = rights_to_put_out(certificate->rights);
     bool colour = colour_is_wanted(STDOUT_FILENO);
 
     colour_add_label(text, colour, "node");
@@ -30,7 +31,7 @@ static void add_identity(const struct gossip_identity *identity, struct text *te
     add_key(text, colour, "cluster", identity->cluster, GOSSIP_KEY_SIZE);
     colour_add_label(text, colour, "rights");
     text_print(text, "%s%s%s\n", admits ? "admit" : "", admits && evicts ? ", " : "",
-               evicts   ? "evict"
+               evicts   ? evicts
                : admits ? ""
                         : "none");
     if (certificate->has_issuer) {

@@ -672,6 +672,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     command_line_start(&line, command, argc, argv);
     if (!node_options_read(&line, &options))
         return line.code;
+    keep_secrets_from_dumps();
     node = calloc(1, sizeof(*node));
     if (!node) {
         complain("no memory to start a node; free some and try again");

@@ -65,7 +65,7 @@ static const struct command_option options[] = {
      .value = "KEYFILE",
      .offers = OFFER_FILE,
      .text = "the cluster's secret key (cluster.key in the node's directory; without it the node "
-             "needs the right to evict)"},
+             "needs the right to evict, or for members that expire the right to remove)"},
     {.name = "silent-for",
      .id = 'S',
      .value = "TIME",
@@ -90,9 +90,10 @@ const struct command command_remove = {
         "stolen key use `gossip evict`, also after this command.\n",
     .notes =
         "NAME is as for `gossip evict`; up to 200 at once. If one is unknown, none is removed.\n"
-        "Nodes before 0.3.0 pass a removal on but ignore it; the command names them.\n",
+        "Nodes before 0.3.0 pass a removal on but ignore it; the command names them. It also\n"
+        "names the members that lack the removal; `gossip wait revocations` waits for those.\n",
     .json = "{\"removed\":[{\"name\":\"n2\",\"key\":\"64 hex "
-            "digits\"}],\"too_old\":[],\"repeated\":false}",
+            "digits\"}],\"too_old\":[],\"repeated\":false,\"lacking\":[]}",
     .options = options,
     .examples = "  gossip remove --dir n1 n2 n3\n"
                 "  gossip remove --dir n1 --silent-for 7d\n",

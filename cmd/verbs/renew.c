@@ -66,6 +66,7 @@ struct cluster_renewal {
     struct gossip_cluster *present;
     struct gossip_cluster *next;
     char text[GOSSIP_IDENTITY_TEXT_MAX];
+    struct text answer; /* The node's last one. */
 };
 
 static enum exit_code find_next(struct cluster_renewal *renewal)
@@ -120,40 +121,43 @@ static enum exit_code save_as(const struct cluster_renewal *renewal, const char 
     return code;
 }
 
-static enum exit_code ask_node(const struct cluster_renewal *renewal, const char *directory,
-                               bool force, bool is_check)
+static enum exit_code ask_node(struct cluster_renewal *renewal, const char *directory, bool force,
+                               bool is_check)
 {
-    struct text answer = {0};
-    enum exit_code code = ask(
+    text_clear(&renewal->answer);
+    return ask(
         &(struct ask){.method = "POST",
                       .path = "/v1/renew",
                       .arguments = {{"force", force ? "1" : "0"}, {"check", is_check ? "1" : "0"}},
                       .body = renewal->text,
                       .size = strlen(renewal->text),
                       .retry_ms = ASK_RETRY_MS,
-                      .answer = &answer,
+                      .answer = &renewal->answer,
                       .unsure = "the key may be renewed: repeat the command, which completes it"},
         directory);
-
-    text_clear(&answer);
-    return code;
 }
 
 static enum exit_code tell_cluster(const struct cluster_renewal *renewal, bool json)
 {
     uint32_t generation = renewal->next->renewal.generation;
+    const char *lacking =
+        renewal->answer.data ? strstr(renewal->answer.data, ",\"lacking\":") : NULL;
     struct text text = {0};
 
     if (json) {
         json_open(&text, NULL);
         json_put_number(&text, "renewals", generation);
         json_put_string(&text, "cluster_key", renewal->path);
+        /* The node's answer ends with that list. */
+        if (lacking)
+            text_print(&text, "%.*s", (int)strcspn(lacking, "}"), lacking);
         json_close_line(&text);
     } else {
         text_print(&text, "the cluster has a new key and a new secret (renewal %" PRIu32 ")\n",
                    generation);
         text_add_escaped(&text, renewal->path, strlen(renewal->path), TEXT_ESCAPE_TERMINAL);
-        text_add(&text, " has them: replace your other copies, which admit nobody any more\n");
+        text_add(&text, " has them: replace your other copies, which admit nobody at members that "
+                        "have the renewal\n");
     }
     return output_print(&text);
 }
@@ -183,6 +187,7 @@ static enum exit_code renew_cluster(const struct command_line *line,
     gossip_cluster_destroy(renewal.next);
     gossip_cluster_destroy(renewal.present);
     text_clear(&renewal.next_path);
+    text_clear(&renewal.answer);
     free(renewal.path);
     return code;
 }
@@ -283,7 +288,8 @@ static enum exit_code tell_node(const struct gossip_identity *identity, bool jso
         text_add_hex(&text, identity->key, 8);
         text_add(&text, "; its old key ");
         text_add_hex(&text, identity->previous[0], 8);
-        text_add(&text, " is evicted\nstart the node, so that the others hear of it\n");
+        text_add(&text, " is evicted\nstart the node and run `gossip wait revocations`: until all "
+                        "members have heard of it, the old key still works there\n");
     }
     return output_print(&text);
 }
@@ -353,6 +359,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     enum exit_code code;
     bool is_cluster;
 
+    keep_secrets_from_dumps();
     command_line_start(&line, command, argc, argv);
     is_cluster = read_options(&line, &options);
     if (line.ended)
@@ -395,9 +402,11 @@ const struct command command_renew = {
         "goes on as a new author. The old key is evicted at its last event.\n"
         "\n"
         "`renew cluster` has a running node replace the cluster's signing key and secret, and\n"
-        "writes them to KEYFILE. All members go on running. The old file then admits nobody.\n",
+        "writes them to KEYFILE. All members go on running. The old file then admits nobody\n"
+        "at members that have the renewal; `gossip wait revocations` waits until all have it.\n",
     .notes = "If a renewal is interrupted, repeat the command.\n",
-    .json = "for a node, as key; for the cluster, {\"renewals\":1,\"cluster_key\":...}",
+    .json =
+        "for a node, as key; for the cluster, {\"renewals\":1,\"cluster_key\":...,\"lacking\":[]}",
     .options = options,
     .examples = "  gossip renew cluster --dir n1\n"
                 "  gossip renew node --dir n2 --cluster n1/cluster.key\n"

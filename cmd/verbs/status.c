@@ -45,7 +45,7 @@ static const struct command_option status_options[] = {
      .id = 'E',
      .text = "exit with 1 if something is wrong, and name it on standard error: read-only, "
              "waiting, set-back, evicted, alone, held, poisonous, stamps-ahead, left, gap, "
-             "no-values, stuck, unheard or too-old"},
+             "no-values, stuck, unheard, too-old or revoked-key"},
     {.name = NULL},
 };
 

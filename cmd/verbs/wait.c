@@ -187,14 +187,14 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
         command_line_refuse(&line, "%s goes with received EVENT", by ? "--by" : "--direct");
         return line.code;
     }
-    in_step = (strcmp(argv[optind], "in-step") == 0 || strcmp(argv[optind], "caught-up") == 0) &&
+    in_step = (strcmp(argv[optind], "in-step") == 0 || strcmp(argv[optind], "caught-up") == 0 ||
+               strcmp(argv[optind], "revocations") == 0) &&
               argc - optind == 1;
     clock = strcmp(argv[optind], "clock") == 0 && argc - optind == 2;
     up = strcmp(argv[optind], "up") == 0 && argc - optind == 1;
     if (!in_step && !clock && !up) {
-        command_line_refuse(
-            &line,
-            "say what to wait for: caught-up, up, in-step, or clock TOKEN; or received EVENT");
+        command_line_refuse(&line, "say what to wait for: caught-up, up, in-step, or clock TOKEN; "
+                                   "or received EVENT, or revocations");
         return line.code;
     }
     if (up)
@@ -229,11 +229,11 @@ const struct command command_wait = {
     .name = "wait",
     .group = GROUP_STATE,
     .offers = OFFER_WORDS,
-    .words = "up caught-up in-step clock received",
+    .words = "up caught-up in-step clock received revocations",
     .summary = "wait until a node is up, in step, or has certain events",
     .usage = "[--dir D] [--timeout TIME] [--json]\n"
              "                   up | caught-up | in-step | clock TOKEN\n"
-             "                   | received EVENT [--by K] [--direct]",
+             "                   | received EVENT [--by K] [--direct] | revocations",
     .text =
         "up: waits until a node runs on the directory and answers. The directory need not exist\n"
         "yet.\n"
@@ -247,9 +247,12 @@ const struct command command_wait = {
         "clock TOKEN: waits until the node has all events of a token of `gossip clock --token`,\n"
         "from this node or another one. If TOKEN is -, it is read from standard input.\n"
         "\n"
-        "received EVENT: waits until K other members have confirmed that they saved the event.\n",
+        "received EVENT: waits until K other members have confirmed that they saved the event.\n"
+        "\n"
+        "revocations: waits until every member has confirmed all evictions, removals and renewals\n"
+        "that this node has. Until then a revoked key can act through the others.\n",
     .notes = "After the timeout it exits with 4 and says what is missing.\n",
-    .json = "{\"up\":true}, {\"caught_up\":2}, {\"in_step\":2}, as clock, or "
+    .json = "{\"up\":true}, {\"caught_up\":2}, {\"in_step\":2}, {\"confirmed_by\":2}, as clock, or "
             "{\"dot\":\"n1:7\",\"received_by\":2,\"indirect\":0}",
     .options = wait_options,
     .examples = "  gossip node --dir n1 --listen :7001 & gossip wait --dir n1 up\n"

@@ -62,6 +62,17 @@ groups:
         labels: {severity: critical}
         annotations:
           description: A member lacks pruned events, and its version cannot take a floor. Upgrade it.
+      - alert: GossipRevokedKeySigned
+        expr: gossip_problem{problem="revoked-key"} == 1
+        labels: {severity: critical}
+        annotations:
+          description: A key that is out or replaced has signed. Read gossip status, then run gossip dismiss.
+      - alert: GossipRevocationIncomplete
+        expr: gossip_members_lacking_revocation > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          description: A revoked key can still act through a member that lacks its end. Start or remove that member.
       - alert: GossipHeld
         expr: gossip_problem{problem="held"} == 1
         for: 15m

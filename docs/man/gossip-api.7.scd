@@ -124,6 +124,9 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 *POST /v1/remove*
 	Removes the members in *name*, with commas between them, and takes nothing back. The body is as for an eviction.
 
+*POST /v1/dismiss*
+	Ends the alarms about revoked keys. The body is as for an eviction.
+
 *POST /v1/admit*
 	Admits the refused node with this *key*. The body is the cluster's secret key, or empty if the node has the right to admit.
 

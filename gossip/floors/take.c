@@ -120,6 +120,13 @@ int take_author(struct gossip_node *node, struct take *take, const struct page_i
     return GOSSIP_OK;
 }
 
+void take_forget_authors(struct take *take)
+{
+    assert(take->state == TAKE_AUTHORS);
+    arena_clear(&take->arena);
+    take->arena_bytes = take->count = 0;
+}
+
 bool take_skips(const struct gossip_node *node, const struct page_author *author)
 {
     const struct author *known = author_of(node, author->last.author);
@@ -132,6 +139,54 @@ bool take_skips(const struct gossip_node *node, const struct page_author *author
 static int find_id(const void *id, const void *shown)
 {
     return memcmp(id, ((const struct page_author *)shown)->last.author, GOSSIP_ID_SIZE);
+}
+
+/* Whether anybody can have made a new author up: it has no seal, and no eviction names it. */
+static bool is_unsigned(const struct gossip_node *node, const struct page_author *shown)
+{
+    return shown->last.seal == NULL && author_of(node, shown->last.author) == NULL &&
+           cuts_of_key(node, shown->key, shown->epoch) <= 1;
+}
+
+/* Leaves out the unsigned authors that no context of another author leads to. NOMEM. */
+static int drop_unnamed(const struct gossip_node *node, struct take *take)
+{
+    bool *stays = calloc(take->count + 1, sizeof(*stays));
+    size_t *queue = calloc(take->count + 1, sizeof(*queue));
+    int error = stays == NULL || queue == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+    size_t count = 0;
+
+    for (size_t i = 0; i < take->count && error >= 0; i++) {
+        stays[i] = !is_unsigned(node, &take->authors[i]);
+        if (stays[i])
+            queue[count++] = i;
+    }
+    for (size_t i = 0; i < count && count < take->count; i++) {
+        const struct page_author *shown = &take->authors[queue[i]];
+
+        for (size_t j = 0; j < shown->mention_count; j++) {
+            const struct page_author *named =
+                bsearch(shown->mentions + j * PAGE_MENTION_SIZE, take->authors, take->count,
+                        sizeof(*named), find_id);
+
+            if (named != NULL && !stays[named - take->authors]) {
+                stays[named - take->authors] = true;
+                queue[count++] = (size_t)(named - take->authors);
+            }
+        }
+    }
+    if (error >= 0 && count < take->count) {
+        count = 0;
+        for (size_t i = 0; i < take->count; i++) {
+            if (stays[i])
+                take->authors[count++] = take->authors[i];
+        }
+        take->count = count;
+        take->has_dropped = true;
+    }
+    free(stays);
+    free(queue);
+    return error;
 }
 
 static bool has_context(const struct gossip_node *node, const struct take *take,
@@ -237,7 +292,9 @@ static int take_delivery(void *context, const struct gossip_record *record)
 
 static int admit(struct gossip_node *node, const struct page_author *shown, uint32_t giver)
 {
-    struct budget_origin origin = {shown->key, giver, frame_time_ms(&shown->last.frame)};
+    struct budget_origin origin = {shown->key, giver,
+                                   shown->last.seal == NULL ? node->wall_ms
+                                                            : frame_time_ms(&shown->last.frame)};
     int takes = budget_takes_author(node, &origin, shown->last.author);
     uint32_t number;
 
@@ -257,20 +314,22 @@ static int by_stamp(const void *a, const void *b)
     return find_id(x->last.author, y);
 }
 
-int take_admit(struct gossip_node *node, const struct take *take, uint32_t giver)
+int take_admit(struct gossip_node *node, struct take *take, uint32_t giver)
 {
     const size_t size = sizeof(const struct page_author *);
     const struct page_author **unknown = calloc(take->count + 1, size);
     size_t count = 0;
-    int error = GOSSIP_OK;
+    int error = unknown == NULL ? GOSSIP_ERR_NOMEM : drop_unnamed(node, take);
 
-    if (unknown == NULL)
-        return GOSSIP_ERR_NOMEM;
-    /* An author without a seal has a cut: its proof was charged, or its key is evicted. */
+    if (error < 0) {
+        free(unknown);
+        return error;
+    }
     for (size_t i = 0; i < take->count; i++) {
         const struct page_author *shown = &take->authors[i];
 
-        if (shown->last.seal != NULL && author_of(node, shown->last.author) == NULL)
+        if (shown->last.seal != NULL ? author_of(node, shown->last.author) == NULL
+                                     : is_unsigned(node, shown))
             unknown[count++] = shown;
     }
     qsort(unknown, count, size, by_stamp); /* A budget is spent in the order of writing. */
@@ -311,8 +370,10 @@ static int add_authors(struct gossip_node *node, struct take *take)
 int take_accept(struct gossip_node *node, struct take *take)
 {
     bool was_set_back = false;
-    int result = add_authors(node, take);
+    int result = drop_unnamed(node, take);
 
+    if (result >= 0)
+        result = add_authors(node, take);
     if (result >= 0)
         result = take_has_other_branch(node, take);
     take->has_other_branch = result > 0;
@@ -366,6 +427,8 @@ int take_kept(struct gossip_node *node, struct take *take, const struct page_ite
         return GOSSIP_ERR_FORGED;
     take->place = place;
     author = author_of(node, excerpt.author);
+    if (author == NULL && take->has_dropped)
+        return GOSSIP_OK;
     if (author == NULL || (excerpt.seq > gossip_vclock_get(&take->floors, author->stored.number) &&
                            !author_is_contested(author, excerpt.seq)))
         return GOSSIP_ERR_FORGED;

@@ -41,6 +41,7 @@ struct take {
     struct gossip_vclock floors; /* Of the other node. */
     struct gossip_vclock own;    /* Those of own authors whose chains it replaces. */
     bool has_other_branch;       /* As take_has_other_branch(), once it is accepted. */
+    bool has_dropped;            /* Some authors were left out, because nothing vouches for them. */
     struct floor_commit commit;
     size_t unsaved;           /* Bytes of the items in it. */
     struct taken_links links; /* The caller adds them, before the first kept event. */
@@ -58,6 +59,9 @@ void take_destroy(struct gossip_node *node, struct take *take); /* NULL is allow
 /* Takes a PAGE_PROOF or a PAGE_AUTHOR. */
 int take_author(struct gossip_node *node, struct take *take, const struct page_item *item);
 
+/* Forgets the authors that were taken so far. */
+void take_forget_authors(struct take *take);
+
 /* Whether the floor covers events of this author that count and are not here. */
 bool take_skips(const struct gossip_node *node, const struct page_author *author);
 
@@ -69,7 +73,7 @@ void take_narrow(const struct gossip_node *node, struct take *take);
 
 /* For the floor of a peer, before take_accept(): adds its new authors, on the budgets of their
  * keys. After LIMIT those that had room stay, so a later attempt gets further. */
-int take_admit(struct gossip_node *node, const struct take *take, uint32_t giver);
+int take_admit(struct gossip_node *node, struct take *take, uint32_t giver);
 
 /* Adds the authors to the node. Returns 1 if the floor shows that this node has lost events of its
  * present epoch: the caller must note that as evidence. */

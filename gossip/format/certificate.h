@@ -38,6 +38,16 @@ static inline uint64_t rights_expiry_ms(uint32_t rights)
     return (uint64_t)(rights >> EXPIRY_SHIFT) * 1000;
 }
 
+/* With this bit, the right to evict is only that to remove members that expire. */
+enum { RIGHT_ONLY_EXPIRING = 4 };
+
+/* Whether a certificate gives the whole right. */
+static inline bool certificate_may_evict(const struct certificate *certificate)
+{
+    return !certificate->has_issuer &&
+           (certificate->rights & (GOSSIP_RIGHT_EVICT | RIGHT_ONLY_EXPIRING)) == GOSSIP_RIGHT_EVICT;
+}
+
 /* Who signs a certificate or an eviction. Everything is lent. */
 struct signer {
     const uint8_t *cluster;

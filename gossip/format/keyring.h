@@ -17,6 +17,7 @@ struct keyring_entry {
 
     /* For a node. */
     bool is_saved;
+    bool is_withheld;     /* Its secret is not saved or handed on yet: renewals.h. */
     bool has_certificate; /* This key has signed a certificate of the node: */
     uint8_t certificate[GOSSIP_ID_SIZE];
 };

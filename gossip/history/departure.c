@@ -56,6 +56,7 @@ int departure_note(struct gossip_node *node, struct author *author, const struct
 {
     struct gossip_dot dot = {author->stored.number, author->stored.have};
     struct gossip_record record;
+    uint32_t peer;
     int error;
 
     if (!author->has_left && frame->kind != GOSSIP_EVENT_LEAVE)
@@ -64,8 +65,10 @@ int departure_note(struct gossip_node *node, struct author *author, const struct
     departure_review(node, author->stored.key);
     if (!author->has_left)
         return GOSSIP_OK;
-    error = node_notice(node, GOSSIP_NOTICE_LEFT, peers_find_key(&node->peers, author->stored.key),
-                        dot, 0);
+    peer = peers_find_key(&node->peers, author->stored.key);
+    if (peer != NO_PEER)
+        node->peers.items[peer]->left_ms = node->now_ms;
+    error = node_notice(node, GOSSIP_NOTICE_LEFT, peer, dot, 0);
     if (error < 0 || node_keeps_events(node))
         return error;
     error = departure_record(author, dot.seq, &node->batch.arena, &record);

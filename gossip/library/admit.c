@@ -134,7 +134,7 @@ int gossip_admit(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
     for (size_t i = 0; (stranger = find_stranger(gossip->node, i)) != NULL; i++) {
         if (memcmp(stranger->key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
-        admit_grant(gossip, cluster, key, stranger->name, 0, &grant);
+        admit_grant(gossip, cluster, key, stranger->name, stranger->expiry, &grant);
         error = admit_take(gossip, cluster, &grant);
         gossip_wipe(&grant, sizeof(grant));
         return error;

@@ -11,6 +11,7 @@
 #include "gossip/members/cuts.h"
 #include "gossip/members/members.h"
 #include "gossip/members/renewals.h"
+#include "gossip/members/revocations.h"
 #include "gossip/members/standing.h"
 #include "gossip/membership.h"
 #include "gossip/state/museum.h"
@@ -128,28 +129,42 @@ static int find_remains(struct gossip_node *node, const uint8_t *key, struct rem
     return GOSSIP_OK;
 }
 
-static int check_right(const struct gossip_node *node, const struct gossip_cluster *cluster)
+/* victim is a member that is to be removed, or NULL for any that expires. */
+static int check_right(const struct gossip_node *node, const struct gossip_cluster *cluster,
+                       bool is_removal, const struct certificate *victim)
 {
     const struct certificate *own = &node->identity->certificate;
 
+    if (node->has_left)
+        return GOSSIP_ERR_LEFT;
     if (cluster != NULL)
         return renewals_check(node, cluster);
     if (node->end != NULL)
         return GOSSIP_ERR_EVICTED;
-    return !own->has_issuer && (own->rights & GOSSIP_RIGHT_EVICT) != 0 ? GOSSIP_OK
-                                                                       : GOSSIP_ERR_PERMISSION;
+    return certificate_may_evict(own) ||
+                   (!own->has_issuer && (own->rights & GOSSIP_RIGHT_EVICT) != 0 && is_removal &&
+                    (victim == NULL || rights_expiry_ms(victim->rights) != 0))
+               ? GOSSIP_OK
+               : GOSSIP_ERR_PERMISSION;
 }
 
-int remove_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
-                 const struct gossip_cluster *cluster)
+static int check(const struct gossip *gossip, const uint8_t *key,
+                 const struct gossip_cluster *cluster, bool is_removal)
 {
+    const struct certificate *victim = NULL;
     int error = check_reserve(gossip);
 
+    if (error >= 0 && key != NULL)
+        victim = members_certificate(gossip->node, key);
     if (error >= 0)
-        error = check_right(gossip->node, cluster);
-    if (error >= 0 && members_certificate(gossip->node, key) == NULL)
-        error = GOSSIP_ERR_NOT_FOUND;
-    return error;
+        error = check_right(gossip->node, cluster, is_removal, victim);
+    return error >= 0 && key != NULL && victim == NULL ? GOSSIP_ERR_NOT_FOUND : error;
+}
+
+int remove_check(const struct gossip *gossip, const uint8_t *key,
+                 const struct gossip_cluster *cluster)
+{
+    return check(gossip, key, cluster, true);
 }
 
 int evict_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
@@ -157,7 +172,14 @@ int evict_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
 {
     return check_reserve(gossip) >= 0 && !node_keeps_events(gossip->node)
                ? GOSSIP_ERR_OBSERVER
-               : remove_check(gossip, key, cluster);
+               : check(gossip, key, cluster, false);
+}
+
+static int take_own(struct gossip *gossip, const struct eviction *eviction)
+{
+    int error = service_take_record(gossip, eviction->bytes, eviction->size);
+
+    return error < 0 ? error : service_note_revocation(gossip, eviction->id);
 }
 
 static struct signer signer_of(const struct gossip *gossip, const struct gossip_cluster *cluster)
@@ -180,7 +202,7 @@ static int take_parts(struct gossip *gossip, const uint8_t *key, const struct re
 
         next = eviction_make_part(gossip->node->crypto, &signer, key, remains->last, remains->count,
                                   next, &part);
-        result = service_take_record(gossip, part.bytes, part.size);
+        result = take_own(gossip, &part);
         is_new = is_new || result >= 0;
     } while (next < remains->count && (result >= 0 || result == GOSSIP_ERR_EXISTS));
     return result == GOSSIP_ERR_EXISTS && is_new ? GOSSIP_OK : result;
@@ -219,7 +241,7 @@ static int take_removal(struct gossip *gossip, const uint8_t *keys, size_t count
     struct eviction removal;
 
     eviction_make_removal(gossip->node->crypto, &signer, keys, count, &removal);
-    return error < 0 ? error : service_take_record(gossip, removal.bytes, removal.size);
+    return error < 0 ? error : take_own(gossip, &removal);
 }
 
 int gossip_remove(struct gossip *gossip, const uint8_t *keys, size_t count,
@@ -246,6 +268,41 @@ int gossip_remove(struct gossip *gossip, const uint8_t *keys, size_t count,
         is_new = true;
     }
     return result >= 0 && !is_new ? GOSSIP_ERR_EXISTS : result;
+}
+
+int gossip_alarm_get(const struct gossip *gossip, size_t index, struct gossip_signed *ret_record)
+{
+    const struct signed_record *record = revocations_alarm(gossip->node, index);
+
+    if (record == NULL)
+        return GOSSIP_ERR_NOT_FOUND;
+    *ret_record = (struct gossip_signed){record->type, record->id, record->bytes, record->size};
+    return GOSSIP_OK;
+}
+
+int gossip_alarms_dismiss(struct gossip *gossip, const struct gossip_cluster *cluster)
+{
+    uint8_t ids[GOSSIP_EVICTION_EPOCHS_MAX * GOSSIP_HASH_SIZE];
+    int error = check_writable(gossip);
+    int right = error < 0 ? error : check_right(gossip->node, cluster, false, NULL);
+
+    if (error < 0 || (right < 0 && cluster != NULL))
+        return right;
+    for (size_t left = gossip->node->revocations.alarms; left > 0 && error >= 0;) {
+        size_t count = 0;
+
+        for (; left > 0 && count < GOSSIP_EVICTION_EPOCHS_MAX && error >= 0; left--) {
+            const struct signed_record *record = revocations_alarm(gossip->node, 0);
+
+            memcpy(ids + GOSSIP_HASH_SIZE * count++, record->id, GOSSIP_HASH_SIZE);
+            error = service_dismiss(gossip, record);
+        }
+        if (error >= 0 && right >= 0)
+            error = take_removal(gossip, ids, count, cluster);
+        if (error == GOSSIP_ERR_EXISTS)
+            error = GOSSIP_OK;
+    }
+    return error < 0 ? error : right >= 0;
 }
 
 enum gossip_standing gossip_standing(const struct gossip *gossip,

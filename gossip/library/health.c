@@ -143,6 +143,8 @@ static void judge_self(struct gossip *gossip, struct gossip_health *health)
             continue;
         }
         is_alone = false;
+        if (node->has_left)
+            continue; /* It gets no more events. */
         judge_lack(node, peer, health);
         if (!node->has_caught_up)
             (void)is_reached(gossip, peer, 1);

@@ -2,11 +2,12 @@
 
 #include <string.h>
 
+#include "gossip/base/options.h"
 #include "gossip/library/service.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/revocations.h"
 #include "gossip/sync/receipts.h"
-#include "gossip/base/options.h"
 
 /* The struct of the first version ends here. */
 enum { MEMBER_LEAST = offsetof(struct gossip_member, away_ms) + sizeof(uint64_t) };
@@ -52,6 +53,7 @@ int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_m
         member.is_overtaken = holdings_is_overtaken(node, peer);
         member.is_indirect = suspicion_is_indirect(node, peer);
         member.is_reported = peer->holdings.is_reported;
+        member.lacks_revocation = revocations_lacks(node, peer);
     }
     member.expiry_ms = rights_expiry_ms(certificate->rights);
     member.name = certificate->name;
@@ -93,6 +95,7 @@ int gossip_member_lacks_since(struct gossip *gossip, size_t index, uint64_t *ret
 void gossip_members_ask(struct gossip *gossip)
 {
     receipts_want(gossip->node);
+    revocations_ask(gossip->node, SIZE_MAX);
     gossip->deadline_ms = 0;
 }
 

@@ -3,6 +3,7 @@
  */
 #include "gossip/format/archive.h"
 #include "gossip/library/service.h"
+#include "gossip/members/revocations.h"
 
 int check_writable(const struct gossip *gossip)
 {
@@ -52,6 +53,16 @@ int service_take_cluster(struct gossip *gossip, const struct gossip_cluster *clu
     error = gossip_node_renew(gossip->node, cluster, &verdict);
     error = settle(gossip, error, verdict);
     return error == GOSSIP_ERR_EXISTS ? GOSSIP_OK : error;
+}
+
+int service_note_revocation(struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE])
+{
+    return settle(gossip, revocations_note_own(gossip->node, id), GOSSIP_DATAGRAM_ACCEPTED);
+}
+
+int service_dismiss(struct gossip *gossip, const struct signed_record *record)
+{
+    return settle(gossip, gossip_node_dismiss(gossip->node, record), GOSSIP_DATAGRAM_ACCEPTED);
 }
 
 int service_save(struct gossip *gossip)

@@ -110,6 +110,8 @@ int gossip_renew_cluster(struct gossip *gossip, const struct gossip_cluster *nex
         if (holdings_takes_part(node->peers.items[i]))
             error = certify(gossip, next, &node->peers.items[i]->certificate);
     }
+    if (error >= 0)
+        error = service_note_revocation(gossip, next->renewal.id);
     return error < 0 ? error : tell_peers(gossip, next->renewal.generation);
 }
 
@@ -172,7 +174,7 @@ int renew_retire(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
 
     if (cuts_key_is_evicted(node, key))
         return GOSSIP_OK;
-    /* The members that the key has admitted then need no room in its eviction. */
+    /* Its guests then also outlive another eviction of the key, by a node that lacks them. */
     for (size_t i = 0; i < node->peers.count && error >= 0 && cluster != NULL; i++) {
         const struct peer *peer = node->peers.items[i];
 

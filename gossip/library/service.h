@@ -160,6 +160,12 @@ int check_reserve(const struct gossip *gossip);
 int service_take_record(struct gossip *gossip, const uint8_t *bytes, size_t size);
 int service_take_cluster(struct gossip *gossip, const struct gossip_cluster *cluster);
 
+/* Call this right after the node has taken a revocation that this process has made. NOMEM. */
+int service_note_revocation(struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE]);
+
+/* Ends an alarm at this node. The next run saves that. NOMEM. */
+int service_dismiss(struct gossip *gossip, const struct signed_record *record);
+
 /* Runs the node. Returns OK only if all that it was given is saved; else FULL, NOMEM, or an error
  * of gossip_run(). */
 int service_save(struct gossip *gossip);
@@ -169,8 +175,8 @@ int service_save(struct gossip *gossip);
 int evict_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                 const struct gossip_cluster *cluster);
 
-/* The same for gossip_remove(). */
-int remove_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+/* The same for gossip_remove(). If key is NULL: for any member that expires. */
+int remove_check(const struct gossip *gossip, const uint8_t *key,
                  const struct gossip_cluster *cluster);
 
 /* Whether the eviction of key takes several records, which versions before 0.3.0 cannot read. */

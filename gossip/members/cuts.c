@@ -19,6 +19,7 @@
 #include "gossip/history/witness.h"
 #include "gossip/members/members.h"
 #include "gossip/members/renewals.h"
+#include "gossip/members/revocations.h"
 #include "gossip/members/standing.h"
 #include "gossip/members/taken_back.h"
 #include "gossip/state/museum.h"
@@ -460,8 +461,10 @@ enum gossip_verdict cuts_take_eviction(struct gossip_node *node, struct wire_byt
         return GOSSIP_DATAGRAM_DUPLICATE;
     if (eviction.has_issuer) {
         has_issuer = members_issuer(node, eviction.issuer, GOSSIP_RIGHT_EVICT, &issuer);
-        if (!has_issuer)
-            return GOSSIP_DATAGRAM_NO_ROOM; /* We ask again when the issuer is known. */
+        /* We ask again. A certificate may still come that gives the right. */
+        if (!has_issuer || (!members_may_evict(node, eviction.issuer) &&
+                            memcmp(eviction.key, node->identity->cluster, GOSSIP_KEY_SIZE) != 0))
+            return GOSSIP_DATAGRAM_NO_ROOM;
     }
     if (!eviction_verify(node->crypto, &node->keyring, &eviction, has_issuer ? &issuer : NULL))
         return renewals_miss(node, eviction.generation) ? GOSSIP_DATAGRAM_NO_ROOM
@@ -473,6 +476,8 @@ enum gossip_verdict cuts_take_eviction(struct gossip_node *node, struct wire_byt
     *ret_error = records_add(&node->records, node->crypto, eviction.bytes, eviction.size, &record);
     if (*ret_error >= 0)
         *ret_error = node_save_record(node, record);
+    if (*ret_error >= 0)
+        *ret_error = revocations_judge(node, record);
     records_hash(&node->records, node->crypto, node->set);
     for (uint32_t i = 0; i < node->authors.count && *ret_error >= 0; i++) {
         const struct author *author = node->authors.items[i];

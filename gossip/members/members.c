@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "gossip/members/renewals.h"
+#include "gossip/members/revocations.h"
 #include "gossip/members/standing.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
@@ -12,10 +13,39 @@ bool members_is_self(const struct gossip_node *node, const uint8_t *key)
     return memcmp(key, node->identity->key, GOSSIP_KEY_SIZE) == 0;
 }
 
+bool members_may_evict(const struct gossip_node *node, const uint8_t *key)
+{
+    uint32_t number = peers_find_key(&node->peers, key);
+
+    return number == NO_PEER ? node->may_evict && members_is_self(node, key)
+                             : node->peers.items[number]->may_evict;
+}
+
+/* A key may have several certificates. In whatever order they came, one without an expiry counts
+ * before the others, and then the one with the least id. */
+static bool counts_before(const struct certificate *a, const struct certificate *b)
+{
+    bool a_lasts = rights_expiry_ms(a->rights) == 0;
+    bool b_lasts = rights_expiry_ms(b->rights) == 0;
+
+    return a_lasts != b_lasts ? a_lasts : memcmp(a->id, b->id, GOSSIP_HASH_SIZE) < 0;
+}
+
+/* With the whole right, all removals by the key count. */
+static int note_right(struct gossip_node *node, const struct certificate *certificate,
+                      bool *may_evict)
+{
+    if (*may_evict || !certificate_may_evict(certificate))
+        return GOSSIP_OK;
+    *may_evict = true;
+    return node->has_evictions ? standing_start(node) : GOSSIP_OK;
+}
+
 int members_add(struct gossip_node *node, const struct certificate *certificate)
 {
     const struct signed_record *record;
     uint32_t number = peers_find_key(&node->peers, certificate->key);
+    struct peer *peer;
     int error = GOSSIP_OK;
 
     if (records_find(&node->records, certificate->id) == NULL) {
@@ -27,23 +57,20 @@ int members_add(struct gossip_node *node, const struct certificate *certificate)
     }
     if (members_is_self(node, certificate->key)) {
         renewals_note_own(node, certificate);
-        return GOSSIP_OK;
+        return note_right(node, certificate, &node->may_evict);
     }
-    if (number != NO_PEER) {
-        struct peer *peer = node->peers.items[number];
-
-        /* A key may have several certificates. The one with the least id counts, in whatever order
-         * they came. */
-        if (memcmp(certificate->id, peer->certificate.id, GOSSIP_HASH_SIZE) < 0)
-            peer->certificate = *certificate;
-        return standing_review(node, number);
+    if (number == NO_PEER) {
+        error = peers_add(&node->peers, certificate, &number);
+        if (error < 0)
+            return error;
+        node->peers.items[number]->absence =
+            (struct absence){.since_ms = node->now_ms, .since_wall_ms = node->wall_ms};
     }
-    error = peers_add(&node->peers, certificate, &number);
-    if (error < 0)
-        return error;
-    node->peers.items[number]->absence =
-        (struct absence){.since_ms = node->now_ms, .since_wall_ms = node->wall_ms};
-    return standing_review(node, number);
+    peer = node->peers.items[number];
+    if (counts_before(certificate, &peer->certificate))
+        peer->certificate = *certificate;
+    error = note_right(node, certificate, &peer->may_evict);
+    return error < 0 ? error : standing_review(node, number);
 }
 
 static int save_certificate(struct gossip_node *node, const struct certificate *certificate)
@@ -89,6 +116,8 @@ static int admit(struct gossip_node *node, const struct certificate *certificate
     if (error < 0)
         return error;
     error = members_add(node, certificate);
+    if (error >= 0)
+        error = revocations_judge(node, records_find(&node->records, certificate->id));
     if (error < 0)
         return error;
     node_wake(node);

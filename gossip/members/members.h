@@ -29,6 +29,9 @@ const struct certificate *members_certificate(const struct gossip_node *node, co
 bool members_issuer(const struct gossip_node *node, const uint8_t *key, uint32_t right,
                     struct certificate *ret_issuer);
 
+/* Whether some certificate gives key the whole right to evict. */
+bool members_may_evict(const struct gossip_node *node, const uint8_t *key);
+
 /* Adds a verified certificate to the records, and makes its key a peer unless it is our own.
  * NOMEM. */
 int members_add(struct gossip_node *node, const struct certificate *certificate);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "gossip/base/hex.h"
+#include "gossip/members/revocations.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 
@@ -77,6 +78,29 @@ int renewals_load_record(struct gossip_node *node, const struct gossip_signed_re
     return records_add(&node->records, node->crypto, renewal.bytes, RENEWAL_SIZE, &added);
 }
 
+void renewals_loaded(struct gossip_node *node)
+{
+    struct keyring_entry *entry = keyring_find(&node->keyring, &node->identity->renewal);
+
+    if (entry != NULL && entry->renewal.generation > 0)
+        entry->is_withheld = !entry->is_saved;
+}
+
+int renewals_release(struct gossip_node *node, uint32_t generation)
+{
+    bool has_any = false;
+
+    for (size_t i = 1; i < node->keyring.count && !node->read_only; i++) {
+        struct keyring_entry *entry = node->keyring.items[i];
+
+        if (!entry->is_withheld || entry->renewal.generation > generation)
+            continue;
+        entry->is_withheld = entry->is_saved = false;
+        has_any = true;
+    }
+    return has_any ? renewals_save(node) : GOSSIP_OK;
+}
+
 static int save_entry(struct gossip_node *node, struct keyring_entry *entry)
 {
     struct gossip_record record = {.kind = GOSSIP_RECORD_META};
@@ -91,7 +115,8 @@ static int save_entry(struct gossip_node *node, struct keyring_entry *entry)
     memcpy(bytes + RENEWAL_SIZE, entry->secret, GOSSIP_CLUSTER_SECRET_SIZE);
     record.as.meta.name = name;
     record.as.meta.bytes = bytes;
-    record.as.meta.size = entry->has_secret ? WITH_SECRET_SIZE : RENEWAL_SIZE;
+    record.as.meta.size =
+        entry->has_secret && !entry->is_withheld ? WITH_SECRET_SIZE : RENEWAL_SIZE;
     entry->is_saved = true;
     return batch_save(&node->batch, &record);
 }
@@ -119,7 +144,8 @@ static int enter_set(struct gossip_node *node, const struct renewal *renewal)
     if (error < 0)
         return error;
     records_hash(&node->records, node->crypto, node->set);
-    return node_save_record(node, record);
+    error = revocations_judge(node, record);
+    return error < 0 ? error : node_save_record(node, record);
 }
 
 int renewals_save(struct gossip_node *node)
@@ -156,6 +182,8 @@ enum gossip_verdict renewals_take(struct gossip_node *node, const struct renewal
     error = add(node, renewal, secret, &entry);
     if (error == GOSSIP_ERR_LIMIT)
         return GOSSIP_DATAGRAM_REFUSED;
+    if (error >= 0 && secret != NULL)
+        entry->is_withheld = true;
     if (error >= 0)
         error = renewals_save(node);
     if (error >= 0 && renewal->generation > known)
@@ -207,7 +235,8 @@ uint32_t renewals_wanted(const struct gossip_node *node)
         if (!is_in_set(node, entry))
             return complete + (complete < entry->renewal.generation - 1);
         complete = entry->renewal.generation;
-        if (complete == current && !entry->has_secret)
+        /* A peer that tells a secret again has the records that go with it. */
+        if (complete == current && (!entry->has_secret || entry->is_withheld))
             return current;
     }
     return node->missed_generation > current ? current + 1 : node->missed_generation;

@@ -13,11 +13,18 @@ int renewals_start(struct gossip_node *node);
 int renewals_load_meta(struct gossip_node *node, const struct gossip_meta_record *meta);
 int renewals_load_record(struct gossip_node *node, const struct gossip_signed_record *record);
 
+/* After the load: withholds the identity's secret if the store does not have it. */
+void renewals_loaded(struct gossip_node *node);
+
+/* A new secret is neither saved nor handed on until the node has the evictions that came before it
+ * (records_first.h). This ends that, up to a generation. NOMEM. */
+int renewals_release(struct gossip_node *node, uint32_t generation);
+
 /* Saves what is new in the keyring. At a start, that is what the identity has brought. NOMEM. */
 int renewals_save(struct gossip_node *node);
 
-/* Judges a renewal and takes it in. secret may be NULL. NO_ROOM: its signer is not known yet, or
- * the node is read-only. */
+/* Judges a renewal and takes it in. secret may be NULL; a new one is withheld. NO_ROOM: its signer
+ * is not known yet, or the node is read-only. */
 enum gossip_verdict renewals_take(struct gossip_node *node, const struct renewal *renewal,
                                   const uint8_t *secret, int *ret_error);
 

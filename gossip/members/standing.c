@@ -18,6 +18,18 @@ static bool voids(const struct eviction *eviction, const uint8_t *issuer, const 
            !eviction_names(eviction, id);
 }
 
+/* Whether a record puts key out. The small right removes only members that expire. */
+static bool excludes(const struct gossip_node *node, const struct eviction *eviction,
+                     const uint8_t *key)
+{
+    const struct certificate *known = members_certificate(node, key);
+
+    return eviction_excludes(eviction, node->identity->cluster, key) &&
+           (!eviction->has_issuer || members_may_evict(node, eviction->issuer) ||
+            memcmp(eviction->key, key, GOSSIP_KEY_SIZE) == 0 ||
+            (known != NULL && rights_expiry_ms(known->rights) != 0));
+}
+
 /* Finds an eviction of key that does not name the certificate spared. spared is NULL: any eviction
  * or removal of key. */
 static const struct signed_record *find_eviction(const struct gossip_node *node, const uint8_t *key,
@@ -30,8 +42,7 @@ static const struct signed_record *find_eviction(const struct gossip_node *node,
 
         if (eviction_may_name(record->bytes, record->size, key) &&
             eviction_read(node->crypto, &arena, record->bytes, record->size, &eviction) &&
-            (spared == NULL ? eviction_excludes(&eviction, node->identity->cluster, key)
-                            : voids(&eviction, key, spared)))
+            (spared == NULL ? excludes(node, &eviction, key) : voids(&eviction, key, spared)))
             return record;
     }
     return NULL;

@@ -25,7 +25,7 @@ int standing_review(struct gossip_node *node, uint32_t peer);
 /* Reviews all peers that an eviction can concern, and this node itself. NOMEM. */
 int standing_evicted(struct gossip_node *node, const struct eviction *eviction);
 
-/* Reviews all peers and this node itself at a start. NOMEM. */
+/* Reviews all peers and this node itself, as at a start. NOMEM. */
 int standing_start(struct gossip_node *node);
 
 #endif

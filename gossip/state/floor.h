@@ -88,6 +88,7 @@ struct holdings {
     uint64_t revision;   /* Changes when it may have got values without their events. */
     uint64_t cuts;       /* A sum over the cuts that it knows. */
     size_t records;      /* We had so many records when it last showed the same ones. */
+    size_t revocations;  /* So many of these were evictions, removals and renewals. */
     uint32_t version;    /* As in struct gossip_member. */
     unsigned unanswered; /* Requests for a receipt. */
     bool seems_old;      /* Its version knows no receipts. */

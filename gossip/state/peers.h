@@ -72,6 +72,7 @@ struct pull {
     bool again;       /* We needed more while this pull was open. */
     bool is_kept;     /* That was records: the next pull is kept for them. */
     bool has_refused; /* A part of the answer was not taken. */
+    size_t records;   /* How many records we had when we asked for some; 0: we asked for none. */
     unsigned fails;   /* Pulls in a row that have brought nothing. */
     uint64_t dropped; /* stats.dropped when the last window of the answer began. */
     uint64_t begun_ms;
@@ -96,6 +97,15 @@ struct goal {
     } * events;
     size_t count;
     size_t capacity;
+};
+
+/* How far we are with fetching a peer's records: records_first.h. */
+struct records_first {
+    unsigned sweeps;     /* Through its records, without a need, until we are done; 0: we are. */
+    unsigned fruitless;  /* Answers in a row that brought no record. */
+    size_t hurried;      /* Exchanges out of turn since a record came. */
+    uint32_t generation; /* Of the secret that it has told; 0: none. */
+    uint64_t after;      /* The counter of that box. */
 };
 
 /* The signed hello or welcome of a peer's latest boot. If the peer forgets that boot, we can show
@@ -244,6 +254,7 @@ struct peer {
     struct spread_peer spread; /* Which events to pass on to it. */
     struct peer_budget budget;
     struct holdings holdings;
+    struct records_first records_first;
     struct goal goal;
     struct absence absence;
     struct reported reported;
@@ -251,6 +262,8 @@ struct peer {
     uint64_t audit_ms;    /* Do not compare values with it before then. */
     uint64_t renewals_ms; /* Do not ask it for renewals before then. */
     bool has_left;
+    uint64_t left_ms; /* When we learnt that; 0: before this start. */
+    bool may_evict;   /* Some certificate gives it the whole right. */
 };
 
 /* An address that we say hello to. */

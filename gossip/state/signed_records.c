@@ -86,6 +86,7 @@ int records_add(struct records *records, const struct gossip_crypto *crypto, con
         return GOSSIP_ERR_NOMEM;
     record_id(crypto, bytes, size, record->id);
     record->type = bytes[0];
+    record->is_fresh = record->is_alarm = false;
     record->size = size;
     memcpy(record->bytes, bytes, size);
 

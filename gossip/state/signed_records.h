@@ -9,7 +9,9 @@
 
 struct signed_record {
     uint8_t id[GOSSIP_HASH_SIZE];
-    uint8_t type; /* enum gossip_signed_type */
+    uint8_t type;  /* enum gossip_signed_type */
+    bool is_fresh; /* These two are for records in the set: revocations.h. */
+    bool is_alarm;
     size_t size;
     uint8_t bytes[];
 };

@@ -112,6 +112,12 @@ struct gossip_node {
     struct keyring keyring;
     uint32_t missed_generation; /* A record could not be verified with our keys of it; 0: none. */
     struct records records;
+    struct {
+        bool has_fresh;
+        size_t complete; /* So many all members had, as the store says. */
+        size_t alarms;
+    } revocations;
+    bool may_evict;                  /* As in struct peer. */
     bool has_evictions;              /* Whether records holds any. */
     bool has_untold;                 /* An evicted peer must still be told of it. */
     const struct signed_record *end; /* The eviction that excludes us, or NULL. */

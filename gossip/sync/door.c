@@ -12,6 +12,7 @@
 #include "gossip/members/renewals.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
+#include "gossip/sync/records_first.h"
 
 enum { TOLD_SIZE = RENEWAL_SIZE + 1 + GOSSIP_CLUSTER_SECRET_SIZE };
 
@@ -44,9 +45,16 @@ const struct keyring_entry *door_newest(const struct gossip_node *node)
     return with_secret(&node->keyring, 0);
 }
 
+/* While we withhold a secret, members cannot get it from us. So the one before stays current. */
 bool door_is_current(const struct gossip_node *node, const struct keyring_entry *entry)
 {
-    return entry->renewal.generation == door_newest(node)->renewal.generation;
+    for (size_t i = node->keyring.count; i-- > 0;) {
+        const struct keyring_entry *newest = node->keyring.items[i];
+
+        if (newest->has_secret && !newest->is_withheld)
+            return entry->renewal.generation >= newest->renewal.generation;
+    }
+    return true;
 }
 
 /* A node that does not answer may know only an older secret, or that of a renewal that has raced
@@ -139,7 +147,9 @@ static enum gossip_verdict refuse(struct gossip_node *node, const struct certifi
         return GOSSIP_DATAGRAM_REFUSED;
     if (refused->count < STRANGERS_MAX)
         place = &refused->items[refused->count++];
-    *place = (struct stranger){.address = *address, .heard_ms = node->now_ms};
+    *place = (struct stranger){.address = *address,
+                               .heard_ms = node->now_ms,
+                               .expiry = certificate->rights & ~(uint32_t)RIGHTS_MASK};
     memcpy(place->key, certificate->key, GOSSIP_KEY_SIZE);
     memcpy(place->name, certificate->name, sizeof(place->name));
     memcpy(notice.name, certificate->name, sizeof(notice.name));
@@ -208,7 +218,7 @@ int door_update(struct gossip_node *node, uint32_t peer, const struct keyring_en
     uint8_t box_nonce[GOSSIP_BOX_NONCE_SIZE];
     uint8_t data[UPDATE_SIZE];
 
-    if (next == NULL || !node_pair(node, peer))
+    if (next == NULL || next->is_withheld || !node_pair(node, peer))
         return GOSSIP_OK;
     random_bytes(&node->random, box_nonce, sizeof(box_nonce));
     update_write(node->crypto, node->peers.items[peer]->pair_key,
@@ -275,7 +285,7 @@ int door_tell(struct gossip_node *node, uint32_t peer, uint32_t generation)
 
     for (size_t i = 1; i < node->keyring.count && message.size + TOLD_SIZE <= sizeof(bytes); i++) {
         const struct keyring_entry *entry = node->keyring.items[i];
-        bool tells_secret = entry->has_secret && takes_part(node, peer);
+        bool tells_secret = entry->has_secret && takes_part(node, peer) && !entry->is_withheld;
 
         if (entry->renewal.generation < generation)
             continue;
@@ -301,7 +311,8 @@ enum gossip_verdict door_answer(struct gossip_node *node, uint32_t peer, struct 
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
-enum gossip_verdict door_receive(struct gossip_node *node, struct reader message, int *ret_error)
+enum gossip_verdict door_receive(struct gossip_node *node, uint32_t peer, struct reader message,
+                                 int *ret_error)
 {
     enum gossip_verdict verdict = GOSSIP_DATAGRAM_DUPLICATE;
 
@@ -310,6 +321,7 @@ enum gossip_verdict door_receive(struct gossip_node *node, struct reader message
         uint64_t has_secret = read_fixed(&message, 1);
         const uint8_t *secret =
             has_secret ? read_bytes(&message, GOSSIP_CLUSTER_SECRET_SIZE) : NULL;
+        const struct keyring_entry *entry;
         enum gossip_verdict taken;
         struct renewal renewal;
 
@@ -319,6 +331,9 @@ enum gossip_verdict door_receive(struct gossip_node *node, struct reader message
         taken = renewals_take(node, &renewal, secret, ret_error);
         if (*ret_error < 0 || taken == GOSSIP_DATAGRAM_FORGED)
             return taken;
+        entry = keyring_find(&node->keyring, &renewal);
+        if (secret != NULL && entry != NULL && entry->is_withheld)
+            records_first_note_secret(node, node->peers.items[peer], renewal.generation);
         if (taken != GOSSIP_DATAGRAM_DUPLICATE)
             verdict = taken;
     } while (message.offset < message.size);

@@ -55,6 +55,7 @@ int door_tell(struct gossip_node *node, uint32_t peer, uint32_t generation);
 /* Read MESSAGE_RENEWALS_ASK and MESSAGE_RENEWALS. */
 enum gossip_verdict door_answer(struct gossip_node *node, uint32_t peer, struct reader message,
                                 int *ret_error);
-enum gossip_verdict door_receive(struct gossip_node *node, struct reader message, int *ret_error);
+enum gossip_verdict door_receive(struct gossip_node *node, uint32_t peer, struct reader message,
+                                 int *ret_error);
 
 #endif

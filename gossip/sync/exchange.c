@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "gossip/members/holdings.h"
+#include "gossip/members/revocations.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
@@ -19,6 +20,7 @@
 #include "gossip/sync/greet.h"
 #include "gossip/sync/pull.h"
 #include "gossip/sync/receipts.h"
+#include "gossip/sync/records_first.h"
 #include "gossip/sync/walk.h"
 
 enum {
@@ -172,10 +174,11 @@ static int compare(struct gossip_node *node, uint32_t peer, const struct wire_di
     return result;
 }
 
-/* Whether more exchanges with peer would change nothing. */
+/* Whether more exchanges with peer would change nothing. One that has left gets no new events. */
 static bool is_settled(const struct gossip_node *node, const struct peer *peer)
 {
-    return peer->in_step || gap_state(node, peer) == GOSSIP_GAP_FORKED;
+    return (peer->in_step && !revocations_lacks(node, peer)) || peer->has_left ||
+           gap_state(node, peer) == GOSSIP_GAP_FORKED;
 }
 
 static int note_step(struct gossip_node *node, struct peer *peer, const struct digest_roots *own,
@@ -183,8 +186,14 @@ static int note_step(struct gossip_node *node, struct peer *peer, const struct d
 {
     bool in_step = memcmp(own->root, digest->root, sizeof(own->root)) == 0;
 
-    if (memcmp(own->records_root, digest->records_root, sizeof(own->records_root)) == 0)
-        peer->holdings.records = node->records.count;
+    if (memcmp(own->records_root, digest->records_root, sizeof(own->records_root)) == 0) {
+        int error = revocations_note_same(node, peer);
+
+        if (error >= 0)
+            error = records_first_note_same(node, peer);
+        if (error < 0)
+            return error;
+    }
     peer->in_step = in_step;
     peer->in_step_ms = node->now_ms;
     peer->check_ms = 0; /* If the peer lacks events, they are on their way. */
@@ -358,6 +367,8 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
         peer->answers++;
         roots(node, digest->exchange, &own);
         *ret_error = note_step(node, peer, &own, digest);
+        if (*ret_error < 0)
+            return GOSSIP_DATAGRAM_NO_ROOM;
         if (peer->in_step) {
             peer->shown = SHOWN_ALL;
             reissue_knows_all(node, number, &(struct digest_path){.depth = 0});
@@ -386,6 +397,8 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
         peer->shown = comparison.need_count == 0 ? SHOWN_ALL : SHOWN_OWN;
     if (result > 0 && digest->step == STEP_ANSWER)
         result = close_exchange(node, number, digest, &comparison);
+    if (result >= 0 && digest->step == STEP_ANSWER)
+        result = records_first_note_list(node, peer, &digest->records, comparison.record_count);
     if (digest->records.present)
         want_later_records(node, peer, &digest->records, &comparison);
     if (result >= 0)

@@ -33,6 +33,8 @@ struct gap {
     struct take *take; /* NULL: none is being taken. */
     uint64_t end_ms;   /* When its last page must be here. */
     struct fetch fetch;
+    bool is_allowed;  /* Some author has shown that we may take this floor. */
+    bool has_skipped; /* Pages came before that, and were not kept. */
     bool has_version;
     uint8_t version[PAGE_VERSION_SIZE];
     struct roster roster; /* Empty unless the giver packs its items. */
@@ -248,6 +250,14 @@ static int settle(struct gossip_node *node, int error)
                : error;
 }
 
+static void fetch_authors(struct gossip_node *node, struct gap *gap)
+{
+    struct query query = {.kind = QUERY_AUTHORS,
+                          .is_packed = node->peers.items[gap->fetch.peer]->acks};
+
+    fetch_page(node, &gap->fetch, &query, 0);
+}
+
 static int begin(struct gossip_node *node)
 {
     struct gap *gap = node->gap;
@@ -270,23 +280,43 @@ static int begin(struct gossip_node *node)
     }
     if (chosen == NULL || node->read_only || node->floor.room_ms > node->now_ms)
         return GOSSIP_OK;
-    gap->has_version = false;
+    gap->has_version = gap->is_allowed = gap->has_skipped = false;
     gap->end_ms = node->now_ms + TAKE_MS + chosen->holdings.overtime_ms;
     fetch_start(node, chosen->number, &gap->fetch);
-    fetch_page(node, &gap->fetch, &(struct query){.kind = QUERY_AUTHORS, .is_packed = chosen->acks},
-               0);
+    fetch_authors(node, gap);
     /* Its flags say how it gives the floor, and whether a limit has forced that. */
     return receipts_ask(node, chosen->number) < 0 ? GOSSIP_ERR_NOMEM : take_begin(&gap->take);
 }
 
-static int accept_floor(struct gossip_node *node, struct gap *gap)
+static int is_allowed(struct gossip_node *node, struct gap *gap)
 {
     const struct peer *peer = node->peers.items[gap->fetch.peer];
-    int result;
+
+    gap->take->is_forced = (peer->holdings.flags & RECEIPT_IS_FORCED) != 0;
+    return may_take(node, peer, gap->take);
+}
+
+/* Keeps no page of authors until one shows that we may take the floor. Returns 1 if we must then
+ * begin again with the first page. */
+static int screen_authors(struct gossip_node *node, struct gap *gap)
+{
+    int result = gap->is_allowed ? 0 : is_allowed(node, gap);
+
+    if (gap->is_allowed || result < 0)
+        return result;
+    gap->is_allowed = result > 0;
+    if (gap->is_allowed && !gap->has_skipped)
+        return 0;
+    take_forget_authors(gap->take);
+    gap->has_skipped = true;
+    return result;
+}
+
+static int accept_floor(struct gossip_node *node, struct gap *gap)
+{
+    int result = is_allowed(node, gap);
 
     gap->take->shares_commits = true;
-    gap->take->is_forced = (peer->holdings.flags & RECEIPT_IS_FORCED) != 0;
-    result = may_take(node, peer, gap->take);
     if (result <= 0)
         return result < 0 ? result : GOSSIP_ERR_PERMISSION;
     result = take_admit(node, gap->take, gap->fetch.peer);
@@ -369,7 +399,17 @@ static int read_page(struct gossip_node *node, struct gap *gap)
                                           : kind == QUERY_LINKS ? QUERY_BARE
                                                                 : 0))
         return GOSSIP_ERR_FORGED;
-    if (kind == QUERY_AUTHORS && next.kind == QUERY_KEPT)
+    result = kind == QUERY_AUTHORS ? fetch_charge_giver(node, &gap->fetch, size) : 0;
+    if (result > 0)
+        pause_ms = BUDGET_PAUSE_MS * (1 + size / PAGE_ENOUGH);
+    if (result >= 0)
+        result = kind == QUERY_AUTHORS ? screen_authors(node, gap) : 0;
+    if (result > 0) {
+        roster_clear(&gap->roster);
+        fetch_authors(node, gap);
+        return GOSSIP_OK;
+    }
+    if (result >= 0 && kind == QUERY_AUTHORS && next.kind == QUERY_KEPT)
         result = accept_floor(node, gap);
     if (result < 0)
         return result;

@@ -18,6 +18,7 @@
 #include "gossip/sync/addresses.h"
 #include "gossip/sync/door.h"
 #include "gossip/sync/flow.h"
+#include "gossip/sync/records_first.h"
 
 enum {
     /* How long we wait for a late welcome from an address that we only heard of. */
@@ -182,6 +183,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     node_hearing_changed(node);
     peer->in_step = false;
     peer->shown = SHOWN_NOTHING;
+    records_first_begin(peer);
     peer->advertise = node->advertised.port == 0 ? 0 : ADVERTISE_TIMES;
     reissue_met(node);
     error = save_address(node, peer);

@@ -190,21 +190,39 @@ enum gossip_verdict fetch_receive(struct gossip_node *node, struct fetch *fetch,
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
-int fetch_charge(struct gossip_node *node, const struct fetch *fetch, const struct page_item *item)
+static int charge(struct gossip_node *node, const struct budget_origin *origin,
+                  const uint8_t *author, uint64_t count, size_t size)
 {
-    struct budget_origin origin = {.source = fetch->peer};
-    struct excerpt excerpt;
-    bool is_excerpt = excerpt_read(item->bytes, item->size, &excerpt);
-    int takes;
+    int takes = budget_takes_events(node, origin, author, GOSSIP_COUNTER_MAX);
 
-    assert(is_excerpt);
-    origin.key = node->authors.items[authors_find(&node->authors, excerpt.author)]->stored.key;
-    origin.stamp_ms = frame_time_ms(&excerpt.frame);
-    takes = budget_takes_events(node, &origin, excerpt.author, GOSSIP_COUNTER_MAX);
     if (takes < 0)
         return takes;
-    budget_note_events(node, &origin, 1, excerpt.body_size);
+    budget_note_events(node, origin, count, size);
     return !takes;
+}
+
+int fetch_charge_giver(struct gossip_node *node, const struct fetch *fetch, size_t size)
+{
+    const struct certificate *giver = &node->peers.items[fetch->peer]->certificate;
+
+    return charge(node, &(struct budget_origin){giver->key, fetch->peer, node->wall_ms},
+                  giver->node, 0, size);
+}
+
+int fetch_charge(struct gossip_node *node, const struct fetch *fetch, const struct page_item *item)
+{
+    struct excerpt excerpt;
+    bool is_excerpt = excerpt_read(item->bytes, item->size, &excerpt);
+    uint32_t number;
+
+    assert(is_excerpt);
+    number = authors_find(&node->authors, excerpt.author);
+    if (number == NO_AUTHOR)
+        return fetch_charge_giver(node, fetch, item->size);
+    return charge(node,
+                  &(struct budget_origin){node->authors.items[number]->stored.key, fetch->peer,
+                                          frame_time_ms(&excerpt.frame)},
+                  excerpt.author, 1, excerpt.body_size);
 }
 
 /* ---- Answering. ---- */
@@ -281,6 +299,8 @@ enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct
     if (message.failed ||
         !query_read(message.data + message.offset, message.size - message.offset, &query))
         return GOSSIP_DATAGRAM_MALFORMED;
+    if (node->peers.items[peer]->has_left)
+        return GOSSIP_DATAGRAM_REFUSED;
     if (!serve_may_answer(node) || !serve_may_read(node, peer))
         return GOSSIP_DATAGRAM_LIMITED;
     if (node->pages == NULL)

@@ -54,6 +54,9 @@ uint64_t fetch_deadline(const struct fetch *fetch);
  */
 int fetch_charge(struct gossip_node *node, const struct fetch *fetch, const struct page_item *item);
 
+/* The same for so many bytes, on the budget of the peer that gives them. */
+int fetch_charge_giver(struct gossip_node *node, const struct fetch *fetch, size_t size);
+
 /* Answers a peer that asks for chunks. */
 enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct reader message,
                                  int *ret_error);

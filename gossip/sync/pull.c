@@ -12,6 +12,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
+#include "gossip/sync/records_first.h"
 
 enum {
     /* A pull ends after this many times our patience, whatever still comes. Only the end of a run
@@ -176,6 +177,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     struct peer *peer = node->peers.items[number];
     struct plan plan = {.room = WANTS_ROOM};
     uint8_t message[GOSSIP_PLAIN_MAX];
+    bool is_waiting;
     size_t size;
 
     if (node->read_only || peer->state != GOSSIP_PEER_ALIVE)
@@ -185,6 +187,11 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
         peer->pull.is_kept = peer->pull.is_kept || record_count > 0;
         return GOSSIP_OK;
     }
+    is_waiting = count > 0 && records_first_waits(peer);
+    if (is_waiting && record_count == 0)
+        records_first_hurry(node, peer);
+    if (is_waiting)
+        count = 0;
     peer->pull.is_kept = false;
     peer->pull.want_count = 0;
     if (record_count > NEEDED_RECORDS_MAX)
@@ -246,12 +253,15 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     peer->pull.more = false;
     peer->pull.brought = false;
     peer->pull.again = false;
+    peer->pull.records = record_count > 0 ? node->records.count : 0;
     peer->pull.has_refused = false;
     peer->pull.begun_ms = node->now_ms;
     peer->pull.deadline_ms = node->now_ms + pull_patience(peer);
     peer->pull.promise_ms = promise_end(node, peer);
     peer->pull.proven_ms = node->now_ms;
     peer_stir(&node->peers, peer);
+    if (is_waiting)
+        records_first_hurry(node, peer);
     node->stats.pulls++;
     return node_send(node, number, MESSAGE_PULL, message, size);
 }
@@ -307,6 +317,8 @@ static int window_whole(struct gossip_node *node, uint32_t number)
 
     end_pull(node, number);
     node->stats.pulls_whole++;
+    if (peer->pull.records != 0)
+        records_first_note_answer(peer, node->records.count > peer->pull.records);
     if (peer->pull.again)
         peer_want_exchange(peer);
     widen(peer);

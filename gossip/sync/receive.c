@@ -185,6 +185,7 @@ static int judge_stranger(struct gossip_node *node, const struct run *run, uint3
     struct budget_origin origin = {run->key, run->source, stamp_of(run)};
     struct chain chain = {0};
     uint8_t id[GOSSIP_ID_SIZE];
+    bool is_void;
     int takes;
 
     if (!run->has_introduction || members_certificate(node, run->key) == NULL) {
@@ -200,17 +201,21 @@ static int judge_stranger(struct gossip_node *node, const struct run *run, uint3
         *ret_outcome = RUN_EARLY;
         return GOSSIP_OK;
     }
-    if (cuts_of_key(node, run->key, run->epoch) == 1) {
-        /* An eviction cuts this author at its first event, so none of its events counts. We add the
-         * author all the same: otherwise this node would ask for its events again and again, and
-         * peers would send them before newer ones. */
-        *ret_outcome = RUN_TAKEN;
-        return cuts_add_author(node, run->key, run->epoch, ret_author);
-    }
+    is_void = cuts_of_key(node, run->key, run->epoch) == 1;
+    if (is_void)
+        origin.stamp_ms = node->wall_ms; /* Nobody has signed the stamp. */
     takes = budget_takes_author(node, &origin, id);
     if (takes <= 0) {
         *ret_outcome = RUN_ABOVE;
         return takes;
+    }
+    if (is_void) {
+        /* An eviction cuts this author at its first event, so none of its events counts. We add the
+         * author all the same: otherwise this node would ask for its events again and again, and
+         * peers would send them before newer ones. */
+        *ret_outcome = RUN_TAKEN;
+        budget_note_author(node, &origin);
+        return cuts_add_author(node, run->key, run->epoch, ret_author);
     }
     *ret_outcome = walk_stream(node, run, &owner, &chain, NULL);
     if (*ret_outcome != RUN_TAKEN)

@@ -6,6 +6,7 @@
 #include "gossip/base/least.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/revocations.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/receipts.h"
@@ -536,8 +537,8 @@ static int note_holdings(struct gossip_node *node, const struct question *questi
                           (told->flags & TAKES_FLOORS ? RECEIPT_TAKES_FLOORS : 0U);
     }
     if (told->flags & HAS_RECORDS)
-        holdings->records = question->records;
-    if (told->flags & HAS_EVENTS)
+        error = revocations_note_same(node, member);
+    if (error >= 0 && (told->flags & HAS_EVENTS))
         error = gossip_vclock_merge(&holdings->clock, &question->common);
     for (size_t i = 0; i < question->author_count && (told->flags & HAS_LACKS) && error >= 0; i++) {
         uint32_t author = question->authors[i];

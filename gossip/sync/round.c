@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "gossip/members/revocations.h"
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/liveness.h"
@@ -10,6 +11,8 @@ enum {
     /* When a node dies, the node that watches it notices after about this time, and all others some
      * seconds later. */
     WATCH_MS = 20000,
+    /* In each period, so many members are asked that may lack a revocation. */
+    CONFIRMED_AT_ONCE = 3,
 };
 
 /* Finds the peer that this node watches: the next alive one in the order of keys, and after the
@@ -129,6 +132,7 @@ static int begin_period(struct gossip_node *node)
         if (error < 0)
             return error;
     }
+    revocations_ask(node, CONFIRMED_AT_ONCE);
     return GOSSIP_OK;
 }
 

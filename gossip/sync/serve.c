@@ -11,7 +11,9 @@
 #include "gossip/base/arena.h"
 #include "gossip/base/array.h"
 #include "gossip/base/bytes.h"
+#include "gossip/base/least.h"
 #include "gossip/history/branch.h"
+#include "gossip/history/departure.h"
 #include "gossip/history/witness.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/members.h"
@@ -468,6 +470,26 @@ static void want_newest(const struct gossip_node *node, struct wire_pull *pull)
     }
 }
 
+/* A member that has left gets only its own events, and those that it had when it left. If its store
+ * was set back, it learns from them that it has left. */
+static int want_no_later(struct gossip_node *node, const struct peer *peer, struct wire_pull *pull)
+{
+    static const struct gossip_vclock nothing;
+    const struct gossip_vclock *had = &nothing;
+    uint32_t own = departure_find(node, peer->certificate.key);
+    int error = context_of(&node->contexts, own, node->authors.items[own]->stored.have, &had);
+
+    for (size_t i = 0; i < pull->want_count; i++) {
+        struct wire_want *want = &pull->wants[i];
+        uint32_t number = authors_find(&node->authors, want->author);
+
+        if (number != NO_AUTHOR && memcmp(node->authors.items[number]->stored.key,
+                                          peer->certificate.key, GOSSIP_KEY_SIZE) != 0)
+            want->last = least(want->last, gossip_vclock_get(had, number));
+    }
+    return error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_PRUNED ? GOSSIP_OK : error;
+}
+
 static int serve_window(struct gossip_node *node, const struct flow *flow, struct wire_pull *pull)
 {
     struct window window = {.node = node};
@@ -478,7 +500,9 @@ static int serve_window(struct gossip_node *node, const struct flow *flow, struc
             flow->congestion.window > FLOW_READ ? (uint32_t)flow->congestion.window : FLOW_READ;
     if (flow->is_behind && node->self != NO_AUTHOR)
         want_newest(node, pull);
-    error = answer_pull(node, flow->peer->number, pull, &window);
+    error = flow->peer->has_left ? want_no_later(node, flow->peer, pull) : GOSSIP_OK;
+    if (error >= 0)
+        error = answer_pull(node, flow->peer->number, pull, &window);
     serve_note_read(node, flow->peer->number, window.read_bytes);
     window_clear(&window);
     return error;

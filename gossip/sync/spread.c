@@ -300,7 +300,7 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
         bool is_passed_on = peer->state == GOSSIP_PEER_ALIVE && !is_own &&
                             parts[i] == RELAY_NOTHING && passes_on(node, author, peer);
 
-        if (parts[i] == RELAY_NOTHING && !is_passed_on)
+        if ((parts[i] == RELAY_NOTHING && !is_passed_on) || peer->has_left)
             continue;
         if (is_passed_on || parts[i] == RELAY_FOR_GROUP || is_remote(node, peer))
             round_check(node, peer);

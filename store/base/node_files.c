@@ -49,10 +49,49 @@ static int refused(struct complaint *complaint, const char *what, const char *pa
     return complaint_set(complaint, error, "%s %s: %s; %s", what, path, strerror(number), next);
 }
 
+/* Root can read every file. So a user's link must not lead it to a file of somebody else. */
+static int check_link(int at, const char *name, const char *path, const struct stat *target,
+                      struct complaint *complaint)
+{
+    struct stat link;
+
+    if (geteuid() != 0 || fstatat(at, name, &link, AT_SYMLINK_NOFOLLOW) < 0 || link.st_uid == 0 ||
+        link.st_uid == target->st_uid)
+        return GOSSIP_OK;
+    return complaint_set(
+        complaint, GOSSIP_ERR_PERMISSION,
+        "%s is a link of user %u to a file of user %u, which root does not follow; "
+        "remove the link, or run this as user %u",
+        path, (unsigned)link.st_uid, (unsigned)target->st_uid, (unsigned)link.st_uid);
+}
+
+static int check_links(int directory, const char *path, struct complaint *complaint)
+{
+    static const char *const names[] = {
+        DIRECTORY_KEY,   DIRECTORY_CLUSTER, DIRECTORY_CLUSTER ".next", DIRECTORY_STORE,
+        DIRECTORY_CLOCK, DIRECTORY_SOCKET,  DIRECTORY_INVITATIONS,     DIRECTORY_INVITER};
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && error >= 0 && geteuid() == 0; i++) {
+        char file[FILE_PATH_SIZE];
+        struct stat target;
+
+        snprintf(file, sizeof(file), "%s/%s", path, names[i]);
+        if (fstatat(directory, names[i], &target, 0) == 0)
+            error = check_link(directory, names[i], file, &target, complaint);
+    }
+    return error;
+}
+
 int node_files_open(const char *path, const char *next, struct complaint *complaint)
 {
     int directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int error = directory < 0 ? GOSSIP_OK : check_links(directory, path, complaint);
 
+    if (error < 0) {
+        close(directory);
+        return error;
+    }
     if (directory >= 0)
         return directory;
     if (errno != ENOENT)
@@ -171,6 +210,7 @@ static int read_open_secret(int file, const char *path, struct complaint *compla
 static int read_secret(int at, const char *name, const char *path, struct complaint *complaint,
                        struct secret *secret)
 {
+    struct stat status;
     int file;
     int error;
 
@@ -179,7 +219,10 @@ static int read_secret(int at, const char *name, const char *path, struct compla
     file = openat(at, name, O_RDONLY | (secret->is_given ? 0 : O_NONBLOCK) | O_CLOEXEC | O_NOCTTY);
     if (file < 0)
         return refused(complaint, "cannot read", path, "check that it is there, and whose it is");
-    error = read_open_secret(file, path, complaint, secret);
+    /* The link may be newer than our look at the directory. */
+    error = fstat(file, &status) == 0 ? check_link(at, name, path, &status, complaint) : GOSSIP_OK;
+    if (error >= 0)
+        error = read_open_secret(file, path, complaint, secret);
     close(file);
     return error;
 }

@@ -17,9 +17,12 @@
 #define DIRECTORY_CLUSTER "cluster.key" /* Only where a new cluster was made. */
 /* Is there during a join or a renewal. It may have the seed of a key that an inviter has admitted.
  */
-#define DIRECTORY_NEXT_KEY "node.key.next"
-#define DIRECTORY_STORE    "store.db"
-#define DIRECTORY_CLOCK    "clock.json" /* The store of an observer. */
+#define DIRECTORY_NEXT_KEY    "node.key.next"
+#define DIRECTORY_STORE       "store.db"
+#define DIRECTORY_CLOCK       "clock.json" /* The store of an observer. */
+#define DIRECTORY_SOCKET      "api.sock"
+#define DIRECTORY_INVITATIONS "invitations" /* Those that the node has given out. */
+#define DIRECTORY_INVITER     "inviter"     /* The address at which the node was admitted. */
 
 /* What is wrong, where, and what to do next. It has room to name the longest path twice. */
 struct complaint {

@@ -131,7 +131,7 @@ static bool is_at_home(const char *path)
 static bool is_elsewhere(const char *path, const char *refused)
 {
     static const char *const names[] = {DIRECTORY_KEY, DIRECTORY_CLUSTER, DIRECTORY_STORE,
-                                        DIRECTORY_CLOCK, "api.sock"};
+                                        DIRECTORY_CLOCK, DIRECTORY_SOCKET};
     const char *rest = path + strlen(refused);
 
     if (*rest == '\0' || is_at_home(refused))

@@ -133,11 +133,18 @@ void meeting_hello(struct meeting *meeting, uint8_t ret_token[GOSSIP_TOKEN_SIZE]
 void meeting_prove(struct meeting *meeting, const uint8_t token[GOSSIP_TOKEN_SIZE])
 {
     static const uint8_t zeros[16];
-    struct wire_digest digest = {
-        .exchange = zeros, .step = 1, .root = zeros, .records_root = zeros, .token = token};
+    struct digest_roots roots;
+    struct wire_digest digest = {.exchange = zeros,
+                                 .step = 1,
+                                 .root = zeros,
+                                 .records_root = roots.records_root,
+                                 .token = token};
     uint8_t message[GOSSIP_PLAIN_MAX];
-    size_t size = wire_encode_digest(&digest, message, sizeof(message));
+    size_t size;
 
+    digest_roots(gossip_crypto_sodium(), zeros, (uint8_t[GOSSIP_HASH_SIZE]){0}, meeting->node->set,
+                 &roots);
+    size = wire_encode_digest(&digest, message, sizeof(message));
     assert_int_equal(meeting_tell(meeting, MESSAGE_DIGEST, message, size),
                      GOSSIP_DATAGRAM_ACCEPTED);
 }

@@ -112,7 +112,7 @@ class FinalityTest(RetentionFixture):
         b.end()
         self.init("late", cluster=self.path("a/cluster.key"))
         wait_until(lambda: self.one("a", "status")["peers"]["alive"] == 0, "b is missed")
-        self.assert_warned(self.call("a", "renew", "cluster", "--force"), "b: no answer")
+        self.assert_warned(self.call("a", "renew", "cluster", "--force"), "b has not confirmed")
         self.up("late", join=a)
         key = self.one("late", "key")["key"]
         self.assertRegex(a.wait_line("event=stranger"), "node=late .*renew.* key=" + key[:16])

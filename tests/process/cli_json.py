@@ -40,12 +40,12 @@ RUNNING = [
     ("log", "--limit 2", [EVENT.replace("data", "key data"), EVENT.replace("data", "key deleted data")]),
     ("publish", "x", ["dot"]),
     ("peers", "", ["name key address state standing in_step heard_ms exchanges answered author "
-                   "lacks lacks_since version progress"]),
+                   "lacks lacks_since version progress lacks_revocation"]),
     ("members", "", ["name key state self absent"] * 2),
     ("wait", "received n1:1", ["dot received_by indirect"]),
     ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor"]),
     ("status", "", ["node version cluster key author author_id epoch address boot clock read_only start "
-                    "standing epochs cuts held peers progress outruns_budget keys conflicts "
+                    "standing epochs cuts held peers progress outruns_budget alarms keys conflicts "
                     "strangers restorable datagrams counters budgets disk floor pruning renewals "
                     "transport joins"]),
     ("top", "", ["node version started_ms time_ms summary problems kept rates members authors next sample events"]),
@@ -54,9 +54,11 @@ RUNNING = [
     ("backup", "COPY", ["backup done"]),
     ("invite", "", ["invitation address " + INVITATION]),
     ("invite", "--list", [INVITATION]),
-    ("renew", "cluster", ["renewals cluster_key"]),
-    ("remove", "n2", ["removed too_old repeated"]),
-    ("evict", "n2", ["evicted key from admitted unheard repeated"]),
+    ("renew", "cluster", ["renewals cluster_key lacking"]),
+    ("remove", "n2", ["removed too_old repeated lacking"]),
+    ("wait", "revocations", ["confirmed_by"]),
+    ("dismiss", "", ["dismissed everywhere"]),
+    ("evict", "n2", ["evicted key from admitted unheard repeated lacking"]),
     ("stop", "", ["stopping"]),
 ]
 STOPPED = [

@@ -18,6 +18,7 @@ scripts = {
   'cli_metrics': {'args': [gossip_command, tree / 'docs/reference/metrics.md']},
   'cli_recover': {'timeout': 600},
   'cli_renew': {},
+  'cli_revocations': {},
   'cli_retention': {'timeout': 600},
   'cli_service': {},
   'cli_tables': {},

@@ -66,7 +66,8 @@ class StoredFixture(CommandFixture):
     def import_archive(self):
         other = self.init("n3", cluster=os.path.join(self.node, "cluster.key"))
         result = gossip("import", "--dir", other, "--json", os.path.join(self.place, "archive"))
-        self.check(result, OK)
+        self.assertEqual(result.code, OK, result)
+        self.assertRegex(result.err, r"\A(gossip: import: taken: .*\n)*\Z")
         self.node = other
 
 

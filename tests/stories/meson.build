@@ -25,6 +25,7 @@ programs = {
   'quiet': {'suites': ['long']},
   'relay': {'suites': ['long'], 'quick': false},
   'renewals': {'suites': ['long']},
+  'revocations': {'suites': ['long']},
   'scale': {'suites': ['long'], 'quick': false},
   'schedules': {'suites': ['long']},
   'service': {'joined': 'worlds', 'timeout': 600},

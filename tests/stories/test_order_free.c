@@ -167,11 +167,12 @@ static void join(struct listener *listener, struct teller *teller)
                                .boot_count = 1,
                                .boot_id = 1,
                                .nonce = teller->nonce};
+    struct digest_roots roots;
     struct wire_digest digest = {.exchange = teller->nonce,
                                  .step = 1,
                                  .token = teller->token,
                                  .root = root,
-                                 .records_root = root};
+                                 .records_root = roots.records_root};
     uint8_t data[GOSSIP_HELLO_SIZE];
     uint8_t message[GOSSIP_PLAIN_MAX];
     uint32_t number;
@@ -180,6 +181,8 @@ static void join(struct listener *listener, struct teller *teller)
     greeting_write(standin_crypto(), teller->identity, DATAGRAM_HELLO, &hello, NULL, data);
     hear(listener, teller, data, sizeof(data));
     take(listener);
+    digest_roots(standin_crypto(), teller->nonce, (uint8_t[GOSSIP_HASH_SIZE]){0},
+                 listener->node->set, &roots);
     send_box(listener, teller, MESSAGE_DIGEST, message,
              wire_encode_digest(&digest, message, sizeof(message) / 2));
     take(listener);

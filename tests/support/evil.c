@@ -7,6 +7,8 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/base/splitmix.h"
+#include "gossip/library/service.h"
+#include "gossip/sync/records_first.h"
 
 #define EVIL_REQUIRE(condition)                                                                    \
     do {                                                                                           \
@@ -241,11 +243,15 @@ void evil_send(struct evil *evil, unsigned node, enum message_kind kind, const u
 static void send_digest(struct evil *evil, unsigned node, struct wire_digest *digest)
 {
     uint8_t message[GOSSIP_PLAIN_MAX];
+    struct digest_roots roots;
     uint8_t root[16];
 
+    /* It claims the node's records, or the node would take none of its events. */
+    digest_roots(gossip_crypto_sodium(), digest->exchange, (uint8_t[GOSSIP_HASH_SIZE]){0},
+                 world_gossip(evil->world, node)->node->set, &roots);
     fill(root, sizeof(root));
     digest->root = root;
-    digest->records_root = root;
+    digest->records_root = roots.records_root;
     evil_send(evil, node, MESSAGE_DIGEST, message,
               wire_encode_digest(digest, message, sizeof(message) - 1 - GOSSIP_SIGNATURE_SIZE));
 }
@@ -419,6 +425,17 @@ void evil_publish(struct evil_author *author, const struct evil_entry *entries, 
     free(body);
 }
 
+/* A node that has called it silent takes its events only after a digest. */
+static void show_records(struct evil *evil, unsigned node)
+{
+    const struct peers *peers = &world_gossip(evil->world, node)->node->peers;
+    uint32_t number = peers_find_key(peers, evil->identity->key);
+
+    if (number != NO_PEER && (peers->items[number]->state == GOSSIP_PEER_SILENT ||
+                              records_first_waits(peers->items[number])))
+        evil_digest(evil, node, evil->nonce, 1, NULL, 0, NULL);
+}
+
 unsigned evil_push(struct evil *evil, unsigned node, const struct evil_author *author,
                    uint64_t first, uint64_t last, const struct evil_lies *lies)
 {
@@ -433,6 +450,7 @@ unsigned evil_push(struct evil *evil, unsigned node, const struct evil_author *a
 
     if (lies == NULL)
         lies = &none;
+    show_records(evil, node);
     for (uint64_t seq = first; seq <= last; seq++)
         writer.capacity += author->events[seq - 1].size + VARINT_MAX_SIZE;
     writer.data = malloc(writer.capacity);

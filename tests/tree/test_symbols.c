@@ -80,6 +80,8 @@ static const struct symbol {
     SYMBOL(gossip_admit),
     SYMBOL(gossip_notice_text),
     SYMBOL(gossip_remove),
+    SYMBOL(gossip_alarm_get),
+    SYMBOL(gossip_alarms_dismiss),
     SYMBOL(gossip_saver_close),
     SYMBOL(gossip_saver_open),
     SYMBOL(gossip_stranger_get),

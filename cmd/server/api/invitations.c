@@ -119,9 +119,14 @@ static void answer_list(const struct invitation *invitations, size_t count, bool
 void api_handle_invitations(struct api *api, const struct view *view,
                             const struct api_request *request, struct api_response *response)
 {
-    const struct invite_book *book = book_of(api, response);
+    struct invite_book *book = book_of(api, response);
 
     (void)view;
+    if (book && !book_catch_up(book))
+        text_print(&response->notice,
+                   "an invitation was taken back, but that is not saved: %s; the node tries again, "
+                   "and a restart before then opens the invitation again",
+                   strerror(errno));
     if (book)
         answer_list(book->items, book->count, request->plain, response);
 }
@@ -196,7 +201,7 @@ static bool read_terms(const struct api_request *request, struct invitation *inv
         api_answer_error(response, 400, EXIT_USAGE, "the address does not fit", fault);
     else if (rights && !rights_read(rights, &invitation->rights))
         api_answer_error(response, 400, EXIT_USAGE, "the rights are not known",
-                         "write admit, evict or admit,evict");
+                         "write admit, evict, remove, admit,evict or admit,remove");
     invitation->rights |=
         GOSSIP_EXPIRE_AFTER((api_number(request, "expire_after_ms", 0) + 999) / 1000);
     invitation->uses = (uint32_t)api_number(request, "uses", 1);
@@ -266,7 +271,7 @@ void api_handle_invite(struct api *api, const struct view *view, const struct ap
         text_print(
             &response->notice,
             "%sthis node cannot remove members that have expired: some node needs the right to "
-            "evict, or cluster.key in its directory",
+            "remove (--rights remove)",
             response->notice.size > 0 ? "; " : "");
     answer_line(&line, &invitation, request->plain, response);
 }

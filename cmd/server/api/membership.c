@@ -1,4 +1,4 @@
-/* Evicting, removing and admitting members. */
+/* Evicting, removing and admitting members, and dismissing alarms. */
 #include "cmd/server/api/state.h"
 
 #include <inttypes.h>
@@ -8,7 +8,10 @@
 #include "cmd/answers/json.h"
 #include "cmd/answers/members.h"
 #include "cmd/answers/plain.h"
+#include "cmd/answers/revocations.h"
 #include "cmd/base/full_disk.h"
+#include "cmd/base/json_writer.h"
+#include "cmd/server/api/wait.h"
 #include "gossip/library/expiry.h"
 #include "gossip/library/service.h"
 
@@ -30,8 +33,11 @@ static void answer_refusal(struct api_response *response, int error)
                          "the cluster's key has been renewed since; nothing was changed",
                          "name the file that the last `gossip renew cluster` has written");
         break;
-    case GOSSIP_ERR_EVICTED:
     case GOSSIP_ERR_LEFT:
+        api_answer_error(response, 403, EXIT_PERMISSION,
+                         "this node has left the cluster; nothing was changed", "ask a member");
+        break;
+    case GOSSIP_ERR_EVICTED:
         api_answer_error(response, 403, EXIT_PERMISSION,
                          "this node is out of the cluster itself; nothing was changed",
                          "name the file with the cluster's key, or ask another node");
@@ -165,7 +171,6 @@ void api_handle_evict(struct api *api, const struct view *view, const struct api
     bool is_check = api_is_set(request, "check");
     int error;
 
-    (void)api;
     if (!read_victim(view, request, api_argument(request, "name"), key, response) ||
         !api_read_cluster(request, &cluster, response))
         return;
@@ -185,7 +190,7 @@ void api_handle_evict(struct api *api, const struct view *view, const struct api
         plain_evicted(view, key, &response->body);
     else
         json_evicted(view, key, error == GOSSIP_ERR_EXISTS, &response->body);
-    api_answer(response, request->plain);
+    api_answer_revoked(api, view, request, response);
 }
 
 /* Reads names with commas between them. Returns false if it has answered with an error. */
@@ -215,10 +220,13 @@ static bool read_victims(const struct view *view, const struct api_request *requ
     return is_good;
 }
 
-static void remove_members(const struct view *view, const uint8_t *keys, size_t count,
-                           const struct gossip_cluster *cluster, bool plain,
-                           struct api_response *response)
+static void remove_members(struct api *api, const struct view *view,
+                           const struct api_request *request, const struct text *victims,
+                           const struct gossip_cluster *cluster, struct api_response *response)
 {
+    const uint8_t *keys = (const uint8_t *)victims->data;
+    size_t count = victims->size / GOSSIP_KEY_SIZE;
+    bool plain = request->plain;
     int error = count == 0 ? GOSSIP_OK : gossip_remove(view->gossip, keys, count, cluster);
 
     if (error >= 0)
@@ -235,7 +243,7 @@ static void remove_members(const struct view *view, const uint8_t *keys, size_t 
     if (!plain)
         json_removed(view, keys, count, error == GOSSIP_ERR_EXISTS, &response->body);
     notice_old(view, "removals, and keeps events for a removed member", response);
-    api_answer(response, plain);
+    api_answer_revoked(api, view, request, response);
 }
 
 /* Returns false if it has answered with an error. */
@@ -245,7 +253,7 @@ static bool find_silent(const struct view *view, const struct api_request *reque
 {
     bool force = api_is_set(request, "force");
     struct writer keys = {0};
-    int error = remove_check(view->gossip, gossip_identity_key(view->identity), cluster);
+    int error = remove_check(view->gossip, NULL, cluster);
 
     if (error >= 0)
         error = expiry_find_silent(view->gossip, api_number(request, "silent_for_ms", 0), &keys);
@@ -287,15 +295,13 @@ void api_handle_remove(struct api *api, const struct view *view, const struct ap
     struct gossip_cluster *cluster = NULL;
     struct text keys = {0};
 
-    (void)api;
     if (!is_by_time && !api_argument(request, "name"))
         api_answer_error(response, 400, EXIT_USAGE, "the argument name is missing",
                          "ask as /v1/remove?name=n2,n3 or /v1/remove?silent_for_ms=86400000");
     else if ((is_by_time || read_victims(view, request, &keys, response)) &&
              api_read_cluster(request, &cluster, response) &&
              (!is_by_time || find_silent(view, request, cluster, &keys, response)))
-        remove_members(view, (const uint8_t *)keys.data, keys.size / GOSSIP_KEY_SIZE, cluster,
-                       request->plain, response);
+        remove_members(api, view, request, &keys, cluster, response);
     gossip_cluster_destroy(cluster);
     text_clear(&keys);
 }
@@ -337,5 +343,48 @@ void api_handle_admit(struct api *api, const struct view *view, const struct api
                    members_name(view, stranger.key));
     else
         json_named("admitted", members_name(view, stranger.key), stranger.key, &response->body);
+    api_answer(response, request->plain);
+}
+
+void api_handle_dismiss(struct api *api, const struct view *view, const struct api_request *request,
+                        struct api_response *response)
+{
+    size_t count = revocations_count_alarms(view);
+    struct text *body = &response->body;
+    struct gossip_cluster *cluster;
+    struct gossip_signed record;
+    int is_told;
+    int error;
+
+    (void)api;
+    if (!api_read_cluster(request, &cluster, response))
+        return;
+    for (size_t i = 0; request->plain && gossip_alarm_get(view->gossip, i, &record) == GOSSIP_OK;
+         i++) {
+        revocations_describe(view, record.bytes, record.size, body);
+        text_add(body, "\n");
+    }
+    if (!request->plain) {
+        json_open(body, NULL);
+        revocations_put_alarms(view, "dismissed", body);
+    }
+    is_told = gossip_alarms_dismiss(view->gossip, cluster);
+    gossip_cluster_destroy(cluster);
+    error = is_told < 0 ? is_told : service_save(view->gossip);
+    if (error < 0) {
+        text_clear(body);
+        answer_refusal(response, error);
+        return;
+    }
+    if (!request->plain) {
+        json_put_flag(body, "everywhere", is_told > 0);
+        json_close(body);
+    } else if (count == 0) {
+        text_add(body, "this node has no alarm\n");
+    } else {
+        text_print(body, "%zu alarm%s dismissed %s\n", count, count == 1 ? " is" : "s are",
+                   is_told > 0 ? "at all members"
+                               : "at this node only: it has no right to evict, and no cluster key");
+    }
     api_answer(response, request->plain);
 }

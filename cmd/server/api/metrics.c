@@ -7,6 +7,7 @@
 #include <sys/statvfs.h>
 
 #include "cmd/answers/health.h"
+#include "cmd/answers/members.h"
 #include "cmd/client/directory.h"
 #include "cmd/server/api/exposition.h"
 #include "cmd/server/api/problems.h"
@@ -278,11 +279,13 @@ static void add_progress(const struct view *view, struct text *text)
 {
     enum gossip_progress own = health_of_self(view).progress;
     uint64_t counts[PROGRESSES] = {0};
+    uint64_t lacking = 0;
     struct gossip_health health;
 
     for (size_t i = 0; i < gossip_peer_count(view->gossip); i++) {
         if (health_of(view, i, &health))
             counts[health.progress]++;
+        lacking += members_lacks_revocation(view, i);
     }
     exposition_begin(text, "gossip_progress", EXPOSITION_GAUGE,
                      "1 for how this node stands to its peers.");
@@ -292,6 +295,8 @@ static void add_progress(const struct view *view, struct text *text)
                      "Other members, by how they stand to this node.");
     for (enum gossip_progress i = 0; i <= GOSSIP_PROGRESS_UNHEARD; i++)
         exposition_add(text, "gossip_members", LABEL("state", health_word(i)), counts[i]);
+    add_gauge(text, "gossip_members_lacking_revocation", lacking,
+              "Members that have not confirmed every eviction, removal and renewal.");
     add_gauge(text, "gossip_outruns_budget", health_is_outrunning(view),
               "1 while this node writes more than the budget lets its peers take.");
     add_lags(view, text);

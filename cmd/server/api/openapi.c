@@ -28,7 +28,7 @@ static const struct {
     {"Peer", "{name:string|null,key:string,address:string|null,state:string,standing:string,"
              "in_step:boolean,heard_ms:integer|null,exchanges:integer,answered:integer,"
              "author:string|null,lacks:integer|null,lacks_since:string|null,version:string|null,"
-             "progress:string|null}"},
+             "progress:string|null,lacks_revocation:boolean}"},
     {"Start", "{state:string,evidence:[string],asked:integer,answered:integer,left_ms:integer}"},
     {"Holder", "{name:string,key:string,why:string,lacks:integer|null,bytes:integer}"},
     {"Disk", "{files:integer,used:integer,free:integer,reserve:integer,limit:integer,prunes_at:"
@@ -41,6 +41,7 @@ static const struct {
      "standing:string,epochs:[{author:string,epoch:string,have:integer,open:boolean}],"
      "cuts:[{author:string,from:integer,by:string,contested:integer}],"
      "held:[{dot:string,waits_for:string}],peers:<integer>,progress:string,outruns_budget:boolean,"
+     "alarms:[string],"
      "keys:integer|null,conflicts:integer|null,"
      "strangers:[{name:string,key:string,address:string|null,heard_ms:integer}],"
      "restorable:boolean,datagrams:<integer>,counters:<integer>,budgets:<<integer>>,"

@@ -5,6 +5,7 @@
 #include "cmd/answers/health.h"
 #include "cmd/answers/json.h"
 #include "cmd/answers/plain.h"
+#include "cmd/answers/revocations.h"
 #include "cmd/base/full_disk.h"
 
 struct judged {
@@ -21,6 +22,7 @@ struct judged {
     struct gossip_health health;
     bool has_unheard; /* For longer than --unheard-after. */
     bool has_too_old;
+    size_t alarms;
     size_t left; /* Peers that have left. */
 };
 
@@ -52,6 +54,7 @@ static void judge(const struct view *view, struct judged *ret_judged)
     }
     for (size_t i = 0; view_join(view, i, &join); i++)
         judged.unanswered += join.trouble != NULL;
+    judged.alarms = revocations_count_alarms(view);
     judged.health = health_of_self(view);
     judged.ahead_ms = gossip_stamps_ahead_ms(view->gossip);
     judged.is_evicted = view_is_out(view, gossip_identity_key(view->identity));
@@ -134,6 +137,11 @@ static bool has_too_old(const struct judged *judged)
     return judged->has_too_old;
 }
 
+static bool has_alarm(const struct judged *judged)
+{
+    return judged->alarms > 0;
+}
+
 static const struct {
     const char *word;
     const char *sentence;
@@ -190,6 +198,11 @@ static const struct {
         {"too-old",
          "a member lacks pruned events, and its version cannot catch up; look at `gossip status`",
          has_too_old},
+    [PROBLEM_REVOKED_KEY] =
+        {"revoked-key",
+         "a key that is out or replaced has signed, in a partition or in a thief's hands; `gossip "
+         "status` says what it did, and `gossip dismiss` ends this",
+         has_alarm},
 };
 
 void problem_text(enum problem_kind kind, struct text *ret_text)

@@ -27,6 +27,7 @@ enum problem_kind {
     PROBLEM_STUCK,
     PROBLEM_UNHEARD,
     PROBLEM_TOO_OLD,
+    PROBLEM_REVOKED_KEY,
     PROBLEMS,
 };
 

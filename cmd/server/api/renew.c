@@ -6,6 +6,7 @@
 #include "cmd/answers/json.h"
 #include "cmd/answers/members.h"
 #include "cmd/base/full_disk.h"
+#include "cmd/server/api/wait.h"
 #include "gossip/library/renew.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
@@ -85,7 +86,6 @@ void api_handle_renew(struct api *api, const struct view *view, const struct api
     bool force = api_is_set(request, "force");
     int error = renew(view->gossip, request, force);
 
-    (void)api;
     if (error == GOSSIP_ERR_OLD || error == GOSSIP_ERR_NOT_FOUND) {
         gossip_members_ask(view->gossip);
         answer_members(view, error, force, response);
@@ -96,10 +96,9 @@ void api_handle_renew(struct api *api, const struct view *view, const struct api
             text_print(&response->body, "%" PRIu32 "\n", gossip_generation(view->gossip));
         else
             json_count("renewals", gossip_generation(view->gossip), &response->body);
-        if (!api_is_set(request, "check") &&
-            members_add_names(view, members_is_out_of_reach, NULL, &response->notice) > 0)
-            text_add(&response->notice,
-                     ": no answer, so the old key still admits there until the renewal arrives");
-        api_answer(response, request->plain);
+        if (api_is_set(request, "check"))
+            api_answer(response, request->plain);
+        else
+            api_answer_revoked(api, view, request, response);
     }
 }

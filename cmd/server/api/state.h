@@ -142,6 +142,7 @@ api_view_handler api_handle_problems;
 api_view_handler api_handle_evict;
 api_view_handler api_handle_remove;
 api_view_handler api_handle_admit;
+api_view_handler api_handle_dismiss;
 api_view_handler api_handle_take_floor;
 api_view_handler api_handle_invite;
 api_view_handler api_handle_invitations;

@@ -27,6 +27,8 @@ void api_wait_close(struct api_wait *wait)
         wait->condition->end(wait->api);
     wait->api->watchers--;
     token_clear(&wait->token);
+    text_clear(&wait->body);
+    text_clear(&wait->notice);
     free(wait);
 }
 
@@ -269,7 +271,7 @@ bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
         api_answer_failure(&response, error);
     } else {
         view.names = names;
-        if (done)
+        if (done || !wait->condition->explain)
             wait->condition->answer(&view, wait, &response);
         else
             answer_late(&view, wait, &response);
@@ -300,6 +302,10 @@ static bool read_condition(const struct view *view, const struct api_request *re
             return api_await_received(view, request, wait, response);
         if (strcmp(step, "left") == 0)
             return api_await_left(view, wait, response);
+        if (strcmp(step, "revocations") == 0) {
+            api_await_revocations(view, wait);
+            return true;
+        }
         wait->condition = strcmp(step, "caught-up") == 0 ? &caught_up : &step_reached;
         if (wait->condition == &caught_up || strcmp(step, "in-step") == 0) {
             /* A request that only looks cannot wait for an exchange. */
@@ -315,9 +321,10 @@ static bool read_condition(const struct view *view, const struct api_request *re
         return false;
     }
     if (step || (clock.size == 0 && !api_argument(request, "clock"))) {
-        api_answer_error(response, 400, EXIT_USAGE, "the request does not say what to wait for",
-                         "ask as /v1/wait?for=caught-up, /v1/wait?for=in-step, "
-                         "/v1/wait?for=received&dot=DOT or /v1/wait?clock=TOKEN");
+        api_answer_error(
+            response, 400, EXIT_USAGE, "the request does not say what to wait for",
+            "ask as /v1/wait?for=caught-up, /v1/wait?for=in-step, /v1/wait?for=revocations, "
+            "/v1/wait?for=received&dot=DOT or /v1/wait?clock=TOKEN");
         return false;
     }
     wait->condition = &clock_reached;

@@ -16,7 +16,7 @@ struct api_condition {
     bool (*is_met)(const struct view *view, const struct api_wait *wait);
     void (*answer)(const struct view *view, const struct api_wait *wait,
                    struct api_response *response);
-    /* Says what is missing when the time is over. */
+    /* Says what is missing when the time is over. NULL: it is answered then too. */
     void (*explain)(const struct view *view, const struct api_wait *wait, struct text *ret_text);
     const char *hint;             /* What to do then; NULL: look at the peers, and wait again. */
     void (*end)(struct api *api); /* Runs when the request ends, in whatever way; or NULL. */
@@ -30,6 +30,8 @@ struct api_wait {
     uint64_t by;           /* and how many of them. */
     bool is_direct;        /* A neighbour's report does not count. */
     uint64_t mark;         /* Of gossip_catch_up(); 0: any exchange counts. */
+    struct text body;      /* Of a request that has made its change, and then waits. */
+    struct text notice;
     bool plain;
 };
 
@@ -48,5 +50,13 @@ void api_wait_close(struct api_wait *wait);
 bool api_await_received(const struct view *view, const struct api_request *request,
                         struct api_wait *wait, struct api_response *response);
 bool api_await_left(const struct view *view, struct api_wait *wait, struct api_response *response);
+
+/* Sets the condition for=revocations. */
+void api_await_revocations(const struct view *view, struct api_wait *wait);
+
+/* Like api_answer(), after an eviction, a removal or a renewal. Gives the members a moment to get
+ * it, and then adds the names of those that have not. */
+void api_answer_revoked(struct api *api, const struct view *view, const struct api_request *request,
+                        struct api_response *response);
 
 #endif

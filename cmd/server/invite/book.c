@@ -12,17 +12,20 @@
 
 #define TITLE "gossip-invitations 1"
 
-enum { LINE_SIZE = 128, CLOCK_BEHIND_MS = 3600 * 1000 };
+enum { LINE_SIZE = 160, CLOCK_BEHIND_MS = 3600 * 1000 };
 
-/* A line has: secret, state, uses, used, rights, made_ms, until_ms. */
+/* A line has: secret, state, uses, used, rights, made_ms, until_ms, and perhaps guest. */
 static void write_line(const struct invitation *invitation, char ret_line[LINE_SIZE])
 {
     char secret[2 * INVITE_SECRET_SIZE + 1];
+    char guest[1 + 2 * GOSSIP_ID_SIZE + 1] = {invitation->has_guest ? ' ' : '\0'};
 
+    hex_write(invitation->guest, GOSSIP_ID_SIZE, guest + 1);
     hex_write(invitation->secret, INVITE_SECRET_SIZE, secret);
-    snprintf(ret_line, LINE_SIZE, "%s %s %" PRIu32 " %" PRIu32 " %" PRIu32 " %" PRIu64 " %" PRIu64,
-             secret, invite_outcome_name(invitation->state), invitation->uses, invitation->used,
-             invitation->rights, invitation->made_ms, invitation->until_ms);
+    snprintf(ret_line, LINE_SIZE,
+             "%s %s %" PRIu32 " %" PRIu32 " %" PRIu32 " %" PRIu64 " %" PRIu64 "%s", secret,
+             invite_outcome_name(invitation->state), invitation->uses, invitation->used,
+             invitation->rights, invitation->made_ms, invitation->until_ms, guest);
 }
 
 /* Accepts only what write_line() writes. */
@@ -47,6 +50,8 @@ static bool read_line(const char *text, size_t size, struct invitation *invitati
     invitation->rights = (uint32_t)strtoull(at, &at, 10);
     invitation->made_ms = strtoull(at, &at, 10);
     invitation->until_ms = strtoull(at, &at, 10);
+    invitation->has_guest =
+        strlen(at) == 1 + 2 * GOSSIP_ID_SIZE && hex_read(at + 1, GOSSIP_ID_SIZE, invitation->guest);
     write_line(invitation, again);
     return strlen(again) == size && memcmp(again, text, size) == 0 &&
            invitation->used + (invitation->state == INVITE_ADMITTED) <= invitation->uses &&
@@ -91,7 +96,7 @@ enum exit_code book_read(const struct directory *directory, struct invite_book *
     return code;
 }
 
-static bool save(const struct invite_book *book)
+static bool save(struct invite_book *book)
 {
     struct text text = {0};
     char line[LINE_SIZE];
@@ -106,6 +111,7 @@ static bool save(const struct invite_book *book)
     is_saved = !text.failed &&
                directory_replace(book->directory, DIRECTORY_INVITATIONS, text.data, text.size);
     text_clear(&text);
+    book->is_unsaved = book->is_unsaved && !is_saved;
     return is_saved;
 }
 
@@ -136,10 +142,13 @@ bool book_add(struct invite_book *book, const struct invitation *invitation)
     return false;
 }
 
-bool book_use(struct invite_book *book, struct invitation *invitation)
+bool book_use(struct invite_book *book, struct invitation *invitation,
+              const uint8_t key[GOSSIP_KEY_SIZE])
 {
     const struct invitation before = *invitation;
 
+    invitation->has_guest = true;
+    memcpy(invitation->guest, key, GOSSIP_ID_SIZE);
     if (++invitation->used == invitation->uses)
         invitation->state = INVITE_USED_UP;
     if (save(book))
@@ -152,7 +161,25 @@ bool book_revoke(struct invite_book *book, struct invitation *invitation)
 {
     if (invitation->state == INVITE_ADMITTED)
         invitation->state = INVITE_REVOKED;
+    invitation->has_guest = false;
+    book->is_unsaved = true;
     return save(book);
+}
+
+bool book_catch_up(struct invite_book *book)
+{
+    return !book->is_unsaved || save(book);
+}
+
+bool book_is_used_for(const struct invitation *invitation, const uint8_t key[GOSSIP_KEY_SIZE],
+                      uint64_t wall_ms)
+{
+    struct invitation open = {
+        .state = INVITE_ADMITTED, .made_ms = invitation->made_ms, .until_ms = invitation->until_ms};
+
+    return invitation->has_guest && invitation->state != INVITE_LATE &&
+           memcmp(invitation->guest, key, GOSSIP_ID_SIZE) == 0 &&
+           book_state(&open, wall_ms) == INVITE_ADMITTED;
 }
 
 bool book_expire(struct invite_book *book, uint64_t wall_ms)

@@ -21,6 +21,8 @@ struct invitation {
     uint32_t rights;
     uint64_t made_ms; /* By the wall clock. */
     uint64_t until_ms;
+    bool has_guest;
+    uint8_t guest[GOSSIP_ID_SIZE]; /* The beginning of the key that it was last used for. */
     bool has_given_key; /* It was made with a cluster's key that the node holds. Not saved. */
 };
 
@@ -29,6 +31,7 @@ struct invite_book {
     const struct directory *directory;
     struct invitation items[INVITATIONS_MAX]; /* The oldest first. */
     size_t count;
+    bool is_unsaved; /* The file still has an invitation that was taken back. */
 };
 
 /* Reads the directory's file, if there is one. directory is lent. Prints an error. */
@@ -41,8 +44,16 @@ struct invitation *book_find(struct invite_book *book, const uint8_t id[INVITE_I
 
 /* Adds a new invitation. ENOBUFS: all INVITATIONS_MAX are open. */
 bool book_add(struct invite_book *book, const struct invitation *invitation);
-bool book_use(struct invite_book *book, struct invitation *invitation);
+bool book_use(struct invite_book *book, struct invitation *invitation,
+              const uint8_t key[GOSSIP_KEY_SIZE]);
 bool book_revoke(struct invite_book *book, struct invitation *invitation);
+
+/* Tries again if the book is unsaved. */
+bool book_catch_up(struct invite_book *book);
+
+/* Whether the last use was counted for this key, and its time is not over. */
+bool book_is_used_for(const struct invitation *invitation, const uint8_t key[GOSSIP_KEY_SIZE],
+                      uint64_t wall_ms);
 
 /* Ends the invitations whose time is over, so that a clock that is set back cannot open them. */
 bool book_expire(struct invite_book *book, uint64_t wall_ms);

@@ -8,9 +8,10 @@
 #include "gossip/base/bucket.h"
 #include "gossip/library/renew.h"
 #include "gossip/library/service.h"
+#include "gossip/members/members.h"
 #include "gossip/membership.h"
 
-enum { WAITING_MAX = 16, REQUESTS_PER_SECOND = 50, LOOK_MS = 60000 };
+enum { WAITING_MAX = 16, REQUESTS_PER_SECOND = 50, LOOK_MS = 60000, SAVE_AGAIN_MS = 250 };
 
 struct waiting {
     struct gossip_address address;
@@ -27,6 +28,7 @@ struct inviter {
     size_t waiting_count;
     struct gossip_cluster *given; /* See inviter_prepare(). */
     uint64_t given_ms;            /* When an invitation last needed it. */
+    uint64_t save_ms;             /* Try to save the book again no sooner. */
 };
 
 static uint64_t wall_ms(void)
@@ -171,9 +173,8 @@ void inviter_lend_key(struct inviter *inviter, struct gossip *gossip)
 
 bool inviter_may_remove(struct inviter *inviter, const struct gossip *gossip)
 {
-    const uint8_t *key = gossip_identity_key(inviter->identity);
     struct gossip_cluster *cluster = read_cluster(inviter);
-    bool may = remove_check(gossip, key, NULL) >= 0 || remove_check(gossip, key, cluster) >= 0;
+    bool may = remove_check(gossip, NULL, NULL) >= 0 || remove_check(gossip, NULL, cluster) >= 0;
 
     gossip_cluster_destroy(cluster);
     return may;
@@ -263,13 +264,15 @@ static enum invite_outcome judge_old_key(const struct admission *admission)
                : INVITE_ADMITTED;
 }
 
-/* Counts the use first. A crash right after that wastes it, but never admits one node too many. */
+/* Counts the use first, so that a crash never admits one node too many. The same key can then
+ * finish its join. */
 static enum invite_outcome admit(struct inviter *inviter, struct admission *admission)
 {
     const struct invite_request *request = &admission->request;
     int error;
 
-    if (!book_use(&inviter->book, admission->invitation))
+    if (!book_is_used_for(admission->invitation, request->key, wall_ms()) &&
+        !book_use(&inviter->book, admission->invitation, request->key))
         return unable(admission, strerror(errno));
     error = request->has_old_key
                 ? renew_retire(admission->gossip, request->old_key, admission->cluster)
@@ -281,11 +284,26 @@ static enum invite_outcome admit(struct inviter *inviter, struct admission *admi
     return error < 0 ? unable(admission, gossip_strerror(error)) : INVITE_ADMITTED;
 }
 
+/* A member that expires does so with a new key too. */
+static unsigned rights_for(const struct admission *admission)
+{
+    unsigned rights = admission->invitation->rights;
+    const struct certificate *old =
+        admission->request.has_old_key
+            ? members_certificate(admission->gossip->node, admission->request.old_key)
+            : NULL;
+
+    return old && rights_expiry_ms(rights) == 0 ? rights | (old->rights & ~(unsigned)RIGHTS_MASK)
+                                                : rights;
+}
+
 static enum invite_outcome judge(struct inviter *inviter, struct admission *admission)
 {
     const struct invite_request *request = &admission->request;
     const struct invitation *invitation = admission->invitation;
-    enum invite_outcome outcome = book_state(invitation, wall_ms());
+    enum invite_outcome outcome = book_is_used_for(invitation, request->key, wall_ms())
+                                      ? INVITE_ADMITTED
+                                      : book_state(invitation, wall_ms());
     bool is_given = invitation->has_given_key && inviter->given &&
                     admit_check(admission->gossip, inviter->given, invitation->rights) >= 0;
     int error =
@@ -296,7 +314,7 @@ static enum invite_outcome judge(struct inviter *inviter, struct admission *admi
     if (error < 0)
         return outcome != INVITE_ADMITTED ? outcome : unable(admission, gossip_strerror(error));
     admit_grant(admission->gossip, admission->cluster, request->key, request->name,
-                invitation->rights, &admission->grant);
+                rights_for(admission), &admission->grant);
     if (admit_has(admission->gossip, &admission->grant))
         return INVITE_ADMITTED; /* Our answer was lost. */
     if (outcome == INVITE_ADMITTED)
@@ -347,6 +365,8 @@ void inviter_run(struct inviter *inviter, struct gossip *gossip, struct log *log
 {
     /* If this is not saved, the next start ends the same invitations by their time. */
     (void)book_expire(&inviter->book, wall_ms());
+    if (inviter->save_ms <= now_ms() && !book_catch_up(&inviter->book))
+        inviter->save_ms = now_ms() + SAVE_AGAIN_MS;
     if (inviter->given)
         forget_given(inviter);
     /* More may come while one is answered. */
@@ -360,6 +380,8 @@ int inviter_timeout_ms(const struct inviter *inviter)
     uint64_t end_ms = book_next_end_ms(&inviter->book);
     uint64_t now = wall_ms();
 
+    if (inviter->book.is_unsaved)
+        return SAVE_AGAIN_MS;
     if (end_ms == UINT64_MAX)
         return inviter->given ? LOOK_MS : -1;
     if (end_ms <= now)

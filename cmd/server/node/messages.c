@@ -31,6 +31,8 @@ static const struct message_row messages[MESSAGES] = {
     [MESSAGE_TROUBLE] = {"trouble", LEVEL_WARN, &few,
                          BIT(NODE) | BIT(KIND) | BIT(REASON) | BIT(NEXT), 0},
     [MESSAGE_TROUBLE_OVER] = {"trouble-over", LEVEL_INFO, &few, BIT(NODE) | BIT(KIND), 0},
+    [MESSAGE_REVOKED_KEY] = {"revoked-key", LEVEL_WARN, &few, BIT(COUNT) | BIT(REASON) | BIT(NEXT),
+                             0},
     [MESSAGE_MEMBER] = {"member", LEVEL_INFO, &many, BIT(NODE) | BIT(KEY), BIT(ADDRESS)},
     [MESSAGE_NAMESAKE] = {"namesake", LEVEL_WARN, &many, BIT(NODE) | BIT(KEY) | BIT(NEXT),
                           BIT(ADDRESS)},

@@ -5,9 +5,10 @@
 
 #include "cmd/answers/health.h"
 #include "cmd/answers/names.h"
+#include "cmd/answers/revocations.h"
 #include "cmd/base/now.h"
 
-enum { LOOK_MS = 1000 };
+enum { LOOK_MS = 1000, ALARMS_SHOWN = 3 };
 
 static void tell(struct view view, size_t index, const struct gossip_health *health,
                  bool is_trouble, struct log *log)
@@ -62,10 +63,35 @@ static void look(struct troubles *troubles, const struct view *view, size_t inde
     tell(*view, index, &health, is_trouble, log);
 }
 
+/* Alarms have no order, so a new one makes the log show the first few again. */
+static void look_at_alarms(struct troubles *troubles, const struct view *view, struct log *log)
+{
+    size_t count = revocations_count_alarms(view);
+    bool has_new = count > troubles->alarms;
+    struct gossip_signed record;
+    struct text reason = {0};
+
+    troubles->alarms = count;
+    if (!has_new)
+        return;
+    for (size_t i = 0; i < ALARMS_SHOWN && gossip_alarm_get(view->gossip, i, &record) == GOSSIP_OK;
+         i++) {
+        text_add(&reason, i > 0 ? "; " : "");
+        revocations_describe(view, record.bytes, record.size, &reason);
+    }
+    log_begin(log, MESSAGE_REVOKED_KEY);
+    log_add_number(log, FIELD_COUNT, count);
+    log_add(log, FIELD_REASON, reason.failed ? "" : reason.data);
+    log_add(log, FIELD_NEXT, ALARM_ADVICE);
+    log_end(log);
+    text_clear(&reason);
+}
+
 void troubles_run(struct troubles *troubles, struct view view, struct log *log)
 {
     size_t count = gossip_peer_count(view.gossip);
 
+    look_at_alarms(troubles, &view, log);
     if (now_ms() < troubles->due_ms)
         return;
     troubles->due_ms = now_ms() + LOOK_MS;

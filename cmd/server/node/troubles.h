@@ -12,6 +12,7 @@ struct troubles {
     uint8_t
         *told; /* For this node and then each peer: the progress that the log has shown; 0: none. */
     size_t capacity;
+    size_t alarms; /* At the last look. */
     uint64_t due_ms;
     bool is_pending; /* A member is silent, and the log has not told yet. */
 };

@@ -8,6 +8,7 @@
 #include "cmd/base/allocate.h"
 #include "cmd/sim/world/world_state.h"
 #include "gossip/base/bytes.h"
+#include "gossip/library/service.h"
 
 enum {
     PART_SIZE = 700,
@@ -83,11 +84,18 @@ void rogue_say(struct rogue *rogue, unsigned node, enum message_kind kind, const
 void rogue_say_digest(struct rogue *rogue, unsigned node, struct wire_digest *digest)
 {
     uint8_t message[GOSSIP_PLAIN_MAX];
+    const struct gossip *gossip = rogue->world->nodes[node].gossip;
+    struct digest_roots roots;
     uint8_t root[16];
 
     rogue_fill(rogue, root, sizeof(root));
-    digest->root = root;
-    digest->records_root = root;
+    digest->root = digest->records_root = root;
+    /* It claims the node's records, or the node would take none of its events. */
+    if (gossip != NULL) {
+        digest_roots(rogue->world->crypto, digest->exchange, (uint8_t[GOSSIP_HASH_SIZE]){0},
+                     gossip->node->set, &roots);
+        digest->records_root = roots.records_root;
+    }
     rogue_say(rogue, node, MESSAGE_DIGEST, message,
               wire_encode_digest(digest, message, sizeof(message) - 1 - GOSSIP_SIGNATURE_SIZE));
 }

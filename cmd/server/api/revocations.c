@@ -1,0 +1,146 @@
+/* Waits until members have the revocations of this node, and dismisses alarms. */
+#include "cmd/answers/revocations.h"
+
+#include <string.h>
+
+#include "cmd/answers/json.h"
+#include "cmd/answers/members.h"
+#include "cmd/base/json_writer.h"
+#include "cmd/server/api/state.h"
+#include "cmd/server/api/wait.h"
+#include "gossip/library/service.h"
+
+/* How long an answer waits for the members that somebody hears. */
+enum { SPREADING_MS = 3000 };
+
+static bool has_none(const struct view *view, members_test *test)
+{
+    size_t index = 0;
+
+    return !members_next(view, test, NULL, &index);
+}
+
+static void begin_notice(struct api_response *response)
+{
+    text_add(&response->notice, response->notice.size > 0 ? "; " : "");
+}
+
+/* ---- The answer to a request that revokes. ---- */
+
+static bool is_getting_it(const struct view *view, size_t index)
+{
+    return members_lacks_revocation(view, index) && !members_is_out_of_reach(view, index);
+}
+
+static bool has_spread(const struct view *view, const struct api_wait *wait)
+{
+    (void)wait;
+    return has_none(view, is_getting_it);
+}
+
+static void answer_revoked(const struct view *view, const struct api_wait *wait,
+                           struct api_response *response)
+{
+    const char *name;
+    size_t index = 0;
+
+    text_add_bytes(&response->body, wait->body.data, wait->body.size);
+    if (wait->notice.size > 0)
+        text_add(&response->notice, wait->notice.data);
+    if (!wait->plain && !response->body.failed) {
+        response->body.size = (size_t)(strrchr(response->body.data, '}') - response->body.data);
+        json_open_list(&response->body, "lacking");
+        while ((name = members_next(view, members_lacks_revocation, NULL, &index)))
+            json_put_string(&response->body, NULL, name);
+        json_close_list(&response->body);
+        json_close(&response->body);
+    }
+    if (!has_none(view, members_lacks_revocation)) {
+        begin_notice(response);
+        revocations_add_lacking(view, &response->notice);
+        text_add(&response->notice, "; `gossip wait revocations` waits for the end of that");
+    }
+    api_answer(response, wait->plain);
+}
+
+void api_answer_revoked(struct api *api, const struct view *view, const struct api_request *request,
+                        struct api_response *response)
+{
+    static const struct api_condition spread = {.is_met = has_spread, .answer = answer_revoked};
+    struct api_wait done = {
+        .plain = request->plain, .body = response->body, .notice = response->notice};
+    struct api_response refusal = {0};
+    struct api_wait *wait;
+
+    if (done.body.failed || done.notice.failed) {
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+        return;
+    }
+    response->body = response->notice = (struct text){0};
+    gossip_members_ask(view->gossip);
+    /* The change is made. So if the request cannot wait, it is answered at once. */
+    wait = api->ends ? NULL : api_wait_open(api, request, &refusal);
+    api_response_clear(&refusal);
+    if (!wait) {
+        answer_revoked(view, &done, response);
+        text_clear(&done.body);
+        text_clear(&done.notice);
+        return;
+    }
+    wait->condition = &spread;
+    wait->body = done.body;
+    wait->notice = done.notice;
+    api_wait_begin(wait, view, SPREADING_MS, response);
+}
+
+/* ---- for=revocations ---- */
+
+static bool is_complete(const struct view *view, const struct api_wait *wait)
+{
+    (void)wait;
+    return has_none(view, members_lacks_revocation);
+}
+
+static void answer_complete(const struct view *view, const struct api_wait *wait,
+                            struct api_response *response)
+{
+    struct gossip_member member;
+    size_t count = 0;
+
+    for (size_t i = 0; view_member(view, i, &member); i++)
+        count += !member.is_self && member.state == GOSSIP_MEMBER_ACTIVE;
+    if (wait->plain)
+        text_print(&response->body,
+                   "no member lacks an eviction, removal or renewal of this node (%zu other%s)\n",
+                   count, count == 1 ? "" : "s");
+    else
+        json_count("confirmed_by", count, &response->body);
+    if (members_add_names(view, members_is_before_0_3, NULL, &response->notice) > 0)
+        text_add(&response->notice,
+                 ": a version before 0.3.0 still talks to members that are removed or have left, "
+                 "and 0.1.0 also to evicted ones; upgrade it");
+    if (revocations_count_alarms(view) > 0) {
+        begin_notice(response);
+        text_add(&response->notice, "a revoked key has signed meanwhile; see `gossip status`");
+    }
+    api_answer(response, wait->plain);
+}
+
+static void explain_incomplete(const struct view *view, const struct api_wait *wait,
+                               struct text *ret_text)
+{
+    (void)wait;
+    revocations_add_lacking(view, ret_text);
+}
+
+void api_await_revocations(const struct view *view, struct api_wait *wait)
+{
+    static const struct api_condition complete = {
+        .is_met = is_complete,
+        .answer = answer_complete,
+        .explain = explain_incomplete,
+        .hint = "start such members, or `gossip remove` those that are gone, and wait again"};
+
+    wait->condition = &complete;
+    gossip_members_ask(view->gossip);
+}

@@ -1,0 +1,343 @@
+#include "gossip/members/revocations.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/hex.h"
+#include "gossip/format/eviction.h"
+#include "gossip/members/cuts.h"
+#include "gossip/members/holdings.h"
+#include "gossip/members/members.h"
+#include "gossip/members/standing.h"
+#include "gossip/state/outbox.h"
+#include "gossip/state/pace.h"
+
+/* Meta records with a number: 1 while some revocation is fresh; how many all members had; and for
+ * each alarm, with the record's id in hex, 1 until it is dismissed. */
+static const char fresh_name[] = "revocations fresh";
+static const char complete_name[] = "revocations complete";
+static const char alarm_prefix[] = "revocations alarm ";
+
+enum {
+    ALARM_NAME_SIZE = sizeof(alarm_prefix) + 2 * (size_t)GOSSIP_ID_SIZE,
+    /* The event by which a member leaves is pushed, and may overtake its last records. */
+    LEAVING_PERIODS = 10,
+};
+
+static size_t count_revocations(const struct gossip_node *node)
+{
+    return node->records.eviction_count + node->records.renewal_count;
+}
+
+static struct signed_record *find(const struct gossip_node *node, const uint8_t *id)
+{
+    return records_find(&node->records, id) == NULL
+               ? NULL
+               : node->records.items[records_place(&node->records, id)];
+}
+
+static int save_number(struct gossip_node *node, const char *name, uint64_t number)
+{
+    return batch_save(&node->batch,
+                      &(struct gossip_record){.kind = GOSSIP_RECORD_META,
+                                              .as.meta = {.name = name, .number = number}});
+}
+
+static int set_alarm(struct gossip_node *node, struct signed_record *record, bool is_alarm)
+{
+    char *name = arena_alloc(&node->batch.arena, ALARM_NAME_SIZE);
+
+    if (name == NULL)
+        return GOSSIP_ERR_NOMEM;
+    memcpy(name, alarm_prefix, sizeof(alarm_prefix));
+    hex_write(record->id, GOSSIP_ID_SIZE, name + sizeof(alarm_prefix) - 1);
+    node->revocations.alarms = node->revocations.alarms - record->is_alarm + is_alarm;
+    record->is_alarm = is_alarm;
+    return save_number(node, name, is_alarm);
+}
+
+static void set_fresh(struct gossip_node *node, bool is_fresh)
+{
+    node->revocations.has_fresh = is_fresh;
+    for (size_t i = 0; i < node->records.count; i++)
+        node->records.items[i]->is_fresh = is_fresh;
+}
+
+/* ---- Late records. ---- */
+
+/* Whether a node's key is out, or only a late certificate has given it its rights. */
+static bool is_revoked_node(const struct gossip_node *node, const uint8_t *key)
+{
+    const struct signed_record *end = standing_end(node, key);
+    uint32_t number = peers_find_key(&node->peers, key);
+    const struct peer *peer = number == NO_PEER ? NULL : node->peers.items[number];
+    const struct signed_record *alarm;
+
+    if ((end != NULL && !end->is_fresh) ||
+        (peer != NULL && peer->has_left &&
+         (peer->left_ms == 0 ||
+          node->now_ms - peer->left_ms >= LEAVING_PERIODS * (uint64_t)node->period_ms)))
+        return true;
+    for (size_t i = 0; (alarm = revocations_alarm(node, i)) != NULL; i++) {
+        struct certificate certificate;
+        struct wire_arena arena;
+
+        if (certificate_read(node->crypto, &arena, alarm->bytes, alarm->size, &certificate) &&
+            !certificate.has_issuer && memcmp(certificate.key, key, GOSSIP_KEY_SIZE) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Whether the cluster's key that has signed a record is replaced, or comes of a late renewal. */
+static bool is_revoked_cluster(const struct gossip_node *node, const struct signed_record *record,
+                               uint32_t generation, const char *domain)
+{
+    for (size_t i = 1; i < node->keyring.count; i++) {
+        const struct renewal *renewal = &node->keyring.items[i]->renewal;
+        const struct signed_record *held = records_find(&node->records, renewal->id);
+
+        if (held == NULL || held == record)
+            continue;
+        if (!held->is_alarm ? renewal->generation > generation && !held->is_fresh
+                            : renewal->generation == generation &&
+                                  record_verify(node->crypto, domain, node->identity->cluster,
+                                                record->bytes, record->size, renewal->key))
+            return true;
+    }
+    return false;
+}
+
+static bool is_late_eviction(const struct gossip_node *node, const struct signed_record *record,
+                             const struct eviction *eviction)
+{
+    return eviction->has_issuer
+               ? is_revoked_node(node, eviction->issuer)
+               : is_revoked_cluster(node, record, eviction->generation, GOSSIP_DOMAIN_EVICTION);
+}
+
+/* An eviction names the certificates that its signer knew of. They are not late. */
+static bool is_late_certificate(const struct gossip_node *node, const struct signed_record *record,
+                                const struct certificate *certificate)
+{
+    if (!certificate->has_issuer)
+        return is_revoked_cluster(node, record, certificate->generation, GOSSIP_DOMAIN_CERTIFICATE);
+    return is_revoked_node(node, certificate->issuer) &&
+           (!cuts_key_is_evicted(node, certificate->issuer) || standing_is_void(node, certificate));
+}
+
+/* Of two renewals of one key, the second counts as late in any case while both are current. */
+static bool is_late_renewal(const struct gossip_node *node, const struct signed_record *record,
+                            const struct renewal *renewal)
+{
+    for (size_t i = 1; i < node->keyring.count; i++) {
+        const struct renewal *other = &node->keyring.items[i]->renewal;
+        const struct signed_record *held = records_find(&node->records, other->id);
+
+        if (held != NULL && held != record && other->generation == renewal->generation &&
+            other->generation == keyring_generation(&node->keyring))
+            return true;
+    }
+    return is_revoked_cluster(node, record, renewal->generation - 1, GOSSIP_DOMAIN_RENEWAL);
+}
+
+/* A dismissal is a removal that names records instead of keys, by a key that may evict. */
+static bool read_dismissal(const struct gossip_node *node, const struct signed_record *record,
+                           struct eviction *ret_eviction)
+{
+    struct wire_arena arena;
+
+    return !record->is_alarm &&
+           eviction_read(node->crypto, &arena, record->bytes, record->size, ret_eviction) &&
+           memcmp(ret_eviction->key, node->identity->cluster, GOSSIP_KEY_SIZE) == 0 &&
+           (!ret_eviction->has_issuer || members_may_evict(node, ret_eviction->issuer)) &&
+           !is_late_eviction(node, record, ret_eviction);
+}
+
+static bool is_dismissed(const struct gossip_node *node, const struct signed_record *late)
+{
+    for (size_t i = 0; i < node->records.eviction_count; i++) {
+        const struct signed_record *record = node->records.evictions[i];
+        struct eviction dismissal;
+
+        if (eviction_may_name(record->bytes, record->size, late->id) &&
+            read_dismissal(node, record, &dismissal) && eviction_names(&dismissal, late->id))
+            return true;
+    }
+    return false;
+}
+
+static int take_dismissal(struct gossip_node *node, const struct signed_record *record)
+{
+    struct eviction dismissal;
+    int error = GOSSIP_OK;
+
+    if (node->revocations.alarms == 0 || !read_dismissal(node, record, &dismissal))
+        return GOSSIP_OK;
+    for (size_t i = 0; i < dismissal.last_count && error >= 0; i++) {
+        struct signed_record *late = find(node, dismissal.last[i].hash);
+
+        if (late != NULL && late->is_alarm)
+            error = set_alarm(node, late, false);
+    }
+    return error;
+}
+
+static bool is_late(const struct gossip_node *node, const struct signed_record *record)
+{
+    struct certificate certificate;
+    struct eviction eviction;
+    struct wire_arena arena;
+    struct renewal renewal;
+
+    if (certificate_read(node->crypto, &arena, record->bytes, record->size, &certificate))
+        return is_late_certificate(node, record, &certificate);
+    if (eviction_read(node->crypto, &arena, record->bytes, record->size, &eviction))
+        return is_late_eviction(node, record, &eviction);
+    return renewal_read(node->crypto, record->bytes, record->size, &renewal) &&
+           is_late_renewal(node, record, &renewal);
+}
+
+int revocations_would_be_late(const struct gossip_node *node, const uint8_t *bytes, size_t size)
+{
+    struct signed_record *record = calloc(1, sizeof(*record) + size);
+    bool is;
+
+    if (record == NULL)
+        return GOSSIP_ERR_NOMEM;
+    record->size = size;
+    memcpy(record->bytes, bytes, size);
+    is = is_late(node, record);
+    free(record);
+    return is;
+}
+
+int revocations_judge(struct gossip_node *node, const struct signed_record *record)
+{
+    struct signed_record *own = find(node, record->id);
+    int error = GOSSIP_OK;
+
+    own->is_fresh = true;
+    if (record->type != GOSSIP_SIGNED_CERTIFICATE && !node->revocations.has_fresh) {
+        node->revocations.has_fresh = true;
+        error = save_number(node, fresh_name, 1);
+    }
+    if (record->type != GOSSIP_SIGNED_CERTIFICATE)
+        reports_soon(node);
+    if (error >= 0 && is_late(node, record) && !is_dismissed(node, record))
+        error = set_alarm(node, own, true);
+    return error < 0 ? error : take_dismissal(node, record);
+}
+
+const struct signed_record *revocations_alarm(const struct gossip_node *node, size_t index)
+{
+    for (size_t i = 0; index < node->revocations.alarms && i < node->records.count; i++) {
+        if (node->records.items[i]->is_alarm && index-- == 0)
+            return node->records.items[i];
+    }
+    return NULL;
+}
+
+int revocations_dismiss(struct gossip_node *node, const struct signed_record *record)
+{
+    return set_alarm(node, find(node, record->id), false);
+}
+
+/* ---- Who has them. ---- */
+
+bool revocations_lacks(const struct gossip_node *node, const struct peer *peer)
+{
+    return holdings_takes_part(peer) && peer->holdings.revocations < count_revocations(node);
+}
+
+bool revocations_ask(struct gossip_node *node, size_t most)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < node->peers.count && count < most; i++) {
+        struct peer *peer = node->peers.items[(node->next_peer + i) % node->peers.count];
+
+        if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE ||
+            !revocations_lacks(node, peer))
+            continue;
+        peer_want_exchange(peer);
+        peer_stir(&node->peers, peer);
+        count++;
+    }
+    return count > 0;
+}
+
+int revocations_note_own(struct gossip_node *node, const uint8_t id[GOSSIP_ID_SIZE])
+{
+    struct signed_record *own = find(node, id);
+
+    revocations_ask(node, SIZE_MAX);
+    if (own == NULL)
+        return GOSSIP_OK; /* A renewal waits for those before it. */
+    own->is_fresh = false;
+    for (size_t i = 0; i < node->records.count; i++) {
+        if (node->records.items[i]->is_fresh &&
+            node->records.items[i]->type != GOSSIP_SIGNED_CERTIFICATE)
+            return GOSSIP_OK;
+    }
+    node->revocations.has_fresh = false;
+    return save_number(node, fresh_name, 0);
+}
+
+int revocations_note_same(struct gossip_node *node, struct peer *peer)
+{
+    size_t count = count_revocations(node);
+    bool is_news = peer->holdings.revocations != count;
+
+    peer->holdings.records = node->records.count;
+    peer->holdings.revocations = count;
+    if (node->read_only)
+        return GOSSIP_OK;
+    if (node->revocations.has_fresh) {
+        int error = save_number(node, fresh_name, 0);
+
+        set_fresh(node, false);
+        if (error < 0)
+            return error;
+    }
+    if (!is_news || node->revocations.complete == count)
+        return GOSSIP_OK;
+    for (size_t i = 0; i < node->peers.count; i++) {
+        if (revocations_lacks(node, node->peers.items[i]))
+            return GOSSIP_OK;
+    }
+    node->revocations.complete = count;
+    return save_number(node, complete_name, count);
+}
+
+/* ---- Starting. ---- */
+
+bool revocations_is_in(const struct gossip_meta_record *meta)
+{
+    return strncmp(meta->name, alarm_prefix, strlen("revocations ")) == 0 && meta->bytes == NULL &&
+           meta->number != 0;
+}
+
+void revocations_load(struct gossip_node *node, const struct gossip_meta_record *meta)
+{
+    uint8_t id[GOSSIP_ID_SIZE];
+    struct signed_record *record;
+
+    if (!revocations_is_in(meta))
+        return;
+    if (strcmp(meta->name, fresh_name) == 0)
+        set_fresh(node, true);
+    if (strcmp(meta->name, complete_name) == 0 && meta->number <= count_revocations(node)) {
+        node->revocations.complete = (size_t)meta->number;
+        for (size_t i = 0; i < node->peers.count; i++)
+            node->peers.items[i]->holdings.revocations = node->revocations.complete;
+    }
+    if (strlen(meta->name) != ALARM_NAME_SIZE - 1 ||
+        !hex_read(meta->name + sizeof(alarm_prefix) - 1, GOSSIP_ID_SIZE, id))
+        return;
+    record = find(node, id);
+    if (record != NULL && !record->is_alarm) {
+        record->is_alarm = true;
+        node->revocations.alarms++;
+    }
+}

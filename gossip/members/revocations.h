@@ -1,0 +1,42 @@
+/*
+ * Revocations: evictions, removals and renewals. Which members have them, and alarms: records that
+ * a revoked key has signed, and that arrive late. docs/reference/protocol.md, "Revocations".
+ *
+ * A node that catches up gets records in no order. So a revocation is *fresh* at first, and makes
+ * no record late. That ends when the node has the same records as a peer.
+ */
+#ifndef GOSSIP_REVOCATIONS_H
+#define GOSSIP_REVOCATIONS_H
+
+#include "gossip/state/state.h"
+
+/* Judges a record that is new in the set. NOMEM. */
+int revocations_judge(struct gossip_node *node, const struct signed_record *record);
+
+/* Whether a record that is not in the set comes late: 1 or 0. NOMEM. */
+int revocations_would_be_late(const struct gossip_node *node, const uint8_t *bytes, size_t size);
+
+/* Call this for a revocation that this node has made. It is not fresh, and peers get it at once.
+ * NOMEM. */
+int revocations_note_own(struct gossip_node *node, const uint8_t id[GOSSIP_ID_SIZE]);
+
+/* Call this when a member is known to have the same records as this node. NOMEM. */
+int revocations_note_same(struct gossip_node *node, struct peer *peer);
+
+/* Whether a member takes part, and is not known to have all our revocations. */
+bool revocations_lacks(const struct gossip_node *node, const struct peer *peer);
+
+/* Wants an exchange with up to so many alive members that may lack one. Returns whether it does. */
+bool revocations_ask(struct gossip_node *node, size_t most);
+
+/* The record of an alarm by its number; NULL past the last one. */
+const struct signed_record *revocations_alarm(const struct gossip_node *node, size_t index);
+
+/* Ends an alarm at this node. NOMEM. */
+int revocations_dismiss(struct gossip_node *node, const struct signed_record *record);
+
+/* At a start: whether a meta record is ours, and loading it after the records and peers. */
+bool revocations_is_in(const struct gossip_meta_record *meta);
+void revocations_load(struct gossip_node *node, const struct gossip_meta_record *meta);
+
+#endif
