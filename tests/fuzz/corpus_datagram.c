@@ -13,6 +13,9 @@
 
 #include "gossip/format/datagram.h"
 #include "gossip/state/digest.h"
+#include "gossip/state/state.h"
+#include "tests/fuzz/fuzz_datagram.h"
+#include "tests/fuzz/partner.h"
 
 enum { KINDS = 8 + MESSAGE_KINDS, OF_EACH = 3, PROGRAM_MAX = 4096 };
 
@@ -165,6 +168,71 @@ static void write_by_hand(const char *directory)
     write_program(directory, "many", many, sizeof(many));
 }
 
+/* What the simulated nodes above had no reason to say. */
+static void write_rare_messages(const char *directory)
+{
+    static const uint8_t id[GOSSIP_ID_SIZE] = {1, [15] = 1};
+    static const uint8_t entry[GOSSIP_ID_SIZE + ADDRESS_SIZE] = {
+        [GOSSIP_ID_SIZE + ADDRESS_SIZE - 1] = 5};
+    const struct wire_hashes_ask ask = {.author = id, .seqs = {id + 8, 8}};
+    uint8_t program[PROGRAM_MAX];
+    uint8_t message[GOSSIP_PLAIN_MAX] = {MESSAGE_HASHES_ASK};
+    size_t size = 0;
+
+    add_bytes(program, &size, MESSAGE, message,
+              1 + wire_encode_hashes_ask(&ask, message + 1, sizeof(message) - 1));
+    message[0] = MESSAGE_HEARSAY;
+    add_bytes(program, &size, MESSAGE, message,
+              1 + wire_encode_addresses(&(struct wire_addresses){.entries = {entry, sizeof(entry)}},
+                                        message + 1, sizeof(message) - 1));
+    add_bytes(program, &size, MESSAGE, (const uint8_t[]){MESSAGE_RELAY_ASK}, 1);
+    add_bytes(program, &size, MESSAGE, (const uint8_t[]){MESSAGE_RELAY_AGREE}, 1);
+    add_bytes(program, &size, MESSAGE, (const uint8_t[]){MESSAGE_RENEWALS_ASK, 0, 0, 0, 1}, 5);
+    add_bytes(program, &size, MESSAGE,
+              (const uint8_t[1 + 18 + 1]){MESSAGE_PAGE_ASK, [18] = 1, QUERY_AUTHORS}, 20);
+    write_program(directory, "rare", program, size);
+}
+
+static void write_with_partner(const char *directory)
+{
+    /* clang-format off */
+    static const uint8_t floor[] = {
+        ALTER, MESSAGE_PAGE, 9, 0, 40, 0, 0, TALK, 100, 10, DEED, PARTNER_PUTS, TALK, 40, 10,
+    };
+    /* The receipt no longer says that links are shared. */
+    static const uint8_t plain_floor[] = {
+        ALTER, MESSAGE_RECEIPT, 0, 0, GOSSIP_NONCE_SIZE, RECEIPT_SHARES_LINKS, 0,
+        ALTER, MESSAGE_RECEIPT, 1, 0, GOSSIP_NONCE_SIZE, RECEIPT_SHARES_LINKS, 0, TALK, 100, 10,
+    };
+    /* A list of places names a value that the node lacks. */
+    static const uint8_t values[] = {
+        ALTER, MESSAGE_PAGE, 3, 0, 48, 1, 0, TALK, 150, 10,
+    };
+    /* The members fall silent first: they seem too old for a renewal. */
+    static const uint8_t renewal[] = {
+        PASS, 255, PASS, 255, PASS, 255, PASS, 255, PASS, 255, PASS, 255, PASS, 255, PASS, 255,
+        TALK, 60, 10, DEED, PARTNER_WRITES_MUCH, DEED, PARTNER_RENEWS, TALK, 20, 100,
+        DEED, PARTNER_RENEWS, TALK, 20, 10, DEED, PARTNER_EVICTS, TALK, 10, 10,
+        DEED, PARTNER_LEAVES, PUBLISH, 9, TALK, 10, 10,
+    };
+    static const uint8_t records[] = {
+        RECORD, 0, GOSSIP_SIGNED_CERTIFICATE, 0, 1, 0, 0, 0, 0, /* m1 admits a guest. */
+        RECORD, 0, PROOF_HALF_TYPE, 0, 0, 0, 0, 0, 0,
+        RECORD, 0, GOSSIP_SIGNED_PROOF, 0, 0, 0, 0, 0, 0,
+        RECORD, 0, GOSSIP_SIGNED_EVICTION, 1, 1, 0, 0, 0, 0, /* m2 may not remove m1. */
+        RECORD, 0, GOSSIP_SIGNED_EVICTION, 3, 2, 0, 0, 0, 0, /* The cluster's key evicts m2. */
+        RECORD, 0, GOSSIP_SIGNED_RENEWAL, 3, 0, 0, 0, 0, 0,
+        RECORD, 0, GOSSIP_SIGNED_RENEWAL, 3, 2, 0, 0, 0, 0, RESTART,
+    };
+    /* clang-format on */
+
+    write_program(directory, "floor", floor, sizeof(floor));
+    write_program(directory, "plain-floor", plain_floor, sizeof(plain_floor));
+    write_program(directory, "values", values, sizeof(values));
+    write_program(directory, "renewal", renewal, sizeof(renewal));
+    write_program(directory, "records", records, sizeof(records));
+}
+
 int main(int argc, char **argv)
 {
     static const struct virtual_link link = {.latency_ms = 5, .jitter_ms = 35, .loss_ppm = 200000};
@@ -195,5 +263,7 @@ int main(int argc, char **argv)
     world_destroy(recorder.world);
     write_by_hand(recorder.directory);
     write_trees(recorder.directory);
+    write_rare_messages(recorder.directory);
+    write_with_partner(recorder.directory);
     return 0;
 }

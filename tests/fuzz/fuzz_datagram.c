@@ -1,11 +1,14 @@
 /*
  * The whole path of a datagram, for libFuzzer. The input is a small program: datagrams as they are,
- * messages that a member puts into its box, events that it seals, claims, pulls, time, publications
- * and restarts. After each operation what the node does is checked against what it may do; at the
- * end a node made anew of its store must show the same, and all in the store must fit.
+ * messages that a member puts into its box, events that it seals, claims, pulls, records that it
+ * signs, time, publications, restarts, and talk with a real node whose boxes it alters. After each
+ * operation what the node does is checked against what it may do; at the end a node made anew of
+ * its store must show the same, and all in the store must fit.
  *
  * Cryptography is a stand-in: quick, the same at every run, and as hard to forge by mutation.
  */
+#include "tests/fuzz/fuzz_datagram.h"
+
 #include <assert.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -14,29 +17,27 @@
 #include <string.h>
 
 #include "gossip/base/bytes.h"
+#include "gossip/format/eviction.h"
 #include "gossip/library/service.h"
+#include "gossip/membership.h"
+#include "gossip/sync/audit.h"
+#include "gossip/sync/gap.h"
+#include "gossip/values/key_index.h"
+#include "tests/fuzz/partner.h"
 
 enum {
     MEMBERS = 2,
     EPOCHS = 3, /* Of each member. */
     BODIES_MAX = 80,
     ELSEWHERE = 7, /* A port from which nobody is ever proven. */
+    PARTNER = 3,   /* Its port. */
+    OWN = 9,
     OPERATIONS_MAX = 200,
+    ROUNDS_MAX = 600, /* With the partner, in a whole program. */
+    ALTERATIONS_MAX = 4,
 };
 
-enum operation {
-    DATAGRAM, /* As it is: from (1), size (2), bytes. */
-    PASS,     /* Time: 16 ms (1) times. */
-    JOIN,     /* A member (1) says hello and sends the token back; as a new boot if bit 1 is set. */
-    MESSAGE,  /* In a box of a member (1): size (2), kind and bytes. A digest is signed. */
-    EVENTS,   /* A member's (1) next events, sealed: how (1), count (1), then each as below. */
-    CLAIM,    /* A digest of a member (1): step (1), author (1), have (8). */
-    PULL,    /* By a member (1): author (1), first (1), last (1), gaps (1), each offset and size. */
-    PUBLISH, /* Size (1). */
-    RESTART,
-    FULL, /* The disk is, or is not any more (1). */
-    OPERATIONS,
-};
+struct reached fuzz_datagram_reached;
 
 /* ---- Stand-ins. ---- */
 
@@ -151,6 +152,18 @@ struct member {
     struct author_at_work authors[EPOCHS];
 };
 
+struct change {
+    size_t offset;
+    uint8_t bits;
+    size_t cut;
+};
+
+struct alteration {
+    uint8_t kind; /* 0: none. */
+    unsigned passing;
+    struct change change;
+};
+
 struct world {
     struct reader program;
     struct gossip_store *store;
@@ -158,6 +171,13 @@ struct world {
     uint64_t now_ms;
     uint64_t starts;
     struct member members[MEMBERS];
+    struct partner *partner;  /* NULL until the program needs it. */
+    struct member as_partner; /* Only its identity, address and key. */
+    struct alteration alterations[ALTERATIONS_MAX];
+    size_t alteration_count;
+    unsigned rounds;
+    size_t certified;                /* Certificates that were signed for anybody else. */
+    uint8_t query_kind;              /* Of the last page that the node has asked the partner for. */
     struct gossip_vclock clock;      /* As it was committed last. */
     uint8_t waiting[OPERATIONS_MAX]; /* Sizes of publications that the node does not take yet. */
     size_t waiting_count;
@@ -167,11 +187,13 @@ struct world {
 
 static struct gossip_cluster *cluster;
 static struct gossip_identity *own;
-static struct gossip_identity *identities[MEMBERS];
+static struct gossip_identity *identities[MEMBERS + 1]; /* The last is the partner's. */
 
 static void prepare(void)
 {
-    static const char *const names[MEMBERS] = {"m1", "m2"};
+    static const char *const names[MEMBERS + 1] = {"m1", "m2", "partner"};
+    static const unsigned rights[MEMBERS + 1] = {GOSSIP_RIGHT_ADMIT, GOSSIP_RIGHT_REMOVE,
+                                                 GOSSIP_RIGHT_EVICT};
     uint8_t seed[GOSSIP_SEED_SIZE] = {1};
     int error;
 
@@ -190,10 +212,9 @@ static void prepare(void)
     seed[0] = 2;
     error = identity_make(&stand_in, cluster, "own", 0, seed, &own);
     assert(error == GOSSIP_OK);
-    for (unsigned i = 0; i < MEMBERS; i++) {
+    for (unsigned i = 0; i <= MEMBERS; i++) {
         seed[0]++;
-        error = identity_make(&stand_in, cluster, names[i], i == 0 ? GOSSIP_RIGHT_ADMIT : 0, seed,
-                              &identities[i]);
+        error = identity_make(&stand_in, cluster, names[i], rights[i], seed, &identities[i]);
         assert(error == GOSSIP_OK);
     }
 }
@@ -213,6 +234,7 @@ static void start(struct world *world)
         .crypto = &stand_in,
         .identity = own,
         .store = world->store,
+        .table = gossip_store_table(world->store),
         .seed = {(uint8_t)++world->starts},
         .now_ms = world->now_ms,
         .wall_ms = world->now_ms,
@@ -262,13 +284,32 @@ static void look_at(struct member *member, const struct gossip_datagram *datagra
         memcpy(member->exchange, digest.exchange, GOSSIP_NONCE_SIZE);
 }
 
-static void check_bounds(const struct gossip_node *node)
+static void give_to_partner(struct world *world, const struct gossip_datagram *datagram)
 {
+    enum { QUERY_OFFSET = 1 + 8 + 2 + 8 };
+    uint8_t plain[GOSSIP_PLAIN_MAX];
+    struct query query;
+    size_t size =
+        datagram->data[4] != DATAGRAM_BOX
+            ? 0
+            : box_open(&stand_in, world->as_partner.key, datagram->data, datagram->size, plain);
+
+    if (size > QUERY_OFFSET && plain[0] == MESSAGE_PAGE_ASK &&
+        query_read(plain + QUERY_OFFSET, size - QUERY_OFFSET, &query))
+        world->query_kind = (uint8_t)query.kind;
+    partner_give(world->partner, datagram);
+}
+
+static void check_bounds(const struct world *world)
+{
+    const struct gossip_node *node = world->node;
+
     assert(node->held.count <= GOSSIP_PENDING_EVENTS && node->held.bytes <= GOSSIP_PENDING_BYTES);
     assert(node->runs.count <= GOSSIP_RUNS_HELD && node->runs.bytes <= GOSSIP_RUNS_BYTES);
     assert(node->flows.bytes <= GOSSIP_FLOWS_BYTES);
     assert(node->peers.target_count <= TARGETS_MAX);
-    assert(node->peers.count <= MEMBERS); /* Nobody else has a certificate. */
+    assert(node->peers.count <=
+           MEMBERS + 1 + world->certified); /* Nobody else has a certificate. */
 }
 
 /* Commits and shows what the node would. */
@@ -291,6 +332,8 @@ static void take(struct world *world)
         assert(datagram->size <= GOSSIP_DATAGRAM_MAX && datagram->address.port != 0);
         if (member != NULL)
             look_at(member, datagram);
+        else if (datagram->address.port == PARTNER && world->partner != NULL)
+            give_to_partner(world, datagram);
         else
             assert(datagram->data[4] != DATAGRAM_BOX);
         if (datagram->address.port == ELSEWHERE && datagram->data[4] != DATAGRAM_HELLO)
@@ -299,10 +342,34 @@ static void take(struct world *world)
     assert(world->bytes_to_elsewhere <= world->bytes_from_elsewhere);
     assert(effects.deadline_ms >= world->node->now_ms || effects.deadline_ms > 0);
     for (size_t i = 0; i < clock->count; i++)
-        assert(gossip_vclock_get(&world->node->have, clock->authors[i]) >= clock->counters[i]);
+        assert(gossip_vclock_get(&world->node->have, clock->authors[i]) >= clock->counters[i] ||
+               world->node->authors.items[clock->authors[i]]->stored.cut != 0);
     error = gossip_vclock_copy(clock, &world->node->have);
     assert(error == GOSSIP_OK);
-    check_bounds(world->node);
+    check_bounds(world);
+}
+
+/* What the driver does after a batch, for the index, a floor and a comparison of values. */
+static void work(struct world *world)
+{
+    struct gossip_notice notice;
+    int result = GOSSIP_OK;
+
+    while (!world->node->read_only) {
+        if (key_index_has_work(world->node, true)) {
+            result = key_index_work(world->node, true);
+        } else if (audit_has_work(world->node)) {
+            result = audit_work(world->node, &notice);
+        } else if (!gap_has_work(world->node)) {
+            return;
+        } else if ((result = gap_work(world->node, &notice)) > 0) {
+            fuzz_datagram_reached.has_taken_floor = true;
+            gossip_node_destroy(world->node);
+            start(world);
+            take(world);
+        }
+        assert(result >= 0);
+    }
 }
 
 static void step(struct world *world, struct gossip_input *input)
@@ -315,9 +382,19 @@ static void step(struct world *world, struct gossip_input *input)
     assert(error == GOSSIP_OK);
 }
 
-static void deliver(struct world *world, const struct gossip_address *from, const uint8_t *data,
+static uint64_t count_read(const struct world *world)
+{
+    const uint64_t *verdicts = world->node->stats.datagrams;
+
+    return verdicts[GOSSIP_DATAGRAM_ACCEPTED] + verdicts[GOSSIP_DATAGRAM_UNASKED] +
+           verdicts[GOSSIP_DATAGRAM_DUPLICATE];
+}
+
+/* Returns whether the node could read it. */
+static bool deliver(struct world *world, const struct gossip_address *from, const uint8_t *data,
                     size_t size)
 {
+    uint64_t read = count_read(world);
     /* A copy of just that size, so that a read past its end is found. */
     uint8_t *copy = malloc(size > 0 ? size : 1);
     struct gossip_input input = {.kind = GOSSIP_INPUT_DATAGRAM, .datagram = {*from, copy, size}};
@@ -329,10 +406,13 @@ static void deliver(struct world *world, const struct gossip_address *from, cons
         world->bytes_from_elsewhere += size;
     step(world, &input);
     free(copy);
+    read = count_read(world) - read;
     take(world);
+    work(world);
+    return read > 0;
 }
 
-static void send_box(struct world *world, struct member *member, const uint8_t *plain, size_t size)
+static bool send_box(struct world *world, struct member *member, const uint8_t *plain, size_t size)
 {
     struct box_header header = {.receiver = own->node,
                                 .sender = member->identity->node,
@@ -350,7 +430,10 @@ static void send_box(struct world *world, struct member *member, const uint8_t *
         size += GOSSIP_SIGNATURE_SIZE;
     }
     size = box_write(&stand_in, member->key, &header, nonce, signed_plain, size, data);
-    deliver(world, &member->address, data, size);
+    if (!deliver(world, &member->address, data, size))
+        return false;
+    fuzz_datagram_reached.messages[plain[0]] = true;
+    return true;
 }
 
 static void send_message(struct world *world, struct member *member, enum message_kind kind,
@@ -364,11 +447,14 @@ static void send_message(struct world *world, struct member *member, enum messag
 
 static void send_digest(struct world *world, struct member *member, struct wire_digest *digest)
 {
-    static const uint8_t root[16];
+    static const uint8_t zeros[GOSSIP_HASH_SIZE];
     uint8_t plain[GOSSIP_PLAIN_MAX];
+    struct digest_roots roots;
 
-    digest->root = root;
-    digest->records_root = root;
+    /* It claims the node's records, or the node would take none of its events. */
+    digest_roots(&stand_in, digest->exchange, zeros, world->node->set, &roots);
+    digest->root = zeros;
+    digest->records_root = roots.records_root;
     send_message(world, member, MESSAGE_DIGEST, plain,
                  wire_encode_digest(digest, plain + 1, 1 + GOSSIP_PLAIN_MAX / 2));
 }
@@ -663,6 +749,197 @@ static void pass(struct world *world, uint64_t ms)
     world->now_ms += ms;
     step(world, &input);
     take(world);
+    work(world);
+}
+
+static struct change read_change(struct world *world)
+{
+    struct change change = {.offset = (size_t)read_fixed(&world->program, 2)};
+
+    change.bits = (uint8_t)read_fixed(&world->program, 1);
+    change.cut = (size_t)read_fixed(&world->program, 1);
+    return change;
+}
+
+/* Changes what lies between the first byte and the last so many. Returns the new size. */
+static size_t apply(struct change change, uint8_t *bytes, size_t size, size_t tail)
+{
+    size_t room = size - 1 - tail;
+
+    if (room == 0)
+        return size;
+    bytes[1 + change.offset % room] ^= change.bits;
+    return size - change.cut % room;
+}
+
+static struct partner *partner_of(struct world *world)
+{
+    struct member *member = &world->as_partner;
+
+    if (world->partner == NULL) {
+        bool fits = pair_key(&stand_in, identities[MEMBERS], own->key, member->key);
+
+        assert(fits);
+        member->address = address_of(PARTNER);
+        world->partner = partner_create(
+            &(struct partner_options){&stand_in, cluster, identities[MEMBERS], identities[0]->key,
+                                      address_of(OWN), &world->now_ms});
+    }
+    return world->partner;
+}
+
+/* Delivers a datagram of the partner. A box is opened, perhaps altered, and closed again. */
+static void carry(struct world *world, uint8_t data[GOSSIP_DATAGRAM_MAX], size_t size)
+{
+    static const uint8_t nonce[GOSSIP_BOX_NONCE_SIZE];
+    const struct member *member = &world->as_partner;
+    uint8_t query_kind = world->query_kind;
+    uint8_t plain[GOSSIP_PLAIN_MAX];
+    uint8_t altered[GOSSIP_DATAGRAM_MAX];
+    struct box_header header;
+    size_t tail;
+
+    if (data[4] != DATAGRAM_BOX) {
+        deliver(world, &member->address, data, size);
+        return;
+    }
+    box_header_read(data, &header);
+    size = box_open(&stand_in, member->key, data, size, plain);
+    if (size == 0)
+        return; /* It is for a member of whom the partner was told that it is at our address. */
+    tail = plain[0] == MESSAGE_DIGEST ? GOSSIP_SIGNATURE_SIZE : 0;
+    for (size_t i = 0; i < ALTERATIONS_MAX; i++) {
+        struct alteration *alteration = &world->alterations[i];
+
+        if (alteration->kind != plain[0] || alteration->passing-- > 0)
+            continue;
+        alteration->kind = 0;
+        size = apply(alteration->change, plain, size, tail);
+    }
+    if (tail > 0)
+        digest_sign(&stand_in, identities[MEMBERS], &header, plain + 1, size - 1 - tail,
+                    plain + size - tail);
+    if (!deliver(world, &member->address, altered,
+                 box_write(&stand_in, member->key, &header, nonce, plain, size, altered)))
+        return;
+    fuzz_datagram_reached.messages[plain[0]] = true;
+    if (plain[0] == MESSAGE_PAGE)
+        fuzz_datagram_reached.pages[query_kind] = true;
+}
+
+static void run_talk(struct world *world)
+{
+    struct partner *partner = partner_of(world);
+    uint64_t rounds = read_fixed(&world->program, 1);
+    uint64_t ms = 16 * read_fixed(&world->program, 1);
+    uint8_t data[GOSSIP_DATAGRAM_MAX];
+
+    for (; rounds > 0 && world->rounds < ROUNDS_MAX; rounds--, world->rounds++) {
+        pass(world, ms);
+        partner_run(partner);
+        for (size_t size; (size = partner_take(partner, data)) > 0;)
+            carry(world, data, size);
+    }
+}
+
+static void run_alter(struct world *world)
+{
+    struct alteration *alteration =
+        &world->alterations[world->alteration_count++ % ALTERATIONS_MAX];
+
+    alteration->kind = (uint8_t)(read_fixed(&world->program, 1) % MESSAGE_KINDS);
+    alteration->passing = (unsigned)read_fixed(&world->program, 1) % 16;
+    alteration->change = read_change(world);
+}
+
+/* One first event of a member's first epoch. */
+static struct proof_branch branch_of(const struct chain_owner *owner, const uint8_t *secret,
+                                     uint8_t content)
+{
+    struct proof_branch branch = {.link_count = 1,
+                                  .links = {{.body_size = 20, .inner = {content}}}};
+    uint8_t hash[GOSSIP_HASH_SIZE];
+
+    event_hash(&stand_in, owner, 1, branch.previous, 20, branch.links[0].inner, hash);
+    seal_sign(&stand_in, hash, secret, branch.seal);
+    return branch;
+}
+
+static size_t write_fork(const struct gossip_identity *subject, bool is_half, uint8_t *ret_bytes)
+{
+    static const uint8_t epoch[GOSSIP_EPOCH_SIZE];
+    struct chain_owner owner = {own->cluster, subject->key, epoch};
+    struct proof_branch one = branch_of(&owner, subject->secret, 1);
+    struct proof_branch other = branch_of(&owner, subject->secret, 2);
+    struct proof_half half;
+    struct proof proof;
+
+    proof_half_make(&stand_in, &owner, 1, &one, &half);
+    proof_make(&stand_in, &owner, 1, &one, &other, &proof);
+    memcpy(ret_bytes, is_half ? half.bytes : proof.bytes, is_half ? half.size : proof.size);
+    return is_half ? half.size : proof.size;
+}
+
+/* Writes a certificate, an eviction or a renewal. An odd choice is a guest, or a removal. */
+static size_t write_signed(uint8_t type, const struct signer *signer,
+                           const struct gossip_identity *subject, uint8_t choice,
+                           uint8_t *ret_bytes)
+{
+    const uint8_t other[GOSSIP_KEY_SIZE] = {choice, 1};
+    struct eviction_last last = {.seq = 1 + choice / 16};
+    struct certificate certificate;
+    struct eviction eviction;
+    struct renewal renewal;
+
+    if (type == GOSSIP_SIGNED_CERTIFICATE) {
+        certificate_make(&stand_in, signer, choice % 2 ? other : subject->key, "guest", choice * 5U,
+                         &certificate);
+        memcpy(ret_bytes, certificate.bytes, certificate.size);
+        return certificate.size;
+    }
+    if (type == GOSSIP_SIGNED_RENEWAL) {
+        renewal_make(&stand_in, cluster, other, other, &renewal);
+        memcpy(ret_bytes, renewal.bytes, RENEWAL_SIZE);
+        return RENEWAL_SIZE;
+    }
+    if (choice % 2)
+        eviction_make_removal(&stand_in, signer, subject->key, 1, &eviction);
+    else
+        eviction_make(&stand_in, signer, subject->key, &last, choice / 8 % 2, &eviction);
+    memcpy(ret_bytes, eviction.bytes, eviction.size);
+    return eviction.size;
+}
+
+static void run_record(struct world *world)
+{
+    static const char *const domains[RECORD_TYPES] = {
+        [GOSSIP_SIGNED_CERTIFICATE] = GOSSIP_DOMAIN_CERTIFICATE,
+        [GOSSIP_SIGNED_EVICTION] = GOSSIP_DOMAIN_EVICTION,
+        [GOSSIP_SIGNED_RENEWAL] = GOSSIP_DOMAIN_RENEWAL};
+    struct member *member = read_member(world);
+    uint8_t type = (uint8_t)(read_fixed(&world->program, 1) % RECORD_TYPES);
+    size_t who = (size_t)read_fixed(&world->program, 1) % (MEMBERS + 2);
+    uint8_t choice = (uint8_t)read_fixed(&world->program, 1);
+    struct signer signer =
+        who > MEMBERS ? cluster_signer(cluster) : identity_signer(identities[who]);
+    const struct gossip_identity *subject = identities[choice / 2 % (MEMBERS + 1)];
+    size_t tail = domains[type] == NULL ? 0 : GOSSIP_SIGNATURE_SIZE;
+    uint8_t plain[GOSSIP_PLAIN_MAX] = {MESSAGE_PART};
+    uint8_t bytes[GOSSIP_PLAIN_MAX];
+    uint8_t id[GOSSIP_HASH_SIZE];
+    struct wire_part part;
+    size_t size = tail > 0 ? write_signed(type, &signer, subject, choice, bytes)
+                           : write_fork(subject, type == PROOF_HALF_TYPE, bytes);
+
+    size = apply(read_change(world), bytes, size, tail);
+    if (tail > 0)
+        record_sign(&stand_in, domains[type], own->cluster, bytes, size - 1 - tail, signer.secret);
+    world->certified += type == GOSSIP_SIGNED_CERTIFICATE;
+    record_id(&stand_in, bytes, size, id);
+    part = (struct wire_part){
+        .record = {.present = true, .id = id, .size = (uint32_t)size, .data = {bytes, size}}};
+    if (send_box(world, member, plain, 1 + wire_encode_part(&part, plain + 1, sizeof(plain) - 1)))
+        fuzz_datagram_reached.records[bytes[0]] = true;
 }
 
 static void restart(struct world *world)
@@ -709,6 +986,19 @@ static void run(struct world *world)
     case FULL:
         gossip_node_set_read_only(world->node, read_fixed(&world->program, 1) % 2 == 1);
         break;
+    case TALK:
+        run_talk(world);
+        break;
+    case DEED:
+        partner_do(partner_of(world),
+                   (enum partner_deed)(read_fixed(&world->program, 1) % PARTNER_DEEDS));
+        break;
+    case ALTER:
+        run_alter(world);
+        break;
+    case RECORD:
+        run_record(world);
+        break;
     case OPERATIONS:
         break;
     }
@@ -731,8 +1021,6 @@ static void check_store(struct world *world)
     gossip_destroy(gossip);
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct world world = {.program = {.data = data, .size = size}};
@@ -751,6 +1039,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(gossip_node_may_publish(world.node)); /* Nobody waits for ever. */
     publish_waiting(&world);
     gossip_node_destroy(world.node);
+    partner_destroy(world.partner);
     check_store(&world);
     gossip_vclock_clear(&world.clock);
     world.store->ops->close(world.store);

@@ -1,6 +1,6 @@
 # Fuzzers of our parsers. Their inputs are in tests/corpus/.
 fuzzers = {
-  'datagram': gossip_internal,
+  'datagram': declare_dependency(dependencies: gossip_internal, sources: files('partner.c')),
   'archive': gossip_internal,
   'files': gossip_internal,
   'tree': gossip_internal,
@@ -22,6 +22,9 @@ foreach name, dependency : fuzzers
     static_library('fuzz_' + name, 'fuzz_' + name + '.c', dependencies: dependency)
   endif
 endforeach
-if get_option('fuzz')
-  executable('corpus_datagram', 'corpus_datagram.c', dependencies: campaign)
+executable('corpus_datagram', 'corpus_datagram.c', dependencies: campaign, build_by_default: false)
+
+if not get_option('fuzz')
+  programs = {'corpus': {'sources': files('fuzz_datagram.c', 'partner.c'),
+    'c_args': '-DCORPUS="@0@"'.format(tree / 'tests/corpus/datagram')}}
 endif

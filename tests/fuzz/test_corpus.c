@@ -1,0 +1,65 @@
+/*
+ * The fuzzer finds nothing in code that its first inputs do not reach. If a kind is new, give it a
+ * program in corpus_datagram.c.
+ */
+#include "tests/fuzz/fuzz_datagram.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <glob.h>
+#include <stdio.h>
+
+static void run_corpus(void)
+{
+    glob_t found;
+
+    assert_int_equal(glob(CORPUS "/*", 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        FILE *file = fopen(found.gl_pathv[i], "rb");
+        uint8_t program[8192];
+        size_t size;
+
+        assert_non_null(file);
+        size = fread(program, 1, sizeof(program), file);
+        assert_int_equal(fclose(file), 0);
+        LLVMFuzzerTestOneInput(program, size);
+    }
+    globfree(&found);
+}
+
+static unsigned count_missing(const char *what, const bool *is_reached, unsigned end)
+{
+    unsigned missing = 0;
+
+    for (unsigned kind = 1; kind < end; kind++) {
+        if (!is_reached[kind])
+            print_error("no input reaches the %s of kind %u\n", what, kind);
+        missing += !is_reached[kind];
+    }
+    return missing;
+}
+
+static void test_every_kind_has_a_seed(void **state)
+{
+    const struct reached *reached = &fuzz_datagram_reached;
+
+    (void)state;
+    fuzz_datagram_reached.records[GOSSIP_SIGNED_LEAVE] = true; /* The number is only reserved. */
+    run_corpus();
+    assert_int_equal(count_missing("message", reached->messages, MESSAGE_KINDS) +
+                         count_missing("record", reached->records, RECORD_TYPES) +
+                         count_missing("page", reached->pages, QUERY_BARE + 1),
+                     0);
+    assert_true(reached->has_taken_floor);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_kind_has_a_seed)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
