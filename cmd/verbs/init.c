@@ -13,6 +13,7 @@ static enum exit_code make_keys(const char *name, unsigned rights, const char *c
     enum exit_code code = EXIT_OK;
     int error = GOSSIP_OK;
 
+    keep_secrets_from_dumps();
     if (cluster_path)
         code = directory_cluster(cluster_path, ret_cluster);
     else

@@ -21,13 +21,21 @@ bool members_may_evict(const struct gossip_node *node, const uint8_t *key)
                              : node->peers.items[number]->may_evict;
 }
 
+static bool is_self_signed(const struct certificate *certificate)
+{
+    return certificate->has_issuer &&
+           memcmp(certificate->issuer, certificate->key, GOSSIP_KEY_SIZE) == 0;
+}
+
 /* A key may have several certificates. In whatever order they came, one without an expiry counts
- * before the others, and then the one with the least id. */
+ * before the others, and then the one with the least id. No key lifts its own expiry. */
 static bool counts_before(const struct certificate *a, const struct certificate *b)
 {
     bool a_lasts = rights_expiry_ms(a->rights) == 0;
     bool b_lasts = rights_expiry_ms(b->rights) == 0;
 
+    if (is_self_signed(a) != is_self_signed(b))
+        return is_self_signed(b);
     return a_lasts != b_lasts ? a_lasts : memcmp(a->id, b->id, GOSSIP_HASH_SIZE) < 0;
 }
 
@@ -118,6 +126,8 @@ static int admit(struct gossip_node *node, const struct certificate *certificate
     error = members_add(node, certificate);
     if (error >= 0)
         error = revocations_judge(node, records_find(&node->records, certificate->id));
+    if (error >= 0 && !is_known)
+        error = revocations_note_member(node);
     if (error < 0)
         return error;
     node_wake(node);

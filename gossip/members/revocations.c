@@ -12,8 +12,8 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 
-/* Meta records with a number: 1 while some revocation is fresh; how many all members had; and for
- * each alarm, with the record's id in hex, 1 until it is dismissed. */
+/* Meta records: the ids of the fresh revocations, or 0 for none and 1 for too many; how many all
+ * members had; and for each alarm, with the record's id in hex, 1 until it is dismissed. */
 static const char fresh_name[] = "revocations fresh";
 static const char complete_name[] = "revocations complete";
 static const char alarm_prefix[] = "revocations alarm ";
@@ -22,6 +22,7 @@ enum {
     ALARM_NAME_SIZE = sizeof(alarm_prefix) + 2 * (size_t)GOSSIP_ID_SIZE,
     /* The event by which a member leaves is pushed, and may overtake its last records. */
     LEAVING_PERIODS = 10,
+    FRESH_IDS_MAX = 16,
 };
 
 static size_t count_revocations(const struct gossip_node *node)
@@ -63,17 +64,50 @@ static void set_fresh(struct gossip_node *node, bool is_fresh)
         node->records.items[i]->is_fresh = is_fresh;
 }
 
+static int save_fresh(struct gossip_node *node)
+{
+    uint8_t ids[FRESH_IDS_MAX][GOSSIP_ID_SIZE];
+    struct gossip_record meta = {.kind = GOSSIP_RECORD_META, .as.meta.name = fresh_name};
+    size_t count = 0;
+
+    for (size_t i = 0; i < node->records.count && count <= FRESH_IDS_MAX; i++) {
+        const struct signed_record *record = node->records.items[i];
+
+        if (record->is_fresh && record->type != GOSSIP_SIGNED_CERTIFICATE &&
+            count++ < FRESH_IDS_MAX)
+            memcpy(ids[count - 1], record->id, GOSSIP_ID_SIZE);
+    }
+    node->revocations.has_fresh = count > 0;
+    if (count == 0 || count > FRESH_IDS_MAX)
+        return save_number(node, fresh_name, count > 0);
+    meta.as.meta.size = count * GOSSIP_ID_SIZE;
+    meta.as.meta.bytes = arena_copy(&node->batch.arena, ids, meta.as.meta.size);
+    return meta.as.meta.bytes == NULL ? GOSSIP_ERR_NOMEM : batch_save(&node->batch, &meta);
+}
+
+static void load_fresh(struct gossip_node *node, const struct gossip_meta_record *meta)
+{
+    set_fresh(node, meta->bytes == NULL);
+    node->revocations.has_fresh = true;
+    for (size_t at = 0; meta->bytes != NULL && at + GOSSIP_ID_SIZE <= meta->size;
+         at += GOSSIP_ID_SIZE) {
+        struct signed_record *record = find(node, meta->bytes + at);
+
+        if (record != NULL)
+            record->is_fresh = true;
+    }
+}
+
 /* ---- Late records. ---- */
 
 /* Whether a node's key is out, or only a late certificate has given it its rights. */
 static bool is_revoked_node(const struct gossip_node *node, const uint8_t *key)
 {
-    const struct signed_record *end = standing_end(node, key);
     uint32_t number = peers_find_key(&node->peers, key);
     const struct peer *peer = number == NO_PEER ? NULL : node->peers.items[number];
     const struct signed_record *alarm;
 
-    if ((end != NULL && !end->is_fresh) ||
+    if (standing_is_long_out(node, key) ||
         (peer != NULL && peer->has_left &&
          (peer->left_ms == 0 ||
           node->now_ms - peer->left_ms >= LEAVING_PERIODS * (uint64_t)node->period_ms)))
@@ -218,12 +252,10 @@ int revocations_judge(struct gossip_node *node, const struct signed_record *reco
     int error = GOSSIP_OK;
 
     own->is_fresh = true;
-    if (record->type != GOSSIP_SIGNED_CERTIFICATE && !node->revocations.has_fresh) {
-        node->revocations.has_fresh = true;
-        error = save_number(node, fresh_name, 1);
-    }
-    if (record->type != GOSSIP_SIGNED_CERTIFICATE)
+    if (record->type != GOSSIP_SIGNED_CERTIFICATE) {
+        error = save_fresh(node);
         reports_soon(node);
+    }
     if (error >= 0 && is_late(node, record) && !is_dismissed(node, record))
         error = set_alarm(node, own, true);
     return error < 0 ? error : take_dismissal(node, record);
@@ -275,13 +307,15 @@ int revocations_note_own(struct gossip_node *node, const uint8_t id[GOSSIP_ID_SI
     if (own == NULL)
         return GOSSIP_OK; /* A renewal waits for those before it. */
     own->is_fresh = false;
-    for (size_t i = 0; i < node->records.count; i++) {
-        if (node->records.items[i]->is_fresh &&
-            node->records.items[i]->type != GOSSIP_SIGNED_CERTIFICATE)
-            return GOSSIP_OK;
-    }
-    node->revocations.has_fresh = false;
-    return save_number(node, fresh_name, 0);
+    return save_fresh(node);
+}
+
+int revocations_note_member(struct gossip_node *node)
+{
+    if (node->revocations.complete == 0)
+        return GOSSIP_OK;
+    node->revocations.complete = 0;
+    return save_number(node, complete_name, 0);
 }
 
 int revocations_note_same(struct gossip_node *node, struct peer *peer)
@@ -314,8 +348,8 @@ int revocations_note_same(struct gossip_node *node, struct peer *peer)
 
 bool revocations_is_in(const struct gossip_meta_record *meta)
 {
-    return strncmp(meta->name, alarm_prefix, strlen("revocations ")) == 0 && meta->bytes == NULL &&
-           meta->number != 0;
+    return strncmp(meta->name, alarm_prefix, strlen("revocations ")) == 0 &&
+           (meta->bytes != NULL || meta->number != 0);
 }
 
 void revocations_load(struct gossip_node *node, const struct gossip_meta_record *meta)
@@ -326,7 +360,7 @@ void revocations_load(struct gossip_node *node, const struct gossip_meta_record 
     if (!revocations_is_in(meta))
         return;
     if (strcmp(meta->name, fresh_name) == 0)
-        set_fresh(node, true);
+        load_fresh(node, meta);
     if (strcmp(meta->name, complete_name) == 0 && meta->number <= count_revocations(node)) {
         node->revocations.complete = (size_t)meta->number;
         for (size_t i = 0; i < node->peers.count; i++)

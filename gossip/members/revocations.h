@@ -20,6 +20,9 @@ int revocations_would_be_late(const struct gossip_node *node, const uint8_t *byt
  * NOMEM. */
 int revocations_note_own(struct gossip_node *node, const uint8_t id[GOSSIP_ID_SIZE]);
 
+/* Call this for a new member: it has confirmed nothing. NOMEM. */
+int revocations_note_member(struct gossip_node *node);
+
 /* Call this when a member is known to have the same records as this node. NOMEM. */
 int revocations_note_same(struct gossip_node *node, struct peer *peer);
 

@@ -31,16 +31,17 @@ static bool excludes(const struct gossip_node *node, const struct eviction *evic
 }
 
 /* Finds an eviction of key that does not name the certificate spared. spared is NULL: any eviction
- * or removal of key. */
+ * or removal of key. With is_settled, fresh ones are left out. */
 static const struct signed_record *find_eviction(const struct gossip_node *node, const uint8_t *key,
-                                                 const uint8_t *spared)
+                                                 const uint8_t *spared, bool is_settled)
 {
     for (size_t i = 0; i < node->records.eviction_count; i++) {
         const struct signed_record *record = node->records.evictions[i];
         struct wire_arena arena;
         struct eviction eviction;
 
-        if (eviction_may_name(record->bytes, record->size, key) &&
+        if (!(is_settled && record->is_fresh) &&
+            eviction_may_name(record->bytes, record->size, key) &&
             eviction_read(node->crypto, &arena, record->bytes, record->size, &eviction) &&
             (spared == NULL ? excludes(node, &eviction, key) : voids(&eviction, key, spared)))
             return record;
@@ -50,23 +51,25 @@ static const struct signed_record *find_eviction(const struct gossip_node *node,
 
 bool standing_is_named(const struct gossip_node *node, const uint8_t *key)
 {
-    return find_eviction(node, key, NULL) != NULL;
+    return find_eviction(node, key, NULL, false) != NULL;
 }
 
 static const struct signed_record *void_by(const struct gossip_node *node,
-                                           const struct certificate *certificate)
+                                           const struct certificate *certificate, bool is_settled)
 {
-    return certificate->has_issuer ? find_eviction(node, certificate->issuer, certificate->id)
-                                   : NULL;
+    return certificate->has_issuer
+               ? find_eviction(node, certificate->issuer, certificate->id, is_settled)
+               : NULL;
 }
 
 bool standing_is_void(const struct gossip_node *node, const struct certificate *certificate)
 {
-    return node->has_evictions && void_by(node, certificate) != NULL;
+    return node->has_evictions && void_by(node, certificate, false) != NULL;
 }
 
 /* Finds an eviction because of which no certificate admits key; NULL if one does. */
-static const struct signed_record *all_void_by(const struct gossip_node *node, const uint8_t *key)
+static const struct signed_record *all_void_by(const struct gossip_node *node, const uint8_t *key,
+                                               bool is_settled)
 {
     const struct signed_record *end = NULL;
 
@@ -79,25 +82,36 @@ static const struct signed_record *all_void_by(const struct gossip_node *node, c
             !certificate_read(node->crypto, &arena, record->bytes, record->size, &certificate) ||
             memcmp(certificate.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
-        end = void_by(node, &certificate);
+        end = void_by(node, &certificate, is_settled);
         if (end == NULL)
             return NULL;
     }
     return end;
 }
 
-const struct signed_record *standing_end(const struct gossip_node *node, const uint8_t *key)
+static const struct signed_record *find_end(const struct gossip_node *node, const uint8_t *key,
+                                            bool is_settled)
 {
     const struct certificate *known = members_certificate(node, key);
     const struct signed_record *end;
 
     if (!node->has_evictions)
         return NULL;
-    end = find_eviction(node, key, NULL);
+    end = find_eviction(node, key, NULL, is_settled);
     /* Most members have only one certificate, signed by the cluster's key. */
     if (end != NULL || known == NULL || !known->has_issuer)
         return end;
-    return all_void_by(node, key);
+    return all_void_by(node, key, is_settled);
+}
+
+const struct signed_record *standing_end(const struct gossip_node *node, const uint8_t *key)
+{
+    return find_end(node, key, false);
+}
+
+bool standing_is_long_out(const struct gossip_node *node, const uint8_t *key)
+{
+    return find_end(node, key, true) != NULL;
 }
 
 /* Stops saying hello to a peer that is out, except at configured addresses. */

@@ -16,6 +16,9 @@ bool standing_is_void(const struct gossip_node *node, const struct certificate *
  * NULL: the key is a member's, or not known. */
 const struct signed_record *standing_end(const struct gossip_node *node, const uint8_t *key);
 
+/* Whether a key is out by revocations that are not fresh (revocations.h). */
+bool standing_is_long_out(const struct gossip_node *node, const uint8_t *key);
+
 /* Whether the key itself was evicted or removed. */
 bool standing_is_named(const struct gossip_node *node, const uint8_t *key);
 

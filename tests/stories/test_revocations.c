@@ -266,6 +266,56 @@ static void thief_raises_alarm(struct story *story)
     end(story);
 }
 
+static void operator_takes(struct world *world, const uint8_t *bytes, size_t size)
+{
+    assert_int_equal(service_take_record(world_gossip(world, OPERATOR), bytes, size), GOSSIP_OK);
+    wake(world, OPERATOR);
+}
+
+/* A removal that names its own signer must not pass for the signer's end, which is fresh. Nor does
+ * a restart with such a record make the older end fresh. */
+static void fresh_record_hides_no_older_one(struct story *story)
+{
+    struct world *world = begin(story, 3);
+    struct signer thief = identity_signer(world_identity(world, LOST));
+    uint8_t keys[2][GOSSIP_KEY_SIZE] = {{0}};
+    struct eviction late;
+
+    world_stop(world, LOST);
+    evicts(world, OPERATOR, LOST);
+    world_run(world, STORY_MINUTE_MS);
+    world_stop(world, VICTIM);
+    memcpy(keys[1], key_of(world, LOST), GOSSIP_KEY_SIZE);
+    for (uint8_t i = 1; i <= 8; i++) {
+        keys[0][GOSSIP_KEY_SIZE - 1] = i;
+        eviction_make_removal(world->crypto, &thief, keys[0], 2, &late);
+        operator_takes(world, late.bytes, late.size);
+        assert_int_equal(alarms(world, OPERATOR), i);
+        if (i > 4)
+            restart(world, OPERATOR);
+    }
+    end(story);
+}
+
+static void new_member_has_confirmed_nothing(struct story *story)
+{
+    struct world *world = begin(story, 3);
+    const uint8_t seed[GOSSIP_SEED_SIZE] = {9};
+    struct gossip_identity *identity;
+
+    evicts(world, OPERATOR, LOST);
+    world_run(world, STORY_MINUTE_MS);
+    assert_true(is_complete(world));
+    assert_int_equal(identity_make(world->crypto, world->cluster, "new", 0, seed, &identity),
+                     GOSSIP_OK);
+    operator_takes(world, identity->certificate.bytes, identity->certificate.size);
+    gossip_identity_destroy(identity);
+    restart(world, OPERATOR);
+    world_run(world, STORY_MINUTE_MS);
+    assert_false(is_complete(world));
+    end(story);
+}
+
 static void two_renewals_raise_alarm(struct story *story)
 {
     struct world *world = begin(story, 4);
@@ -354,6 +404,30 @@ static void small_right(struct story *story)
                      GOSSIP_STANDING_MEMBER);
     assert_int_equal(gossip_standing(world_gossip(world, VICTIM), key_of(world, VICTIM)),
                      GOSSIP_STANDING_MEMBER);
+    end(story);
+}
+
+static void no_key_lifts_its_own_expiry(struct story *story)
+{
+    struct world *world = begin(story, 2);
+    const uint8_t seed[GOSSIP_SEED_SIZE] = {8};
+    struct gossip_identity *identity;
+    struct certificate own;
+    struct signer signer;
+
+    assert_int_equal(identity_make(world->crypto, world->cluster, "guest",
+                                   GOSSIP_RIGHT_ADMIT | GOSSIP_EXPIRE_AFTER(DAY_S), seed,
+                                   &identity),
+                     GOSSIP_OK);
+    signer = identity_signer(identity);
+    certificate_make(world->crypto, &signer, identity->key, "guest", 0, &own);
+    operator_takes(world, identity->certificate.bytes, identity->certificate.size);
+    operator_takes(world, own.bytes, own.size);
+    assert_int_not_equal(
+        rights_expiry_ms(
+            members_certificate(world_gossip(world, OPERATOR)->node, identity->key)->rights),
+        0);
+    gossip_identity_destroy(identity);
     end(story);
 }
 
@@ -491,6 +565,9 @@ static void thief_after_the_wait(struct story *story)
 LONG_STORY(lagging_member_leaks_nothing_new, 6)
 LONG_STORY(record_that_cannot_be_taken, 2)
 LONG_STORY(thief_raises_alarm, 2)
+LONG_STORY(fresh_record_hides_no_older_one, 1)
+LONG_STORY(new_member_has_confirmed_nothing, 1)
+LONG_STORY(no_key_lifts_its_own_expiry, 1)
 LONG_STORY(two_renewals_raise_alarm, 2)
 STORY_OF_DISKS(left_node_reads_nothing_new)
 LONG_STORY(small_right, 1)
@@ -516,6 +593,9 @@ int main(int argc, char **argv)
         STORY_TEST(lagging_member_leaks_nothing_new),
         STORY_TEST(record_that_cannot_be_taken),
         STORY_TEST(thief_raises_alarm),
+        STORY_TEST(fresh_record_hides_no_older_one),
+        STORY_TEST(new_member_has_confirmed_nothing),
+        STORY_TEST(no_key_lifts_its_own_expiry),
         STORY_TEST(two_renewals_raise_alarm),
         STORY_TEST(left_node_reads_nothing_new),
         STORY_TEST(small_right),
