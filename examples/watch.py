@@ -13,14 +13,13 @@ import json
 import os
 import socket
 import sys
-import time
 
 
 class Node(http.client.HTTPConnection):
     """HTTP over the Unix socket in a node's directory."""
 
     def __init__(self, directory):
-        super().__init__("localhost", timeout=30)
+        super().__init__("localhost", timeout=None)
         self.path = os.path.join(directory, "api.sock")
 
     def connect(self):
@@ -29,13 +28,13 @@ class Node(http.client.HTTPConnection):
         self.sock.connect(self.path)
 
     def ask(self, method, path, body=None):
-        """The lines of the answer, each a JSON object."""
+        """The lines of the answer as they come, each a JSON object."""
         self.request(method, path, body)
         response = self.getresponse()
-        answer = response.read().decode()
         if response.status >= 300:
-            sys.exit(f"watch: {method} {path}: {response.status} {answer.strip()}")
-        return [json.loads(line) for line in answer.splitlines()]
+            sys.exit(f"watch: {method} {path}: {response.status} {response.read().decode().strip()}")
+        with response:
+            yield from (json.loads(line) for line in response)
 
 
 def text_of(event):
@@ -47,23 +46,16 @@ def main():
     if len(sys.argv) < 2:
         sys.exit(__doc__)
     node = Node(sys.argv[1])
-    left = int(os.environ.get("GOSSIP_COUNT", "-1"))
-    shown = set()
+    count = os.environ.get("GOSSIP_COUNT")
     for text in sys.argv[2:]:
         [answer] = node.ask("POST", "/v1/events", text.encode())
         print(f"published {answer['dot']}", flush=True)
-    while left != 0:
-        # The log is in displayed order: what is new may stand between what was shown before.
-        for event in node.ask("GET", "/v1/log"):
-            if event["dot"] in shown or left == 0:
-                continue
-            shown.add(event["dot"])
-            left -= 1
-            clock = " ".join(f"{name}:{count}" for name, count in event["clock"].items())
-            # Escaped: what others have written does not command this terminal.
-            print(f"{event['dot']} {{{clock}}} {text_of(event)!r}", flush=True)
-        if left != 0:
-            time.sleep(0.2)
+    for event in node.ask("GET", f"/v1/watch?count={count}" if count else "/v1/watch"):
+        if "error" in event:
+            sys.exit(f"watch: {event['hint']}")
+        clock = " ".join(f"{name}:{seq}" for name, seq in event["clock"].items())
+        # Escaped: what others have written does not command this terminal.
+        print(f"{event['dot']} {{{clock}}} {text_of(event)!r}", flush=True)
 
 
 if __name__ == "__main__":

@@ -30,7 +30,8 @@ int gossip_cursor(struct gossip *gossip, char **ret_cursor);
 
 /*
  * Makes gossip_event_pop() show exactly the events that cursor does not cover. Call it after
- * gossip_create(), instead of setting options.after. Returns 0 if the cursor fits. Returns 1 if it
+ * gossip_create(), instead of setting options.after. With "now" it shows only what comes later.
+ * reader.h is easier to get right. Returns 0 if the cursor fits. Returns 1 if it
  * covers events that this node does not have, for example after a restore: then all events of their
  * authors are shown again, so that none is missed. Also returns 1, with GOSSIP_NOTICE_PRUNED, if
  * events that it does not cover are pruned. INVALID (not a cursor), FOREIGN (of another cluster or
@@ -39,6 +40,9 @@ int gossip_cursor(struct gossip *gossip, char **ret_cursor);
 int gossip_resume(struct gossip *gossip, const char *cursor);
 
 /* ---- Writing. ---- */
+
+/* The greatest ttl_ms: ten years. */
+#define GOSSIP_TTL_MAX_MS (UINT64_C(3650) * 86400000)
 
 /* An event to be written. Leave at zero what you do not need. Everything is copied. */
 struct gossip_publication {
@@ -56,11 +60,18 @@ struct gossip_publication {
     const char *context; /* From gossip_values_context(): the event replaces the values that were
                             shown with it, and no others. NULL: it replaces those that seen covers;
                             without seen, all that this node holds. */
+    /* For a put; 0: it does not expire. A node deletes this one value once it has held it for so
+     * long, in its own running time. Other values of the key stay, and so does a later put. This is
+     * no lease: the value lives longer while no node that holds it runs and can write. */
+    uint64_t ttl_ms;
+    /* Write even if seen or context names events that are not here. The values among them are not
+     * replaced: they conflict with this one when they arrive. */
+    bool fails_over;
 };
 
 /*
  * Like gossip_publish(). To change a value, read it, and hand its context back: if somebody else
- * has written the key meanwhile, both values are kept. INVALID (publication, its key, seen or
+ * has written the key meanwhile, both values are kept. INVALID (publication, its key, ttl, seen or
  * context; or a key, and the store has no table), FOREIGN (seen or context is of another cluster or
  * a newer version), and the errors of gossip_publish_once().
  *
@@ -98,8 +109,9 @@ struct gossip_value {
     uint64_t time_ms;
     const uint8_t *data; /* NULL: a delete. */
     size_t data_size;
-    size_t index; /* 0 for the first that is shown of this key, then 1, 2 ... */
-    size_t count; /* How many values the key has, without deletes. More than 1: a conflict. */
+    size_t index;    /* 0 for the first that is shown of this key, then 1, 2 ... */
+    size_t count;    /* How many values the key has, without deletes. More than 1: a conflict. */
+    uint64_t ttl_ms; /* As it was put; 0: it does not expire. */
 };
 
 /* The values of a key or of several, by the events that were held when it was opened. */

@@ -10,6 +10,7 @@
 #include "cmd/base/json_writer.h"
 #include "gossip/base/utf8.h"
 #include "gossip/format/identity.h"
+#include "gossip/library/reading.h"
 #include "gossip/renewal.h"
 
 static void put_address(struct text *text, const char *field, const struct gossip_address *address)
@@ -88,8 +89,9 @@ static void put_data(struct text *text, const uint8_t *data, size_t size)
 
 /* Leaves the object open. */
 static void open_event(struct text *text, const struct names *names,
-                       const struct gossip_event *event, const char *key)
+                       const struct gossip_event *event, const struct event_notes *notes)
 {
+    const char *key = *notes->key ? notes->key : NULL;
     const char *kind = view_event_kind(event->kind);
 
     json_open(text, NULL);
@@ -100,6 +102,7 @@ static void open_event(struct text *text, const struct names *names,
     json_put_time(text, "time", event->time_ms);
     put_hlc(text, event->hlc);
     json_put_hex(text, "hash", event->hash, GOSSIP_HASH_SIZE);
+    json_put_string(text, "id", notes->id);
     if (event->contested)
         json_put_flag(text, "contested", true);
     if (event->supersedes)
@@ -112,13 +115,17 @@ static void open_event(struct text *text, const struct names *names,
         json_put_string(text, "key", key);
     if (key && !event->data)
         json_put_flag(text, "deleted", true);
+    if (notes->ttl_ms > 0 && event->data)
+        json_put_number(text, "ttl_ms", notes->ttl_ms);
+    else if (notes->ttl_ms > 0)
+        json_put_flag(text, "expired", true);
     put_data(text, event->data, event->size);
 }
 
-void json_event(const struct names *names, const struct gossip_event *event, const char *key,
-                struct text *ret_text)
+void json_event(const struct names *names, const struct gossip_event *event,
+                const struct event_notes *notes, struct text *ret_text)
 {
-    open_event(ret_text, names, event, key);
+    open_event(ret_text, names, event, notes);
     json_close(ret_text);
 }
 
@@ -129,6 +136,8 @@ static void put_written(struct text *text, const char *field, const struct names
     put_dot(text, "dot", names, value->dot);
     json_put_time(text, "time", value->time_ms);
     put_hlc(text, value->hlc);
+    if (value->ttl_ms > 0)
+        json_put_number(text, "ttl_ms", value->ttl_ms);
     put_data(text, value->data, value->data_size);
     json_close(text);
 }
@@ -172,10 +181,11 @@ void json_key(const char *key, size_t count, struct text *ret_text)
     json_close(ret_text);
 }
 
-void json_watched(const struct names *names, const struct gossip_event *event, const char *key,
-                  const char *cursor, const struct gossip_address *from, struct text *ret_text)
+void json_watched(const struct names *names, const struct gossip_event *event,
+                  const struct event_notes *notes, const char *cursor,
+                  const struct gossip_address *from, struct text *ret_text)
 {
-    open_event(ret_text, names, event, key);
+    open_event(ret_text, names, event, notes);
     json_put_number(ret_text, "delivery", event->delivery);
     json_put_string(ret_text, "cursor", cursor);
     if (from)

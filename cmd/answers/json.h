@@ -11,12 +11,15 @@
 #include "gossip/values.h"
 #include "transport/faults.h"
 
+struct event_notes;
+
 /* key is NULL if the event has none. */
-void json_event(const struct names *names, const struct gossip_event *event, const char *key,
-                struct text *ret_text);
+void json_event(const struct names *names, const struct gossip_event *event,
+                const struct event_notes *notes, struct text *ret_text);
 /* An event with its delivery number and the cursor after it. from may be NULL. */
-void json_watched(const struct names *names, const struct gossip_event *event, const char *key,
-                  const char *cursor, const struct gossip_address *from, struct text *ret_text);
+void json_watched(const struct names *names, const struct gossip_event *event,
+                  const struct event_notes *notes, const char *cursor,
+                  const struct gossip_address *from, struct text *ret_text);
 
 /* Adds the cursor of a line of json_watched() to ret_text. Returns false if there is none. */
 bool json_read_cursor(const char *data, size_t size, struct text *ret_text);
@@ -52,6 +55,9 @@ void json_values_clear(struct json_values *values);
 /* Called for each entry of a clock. */
 typedef void json_clock_entry(void *context, const char *author, uint64_t count);
 
+/* Adds the key and the context of a line of a view, each with a zero byte, if it has them. */
+bool json_read_listed(const char *data, size_t size, struct text *ret_text);
+
 /* An event read from a line of json_watched(). */
 struct json_event {
     char author[GOSSIP_VCLOCK_NAME_MAX];
@@ -59,8 +65,9 @@ struct json_event {
     uint8_t hash[GOSSIP_HASH_SIZE];
     uint8_t supersedes[GOSSIP_HASH_SIZE];
     bool has_supersedes;
-    bool is_payload; /* Published by the application. */
-    bool is_context; /* Written by the node only to carry its clock. */
+    char id[2 * GOSSIP_ID_SIZE + 1]; /* Empty: the node is older than 0.3.0. */
+    bool is_payload;                 /* Published by the application. */
+    bool is_context;                 /* Written by the node only to carry its clock. */
     bool is_leave;
     uint8_t *data; /* NULL: no payload. */
     size_t size;

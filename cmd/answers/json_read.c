@@ -70,6 +70,7 @@ static bool read_event(const json_t *object, json_clock_entry *visit, void *cont
 {
     const char *author = json_string_value(json_object_get(object, "author"));
     const char *from = json_string_value(json_object_get(object, "from"));
+    const char *id = json_string_value(json_object_get(object, "id"));
     const json_t *supersedes = json_object_get(object, "supersedes");
     const json_t *kind = json_object_get(object, "kind");
     bool is_whole;
@@ -87,6 +88,7 @@ static bool read_event(const json_t *object, json_clock_entry *visit, void *cont
     if (is_whole) {
         memcpy(ret_event->author, author, strlen(author) + 1);
         ret_event->seq = (uint64_t)json_integer_value(json_object_get(object, "seq"));
+        snprintf(ret_event->id, sizeof(ret_event->id), "%s", id ? id : "");
         snprintf(ret_event->from, sizeof(ret_event->from), "%s", from ? from : "");
     }
     return is_whole;
@@ -291,4 +293,19 @@ bool json_backup_has_ended(const char *data, size_t size, const char *path, bool
     json_decref(ours);
     json_decref(object);
     return is_done || *ret_is_other;
+}
+
+bool json_read_listed(const char *data, size_t size, struct text *ret_text)
+{
+    json_t *object = json_loadb(data, size, JSON_ALLOW_NUL, NULL);
+    const char *key = json_string_value(json_object_get(object, "key"));
+    const char *context = json_string_value(json_object_get(object, "context"));
+    bool is_read = object != NULL;
+
+    if (key && context) {
+        text_add_bytes(ret_text, key, strlen(key) + 1);
+        text_add_bytes(ret_text, context, strlen(context) + 1);
+    }
+    json_decref(object);
+    return is_read && !ret_text->failed;
 }

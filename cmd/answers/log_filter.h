@@ -23,6 +23,8 @@ struct log_filter {
     uint64_t since_ms; /* Only events with this time_ms or a later one. */
     uint32_t *authors; /* Only events of these authors; NULL: of all. */
     size_t author_count;
+    bool is_keyed; /* Only puts and deletes of keys that begin with prefix. */
+    char prefix[GOSSIP_VALUE_KEY_MAX + 1];
     struct log_anchor before; /* Only events before this one. */
     struct log_anchor after;  /* Only events after this one. */
     struct log_anchor apart;  /* Only events concurrent with this one. */

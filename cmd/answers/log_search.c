@@ -1,8 +1,10 @@
 #include "cmd/answers/log_search.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "gossip/library/newest.h"
+#include "gossip/values.h"
 
 enum {
     /* Events to look at in one turn, a few milliseconds' work. Then other requests are served. */
@@ -97,6 +99,19 @@ void log_search_close(struct log_search *search)
     free(search);
 }
 
+/* Whether the filter lets an event pass: 1 or 0. */
+static int matches(struct log_search *search, const struct gossip_event *event)
+{
+    const struct log_filter *filter = &search->filter;
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    int found = log_filter_shows(filter, event);
+
+    if (found == 0 || !filter->is_keyed)
+        return found;
+    found = gossip_event_key(search->gossip, event->dot, key);
+    return found <= 0 ? found : strncmp(key, filter->prefix, strlen(filter->prefix)) == 0;
+}
+
 /* Searches from the newest event back. Returns 0 when all matching events are found. */
 static int look_back(struct log_search *search)
 {
@@ -116,9 +131,11 @@ static int look_back(struct log_search *search)
             log_found_clear(&search->found);
             return gossip_log_open(search->gossip, search->kind, &search->log);
         }
-        if (log_filter_shows(&search->filter, &event) &&
-            log_found_add(&search->found, event.dot) < 0)
-            return GOSSIP_ERR_NOMEM;
+        result = matches(search, &event);
+        if (result > 0)
+            result = log_found_add(&search->found, event.dot);
+        if (result < 0)
+            return result;
     }
     return LOG_SEARCH_AGAIN;
 }
@@ -128,7 +145,7 @@ static int read_on(struct log_search *search, struct gossip_event *ret_event)
     for (int i = 0; i < LOOK_AT_ONCE; i++) {
         int result = gossip_log_next(search->log, ret_event);
 
-        if (result <= 0 || log_filter_shows(&search->filter, ret_event))
+        if (result <= 0 || (result = matches(search, ret_event)) != 0)
             return result;
     }
     return LOG_SEARCH_AGAIN;

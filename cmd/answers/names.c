@@ -393,3 +393,22 @@ int names_read_dot(const struct names *names, const char *text, struct gossip_do
     *ret_dot = dot;
     return GOSSIP_OK;
 }
+
+int names_refresh(struct names_cache *cache, const struct gossip *gossip)
+{
+    size_t authors = gossip_author_count(gossip);
+    size_t records = gossip_signed_count(gossip);
+    struct names *names;
+    int error;
+
+    if (cache->names && cache->authors == authors && cache->records == records)
+        return GOSSIP_OK;
+    error = names_of(gossip, &names);
+    if (error < 0)
+        return error;
+    if (cache->shows_all)
+        names_show_all(names);
+    names_destroy(cache->names);
+    *cache = (struct names_cache){names, cache->shows_all, authors, records};
+    return GOSSIP_OK;
+}

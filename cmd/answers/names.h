@@ -38,6 +38,17 @@ int names_of(const struct gossip *gossip, struct names **ret_names);
  * names stay the same when other authors become known. */
 void names_show_all(struct names *names);
 
+/* Names that follow a node. All zero at first; the owner destroys names. */
+struct names_cache {
+    struct names *names;
+    bool shows_all;
+    size_t authors; /* A new author or certificate can change them. */
+    size_t records;
+};
+
+/* Makes them anew if they are out of date. NOMEM. */
+int names_refresh(struct names_cache *cache, const struct gossip *gossip);
+
 size_t names_count(const struct names *names);
 
 /* The name of author, lent. */

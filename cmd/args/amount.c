@@ -3,7 +3,7 @@
 static bool refuse(struct command_line *line, const char *option, const char *fault,
                    const char *next)
 {
-    command_line_refuse(line, "%s \"%s\" %s; %s", option, optarg, fault, next);
+    command_line_refuse(line, "%s \"%s\" %s; %s", option, line->value, fault, next);
     return false;
 }
 
@@ -20,7 +20,7 @@ bool amount_read_keep(struct command_line *line, struct gossip_retention *rules)
                                  [MEASURE_COUNT] = &rules->keep_events};
     enum measure measure = MEASURE_TIME;
     uint64_t amount = 0;
-    const char *fault = units_read_any(optarg, &measure, &amount);
+    const char *fault = units_read_any(line->value, &measure, &amount);
 
     if (fault)
         return refuse(line, "--keep", fault,

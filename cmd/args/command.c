@@ -222,6 +222,7 @@ int command_line_next(struct command_line *line)
         int option = getopt_long(line->argc, line->argv, ":h", line->options, NULL);
 
         note_value(line, option);
+        line->value = optarg;
         switch (option) {
         case 'd':
             line->directory = optarg;
@@ -305,7 +306,8 @@ bool command_line_read_amount(struct command_line *line, const char *option,
         [MEASURE_COUNT] = {"a whole number", ""},
     };
     uint64_t amount = 0;
-    const char *fault = units_read(optarg, strlen(optarg), range.measure, range.bare, &amount);
+    const char *fault =
+        units_read(line->value, strlen(line->value), range.measure, range.bare, &amount);
     bool has_maximum = range.maximum < UNITS_MAX;
 
     if (!fault && amount >= range.minimum && amount <= range.maximum) {
@@ -317,7 +319,7 @@ bool command_line_read_amount(struct command_line *line, const char *option,
         units_write(range.measure, range.minimum).text, has_maximum ? "to " : "on",
         has_maximum ? units_write(range.measure, range.maximum).text : "",
         has_maximum && range.measure == MEASURE_SIZE ? ", such as 64KiB" : kinds[range.measure][1],
-        optarg, fault ? ", which " : "", fault ? fault : "");
+        line->value, fault ? ", which " : "", fault ? fault : "");
     return false;
 }
 

@@ -68,7 +68,7 @@ struct command {
     enum exit_code (*run)(const struct command *command, int argc, char **argv);
 };
 
-enum { COMMAND_OPTIONS_MAX = 24, COMMAND_ABBREVIATIONS_MAX = 16 };
+enum { COMMAND_OPTIONS_MAX = 28, COMMAND_ABBREVIATIONS_MAX = 16 };
 
 /* All verbs, in the order in which a new user needs them, and their number. */
 extern const struct command *const commands[];
@@ -92,6 +92,7 @@ struct command_line {
     char abbreviations[COMMAND_ABBREVIATIONS_MAX][16];
     int argc;
     char **argv;
+    char *value;           /* Of the last option. */
     const char *directory; /* From --dir or GOSSIP_DIR; NULL if neither is given. */
     bool json;
     bool ended; /* Do nothing more: exit with code. */
@@ -101,8 +102,8 @@ struct command_line {
 void command_line_start(struct command_line *line, const struct command *command, int argc,
                         char **argv);
 
-/* Returns the next of the verb's own options, with its value in optarg. Returns -1 at the end or
- * after an error; then see line->ended. */
+/* Returns the next of the verb's own options, with its value in optarg and line->value. Returns -1
+ * at the end or after an error; then see line->ended. */
 int command_line_next(struct command_line *line);
 
 /* Call this after the options. Checks that there is a directory and that there are minimum to
@@ -130,7 +131,7 @@ struct command_range {
     uint64_t maximum;
 };
 
-/* Reads optarg. If it is not in range, sets line->ended and returns false. */
+/* Reads line->value. If it is not in range, sets line->ended and returns false. */
 bool command_line_read_amount(struct command_line *line, const char *option,
                               struct command_range range, uint64_t *ret_amount);
 bool command_line_read_small(struct command_line *line, const char *option,

@@ -17,33 +17,6 @@ void token_write(const uint8_t cluster[GOSSIP_KEY_SIZE], struct token_entry *ent
     free(token);
 }
 
-int token_of(struct gossip *gossip, const uint8_t cluster[GOSSIP_KEY_SIZE], struct text *ret_text)
-{
-    const struct gossip_vclock *clock = gossip_clock(gossip);
-    struct token_entry *entries = calloc(clock->count + 1, sizeof(*entries));
-    struct gossip_author author;
-    struct gossip_event event;
-    int error = entries ? GOSSIP_OK : GOSSIP_ERR_NOMEM;
-
-    for (size_t i = 0; error == GOSSIP_OK && i < clock->count; i++) {
-        entries[i].seq = clock->counters[i];
-        error = gossip_author(gossip, clock->authors[i], &author);
-        if (error < 0)
-            break;
-        memcpy(entries[i].id, author.id, TOKEN_ID_SIZE);
-        error =
-            gossip_event_get(gossip, (struct gossip_dot){author.number, entries[i].seq}, &event);
-        if (error == GOSSIP_OK)
-            memcpy(entries[i].head, event.hash, TOKEN_HEAD_SIZE);
-        else if (error == GOSSIP_ERR_PRUNED || error == GOSSIP_ERR_OBSERVER)
-            error = GOSSIP_OK; /* The event counts as seen, though its hash is not known. */
-    }
-    if (error == GOSSIP_OK)
-        token_write(cluster, entries, clock->count, ret_text);
-    free(entries);
-    return error;
-}
-
 bool token_is(const char *text)
 {
     return strchr(text, ':') == NULL;

@@ -16,9 +16,6 @@
 void token_write(const uint8_t cluster[GOSSIP_KEY_SIZE], struct token_entry *entries, size_t count,
                  struct text *ret_text);
 
-/* Adds a token for all events that the node has delivered. IO, DAMAGED, NOMEM. */
-int token_of(struct gossip *gossip, const uint8_t cluster[GOSSIP_KEY_SIZE], struct text *ret_text);
-
 /* Whether text can be a token; if not, it may be a dot. */
 bool token_is(const char *text);
 

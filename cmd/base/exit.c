@@ -71,6 +71,17 @@ static void hide_invitations(char *message)
     }
 }
 
+static _Thread_local struct {
+    char *line;
+    size_t size;
+} kept;
+
+void complain_into(char *ret_line, size_t size)
+{
+    kept.line = ret_line;
+    kept.size = size;
+}
+
 void complain(const char *format, ...)
 {
     char short_of_memory[1024];
@@ -86,8 +97,11 @@ void complain(const char *format, ...)
     vsnprintf(short_of_memory, sizeof(short_of_memory), format, arguments);
     va_end(arguments);
     hide_invitations(message ? message : short_of_memory);
-    fprintf(stderr, "%sgossip: %s\n", journal_reads(STDERR_FILENO) ? "<3>" : "",
-            message ? message : short_of_memory);
+    if (kept.line)
+        snprintf(kept.line, kept.size, "%s", message ? message : short_of_memory);
+    else
+        fprintf(stderr, "%sgossip: %s\n", journal_reads(STDERR_FILENO) ? "<3>" : "",
+                message ? message : short_of_memory);
     free(message);
 }
 

@@ -6,6 +6,7 @@
 #define CMD_EXIT_H
 
 #include <stdarg.h>
+#include <stddef.h>
 
 enum exit_code {
     EXIT_OK = 0,
@@ -14,6 +15,7 @@ enum exit_code {
     EXIT_NO_NODE = 3,       /* No node runs on the directory. */
     EXIT_TIMED_OUT = 4,     /* No answer in time. */
     EXIT_CONFLICT = 5,      /* The key has several values. */
+    EXIT_MISSED = 6,        /* A reader has missed events or changes. */
     EXIT_DAMAGED = 65,      /* Stored data contradicts itself. */
     EXIT_MEMORY = 71,       /* No memory or no descriptors left. */
     EXIT_INPUT_OUTPUT = 74, /* Reading or writing failed. A write may or may not have happened. */
@@ -27,6 +29,9 @@ enum exit_code exit_for(int error);
 
 /* Writes "gossip: " and a line to stderr. Escape bytes from other nodes first. */
 void complain(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+/* From now on the complaints of this thread replace ret_line[size] instead. NULL ends that. */
+void complain_into(char *ret_line, size_t size);
 
 /* Prints the error in errno: "what path: reason; next". next says what the user can do. Returns
  * the matching exit code. */

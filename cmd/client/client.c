@@ -77,7 +77,7 @@ enum exit_code client_connect(const struct directory *directory, struct client *
     struct sockaddr_un address;
     socklen_t size;
     int descriptor = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    char *path;
+    struct file_path path;
     enum exit_code code;
 
     if (descriptor < 0)
@@ -92,9 +92,9 @@ enum exit_code client_connect(const struct directory *directory, struct client *
         close(descriptor);
         return EXIT_NO_NODE;
     }
-    path = directory_file(directory, DIRECTORY_SOCKET);
-    code = complain_of_system("cannot speak with the node on", path, "ask as the user who runs it");
-    free(path);
+    path = directory_path(directory, DIRECTORY_SOCKET);
+    code = complain_of_system("cannot speak with the node on", path.text,
+                              "ask as the user who runs it");
     close(descriptor);
     return code;
 }

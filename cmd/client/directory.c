@@ -53,6 +53,14 @@ enum exit_code directory_has(const struct directory *directory, const char *name
     return report(has, &complaint);
 }
 
+struct file_path directory_path(const struct directory *directory, const char *name)
+{
+    struct file_path path;
+
+    snprintf(path.text, sizeof(path.text), "%s/%s", directory->path, name);
+    return path;
+}
+
 char *directory_file(const struct directory *directory, const char *name)
 {
     size_t size = strlen(directory->path) + 1 + strlen(name) + 1;
@@ -86,7 +94,7 @@ struct file_system *directory_files(const struct directory *directory)
 {
     static struct file_system_owned files;
 
-    return file_system_own(&files, directory->owner);
+    return file_system_own(directory->files ? directory->files : &files, directory->owner);
 }
 
 int directory_create(const struct directory *directory, const char *name)
@@ -171,14 +179,13 @@ static const char *write_file(const struct directory *directory, const char *nam
 enum exit_code directory_write(const struct directory *directory, const char *name,
                                const void *data, size_t size)
 {
-    char *path = directory_file(directory, name);
+    struct file_path path = directory_path(directory, name);
     const char *failure = write_file(directory, name, data, size, false);
     enum exit_code code =
-        failure ? complain_of_system(failure, path,
+        failure ? complain_of_system(failure, path.text,
                                      "check the disk and who may write there, and try again")
                 : EXIT_OK;
 
-    free(path);
     return code;
 }
 
@@ -222,7 +229,7 @@ static void tell_of_next_cluster(const char *path)
 void directory_tell_of_renewals(const struct directory *directory,
                                 const struct gossip_identity *identity)
 {
-    char *cluster = directory_file(directory, DIRECTORY_CLUSTER);
+    struct file_path cluster = directory_path(directory, DIRECTORY_CLUSTER);
     uint8_t seed[GOSSIP_SEED_SIZE] = {0};
     int file = openat(directory->descriptor, DIRECTORY_NEXT_KEY,
                       O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
@@ -235,8 +242,7 @@ void directory_tell_of_renewals(const struct directory *directory,
     if (file >= 0)
         close(file);
     gossip_wipe(seed, sizeof(seed));
-    tell_of_next_cluster(cluster);
-    free(cluster);
+    tell_of_next_cluster(cluster.text);
 }
 
 enum exit_code directory_cluster_quietly(const char *path, struct gossip_cluster **ret_cluster)
@@ -256,11 +262,10 @@ enum exit_code directory_cluster(const char *path, struct gossip_cluster **ret_c
 enum exit_code directory_try_store(const struct directory *directory, char *ret_explanation,
                                    size_t size, struct gossip_store **ret_store)
 {
-    char *path = directory_file(directory, DIRECTORY_STORE);
-    int error = sqlite_store_open(directory_files(directory), path, GOSSIP_SQLITE_OPEN,
+    struct file_path path = directory_path(directory, DIRECTORY_STORE);
+    int error = sqlite_store_open(directory_files(directory), path.text, GOSSIP_SQLITE_OPEN,
                                   ret_explanation, size, ret_store);
 
-    free(path);
     if (error < 0 && error != GOSSIP_ERR_LOCKED)
         complain("%s", ret_explanation);
     return exit_for(error);
@@ -277,7 +282,7 @@ enum exit_code directory_store(const struct directory *directory, struct gossip_
     return code;
 }
 
-enum exit_code directory_cluster_text(const char *directory_path, const char *path,
+enum exit_code directory_cluster_text(const char *node_path, const char *path,
                                       char ret_text[GOSSIP_IDENTITY_TEXT_MAX])
 {
     struct gossip_cluster *cluster;
@@ -288,7 +293,7 @@ enum exit_code directory_cluster_text(const char *directory_path, const char *pa
 
     ret_text[0] = '\0';
     if (!path) {
-        code = directory_open(directory_path, EXIT_NO_NODE, &directory);
+        code = directory_open(node_path, EXIT_NO_NODE, &directory);
         if (code != EXIT_OK)
             return code;
         code = directory_has(&directory, DIRECTORY_CLUSTER, &has_own);

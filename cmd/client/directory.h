@@ -11,6 +11,7 @@
 #include "store/base/node_files.h"
 #include "store/base/owner.h"
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/socket.h>
@@ -19,7 +20,8 @@
 struct directory {
     const char *path; /* As the user wrote it, lent. */
     int descriptor;
-    struct owner owner; /* The node's owner. New files get this owner. */
+    struct owner owner;              /* The node's owner. New files get this owner. */
+    struct file_system_owned *files; /* For directory_files(); NULL: that of the process. */
 };
 
 /* Returns missing if there is no directory at path. */
@@ -29,6 +31,12 @@ void directory_close(struct directory *directory);
 
 /* Whether there is a file of any type called name. */
 enum exit_code directory_has(const struct directory *directory, const char *name, bool *ret_has);
+
+/* The path of a file. There is room, since the directory could be opened. */
+struct file_path {
+    char text[PATH_MAX + NAME_MAX + 1];
+};
+struct file_path directory_path(const struct directory *directory, const char *name);
 
 /* Returns the path of a file; the caller frees it. Never NULL: without
  * memory, the process exits. */
@@ -40,7 +48,7 @@ void directory_address(const struct directory *directory, const char *name,
                        struct sockaddr_un *ret_address, socklen_t *ret_size);
 
 /* The file system for opening the directory's stores and their locks. It gives new files to the
- * node's owner. Shared by all calls: a verb opens only one node's stores. */
+ * node's owner. Verbs share one, since each opens only one node's stores. */
 struct file_system *directory_files(const struct directory *directory);
 
 /* Creates the file name with mode 0600; it must not exist. Returns what open() returns. */
@@ -88,7 +96,7 @@ enum exit_code directory_try_store(const struct directory *directory, char *ret_
 
 /* Reads the cluster's key from path, or else from cluster.key in the node's directory. If neither
  * is there, ret_text is empty: the node itself may have the right. The caller wipes ret_text. */
-enum exit_code directory_cluster_text(const char *directory_path, const char *path,
+enum exit_code directory_cluster_text(const char *node_path, const char *path,
                                       char ret_text[GOSSIP_IDENTITY_TEXT_MAX]);
 
 #endif

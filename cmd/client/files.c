@@ -229,21 +229,20 @@ enum exit_code files_find_inviter(const struct directory *directory, struct goss
     struct typed typed;
     const char *line;
     size_t size;
-    char *path;
+    struct file_path path;
     bool has_file;
     enum exit_code code = directory_has(directory, DIRECTORY_INVITER, &has_file);
 
     /* gossip_create() reports a store that cannot be loaded. */
     if (code != EXIT_OK || !has_file || store->ops->load(store, find_peer, NULL) != 0)
         return code;
-    path = directory_file(directory, DIRECTORY_INVITER);
-    code = text_file_read(path, FILE_MAX, "remove it, and name a node with --join", &text);
+    path = directory_path(directory, DIRECTORY_INVITER);
+    code = text_file_read(path.text, FILE_MAX, "remove it, and name a node with --join", &text);
     typed_begin(&typed, text.data, text.size);
     if (code == EXIT_OK && typed_next(&typed, &line, &size))
         text_add_bytes(ret_address, line, size);
     if (ret_address->failed)
         code = files_complain_of_start(directory, store, GOSSIP_ERR_NOMEM);
     text_clear(&text);
-    free(path);
     return code;
 }

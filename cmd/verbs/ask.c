@@ -16,6 +16,7 @@
 #include "cmd/client/directory.h"
 #include "cmd/client/files.h"
 #include "cmd/server/api/api.h"
+#include "store/base/lock.h"
 
 enum {
     BLOCK_SIZE = 65536,
@@ -381,6 +382,24 @@ static enum exit_code ask_files(const struct ask *ask, struct files *files)
     return code;
 }
 
+#define LINK_SERVER "; if it is a program with libgossip, link libgossip-server instead"
+
+static void complain_of_no_socket(const struct directory *directory)
+{
+    struct file_path lock = directory_path(directory, DIRECTORY_STORE ".lock");
+    const char *path = directory->path;
+    long pid;
+
+    if (lock_find_holder(lock.text, &pid))
+        complain("process %ld has %s open and serves no socket; if it is just starting, run "
+                 "`gossip wait --dir %s up`" LINK_SERVER,
+                 pid, path, path);
+    else
+        complain("no node is running on %s; start it with `gossip node --dir %s --listen "
+                 "ADDR:PORT`, or if it is just starting, wait for it: `gossip wait --dir %s up`",
+                 path, path, path);
+}
+
 static enum exit_code ask_once(const struct ask *ask, const char *path, struct tries *tries)
 {
     char explanation[1024];
@@ -406,10 +425,7 @@ static enum exit_code ask_once(const struct ask *ask, const char *path, struct t
         if (!ask->files && ask->quiet)
             break;
         if (!ask->files) {
-            complain(
-                "no node is running on %s; start it with `gossip node --dir %s --listen "
-                "ADDR:PORT`, or if it is just starting, wait for it: `gossip wait --dir %s up`",
-                path, path, path);
+            complain_of_no_socket(&directory);
             break;
         }
         code = files_open(&directory, explanation, sizeof(explanation), &files);
@@ -421,7 +437,7 @@ static enum exit_code ask_once(const struct ask *ask, const char *path, struct t
         if (code != EXIT_LOCKED)
             break;
         if (i + 1 == LOCKED_TRIES)
-            complain("%s", explanation);
+            complain("%s" LINK_SERVER, explanation);
         else
             nanosleep(&(struct timespec){.tv_nsec = LOCKED_WAIT_MS * 1000000L}, NULL);
     }

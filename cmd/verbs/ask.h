@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { ASK_ARGUMENTS_MAX = 9, ASK_RETRY_MS = 10000, ASK_RETRY_MAX_MS = 3600000 };
+enum { ASK_ARGUMENTS_MAX = 10, ASK_RETRY_MS = 10000, ASK_RETRY_MAX_MS = 3600000 };
 
 struct ask {
     const char *method;

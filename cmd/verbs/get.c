@@ -50,18 +50,28 @@ static enum exit_code complain_of_conflict(const struct command_line *line, cons
     return EXIT_CONFLICT;
 }
 
+static bool are_equal(const struct json_values *values)
+{
+    for (size_t i = 1; i < values->count; i++)
+        if (values->items[i].size != values->items[0].size ||
+            memcmp(values->items[i].data, values->items[0].data, values->items[0].size) != 0)
+            return false;
+    return values->count > 0;
+}
+
 static enum exit_code show(const struct command_line *line, const char *key, struct text *answer,
                            const struct json_values *values)
 {
+    bool is_one = line->json ? values->count == 1 : are_equal(values);
     enum exit_code code;
 
     if (line->json)
         code = output_print(answer);
-    else if (values->count == 1)
+    else if (is_one)
         code = keyed_print_value(values->items[0].data, values->items[0].size);
     else
         code = print_all(values);
-    if (code != EXIT_OK || values->count == 1)
+    if (code != EXIT_OK || is_one)
         return code;
     return values->count == 0 ? keyed_complain_of_none(key)
                               : complain_of_conflict(line, key, values);
@@ -115,7 +125,8 @@ const struct command command_get = {
         "Works on a running and on a stopped node.\n",
     .notes =
         "Values whose writers did not know of each other all stay: a conflict. Then get prints a\n"
-        "line for each, the newest first, and exits with 5. Without a value it exits with 1.\n"
+        "line for each, the newest first, and exits with 5. If all are equal, only --json does\n"
+        "that. Without a value it exits with 1.\n"
         "\n"
         "To change a value, take the context from --json and give it to `gossip put`.\n",
     .json = "one object: key, count, values (each with dot, time, hlc, and data or data_base64) "

@@ -1,31 +1,53 @@
+/* `gossip init` and `gossip join`. */
 #include "cmd/args/command.h"
+
+#include <stdlib.h>
+#include <string.h>
 
 #include <stddef.h>
 
+#include "cmd/answers/json.h"
 #include "cmd/args/rights.h"
-#include "cmd/verbs/new_node.h"
+#include "cmd/base/output.h"
+#include "cmd/server/invite/new_node.h"
+#include "gossip/format/certificate.h"
 
 /* Reads the cluster's key from cluster_path, or makes one if that is NULL. */
-static enum exit_code make_keys(const char *name, unsigned rights, const char *cluster_path,
-                                struct gossip_cluster **ret_cluster,
-                                struct gossip_identity **ret_identity)
-{
-    enum exit_code code = EXIT_OK;
-    int error = GOSSIP_OK;
+enum { TIMEOUT_MAX_MS = 3600 * 1000 };
 
-    keep_secrets_from_dumps();
-    if (cluster_path)
-        code = directory_cluster(cluster_path, ret_cluster);
-    else
-        error = gossip_cluster_create(gossip_system_time(), ret_cluster);
-    if (code != EXIT_OK)
-        return code;
-    if (error == GOSSIP_OK)
-        error =
-            gossip_identity_create(*ret_cluster, name, rights, gossip_system_time(), ret_identity);
-    if (error < 0)
-        complain_of_making_key("init", error);
-    return exit_for(error);
+static bool check_name(struct command_line *line, const char *name)
+{
+    if (!name)
+        command_line_refuse(line, "the node needs a name: --name N");
+    else if (!name_is_valid(name, strlen(name)))
+        command_line_refuse(
+            line, "the name \"%s\" does not fit: 1 to 32 of A-Z a-z 0-9 . _ - are allowed", name);
+    return !line->ended;
+}
+
+static enum exit_code tell(const struct new_node *node, bool json)
+{
+    const struct directory *directory = &node->directory;
+    struct text text = {0};
+    char *cluster_path = directory_file(directory, DIRECTORY_CLUSTER);
+
+    if (json) {
+        json_made(node->identity, directory->path, node->cluster ? cluster_path : NULL, &text);
+        text_add(&text, "\n");
+    } else {
+        text_print(&text, "made node %s in %s, of %s cluster ",
+                   gossip_identity_name(node->identity), directory->path,
+                   node->cluster ? "the new" : "the");
+        text_add_hex(&text, gossip_identity_cluster(node->identity), 8);
+        text_add(&text, "\n");
+        if (node->cluster)
+            text_print(&text,
+                       "%s admits other nodes: keep it safe, and give it to their init "
+                       "--cluster\n",
+                       cluster_path);
+    }
+    free(cluster_path);
+    return output_print(&text);
 }
 
 static enum exit_code run_init(const struct command *command, int argc, char **argv)
@@ -48,15 +70,17 @@ static enum exit_code run_init(const struct command *command, int argc, char **a
         else
             cluster_path = optarg;
     }
-    if (!command_line_check(&line, 0, 0) || !new_node_check_name(&line, name))
+    if (!command_line_check(&line, 0, 0) || !check_name(&line, name))
         return line.code;
-    code = make_keys(name, rights, cluster_path, &cluster, &node.identity);
-    node.cluster = cluster_path ? NULL : cluster;
+    keep_secrets_from_dumps();
+    code = cluster_path ? directory_cluster(cluster_path, &cluster) : EXIT_OK;
     if (code == EXIT_OK)
-        code = new_node_begin(&node, line.directory);
+        code = new_node_make_keys(&node, name, rights, cluster);
     if (code == EXIT_OK)
-        code = new_node_finish(&node, line.json);
-    gossip_identity_destroy(node.identity);
+        code = new_node_make(&node, line.directory);
+    if (code == EXIT_OK)
+        code = tell(&node, line.json);
+    new_node_clear(&node);
     gossip_cluster_destroy(cluster);
     return code;
 }
@@ -94,4 +118,59 @@ const struct command command_init = {
     .examples = "  gossip init --dir n1 --name n1\n"
                 "  gossip init --dir n2 --name n2 --cluster n1/cluster.key\n",
     .run = run_init,
+};
+
+static enum exit_code run_join(const struct command *command, int argc, char **argv)
+{
+    struct guest guest = {.verb = "join", .timeout_ms = GUEST_TIMEOUT_MS};
+    struct new_node node = {.verb = "join", .guest = &guest};
+    struct command_line line;
+    enum exit_code code;
+    int option;
+
+    keep_secrets_from_dumps();
+    command_line_start(&line, command, argc, argv);
+    while (!line.ended && (option = command_line_next(&line)) != -1) {
+        if (option == 'N')
+            guest.name = optarg;
+        else
+            command_line_read_duration(&line, "--timeout", 1, TIMEOUT_MAX_MS, &guest.timeout_ms);
+    }
+    if (!command_line_check(&line, 1, 1) || !check_name(&line, guest.name))
+        return line.code;
+    code = invite_line_take("join", argv[optind], &guest.line);
+    if (code == EXIT_OK)
+        code = new_node_make(&node, line.directory);
+    if (code == EXIT_OK)
+        code = tell(&node, line.json);
+    new_node_clear(&node);
+    gossip_wipe(&guest.line, sizeof(guest.line));
+    return code;
+}
+
+static const struct command_option join_options[] = {
+    {.name = "name", .id = 'N', .value = "N", .text = "1 to 32 of A-Z a-z 0-9 . _ -"},
+    {.name = "timeout",
+     .id = 'T',
+     .value = "TIME",
+     .text = "how long to wait for the inviter (10s)"},
+    {.name = NULL},
+};
+
+const struct command command_join = {
+    .name = "join",
+    .group = GROUP_RUN,
+    .summary = "make a node of a cluster, with an invitation",
+    .usage = "LINE --dir D --name N [--timeout TIME] [--json]",
+    .text =
+        "Makes the directory D and in it a node called N, which the inviter admits to its "
+        "cluster.\n"
+        "LINE is what `gossip invite` has printed. With -, it is read from standard input, where\n"
+        "other users of the machine cannot see it.\n",
+    .notes = "`gossip node` then finds the inviter without --join.\n",
+    .json = "as init",
+    .options = join_options,
+    .examples = "  gossip join gossip1_... --dir n2 --name n2\n"
+                "  ssh n1 gossip invite --dir n1 | gossip join - --dir n2 --name n2\n",
+    .run = run_join,
 };

@@ -6,6 +6,7 @@
 #include "cmd/args/when.h"
 #include "cmd/picture/export/export.h"
 #include "cmd/verbs/ask.h"
+#include "cmd/verbs/keyed.h"
 #include "gossip/gossip.h"
 
 /* The request and the texts that its arguments point to. */
@@ -65,6 +66,10 @@ static void read_option(struct command_line *line, struct request *request, int 
         break;
     case 'W':
         add_argument(line, request, "concurrent-with", optarg);
+        break;
+    case 'K':
+        if (keyed_check_prefix(line, optarg))
+            add_argument(line, request, "key", optarg);
         break;
     case 'N':
         add_argument(line, request, "limit", optarg);
@@ -131,6 +136,13 @@ static const struct command_option log_options[] = {
      .value = "TIME",
      .text = "events written at TIME or later, by the clock of the author's machine: "
              "2026-01-02T03:04:05Z, 2026-01-02, or an age: 90s, 10m, 2h, 7d"},
+    {.name = "key",
+     .id = 'K',
+     .is_newer = true,
+     .repeats = true,
+     .value = "PREFIX",
+     .offers = OFFER_KEY,
+     .text = "only puts and deletes of keys that begin with PREFIX"},
     {.name = "author",
      .repeats = true,
      .id = 'A',

@@ -1,6 +1,8 @@
 /* `gossip put` and `gossip delete`. */
 #include "cmd/args/command.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "cmd/base/input.h"
@@ -13,7 +15,21 @@ struct writing {
     const char *context;
     const char *seen;
     const char *once;
+    const char *prefix; /* Delete all keys that begin with it; or NULL. */
+    bool is_all;
+    bool fails_over;
+    char ttl[24]; /* In milliseconds; or empty. */
 };
+
+static void read_ttl(struct writing *writing)
+{
+    uint64_t ttl_ms;
+
+    if (command_line_read_amount(&writing->line, "--ttl",
+                                 (struct command_range){MEASURE_TIME, 0, 1, GOSSIP_TTL_MAX_MS},
+                                 &ttl_ms))
+        snprintf(writing->ttl, sizeof(writing->ttl), "%" PRIu64, ttl_ms);
+}
 
 static void read_options(struct writing *writing)
 {
@@ -28,6 +44,14 @@ static void read_options(struct writing *writing)
             writing->context = optarg;
         else if (option == 'S')
             writing->seen = optarg;
+        else if (option == 'L')
+            read_ttl(writing);
+        else if (option == 'V')
+            writing->fails_over = true;
+        else if (option == 'P')
+            writing->prefix = optarg;
+        else if (option == 'A')
+            writing->is_all = true;
         else if (option == 'T')
             keyed_read_timeout(line, &writing->question);
         else if (*optarg && strlen(optarg) <= GOSSIP_ONCE_MAX)
@@ -61,6 +85,8 @@ static enum exit_code write_key(const struct writing *writing, const char *key)
                                     : "the key may or may not be changed: look with `gossip get`";
     ask_add(&question, "key", key);
     ask_add(&question, "once", writing->once);
+    ask_add(&question, "ttl_ms", *writing->ttl ? writing->ttl : NULL);
+    ask_add(&question, "failover", writing->fails_over ? "1" : NULL);
     if (code == EXIT_OK)
         code = ask(&question, writing->line.directory);
     text_clear(&context);
@@ -69,9 +95,29 @@ static enum exit_code write_key(const struct writing *writing, const char *key)
     return code;
 }
 
+/* A node before 0.3.0 would write the value without its ttl. */
+static enum exit_code check_ttl(const struct writing *writing)
+{
+    struct text answer = {0};
+    enum exit_code code = ask(
+        &(struct ask){
+            .method = "GET", .path = "/v1/openapi.json", .whole = true, .answer = &answer},
+        writing->line.directory);
+
+    if (answer.size > 0 && !strstr(answer.data, "ttl_ms")) {
+        complain("the node on %s is too old for --ttl; nothing was written; start it with this "
+                 "version",
+                 writing->line.directory);
+        code = EXIT_NO;
+    }
+    text_clear(&answer);
+    return code;
+}
+
 static enum exit_code run_put(const struct command *command, int argc, char **argv)
 {
     struct writing writing = {.question = {.method = "PUT"}};
+    enum exit_code code;
     int count;
 
     command_line_start(&writing.line, command, argc, argv);
@@ -86,7 +132,76 @@ static enum exit_code run_put(const struct command *command, int argc, char **ar
         writing.question.body = argv[optind + 1];
         writing.question.size = strlen(argv[optind + 1]);
     }
-    return write_key(&writing, argv[optind]);
+    code = *writing.ttl ? check_ttl(&writing) : EXIT_OK;
+    return code == EXIT_OK ? write_key(&writing, argv[optind]) : code;
+}
+
+/* The keys of a view, and their contexts. */
+struct listing {
+    struct text line;
+    struct text keys; /* Each key and each context ends with a zero byte. */
+    bool is_unreadable;
+};
+
+static bool take_listed(void *taker, const char *data, size_t size)
+{
+    struct listing *listing = taker;
+
+    for (const char *end; (end = memchr(data, '\n', size)) != NULL; data = end + 1) {
+        text_add_bytes(&listing->line, data, (size_t)(end - data));
+        if (listing->line.failed ||
+            !json_read_listed(listing->line.data, listing->line.size, &listing->keys))
+            listing->is_unreadable = true;
+        listing->line.size = 0;
+        size -= (size_t)(end + 1 - data);
+    }
+    text_add_bytes(&listing->line, data, size);
+    return !listing->is_unreadable;
+}
+
+/* Lists first, so that a value that is put meanwhile stays. */
+static enum exit_code delete_prefix(struct writing *writing)
+{
+    struct listing listing = {0};
+    enum exit_code code =
+        ask(&(struct ask){.method = "GET",
+                          .path = "/v1/view",
+                          .arguments = {{"prefix", writing->prefix}, {"once", "1"}},
+                          .retry_ms = writing->question.retry_ms,
+                          .take = take_listed,
+                          .taker = &listing},
+            writing->line.directory);
+
+    if (code == EXIT_OK && listing.is_unreadable) {
+        complain("no memory to list the keys; nothing was deleted; name a longer prefix");
+        code = EXIT_MEMORY;
+    }
+    for (size_t at = 0; code == EXIT_OK && at < listing.keys.size;) {
+        const char *key = listing.keys.data + at;
+
+        writing->context = key + strlen(key) + 1;
+        at += strlen(key) + strlen(writing->context) + 2;
+        code = write_key(writing, key);
+    }
+    text_clear(&listing.line);
+    text_clear(&listing.keys);
+    return code;
+}
+
+static bool check_prefix(struct writing *writing)
+{
+    struct command_line *line = &writing->line;
+
+    if (!command_line_check(line, 0, 0))
+        return false;
+    if (!writing->prefix)
+        writing->prefix = "";
+    if (writing->is_all != !*writing->prefix)
+        command_line_refuse(line,
+                            "give either a --prefix that is not empty, or --all for all keys");
+    else if (writing->context || writing->seen || writing->once)
+        command_line_refuse(line, "--context, --seen and --once are for one key");
+    return !line->ended && keyed_check_prefix(line, writing->prefix);
 }
 
 static enum exit_code run_delete(const struct command *command, int argc, char **argv)
@@ -95,33 +210,54 @@ static enum exit_code run_delete(const struct command *command, int argc, char *
 
     command_line_start(&writing.line, command, argc, argv);
     read_options(&writing);
+    if (writing.prefix || writing.is_all)
+        return check_prefix(&writing) ? delete_prefix(&writing) : writing.line.code;
     if (!command_line_check(&writing.line, 1, 1) || !keyed_check(&writing.line, argv[optind]))
         return writing.line.code;
     return write_key(&writing, argv[optind]);
 }
 
-/* delete has all but the first. */
+/* clang-format off */
+#define WRITING_OPTIONS \
+    {.name = "context", .id = 'C', .value = "C", \
+     .text = "replace only the values that `gossip get` showed with this context; @FILE reads it " \
+             "from a file"}, \
+    {.name = "seen", .id = 'S', .value = "CURSOR", \
+     .text = "as for publish; without --context, replace only the values that CURSOR covers"}, \
+    {.name = "failover", .id = 'V', .is_newer = true, \
+     .text = "write even if the context or cursor names events that are not here; such values " \
+             "conflict with this one when they arrive"}, \
+    {.name = "once", .id = 'O', .value = "ID", \
+     .text = "write only if no event of this node has this ID yet: so you can repeat the call"}, \
+    KEYED_TIMEOUT_OPTION( \
+        "events of the context or cursor are not here, or the node indexes its keys")
+/* clang-format on */
+
 static const struct command_option put_options[] = {
     {.name = "file",
      .id = 'F',
      .value = "FILE",
      .offers = OFFER_FILE,
      .text = "take the value from FILE, byte for byte, instead of VALUE"},
-    {.name = "context",
-     .id = 'C',
-     .value = "C",
-     .text = "replace only the values that `gossip get` showed with this context; @FILE reads it "
-             "from a file"},
-    {.name = "seen",
-     .id = 'S',
-     .value = "CURSOR",
-     .text = "as for publish; without --context, replace only the values that CURSOR covers"},
-    {.name = "once",
-     .id = 'O',
-     .value = "ID",
-     .text = "write only if no event of this node has this ID yet: so you can repeat the call"},
-    KEYED_TIMEOUT_OPTION(
-        "events of the context or cursor are not here, or the node indexes its keys"),
+    {.name = "ttl",
+     .id = 'L',
+     .is_newer = true,
+     .value = "TIME",
+     .text = "delete this value once a node has held it for so long, such as 30s; put it again to "
+             "renew it. This is no lease: it may stay longer"},
+    WRITING_OPTIONS,
+    {.name = NULL},
+};
+
+static const struct command_option delete_options[] = {
+    {.name = "prefix",
+     .id = 'P',
+     .is_newer = true,
+     .value = "PREFIX",
+     .offers = OFFER_KEY,
+     .text = "instead of KEY, delete each key that begins with PREFIX, one after the other"},
+    {.name = "all", .id = 'A', .is_newer = true, .text = "the same for all keys"},
+    WRITING_OPTIONS,
     {.name = NULL},
 };
 
@@ -145,6 +281,7 @@ const struct command command_put = {
     .examples = "  gossip put --dir n1 cart/ann book\n"
                 "  gossip put --dir n1 photo --file photo.jpg\n"
                 "  gossip put --dir n1 -- degrees -5\n"
+                "  gossip put --dir n1 --ttl 30s here/web1 10.0.0.7\n"
                 "  context=$(gossip get --dir n1 --json cart/ann | jq -r .context)\n"
                 "  gossip put --dir n1 --context \"$context\" cart/ann 'book, pen'\n",
     .run = run_put,
@@ -156,15 +293,16 @@ const struct command command_delete = {
     .offers = OFFER_KEY,
     .takes_text = true,
     .summary = "delete the value of a key",
-    .usage = "[--dir D] [--context C] [OPTION]... KEY",
+    .usage = "[--dir D] [--context C] [OPTION]... (KEY | --prefix PREFIX | --all)",
     .text =
         "Deletes the values of KEY, and prints the event's name once it is on disk. A key without\n"
         "a value is no error. Needs a running node.\n",
     .notes =
         "A value that the delete did not know of stays. Deleted values are still in the log.\n",
     .json = "{\"dot\":\"n1:3\"}; with --once, \"repeated\":true if it was there",
-    .options = put_options + 1,
+    .options = delete_options,
     .examples = "  gossip delete --dir n1 cart/ann\n"
+                "  gossip delete --dir n1 --prefix cart/\n"
                 "  gossip delete --dir n1 --context \"$context\" cart/ann\n",
     .run = run_delete,
 };

@@ -51,6 +51,7 @@ struct watch {
     bool json;
     bool all;
     bool reconnects;
+    bool is_strict;
     struct watch_command command;
     int signals;
     int changes; /* An inotify descriptor that reports a starting node; -1 without --reconnect. */
@@ -73,6 +74,7 @@ struct watch {
     uint64_t saved_ms;
     bool has_shown;    /* Since the last connection ended. */
     bool is_overtaken; /* The node has taken a floor. The next connection says what is missing. */
+    bool has_missed_change;
 
     bool signalled;
     bool ended; /* By a signal, the reader or an error. */
@@ -421,6 +423,7 @@ static size_t take_last_line(struct watch *watch, size_t size)
 
     watch->is_overtaken =
         strncmp(watch->line.data + start, API_OVERTAKEN, strlen(API_OVERTAKEN)) == 0;
+    watch->has_missed_change = watch->is_overtaken && strstr(watch->line.data + start, API_CHANGED);
     return watch->is_overtaken ? start : size;
 }
 
@@ -498,6 +501,8 @@ static void follow(struct watch *watch)
     client_add_argument(&target, "cursors", "1");
     if (watch->all)
         client_add_argument(&target, "all", "1");
+    if (watch->is_strict)
+        client_add_argument(&target, "strict", "1");
     if (watch->key)
         client_add_argument(&target, "key", watch->key);
     if (after && !is_long)
@@ -616,6 +621,10 @@ static enum exit_code run_watch(struct watch *watch)
         if (watch->ended || watch->left == 0)
             break;
         if (watch->is_overtaken) {
+            if (watch->has_missed_change)
+                complain(API_CHANGED "; read them again, or follow them with `gossip view`");
+            if (watch->has_missed_change && watch->is_strict)
+                end(watch, EXIT_MISSED);
             watch->is_overtaken = false;
             continue;
         }
@@ -737,6 +746,9 @@ static bool read_options(struct command_line *line, struct watch *watch)
         case 'L':
             watch->all = true;
             break;
+        case 'S':
+            watch->is_strict = true;
+            break;
         case 'F':
             watch->confirms = true;
             break;
@@ -810,6 +822,11 @@ static const struct command_option watch_options[] = {
      .id = 'L',
      .is_newer = true,
      .text = "also events that nobody published, as `log --all`"},
+    {.name = "strict",
+     .id = 'S',
+     .is_newer = true,
+     .text = "exit with 6 if unread events are pruned; with --key, also if values change without "
+             "an event"},
     {.name = "reconnect", .id = 'R', .text = "if the node ends or is not running yet, wait for it"},
     {.name = "pause",
      .id = 'P',
@@ -829,7 +846,7 @@ const struct command command_watch = {
     .group = GROUP_EVENTS,
     .summary = "show events as they are delivered",
     .usage = "[--dir D] [--after WHERE] [--count N] [--cursor FILE [--confirm]]\n"
-             "                    [--key PREFIX] [--all] [--reconnect] [--json]\n"
+             "                    [--key PREFIX] [--all] [--strict] [--reconnect] [--json]\n"
              "                    [[--pause TIME] [--tries N] -- COMMAND [ARGUMENT]...]",
     .text =
         "Shows events in the order in which this node delivered them, from the first one that it\n"
@@ -839,8 +856,8 @@ const struct command command_watch = {
         "With COMMAND it shows nothing, and runs that program for each event, one at a time. The\n"
         "payload is its standard input. GOSSIP_DOT, GOSSIP_AUTHOR, GOSSIP_SEQ, GOSSIP_CLOCK,\n"
         "GOSSIP_TIME, GOSSIP_HASH, GOSSIP_KIND, GOSSIP_KEY, GOSSIP_CURSOR, GOSSIP_SUPERSEDES,\n"
-        "GOSSIP_TRY and GOSSIP_DIR tell the rest. The cursor moves when the program has exited\n"
-        "with 0; else it runs again.\n",
+        "GOSSIP_TRY and GOSSIP_DIR tell the rest. Recognize finished work by GOSSIP_ID. The\n"
+        "cursor moves when the program has exited with 0; else it runs again.\n",
     .notes =
         "With --cursor each event is written to standard output at least once, even if this\n"
         "command or the node is killed, or the node's store is restored.\n"
@@ -851,7 +868,7 @@ const struct command command_watch = {
         "reader may be up to 1000 events behind.\n"
         "\n"
         "The node prunes no event that it has yet to send to a connected watch. If events were\n"
-        "pruned before, watch names them on standard error and goes on after them.\n"
+        "pruned before, watch names them on standard error and goes on, unless --strict.\n"
         "\n"
         "If the node ends, watch exits with 3.\n",
     .json = "one object a line: as log, and delivery and cursor",

@@ -81,9 +81,9 @@ static bool set_environment(const struct watch_command *command, const struct jo
            set("GOSSIP_DOT", job->dot.data) && set("GOSSIP_AUTHOR", event->author) &&
            set_number("GOSSIP_SEQ", event->seq) && set("GOSSIP_CLOCK", job->clock.data) &&
            set("GOSSIP_TIME", job->time.data) && set("GOSSIP_HASH", hash) &&
-           set("GOSSIP_SUPERSEDES", supersedes) && set("GOSSIP_KIND", job->logged.kind) &&
-           set("GOSSIP_KEY", job->logged.key) && set("GOSSIP_CURSOR", event->cursor) &&
-           set_number("GOSSIP_TRY", job->try);
+           set("GOSSIP_ID", event->id) && set("GOSSIP_SUPERSEDES", supersedes) &&
+           set("GOSSIP_KIND", job->logged.kind) && set("GOSSIP_KEY", job->logged.key) &&
+           set("GOSSIP_CURSOR", event->cursor) && set_number("GOSSIP_TRY", job->try);
 }
 
 /* Makes the payload standard input. It is a file, so the program need not read it. */

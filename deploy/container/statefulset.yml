@@ -81,6 +81,8 @@ spec:
             - --http-open
             # Lets the node prune its oldest events before the volume is full: docs/how-to/disk.md.
             # - --store-max=900MiB
+            # For the sidecar below; or --readers, if it only reads.
+            # - --writers=/run/gossip
             - --join=gossip-0.gossip:7001
             - --join=gossip-1.gossip:7001
             - --join=gossip-2.gossip:7001
@@ -112,7 +114,17 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/gossip}
+            - {name: socket, mountPath: /run/gossip}
+        # Your program, as a user of its own. fsGroup lets it open the socket. It sees no key.
+        # - name: program
+        #   image: localhost/program
+        #   env: [{name: GOSSIP_DIR, value: /run/gossip}]
+        #   securityContext: {runAsUser: 7002}
+        #   volumeMounts:
+        #     - {name: socket, mountPath: /run/gossip, readOnly: true}
       volumes:
+        - name: socket
+          emptyDir: {medium: Memory}
         - name: secret
           secret: {secretName: gossip, defaultMode: 0440}
         - name: memory

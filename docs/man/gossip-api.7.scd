@@ -31,7 +31,7 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 	The values of *key*, the newest first, and its context. *newest=1*: only the first. *base=1*: also their common ancestor. With "Accept: text/plain": the value byte for byte, 404 if there is none, 409 if there are several.
 
 *PUT /v1/value*
-	Writes the body as the value of *key*. With *context* it replaces only the values that were shown with it. *once* and *seen* work as for events, *context\_size* like *seen\_size*.
+	Writes the body as the value of *key*. With *context* it replaces only the values that were shown with it. *ttl\_ms* and *failover* work as the options of *gossip put*. *once* and *seen* work as for events, *context\_size* like *seen\_size*.
 
 *DELETE /v1/value*
 	Deletes the values of *key*. The arguments are those of PUT.
@@ -39,11 +39,14 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 *GET /v1/keys*
 	The keys that begin with *prefix* and have a value, streamed. *after*, *limit* and *conflicts* work as the options of *gossip keys*.
 
+*GET /v1/view*
+	The values under *prefix*, and then each change, as *gossip view --follow* shows them; also as server-sent events. *after*: a cursor; *once=1*: end when the copy is current.
+
 *GET /v1/log*
-	All events, each after its causes, streamed. *since*, *author*, *before*, *after*, *concurrent-with*, *limit*, *all* and *contested* work as the options of *gossip log*.
+	All events, each after its causes, streamed. *since*, *author*, *before*, *after*, *concurrent-with*, *key*, *limit*, *all* and *contested* work as the options of *gossip log*.
 
 *GET /v1/watch*
-	Events as they are delivered, streamed. *after*: a cursor or an event; *count*: how many; *key*: only puts and deletes of keys that begin with this. If the node takes a floor, the last line is the error "pruned".
+	Events as they are delivered, streamed. *after*: a cursor, an event or now; *strict=1*: 410 if later events are pruned; *count*: how many; *key*: only puts and deletes of keys that begin with this. If the node takes a floor, the last line is the error "pruned".
 
 *GET /v1/wait*
 	Waits *for=caught-up*, *for=in-step*, *for=received* (the event *dot*, *by* so many other members), *for=left*, or for *clock=TOKEN*; answers 504 after *timeout\_ms*. A long token may be the body.

@@ -11,12 +11,14 @@
 #include "gossip/gossip.h"
 #include "gossip/mailbox.h"
 #include "gossip/membership.h"
+#include "gossip/reader.h"
 #include "gossip/renewal.h"
 #include "gossip/retention.h"
 #include "gossip/store.h"
 #include "gossip/transport.h"
 #include "gossip/values.h"
 #include "gossip/vclock.h"
+#include "gossip/view.h"
 #pragma GCC visibility pop
 
 #endif

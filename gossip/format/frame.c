@@ -7,6 +7,7 @@
 #include "gossip/base/utf8.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/gossip.h"
+#include "gossip/values.h"
 
 enum {
     KEY_FIELD = 1,
@@ -16,6 +17,7 @@ enum {
     ONCE_FIELD = 4,
     BESIDE_FIELD = 5,
     AHEAD_FIELD = 6,
+    TTL_FIELD = 7,
 };
 
 /* The protobuf encodings of a field's value. */
@@ -221,13 +223,29 @@ size_t ahead_field_size(uint64_t ahead_ms)
     return 1 + varint_size(ahead_ms);
 }
 
+static void write_number_field(uint8_t *ret_bytes, unsigned field, uint64_t number)
+{
+    struct writer writer = {ret_bytes, 1 + varint_size(number), 0, false};
+
+    write_varint(&writer, field << 3 | TYPE_VARINT);
+    write_varint(&writer, number);
+    assert(!writer.failed);
+}
+
 void ahead_field_write(uint8_t *ret_bytes, uint64_t ahead_ms)
 {
-    struct writer writer = {ret_bytes, ahead_field_size(ahead_ms), 0, false};
+    write_number_field(ret_bytes, AHEAD_FIELD, ahead_ms);
+}
 
-    write_varint(&writer, AHEAD_FIELD << 3 | TYPE_VARINT);
-    write_varint(&writer, ahead_ms);
-    assert(!writer.failed);
+size_t ttl_field_size(uint64_t ttl_ms)
+{
+    return ttl_ms == 0 ? 0 : 1 + varint_size(ttl_ms);
+}
+
+void ttl_field_write(uint8_t *ret_bytes, uint64_t ttl_ms)
+{
+    if (ttl_ms > 0)
+        write_number_field(ret_bytes, TTL_FIELD, ttl_ms);
 }
 
 struct field {
@@ -312,6 +330,18 @@ uint64_t frame_time_ms(const struct frame *frame)
         ahead.value > stamp_ms)
         return stamp_ms;
     return stamp_ms - ahead.value;
+}
+
+uint64_t frame_ttl_ms(const struct frame *frame)
+{
+    const uint8_t *key;
+    struct field ttl;
+    size_t size;
+
+    return find_field(frame->fields, frame->fields_size, TTL_FIELD, TYPE_VARINT, &ttl) &&
+                   ttl.value <= GOSSIP_TTL_MAX_MS && key_field_find(frame, &key, &size)
+               ? ttl.value
+               : 0;
 }
 
 bool payload_find(const struct frame *frame, const uint8_t **ret_payload, size_t *ret_size)

@@ -117,6 +117,14 @@ void beside_field_write(uint8_t *ret_bytes, const struct beside *beside);
 /* Reads it. Bytes past the last whole hash, or past GOSSIP_BESIDE_MAX hashes, mean nothing. */
 void beside_field_find(const struct frame *frame, struct beside *ret_beside);
 
+/* The field of a put that expires, and of the delete that ends it. Written after beside, and only
+ * if ttl_ms is not 0. */
+size_t ttl_field_size(uint64_t ttl_ms);
+void ttl_field_write(uint8_t *ret_bytes, uint64_t ttl_ms);
+
+/* Reads it. 0: the event has none, or no key. */
+uint64_t frame_ttl_ms(const struct frame *frame);
+
 /* The field for a stamp that is ahead of its author's wall clock: the difference in milliseconds.
  * Written last. Without this field, the stamp has the time of the wall clock. */
 enum { AHEAD_FIELD_MAX = 1 + 10 };

@@ -52,15 +52,27 @@ static bool repeats_id(const struct token_entry *entries, size_t count, size_t i
     return i > 0 && i < count && memcmp(entries[i - 1].id, entries[i].id, TOKEN_ID_SIZE) == 0;
 }
 
-char *token_encode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE],
-                   struct token_entry *entries, size_t count)
+static size_t bytes_room(size_t count)
 {
-    size_t capacity = CLUSTER_SIZE + count * ENTRY_MAX + CHECK_SIZE;
-    struct writer writer = {.data = malloc(capacity), .capacity = capacity};
-    char *text;
+    return CLUSTER_SIZE + count * ENTRY_MAX + CHECK_SIZE;
+}
 
-    if (writer.data == NULL)
-        return NULL;
+static size_t text_room(size_t count)
+{
+    return PREFIX_SIZE + base64_size(bytes_room(count), BASE64_URL);
+}
+
+size_t token_room(size_t count)
+{
+    return text_room(count) + bytes_room(count);
+}
+
+void token_encode_into(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE],
+                       struct token_entry *entries, size_t count, char *ret_text)
+{
+    struct writer writer = {.data = (uint8_t *)ret_text + text_room(count),
+                            .capacity = bytes_room(count)};
+
     if (count > 1)
         qsort(entries, count, sizeof(*entries), compare_entries);
     write_bytes(&writer, cluster, CLUSTER_SIZE);
@@ -73,13 +85,18 @@ char *token_encode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE],
         write_varint(&writer, entries[i].seq);
     }
     write_fixed(&writer, check_of(writer.data, writer.size), CHECK_SIZE);
-    text = malloc(PREFIX_SIZE + base64_size(writer.size, BASE64_URL));
-    if (text != NULL) {
-        text[0] = (char)kind;
-        text[1] = VERSION;
-        base64_write(writer.data, writer.size, BASE64_URL, text + PREFIX_SIZE);
-    }
-    free(writer.data);
+    ret_text[0] = (char)kind;
+    ret_text[1] = VERSION;
+    base64_write(writer.data, writer.size, BASE64_URL, ret_text + PREFIX_SIZE);
+}
+
+char *token_encode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE],
+                   struct token_entry *entries, size_t count)
+{
+    char *text = malloc(token_room(count));
+
+    if (text != NULL)
+        token_encode_into(kind, cluster, entries, count, text);
     return text;
 }
 

@@ -42,6 +42,11 @@ enum token_fault {
 char *token_encode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE],
                    struct token_entry *entries, size_t count);
 
+/* The same without allocating. ret_text has token_room() bytes. */
+size_t token_room(size_t count);
+void token_encode_into(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE],
+                       struct token_entry *entries, size_t count, char *ret_text);
+
 /* Reads a token, also one with blanks or line ends around it. The caller clears *ret_token. INVALID
  * (damaged, or not a token), FOREIGN (another cluster or a newer version), NOMEM. *ret_fault,
  * unless NULL, is always written. */

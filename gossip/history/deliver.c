@@ -93,6 +93,25 @@ static int save_mentions(struct gossip_node *node, struct author *author, const 
     return GOSSIP_OK;
 }
 
+/* So that a node without values that expire never looks for them. */
+static int note_ttl(struct gossip_node *node, struct author *author, const struct frame *frame,
+                    uint64_t delivery)
+{
+    const uint8_t *payload;
+    size_t size;
+
+    if (frame_ttl_ms(frame) == 0)
+        return GOSSIP_OK;
+    if (!payload_find(frame, &payload, &size)) {
+        author->expired_ms = node->now_ms;
+        return GOSSIP_OK;
+    }
+    node->last_ttl = delivery;
+    return batch_save(&node->batch,
+                      &(struct gossip_record){.kind = GOSSIP_RECORD_META,
+                                              .as.meta = {.name = "ttl", .number = delivery}});
+}
+
 int deliver_event(struct gossip_node *node, uint32_t number, const struct chain *chain,
                   const uint8_t *body, size_t body_size, const struct frame *frame,
                   const uint8_t *seal)
@@ -115,6 +134,8 @@ int deliver_event(struct gossip_node *node, uint32_t number, const struct chain 
         error = save_event(node, author, body, body_size, seal, &event);
     if (error >= 0 && is_kept)
         error = key_index_note(node, &event, frame);
+    if (error >= 0 && is_kept)
+        error = note_ttl(node, author, frame, event.delivery);
     if (error >= 0)
         error = gossip_vclock_set(&node->have, number, chain->seq);
     if (error < 0)

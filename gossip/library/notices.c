@@ -23,24 +23,16 @@ void notices_clear(struct notices *notices)
     free(notices->shown);
 }
 
-void notice_push(struct gossip *gossip, const struct gossip_notice *notice)
+static void push(struct notices *notices, const struct gossip_notice *notice, const char *text)
 {
-    struct notices *notices = &gossip->notices;
-
-    if (notices->pushed - notices->popped == NOTICES_MAX)
-        notices->lost++;
-    else
-        notices->ring[notices->pushed++ % NOTICES_MAX] = *notice;
-}
-
-void notice_push_text(struct gossip *gossip, const struct gossip_notice *notice, const char *text)
-{
-    struct notices *notices = &gossip->notices;
     struct text_notice *copy;
     size_t size;
 
     if (text == NULL) {
-        notice_push(gossip, notice);
+        if (notices->pushed - notices->popped == NOTICES_MAX)
+            notices->lost++;
+        else
+            notices->ring[notices->pushed++ % NOTICES_MAX] = *notice;
         return;
     }
     size = strlen(text) + 1;
@@ -56,16 +48,51 @@ void notice_push_text(struct gossip *gossip, const struct gossip_notice *notice,
     notices->text_count++;
 }
 
-void notices_push_all(struct gossip *gossip, const struct gossip_effects *effects)
+void notice_push_text(struct gossip *gossip, const struct gossip_notice *notice, const char *text)
 {
-    for (size_t i = 0; i < effects->notice_count; i++)
-        notice_push_text(gossip, &effects->notices[i], effects->texts[i]);
+    push(&gossip->notices, notice, text);
+    if (gossip->logged != NULL)
+        push(gossip->logged, notice, text);
 }
 
-int gossip_notice_pop(struct gossip *gossip, struct gossip_notice *ret_notice)
+void notice_push(struct gossip *gossip, const struct gossip_notice *notice)
 {
-    struct notices *notices = &gossip->notices;
+    notice_push_text(gossip, notice, NULL);
+}
 
+void notices_push_all(struct gossip *gossip, const struct gossip_effects *effects)
+{
+    bool has_changed = false;
+
+    for (size_t i = 0; i < effects->notice_count; i++) {
+        notice_push_text(gossip, &effects->notices[i], effects->texts[i]);
+        has_changed = has_changed || effects->notices[i].kind == GOSSIP_NOTICE_TAKEN_BACK;
+    }
+    /* A log has the keys already. A program needs one sign for all changes without an event. */
+    if (has_changed)
+        push(&gossip->notices, &(struct gossip_notice){.kind = GOSSIP_NOTICE_VALUES}, NULL);
+}
+
+int notices_copy_from_now(struct gossip *gossip)
+{
+    const struct notices *notices = &gossip->notices;
+    const struct text_notice *text = notices->first;
+
+    gossip->logged = calloc(1, sizeof(*gossip->logged));
+    if (gossip->logged == NULL)
+        return GOSSIP_ERR_NOMEM;
+    for (uint64_t i = notices->popped; i <= notices->pushed; i++) {
+        for (; text != NULL && text->after <= i; text = text->next)
+            push(gossip->logged, &text->notice, text->text);
+        if (i < notices->pushed)
+            push(gossip->logged, &notices->ring[i % NOTICES_MAX], NULL);
+    }
+    gossip->logged->lost += notices->lost;
+    return GOSSIP_OK;
+}
+
+int notices_pop(struct notices *notices, struct gossip_notice *ret_notice)
+{
     free(notices->shown);
     notices->shown = NULL;
     if (notices->first != NULL && notices->first->after <= notices->popped) {
@@ -84,7 +111,17 @@ int gossip_notice_pop(struct gossip *gossip, struct gossip_notice *ret_notice)
     return 1;
 }
 
+const char *notices_text(const struct notices *notices)
+{
+    return notices->shown == NULL ? "" : notices->shown->text;
+}
+
+int gossip_notice_pop(struct gossip *gossip, struct gossip_notice *ret_notice)
+{
+    return notices_pop(&gossip->notices, ret_notice);
+}
+
 const char *gossip_notice_text(const struct gossip *gossip)
 {
-    return gossip->notices.shown == NULL ? "" : gossip->notices.shown->text;
+    return notices_text(&gossip->notices);
 }

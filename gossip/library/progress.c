@@ -67,8 +67,7 @@ static int look(struct gossip *gossip, uint32_t author, uint64_t seq, struct sto
     return found == 0 ? GOSSIP_ERR_DAMAGED : GOSSIP_OK;
 }
 
-/* The last event below the floor that counts. */
-static struct token_entry floor_entry(const struct author *author)
+struct token_entry progress_floor_of(const struct author *author)
 {
     struct token_entry entry = {.seq = author->stored.floor};
 
@@ -88,7 +87,7 @@ int progress_pass_floor(struct progress *progress, const struct gossip *gossip,
 
     for (uint32_t i = 0; i < progress->count && i < gossip->node->authors.count && error >= 0;
          i++) {
-        struct token_entry floor = floor_entry(gossip->node->authors.items[i]);
+        struct token_entry floor = progress_floor_of(gossip->node->authors.items[i]);
 
         if (progress->passed[i].seq < floor.seq)
             report(context, MISFIT_PRUNED, (struct gossip_dot){i, floor.seq});
@@ -109,7 +108,7 @@ int progress_pass_until(struct progress *progress, struct gossip *gossip, uint64
         uint64_t last = delivery == 0 ? 0 : author_have(author);
 
         /* An author's events are delivered in the order of their seqs. */
-        for (*passed = floor_entry(author); passed->seq < last;) {
+        for (*passed = progress_floor_of(author); passed->seq < last;) {
             uint64_t middle = passed->seq + (last - passed->seq + 1) / 2;
             struct stored stored;
 
@@ -198,24 +197,34 @@ int progress_find_start(struct progress *progress, struct gossip *gossip, progre
     return error;
 }
 
-char *progress_cursor(const struct progress *progress, const struct gossip *gossip)
+size_t progress_cursor_room(size_t authors)
+{
+    return authors * sizeof(struct token_entry) + token_room(authors);
+}
+
+char *progress_write_cursor(const struct progress *progress, const struct gossip *gossip,
+                            void *room)
 {
     const struct gossip_node *node = gossip->node;
-    struct token_entry *entries = malloc((progress->count + 1) * sizeof(*entries));
+    struct token_entry *entries = room;
     size_t count = 0;
-    char *cursor;
 
-    if (entries == NULL)
-        return NULL;
     for (size_t i = 0; i < progress->count && i < node->authors.count; i++) {
         if (progress->passed[i].seq == 0)
             continue;
         entries[count] = progress->passed[i];
         memcpy(entries[count++].id, node->authors.items[i]->stored.id, TOKEN_ID_SIZE);
     }
-    cursor = token_encode(TOKEN_CURSOR, node->identity->cluster, entries, count);
-    free(entries);
-    return cursor;
+    token_encode_into(TOKEN_CURSOR, node->identity->cluster, entries, count,
+                      (char *)(entries + count));
+    return memmove(room, entries + count, strlen((char *)(entries + count)) + 1);
+}
+
+char *progress_cursor(const struct progress *progress, const struct gossip *gossip)
+{
+    void *room = malloc(progress_cursor_room(progress->count));
+
+    return room == NULL ? NULL : progress_write_cursor(progress, gossip, room);
 }
 
 static void note_misfit(void *context, enum misfit misfit, struct gossip_dot dot)
@@ -284,7 +293,9 @@ int gossip_resume(struct gossip *gossip, const char *cursor)
     bool has_missed = false;
     int error = node_keeps_events(gossip->node) ? check_readable(gossip) : GOSSIP_ERR_OBSERVER;
 
-    if (error >= 0)
+    if (error >= 0 && cursor != NULL && strcmp(cursor, "now") == 0)
+        error = progress_pass_until(&progress, gossip, gossip->node->delivery);
+    else if (error >= 0)
         error = token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, cursor, &token, NULL);
     if (error >= 0)
         error = progress_resume(&progress, gossip, &token, note_misfit, &has_misfit);

@@ -57,6 +57,15 @@ int progress_follow_floor(struct gossip *gossip);
 int progress_find_start(struct progress *progress, struct gossip *gossip, progress_report *report,
                         void *context, uint64_t *ret_after);
 
+/* The last event of an author below the floor that counts. */
+struct author;
+struct token_entry progress_floor_of(const struct author *author);
+
+/* Writes the cursor to room, which comes from malloc() and has so many bytes. Returns room. */
+size_t progress_cursor_room(size_t authors);
+char *progress_write_cursor(const struct progress *progress, const struct gossip *gossip,
+                            void *room);
+
 /* Returns the cursor, the caller's to free; NULL without memory. */
 char *progress_cursor(const struct progress *progress, const struct gossip *gossip);
 

@@ -41,7 +41,8 @@ static void destroy_list(struct publication *first)
 void publications_clear(struct gossip *gossip)
 {
     destroy_list(gossip->first);
-    destroy_list(gossip->first_result);
+    destroy_list(gossip->results[ASKER_PROGRAM].first);
+    destroy_list(gossip->results[ASKER_SERVER].first);
 }
 
 /* What a publication counts towards WAITING_BYTES_MAX. */
@@ -58,7 +59,8 @@ static int check(const struct gossip *gossip, const struct gossip_publication *g
     unsigned abilities = gossip->options.store->ops->abilities;
 
     if (given->once_size > GOSSIP_ONCE_MAX || (given->once == NULL) != (given->once_size == 0) ||
-        (given->data_size > 0 && given->deletes))
+        (given->data_size > 0 && given->deletes) || given->ttl_ms > GOSSIP_TTL_MAX_MS ||
+        (given->ttl_ms > 0 && (given->key == NULL || given->deletes)))
         return GOSSIP_ERR_INVALID;
     if (given->key == NULL ? given->deletes || given->context != NULL
                            : !key_is_valid(given->key, strlen(given->key)))
@@ -83,6 +85,8 @@ static int read_terms(const struct gossip *gossip, const struct gossip_publicati
     if (terms == NULL)
         return GOSSIP_ERR_NOMEM;
     *terms = (struct publish_terms){.deletes = given->deletes,
+                                    .ttl_ms = given->ttl_ms,
+                                    .fails_over = given->fails_over,
                                     .has_seen = given->seen != NULL,
                                     .has_context = given->context != NULL};
     publication->terms = terms;
@@ -119,7 +123,8 @@ static int publish(struct gossip *gossip, const struct gossip_publication *given
     publication = malloc(sizeof(*publication) + given->data_size + given->once_size);
     if (publication == NULL)
         return GOSSIP_ERR_NOMEM;
-    *publication = (struct publication){.size = given->data_size, .once_size = given->once_size};
+    *publication = (struct publication){
+        .asker = gossip->asker, .size = given->data_size, .once_size = given->once_size};
     if (given->key != NULL || given->seen != NULL || leaves)
         error = read_terms(gossip, given, publication);
     if (error >= 0 && leaves)
@@ -170,9 +175,25 @@ int gossip_leave(struct gossip *gossip, uint64_t *ret_ticket)
     return publish(gossip, &(struct gossip_publication){0}, true, ret_ticket);
 }
 
+int publication_expire(struct gossip *gossip, const char *key, struct gossip_dot dot,
+                       uint64_t ttl_ms)
+{
+    uint64_t ticket;
+    int error =
+        publish(gossip, &(struct gossip_publication){.key = key, .deletes = true}, false, &ticket);
+
+    if (error < 0)
+        return error;
+    gossip->last->asker = ASKER_TTL;
+    gossip->last->terms->expires = dot;
+    gossip->last->terms->ttl_ms = ttl_ms;
+    return GOSSIP_OK;
+}
+
 void publication_finish(struct gossip *gossip, const struct gossip_result *result)
 {
     struct publication *publication = gossip->first;
+    struct results *results;
 
     gossip->first = publication->next;
     if (gossip->first == NULL)
@@ -181,25 +202,35 @@ void publication_finish(struct gossip *gossip, const struct gossip_result *resul
     gossip->waiting_bytes -= bytes_of(publication);
 
     assert(publication->result.ticket == result->ticket);
+    if (publication->asker == ASKER_TTL) {
+        ttl_note_result(gossip, result->error);
+        publication_destroy(publication);
+        return;
+    }
+    results = &gossip->results[publication->asker];
     publication->result = *result;
     publication->next = NULL;
-    if (gossip->last_result == NULL)
-        gossip->first_result = publication;
-    else
-        gossip->last_result->next = publication;
-    gossip->last_result = publication;
+    *(results->last == NULL ? &results->first : &results->last->next) = publication;
+    results->last = publication;
 }
 
-int gossip_result_pop(struct gossip *gossip, struct gossip_result *ret_result)
+int publication_pop_result(struct gossip *gossip, enum asker asker,
+                           struct gossip_result *ret_result)
 {
-    struct publication *first = gossip->first_result;
+    struct results *results = &gossip->results[asker];
+    struct publication *first = results->first;
 
     if (first == NULL)
         return 0;
     *ret_result = first->result;
-    gossip->first_result = first->next;
-    if (gossip->first_result == NULL)
-        gossip->last_result = NULL;
+    results->first = first->next;
+    if (results->first == NULL)
+        results->last = NULL;
     publication_destroy(first);
     return 1;
+}
+
+int gossip_result_pop(struct gossip *gossip, struct gossip_result *ret_result)
+{
+    return publication_pop_result(gossip, ASKER_PROGRAM, ret_result);
 }

@@ -106,12 +106,15 @@ static void tell_poison(struct gossip *gossip, struct gossip_dot dot)
     notice_push(gossip, &notice);
 }
 
-/* Applications get neither the node's own kinds of events nor contested ones. They get kinds that
- * only a later version knows, and judge these themselves. */
-static bool is_for_applications(const struct gossip_event *event)
+bool event_is_for_applications(const struct gossip_event *event)
 {
     return event->kind != GOSSIP_EVENT_CONTEXT && event->kind != GOSSIP_EVENT_EPOCH_OPEN &&
            event->kind != GOSSIP_EVENT_LEAVE && !event->contested;
+}
+
+int event_copy_after(struct gossip *gossip, uint64_t after, struct event_copy *copy)
+{
+    return events_follow(&gossip->node->contexts, after, take_one, copy);
 }
 
 static void pass(struct gossip *gossip, const struct gossip_event *event)
@@ -125,6 +128,7 @@ int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
 {
     int error = check_readable(gossip);
 
+    gossip->has_popped = true;
     if (error >= 0 && gossip->progress.count > 0)
         error = progress_reserve(&gossip->progress, gossip);
     if (error >= 0 && gossip->node->floor.exists)
@@ -138,7 +142,7 @@ int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
 
         if (gossip->after >= gossip->node->delivery)
             return poison_take_back(gossip); /* Usually there is nothing new. */
-        found = events_follow(&gossip->node->contexts, gossip->after, take_one, &gossip->popped);
+        found = event_copy_after(gossip, gossip->after, &gossip->popped);
         if (found == 0 && gossip->after < gossip->node->floor.marks.last_gone)
             gossip->after = gossip->node->floor.marks.last_gone;
         if (found <= 0)
@@ -146,7 +150,8 @@ int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
         found = event_show(gossip, &gossip->popped, &gossip->clock, &event);
         if (found < 0)
             return found;
-        is_due = is_for_applications(&event) && !progress_has_passed(&gossip->progress, event.dot);
+        is_due =
+            event_is_for_applications(&event) && !progress_has_passed(&gossip->progress, event.dot);
         if (is_due && !poison_is(gossip, event.hash)) {
             error = consumer_advance(gossip, event.delivery);
             if (error >= 0)
@@ -169,7 +174,7 @@ int gossip_event_after(struct gossip *gossip, uint64_t after, struct gossip_even
 
     if (found < 0 || !node_keeps_events(gossip->node) || after >= gossip->node->delivery)
         return found;
-    found = events_follow(&gossip->node->contexts, after, take_one, &gossip->shown);
+    found = event_copy_after(gossip, after, &gossip->shown);
     if (found <= 0)
         return found;
     found = event_show(gossip, &gossip->shown, &gossip->clock, ret_event);

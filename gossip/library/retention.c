@@ -5,7 +5,7 @@
 #include "gossip/base/options.h"
 #include "gossip/floors/floor_store.h"
 #include "gossip/floors/prune.h"
-#include "gossip/library/service.h"
+#include "gossip/library/reading.h"
 #include "gossip/membership.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
@@ -142,6 +142,9 @@ int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
     if (!retention.prunes_unread &&
         (retention.keep_from == 0 || retention.keep_from > gossip->after))
         retention.keep_from = gossip->after + 1;
+    if (readers_first_needed(gossip) <
+        (retention.keep_from == 0 ? UINT64_MAX : retention.keep_from))
+        retention.keep_from = readers_first_needed(gossip);
     if (!node->receipts.are_wanted)
         gossip_members_ask(gossip);
     if (retention_must_wait(gossip, false))

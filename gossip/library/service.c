@@ -13,6 +13,7 @@
 #include "gossip/library/consumer.h"
 #include "gossip/library/expiry.h"
 #include "gossip/library/poison.h"
+#include "gossip/library/reading.h"
 #include "gossip/state/museum.h"
 #include "gossip/values/key_index.h"
 
@@ -32,7 +33,7 @@ enum {
     TABLE_OPS_LEAST = offsetof(struct gossip_table_ops, scan) + sizeof(void (*)(void)),
 };
 
-static uint64_t now_ms(struct gossip *gossip)
+uint64_t service_now_ms(const struct gossip *gossip)
 {
     return gossip->options.time->ops->monotonic_ms(gossip->options.time);
 }
@@ -50,7 +51,7 @@ static int make_node(struct gossip *gossip, uint64_t boot_count)
         .crypto = options->crypto,
         .identity = options->identity,
         .store = options->store,
-        .now_ms = now_ms(gossip),
+        .now_ms = service_now_ms(gossip),
         .wall_ms = wall_ms(gossip),
         .period_ms = options->period_ms,
         .payload_max = options->payload_max,
@@ -245,7 +246,7 @@ static int start_uncounted(struct gossip *gossip)
     gossip->read_only = true;
     gossip->is_uncounted = true;
     gossip->retry_after_ms = RETRY_MS;
-    gossip->retry_ms = now_ms(gossip) + RETRY_MS;
+    gossip->retry_ms = service_now_ms(gossip) + RETRY_MS;
     tell_of_disk(gossip, true);
     return make_node(gossip, boot);
 }
@@ -319,6 +320,12 @@ void gossip_destroy(struct gossip *gossip)
     gossip_node_destroy(gossip->node);
     publications_clear(gossip);
     notices_clear(&gossip->notices);
+    if (gossip->logged != NULL)
+        notices_clear(gossip->logged);
+    free(gossip->logged);
+    ttl_clear(&gossip->ttl);
+    for (struct gossip_reader *reader = gossip->readers; reader != NULL; reader = reader->next)
+        reader->gossip = NULL;
     progress_clear(&gossip->progress);
     event_copy_clear(&gossip->popped);
     event_copy_clear(&gossip->shown);
@@ -338,7 +345,7 @@ int gossip_poll_fd(struct gossip *gossip)
 static bool may_save_index(struct gossip *gossip)
 {
     if (gossip->read_only ||
-        (gossip->index_retry_ms != 0 && gossip->index_retry_ms > now_ms(gossip)))
+        (gossip->index_retry_ms != 0 && gossip->index_retry_ms > service_now_ms(gossip)))
         return false;
     return gossip->options.transport != NULL ||
            gossip->saved.published + gossip->saved.delivered > 0 ||
@@ -353,7 +360,7 @@ static int tend_index(struct gossip *gossip)
 
     if (error != GOSSIP_ERR_FULL)
         return error;
-    gossip->index_retry_ms = now_ms(gossip) + RETRY_MAX_MS;
+    gossip->index_retry_ms = service_now_ms(gossip) + RETRY_MAX_MS;
     return GOSSIP_OK;
 }
 
@@ -368,7 +375,7 @@ int service_complete_index(struct gossip *gossip)
 
 int gossip_timeout_ms(struct gossip *gossip)
 {
-    uint64_t now = now_ms(gossip);
+    uint64_t now = service_now_ms(gossip);
     uint64_t deadline = gossip->deadline_ms;
 
     if (gossip->failed < 0)
@@ -380,6 +387,8 @@ int gossip_timeout_ms(struct gossip *gossip)
         deadline = UINT64_MAX; /* There is nobody to ask. */
     if (gossip->read_only && gossip->retry_ms < deadline)
         deadline = gossip->retry_ms;
+    if (ttl_deadline_ms(gossip) < deadline)
+        deadline = ttl_deadline_ms(gossip);
     if (deadline == UINT64_MAX)
         return -1;
     if (deadline <= now)
@@ -390,7 +399,7 @@ int gossip_timeout_ms(struct gossip *gossip)
 static struct gossip_input input_now(struct gossip *gossip, enum gossip_input_kind kind)
 {
     return (struct gossip_input){
-        .kind = kind, .now_ms = now_ms(gossip), .wall_ms = wall_ms(gossip)};
+        .kind = kind, .now_ms = service_now_ms(gossip), .wall_ms = wall_ms(gossip)};
 }
 
 /* Steps inputs until the batch is full or none waits. *ret_more: some still wait. */
@@ -515,13 +524,14 @@ int service_fall_read_only(struct gossip *gossip)
     room_note_full(gossip);
     gossip->falls++;
     if (!gossip->read_only) {
-        bool soon = gossip->retry_after_ms > 0 && now_ms(gossip) - gossip->freed_ms < RETRY_MAX_MS;
+        bool soon =
+            gossip->retry_after_ms > 0 && service_now_ms(gossip) - gossip->freed_ms < RETRY_MAX_MS;
 
         gossip->read_only = true;
         gossip->retry_after_ms = soon ? later(gossip->retry_after_ms) : RETRY_MS;
         tell_of_disk(gossip, true);
     }
-    gossip->retry_ms = now_ms(gossip) + gossip->retry_after_ms;
+    gossip->retry_ms = service_now_ms(gossip) + gossip->retry_after_ms;
     while (gossip->first != gossip->next)
         publication_finish(gossip, &(struct gossip_result){.ticket = gossip->first->result.ticket,
                                                            .error = GOSSIP_ERR_FULL});
@@ -569,19 +579,19 @@ static int try_writing(struct gossip *gossip)
     struct gossip_store *store = gossip->options.store;
     int error;
 
-    if (!gossip->read_only || gossip->retry_ms > now_ms(gossip))
+    if (!gossip->read_only || gossip->retry_ms > service_now_ms(gossip))
         return GOSSIP_OK;
     floor_need(gossip->node, GOSSIP_NEED_WRITE);
     error = gossip->is_uncounted ? count_late(gossip) : store->ops->save(store, &record, 1);
     if (error == GOSSIP_ERR_FULL) {
         gossip->retry_after_ms = later(gossip->retry_after_ms);
-        gossip->retry_ms = now_ms(gossip) + gossip->retry_after_ms;
+        gossip->retry_ms = service_now_ms(gossip) + gossip->retry_after_ms;
         return GOSSIP_OK;
     }
     if (error < 0)
         return error;
     gossip->read_only = false;
-    gossip->freed_ms = now_ms(gossip);
+    gossip->freed_ms = service_now_ms(gossip);
     gossip_node_set_read_only(gossip->node, false);
     room_brief(gossip);
     return GOSSIP_OK;
@@ -688,6 +698,7 @@ int gossip_run(struct gossip *gossip)
 
     if (gossip->failed < 0)
         return gossip->failed;
+    gossip->runs++;
     error = poison_take_back(gossip);
     if (error >= 0 && gossip->is_stale)
         error = service_make_again(gossip);
@@ -712,5 +723,6 @@ int gossip_run(struct gossip *gossip)
     watch_stamps(gossip);
     if (more)
         gossip->deadline_ms = 0;
-    return GOSSIP_OK;
+    error = ttl_work(gossip);
+    return error < 0 ? service_survive(gossip, error) : GOSSIP_OK;
 }

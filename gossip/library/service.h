@@ -9,7 +9,16 @@
 #include "gossip/library/progress.h"
 #include "gossip/library/room.h"
 #include "gossip/library/saving.h"
+#include "gossip/library/ttl.h"
 #include "gossip/state/state.h"
+
+/* Who gets the result of a publication. */
+enum asker { ASKER_PROGRAM, ASKER_SERVER, ASKER_TTL };
+
+struct results {
+    struct publication *first;
+    struct publication *last;
+};
 
 /* A publication. It waits, then it is in a batch that is not saved yet, and then it holds its
  * result. So a result needs no more memory and cannot fail. */
@@ -17,6 +26,7 @@ struct publication {
     struct publication *next;
     struct gossip_result result; /* Has its ticket from the start. */
     struct publish_terms *terms; /* NULL: a plain event. */
+    enum asker asker;
     size_t size;
     size_t once_size;  /* 0: it has no once key. */
     uint8_t payload[]; /* Followed by the once key. */
@@ -50,10 +60,11 @@ struct gossip {
     size_t waiting;
     size_t waiting_bytes;
     uint64_t ticket;
-    struct publication *first_result;
-    struct publication *last_result;
+    struct results results[ASKER_TTL];
+    enum asker asker; /* Of the publications that come now. */
 
     struct notices notices;
+    struct notices *logged; /* A second queue of them, for a server's log; or NULL. */
 
     bool is_ahead; /* The application was told that our stamps are ahead of the wall clock. */
 
@@ -82,6 +93,10 @@ struct gossip {
     struct saving saving;
     struct room room;
     struct arrivals arrivals;
+    struct ttl ttl;
+    struct gossip_reader *readers; /* Also those of views and watches. */
+    uint64_t runs;                 /* Calls of gossip_run(). */
+    bool has_popped;               /* The program uses gossip_event_pop(). */
 
     size_t exports;          /* Open exports. Nothing is pruned meanwhile, */
     uint64_t exports_end_ms; /* unless none of them is read until then. */
@@ -112,6 +127,9 @@ struct gossip {
 int service_create(const struct gossip_options *options, size_t index_every,
                    struct gossip **ret_gossip);
 
+/* The monotonic clock. */
+uint64_t service_now_ms(const struct gossip *gossip);
+
 /* Does all work on the index of keys that is due. The batch must be saved. DAMAGED, IO, NOMEM. */
 int service_complete_index(struct gossip *gossip);
 
@@ -140,6 +158,14 @@ int retention_work(struct gossip *gossip);
 
 /* Turns the first publication into its result. */
 void publication_finish(struct gossip *gossip, const struct gossip_result *result);
+
+/* Like gossip_result_pop(). */
+int publication_pop_result(struct gossip *gossip, enum asker asker,
+                           struct gossip_result *ret_result);
+
+/* Asks for the delete of one value of key, whose time is over. LIMIT, NOMEM. */
+int publication_expire(struct gossip *gossip, const char *key, struct gossip_dot dot,
+                       uint64_t ttl_ms);
 
 /* Frees all publications and results. */
 void publications_clear(struct gossip *gossip);
@@ -188,6 +214,17 @@ void event_copy_clear(struct event_copy *copy);
 
 /* Copies a stored event. NOT_FOUND, PRUNED, IO, DAMAGED, NOMEM. */
 int event_copy_read(struct gossip *gossip, struct gossip_dot dot, struct event_copy *copy);
+
+/* Copies the first event after a delivery number. Returns 1 or 0. IO, DAMAGED, NOMEM. */
+int event_copy_after(struct gossip *gossip, uint64_t after, struct event_copy *copy);
+
+/* Reads the frame of an event. If it is not the one shown last, it is copied to other. */
+int event_frame_read(struct gossip *gossip, struct gossip_dot dot, struct event_copy *other,
+                     const struct event_copy **ret_copy, struct frame *ret_frame);
+
+/* Applications get neither the node's own kinds of events nor contested ones. They get kinds that
+ * only a later version knows, and judge these themselves. */
+bool event_is_for_applications(const struct gossip_event *event);
 
 /* Fills ret_event from a copy. Its clock is written to clock. Errors as of context_of(). */
 int event_show(struct gossip *gossip, const struct event_copy *copy, struct gossip_vclock *clock,

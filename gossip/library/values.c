@@ -6,12 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/bytes.h"
 #include "gossip/base/options.h"
-#include "gossip/library/service.h"
+#include "gossip/library/reading.h"
 #include "gossip/state/outbox.h"
+#include "gossip/values/kept.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
-#include "gossip/values/kept.h"
 
 /* The structs of the first version end here. */
 enum {
@@ -25,6 +26,7 @@ struct gossip_values {
     uint64_t delivery;          /* The last one then. */
     enum gossip_match match;
     bool with_deletes;
+    bool stays; /* At one key, until values_go_on() or values_go_to(). */
     bool skips; /* Past keys that are known to have no value. */
     char prefix[GOSSIP_VALUE_KEY_MAX + 1];
 
@@ -163,11 +165,19 @@ void values_skip_deleted(struct gossip_values *values)
     values->skips = true;
 }
 
+static bool holds(const struct event_copy *copy, struct gossip_dot dot)
+{
+    return dot.seq != 0 && copy->record.author == dot.author && copy->record.seq == dot.seq;
+}
+
 static int read_frame(struct gossip_values *values, const struct keyed_event *event,
                       struct frame *ret_frame)
 {
     const struct gossip_event_record *record = &values->copy.record;
-    int found = event_copy_read(values->gossip, event->dot, &values->copy);
+    int found =
+        holds(&values->copy, event->dot) && memcmp(record->hash, event->hash, GOSSIP_HASH_SIZE) == 0
+            ? GOSSIP_OK
+            : event_copy_read(values->gossip, event->dot, &values->copy);
 
     if (found >= 0)
         return frame_read(record->body, record->body_size, ret_frame) ? GOSSIP_OK
@@ -211,6 +221,7 @@ static int show(struct gossip_values *values, const struct keyed_event *event,
     if (error < 0)
         return error;
     value.time_ms = frame_time_ms(&frame);
+    value.ttl_ms = frame_ttl_ms(&frame);
     payload_find(&frame, &value.data, &value.data_size);
     options_write(ret_value, &value, sizeof(value));
     values->next++;
@@ -236,7 +247,7 @@ int gossip_values_next(struct gossip_values *values, struct gossip_value *ret_va
                      values->gossip->node->authors.items[event->dot.author]->stored.floor))
                 return show(values, event, ret_value);
         }
-        found = values->match == GOSSIP_MATCH_PREFIX ? read_next_key(values) : 0;
+        found = values->match == GOSSIP_MATCH_PREFIX && !values->stays ? read_next_key(values) : 0;
     } while (found > 0);
     return found;
 }
@@ -246,25 +257,91 @@ const char *gossip_values_context(const struct gossip_values *values)
     return values->context;
 }
 
-static bool holds(const struct event_copy *copy, struct gossip_dot dot)
+/* ---- One key at a time. ---- */
+
+static int stay(struct gossip_values *values)
 {
-    return dot.seq != 0 && copy->record.author == dot.author && copy->record.seq == dot.seq;
+    int error = check_readable(values->gossip);
+
+    values->stays = true;
+    return error >= 0 && is_overtaken(values) ? GOSSIP_ERR_PRUNED : error;
+}
+
+int values_go_on(struct gossip_values *values)
+{
+    int error = stay(values);
+
+    return error < 0 ? error : read_next_key(values);
+}
+
+int values_go_to(struct gossip_values *values, const char *key, uint64_t delivery)
+{
+    uint64_t last = 0;
+    int error = stay(values);
+
+    if (error >= 0)
+        error = key_index_prepare(values->gossip->node);
+    if (error >= 0)
+        error = read_key(values, key);
+    /* Nothing can have replaced the event that was delivered last. */
+    for (size_t i = 0; error >= 0 && i < values->siblings.count; i++) {
+        if (last < values->siblings.events[i].delivery)
+            last = values->siblings.events[i].delivery;
+    }
+    return error < 0 ? error : last <= delivery;
+}
+
+const char *values_rewind(struct gossip_values *values)
+{
+    values->next = values->shown = 0;
+    return values->key;
+}
+
+bool values_have_delete(const struct gossip_values *values)
+{
+    return values->puts < values->siblings.count;
+}
+
+uint64_t values_revision(const struct gossip *gossip)
+{
+    const struct gossip_node *node = gossip->node;
+    uint64_t sum = node->floor.marks.taken + node->floor.marks.found;
+
+    for (size_t i = 0; i < node->authors.count; i++) {
+        const struct gossip_author_record *stored = &node->authors.items[i]->stored;
+
+        if (stored->cut != 0 && stored->cut <= stored->have)
+            sum += (get_fixed(stored->id, 8) | 1) * stored->cut;
+    }
+    return sum;
+}
+
+/* ---- The key of an event. ---- */
+
+int event_frame_read(struct gossip *gossip, struct gossip_dot dot, struct event_copy *other,
+                     const struct event_copy **ret_copy, struct frame *ret_frame)
+{
+    const struct event_copy *copy = holds(&gossip->popped, dot) ? &gossip->popped : &gossip->shown;
+    int error = check_readable(gossip);
+
+    if (error >= 0 && !holds(copy, dot)) {
+        copy = other;
+        error = event_copy_read(gossip, dot, other);
+    }
+    if (error >= 0 && !frame_read(copy->record.body, copy->record.body_size, ret_frame))
+        error = GOSSIP_ERR_DAMAGED;
+    *ret_copy = copy;
+    return error;
 }
 
 int gossip_event_key(struct gossip *gossip, struct gossip_dot dot,
                      char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
 {
-    const struct event_copy *copy = holds(&gossip->popped, dot) ? &gossip->popped : &gossip->shown;
     struct event_copy other = {0};
+    const struct event_copy *copy;
     struct frame frame;
-    int result = check_readable(gossip);
+    int result = event_frame_read(gossip, dot, &other, &copy, &frame);
 
-    if (result >= 0 && !holds(copy, dot)) {
-        copy = &other;
-        result = event_copy_read(gossip, dot, &other);
-    }
-    if (result >= 0 && !frame_read(copy->record.body, copy->record.body_size, &frame))
-        result = GOSSIP_ERR_DAMAGED;
     if (result >= 0)
         result = frame_copy_key(&frame, ret_key);
     event_copy_clear(&other);

@@ -97,6 +97,7 @@ static int copy_original(struct original *original, struct lineage *lineage,
         return GOSSIP_ERR_NOMEM;
     }
     original->is_delete = payload == NULL;
+    original->ttl_ms = frame_ttl_ms(frame);
     if (payload != NULL)
         memcpy(original->payload, payload, original->size);
     if (has_once)

@@ -91,7 +91,8 @@ static size_t fields_size(const struct publication_fields *fields)
            (fields->supersedes == NULL ? 0 : SUPERSEDES_FIELD_SIZE) +
            (fields->payload == NULL ? 0 : payload_field_size(fields->payload_size)) +
            (fields->once == NULL ? 0 : once_field_size(fields->once_size)) +
-           (fields->beside == NULL ? 0 : beside_field_size(fields->beside));
+           (fields->beside == NULL ? 0 : beside_field_size(fields->beside)) +
+           ttl_field_size(fields->ttl_ms);
 }
 
 static void write_fields(uint8_t *ret_bytes, const struct publication_fields *fields)
@@ -112,8 +113,11 @@ static void write_fields(uint8_t *ret_bytes, const struct publication_fields *fi
         once_field_write(ret_bytes, fields->once, fields->once_size);
         ret_bytes += once_field_size(fields->once_size);
     }
-    if (fields->beside != NULL)
+    if (fields->beside != NULL) {
         beside_field_write(ret_bytes, fields->beside);
+        ret_bytes += beside_field_size(fields->beside);
+    }
+    ttl_field_write(ret_bytes, fields->ttl_ms);
 }
 
 int publish_write(struct gossip_node *node, enum gossip_event_kind kind,
@@ -265,6 +269,17 @@ static int write_as_seen(struct gossip_node *node, const struct publish_terms *t
     return error;
 }
 
+/* Writes the delete of one value. Errors as of seen_expire(). */
+static int write_expiry(struct gossip_node *node, const struct publish_terms *terms,
+                        struct publication_fields fields)
+{
+    struct beside beside;
+    int error = seen_expire(node, terms, &beside);
+
+    fields.beside = &beside;
+    return error < 0 ? error : publish_fields(node, &fields);
+}
+
 static int write_request(struct gossip_node *node, const struct gossip_input *input)
 {
     static const uint8_t empty[1];
@@ -282,6 +297,9 @@ static int write_request(struct gossip_node *node, const struct gossip_input *in
         fields.key = terms->key;
     if (terms->deletes)
         fields.payload = NULL;
+    fields.ttl_ms = terms->ttl_ms;
+    if (terms->expires.seq != 0)
+        return write_expiry(node, terms, fields);
     if (terms->has_seen || terms->has_context)
         return write_as_seen(node, terms, fields);
     return publish_fields(node, &fields);

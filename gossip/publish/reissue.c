@@ -162,6 +162,7 @@ static int write_again(struct gossip_node *node, const struct original *original
     if (key != NULL && result == GOSSIP_REISSUED_WHOLE) {
         fields.key = key;
         fields.beside = &beside;
+        fields.ttl_ms = original->ttl_ms;
     }
     result = publish_fields(node, &fields);
     if (result >= 0)

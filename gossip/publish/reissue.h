@@ -28,6 +28,7 @@ struct original {
     size_t size;
     size_t once_size; /* 0: it has no once key. */
     uint8_t *payload; /* Followed by the once key. */
+    uint64_t ttl_ms;
     bool is_delete;
     struct keyed_original *keyed; /* NULL unless it is a put or a delete. */
     size_t bytes;                 /* Of payload and keyed. */

@@ -10,6 +10,7 @@ void seen_clear(struct seen *seen)
 {
     gossip_vclock_clear(&seen->cursor);
     gossip_vclock_clear(&seen->past);
+    gossip_vclock_clear(&seen->passed);
     gossip_vclock_clear(&seen->clock);
     free(seen->shown);
 }
@@ -108,6 +109,20 @@ static int add_pruned_pasts(struct gossip_node *node, const struct gossip_vclock
     return error;
 }
 
+/* For a writer that has failed over: it has seen what is here of the author of a missing event. */
+static int add_before_missing(struct gossip_node *node, const struct token_entry *entry,
+                              struct gossip_vclock *clock)
+{
+    for (uint32_t i = 0; i < node->authors.count; i++) {
+        const struct author *author = node->authors.items[i];
+
+        if (memcmp(author->stored.id, entry->id, TOKEN_ID_SIZE) == 0 &&
+            author_missing(author, entry->seq) > 0)
+            return add_with_past(node, (struct gossip_dot){i, author_have(author)}, clock);
+    }
+    return GOSSIP_OK;
+}
+
 static int resolve_context(struct gossip_node *node, const struct publish_terms *terms,
                            struct seen *seen)
 {
@@ -120,13 +135,17 @@ static int resolve_context(struct gossip_node *node, const struct publish_terms 
         struct gossip_dot dot;
 
         error = find_event(node, &terms->context.entries[i], terms->key, &dot);
+        if (error == GOSSIP_ERR_NOT_FOUND && terms->fails_over) {
+            error = add_before_missing(node, &terms->context.entries[i], &seen->passed);
+            continue;
+        }
         /* An event behind a cut replaces nothing, so it says nothing about its past. */
         if (error < 0 || dot.seq != terms->context.entries[i].seq)
             continue;
         seen->shown[seen->shown_count++] = dot;
         error = add_with_past(node, dot, &seen->past);
     }
-    return error;
+    return error < 0 ? error : gossip_vclock_merge(&seen->past, &seen->passed);
 }
 
 int seen_resolve(struct gossip_node *node, const struct publish_terms *terms, struct seen *seen)
@@ -139,6 +158,8 @@ int seen_resolve(struct gossip_node *node, const struct publish_terms *terms, st
         error = find_event(node, &terms->seen.entries[i], NULL, &dot);
         if (error >= 0)
             error = add_with_past(node, dot, &seen->cursor);
+        else if (error == GOSSIP_ERR_NOT_FOUND && terms->fails_over)
+            error = add_before_missing(node, &terms->seen.entries[i], &seen->cursor);
     }
     return error < 0 || terms->key[0] == '\0' ? error : key_index_prepare(node);
 }
@@ -149,6 +170,9 @@ static enum knowledge known_by_context(void *context, const struct keyed_event *
 
     if (!gossip_vclock_covers_dot(&seen->past, event->dot.author, event->dot.seq))
         return KNOWN_NOT;
+    /* The node that gave the context had it, so it was shown there or was replaced already. */
+    if (gossip_vclock_covers_dot(&seen->passed, event->dot.author, event->dot.seq))
+        return KNOWN_REPLACED;
     for (size_t i = 0; i < seen->shown_count; i++) {
         if (seen->shown[i].author == event->dot.author && seen->shown[i].seq == event->dot.seq)
             return KNOWN_REPLACED;
@@ -191,4 +215,27 @@ int seen_complete(struct gossip_node *node, const struct publish_terms *terms, s
     if (result < 0)
         return result;
     return result == BESIDE_COMPLETE ? GOSSIP_OK : GOSSIP_ERR_STALE;
+}
+
+static enum knowledge known_as_expired(void *context, const struct keyed_event *event)
+{
+    const struct gossip_dot *dot = context;
+
+    return event->is_delete || (event->dot.author == dot->author && event->dot.seq == dot->seq)
+               ? KNOWN_REPLACED
+               : KNOWN_BEFORE;
+}
+
+int seen_expire(struct gossip_node *node, const struct publish_terms *terms,
+                struct beside *ret_beside)
+{
+    struct gossip_dot dot = terms->expires;
+    int result = key_index_prepare(node);
+
+    if (result >= 0)
+        result = siblings_count_with(node, terms->key, dot);
+    if (result <= 0)
+        return result < 0 ? result : GOSSIP_ERR_NOT_FOUND;
+    result = siblings_beside(node, terms->key, &node->have, known_as_expired, &dot, ret_beside);
+    return result == BESIDE_TOO_MANY ? GOSSIP_ERR_STALE : result;
 }

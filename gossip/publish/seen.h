@@ -11,6 +11,7 @@
 struct seen {
     struct gossip_vclock cursor; /* The events of the cursor, and all that they had seen. */
     struct gossip_vclock past;   /* The same for the events of the context. */
+    struct gossip_vclock passed; /* What came before events of the context that are not here. */
     struct gossip_dot *shown;    /* The events of the context that count. */
     size_t shown_count;
     struct gossip_vclock clock; /* The context of the new event, with our own last event. */
@@ -26,5 +27,10 @@ int seen_resolve(struct gossip_node *node, const struct publish_terms *terms, st
 /* Then fills clock and beside for the next own event. node->told must be filled. STALE, DAMAGED,
  * IO, NOMEM. */
 int seen_complete(struct gossip_node *node, const struct publish_terms *terms, struct seen *seen);
+
+/* Finds what a delete must spare so that it replaces only terms->expires. NOT_FOUND (that is no
+ * value any more), STALE, INDEXING, DAMAGED, IO, NOMEM. */
+int seen_expire(struct gossip_node *node, const struct publish_terms *terms,
+                struct beside *ret_beside);
 
 #endif

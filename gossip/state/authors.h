@@ -99,6 +99,7 @@ struct author {
         uint64_t first_written; /* By this node; 0: none. */
         uint64_t confirmed;     /* The last event that a member has confirmed. */
     } in_run;
+    uint64_t expired_ms; /* When its last delete of an expired value came; 0: not in this run. */
 
     uint8_t leaf[GOSSIP_HASH_SIZE]; /* Its leaf in the digest's trie. */
     bool leaf_fits;                 /* Whether leaf is up to date. */

@@ -159,6 +159,7 @@ struct gossip_node {
     struct receipts receipts;
     struct reports reports;
     struct floor floor;
+    uint64_t last_ttl;   /* The delivery number of the last put that expires. */
     bool was_away;       /* At the start, nothing had been delivered for a long time, or ever. */
     struct gap *gap;     /* NULL until a peer has pruned what we ask for. */
     struct audit *audit; /* NULL unless we compare values with a peer. */

@@ -349,6 +349,23 @@ int siblings_find(struct gossip_node *node, const char *key, const struct gossip
     return GOSSIP_OK;
 }
 
+int siblings_count_with(struct gossip_node *node, const char *key, struct gossip_dot dot)
+{
+    struct siblings siblings = {0};
+    int error = siblings_find(node, key, &node->have, &siblings);
+    bool has = false;
+    int count = 0;
+
+    for (size_t i = 0; i < siblings.count; i++) {
+        const struct keyed_event *event = &siblings.events[i];
+
+        count += !event->is_delete;
+        has = has || (event->dot.author == dot.author && event->dot.seq == dot.seq);
+    }
+    siblings_clear(&siblings);
+    return error < 0 ? error : has ? count : 0;
+}
+
 /* siblings_find_over() for one author. The walk stands at its newest event. */
 static int find_over_by_author(struct walk *walk, struct gossip_dot dot, const uint8_t *hash,
                                siblings_test *test, const void *context)

@@ -35,6 +35,9 @@ void siblings_clear(struct siblings *siblings);
 int siblings_find(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
                   struct siblings *siblings);
 
+/* How many values key has now, if dot is one of them; else 0. */
+int siblings_count_with(struct gossip_node *node, const char *key, struct gossip_dot dot);
+
 /* Judges a write whose context names event seq of some author. */
 typedef bool siblings_test(const struct gossip_node *node, const void *context,
                            const struct keyed_event *write, uint64_t seq);

@@ -71,11 +71,26 @@ static bool find_holder(int descriptor, long written, long *ret_pid)
     return is_found;
 }
 
-static int held_by_another(int descriptor, const char *what, struct explanation *explanation)
+static long read_pid(int descriptor)
 {
     char text[PID_TEXT_SIZE + 1] = "";
-    ssize_t size = pread(descriptor, text, PID_TEXT_SIZE, 0);
-    long written = size > 0 ? strtol(text, NULL, 10) : 0;
+
+    return pread(descriptor, text, PID_TEXT_SIZE, 0) > 0 ? strtol(text, NULL, 10) : 0;
+}
+
+bool lock_find_holder(const char *path, long *ret_pid)
+{
+    int descriptor = open(path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+    bool is_found = descriptor >= 0 && find_holder(descriptor, read_pid(descriptor), ret_pid);
+
+    if (descriptor >= 0)
+        close(descriptor);
+    return is_found;
+}
+
+static int held_by_another(int descriptor, const char *what, struct explanation *explanation)
+{
+    long written = read_pid(descriptor);
     long pid;
 
     if (find_holder(descriptor, written, &pid))

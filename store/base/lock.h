@@ -20,4 +20,7 @@ int lock_acquire(const char *path, const char *what, struct owner owner, int *re
 /* Releases the lock. */
 void lock_release(int descriptor);
 
+/* Finds the process that has the lock at path, without touching the lock. False if none is seen. */
+bool lock_find_holder(const char *path, long *ret_pid);
+
 #endif

@@ -13,6 +13,7 @@ programs = {
   'http': {},
   'http_reader': {'joined': 'command'},
   'json_writer': {'joined': 'command'},
+  'server': {'with': [gossip_server_public, threads]},
   'live': {'wrap': allocations},
   'log': {},
   'log_filter': {'suites': ['long']},

@@ -114,14 +114,17 @@ static void test_log(void **state)
         whole.data, "{\"dot\":\"n1:1\",\"author\":\"n1\",\"seq\":1,\"clock\":{\"n1\":1},"
                     "\"time\":\"2026-01-02T03:04:05.678Z\",\"hlc\":\"019b7ca98f2e0000\","
                     "\"hash\":\"1863faabaefb1d5c09905c8c25f3599661d6e13a43b19430d0620c6516d9d911\","
+                    "\"id\":\"08c301f69031aecd52368e94a3ead267\","
                     "\"data\":\"add \\\"Book\\\"\"}\n"
                     "{\"dot\":\"n1:2\",\"author\":\"n1\",\"seq\":2,\"clock\":{\"n1\":2},"
                     "\"time\":\"2026-01-02T03:04:06.678Z\",\"hlc\":\"019b7ca993160000\","
                     "\"hash\":\"461d8e801a8e366795ccc3a32b1676e1d1b7add262c73c7651ca8dc848f78bf4\","
+                    "\"id\":\"1afe6f562bc8beac1cab8fa4ad02579c\","
                     "\"data\":\"\\u001B[31mcaf\\u00E9\"}\n"
                     "{\"dot\":\"n1:3\",\"author\":\"n1\",\"seq\":3,\"clock\":{\"n1\":3},"
                     "\"time\":\"2026-01-02T03:04:07.678Z\",\"hlc\":\"019b7ca996fe0000\","
                     "\"hash\":\"2a22aeb04eecece8320ba9a56eb87945606cece9a8108d4a96ead8380e88582b\","
+                    "\"id\":\"312f57a34daf7829003613003f273e6d\","
                     "\"data_base64\":\"AP8=\"}\n");
     for (size_t step = 1; step < 300; step += 37) {
         struct text pieces = {0};

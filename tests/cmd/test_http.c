@@ -45,8 +45,9 @@ static void open_bench(struct bench *bench)
     assert_int_equal(pipe2(bench->log_ends, O_NONBLOCK), 0);
     assert_int_equal(
         log_open(bench->log_ends[1], LOG_LOGFMT, &bench->world->time.base, &bench->log), GOSSIP_OK);
-    assert_int_equal(http_open(bench->listener, bench->node->api, bench->log, &bench->http),
-                     GOSSIP_OK);
+    assert_int_equal(
+        http_open(bench->listener, API_OPERATOR, bench->node->api, bench->log, &bench->http),
+        GOSSIP_OK);
 }
 
 static void close_bench(struct bench *bench)

@@ -362,7 +362,8 @@ static void test_wait_refusals(void **state)
     assert_error(request(node, "GET", "/v1/wait", both, JSON), 400, EXIT_USAGE, "what to wait for");
     assert_error(request(node, "GET", "/v1/wait", late, JSON), 400, EXIT_USAGE, "timeout_ms");
     assert_error(wait_for(node, "for", "rain"), 400, EXIT_USAGE, "what to wait for");
-    assert_error(wait_for(node, "clock", "n1:3"), 400, EXIT_USAGE, "is no token");
+    assert_error(wait_for(node, "clock", "n1"), 400, EXIT_USAGE, "is no token");
+    assert_error(wait_for(node, "clock", "n1:x"), 400, EXIT_USAGE, "not the name of an event");
     api_end_streams(node->api);
     assert_error(wait_for(node, "for", "in-step"), 503, EXIT_NO_NODE, "the node ends");
     destroy_world(world);

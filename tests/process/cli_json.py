@@ -17,7 +17,7 @@ from pathlib import Path
 from fixture import GOSSIP, OK, PATIENCE, CommandFixture, environment, gossip, wait_until
 
 TREE = Path(__file__).resolve().parents[2]
-EVENT = "dot author seq clock time hlc hash data"
+EVENT = "dot author seq clock time hlc hash id data"
 INVITATION = "id state uses used rights until"
 
 # A verb, what follows it, and the fields of each line that it prints. n1 and n2 run and are in step;
@@ -35,6 +35,7 @@ RUNNING = [
     ("put", "--once id k v", ["dot repeated"]),
     ("get", "k", ["key count values context"]),
     ("keys", "", ["key count"]),
+    ("view", "none/", ["reset", "current"]),
     ("resolve", "k --with cat", ["dot unchanged"]),
     ("delete", "k", ["dot"]),
     ("log", "--limit 2", [EVENT.replace("data", "key data"), EVENT.replace("data", "key deleted data")]),

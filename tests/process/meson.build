@@ -21,6 +21,7 @@ scripts = {
   'cli_revocations': {},
   'cli_retention': {'timeout': 600},
   'cli_service': {},
+  'cli_programs': {'depends': service_programs, 'timeout': 600},
   'cli_tables': {},
   'cli_typed': {},
   'cli_values': {'quick': true},

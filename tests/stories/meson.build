@@ -29,6 +29,7 @@ programs = {
   'scale': {'suites': ['long'], 'quick': false},
   'schedules': {'suites': ['long']},
   'service': {'joined': 'worlds', 'timeout': 600},
+  'services': {'suites': ['long']},
   'slices': {'wrap': ['gossip_short_hash'], 'timeout': 300},
   'spread': {'suites': ['long']},
   'stories': {'joined': 'worlds', 'timeout': 600},

@@ -12,7 +12,6 @@
 #include <stdint.h>
 
 #include <cmocka.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -574,18 +573,6 @@ LONG_STORY(small_right, 1)
 LONG_STORY(floor_with_made_up_authors, 2)
 STORY_OF_DISKS(thief_after_the_wait)
 
-/* For scripts/soak. */
-static void test_range_of_seeds(void **state)
-{
-    const uint64_t *range = *state;
-
-    for (uint64_t seed = range[0]; seed <= range[1]; seed++) {
-        printf("begin\t%" PRIu64 "\n", seed);
-        fflush(stdout);
-        story_tell_seed(thief_after_the_wait, WORLD_SQLITE, seed);
-    }
-}
-
 /* test_revocations [--counts FROM TO | --log SEED] */
 int main(int argc, char **argv)
 {
@@ -603,12 +590,7 @@ int main(int argc, char **argv)
         STORY_TEST(thief_after_the_wait),
     };
 
-    if (argc > 2) {
-        uint64_t range[] = {strtoull(argv[2], NULL, 10), strtoull(argv[argc - 1], NULL, 10)};
-        const struct CMUnitTest soak[] = {cmocka_unit_test_prestate_setup_teardown(
-            test_range_of_seeds, NULL, story_teardown, range)};
-
-        return cmocka_run_group_tests(soak, NULL, NULL);
-    }
+    if (argc > 2)
+        return story_soak(thief_after_the_wait, argv[2], argv[argc - 1]);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -398,3 +398,29 @@ bool story_lose(void *context, unsigned from, unsigned to, const struct gossip_d
     lost->left--;
     return true;
 }
+
+struct soak {
+    story_teller *teller;
+    uint64_t from;
+    uint64_t to;
+};
+
+static void test_range_of_seeds(void **state)
+{
+    const struct soak *soak = *state;
+
+    for (uint64_t seed = soak->from; seed <= soak->to; seed++) {
+        printf("begin\t%" PRIu64 "\n", seed);
+        fflush(stdout);
+        story_tell_seed(soak->teller, WORLD_SQLITE, seed);
+    }
+}
+
+int story_soak(story_teller *teller, const char *from, const char *to)
+{
+    struct soak soak = {teller, strtoull(from, NULL, 10), strtoull(to, NULL, 10)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_prestate_setup_teardown(test_range_of_seeds, NULL, story_teardown, &soak)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -41,6 +41,9 @@ void story_tell_over(story_teller *teller, enum world_store store, uint64_t seed
 /* Tells it with this one seed, whatever the environment says. */
 void story_tell_seed(story_teller *teller, enum world_store store, uint64_t seed);
 
+/* For scripts/soak: tells it over SQLite with a range of seeds. Returns the exit code. */
+int story_soak(story_teller *teller, const char *from, const char *to);
+
 /* The teardown of every test: tells what failed, if anything. */
 int story_teardown(void **state);
 

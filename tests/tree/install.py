@@ -19,7 +19,7 @@ import readme
 
 HEADERS = {"directory.h", "gossip.h", "limits.h", "mailbox.h", "membership.h", "renewal.h", "retention.h",
            "store.h", "transport.h", "values.h",
-           "vclock.h"}
+           "reader.h", "server.h", "vclock.h", "view.h"}
 # What people read and shells complete by, which may be any number of files.
 SHARED = re.compile(r"share/(man|bash-completion|zsh|fish|doc)/.+")
 EXAMPLES = ["cart.c", "chat.c", "editors.c", "embed.c", "embed_thread.c", "merges.c", "order_states.c",
@@ -49,15 +49,17 @@ def check_files(prefix, library):
     libraries = library.relative_to(prefix).as_posix()
     wanted = {"bin/gossip", f"{libraries}/pkgconfig/gossip.pc", f"{libraries}/libgossip.so",
               f"{libraries}/libgossip.so.0", f"{libraries}/libgossip.a"} | {f"include/gossip/{name}" for name in HEADERS}
+    wanted |= {f"{libraries}/{name}" for name in ("pkgconfig/gossip-server.pc", "libgossip-server.so",
+                                                  "libgossip-server.so.0")}
     wanted |= {f"{libraries}/cmake/gossip/gossip-config{end}.cmake" for end in ("", "-version")}
     wanted |= {"share/gossip/openapi.json", "share/gossip/wire.proto",
                "share/gossip/gossip.dashboard.json", "share/gossip/gossip.rules.yml"}
     found = {path.relative_to(prefix).as_posix() for path in prefix.rglob("*")
              if path.is_symlink() or path.is_file()}
     versioned = {name for name in found
-                 if re.fullmatch(re.escape(libraries) + r"/libgossip\.so\.0\.\d+\.\d+", name)}
-    if len(versioned) != 1:
-        raise Fault(f"there is not one library: {sorted(versioned)}")
+                 if re.fullmatch(re.escape(libraries) + r"/libgossip(-server)?\.so\.0\.\d+\.\d+", name)}
+    if len(versioned) != 2:
+        raise Fault(f"there are not two libraries: {sorted(versioned)}")
     if wanted - found:
         raise Fault(f"is not installed: {sorted(wanted - found)}")
     more = {name for name in found - wanted - versioned if not SHARED.fullmatch(name)}
@@ -87,6 +89,12 @@ def check_programs(root, place, compiler, packages):
         run(compiler, "-std=c11", "-D_POSIX_C_SOURCE=200809L", "-pthread", "-Wall", "-Wextra",
             "-Wpedantic", "-Werror", "-o", program, source, *flags("gossip"))
         run(program, LD_LIBRARY_PATH=library)
+    for name, package in ("flags", "jansson"), ("ledger", "sqlite3"):
+        run(compiler, "-Wall", "-Wextra", "-Wno-missing-field-initializers", "-Werror", "-o", place / name,
+            root / "examples" / f"{name}.c", *flags("gossip-server", package))
+    page = (root / "docs/reference/library.md").read_text(encoding="utf-8")
+    (place / "first.c").write_text(re.search(r"```c\n(.*?)```", page, re.S)[1], encoding="utf-8")
+    run(compiler, "-Wall", "-Wextra", "-Werror", "-o", place / "first", place / "first.c", *flags("gossip-server"))
 
 
 def check_readme(root, place, library, packages):
@@ -109,7 +117,7 @@ def check_other_builds(root, place, compiler, prefix, packages):
     (place / "CMakeLists.txt").write_text(
         "cmake_minimum_required(VERSION 3.16)\nproject(embed C)\nfind_package(gossip 0.2 REQUIRED)\n"
         + "".join(f"add_executable({name} embed.c)\ntarget_link_libraries({name} gossip::{name})\n"
-                  for name in ("gossip", "static")))
+                  for name in ("gossip", "static", "server")))
     run("cmake", "-S", place, "-B", place / "cmake", f"-DCMAKE_PREFIX_PATH={prefix}")
     run("cmake", "--build", place / "cmake")
     run(place / "cmake/gossip")

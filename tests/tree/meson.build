@@ -41,7 +41,7 @@ rules = {
 
 # A program of somebody else would need the sanitizer too.
 if not is_sanitized
-  rules += {'cplusplus': [libgossip]}
+  rules += {'cplusplus': [libgossip], 'server_symbols': [libgossip_server]}
   scripts += {
     'example_vclock': {'file': 'examples.py', 'args': ['vclock', libgossip]},
     'install': {'args': [tree, meson.project_build_root(), compiler]},

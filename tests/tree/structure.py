@@ -26,7 +26,8 @@ ARROWS = {
     "tests": {"gossip", "transport", "store", "cmd", "tests"},
 }
 PUBLIC_HEADERS = ["directory.h", "gossip.h", "limits.h", "mailbox.h", "store.h", "transport.h",
-                  "membership.h", "renewal.h", "retention.h", "values.h", "vclock.h"]
+                  "membership.h", "reader.h", "renewal.h", "retention.h", "server.h", "values.h",
+                  "vclock.h", "view.h"]
 
 LINES_MAX = 900
 
@@ -37,7 +38,7 @@ ROOMS = {
                "floors", "sync", "", "library"],
     "store": ["base", "memory", "sqlite", "observer", "wrappers", "virtual", ""],
     "cmd": ["base", "args", "answers", "client", "server/invite", "server/node", "server/api",
-            "sim/checker", "sim/world", "sim/script", "sim/judge", "sim/play", "picture",
+            "server", "sim/checker", "sim/world", "sim/script", "sim/judge", "sim/play", "picture",
             "lab/local", "lab/run", "lab/hand", "verbs", ""],
 }
 # Headers that a lower room includes for the structs that they declare.
@@ -61,6 +62,8 @@ CORE_BANNED_SYMBOLS = {
     "sendmmsg", "setenv", "sigaction", "signal", "sleep", "socket", "srand", "stderr", "stdin",
     "stdout", "system", "time", "usleep", "vfprintf", "vprintf", "write",
 }
+SERVER_BANNED_SYMBOLS = {"_exit", "chdir", "exit", "fork", "getopt_long", "optarg", "prctl",
+                         "setenv", "sigaction", "signal", "signalfd", "sigprocmask", "stdout", "umask"}
 # A dependency's header, and the directory that its one owner is in.
 OWNED_HEADERS = {
     r"sodium\.h|sodium/.*": "gossip",
@@ -71,6 +74,9 @@ OWNED_HEADERS = {
 }
 # Who else may include what has an owner already, and must have a reason.
 OTHER_USERS = {
+    # Programs of users, with data of their own.
+    "examples/flags.c": r"jansson\.h",
+    "examples/ledger.c": r"sqlite3\.h",
     # The owner is crypto.c, which seals and signs.
     "gossip/base/base64.c": r"sodium\.h",  # Has libsodium write base64.
     # The owner is wire.c, which has the messages.
@@ -153,10 +159,10 @@ def owners(root):
                     continue
                 if path.suffix == ".h":
                     yield f"{path}:{line}: {name} shows in a header"
-                elif path.parts[0] != directory:
-                    yield f"{path}:{line}: {name} belongs to {directory}/"
                 elif re.fullmatch(OTHER_USERS.get(path.as_posix(), r"(?!)"), name):
                     continue
+                elif path.parts[0] != directory:
+                    yield f"{path}:{line}: {name} belongs to {directory}/"
                 elif path not in users:
                     users.append(path)
         if len(users) > 1:
@@ -363,7 +369,7 @@ def symbols(root, library, nm="nm", readelf="readelf"):
     """libgossip.so exports what its public headers declare and tests/tree/test_symbols.c names, and
     nothing else."""
     declared = set()
-    for name in PUBLIC_HEADERS:
+    for name in set(PUBLIC_HEADERS) - {"server.h"}:
         declared.update(declared_functions((root / "gossip" / name).read_text(encoding="utf-8")))
     if len(declared) < 50:
         yield f"only {len(declared)} declarations could be read"
@@ -394,6 +400,21 @@ def symbols(root, library, nm="nm", readelf="readelf"):
                              capture_output=True, text=True).stdout
     if "[libgossip.so.0]" not in dynamic:
         yield "its soname is not libgossip.so.0"
+
+
+def server_symbols(root, library, nm="nm", readelf="readelf"):
+    """libgossip-server.so exports what all public headers declare, and nothing else. It calls
+    nothing that ends or changes the process."""
+    def words(*command):
+        output = subprocess.run([*command, library], check=True, capture_output=True, text=True).stdout
+        return set(re.findall(r"(\w+)@", output))
+
+    declared = {function for name in PUBLIC_HEADERS
+                for function in declared_functions((root / "gossip" / name).read_text(encoding="utf-8"))}
+    for name in sorted(declared ^ words(nm, "--dynamic", "--defined-only")):
+        yield f"{name}: is only {'declared' if name in declared else 'exported'}"
+    for name in sorted(words(readelf, "--relocs", "--wide") & SERVER_BANNED_SYMBOLS):
+        yield f"{library}: needs {name}"
 
 
 def declarations(text):
@@ -529,7 +550,7 @@ def tests(root):
 
 CHECKS = {check.__name__: check
           for check in (arrows, rooms, mapped, links, lengths, owners, core_symbols, museum, limits, said, printed_json,
-                        symbols, documented, headers, cplusplus, layout, tests)}
+                        symbols, server_symbols, documented, headers, cplusplus, layout, tests)}
 
 
 def main():

@@ -61,7 +61,7 @@ void api_end_streams(struct api *api)
 
 bool api_has_room(const struct api *api, struct api_response *response)
 {
-    if (api->watchers < WATCHERS_MAX)
+    if (api->watchers[api->asker] < WATCHERS_MAX)
         return true;
     api_answer_error(response, 503, EXIT_NO, "too many requests watch or wait already",
                      "end one of them");
@@ -196,6 +196,14 @@ void api_refuse_body(struct api_response *ret_response)
                      "send less at once");
 }
 
+void api_refuse_user(struct api_response *ret_response)
+{
+    *ret_response = (struct api_response){0};
+    api_answer_error(ret_response, 403, EXIT_PERMISSION,
+                     "this socket serves only the node's user and root",
+                     "ask its operator to start the node with --readers or --writers");
+}
+
 void api_refuse_expectation(struct api_response *ret_response)
 {
     *ret_response = (struct api_response){0};
@@ -247,7 +255,16 @@ void api_handle(struct api *api, const struct api_request *request,
     routed.route = route_find(request, false, ret_response);
     if (!routed.route)
         return;
-    if (routed.route->probe) {
+    api->asker = request->asker;
+    if (request->asker > routed.route->least) {
+        api_answer_error(ret_response, 403, EXIT_PERMISSION,
+                         request->asker == API_READER
+                             ? "this socket is only for reading"
+                             : "this socket is only for reading and writing",
+                         routed.route->least == API_WRITER
+                             ? "use the directory of --writers"
+                             : "ask the node's operator, who uses the node's own directory");
+    } else if (routed.route->probe) {
         routed.route->probe(api, ret_response);
     } else if (api->failed < 0) {
         api_answer_failure(ret_response, api->failed);

@@ -26,6 +26,9 @@ struct api_stream;
 struct api_lines;
 struct api_wait;
 
+/* Who asks. Each may do less than the one before. */
+enum api_asker { API_OPERATOR, API_WRITER, API_READER, API_ASKERS };
+
 struct api_options {
     struct gossip *gossip;
     const struct gossip_identity *identity;
@@ -67,6 +70,9 @@ struct api_request {
     size_t argument_count;
     const char *condition;     /* The name of a header such as If-Match, if there is one. */
     const struct route *route; /* Set by api_handle(). */
+    enum api_asker asker;
+    bool wants_events;   /* It accepts text/event-stream. */
+    const char *last_id; /* The header Last-Event-ID; or NULL. */
 
     const void *body; /* May be NULL if size is above API_BODY_MAX. */
     size_t size;
@@ -111,6 +117,9 @@ void api_handle_page(struct api *api, const struct api_request *request,
 /* Answers a request whose body is too large, before it is read. */
 void api_refuse_body(struct api_response *ret_response);
 
+/* Answers a user who may not use the socket. */
+void api_refuse_user(struct api_response *ret_response);
+
 /* Answers a request that expects something other than 100-continue. */
 void api_refuse_expectation(struct api_response *ret_response);
 
@@ -145,6 +154,9 @@ enum { API_STREAM_WAITS = -1001 };
 /* The last line of a watch begins like this if the node has taken a floor over unread events. */
 #define API_OVERTAKEN "{\"error\":\"pruned\""
 
+/* And its hint like this, if it watches keys and values have changed without an event. */
+#define API_CHANGED "values have changed without an event"
+
 /* Writes the next bytes of a stream to buffer. Returns their number, 0 at the end,
  * API_STREAM_AGAIN, API_STREAM_WAITS, or an error of enum gossip_error. After an error, every
  * further read returns the same error. */
@@ -153,6 +165,9 @@ void api_stream_close(struct api_stream *stream); /* NULL is allowed. */
 
 /* False if api_stream_read() would return API_STREAM_WAITS. */
 bool api_stream_is_ready(const struct api_stream *stream);
+
+/* The monotonic time at which a stream that waits gets ready by itself; UINT64_MAX: never. */
+uint64_t api_stream_due_ms(const struct api_stream *stream);
 
 /* Frees what the response owns, also its stream. */
 void api_response_clear(struct api_response *response);

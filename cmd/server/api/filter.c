@@ -106,7 +106,13 @@ bool api_read_filter(const struct view *view, const struct api_request *request,
     struct log_filter filter = {.all = api_is_set(request, "all")};
     const char *since = api_argument(request, "since");
     const char *authors = api_argument(request, "author");
+    const char *prefix;
 
+    if (!api_read_prefix(request, "key", &prefix, response))
+        return false;
+    filter.is_keyed = prefix != NULL;
+    if (prefix)
+        memcpy(filter.prefix, prefix, strlen(prefix) + 1);
     *ret_limit = (size_t)api_number(request, "limit", 0);
     if ((since && !read_since(since, &filter, response)) ||
         (authors && !read_authors(view, authors, &filter, response)) ||

@@ -22,6 +22,7 @@ enum {
     /* Well below the usual limit of 1024 descriptors a process. More clients wait in
      * the listener's queue. */
     CONNECTIONS_MAX = 512,
+    SHARED_CONNECTIONS_MAX = 160,
     /* We close a connection that is silent for so long. Streams have no such limit, since
      * a reader may be slow. */
     IDLE_SECONDS = 30,
@@ -62,6 +63,7 @@ struct http {
     struct MHD_Daemon *daemon;
     struct api *api;
     struct log *log;
+    enum api_asker asker;
     uid_t owner; /* This user may ask too; see http_admit(). */
     struct exchange *waiting;
     struct reading *paused; /* Suspended until the next run. */
@@ -311,19 +313,24 @@ static bool answer(struct exchange *exchange, const char *method, const char *pa
 {
     size_t count = 0;
     struct api_argument *arguments = http_arguments(exchange->connection, &count);
+    const char *accept = find_header(exchange->connection, MHD_HTTP_HEADER_ACCEPT);
 
     if (!arguments)
         return false;
-    api_handle(exchange->http->api,
-               &(struct api_request){.method = method,
-                                     .path = path,
-                                     .arguments = arguments,
-                                     .argument_count = count,
-                                     .condition = find_condition(exchange->connection),
-                                     .body = exchange->body,
-                                     .size = exchange->size,
-                                     .plain = exchange->plain},
-               &exchange->response);
+    api_handle(
+        exchange->http->api,
+        &(struct api_request){.method = method,
+                              .path = path,
+                              .arguments = arguments,
+                              .argument_count = count,
+                              .condition = find_condition(exchange->connection),
+                              .asker = exchange->http->asker,
+                              .wants_events = accept && strcasestr(accept, "text/event-stream"),
+                              .last_id = find_header(exchange->connection, "Last-Event-ID"),
+                              .body = exchange->body,
+                              .size = exchange->size,
+                              .plain = exchange->plain},
+        &exchange->response);
     free(arguments);
     return true;
 }
@@ -365,7 +372,7 @@ static enum MHD_Result receive(void *context, struct MHD_Connection *connection,
             return MHD_NO;
         exchange->http = http;
         exchange->connection = connection;
-        exchange->foreign = is_foreign(http, connection);
+        exchange->foreign = http->asker == API_OPERATOR && is_foreign(http, connection);
         exchange->plain = wants_plain(connection);
         *state = exchange;
         if (!exchange->foreign)
@@ -373,7 +380,8 @@ static enum MHD_Result receive(void *context, struct MHD_Connection *connection,
         log_begin(http->log, MESSAGE_API_REFUSED);
         log_add(http->log, FIELD_REASON, "another user");
         log_end(http->log);
-        return MHD_NO; /* Closes the connection. */
+        api_refuse_user(&exchange->response);
+        return send_response(exchange);
     }
     if (*size > 0) {
         take_body(exchange, data, *size);
@@ -463,21 +471,24 @@ __attribute__((format(printf, 2, 0))) static void log_daemon(void *context, cons
     log_end(http->log);
 }
 
-int http_open(int listener, struct api *api, struct log *log, struct http **ret_http)
+int http_open(int listener, enum api_asker asker, struct api *api, struct log *log,
+              struct http **ret_http)
 {
     struct http *http = calloc(1, sizeof(*http));
 
     if (!http)
         return GOSSIP_ERR_NOMEM;
     http->api = api;
+    http->asker = asker;
     http->log = log;
     http->owner = geteuid();
     http->daemon = MHD_start_daemon(
         MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG, 0, NULL, NULL, receive, http,
         MHD_OPTION_EXTERNAL_LOGGER, log_daemon, http, MHD_OPTION_LISTEN_SOCKET, listener,
         MHD_OPTION_NOTIFY_COMPLETED, complete, NULL, MHD_OPTION_CONNECTION_LIMIT,
-        (unsigned)CONNECTIONS_MAX, MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_SECONDS,
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)65536, MHD_OPTION_END);
+        (unsigned)(asker == API_OPERATOR ? CONNECTIONS_MAX : SHARED_CONNECTIONS_MAX),
+        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_SECONDS, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+        (size_t)65536, MHD_OPTION_END);
     if (http->daemon)
         http->hangups =
             hangups_open(MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd);
@@ -632,6 +643,13 @@ int http_timeout_ms(struct http *http)
 
         if (exchange->response.wait && left < least)
             least = left;
+    }
+    for (const struct reading *reading = http->idle; reading; reading = reading->next) {
+        uint64_t due_ms = api_stream_due_ms(reading->stream);
+        uint64_t now = now_ms();
+
+        if (due_ms != UINT64_MAX && (due_ms > now ? due_ms - now : 0) < least)
+            least = due_ms > now ? due_ms - now : 0;
     }
     if (least == UINT64_MAX)
         return -1;

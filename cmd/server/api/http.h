@@ -15,8 +15,10 @@
 struct http;
 
 /* Serves api on listener, a listening socket. The caller closes listener. All three must live as
- * long as the http. NOMEM, IO. */
-int http_open(int listener, struct api *api, struct log *log, struct http **ret_http);
+ * long as the http. Unless asker is the operator, the socket's mode alone says who may ask. NOMEM,
+ * IO. */
+int http_open(int listener, enum api_asker asker, struct api *api, struct log *log,
+              struct http **ret_http);
 
 /* Allows one more user to ask. Needed if root runs the node: then the owner of
  * its files may ask too. */

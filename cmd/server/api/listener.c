@@ -21,44 +21,43 @@ static enum exit_code check_replaceable(const struct directory *directory)
     return EXIT_CONFIGURATION;
 }
 
-enum exit_code listener_open(const struct directory *directory, int *ret_socket)
+enum exit_code listener_open(const struct directory *directory, bool is_shared, int *ret_socket)
 {
     struct sockaddr_un address;
     socklen_t size;
-    mode_t mask;
     enum exit_code code = check_replaceable(directory);
     int descriptor = -1;
     int bound;
-    char *path;
+    struct file_path path;
 
     if (code != EXIT_OK)
         return code;
-    path = directory_file(directory, DIRECTORY_SOCKET);
+    path = directory_path(directory, DIRECTORY_SOCKET);
     directory_address(directory, UNFINISHED, &address, &size);
     if (unlinkat(directory->descriptor, UNFINISHED, 0) < 0 && errno != ENOENT)
         goto fail;
     descriptor = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (descriptor < 0)
         goto fail;
-    /* The socket must never exist with a wider mode. */
-    mask = umask(0177);
-    bound = bind(descriptor, (const struct sockaddr *)&address, size);
-    umask(mask);
+    /* The socket must never exist with a wider mode. The umask may take the group's rights. */
+    bound = fchmod(descriptor, is_shared ? 0660 : 0600);
     if (bound == 0)
+        bound = bind(descriptor, (const struct sockaddr *)&address, size);
+    if (bound == 0 && is_shared)
+        bound = fchmodat(directory->descriptor, UNFINISHED, 0660, AT_SYMLINK_NOFOLLOW);
+    if (bound == 0 && !is_shared)
         owner_give_socket(directory->descriptor, UNFINISHED, directory->owner);
     /* Rename it only when it listens, so that a client that finds it can connect. */
     if (bound < 0 || listen(descriptor, SOMAXCONN) < 0 ||
         renameat(directory->descriptor, UNFINISHED, directory->descriptor, DIRECTORY_SOCKET) < 0)
         goto fail;
-    free(path);
     *ret_socket = descriptor;
     return EXIT_OK;
 
 fail:
-    code = complain_of_system("cannot make the socket", path, "check who may write there");
+    code = complain_of_system("cannot make the socket", path.text, "check who may write there");
     if (descriptor >= 0)
         close(descriptor);
-    free(path);
     return code;
 }
 

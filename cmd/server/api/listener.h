@@ -6,9 +6,9 @@
 
 #include "cmd/client/directory.h"
 
-/* Makes the socket with mode 0600 and replaces one from an earlier node. The caller must have
- * opened the store: its lock ensures that no other node listens. */
-enum exit_code listener_open(const struct directory *directory, int *ret_socket);
+/* Makes the socket with mode 0600, or 0660 if is_shared, and replaces one from an earlier node. The
+ * caller makes sure that no other node listens there. */
+enum exit_code listener_open(const struct directory *directory, bool is_shared, int *ret_socket);
 
 /* Closes and removes the socket. */
 void listener_close(const struct directory *directory, int socket);

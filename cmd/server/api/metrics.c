@@ -511,7 +511,8 @@ void api_handle_metrics(struct api *api, struct api_response *response)
     if (api->options.directory)
         add_files(api->options.directory, text);
     add_room(&view, text);
-    add_gauge(text, "gossip_api_watchers", api->watchers,
+    add_gauge(text, "gossip_api_watchers",
+              api->watchers[API_OPERATOR] + api->watchers[API_WRITER] + api->watchers[API_READER],
               "Open requests that watch or wait, at most 128.");
     add_process(api, text);
     if (text->failed) {

@@ -23,8 +23,9 @@ static const struct {
     {"NodeClock", "{node:string,clock:Clock,token?:string}"},
     {"Event", "{dot:string,author:string,seq:integer,clock:Clock,time:string,hlc:string,"
               "hash:string,contested?:boolean,supersedes?:string,kind?:string|integer,key?:string,"
-              "deleted?:boolean," DATA ",delivery?:integer,cursor?:string,from?:string|null}"},
-    {"Value", "{dot:string,time:string,hlc:string," DATA "}"},
+              "deleted?:boolean,ttl_ms?:integer,expired?:boolean,id:string," DATA
+              ",delivery?:integer,cursor?:string,from?:string|null}"},
+    {"Value", "{dot:string,time:string,hlc:string,ttl_ms?:integer," DATA "}"},
     {"Peer", "{name:string|null,key:string,address:string|null,state:string,standing:string,"
              "in_step:boolean,heard_ms:integer|null,exchanges:integer,answered:integer,"
              "author:string|null,lacks:integer|null,lacks_since:string|null,version:string|null,"

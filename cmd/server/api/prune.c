@@ -40,7 +40,7 @@ static bool prune_some(struct api *api, struct pruning_view *pruning, uint64_t e
     if (api->prune_busy_ms <= now_ms() || rules.values_max > IDLE_VALUES)
         rules.values_max = IDLE_VALUES;
     rules.size = sizeof(rules);
-    rules.prunes_unread = true; /* This process pops no events. */
+    rules.prunes_unread = true; /* unread has them. */
     rules.keep_from = unread < end ? unread : end;
     pruning->error = gossip_prune(api->options.gossip, &rules, &pruned);
     if (pruning->error < 0)

@@ -7,7 +7,7 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
-#include "gossip/format/token.h"
+#include "cmd/args/token.h"
 
 static const struct api_fault stopping = {503, EXIT_NO_NODE,
                                           "the node is stopping; the event was not written",
@@ -49,7 +49,7 @@ struct api_fault api_publish_fault(const struct api *api, int error)
         return (struct api_fault){
             503, EXIT_TIMED_OUT,
             "the context or cursor names an event that is not here yet; nothing was written",
-            "try again when it has arrived, or read again at this node"};
+            "try again when it has arrived, read again at this node, or write with --failover"};
     case GOSSIP_ERR_INDEXING:
         return (struct api_fault){503, EXIT_TIMED_OUT,
                                   "the node is still indexing its keys; nothing was written",
@@ -120,6 +120,29 @@ static bool check_token(const struct api *api, const struct shown *shown, const 
     return error >= 0;
 }
 
+/* Replaces the names of events by their token. Returns false if it has answered with an error. */
+static bool read_names(const struct api *api, struct text *text, struct api_response *response)
+{
+    struct text explanation = {0};
+    struct token token = {0};
+    int error = api_read_events(api->options.gossip, text->data, &token, &explanation);
+
+    text->size = 0;
+    if (error >= 0)
+        token_write(gossip_identity_cluster(api->options.identity), token.entries, token.count,
+                    text);
+    else if (error == GOSSIP_ERR_NOT_FOUND)
+        api_answer_error(response, 503, EXIT_TIMED_OUT, explanation.data,
+                         "nothing was written; check the name, or try again later");
+    else if (error == GOSSIP_ERR_INVALID)
+        api_answer_error(response, 400, EXIT_USAGE, explanation.data, seen_argument.hint);
+    else
+        api_answer_failure(response, error);
+    token_clear(&token);
+    text_clear(&explanation);
+    return error >= 0;
+}
+
 /* Reads a token from its argument, or takes it off the front of the publication's data. Returns
  * false if it has answered with an error. */
 static bool read_shown(const struct api *api, const struct api_request *request,
@@ -149,6 +172,10 @@ static bool read_shown(const struct api *api, const struct api_request *request,
         publication->data = (const char *)publication->data + size;
         publication->data_size -= size;
     }
+    if (shown->kind == TOKEN_CURSOR && !ret_text->failed &&
+        strlen(ret_text->data) == ret_text->size && api_names_events(ret_text->data) &&
+        !read_names(api, ret_text, response))
+        return false;
     return check_token(api, shown, ret_text, response);
 }
 
@@ -233,6 +260,7 @@ void api_handle_publish(struct api *api, const struct api_request *request,
     struct gossip_publication publication = {.size = sizeof(publication),
                                              .data = request->body,
                                              .data_size = request->size,
+                                             .fails_over = api_is_set(request, "failover"),
                                              .deletes = strcmp(request->method, "DELETE") == 0};
     struct text context = {0};
     struct text seen = {0};
@@ -243,6 +271,8 @@ void api_handle_publish(struct api *api, const struct api_request *request,
     }
     if (strcmp(request->method, "POST") != 0 && !api_read_key(request, &publication.key, response))
         return;
+    if (strcmp(request->method, "PUT") == 0)
+        publication.ttl_ms = api_number(request, "ttl_ms", 0);
     publication.once = api_argument_bytes(request, "once", &publication.once_size);
     if (read_shown(api, request, &seen_argument, &publication, &seen, response) &&
         (!publication.key ||

@@ -35,7 +35,9 @@ struct route {
     const struct route_parameter *parameters; /* NULL: none of its own. */
     const char *body;                         /* What it is; NULL: there is none. */
     enum route_form form;
-    const char *answer; /* The shape of the JSON, or of each line: see openapi.c. */
+    enum api_asker least; /* The last who may ask; by default only the operator. */
+    bool is_slow;         /* It streams, waits, or needs its body. */
+    const char *answer;   /* The shape of the JSON, or of each line: see openapi.c. */
     /* Without either, the request is a publication. */
     api_view_handler *handle;
     api_probe_handler *probe;

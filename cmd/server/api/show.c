@@ -2,38 +2,36 @@
  * stop. */
 #include "cmd/server/api/state.h"
 
+#include <stdlib.h>
+
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
 #include "cmd/answers/plain.h"
 #include "cmd/answers/plain_retention.h"
 #include "cmd/server/api/problems.h"
-#include "cmd/args/token.h"
+#include "gossip/reader.h"
 
 void api_handle_clock(struct api *api, const struct view *view, const struct api_request *request,
                       struct api_response *response)
 {
-    struct text token = {0};
-    int error = GOSSIP_OK;
+    char *token = NULL;
+    int error =
+        api_is_set(request, "token") ? gossip_token(api->options.gossip, &token) : GOSSIP_OK;
 
-    if (api_is_set(request, "token"))
-        error = token_of(api->options.gossip, gossip_identity_cluster(view->identity), &token);
-    if (error == GOSSIP_OK && token.failed)
-        error = GOSSIP_ERR_NOMEM;
     if (error < 0) {
-        text_clear(&token);
         api_answer_failure(response, error);
         return;
     }
-    if (request->plain && token.data) {
-        text_add(&response->body, token.data);
+    if (request->plain && token) {
+        text_add(&response->body, token);
         text_add(&response->body, "\n");
     } else if (request->plain) {
         plain_clock(view->names, gossip_clock(api->options.gossip), &response->body);
         text_add(&response->body, "\n");
     } else {
-        json_clock(view, token.data, &response->body);
+        json_clock(view, token, &response->body);
     }
-    text_clear(&token);
+    free(token);
     api_answer(response, request->plain);
 }
 

@@ -41,9 +41,11 @@ struct api {
     uint64_t prune_seen;        /* The last delivery at the last slice, */
     uint64_t prune_debt;        /* and by how many events pruning has fallen behind the writers. */
     struct api_stream *streams; /* The list of open logs, keys, watches and exports. */
-    size_t watchers; /* Requests without an end: watches and waits. At most WATCHERS_MAX. */
-    bool ends;       /* The node ends; see api_end_streams(). */
-    int failed;      /* The error that has stopped the node. */
+    enum api_asker asker;       /* Of the request that is being handled. */
+    /* Requests without an end: watches, views and waits. At most WATCHERS_MAX for each socket. */
+    size_t watchers[API_ASKERS];
+    bool ends;  /* The node ends; see api_end_streams(). */
+    int failed; /* The error that has stopped the node. */
     bool stop_asked;
     bool refuses_publications;
     uint64_t start_ms; /* About when the process started, by the wall clock. */
@@ -105,6 +107,15 @@ bool api_read_member(const struct view *view, const char *name, uint8_t ret_key[
 bool api_read_dot(const struct view *view, const char *text, struct gossip_dot *ret_dot,
                   struct api_response *response);
 
+/* Whether text names events, as n1:3 or {n1:3 n2:1}, and is no token. */
+bool api_names_events(const char *text);
+
+/* Makes a token of such a text; the caller clears it. NOT_FOUND (an author is not known), INVALID;
+ * ret_explanation then gets the reason. NOMEM. */
+struct token;
+int api_read_events(const struct gossip *gossip, const char *text, struct token *ret_token,
+                    struct text *ret_explanation);
+
 /* Read an argument: key; the start of a key, NULL if it is missing. They return false if they have
  * answered with an error. */
 bool api_read_key(const struct api_request *request, const char **ret_key,
@@ -158,6 +169,7 @@ api_view_handler api_handle_backup;
 api_view_handler api_handle_log;
 api_view_handler api_handle_export;
 api_view_handler api_handle_watch;
+api_view_handler api_handle_view;
 api_view_handler api_handle_wait;
 api_view_handler api_handle_value;
 api_view_handler api_handle_keys;

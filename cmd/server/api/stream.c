@@ -1,5 +1,4 @@
-/* Answers that are read in parts: the log, watches and keys line by line, exports block by block.
- */
+/* Answers that are read in parts: exports block by block, all others line by line. */
 #include "cmd/server/api/state.h"
 
 #include <assert.h>
@@ -11,10 +10,16 @@
 #include "cmd/answers/log_search.h"
 #include "cmd/answers/names.h"
 #include "cmd/answers/plain.h"
+#include "cmd/base/now.h"
 #include "cmd/server/api/filter.h"
 #include "cmd/server/api/keys.h"
+#include "cmd/server/api/view.h"
 #include "cmd/server/api/watch.h"
 #include "gossip/format/archive.h"
+#include "gossip/library/reading.h"
+
+/* A stream of another user holds pruning back for so long after it was last read. */
+enum { STALLED_MS = 60000 };
 
 struct api_stream {
     struct api *api;
@@ -22,10 +27,14 @@ struct api_stream {
     uint64_t needs_from; /* Unless it is a watch: events from this delivery number on must stay. */
     uint64_t floors_taken;     /* By the node, when the stream was opened. */
     uint64_t forced;           /* Up to where the limit had pruned then. */
-    struct log_search *search; /* Only one of search, archive, watch and keys is set. */
+    struct log_search *search; /* Only one of these five is set. */
     struct gossip_export *archive;
     struct api_watch *watch;
     struct api_keys *keys;
+    struct api_view *view; /* The library keeps the events that it needs. */
+    enum api_asker asker;
+    uint64_t read_ms;
+    uint64_t pruned;     /* Events below the floor at that time. */
     struct names *names; /* Of the time when the log was opened. */
     struct plain_columns columns;
     bool plain;
@@ -51,6 +60,8 @@ static void enlist(struct api_stream *stream)
     stream->needs_from = stream->keys ? gossip_last_delivery(api->options.gossip) + 1 : 1;
     stream->floors_taken = floor_of(api).taken;
     stream->forced = gossip_limit_pruned_until(api->options.gossip);
+    stream->asker = api->asker;
+    stream->read_ms = now_ms();
     stream->next = api->streams;
     api->streams = stream;
 }
@@ -71,10 +82,14 @@ static uint64_t unread_of(const struct api_stream *stream)
 
 uint64_t api_first_unread(const struct api *api)
 {
-    uint64_t first = UINT64_MAX;
+    const struct gossip *gossip = api->options.gossip;
+    uint64_t first = readers_first_needed(gossip);
 
+    if (gossip->has_popped && gossip->after < first)
+        first = gossip->after + 1;
     for (const struct api_stream *stream = api->streams; stream; stream = stream->next) {
-        if (!stream->ended && unread_of(stream) < first)
+        if (!stream->ended && !stream->view && unread_of(stream) < first &&
+            (stream->asker == API_OPERATOR || now_ms() - stream->read_ms < STALLED_MS))
             first = unread_of(stream);
     }
     return first;
@@ -86,6 +101,10 @@ static bool is_overtaken(const struct api_stream *stream)
     uint64_t forced = gossip_limit_pruned_until(stream->api->options.gossip);
 
     return floor_of(stream->api).taken > stream->floors_taken ||
+           (stream->watch && api_watch_has_missed_change(stream->watch)) ||
+           (stream->asker != API_OPERATOR && !stream->watch &&
+            now_ms() - stream->read_ms >= STALLED_MS &&
+            floor_of(stream->api).events > stream->pruned) ||
            (forced > stream->forced && forced >= unread_of(stream));
 }
 
@@ -181,7 +200,7 @@ static int next_block(struct api_stream *stream)
  * API_STREAM_AGAIN, or an error. */
 static int next_line(struct api_stream *stream)
 {
-    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    struct event_notes notes;
     struct gossip_event event;
     int result = log_search_next(stream->search, &event);
 
@@ -189,13 +208,14 @@ static int next_line(struct api_stream *stream)
         return API_STREAM_AGAIN;
     if (result <= 0)
         return result;
-    result = gossip_event_key(stream->api->options.gossip, event.dot, key);
+    result = event_notes_read(stream->api->options.gossip, event.dot, &notes);
     if (result < 0)
         return result;
     if (stream->plain) {
-        plain_event(stream->names, &event, result ? key : NULL, &stream->columns, &stream->line);
+        plain_event(stream->names, &event, *notes.key ? notes.key : NULL, &stream->columns,
+                    &stream->line);
     } else {
-        json_event(stream->names, &event, result ? key : NULL, &stream->line);
+        json_event(stream->names, &event, &notes, &stream->line);
         text_add(&stream->line, "\n");
     }
     return stream->line.failed ? GOSSIP_ERR_NOMEM : 1;
@@ -206,6 +226,8 @@ static int next_part(struct api_stream *stream, bool was_overtaken)
 {
     stream->offset = 0;
     stream->line.size = 0;
+    if (stream->view)
+        return api_view_next(stream->view, &stream->line);
     if (was_overtaken)
         return stream->watch ? api_watch_overtake(stream->watch, &stream->line) : GOSSIP_ERR_PRUNED;
     if (stream->watch)
@@ -221,6 +243,10 @@ int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity)
     char *out = buffer;
     size_t size = 0;
 
+    if (!was_overtaken) {
+        stream->read_ms = now_ms();
+        stream->pruned = floor_of(stream->api).events;
+    }
     while (size < capacity) {
         size_t left = stream->line.size - stream->offset;
         size_t part = left < capacity - size ? left : capacity - size;
@@ -249,8 +275,16 @@ int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity)
 
 bool api_stream_is_ready(const struct api_stream *stream)
 {
-    return !stream->watch || stream->ended || stream->offset < stream->line.size ||
-           api_watch_is_ready(stream->watch) || is_overtaken(stream);
+    if (stream->ended || stream->offset < stream->line.size)
+        return true;
+    if (stream->view)
+        return api_view_is_ready(stream->view);
+    return !stream->watch || api_watch_is_ready(stream->watch) || is_overtaken(stream);
+}
+
+uint64_t api_stream_due_ms(const struct api_stream *stream)
+{
+    return stream->view ? api_view_due_ms(stream->view) : UINT64_MAX;
 }
 
 void api_stream_close(struct api_stream *stream)
@@ -262,6 +296,7 @@ void api_stream_close(struct api_stream *stream)
     gossip_export_close(stream->archive);
     api_watch_close(stream->watch);
     api_keys_close(stream->keys);
+    api_view_close(stream->view);
     names_destroy(stream->names);
     text_clear(&stream->line);
     free(stream);
@@ -323,53 +358,58 @@ void api_handle_export(struct api *api, const struct view *view, const struct ap
             response->notice.size > 0 ? "; " : "");
 }
 
+/* Answers with the lines of the one source in parts, which is closed if that fails. */
+static void answer_lines(struct api_stream parts, const struct api_request *request,
+                         struct api_response *response)
+{
+    response->stream = malloc(sizeof(*response->stream));
+    if (!response->stream) {
+        api_watch_close(parts.watch);
+        api_keys_close(parts.keys);
+        api_view_close(parts.view);
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+        return;
+    }
+    *response->stream = parts;
+    enlist(response->stream);
+    response->status = 200;
+    response->exit_code = EXIT_OK;
+    response->type = parts.view && request->wants_events ? "text/event-stream"
+                     : request->plain                    ? "text/plain; charset=utf-8"
+                                                         : "application/x-ndjson";
+}
+
 void api_handle_watch(struct api *api, const struct view *view, const struct api_request *request,
                       struct api_response *response)
 {
     struct text notice = {0};
-    struct api_stream *stream;
-    struct api_watch *watch;
+    struct api_watch *watch =
+        api_has_room(api, response) ? api_watch_open(api, view, request, response, &notice) : NULL;
 
-    if (!api_has_room(api, response))
-        return;
-    watch = api_watch_open(api, view, request, response, &notice);
     if (!watch) {
         text_clear(&notice);
         return;
     }
-    stream = malloc(sizeof(*stream));
-    if (!stream) {
-        text_clear(&notice);
-        api_watch_close(watch);
-        api_answer_failure(response, GOSSIP_ERR_NOMEM);
-        return;
-    }
-    *stream = (struct api_stream){.api = api, .watch = watch};
-    enlist(stream);
-    response->stream = stream;
     response->notice = notice;
-    response->status = 200;
-    response->exit_code = EXIT_OK;
-    response->type = request->plain ? "text/plain; charset=utf-8" : "application/x-ndjson";
+    answer_lines((struct api_stream){.api = api, .watch = watch}, request, response);
 }
 
 void api_handle_keys(struct api *api, const struct view *view, const struct api_request *request,
                      struct api_response *response)
 {
-    struct api_keys *keys = api_keys_open(api, request, response);
+    struct api_stream parts = {.api = api, .keys = api_keys_open(api, request, response)};
 
     (void)view;
-    if (!keys)
-        return;
-    response->stream = malloc(sizeof(*response->stream));
-    if (!response->stream) {
-        api_keys_close(keys);
-        api_answer_failure(response, GOSSIP_ERR_NOMEM);
-        return;
-    }
-    *response->stream = (struct api_stream){.api = api, .keys = keys};
-    enlist(response->stream);
-    response->status = 200;
-    response->exit_code = EXIT_OK;
-    response->type = request->plain ? "text/plain; charset=utf-8" : "application/x-ndjson";
+    if (parts.keys)
+        answer_lines(parts, request, response);
+}
+
+void api_handle_view(struct api *api, const struct view *view, const struct api_request *request,
+                     struct api_response *response)
+{
+    struct api_stream parts = {.api = api, .view = api_view_open(api, request, response)};
+
+    (void)view;
+    if (parts.view)
+        answer_lines(parts, request, response);
 }

@@ -1,8 +1,11 @@
 /* Reads the values of one key. */
 #include "cmd/server/api/state.h"
 
-#include "gossip/library/ancestor.h"
+#include <string.h>
+
 #include "cmd/answers/json.h"
+#include "gossip/library/ancestor.h"
+#include "gossip/library/reading.h"
 
 struct gossip_values *api_open_values(struct api *api, const struct gossip_query *query,
                                       struct api_response *response)
@@ -28,38 +31,28 @@ static void answer_bytes(struct gossip_values *values, bool only_newest,
 {
     struct gossip_value value = {.size = sizeof(value)};
     int found = gossip_values_next(values, &value);
+    bool differ = false;
 
+    if (found > 0)
+        text_add_bytes(&response->body, value.data, value.data_size);
+    while (found > 0 && !only_newest && !response->body.failed && value.index + 1 < value.count &&
+           (found = gossip_values_next(values, &value)) > 0)
+        differ =
+            differ || value.data_size != response->body.size ||
+            (value.data_size > 0 && memcmp(value.data, response->body.data, value.data_size) != 0);
     if (found < 0) {
         api_answer_failure(response, found);
     } else if (found == 0) {
         api_answer_error(response, 404, EXIT_NO, "the key has no value",
                          "/v1/keys lists those that have one");
-    } else if (value.count > 1 && !only_newest) {
+    } else if (differ) {
         api_answer_error(response, 409, EXIT_CONFLICT, "the key has several values",
                          "ask for JSON to get them all, or add newest=1");
     } else {
-        text_add_bytes(&response->body, value.data, value.data_size);
         api_answer(response, true);
         if (response->status == 200)
             response->type = "application/octet-stream";
     }
-}
-
-/* Whether a delete of the key stands that nothing replaces: 1 or 0. */
-static int find_delete(struct gossip *gossip, const char *key)
-{
-    struct gossip_query query = {.size = sizeof(query), .key = key, .with_deletes = true};
-    struct gossip_value value = {.size = sizeof(value)};
-    struct gossip_values *values;
-    int found = gossip_values_open(gossip, &query, &values);
-
-    if (found < 0)
-        return found;
-    do
-        found = gossip_values_next(values, &value);
-    while (found > 0 && value.data);
-    gossip_values_close(values);
-    return found;
 }
 
 static void answer_json(const struct view *view, const char *key, struct gossip_values *values,
@@ -68,14 +61,12 @@ static void answer_json(const struct view *view, const char *key, struct gossip_
     bool only_newest = api_is_set(request, "newest");
     struct gossip_event base = {0};
     size_t count = 0;
-    int has_delete = find_delete(view->gossip, key);
     int error = api_is_set(request, "base") ? ancestor_find(view->gossip, key, &base) : GOSSIP_OK;
 
-    if (has_delete < 0)
-        error = has_delete;
-    else if (error >= 0 || error == GOSSIP_ERR_PRUNED)
+    if (error >= 0 || error == GOSSIP_ERR_PRUNED)
         error = json_values(view->names, key, values, only_newest, base.data ? &base : NULL,
-                            error == GOSSIP_ERR_PRUNED, has_delete > 0, &count, &response->body);
+                            error == GOSSIP_ERR_PRUNED, values_have_delete(values), &count,
+                            &response->body);
     if (error < 0) {
         api_answer_failure(response, error);
         return;

@@ -10,7 +10,7 @@
 #include "cmd/answers/plain.h"
 #include "cmd/args/token.h"
 #include "cmd/server/api/state.h"
-#include "gossip/library/service.h"
+#include "gossip/library/reading.h"
 
 enum {
     DEFAULT_MS = 60000,
@@ -25,7 +25,7 @@ void api_wait_close(struct api_wait *wait)
         return;
     if (wait->condition && wait->condition->end)
         wait->condition->end(wait->api);
-    wait->api->watchers--;
+    wait->api->watchers[wait->asker]--;
     token_clear(&wait->token);
     text_clear(&wait->body);
     text_clear(&wait->notice);
@@ -161,27 +161,6 @@ static const struct api_condition caught_up = {
 
 /* ---- The clock. ---- */
 
-/* An event behind a cut never counts. The clock needs to reach only the cut. */
-static bool is_covered(const struct gossip_author *author, uint64_t seq)
-{
-    return author->have >= seq ||
-           (author->cut != 0 && seq >= author->cut && author->have + 1 >= author->cut);
-}
-
-/* Counts the entries of the token that the clock covers. */
-static size_t count_covered(const struct gossip *gossip, const struct token *token)
-{
-    struct gossip_author author;
-    size_t count = 0;
-
-    for (uint32_t i = 0; gossip_author(gossip, i, &author) == GOSSIP_OK; i++) {
-        const struct token_entry *entry = token_find(token, author.id);
-
-        count += entry && is_covered(&author, entry->seq);
-    }
-    return count;
-}
-
 static void explain_clock(const struct view *view, const struct api_wait *wait,
                           struct text *ret_text)
 {
@@ -198,7 +177,7 @@ static void explain_clock(const struct view *view, const struct api_wait *wait,
         const struct token_entry *entry = token_find(token, author.id);
 
         known += entry != NULL;
-        if (!entry || is_covered(&author, entry->seq) || named++ >= NAMED_MAX)
+        if (!entry || author_covers(&author, entry->seq) || named++ >= NAMED_MAX)
             continue;
         text_print(ret_text, "%s it has %" PRIu64 " events of %s and needs %" PRIu64,
                    named > 1 ? "," : "", author.have, names_get(names, i), entry->seq);
@@ -212,7 +191,7 @@ static void explain_clock(const struct view *view, const struct api_wait *wait,
 
 static bool has_clock(const struct view *view, const struct api_wait *wait)
 {
-    return count_covered(view->gossip, &wait->token) == wait->token.count;
+    return token_is_covered(view->gossip, &wait->token);
 }
 
 static void answer_clock(const struct view *view, const struct api_wait *wait,
@@ -229,6 +208,38 @@ static void answer_clock(const struct view *view, const struct api_wait *wait,
 
 static const struct api_condition clock_reached = {
     .is_met = has_clock, .answer = answer_clock, .explain = explain_clock};
+
+/* For names of events, in wait->body, of which some author was not known yet. */
+static bool look_at_names(const struct view *view, const struct api_wait *wait,
+                          struct text *ret_explanation)
+{
+    struct api_wait known = {0};
+    bool has = api_read_events(view->gossip, wait->body.data, &known.token, ret_explanation) >= 0;
+
+    if (has && view->names)
+        explain_clock(view, &known, ret_explanation);
+    has = has && has_clock(view, &known);
+    token_clear(&known.token);
+    return has;
+}
+
+static bool has_named(const struct view *view, const struct api_wait *wait)
+{
+    struct text explanation = {0};
+    bool has = look_at_names(view, wait, &explanation);
+
+    text_clear(&explanation);
+    return has;
+}
+
+static void explain_named(const struct view *view, const struct api_wait *wait,
+                          struct text *ret_text)
+{
+    look_at_names(view, wait, ret_text);
+}
+
+static const struct api_condition named_reached = {
+    .is_met = has_named, .answer = answer_clock, .explain = explain_named};
 
 /* ---- Requests. ---- */
 
@@ -328,9 +339,16 @@ static bool read_condition(const struct view *view, const struct api_request *re
         return false;
     }
     wait->condition = &clock_reached;
-    error = token_read(gossip_identity_cluster(view->identity), clock.size > 0 ? clock.data : "",
-                       &wait->token, &explanation);
-    text_clear(&clock);
+    wait->body = clock;
+    if (clock.size > 0 && api_names_events(clock.data))
+        error = api_read_events(view->gossip, clock.data, &wait->token, &explanation);
+    else
+        error = token_read(gossip_identity_cluster(view->identity),
+                           clock.size > 0 ? clock.data : "", &wait->token, &explanation);
+    if (error == GOSSIP_ERR_NOT_FOUND) {
+        wait->condition = &named_reached;
+        error = GOSSIP_OK;
+    }
     if (error == GOSSIP_ERR_NOMEM || explanation.failed)
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
     else if (error < 0)
@@ -354,7 +372,8 @@ struct api_wait *api_wait_open(struct api *api, const struct api_request *reques
     }
     wait->api = api;
     wait->plain = request->plain;
-    api->watchers++;
+    wait->asker = api->asker;
+    api->watchers[wait->asker]++;
     return wait;
 }
 

@@ -24,6 +24,7 @@ struct api_condition {
 
 struct api_wait {
     struct api *api;
+    enum api_asker asker;
     const struct api_condition *condition;
     struct token token;    /* The clock to wait for. */
     struct gossip_dot dot; /* The event that others are to have, */

@@ -10,7 +10,7 @@
 #include "cmd/answers/plain.h"
 #include "cmd/args/token.h"
 #include "cmd/server/api/state.h"
-#include "gossip/library/progress.h"
+#include "gossip/library/reading.h"
 
 /* Events to look at in one turn, a few milliseconds' work. Then other requests are served. */
 enum { LOOK_AT_ONCE = 256 };
@@ -21,20 +21,18 @@ enum { NOTICE_MAX = 400 };
 
 struct api_watch {
     struct api *api;
-    uint64_t after; /* The delivery number of the last event looked at. */
-    uint64_t left;  /* Events still to show. */
+    enum api_asker asker;
+    struct gossip_reader *reader;
+    uint64_t revision; /* Of the values, at the opening. */
+    uint64_t left;     /* Events still to show. */
     bool plain;
     bool all;        /* Also show events that nodes write for themselves. */
-    bool full;       /* Show authors with all their digits. */
     bool cursors;    /* In text, begin each line with its cursor. */
     bool senders;    /* In JSON, say which peer brought the event. */
     bool only_keyed; /* Show only puts and deletes whose key begins with prefix. */
     char prefix[GOSSIP_VALUE_KEY_MAX + 1];
-    struct progress progress;
-    size_t looked;        /* Events that were looked at and not shown in this turn. */
-    struct names *names;  /* Valid while the next two numbers do not change. */
-    size_t named_authors; /* Authors known when names was made. */
-    size_t named_records; /* Signed records known then. */
+    size_t looked; /* Events that were looked at and not shown in this turn. */
+    struct names_cache names;
     struct plain_columns columns;
 };
 
@@ -42,33 +40,10 @@ void api_watch_close(struct api_watch *watch)
 {
     if (!watch)
         return;
-    watch->api->watchers--;
-    names_destroy(watch->names);
-    progress_clear(&watch->progress);
+    watch->api->watchers[watch->asker]--;
+    names_destroy(watch->names.names);
+    gossip_reader_close(watch->reader);
     free(watch);
-}
-
-/* Updates the names: a new author or certificate can change them. */
-static int name_authors(struct api_watch *watch)
-{
-    const struct gossip *gossip = watch->api->options.gossip;
-    size_t authors = gossip_author_count(gossip);
-    size_t records = gossip_signed_count(gossip);
-    struct names *names;
-    int error;
-
-    if (watch->names && watch->named_authors == authors && watch->named_records == records)
-        return GOSSIP_OK;
-    error = names_of(gossip, &names);
-    if (error < 0)
-        return error;
-    if (watch->full)
-        names_show_all(names);
-    names_destroy(watch->names);
-    watch->names = names;
-    watch->named_authors = authors;
-    watch->named_records = records;
-    return GOSSIP_OK;
 }
 
 /* ---- Where to begin. ---- */
@@ -130,7 +105,8 @@ static int apply_dot(struct api_watch *watch, const struct view *view, struct go
     struct gossip_event event;
     int error = gossip_event_get(view->gossip, dot, &event);
 
-    return error < 0 ? error : progress_pass_until(&watch->progress, view->gossip, event.delivery);
+    return error < 0 ? error
+                     : progress_pass_until(&watch->reader->progress, view->gossip, event.delivery);
 }
 
 /* Starts the watch after the event or cursor in `after`. Returns false if it has
@@ -143,7 +119,10 @@ static bool place(struct api_watch *watch, const struct view *view, const char *
     struct gossip_dot dot;
     int error;
 
-    if (!token_is(after)) {
+    if (strcmp(after, "now") == 0) {
+        error = progress_pass_until(&watch->reader->progress, view->gossip,
+                                    gossip_last_delivery(view->gossip));
+    } else if (!token_is(after)) {
         if (!api_read_dot(view, after, &dot, response))
             return false;
         error = apply_dot(watch, view, dot);
@@ -165,13 +144,30 @@ static bool place(struct api_watch *watch, const struct view *view, const char *
             return false;
         }
         if (error == GOSSIP_OK)
-            error = progress_resume(&watch->progress, view->gossip, &token, tell_misfit,
-                                    &(struct notice){view->names, ret_notice});
+            error = reader_resume(watch->reader, &token, tell_misfit,
+                                  &(struct notice){view->names, ret_notice});
         token_clear(&token);
     }
     if (error < 0)
         api_answer_failure(response, error);
     return error == GOSSIP_OK;
+}
+
+/* Passes the events that are pruned, and names them. If is_strict, that is an error: PRUNED. */
+static int find_start(struct api_watch *watch, const struct view *view, bool is_strict,
+                      struct text *ret_notice)
+{
+    int error = reader_find_start(watch->reader);
+
+    if (error >= 0)
+        error = reader_check(watch->reader);
+    if (error == GOSSIP_ERR_PRUNED)
+        error = progress_pass_floor(&watch->reader->progress, view->gossip, tell_misfit,
+                                    &(struct notice){view->names, ret_notice}) < 0
+                    ? GOSSIP_ERR_NOMEM
+                : is_strict ? GOSSIP_ERR_PRUNED
+                            : GOSSIP_OK;
+    return ret_notice->failed ? GOSSIP_ERR_NOMEM : error;
 }
 
 struct api_watch *api_watch_open(struct api *api, const struct view *view,
@@ -196,34 +192,34 @@ struct api_watch *api_watch_open(struct api *api, const struct view *view,
         return NULL;
     }
     *watch = (struct api_watch){.api = api,
+                                .asker = api->asker,
+                                .revision = values_revision(view->gossip),
                                 .left = api_number(request, "count", UINT64_MAX),
                                 .only_keyed = prefix != NULL,
                                 .plain = request->plain,
                                 .all = api_is_set(request, "all"),
-                                .full = api_is_set(request, "full"),
+                                .names.shows_all = api_is_set(request, "full"),
                                 .senders = api_is_set(request, "senders"),
                                 .cursors = api_is_set(request, "cursors")};
-    api->watchers++;
+    api->watchers[watch->asker]++;
     plain_columns(view, &watch->columns);
     if (prefix)
         memcpy(watch->prefix, prefix, strlen(prefix) + 1);
-    if (after.size > 0)
+    error = reader_create(view->gossip, &watch->reader);
+    if (error >= 0 && after.size > 0)
         is_placed = place(watch, view, after.data, response, ret_notice);
     text_clear(&after);
-    if (!is_placed) {
-        api_watch_close(watch);
-        return NULL;
-    }
-    error = progress_find_start(&watch->progress, view->gossip, tell_misfit,
-                                &(struct notice){view->names, ret_notice}, &watch->after);
-    if (error == GOSSIP_OK && ret_notice->failed)
-        error = GOSSIP_ERR_NOMEM;
-    if (error < 0) {
-        api_watch_close(watch);
+    if (error >= 0 && is_placed)
+        error = find_start(watch, view, api_is_set(request, "strict"), ret_notice);
+    if (error == GOSSIP_ERR_PRUNED)
+        api_answer_error(response, 410, EXIT_MISSED, ret_notice->data,
+                         "rebuild what depends on them, and go on once without --strict");
+    else if (error < 0)
         api_answer_failure(response, error);
-        return NULL;
-    }
-    return watch;
+    if (error >= 0 && is_placed)
+        return watch;
+    api_watch_close(watch);
+    return NULL;
 }
 
 /* ---- The next event. ---- */
@@ -232,24 +228,25 @@ static int add_line(struct api_watch *watch, const struct gossip_event *event, c
                     struct text *ret_line)
 {
     char *cursor = NULL;
-    int error = name_authors(watch);
+    int error = names_refresh(&watch->names, watch->api->options.gossip);
 
     if (error < 0)
         return error;
     if (!watch->plain || watch->cursors) {
-        cursor = progress_cursor(&watch->progress, watch->api->options.gossip);
+        cursor = progress_cursor(&watch->reader->progress, watch->api->options.gossip);
         if (!cursor)
             return GOSSIP_ERR_NOMEM;
     }
     if (watch->plain) {
         if (cursor)
             text_print(ret_line, "%s ", cursor);
-        plain_event(watch->names, event, key, &watch->columns, ret_line);
+        plain_event(watch->names.names, event, key, &watch->columns, ret_line);
     } else {
         const struct gossip_address *from =
             watch->senders ? view_sender(watch->api->options.gossip, event->delivery) : NULL;
 
-        json_watched(watch->names, event, key, cursor, from, ret_line);
+        reader_identify(watch->reader);
+        json_watched(watch->names.names, event, &watch->reader->notes, cursor, from, ret_line);
         text_add(ret_line, "\n");
     }
     free(cursor);
@@ -258,7 +255,12 @@ static int add_line(struct api_watch *watch, const struct gossip_event *event, c
 
 uint64_t api_watch_unread(const struct api_watch *watch)
 {
-    return watch->after + 1;
+    return watch->reader->after + 1;
+}
+
+bool api_watch_has_missed_change(const struct api_watch *watch)
+{
+    return watch->only_keyed && watch->revision != values_revision(watch->api->options.gossip);
 }
 
 int api_watch_overtake(struct api_watch *watch, struct text *ret_line)
@@ -266,11 +268,14 @@ int api_watch_overtake(struct api_watch *watch, struct text *ret_line)
     if (watch->left == 0)
         return 0;
     watch->left = 0;
-    json_error("pruned",
-               "events were pruned before this watch had them, by peers or by --store-max; read "
-               "your values again, "
-               "and watch again from your cursor",
-               ret_line);
+    json_error(
+        "pruned",
+        api_watch_has_missed_change(watch) && reader_check(watch->reader) >= 0
+            ? API_CHANGED ", by a cut or a floor; read them again, or use `gossip view`"
+            : "events were pruned before this watch had them, by peers or by --store-max; read "
+              "your values again, "
+              "and watch again from your cursor",
+        ret_line);
     text_add(ret_line, "\n");
     return ret_line->failed ? GOSSIP_ERR_NOMEM : 1;
 }
@@ -278,7 +283,7 @@ int api_watch_overtake(struct api_watch *watch, struct text *ret_line)
 bool api_watch_is_ready(const struct api_watch *watch)
 {
     return watch->left == 0 || watch->api->ends || watch->api->failed < 0 ||
-           watch->after < gossip_last_delivery(watch->api->options.gossip);
+           watch->reader->after < gossip_last_delivery(watch->api->options.gossip);
 }
 
 int api_watch_next(struct api_watch *watch, struct text *ret_line)
@@ -288,28 +293,18 @@ int api_watch_next(struct api_watch *watch, struct text *ret_line)
     if (watch->left == 0 || watch->api->ends)
         return 0;
     for (; watch->looked < LOOK_AT_ONCE; watch->looked++) {
-        char key[GOSSIP_VALUE_KEY_MAX + 1];
-        int found = gossip_event_after(watch->api->options.gossip, watch->after, &event);
+        const char *key = watch->reader->notes.key;
+        int found = reader_step(watch->reader, &event);
 
-        if (found == 0)
-            return API_STREAM_WAITS;
-        if (found == 1)
-            found = progress_reserve(&watch->progress, watch->api->options.gossip);
-        if (found < 0)
-            return found;
-        watch->after = event.delivery;
-        if (progress_has_passed(&watch->progress, event.dot))
+        if (found == GOSSIP_ERR_PRUNED)
+            return api_watch_overtake(watch, ret_line);
+        if (found <= 0)
+            return found < 0 ? found : API_STREAM_WAITS;
+        if (found == READER_PASSED || (!watch->all && !log_is_published(&event)) ||
+            (watch->only_keyed &&
+             (!*key || strncmp(key, watch->prefix, strlen(watch->prefix)) != 0)))
             continue;
-        progress_pass(&watch->progress, &event);
-        if (event.contested || (!watch->all && !log_is_published(&event)))
-            continue;
-        found = gossip_event_key(watch->api->options.gossip, event.dot, key);
-        if (found < 0)
-            return found;
-        if (watch->only_keyed &&
-            (!found || strncmp(key, watch->prefix, strlen(watch->prefix)) != 0))
-            continue;
-        found = add_line(watch, &event, found ? key : NULL, ret_line);
+        found = add_line(watch, &event, *key ? key : NULL, ret_line);
         watch->left--;
         return found < 0 ? found : 1;
     }

@@ -25,7 +25,10 @@ int api_watch_next(struct api_watch *watch, struct text *ret_line);
 /* The delivery number of the next event that the watch will look at. */
 uint64_t api_watch_unread(const struct api_watch *watch);
 
-/* Ends a watch over which the node has taken a floor: adds a last line that says so. Returns as
+/* Whether it watches keys, and values have changed without an event. */
+bool api_watch_has_missed_change(const struct api_watch *watch);
+
+/* Ends a watch that has missed something: adds a last line that says so. Returns as
  * api_watch_next(). */
 int api_watch_overtake(struct api_watch *watch, struct text *ret_line);
 

@@ -74,7 +74,7 @@ static bool read_lines(struct typed *typed, struct invite_book *book)
 
 enum exit_code book_read(const struct directory *directory, struct invite_book *ret_book)
 {
-    char *path = directory_file(directory, DIRECTORY_INVITATIONS);
+    struct file_path path = directory_path(directory, DIRECTORY_INVITATIONS);
     struct text text = {0};
     struct typed typed;
     bool has_file;
@@ -83,16 +83,15 @@ enum exit_code book_read(const struct directory *directory, struct invite_book *
     ret_book->directory = directory;
     ret_book->count = 0;
     if (code == EXIT_OK && has_file)
-        code = text_file_read(path, (size_t)(INVITATIONS_MAX + 1) * LINE_SIZE,
+        code = text_file_read(path.text, (size_t)(INVITATIONS_MAX + 1) * LINE_SIZE,
                               "check who may read it", &text);
     typed_begin(&typed, text.data, text.size);
     if (code == EXIT_OK && has_file && !read_lines(&typed, ret_book)) {
-        complain("%s is damaged in line %zu; remove it, which takes all invitations back", path,
-                 typed.line);
+        complain("%s is damaged in line %zu; remove it, which takes all invitations back",
+                 path.text, typed.line);
         code = EXIT_DAMAGED;
     }
     text_clear(&text);
-    free(path);
     return code;
 }
 

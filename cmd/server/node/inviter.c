@@ -138,13 +138,12 @@ struct invite_book *inviter_book(struct inviter *inviter)
 static int choose_signer(const struct inviter *inviter, const struct gossip *gossip,
                          unsigned rights, struct gossip_cluster **ret_cluster)
 {
-    char *path = directory_file(inviter->book.directory, DIRECTORY_CLUSTER);
+    struct file_path path = directory_path(inviter->book.directory, DIRECTORY_CLUSTER);
     struct gossip_cluster *cluster = NULL;
     struct complaint complaint;
-    int error = node_files_cluster(path, false, &complaint, &cluster);
+    int error = node_files_cluster(path.text, false, &complaint, &cluster);
     int own = admit_check(gossip, NULL, rights);
 
-    free(path);
     if (error >= 0)
         error = admit_check(gossip, cluster, rights);
     *ret_cluster = error >= 0 ? cluster : NULL;
@@ -156,12 +155,12 @@ static int choose_signer(const struct inviter *inviter, const struct gossip *gos
 
 static struct gossip_cluster *read_cluster(void *inviter)
 {
-    char *path = directory_file(((struct inviter *)inviter)->book.directory, DIRECTORY_CLUSTER);
+    struct file_path path =
+        directory_path(((struct inviter *)inviter)->book.directory, DIRECTORY_CLUSTER);
     struct gossip_cluster *cluster = NULL;
     struct complaint complaint;
 
-    (void)node_files_cluster(path, false, &complaint, &cluster); /* Most nodes have none. */
-    free(path);
+    (void)node_files_cluster(path.text, false, &complaint, &cluster); /* Most nodes have none. */
     return cluster;
 }
 

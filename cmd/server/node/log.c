@@ -1,9 +1,11 @@
 #include "cmd/server/node/log.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -86,16 +88,16 @@ int log_open(int descriptor, enum log_format format, struct gossip_time *time, s
     log->descriptor = descriptor;
     log->format = format;
     log->time = time;
-    if (fstat(descriptor, &status) == 0) {
+    if (descriptor >= 0 && fstat(descriptor, &status) == 0) {
         log->socket = S_ISSOCK(status.st_mode);
         log->file = S_ISREG(status.st_mode);
     }
-    log->journal = journal_reads(descriptor);
+    log->journal = descriptor >= 0 && journal_reads(descriptor);
     for (enum message i = 0; i < MESSAGES; i++) {
         log->kinds[i].allowed = message_row(i)->budget->burst * UINT64_C(1000);
         log->kinds[i].at_ms = now_ms(log);
     }
-    if (!log->file)
+    if (descriptor >= 0 && !log->file)
         reopen(log);
     *ret_log = log;
     return GOSSIP_OK;
@@ -115,18 +117,38 @@ static void return_to_end(const struct log *log)
         lseek(log->descriptor, 0, SEEK_END);
 }
 
+/* The program that has the node may not ignore SIGPIPE. */
+static ssize_t write_to_pipe(int descriptor, const char *data, size_t size)
+{
+    sigset_t broken;
+    sigset_t before;
+    ssize_t written;
+
+    sigemptyset(&broken);
+    sigaddset(&broken, SIGPIPE);
+    pthread_sigmask(SIG_BLOCK, &broken, &before);
+    written = write(descriptor, data, size);
+    if (written < 0 && errno == EPIPE && !sigismember(&before, SIGPIPE))
+        sigtimedwait(&broken, NULL, &(struct timespec){0});
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return written;
+}
+
 /* Writes as much as possible without blocking. Returns the number of bytes, or -1 if none. */
 static ssize_t write_at_once(struct log *log, const char *data, size_t size)
 {
     struct pollfd ready = {.fd = log->descriptor, .events = POLLOUT};
 
+    if (log->descriptor < 0)
+        return (ssize_t)size;
     if (log->file)
         return_to_end(log);
     if (log->socket)
         return send(log->descriptor, data, size, MSG_DONTWAIT | MSG_NOSIGNAL);
     if (!log->owned && (poll(&ready, 1, 0) != 1 || !(ready.revents & POLLOUT)))
         return -1;
-    return write(log->descriptor, data, size);
+    return log->file ? write(log->descriptor, data, size)
+                     : write_to_pipe(log->descriptor, data, size);
 }
 
 /* Writes what waits. Returns true if nothing is left. */

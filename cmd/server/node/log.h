@@ -19,7 +19,8 @@ enum log_format {
 
 struct log;
 
-/* Logs to descriptor, which the caller closes. time must live as long as the log. NOMEM. */
+/* Logs to descriptor, which the caller closes; -1: nowhere. time must live as long as the log.
+ * NOMEM. */
 int log_open(int descriptor, enum log_format format, struct gossip_time *time,
              struct log **ret_log);
 

@@ -1,5 +1,7 @@
 #include "cmd/server/node/options.h"
 
+#include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,24 +29,41 @@ static bool read_choice(struct command_line *line, enum gossip_peer_choice *ret_
     };
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        if (strcmp(optarg, names[i]) != 0)
+        if (strcmp(line->value, names[i]) != 0)
             continue;
         *ret_choice = (enum gossip_peer_choice)i;
         return true;
     }
     command_line_refuse(
-        line, "--choice is random, round-robin, least-recent or most-reliable, not \"%s\"", optarg);
+        line, "--choice is random, round-robin, least-recent or most-reliable, not \"%s\"",
+        line->value);
     return false;
 }
 
 static void read_log_format(struct command_line *line, enum log_format *ret_format)
 {
-    if (strcmp(optarg, "logfmt") == 0)
+    if (strcmp(line->value, "logfmt") == 0)
         *ret_format = LOG_LOGFMT;
-    else if (strcmp(optarg, "json") == 0)
+    else if (strcmp(line->value, "json") == 0)
         *ret_format = LOG_JSON;
     else
-        command_line_refuse(line, "--log-format is logfmt or json, not \"%s\"", optarg);
+        command_line_refuse(line, "--log-format is logfmt or json, not \"%s\"", line->value);
+}
+
+static void read_log_fd(struct command_line *line, int *ret_descriptor)
+{
+    uint64_t number = 0;
+
+    if (strcmp(line->value, "none") == 0)
+        *ret_descriptor = -1;
+    else if (!units_read(line->value, strlen(line->value), MEASURE_COUNT, 1, &number) &&
+             number <= INT_MAX && fcntl((int)number, F_GETFL) >= 0 &&
+             (fcntl((int)number, F_GETFL) & O_ACCMODE) != O_RDONLY)
+        *ret_descriptor = (int)number;
+    else
+        command_line_refuse(
+            line, "--log-fd is none, or a descriptor that is open for writing, not \"%s\"",
+            line->value);
 }
 
 /* Reads NAME=N. */
@@ -53,9 +72,9 @@ static void read_budget(struct command_line *line, uint64_t budgets[GOSSIP_BUDGE
     for (int i = 0; i < GOSSIP_BUDGETS; i++) {
         const char *name = gossip_budget_name((enum gossip_budget)i);
         size_t size = strlen(name);
-        const char *value = optarg + size + 1;
+        const char *value = line->value + size + 1;
 
-        if (strncmp(optarg, name, size) != 0 || optarg[size] != '=')
+        if (strncmp(line->value, name, size) != 0 || line->value[size] != '=')
             continue;
         /* Up to 18 digits stand for "no limit". */
         if (strspn(value, "0123456789") == strlen(value) && strlen(value) <= 18)
@@ -70,7 +89,7 @@ static void read_budget(struct command_line *line, uint64_t budgets[GOSSIP_BUDGE
     command_line_refuse(line,
                         "--budget is NAME=N, where NAME is events, bytes, epochs, certificates, "
                         "held-bytes or seals, and N a whole number from 1, or a size, not \"%s\"",
-                        optarg);
+                        line->value);
 }
 
 /* With --http-open, :PORT means all addresses: those of IPv6 and IPv4, or of IPv4 if there is no
@@ -104,17 +123,17 @@ static bool read_http(struct command_line *line, struct node_options *options)
 static void read_page(struct command_line *line, struct node_options *options)
 {
     static const uint8_t loopback[16] = {[10] = 0xff, [11] = 0xff, [12] = 127, [15] = 1};
-    bool is_port = *optarg && optarg[strspn(optarg, "0123456789")] == '\0';
+    bool is_port = *line->value && line->value[strspn(line->value, "0123456789")] == '\0';
     struct address_parts parts;
     const char *reason;
     char port[16];
 
-    snprintf(port, sizeof(port), ":%s", optarg);
-    if (address_parse(is_port ? port : optarg, &parts, &reason) == GOSSIP_OK &&
+    snprintf(port, sizeof(port), ":%s", line->value);
+    if (address_parse(is_port ? port : line->value, &parts, &reason) == GOSSIP_OK &&
         parts.host == ADDRESS_HOST_NAME && strcasecmp(parts.name, "localhost") != 0)
         reason = "write the address in digits, as 127.0.0.1:8080 or [::1]:8080";
     if (reason) {
-        command_line_refuse(line, "--page \"%s\": %s", optarg, reason);
+        command_line_refuse(line, "--page \"%s\": %s", line->value, reason);
         return;
     }
     options->has_page = true;
@@ -129,16 +148,16 @@ static void read_page_host(struct command_line *line, struct node_options *optio
     struct address_parts parts;
     const char *reason;
 
-    snprintf(with_port, sizeof(with_port), "%s:1", optarg);
+    snprintf(with_port, sizeof(with_port), "%s:1", line->value);
     if (address_parse(with_port, &parts, &reason) < 0 || parts.host == ADDRESS_HOST_EMPTY)
         command_line_refuse(line,
                             "--page-host is a name or an address without a port, as "
                             "n1.example.org, 192.0.2.1 or [2001:db8::1], not \"%s\"",
-                            optarg);
+                            line->value);
     else if (options->page_host_count == PAGE_HOSTS_MAX)
         command_line_refuse(line, "more than %d times --page-host", PAGE_HOSTS_MAX);
     else
-        options->page_hosts[options->page_host_count++] = optarg;
+        options->page_hosts[options->page_host_count++] = line->value;
 }
 
 static bool check_page(struct command_line *line, const struct node_options *options)
@@ -157,7 +176,7 @@ static bool check_page(struct command_line *line, const struct node_options *opt
 /* Several may stand in one word, with commas between them. */
 static void read_joins(struct command_line *line, struct node_options *options)
 {
-    for (char *rest = optarg; rest && !line->ended;) {
+    for (char *rest = line->value; rest && !line->ended;) {
         const char *join = strsep(&rest, ",");
 
         if (options->join_count == JOINS_MAX)
@@ -171,10 +190,10 @@ static void read_option(struct command_line *line, int option, struct node_optio
 {
     switch (option) {
     case 'L':
-        options->listen = optarg;
+        options->listen = line->value;
         break;
     case 'V':
-        options->advertise = optarg;
+        options->advertise = line->value;
         break;
     case 'J':
         read_joins(line, options);
@@ -224,7 +243,7 @@ static void read_option(struct command_line *line, int option, struct node_optio
             command_line_refuse(line, "--absent-after is a time above 0, such as 30d");
         break;
     case 'H':
-        options->http_text = optarg;
+        options->http_text = line->value;
         break;
     case 'W':
         options->is_http_open = true;
@@ -240,11 +259,20 @@ static void read_option(struct command_line *line, int option, struct node_optio
     case 'T':
         read_page_host(line, options);
         break;
+    case 'D':
+        options->shared[0] = line->value;
+        break;
+    case 'E':
+        options->shared[1] = line->value;
+        break;
+    case 'Q':
+        read_log_fd(line, &options->log_fd);
+        break;
     case 'X':
         options->allow_faults = true;
         break;
     case 'Y':
-        options->faults = optarg;
+        options->faults = line->value;
         break;
     case 'B':
         read_budget(line, options->budgets);
@@ -258,30 +286,73 @@ static void read_option(struct command_line *line, int option, struct node_optio
     }
 }
 
+static const struct node_options defaults = {.period_ms = GOSSIP_PERIOD_MS,
+                                             .fanout = 1,
+                                             .payload_max = GOSSIP_PAYLOAD_DEFAULT,
+                                             .alone_after_ms = GOSSIP_ALONE_AFTER_MS,
+                                             .choice = GOSSIP_CHOOSE_RANDOM,
+                                             .log_fd = STDERR_FILENO};
+
+static bool check_options(struct command_line *line, struct node_options *options)
+{
+    if (!command_line_check_directory(line) || !read_http(line, options) ||
+        !check_page(line, options))
+        return false;
+    if (!options->listen)
+        command_line_refuse(line, "the node needs an address to listen on: --listen ADDR:PORT");
+    else if (options->faults && !options->allow_faults)
+        command_line_refuse(line, "--faults needs --allow-faults: it is for experiments only");
+    options->directory = line->directory;
+    return !line->ended;
+}
+
 bool node_options_read(struct command_line *line, struct node_options *ret_options)
 {
-    struct node_options options = {.period_ms = GOSSIP_PERIOD_MS,
-                                   .fanout = 1,
-                                   .payload_max = GOSSIP_PAYLOAD_DEFAULT,
-                                   .alone_after_ms = GOSSIP_ALONE_AFTER_MS,
-                                   .choice = GOSSIP_CHOOSE_RANDOM};
     int option;
 
+    *ret_options = defaults;
     while (!line->ended && (option = command_line_next(line)) != -1)
-        read_option(line, option, &options);
-    if (!command_line_check(line, 0, 0) || !read_http(line, &options) ||
-        !check_page(line, &options))
-        return false;
-    if (!options.listen) {
-        command_line_refuse(line, "the node needs an address to listen on: --listen ADDR:PORT");
-        return false;
+        read_option(line, option, ret_options);
+    return command_line_check_arguments(line, 0, 0) && check_options(line, ret_options);
+}
+
+static const struct command_option *find_option(const char *word)
+{
+    static const struct command_option directory = {.name = "dir", .value = "D"};
+    size_t size = strcspn(word, "=");
+
+    if (size < 2 || strncmp(word, "--", 2) != 0)
+        return NULL;
+    for (const struct command_option *option = node_option_table; option->name; option++)
+        if (strlen(option->name) == size - 2 && strncmp(option->name, word + 2, size - 2) == 0)
+            return option;
+    return size == 5 && strncmp(word, "--dir", size) == 0 ? &directory : NULL;
+}
+
+bool node_options_read_words(char **words, struct node_options *ret_options)
+{
+    static const struct command node = {.name = "node"};
+    struct command_line line = {.command = &node};
+
+    *ret_options = defaults;
+    for (; *words && !line.ended; words++) {
+        const struct command_option *option = find_option(*words);
+        char *equals = strchr(*words, '=');
+
+        if (!option || (equals && !option->value))
+            command_line_refuse(&line, "the option %s is not known or needs no value", *words);
+        else if (option->value && !equals && !words[1])
+            command_line_refuse(&line, "%s needs a value", *words);
+        else if (option->id == 0)
+            line.directory = equals ? equals + 1 : *++words;
+        else {
+            line.value = equals ? equals + 1 : option->value ? *++words : *words;
+            read_option(&line, option->id, ret_options);
+        }
     }
-    if (options.faults && !options.allow_faults) {
-        command_line_refuse(line, "--faults needs --allow-faults: it is for experiments only");
-        return false;
-    }
-    *ret_options = options;
-    return true;
+    if (!line.ended && !line.directory)
+        command_line_refuse(&line, "no directory: name the node's with --dir D");
+    return check_options(&line, ret_options);
 }
 
 const struct command_option node_option_table[] = {
@@ -364,6 +435,24 @@ const struct command_option node_option_table[] = {
      .offers = OFFER_WORDS,
      .words = "logfmt json",
      .text = "log lines as key=value (logfmt) or as JSON (json) (logfmt)"},
+    {.name = "log-fd",
+     .id = 'Q',
+     .is_newer = true,
+     .value = "N",
+     .text = "write the log to this open descriptor; none: nowhere (2)"},
+    {.name = "readers",
+     .id = 'D',
+     .is_newer = true,
+     .value = "DIR",
+     .offers = OFFER_FILE,
+     .text = "also serve DIR/api.sock, through which the group of DIR can read values, events and "
+             "state"},
+    {.name = "writers",
+     .id = 'E',
+     .is_newer = true,
+     .value = "DIR",
+     .offers = OFFER_FILE,
+     .text = "the same, and that group can also publish, put and delete"},
     {.name = "http",
      .id = 'H',
      .value = "ADDR:PORT",

@@ -11,6 +11,9 @@
 enum { JOINS_MAX = 64, PAGE_HOSTS_MAX = 16 };
 
 struct node_options {
+    const char *directory;
+    const char *shared[2]; /* The directories of --readers and --writers; or NULL. */
+    int log_fd;            /* -1: none. */
     const char *listen;
     const char *joins[JOINS_MAX];
     size_t join_count;
@@ -44,5 +47,8 @@ extern const struct command_option node_option_table[];
 
 /* Reads all options; their texts are lent from the line. Returns false if line->ended. */
 bool node_options_read(struct command_line *line, struct node_options *ret_options);
+
+/* The same without getopt(), for words that end with NULL and abbreviate nothing. Changes them. */
+bool node_options_read_words(char **words, struct node_options *ret_options);
 
 #endif

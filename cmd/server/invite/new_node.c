@@ -1,4 +1,4 @@
-#include "cmd/verbs/new_node.h"
+#include "cmd/server/invite/new_node.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,24 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/answers/json.h"
-#include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "cmd/client/files.h"
-#include "cmd/server/invite/guest.h"
 #include "gossip/base/crypto.h"
-#include "gossip/format/certificate.h"
 #include "store/sqlite/sqlite.h"
-
-bool new_node_check_name(struct command_line *line, const char *name)
-{
-    if (!name)
-        command_line_refuse(line, "the node needs a name: --name N");
-    else if (!name_is_valid(name, strlen(name)))
-        command_line_refuse(
-            line, "the name \"%s\" does not fit: 1 to 32 of A-Z a-z 0-9 . _ - are allowed", name);
-    return !line->ended;
-}
 
 /* Fails if the directory has a node or parts of one. */
 static enum exit_code check_empty(const struct new_node *node)
@@ -92,14 +78,13 @@ static enum exit_code make_store(const struct new_node *node, bool *ret_created)
 {
     const struct directory *directory = &node->directory;
     char explanation[1024];
-    char *path = directory_file(directory, DIRECTORY_STORE);
+    struct file_path path = directory_path(directory, DIRECTORY_STORE);
     struct gossip_store *store;
     struct gossip *gossip;
     enum exit_code code = EXIT_OK;
-    int error = sqlite_store_open(directory_files(directory), path, GOSSIP_SQLITE_CREATE,
+    int error = sqlite_store_open(directory_files(directory), path.text, GOSSIP_SQLITE_CREATE,
                                   explanation, sizeof(explanation), &store);
 
-    free(path);
     if (error < 0) {
         complain("%s: %s", node->verb, explanation);
         return exit_for(error);
@@ -145,7 +130,7 @@ static enum exit_code write_inviter(const struct new_node *node)
     struct text line = {0};
     bool is_written;
 
-    text_print(&line, "%s\n", node->inviter);
+    text_print(&line, "%s\n", node->guest->answered);
     errno = ENOMEM;
     is_written = !line.failed &&
                  directory_replace(&node->directory, DIRECTORY_INVITER, line.data, line.size);
@@ -191,7 +176,7 @@ static enum exit_code fill_directory(const struct new_node *node)
     bool created = false;
     enum exit_code code = make_store(node, &created);
 
-    if (code == EXIT_OK && node->inviter)
+    if (code == EXIT_OK && node->guest)
         code = write_inviter(node);
     if (code == EXIT_OK)
         code = write_keys(node);
@@ -204,61 +189,64 @@ static enum exit_code fill_directory(const struct new_node *node)
     return code;
 }
 
-static enum exit_code tell(const struct new_node *node, bool json)
+/* Makes the directory, or checks that it has no node. */
+static enum exit_code begin(struct new_node *node, const char *path)
 {
-    const struct directory *directory = &node->directory;
-    struct text text = {0};
-    char *cluster_path = directory_file(directory, DIRECTORY_CLUSTER);
+    enum exit_code code = make_directory(path, &node->has_made_directory, &node->directory);
 
-    if (json) {
-        json_made(node->identity, directory->path, node->cluster ? cluster_path : NULL, &text);
-        text_add(&text, "\n");
-    } else {
-        text_print(&text, "made node %s in %s, of %s cluster ",
-                   gossip_identity_name(node->identity), directory->path,
-                   node->cluster ? "the new" : "the");
-        text_add_hex(&text, gossip_identity_cluster(node->identity), 8);
-        text_add(&text, "\n");
-        if (node->cluster)
-            text_print(&text,
-                       "%s admits other nodes: keep it safe, and give it to their init "
-                       "--cluster\n",
-                       cluster_path);
-    }
-    free(cluster_path);
-    return output_print(&text);
-}
-
-enum exit_code new_node_begin(struct new_node *node, const char *path)
-{
-    enum exit_code code;
-
-    node->directory.descriptor = -1;
-    code = make_directory(path, &node->has_made_directory, &node->directory);
+    node->directory.files = &node->files;
     if (code == EXIT_OK)
         code = check_empty(node);
     if (code == EXIT_OK && faccessat(node->directory.descriptor, ".", W_OK, AT_EACCESS) < 0)
         code = complain_of_system("cannot write to", path, "check who may write there");
-    if (code != EXIT_OK && node->directory.descriptor >= 0)
+    return code;
+}
+
+static enum exit_code ask_inviter(struct new_node *node)
+{
+    enum exit_code code;
+
+    node->guest->directory = &node->directory;
+    code = guest_ask(node->guest, &node->identity);
+    if (code != EXIT_OK && node->has_made_directory && rmdir(node->directory.path) < 0 &&
+        errno != ENOTEMPTY)
+        complain_of_system("cannot remove the empty", node->directory.path, "remove it");
+    return code;
+}
+
+/* Prepares the directory first: a use of an invitation is spent as soon as the inviter agrees. */
+enum exit_code new_node_make(struct new_node *node, const char *path)
+{
+    enum exit_code code;
+
+    node->directory.descriptor = -1;
+    code = begin(node, path);
+    if (code == EXIT_OK && node->guest)
+        code = ask_inviter(node);
+    if (code == EXIT_OK)
+        code = fill_directory(node);
+    if (code == EXIT_OK)
+        guest_forget_key(&node->directory);
+    if (node->directory.descriptor >= 0)
         directory_close(&node->directory);
     return code;
 }
 
-enum exit_code new_node_finish(struct new_node *node, bool json)
+enum exit_code new_node_make_keys(struct new_node *node, const char *name, unsigned rights,
+                                  const struct gossip_cluster *cluster)
 {
-    enum exit_code code = fill_directory(node);
+    int error = cluster ? GOSSIP_OK : gossip_cluster_create(gossip_system_time(), &node->cluster);
 
-    if (code == EXIT_OK) {
-        guest_forget_key(&node->directory);
-        code = tell(node, json);
-    }
-    directory_close(&node->directory);
-    return code;
+    if (error == GOSSIP_OK)
+        error = gossip_identity_create(cluster ? cluster : node->cluster, name, rights,
+                                       gossip_system_time(), &node->identity);
+    if (error < 0)
+        complain_of_making_key(node->verb, error);
+    return exit_for(error);
 }
 
-void new_node_give_up(struct new_node *node)
+void new_node_clear(struct new_node *node)
 {
-    if (node->has_made_directory && rmdir(node->directory.path) < 0 && errno != ENOTEMPTY)
-        complain_of_system("cannot remove the empty", node->directory.path, "remove it");
-    directory_close(&node->directory);
+    gossip_identity_destroy(node->identity);
+    gossip_cluster_destroy(node->cluster);
 }

@@ -1,0 +1,192 @@
+#include "cmd/server/api/view.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/answers/json.h"
+#include "cmd/answers/names.h"
+#include "cmd/base/json_writer.h"
+#include "cmd/base/now.h"
+#include "cmd/server/api/state.h"
+#include "gossip/library/reading.h"
+#include "gossip/values/key_index.h"
+#include "gossip/view.h"
+
+/* Without keys before it, "current" comes at most and at least so often. */
+enum { QUIET_MS = 1000, HEARTBEAT_MS = 15000 };
+
+struct api_view {
+    struct api *api;
+    enum api_asker asker;
+    struct gossip_view *view;
+    struct names_cache names;
+    bool plain;
+    bool as_events;
+    bool is_once;
+    bool has_ended;
+    bool has_news;      /* Lines were shown since the last "current". */
+    bool is_indexing;   /* The node could not read values at the last look. */
+    struct text cursor; /* Of the copy; empty in the middle of a round. */
+    uint64_t told_ms;
+    uint64_t due_ms;   /* When to show that cursor. */
+    uint64_t delivery; /* The node's state at the last look. */
+    uint64_t revision;
+};
+
+struct api_view *api_view_open(struct api *api, const struct api_request *request,
+                               struct api_response *response)
+{
+    const char *after = request->last_id ? request->last_id : api_argument(request, "after");
+    struct gossip_query query = {.size = sizeof(query), .match = GOSSIP_MATCH_PREFIX};
+    struct gossip_values *values;
+    struct api_view *view;
+    int error;
+
+    if (!api_read_prefix(request, "prefix", &query.key, response) || !api_has_room(api, response))
+        return NULL;
+    query.key = query.key ? query.key : "";
+    /* So that the answer says why, if there are no values to show yet. */
+    values = api_open_values(api, &query, response);
+    if (!values)
+        return NULL;
+    gossip_values_close(values);
+    view = calloc(1, sizeof(*view));
+    error = view ? gossip_view_open(api->options.gossip, query.key, after && *after ? after : NULL,
+                                    &view->view)
+                 : GOSSIP_ERR_NOMEM;
+    if (error == GOSSIP_ERR_INVALID)
+        api_answer_error(response, 400, EXIT_USAGE, "this is no cursor of a view",
+                         "copy it whole from a line `current`, or start without one");
+    else if (error < 0)
+        api_answer_failure(response, error);
+    if (error < 0) {
+        free(view);
+        return NULL;
+    }
+    view->api = api;
+    view->asker = api->asker;
+    view->as_events = request->wants_events;
+    view->plain = request->plain && !view->as_events;
+    view->is_once = api_is_set(request, "once");
+    view->has_news = true;
+    view->names.shows_all = api_is_set(request, "full");
+    api->watchers[view->asker]++;
+    return view;
+}
+
+void api_view_close(struct api_view *view)
+{
+    if (!view)
+        return;
+    view->api->watchers[view->asker]--;
+    gossip_view_close(view->view);
+    names_destroy(view->names.names);
+    text_clear(&view->cursor);
+    free(view);
+}
+
+static int add_plain_key(const struct gossip_change *change, struct text *line)
+{
+    struct gossip_value value = {.size = sizeof(value)};
+    int found;
+
+    text_add(line, change->count == 0 ? "delete\t" : change->count == 1 ? "put\t" : "conflict\t");
+    text_add_escaped(line, change->key, strlen(change->key), TEXT_ESCAPE_TERMINAL);
+    while ((found = gossip_values_next(change->values, &value)) > 0) {
+        text_add(line, "\t");
+        text_add_escaped(line, value.data, value.data_size, TEXT_ESCAPE_TERMINAL);
+    }
+    return found;
+}
+
+/* "current"; without a cursor, "reset". */
+static void add_mark(bool plain, const char *cursor, struct text *line)
+{
+    if (plain) {
+        text_print(line, "%s%s", cursor ? "current\t" : "reset", cursor ? cursor : "");
+        return;
+    }
+    json_open(line, NULL);
+    if (cursor)
+        json_put_string(line, "current", cursor);
+    else
+        json_put_flag(line, "reset", true);
+    json_close(line);
+}
+
+static int add_change(struct api_view *view, const struct gossip_change *change, struct text *line)
+{
+    int error = GOSSIP_OK;
+    size_t count;
+
+    if (view->as_events && change->kind != GOSSIP_CHANGE_KEY)
+        text_print(line, "id: %s\n", change->cursor ? change->cursor : "");
+    if (view->as_events)
+        text_add(line, "data: ");
+    if (change->kind != GOSSIP_CHANGE_KEY)
+        add_mark(view->plain, change->cursor, line);
+    else if (view->plain)
+        error = add_plain_key(change, line);
+    else if ((error = names_refresh(&view->names, view->api->options.gossip)) >= 0)
+        error = json_values(view->names.names, change->key, change->values, false, NULL, false,
+                            values_have_delete(change->values), &count, line);
+    text_add(line, view->as_events ? "\n\n" : "\n");
+    view->has_news = change->kind != GOSSIP_CHANGE_CURRENT;
+    return error < 0 ? error : line->failed ? GOSSIP_ERR_NOMEM : 1;
+}
+
+static int add_current(struct api_view *view, struct text *line)
+{
+    view->told_ms = now_ms();
+    view->due_ms = view->told_ms + HEARTBEAT_MS;
+    view->has_ended = view->is_once;
+    return add_change(
+        view, &(struct gossip_change){.kind = GOSSIP_CHANGE_CURRENT, .cursor = view->cursor.data},
+        line);
+}
+
+int api_view_next(struct api_view *view, struct text *ret_line)
+{
+    const struct gossip *gossip = view->api->options.gossip;
+    struct gossip_change change = {.size = sizeof(change)};
+    int found;
+
+    if (view->has_ended)
+        return 0;
+    if (view->api->ends)
+        return view->is_once ? GOSSIP_ERR_STOPPED : 0;
+    found = gossip_view_next(view->view, &change);
+    if (found < 0)
+        return found;
+    if (found == 0) {
+        view->delivery = gossip_last_delivery(gossip);
+        view->revision = values_revision(gossip);
+        view->is_indexing = key_index_backlog(gossip->node) > 0;
+        return api_view_due_ms(view) <= now_ms() ? add_current(view, ret_line) : API_STREAM_WAITS;
+    }
+    if (change.kind == GOSSIP_CHANGE_BUSY)
+        return API_STREAM_AGAIN;
+    view->cursor.size = 0;
+    if (change.kind != GOSSIP_CHANGE_CURRENT)
+        return add_change(view, &change, ret_line);
+    text_add(&view->cursor, change.cursor);
+    view->due_ms = view->has_news ? 0 : view->told_ms + QUIET_MS;
+    if (view->cursor.failed)
+        return GOSSIP_ERR_NOMEM;
+    return view->due_ms <= now_ms() ? add_current(view, ret_line) : API_STREAM_AGAIN;
+}
+
+uint64_t api_view_due_ms(const struct api_view *view)
+{
+    return view->cursor.size > 0 ? view->due_ms : UINT64_MAX;
+}
+
+bool api_view_is_ready(const struct api_view *view)
+{
+    const struct gossip *gossip = view->api->options.gossip;
+
+    return view->api->ends || view->api->failed < 0 ||
+           (view->is_indexing && key_index_backlog(gossip->node) == 0) ||
+           view->delivery != gossip_last_delivery(gossip) ||
+           view->revision != values_revision(gossip) || api_view_due_ms(view) <= now_ms();
+}

@@ -1,0 +1,30 @@
+/*
+ * Makes the directory of a new node. Functions that return an enum exit_code complain unless it is
+ * EXIT_OK.
+ */
+#ifndef CMD_NEW_NODE_H
+#define CMD_NEW_NODE_H
+
+#include "cmd/server/invite/guest.h"
+
+/* Set verb; and guest, or else call new_node_make_keys(). */
+struct new_node {
+    const char *verb;
+    struct guest *guest; /* Lent. */
+    struct gossip_identity *identity;
+    struct gossip_cluster *cluster; /* To be written too, if the cluster is new; or NULL. */
+    struct directory directory;
+    struct file_system_owned files;
+    bool has_made_directory;
+};
+
+/* Makes the node's key, and has cluster admit it. If that is NULL, makes a cluster too. */
+enum exit_code new_node_make_keys(struct new_node *node, const char *name, unsigned rights,
+                                  const struct gossip_cluster *cluster);
+
+/* Writes the files, after it has asked the inviter. If that fails, removes what it has made. */
+enum exit_code new_node_make(struct new_node *node, const char *path);
+
+void new_node_clear(struct new_node *node);
+
+#endif

@@ -1,0 +1,261 @@
+/* The calls of gossip/server.h that only programs need. Complaints become their explanations. */
+#include "cmd/server/server.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/server/api/routes.h"
+#include "cmd/server/invite/new_node.h"
+#include "gossip/base/hex.h"
+#include "gossip/base/options.h"
+#include "gossip/format/certificate.h"
+#include "gossip/format/identity.h"
+
+enum {
+    LINE_SIZE = 2048,
+    ARGUMENTS_MAX = 16,
+    /* The struct of the first version ends here. */
+    NEW_NODE_LEAST = offsetof(struct gossip_new_node, timeout_ms) + sizeof(uint32_t),
+};
+
+/* Ends what complain_into(line) has begun. */
+static int explain(enum exit_code code, char *line, char *ret_explanation, size_t size)
+{
+    complain_into(NULL, 0);
+    for (char *at = line; (at = strpbrk(at, "\r\n")) != NULL;)
+        *at = ' '; /* A path may contain line ends. */
+    if (ret_explanation)
+        snprintf(ret_explanation, size, "%s", line);
+    switch (code) {
+    case EXIT_OK:
+        return GOSSIP_OK;
+    case EXIT_NO:
+        return GOSSIP_ERR_EXISTS;
+    case EXIT_NO_NODE:
+    case EXIT_TIMED_OUT:
+        return GOSSIP_ERR_NOT_FOUND;
+    case EXIT_DAMAGED:
+        return GOSSIP_ERR_DAMAGED;
+    case EXIT_MEMORY:
+        return GOSSIP_ERR_NOMEM;
+    case EXIT_INPUT_OUTPUT:
+        return GOSSIP_ERR_IO;
+    case EXIT_LOCKED:
+        return GOSSIP_ERR_LOCKED;
+    case EXIT_PERMISSION:
+        return GOSSIP_ERR_PERMISSION;
+    default:
+        return GOSSIP_ERR_INVALID;
+    }
+}
+
+/* ---- Making a node. ---- */
+
+static bool has_node(const char *path)
+{
+    struct directory directory = {.path = path};
+    struct file_path key = directory_path(&directory, DIRECTORY_KEY);
+    struct file_path store = directory_path(&directory, DIRECTORY_STORE);
+
+    return access(key.text, F_OK) == 0 && access(store.text, F_OK) == 0;
+}
+
+/* Returns what is wrong, or NULL. */
+static const char *read_new_node(const struct gossip_new_node *given, struct gossip_new_node *wish,
+                                 struct guest *guest)
+{
+    if (!given || !options_read(wish, sizeof(*wish), NEW_NODE_LEAST, given))
+        return "node.size does not fit; set it to sizeof, or use a newer library";
+    if (!wish->name || !name_is_valid(wish->name, strlen(wish->name)))
+        return "a name has 1 to 32 of A-Z a-z 0-9 . _ -";
+    if (wish->founds + (wish->cluster != NULL) + (wish->invitation != NULL) != 1)
+        return "there is no node yet; give exactly one of founds, cluster and invitation";
+    guest->name = wish->name;
+    guest->timeout_ms = wish->timeout_ms > 0 ? wish->timeout_ms : GUEST_TIMEOUT_MS;
+    return wish->invitation
+               ? invite_line_read(wish->invitation, strlen(wish->invitation), &guest->line)
+               : NULL;
+}
+
+static enum exit_code make_node(const char *path, const struct gossip_new_node *given)
+{
+    struct guest guest = {.verb = "join"};
+    struct gossip_new_node wish = {0};
+    const char *fault = path ? read_new_node(given, &wish, &guest) : "path is NULL";
+    struct new_node node = {.verb = wish.invitation ? "join" : "init",
+                            .guest = wish.invitation ? &guest : NULL};
+    enum exit_code code = fault ? EXIT_USAGE : EXIT_OK;
+
+    if (fault)
+        complain("cannot make a node: %s", fault);
+    else if (!node.guest)
+        code = new_node_make_keys(&node, wish.name, wish.rights, wish.cluster);
+    if (code == EXIT_OK)
+        code = new_node_make(&node, path);
+    new_node_clear(&node);
+    gossip_wipe(&guest.line, sizeof(guest.line));
+    return code;
+}
+
+int gossip_directory_create(const char *path, const struct gossip_new_node *node,
+                            char *ret_explanation, size_t size)
+{
+    bool is_there = path && has_node(path);
+    char line[LINE_SIZE] = "";
+    int error;
+
+    complain_into(line, sizeof(line));
+    error = explain(is_there ? EXIT_OK : make_node(path, node), line, ret_explanation, size);
+    return error < 0 ? error : !is_there;
+}
+
+/* ---- Running one. ---- */
+
+/* NULL without memory. */
+static char **copy_words(char *const words[])
+{
+    size_t count = 0;
+    size_t size = 0;
+    char **copy;
+    char *next;
+
+    for (; words && words[count]; count++)
+        size += strlen(words[count]) + 1;
+    copy = calloc(1, (count + 1) * sizeof(*copy) + size);
+    if (!copy)
+        return NULL;
+    next = (char *)(copy + count + 1);
+    for (size_t i = 0; i < count; i++) {
+        copy[i] = next;
+        next = stpcpy(next, words[i]) + 1;
+    }
+    return copy;
+}
+
+int gossip_server_open(char *const options[], char *ret_explanation, size_t size,
+                       struct gossip_server **ret_server)
+{
+    struct gossip_server *server = calloc(1, sizeof(*server));
+    char **words = copy_words(options);
+    char line[LINE_SIZE] = "";
+    enum exit_code code = EXIT_MEMORY;
+
+    complain_into(line, sizeof(line));
+    if (!server || !words)
+        complain("no memory to start a node; free some and try again");
+    else if (!node_options_read_words(words, &server->options))
+        code = EXIT_USAGE;
+    else
+        code = server_start(server, &server->options);
+    if (code == EXIT_OK) {
+        server->words = words;
+        *ret_server = server;
+    } else {
+        free(words);
+        free(server);
+    }
+    return explain(code, line, ret_explanation, size);
+}
+
+struct gossip *gossip_server_node(const struct gossip_server *server)
+{
+    return server->gossip;
+}
+
+void gossip_server_close(struct gossip_server *server)
+{
+    if (!server)
+        return;
+    server_end(server);
+    free(server->words);
+    free(server);
+}
+
+/* ---- Requests. ---- */
+
+/* Decodes a part of a query in place. Returns its size. */
+static size_t unescape(char *text)
+{
+    size_t size = 0;
+
+    for (const char *at = text; *at; at++, size++) {
+        uint8_t byte = *at == '+' ? ' ' : (uint8_t)*at;
+        uint8_t escaped;
+
+        if (*at == '%' && at[1] && at[2] && hex_read(at + 1, 1, &escaped)) {
+            byte = escaped;
+            at += 2;
+        }
+        text[size] = (char)byte;
+    }
+    text[size] = '\0';
+    return size;
+}
+
+/* Cuts text into the parts of request. */
+static bool read_request(char *text, struct api_argument *arguments, struct api_request *request)
+{
+    request->method = strsep(&text, " ");
+    request->path = strsep(&text, "?");
+    request->arguments = arguments;
+    while (text && request->argument_count < ARGUMENTS_MAX) {
+        char *value = strsep(&text, "&");
+        char *name = strsep(&value, "=");
+
+        if (unescape(name) > 0)
+            arguments[request->argument_count++] =
+                (struct api_argument){name, value, value ? unescape(value) : 0};
+    }
+    return request->path && !text;
+}
+
+static void answer(struct gossip_server *server, const struct route *route,
+                   struct api_request *request)
+{
+    struct file_path path = directory_path(&server->directory, DIRECTORY_CLUSTER);
+    char key[GOSSIP_IDENTITY_TEXT_MAX] = "";
+    struct gossip_cluster *cluster;
+    struct complaint complaint;
+    struct api_response late;
+
+    if (route->body && node_files_cluster(path.text, false, &complaint, &cluster) >= 0) {
+        gossip_cluster_to_text(cluster, key);
+        gossip_cluster_destroy(cluster);
+    }
+    request->body = key;
+    request->size = strlen(key);
+    api_handle(server->api, request, &server->answer);
+    gossip_wipe(key, sizeof(key));
+    /* A revocation is made by now, and would only wait for members to confirm it. */
+    if (server->answer.wait && api_wait_look(server->api, server->answer.wait, true, &late)) {
+        api_response_clear(&server->answer);
+        server->answer = late;
+    }
+}
+
+int gossip_server_ask(struct gossip_server *server, const char *request, bool as_json,
+                      const char **ret_answer)
+{
+    struct api_argument arguments[ARGUMENTS_MAX];
+    struct api_request parts = {.plain = !as_json};
+    char *text = request ? strdup(request) : NULL;
+    const struct route *route;
+    int result = GOSSIP_ERR_INVALID;
+
+    if (!text)
+        return request ? GOSSIP_ERR_NOMEM : result;
+    api_response_clear(&server->answer);
+    if (read_request(text, arguments, &parts)) {
+        route = route_find(&parts, false, &server->answer);
+        if (route && !route->is_slow)
+            answer(server, route, &parts);
+        if (!route || !route->is_slow)
+            result = server->answer.status;
+    }
+    free(text);
+    if (result >= 0)
+        *ret_answer = server->answer.body.size > 0 ? server->answer.body.data : "";
+    return result;
+}

@@ -1,0 +1,734 @@
+#include "cmd/server/server.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cmd/answers/names.h"
+#include "cmd/answers/plain.h"
+#include "cmd/args/amount.h"
+#include "cmd/args/fault_lines.h"
+#include "cmd/base/loopback.h"
+#include "cmd/base/now.h"
+#include "cmd/base/text_file.h"
+#include "cmd/client/client.h"
+#include "cmd/client/files.h"
+#include "cmd/server/api/listener.h"
+#include "gossip/library/service.h"
+#include "transport/address.h"
+#include "transport/faults.h"
+
+enum {
+    /* At the end, clients have so long to read their last answers. */
+    DRAIN_MS = 1000,
+    EXPLANATION_SIZE = 1024,
+    /* Other verbs use the store of a stopped node for a moment. Try again so often. */
+    LOCKED_TRIES = 200,
+    LOCKED_WAIT_MS = 5,
+    FAULTS_FILE_MAX = 65536,
+    /* At boot an interface may get its address, and a resolver its network, after we start. */
+    ADDRESS_WAIT_MS = 10000,
+    ADDRESS_TRY_MS = 200,
+};
+
+/* ---- Opening. ---- */
+
+static uint64_t now_us(void *context)
+{
+    struct timespec now;
+
+    (void)context;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+}
+
+/* Wraps the store, so that its calls are counted and timed for /metrics. */
+static enum exit_code count_calls(struct gossip_server *server)
+{
+    if (gossip_metrics_open(server->store, now_us, NULL, &server->store) == GOSSIP_OK)
+        return EXIT_OK;
+    complain("no memory to open the store; free some and try again");
+    return EXIT_MEMORY;
+}
+
+/* Opens the store. If another node uses it, fails at once. If only a verb uses it,
+ * tries again for a moment. */
+static enum exit_code open_store(struct gossip_server *server)
+{
+    char explanation[EXPLANATION_SIZE];
+    struct client client;
+    enum exit_code code = EXIT_LOCKED;
+
+    for (int i = 0; i < LOCKED_TRIES; i++) {
+        if (i > 0)
+            nanosleep(&(struct timespec){.tv_nsec = LOCKED_WAIT_MS * 1000000L}, NULL);
+        code = directory_try_store(&server->directory, explanation, sizeof(explanation),
+                                   &server->store);
+        if (code != EXIT_LOCKED)
+            return code == EXIT_OK ? count_calls(server) : code;
+        if (client_connect(&server->directory, &client) == EXIT_OK) {
+            client_close(&client);
+            break;
+        }
+    }
+    complain("%s", explanation);
+    return code;
+}
+
+enum family { FAMILY_IPV4 = 1, FAMILY_IPV6 = 2, FAMILY_BOTH = 3 };
+
+static enum family family_of(const struct gossip_address *address)
+{
+    static const uint8_t any[16];
+
+    if (memcmp(address->ip, any, sizeof(any)) == 0)
+        return FAMILY_BOTH; /* It listens on all addresses. */
+    return address_is_ipv4(address) ? FAMILY_IPV4 : FAMILY_IPV6;
+}
+
+/* A socket for IPv6 alone cannot reach IPv4 addresses, and the reverse. So refuse such options at
+ * once. A name is allowed, since it may get an address of the other kind. */
+static enum exit_code check_families(const struct gossip_server *server,
+                                     const struct node_options *options)
+{
+    size_t count;
+    const struct gossip_address *joins = joins_addresses(server->joins, &count);
+    struct gossip_address bound;
+    unsigned reachable = 0;
+
+    server->transport->ops->address(server->transport, &bound);
+    for (size_t i = 0; i < count; i++)
+        reachable |= family_of(&bound) & family_of(&joins[i]);
+    if (count == 0 || reachable != 0 || joins_have_names(server->joins))
+        return EXIT_OK;
+    complain("--listen %s and --join %s: one is IPv4 and the other IPv6; listen on :PORT for both, "
+             "or join an address of the same kind",
+             options->listen, options->joins[0]);
+    return EXIT_CONFIGURATION;
+}
+
+/* Sets the faults in the file before the first datagram. */
+static enum exit_code read_faults(struct gossip_server *server, const char *path)
+{
+    static const char hint[] = "name a file of faults, as POST /v1/faults takes them";
+    struct fault *faults = calloc(FAULTS_MAX, sizeof(*faults));
+    struct text lines = {0};
+    struct text explanation = {0};
+    enum exit_code code;
+
+    if (faults) {
+        code = text_file_read(path, FAULTS_FILE_MAX - 1, hint, &lines);
+    } else {
+        complain("no memory for the faults in %s; free some and try again", path);
+        code = EXIT_MEMORY;
+    }
+    if (code == EXIT_OK && lines.size >= FAULTS_FILE_MAX) {
+        complain("%s has more than %d bytes; %s", path, FAULTS_FILE_MAX, hint);
+        code = EXIT_DAMAGED;
+    } else if (code == EXIT_OK && !fault_lines_read(lines.data, lines.size, faults,
+                                                    &server->fault_count, &explanation)) {
+        complain("%s, %s", path, explanation.failed ? hint : explanation.data);
+        code = EXIT_DAMAGED;
+    }
+    if (code == EXIT_OK)
+        faults_set(server->transport, faults, server->fault_count);
+    text_clear(&explanation);
+    text_clear(&lines);
+    free(faults);
+    return code;
+}
+
+static enum exit_code open_faults(struct gossip_server *server, const struct node_options *options)
+{
+    int error;
+
+    if (!options->allow_faults)
+        return EXIT_OK;
+    error = faults_open(server->transport, gossip_system_time(), &server->transport);
+    if (error < 0) {
+        complain("cannot put faults around the transport: %s; close something and try again",
+                 gossip_strerror(error));
+        return exit_for(error);
+    }
+    server->allows_faults = true;
+    return options->faults ? read_faults(server, options->faults) : EXIT_OK;
+}
+
+/* Another node may have been given the same directory, and this one's socket is not made yet. */
+static enum exit_code check_shared(const struct gossip_server *server, const struct door *door)
+{
+    struct stat status;
+    struct stat other;
+    struct client client;
+
+    if (fstat(door->directory.descriptor, &status) < 0)
+        return complain_of_system("cannot look at", door->directory.path, "check the disk");
+    for (const struct door *before = server->doors; before < door; before++) {
+        if (before->directory.path && fstat(before->directory.descriptor, &other) == 0 &&
+            other.st_dev == status.st_dev && other.st_ino == status.st_ino) {
+            complain("--dir, --readers and --writers need a directory each, and %s is named twice",
+                     door->directory.path);
+            return EXIT_CONFIGURATION;
+        }
+    }
+    if (client_connect(&door->directory, &client) != EXIT_OK)
+        return EXIT_OK;
+    client_close(&client);
+    complain("another node serves %s/%s; give each node a directory of its own",
+             door->directory.path, DIRECTORY_SOCKET);
+    return EXIT_LOCKED;
+}
+
+static enum exit_code open_shared(struct gossip_server *server, const struct node_options *options)
+{
+    enum exit_code code = EXIT_OK;
+
+    server->doors[API_OPERATOR].directory = server->directory;
+    for (size_t i = API_WRITER; i < API_ASKERS && code == EXIT_OK; i++) {
+        const char *path = options->shared[i == API_WRITER];
+        int descriptor = path ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+
+        if (!path)
+            continue;
+        if (descriptor < 0)
+            return complain_of_system("cannot open", path,
+                                      "make it with `install -d -m 2750 -o USER -g GROUP`");
+        server->doors[i].directory = (struct directory){.path = path, .descriptor = descriptor};
+        code = check_shared(server, &server->doors[i]);
+        if (code == EXIT_OK)
+            code = listener_open(&server->doors[i].directory, true, &server->doors[i].listener);
+    }
+    return code;
+}
+
+static enum exit_code open_tcp(struct gossip_server *server, const struct node_options *options)
+{
+    enum exit_code code = EXIT_OK;
+
+    if (options->has_http)
+        code = loopback_listen("--http", &options->http, &server->probes.listener,
+                               &server->probes.address);
+    if (code == EXIT_OK && options->has_page)
+        code = loopback_listen("--page", &options->page, &server->page.listener,
+                               &server->page.address);
+    return code;
+}
+
+static enum exit_code open_gossip(struct gossip_server *server, const struct node_options *options)
+{
+    size_t join_count;
+    const struct gossip_address *joins = joins_addresses(server->joins, &join_count);
+    struct gossip_options complete = {
+        .size = sizeof(complete),
+        .store = server->store,
+        .transport = server->transport,
+        .time = gossip_system_time(),
+        .identity = server->identity,
+        .joins = joins,
+        .join_count = join_count,
+        .joins_awaited = joins_awaited(server->joins),
+        .period_ms = options->period_ms,
+        .payload_max = options->payload_max,
+        .fanout = options->fanout,
+        .alone_after_ms = options->alone_after_ms,
+        .absent_ms = options->absent_ms,
+        .store_max = options->store_max,
+        .rate_max = options->rate_max,
+        .advertised = options->advertise ? &server->advertised : NULL,
+        .flags = GOSSIP_ASK_VERSIONS | (options->is_restorable ? GOSSIP_RESTORABLE : 0),
+        .retention = amount_has_rule(&options->keep) ? &options->keep : NULL,
+        .choice = options->choice};
+    int error = gossip_saver_open(server->directory.path, &server->saver);
+
+    complete.saver = server->saver;
+    memcpy(complete.budgets, options->budgets, sizeof(complete.budgets));
+    gossip_system_boot(complete.machine_boot);
+    if (error >= 0)
+        error = gossip_create(&complete, &server->gossip);
+    if (error >= 0)
+        inviter_lend_key(server->inviter, server->gossip);
+    return error < 0 ? files_complain_of_start(&server->directory, server->store, error) : EXIT_OK;
+}
+
+static enum exit_code open_api(struct gossip_server *server, const struct node_options *options)
+{
+    enum exit_code code =
+        listener_open(&server->directory, false, &server->doors[API_OPERATOR].listener);
+    int error;
+
+    if (code != EXIT_OK)
+        return code;
+    error = notices_copy_from_now(server->gossip);
+    if (error == GOSSIP_OK)
+        error = log_open(options->log_fd, options->log_format, gossip_system_time(), &server->log);
+    if (error == GOSSIP_OK)
+        error = api_create(
+            &(struct api_options){.gossip = server->gossip,
+                                  .identity = server->identity,
+                                  .transport = server->transport,
+                                  .store = server->store,
+                                  .counted = server->store,
+                                  .directory = &server->directory,
+                                  .payload_max = options->payload_max,
+                                  .joins = joins_list(server->joins),
+                                  .inviter = server->inviter,
+                                  .advertise = options->advertise,
+                                  .keep = options->keep,
+                                  .unheard_ms = options->unheard_ms,
+                                  .period_ms = options->period_ms,
+                                  .faults = server->allows_faults ? server->transport : NULL},
+            &server->api);
+    for (enum api_asker i = 0; i < API_ASKERS && error == GOSSIP_OK; i++)
+        if (server->doors[i].listener >= 0)
+            error = http_open(server->doors[i].listener, i, server->api, server->log,
+                              &server->doors[i].http);
+    if (error == GOSSIP_OK && server->directory.owner.is_known)
+        http_admit(server->doors[API_OPERATOR].http, server->directory.owner.user);
+    if (error == GOSSIP_OK && options->has_http)
+        error = (options->is_http_open ? http_tcp_open_to_all : http_tcp_open)(
+            server->probes.listener, server->api, &server->probes.server);
+    if (error == GOSSIP_OK && options->has_page)
+        error = http_tcp_open_page(server->page.listener, server->api, options->page_hosts,
+                                   &server->page.server);
+    if (error < 0)
+        complain("cannot serve requests on %s/%s: %s; close something and try again",
+                 server->directory.path, DIRECTORY_SOCKET, gossip_strerror(error));
+    return exit_for(error);
+}
+
+/* Without --join, a node that was invited first joins its inviter. */
+static enum exit_code open_joins(struct gossip_server *server, struct node_options *options)
+{
+    enum exit_code code = EXIT_OK;
+
+    if (options->join_count == 0)
+        code = files_find_inviter(&server->directory, server->store, &server->inviter_address);
+    if (server->inviter_address.size > 0)
+        options->joins[options->join_count++] = server->inviter_address.data;
+    if (code == EXIT_OK)
+        code = joins_open(options->joins, options->join_count, &server->joins);
+    if (code == EXIT_OK && faccessat(server->directory.descriptor, DIRECTORY_CLUSTER, F_OK, 0) == 0)
+        joins_note_founder(server->joins);
+    return code;
+}
+
+static int try_addresses(struct gossip_server *server, const struct node_options *options,
+                         char explanation[EXPLANATION_SIZE])
+{
+    int error = GOSSIP_OK;
+
+    if (options->advertise)
+        error = gossip_udp_resolve(options->advertise, &server->advertised, 1, explanation,
+                                   EXPLANATION_SIZE);
+    return error < 0 ? error
+                     : gossip_udp_open(options->listen, explanation, EXPLANATION_SIZE,
+                                       &server->transport);
+}
+
+/* Ends with a code after which a service is started again, if an address does not come. */
+static enum exit_code open_transport(struct gossip_server *server,
+                                     const struct node_options *options)
+{
+    char explanation[EXPLANATION_SIZE];
+    uint64_t end_ms = now_ms() + ADDRESS_WAIT_MS;
+    int error = try_addresses(server, options, explanation);
+
+    if (error < 0)
+        complain("%s", explanation);
+    if (error != GOSSIP_ERR_NOT_FOUND)
+        return exit_for(error);
+    complain("the address may come late, as that of a VPN; this waits up to %d s",
+             ADDRESS_WAIT_MS / 1000);
+    while (error == GOSSIP_ERR_NOT_FOUND && now_ms() < end_ms) {
+        nanosleep(&(struct timespec){.tv_nsec = ADDRESS_TRY_MS * 1000000L}, NULL);
+        error = try_addresses(server, options, explanation);
+    }
+    if (error < 0)
+        complain("%s", explanation);
+    return error == GOSSIP_ERR_NOT_FOUND ? EXIT_LOCKED : exit_for(error);
+}
+
+static enum exit_code open_node(struct gossip_server *server, struct node_options *options)
+{
+    enum exit_code code = directory_identity(&server->directory, &server->identity);
+
+    if (code == EXIT_OK)
+        code = open_store(server);
+    if (code == EXIT_OK)
+        directory_tell_of_renewals(&server->directory, server->identity);
+    if (code == EXIT_OK)
+        code = open_joins(server, options);
+    if (code == EXIT_OK)
+        code = open_transport(server, options);
+    if (code == EXIT_OK)
+        code = check_families(server, options);
+    if (code == EXIT_OK)
+        code = inviter_open(&server->directory, server->identity, &server->transport,
+                            &server->inviter);
+    if (code == EXIT_OK)
+        code = open_faults(server, options);
+    if (code == EXIT_OK)
+        code = open_shared(server, options);
+    if (code == EXIT_OK && server->before_start)
+        code = server->before_start(server);
+    if (code == EXIT_OK)
+        code = open_tcp(server, options);
+    /* This counts a start of the node, so do it after all other checks. */
+    if (code == EXIT_OK)
+        code = open_gossip(server, options);
+    if (code == EXIT_OK)
+        code = open_api(server, options);
+    return code;
+}
+
+static void close_port(struct port *port)
+{
+    http_tcp_close(port->server);
+    if (port->listener >= 0)
+        close(port->listener);
+}
+
+/* Closes the store last. Whoever can open it then finds the socket and the port free too. */
+static void close_node(struct gossip_server *server)
+{
+    close_port(&server->page);
+    close_port(&server->probes);
+    for (size_t i = 0; i < API_ASKERS; i++)
+        http_close(server->doors[i].http);
+    api_destroy(server->api);
+    log_close(server->log);
+    for (size_t i = 0; i < API_ASKERS; i++) {
+        struct door *door = &server->doors[i];
+
+        if (door->listener >= 0)
+            listener_close(&door->directory, door->listener);
+        if (i != API_OPERATOR && door->directory.path)
+            directory_close(&door->directory);
+    }
+    gossip_destroy(server->gossip);
+    gossip_saver_close(server->saver);
+    if (server->epoll >= 0)
+        close(server->epoll);
+    if (server->transport)
+        server->transport->ops->close(server->transport);
+    if (server->store)
+        server->store->ops->close(server->store);
+    troubles_clear(&server->troubles);
+    joins_close(server->joins);
+    text_clear(&server->inviter_address);
+    gossip_identity_destroy(server->identity);
+    api_response_clear(&server->answer);
+    directory_close(&server->directory);
+}
+
+/* ---- Running. ---- */
+
+/* As a URL, which terminals let people click. */
+static void log_page(struct gossip_server *server)
+{
+    char address[GOSSIP_ADDRESS_TEXT_MAX];
+    char url[GOSSIP_ADDRESS_TEXT_MAX + sizeof("http:///")];
+
+    gossip_address_to_text(&server->page.address, address);
+    snprintf(url, sizeof(url), "http://%s/", address);
+    log_add(server->log, FIELD_PAGE, url);
+}
+
+static void log_ready(struct gossip_server *server)
+{
+    struct gossip_address address;
+    struct gossip_stats stats;
+    struct names *names;
+    struct text clock = {0};
+
+    server->transport->ops->address(server->transport, &address);
+    gossip_stats(server->gossip, &stats);
+    log_begin(server->log, MESSAGE_READY);
+    log_add(server->log, FIELD_NODE, gossip_identity_name(server->identity));
+    log_add_address(server->log, FIELD_ADDRESS, &address);
+    log_add_number(server->log, FIELD_BOOT, stats.boot);
+    if (names_of(server->gossip, &names) == GOSSIP_OK) {
+        plain_clock(names, gossip_clock(server->gossip), &clock);
+        if (!clock.failed)
+            log_add(server->log, FIELD_CLOCK, clock.data);
+        text_clear(&clock);
+        names_destroy(names);
+    }
+    if (server->probes.server)
+        log_add_address(server->log, FIELD_HTTP, &server->probes.address);
+    if (server->page.server)
+        log_page(server);
+    log_add(server->log, FIELD_DIR, server->directory.path);
+    log_add_number(server->log, FIELD_PID, (uint64_t)getpid());
+    log_add(server->log, FIELD_VERSION, gossip_version());
+    log_end(server->log);
+}
+
+/* Warns about --allow-faults, so that nobody has to wonder why the node loses datagrams. */
+static void log_faults(struct gossip_server *server)
+{
+    if (!server->allows_faults)
+        return;
+    log_begin(server->log, MESSAGE_FAULTS_ALLOWED);
+    log_add(server->log, FIELD_NEXT,
+            "for experiments only: whoever can use the socket can make this node lose, delay and "
+            "duplicate datagrams; start any other node without --allow-faults");
+    log_add_number(server->log, FIELD_COUNT, server->fault_count);
+    log_end(server->log);
+}
+
+static void log_notices(struct gossip_server *server)
+{
+    struct gossip_notice notice;
+    struct names *names;
+
+    while (notices_pop(server->gossip->logged, &notice) == 1) {
+        bool named = notice.dot.seq != 0 && names_of(server->gossip, &names) == GOSSIP_OK;
+        const char *name = "?";
+
+        /* After a fatal error the names cannot be read, but we know the node's own name. */
+        if (named && notice.dot.author < names_count(names))
+            name = names_get(names, notice.dot.author);
+        else if (notice.dot.author == gossip_self(server->gossip))
+            name = gossip_identity_name(server->identity);
+        log_notice(server->log, &notice, name, notices_text(server->gossip->logged));
+        if (named)
+            names_destroy(names);
+    }
+    log_settle(server->log);
+}
+
+static void log_failure(struct gossip_server *server, int error, const char *next)
+{
+    log_begin(server->log, MESSAGE_FAILED);
+    log_add(server->log, FIELD_REASON, gossip_strerror(error));
+    /* CLONED is no failure of the store, so its last message would mislead. */
+    if (error != GOSSIP_ERR_CLONED)
+        log_add(server->log, FIELD_STORE, server->store->ops->explain(server->store));
+    log_add(server->log, FIELD_NEXT, next);
+    log_end(server->log);
+}
+
+/* Runs the gossip: it commits and sends. Then answers the requests that waited for this. */
+static int run_gossip(struct gossip_server *server)
+{
+    struct gossip_result result;
+    int error = gossip_run(server->gossip);
+
+    if (error == GOSSIP_OK)
+        inviter_run(server->inviter, server->gossip, server->log);
+    while (error == GOSSIP_OK && publication_pop_result(server->gossip, ASKER_SERVER, &result) == 1)
+        for (size_t i = 0; i < API_ASKERS; i++)
+            if (server->doors[i].http)
+                http_finish(server->doors[i].http, &result);
+    if (error == GOSSIP_OK)
+        api_note_turn(server->api);
+    for (size_t i = 0; i < API_ASKERS && error == GOSSIP_OK; i++)
+        if (server->doors[i].http)
+            http_wake(server->doors[i].http);
+    log_notices(server);
+    if (error == GOSSIP_OK)
+        troubles_run(&server->troubles,
+                     (struct view){.gossip = server->gossip,
+                                   .identity = server->identity,
+                                   .transport = server->transport},
+                     server->log);
+    return error;
+}
+
+static int earlier(int a_ms, int b_ms)
+{
+    if (a_ms < 0 || b_ms < 0)
+        return a_ms < 0 ? b_ms : a_ms;
+    return a_ms < b_ms ? a_ms : b_ms;
+}
+
+static int http_timeouts_ms(struct gossip_server *server)
+{
+    int timeout_ms = http_tcp_timeout_ms(server->probes.server);
+
+    for (size_t i = 0; i < API_ASKERS; i++)
+        if (server->doors[i].http)
+            timeout_ms = earlier(timeout_ms, http_timeout_ms(server->doors[i].http));
+    return timeout_ms;
+}
+
+static int run_http(struct gossip_server *server)
+{
+    int error = GOSSIP_OK;
+
+    server->gossip->asker = ASKER_SERVER;
+    for (size_t i = 0; i < API_ASKERS && error == GOSSIP_OK; i++)
+        if (server->doors[i].http)
+            error = http_run(server->doors[i].http);
+    server->gossip->asker = ASKER_PROGRAM;
+    return error == GOSSIP_OK ? http_tcp_run(server->probes.server) : error;
+}
+
+/* Those of clients come first. */
+enum { WAIT_PROBES = API_ASKERS, WAIT_PAGE, WAIT_GOSSIP, WAIT_JOINS, WAIT_OWN, WAITS };
+
+static void list_waits(struct gossip_server *server, struct pollfd ret_waits[WAITS])
+{
+    for (size_t i = 0; i < WAITS; i++)
+        ret_waits[i] = (struct pollfd){.fd = i < API_ASKERS && server->doors[i].http
+                                                 ? http_poll_fd(server->doors[i].http)
+                                                 : -1,
+                                       .events = POLLIN};
+    ret_waits[WAIT_PROBES].fd = http_tcp_poll_fd(server->probes.server);
+    ret_waits[WAIT_PAGE].fd = http_tcp_poll_fd(server->page.server);
+    ret_waits[WAIT_GOSSIP].fd = gossip_poll_fd(server->gossip);
+    ret_waits[WAIT_JOINS].fd = joins_poll_fd(server->joins);
+    ret_waits[WAIT_OWN].fd = server->own;
+}
+
+int gossip_server_poll_fd(struct gossip_server *server)
+{
+    struct pollfd waits[WAITS];
+
+    if (server->epoll >= 0)
+        return server->epoll;
+    list_waits(server, waits);
+    server->epoll = epoll_create1(EPOLL_CLOEXEC);
+    for (size_t i = 0; i < WAITS && server->epoll >= 0; i++) {
+        if (waits[i].fd >= 0 && epoll_ctl(server->epoll, EPOLL_CTL_ADD, waits[i].fd,
+                                          &(struct epoll_event){.events = EPOLLIN}) < 0) {
+            close(server->epoll);
+            server->epoll = -1;
+        }
+    }
+    return server->epoll < 0 ? GOSSIP_ERR_NOMEM : server->epoll;
+}
+
+int gossip_server_timeout_ms(struct gossip_server *server)
+{
+    int timeout_ms = earlier(gossip_timeout_ms(server->gossip), http_timeouts_ms(server));
+
+    timeout_ms = earlier(timeout_ms, http_tcp_timeout_ms(server->page.server));
+    timeout_ms = earlier(timeout_ms, joins_timeout_ms(server->joins));
+    timeout_ms = earlier(timeout_ms, api_prune_timeout_ms(server->api));
+    timeout_ms = earlier(timeout_ms, inviter_timeout_ms(server->inviter));
+    timeout_ms = earlier(timeout_ms, troubles_timeout_ms(&server->troubles));
+    return api_backs_up(server->api) ? 0 : timeout_ms;
+}
+
+/* Handles requests first, so that all their events share one commit. The next turn starts at once
+ * and sends their answers. */
+static int run_turn(struct gossip_server *server, int wait_ms)
+{
+    bool is_page_due = http_tcp_timeout_ms(server->page.server) == 0;
+    struct pollfd waits[WAITS];
+    int error;
+
+    list_waits(server, waits);
+    if (poll(waits, WAITS, earlier(gossip_server_timeout_ms(server), wait_ms)) < 0 &&
+        errno != EINTR && errno != ENOMEM)
+        return GOSSIP_ERR_IO;
+    server->is_own_ready = waits[WAIT_OWN].revents != 0;
+    error = run_http(server);
+    if (error == GOSSIP_OK) {
+        api_prune(server->api);
+        error = run_gossip(server);
+    }
+    if (error == GOSSIP_OK)
+        error = joins_run(server->joins, waits[WAIT_JOINS].revents != 0, server->gossip,
+                          server->transport, server->log);
+    if (error == GOSSIP_OK && (waits[WAIT_PAGE].revents != 0 || is_page_due))
+        error = http_tcp_run(server->page.server);
+    if (error == GOSSIP_OK && api_backs_up(server->api))
+        api_back_up(server->api);
+    return error;
+}
+
+int gossip_server_run(struct gossip_server *server, int wait_ms)
+{
+    if (server->error == GOSSIP_OK)
+        server->error = run_turn(server, wait_ms);
+    if (server->error < 0)
+        api_fail(server->api, server->error);
+    return server->error < 0 ? server->error : !api_stop_asked(server->api);
+}
+
+static bool is_idle(struct gossip_server *server)
+{
+    for (size_t i = 0; i < API_ASKERS; i++)
+        if (server->doors[i].http && !http_idle(server->doors[i].http))
+            return false;
+    return http_tcp_idle(server->probes.server);
+}
+
+/* Gives clients a moment to read their answers. */
+static void drain(struct gossip_server *server)
+{
+    uint64_t end_ms = now_ms() + DRAIN_MS;
+    struct pollfd waits[WAITS];
+
+    for (size_t i = 0; i < API_ASKERS; i++)
+        if (server->doors[i].http)
+            http_give_up(server->doors[i].http);
+    list_waits(server, waits);
+    while (run_http(server) == GOSSIP_OK && !is_idle(server)) {
+        uint64_t now = now_ms();
+
+        if (now >= end_ms)
+            return;
+        poll(waits, WAIT_PROBES + 1, earlier((int)(end_ms - now), http_timeouts_ms(server)));
+    }
+}
+
+enum exit_code server_end(struct gossip_server *server)
+{
+    int error = server->error;
+
+    /* Commit and answer what was accepted before the end. */
+    if (error == GOSSIP_OK) {
+        api_refuse_publications(server->api);
+        error = run_gossip(server);
+    }
+    if (error < 0)
+        api_fail(server->api, error);
+    if (error == GOSSIP_ERR_DAMAGED)
+        log_failure(server, error, "run gossip verify");
+    else if (error == GOSSIP_ERR_CLONED)
+        log_failure(
+            server, error,
+            "nothing if this is a copy that was started by accident; if you want this one, end the "
+            "other first, or make this one a node of its own with gossip recover --new-key");
+    else if (error < 0)
+        log_failure(server, error, "look at the disk and the memory, and start the node again");
+    drain(server);
+    log_begin(server->log, MESSAGE_STOPPED);
+    log_add_number(server->log, FIELD_CODE, (uint64_t)exit_for(error));
+    log_end(server->log);
+    close_node(server);
+    return exit_for(error);
+}
+
+enum exit_code server_start(struct gossip_server *server, struct node_options *options)
+{
+    enum exit_code code = directory_open(options->directory, EXIT_NO_NODE, &server->directory);
+
+    if (code != EXIT_OK)
+        return code;
+    server->directory.files = &server->files;
+    server->own = server->epoll = server->probes.listener = server->page.listener = -1;
+    for (size_t i = 0; i < API_ASKERS; i++)
+        server->doors[i].listener = -1;
+    code = open_node(server, options);
+    if (code != EXIT_OK) {
+        close_node(server);
+        return code;
+    }
+    log_ready(server);
+    log_faults(server);
+    api_note_turn(server->api);
+    return EXIT_OK;
+}

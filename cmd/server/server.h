@@ -1,0 +1,73 @@
+/*
+ * A whole node: what `gossip node` and libgossip-server both are. See gossip/server.h.
+ */
+#ifndef CMD_SERVER_H
+#define CMD_SERVER_H
+
+#include "cmd/client/directory.h"
+#include "cmd/server/api/http.h"
+#include "cmd/server/api/http_tcp.h"
+#include "cmd/server/node/inviter.h"
+#include "cmd/server/node/joins.h"
+#include "cmd/server/node/options.h"
+#include "cmd/server/node/troubles.h"
+#include "gossip/server.h"
+
+/* A TCP port, of --http or --page. */
+struct port {
+    int listener; /* -1: the option is not given. */
+    struct gossip_address address;
+    struct http_tcp *server;
+};
+
+/* A socket of the API. */
+struct door {
+    struct directory directory; /* Without a path: there is none. */
+    int listener;
+    struct http *http;
+};
+
+/* A running node. The fields are in the order in which they are opened. */
+struct gossip_server {
+    struct directory directory;
+    struct file_system_owned files;
+    struct gossip_identity *identity;
+    struct gossip_store *store; /* Counts and times the calls of the real store. */
+    struct text inviter_address;
+    struct joins *joins;
+    struct gossip_transport *transport;
+    struct gossip_address advertised;
+    struct inviter *inviter; /* Belongs to transport. */
+    bool allows_faults;      /* transport is then one of faults_open(). */
+    size_t fault_count;
+    struct gossip_saver *saver;
+    struct gossip *gossip;
+    struct log *log;
+    struct api *api;
+    struct door doors[API_ASKERS];
+    struct port probes;
+    struct port page;
+    struct troubles troubles;
+    int error; /* That has stopped it. */
+
+    /* For the command. The first is called right before the start is counted, and may set own: one
+     * more descriptor that ends a wait. */
+    enum exit_code (*before_start)(struct gossip_server *server);
+    int own;
+    bool is_own_ready;
+
+    /* For programs. */
+    char **words; /* The options, in one block. */
+    struct node_options options;
+    int epoll;
+    struct api_response answer;
+};
+
+/* Starts a server that is all zero. The texts of options are lent until the end. Complains if that
+ * fails; EXIT_NO_NODE: there is no directory. */
+enum exit_code server_start(struct gossip_server *server, struct node_options *options);
+
+/* Commits and answers what was accepted, and closes all. Returns the code for the process. */
+enum exit_code server_end(struct gossip_server *server);
+
+#endif

@@ -1,0 +1,164 @@
+#include "cmd/args/command.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cmd/base/output.h"
+#include "cmd/client/cursor_file.h"
+#include "cmd/verbs/keyed.h"
+
+struct viewing {
+    const char *file;
+    bool json;
+    struct text lines;
+    struct output output;
+    enum exit_code code;
+};
+
+static bool begins(const char *line, const char *start)
+{
+    return strncmp(line, start, strlen(start)) == 0;
+}
+
+/* The cursor goes before the reader hears of a reset, and is saved after it has all lines. */
+static void print_lines(struct viewing *viewing, char *lines, char *end)
+{
+    const char *current = viewing->json ? "{\"current\":\"" : "current\t";
+    char *cursor = NULL;
+
+    for (char *line = lines; viewing->file && line < end; line = strchr(line, '\n') + 1) {
+        if (begins(line, current))
+            cursor = line + strlen(current);
+        if (!begins(line, viewing->json ? "{\"reset\"" : "reset\n"))
+            continue;
+        cursor = NULL;
+        if (unlink(viewing->file) < 0 && errno != ENOENT)
+            viewing->code =
+                complain_of_system("cannot remove", viewing->file, "check who may write there");
+    }
+    if (viewing->code == EXIT_OK)
+        viewing->code = output_write(&viewing->output, lines, (size_t)(end - lines));
+    if (viewing->code == EXIT_OK && cursor && !viewing->output.closed) {
+        cursor[strcspn(cursor, "\"\n")] = '\0';
+        viewing->code = cursor_file_write(viewing->file, cursor);
+    }
+}
+
+static bool take_block(void *taker, const char *data, size_t size)
+{
+    struct viewing *viewing = taker;
+    struct text *lines = &viewing->lines;
+    const char *newline = memrchr(data, '\n', size);
+    size_t whole = newline ? lines->size + (size_t)(newline + 1 - data) : 0;
+
+    text_add_bytes(lines, data, size);
+    if (lines->failed) {
+        complain("no memory for a value; free some and try again");
+        viewing->code = EXIT_MEMORY;
+    } else if (whole > 0) {
+        print_lines(viewing, lines->data, lines->data + whole);
+        lines->size -= whole;
+        memmove(lines->data, lines->data + whole, lines->size);
+    }
+    return viewing->code == EXIT_OK && !viewing->output.closed;
+}
+
+static enum exit_code show(struct viewing *viewing, struct ask *question, const char *directory)
+{
+    struct text cursor = {0};
+    int lock = -1;
+    enum exit_code code =
+        viewing->file ? cursor_file_lock(viewing->file, ".lock", false, &lock) : EXIT_OK;
+
+    if (code == EXIT_OK && viewing->file)
+        code = cursor_file_read(viewing->file, &cursor);
+    ask_add(question, "after", cursor.size > 0 ? cursor.data : NULL);
+    if (code == EXIT_OK)
+        code = ask(question, directory);
+    if (code == EXIT_OK)
+        code = viewing->code;
+    if (code == EXIT_OK && !question->files && !viewing->output.closed) {
+        complain("the node on %s has ended; with --cursor, the same command goes on from here when "
+                 "it runs again",
+                 directory);
+        code = EXIT_NO_NODE;
+    }
+    if (lock >= 0)
+        close(lock);
+    text_clear(&cursor);
+    text_clear(&viewing->lines);
+    return code;
+}
+
+static enum exit_code run(const struct command *command, int argc, char **argv)
+{
+    struct viewing viewing = {0};
+    struct ask question = {.method = "GET",
+                           .path = "/v1/view",
+                           .files = true,
+                           .retry_ms = ASK_RETRY_MS,
+                           .take = take_block,
+                           .taker = &viewing};
+    struct command_line line;
+    const char *prefix;
+    int option;
+
+    command_line_start(&line, command, argc, argv);
+    while (!line.ended && (option = command_line_next(&line)) != -1) {
+        if (option == 'F')
+            question.files = false;
+        else if (option == 'T')
+            keyed_read_timeout(&line, &question);
+        else if (*optarg && strcmp(optarg, "-") != 0)
+            viewing.file = optarg;
+        else
+            command_line_refuse(&line, "--cursor names no file");
+    }
+    prefix = optind < argc ? argv[optind] : "";
+    if (!command_line_check(&line, 0, 1) || !keyed_check_prefix(&line, prefix))
+        return line.code;
+    ask_add(&question, "prefix", prefix);
+    ask_add(&question, "once", question.files ? "1" : NULL);
+    viewing.json = line.json;
+    question.plain = !line.json;
+    return show(&viewing, &question, line.directory);
+}
+
+static const struct command_option options[] = {
+    {.name = "follow", .id = 'F', .text = "go on with each change; needs a running node"},
+    {.name = "cursor",
+     .id = 'C',
+     .value = "FILE",
+     .offers = OFFER_FILE,
+     .text = "keep the position in FILE, and the next time show only what has changed since"},
+    KEYED_TIMEOUT_OPTION("the node indexes its keys"),
+    {.name = NULL},
+};
+
+const struct command command_view = {
+    .name = "view",
+    .group = GROUP_VALUES,
+    .offers = OFFER_KEY,
+    .takes_text = true,
+    .summary = "print the values under a prefix, and follow their changes",
+    .usage = "[--dir D] [--follow] [--cursor FILE] [--timeout TIME] [--json]\n"
+             "                   [PREFIX]",
+    .text =
+        "Prints what keeps a copy of the values under PREFIX right, whatever changes them.\n"
+        "Works on a running and on a stopped node. The fields of a line have tabs between them:\n"
+        "\n"
+        "  reset                    empty your copy; all keys follow\n"
+        "  put KEY VALUE\n"
+        "  conflict KEY VALUE...    the newest first\n"
+        "  delete KEY\n"
+        "  current CURSOR           your copy is now what the node held at one moment\n",
+    .notes = "Backslashes and control characters are escaped. --json has the exact bytes.\n"
+             "With --follow, view exits with 3 if the node ends.\n",
+    .json = "one object a line: {\"reset\":true}, a key as `get --json` shows it, or "
+            "{\"current\":CURSOR}",
+    .options = options,
+    .examples = "  gossip view --dir n1 flag/\n"
+                "  gossip view --dir n1 --follow --json flag/\n",
+    .run = run,
+};

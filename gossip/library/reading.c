@@ -1,0 +1,376 @@
+#include "gossip/library/reading.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/hex.h"
+#include "gossip/state/outbox.h"
+
+/* ---- Notes. ---- */
+
+static void take_notes(const struct frame *frame, struct event_notes *ret_notes)
+{
+    if (!frame_copy_key(frame, ret_notes->key))
+        ret_notes->key[0] = '\0';
+    ret_notes->ttl_ms = frame_ttl_ms(frame);
+}
+
+/* The author's key is in it, so that no member can take the id of another's event. The value's key
+ * is not: a copy of a replaced put has none. */
+static void write_id(const struct gossip *gossip, const struct gossip_event_record *record,
+                     const struct frame *frame, struct event_notes *ret_notes)
+{
+    uint8_t hash[GOSSIP_HASH_SIZE];
+    const uint8_t *name = record->hash;
+    const uint8_t *payload = record->hash;
+    size_t name_size = GOSSIP_HASH_SIZE;
+    size_t size = 0;
+    uint8_t once_size = 0;
+
+    if (once_field_find(frame, &name, &name_size)) {
+        once_size = (uint8_t)name_size;
+        payload_find(frame, &payload, &size);
+    } else {
+        supersedes_find(frame, &name);
+    }
+    gossip->options.crypto->hash(
+        hash,
+        (struct gossip_piece[]){
+            {"gossip/id", sizeof("gossip/id")},
+            {gossip->node->authors.items[record->author]->stored.key, GOSSIP_KEY_SIZE},
+            {&once_size, 1},
+            {name, name_size},
+            {payload, size}},
+        5);
+    hex_write(hash, GOSSIP_ID_SIZE, ret_notes->id);
+}
+
+int event_notes_read(struct gossip *gossip, struct gossip_dot dot, struct event_notes *ret_notes)
+{
+    struct event_copy other = {0};
+    const struct event_copy *copy;
+    struct frame frame;
+    int error = event_frame_read(gossip, dot, &other, &copy, &frame);
+
+    if (error >= 0) {
+        take_notes(&frame, ret_notes);
+        write_id(gossip, &copy->record, &frame, ret_notes);
+    }
+    event_copy_clear(&other);
+    return error;
+}
+
+/* ---- Opening. ---- */
+
+int reader_create(struct gossip *gossip, struct gossip_reader **ret_reader)
+{
+    int error = node_keeps_events(gossip->node) ? check_readable(gossip) : GOSSIP_ERR_OBSERVER;
+    struct gossip_reader *reader = error < 0 ? NULL : malloc(sizeof(*reader));
+
+    if (reader == NULL)
+        return error < 0 ? error : GOSSIP_ERR_NOMEM;
+    *reader = (struct gossip_reader){.gossip = gossip, .next = gossip->readers};
+    gossip->readers = reader;
+    *ret_reader = reader;
+    return GOSSIP_OK;
+}
+
+void gossip_reader_close(struct gossip_reader *reader)
+{
+    if (reader == NULL)
+        return;
+    if (reader->gossip != NULL) {
+        struct gossip_reader **link = &reader->gossip->readers;
+
+        while (*link != reader)
+            link = &(*link)->next;
+        *link = reader->next;
+    }
+    progress_clear(&reader->progress);
+    token_clear(&reader->claimed);
+    event_copy_clear(&reader->copy);
+    gossip_vclock_clear(&reader->clock);
+    free(reader->cursor);
+    free(reader);
+}
+
+static void ignore_misfit(void *context, enum misfit misfit, struct gossip_dot dot)
+{
+    (void)context;
+    (void)misfit;
+    (void)dot;
+}
+
+int reader_resume(struct gossip_reader *reader, struct token *cursor, progress_report *report,
+                  void *context)
+{
+    reader->claimed = *cursor;
+    *cursor = (struct token){0};
+    return progress_resume(&reader->progress, reader->gossip, &reader->claimed, report, context);
+}
+
+int reader_find_start(struct gossip_reader *reader)
+{
+    struct progress start = {0};
+    int error = progress_reserve(&reader->progress, reader->gossip);
+
+    /* In a copy: the reader itself passes the floor only if it loses nothing, or accepts that. */
+    if (error >= 0)
+        error = progress_reserve(&start, reader->gossip);
+    if (error >= 0 && start.count > 0)
+        memcpy(start.passed, reader->progress.passed, start.count * sizeof(*start.passed));
+    if (error >= 0)
+        error = progress_find_start(&start, reader->gossip, ignore_misfit, NULL, &reader->after);
+    progress_clear(&start);
+    reader->floor = UINT64_MAX;
+    return error;
+}
+
+/* Makes room for the cursor, so that gossip_reader_cursor() cannot fail. */
+static int reserve(struct gossip_reader *reader)
+{
+    size_t count = gossip_author_count(reader->gossip);
+    char *room;
+
+    if (reader->cursor != NULL && count <= reader->cursor_authors)
+        return GOSSIP_OK;
+    room = realloc(reader->cursor, progress_cursor_room(count));
+    if (room == NULL)
+        return GOSSIP_ERR_NOMEM;
+    reader->cursor = room;
+    reader->cursor_authors = count;
+    return GOSSIP_OK;
+}
+
+int gossip_reader_open(struct gossip *gossip, const char *after, struct gossip_reader **ret_reader)
+{
+    struct gossip_reader *reader = NULL;
+    struct token cursor = {0};
+    int error = reader_create(gossip, &reader);
+
+    if (error >= 0 && after != NULL && strcmp(after, "now") == 0) {
+        error = progress_pass_until(&reader->progress, gossip, gossip->node->delivery);
+    } else if (error >= 0 && after != NULL) {
+        error = token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, after, &cursor, NULL);
+        if (error >= 0)
+            error = reader_resume(reader, &cursor, ignore_misfit, NULL);
+    }
+    if (error >= 0)
+        error = reader_find_start(reader);
+    if (error >= 0)
+        error = reserve(reader);
+    if (error < 0) {
+        gossip_reader_close(reader);
+        return error;
+    }
+    reader->keep_from = reader->after + 1;
+    reader->keep_ms = UINT64_MAX;
+    reader->runs = gossip->runs;
+    *ret_reader = reader;
+    return GOSSIP_OK;
+}
+
+/* ---- Losses. ---- */
+
+/* After a restore the node lacks events that the reader has had. A floor over those is no loss. */
+static uint64_t count_lost(const struct gossip_reader *reader)
+{
+    const struct authors *authors = &reader->gossip->node->authors;
+    uint64_t lost = 0;
+
+    for (size_t i = 0; i < authors->count; i++) {
+        const struct token_entry *claim =
+            token_find(&reader->claimed, authors->items[i]->stored.id);
+        struct token_entry floor = progress_floor_of(authors->items[i]);
+        uint64_t seq = reader->progress.passed[i].seq;
+
+        if (claim != NULL && claim->seq > seq &&
+            (claim->seq != floor.seq || authors->items[i]->base == NULL ||
+             token_entry_fits(claim, authors->items[i]->base->chain.hash)))
+            seq = claim->seq;
+        lost += floor.seq > seq ? floor.seq - seq : 0;
+    }
+    return lost;
+}
+
+int reader_check(struct gossip_reader *reader)
+{
+    const struct floor_marks *marks = &reader->gossip->node->floor.marks;
+    uint64_t version = marks_version(marks) + marks->last_gone + marks->taken;
+    int error = check_readable(reader->gossip);
+
+    if (error >= 0)
+        error = progress_reserve(&reader->progress, reader->gossip);
+    if (error < 0 || version == reader->floor)
+        return error;
+    if (count_lost(reader) > 0)
+        return GOSSIP_ERR_PRUNED;
+    reader->floor = version;
+    return progress_pass_floor(&reader->progress, reader->gossip, ignore_misfit, NULL);
+}
+
+int gossip_reader_accept_loss(struct gossip_reader *reader)
+{
+    int error = reserve(reader);
+    uint64_t lost;
+
+    if (error >= 0)
+        error = reader_check(reader);
+    if (error != GOSSIP_ERR_PRUNED)
+        return error;
+    lost = count_lost(reader);
+    error = progress_pass_floor(&reader->progress, reader->gossip, ignore_misfit, NULL);
+    return error < 0 ? error : lost < INT_MAX ? (int)lost : INT_MAX;
+}
+
+uint64_t readers_first_needed(const struct gossip *gossip)
+{
+    uint64_t first = UINT64_MAX;
+
+    for (const struct gossip_reader *reader = gossip->readers; reader != NULL;
+         reader = reader->next) {
+        if (reader->keep_ms > service_now_ms(gossip) && reader->keep_from < first)
+            first = reader->keep_from;
+    }
+    return first;
+}
+
+/* ---- Reading. ---- */
+
+static struct frame frame_of(const struct gossip_reader *reader)
+{
+    struct frame frame = {0};
+
+    frame_read(reader->copy.record.body, reader->copy.record.body_size, &frame);
+    return frame;
+}
+
+int reader_step(struct gossip_reader *reader, struct gossip_event *ret_event)
+{
+    struct gossip *gossip = reader->gossip;
+    struct frame frame;
+    int found = reader_check(reader);
+
+    if (found < 0 || reader->after >= gossip->node->delivery)
+        return found;
+    found = event_copy_after(gossip, reader->after, &reader->copy);
+    if (found == 0 && reader->after < gossip->node->floor.marks.last_gone)
+        reader->after = gossip->node->floor.marks.last_gone;
+    if (found <= 0)
+        return found;
+    found = event_show(gossip, &reader->copy, &reader->clock, ret_event);
+    if (found < 0)
+        return found;
+    reader->after = ret_event->delivery;
+    if (ret_event->contested || progress_has_passed(&reader->progress, ret_event->dot))
+        return READER_PASSED;
+    progress_pass(&reader->progress, ret_event);
+    frame = frame_of(reader);
+    take_notes(&frame, &reader->notes);
+    return 1;
+}
+
+void reader_identify(struct gossip_reader *reader)
+{
+    struct frame frame = frame_of(reader);
+
+    write_id(reader->gossip, &reader->copy.record, &frame, &reader->notes);
+}
+
+int gossip_reader_next(struct gossip_reader *reader, struct gossip_event *ret_event)
+{
+    struct gossip_event event;
+    int found = reserve(reader);
+
+    if (reader->runs != reader->gossip->runs)
+        reader->keep_from = reader->after + 1;
+    reader->runs = reader->gossip->runs;
+    while (found >= 0 && (found = reader_step(reader, &event)) > 0) {
+        if (found == READER_PASSED || !event_is_for_applications(&event))
+            continue;
+        reader_identify(reader);
+        *ret_event = event;
+        break;
+    }
+    return found;
+}
+
+const char *gossip_reader_id(const struct gossip_reader *reader)
+{
+    return reader->notes.id;
+}
+
+const char *gossip_reader_key(const struct gossip_reader *reader)
+{
+    return reader->notes.key[0] == '\0' ? NULL : reader->notes.key;
+}
+
+const char *gossip_reader_cursor(struct gossip_reader *reader)
+{
+    return progress_write_cursor(&reader->progress, reader->gossip, reader->cursor);
+}
+
+/* ---- Tokens. ---- */
+
+int gossip_token(struct gossip *gossip, char **ret_token)
+{
+    const struct gossip_vclock *clock = gossip_clock(gossip);
+    struct token_entry *entries = calloc(clock->count + 1, sizeof(*entries));
+    struct event_copy copy = {0};
+    int error = entries == NULL ? GOSSIP_ERR_NOMEM : check_readable(gossip);
+    char *token = NULL;
+
+    for (size_t i = 0; error >= 0 && i < clock->count; i++) {
+        struct gossip_dot dot = {clock->authors[i], clock->counters[i]};
+
+        entries[i].seq = dot.seq;
+        memcpy(entries[i].id, gossip->node->authors.items[dot.author]->stored.id, TOKEN_ID_SIZE);
+        error = node_keeps_events(gossip->node) ? event_copy_read(gossip, dot, &copy)
+                                                : GOSSIP_ERR_PRUNED;
+        if (error >= 0)
+            memcpy(entries[i].head, copy.record.hash, TOKEN_HEAD_SIZE);
+        else if (error == GOSSIP_ERR_PRUNED)
+            error = GOSSIP_OK; /* The event counts as seen, though its hash is not known. */
+    }
+    if (error >= 0)
+        token = token_encode(TOKEN_CURSOR, gossip->node->identity->cluster, entries, clock->count);
+    event_copy_clear(&copy);
+    free(entries);
+    if (token == NULL)
+        return error < 0 ? error : GOSSIP_ERR_NOMEM;
+    *ret_token = token;
+    return GOSSIP_OK;
+}
+
+bool author_covers(const struct gossip_author *author, uint64_t seq)
+{
+    return author->have >= seq ||
+           (author->cut != 0 && seq >= author->cut && author->have + 1 >= author->cut);
+}
+
+bool token_is_covered(const struct gossip *gossip, const struct token *token)
+{
+    struct gossip_author author;
+    size_t count = 0;
+
+    for (uint32_t i = 0; gossip_author(gossip, i, &author) == GOSSIP_OK; i++) {
+        const struct token_entry *entry = token_find(token, author.id);
+
+        count += entry != NULL && author_covers(&author, entry->seq);
+    }
+    return count == token->count;
+}
+
+int gossip_has(struct gossip *gossip, const char *text)
+{
+    struct token token = {0};
+    int result = text == NULL ? GOSSIP_ERR_INVALID : check_readable(gossip);
+
+    if (result >= 0)
+        result = token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, text, &token, NULL);
+    if (result >= 0)
+        result = token_is_covered(gossip, &token);
+    token_clear(&token);
+    return result;
+}

@@ -1,0 +1,470 @@
+#include "gossip/library/ttl.h"
+
+#include <string.h>
+
+#include "gossip/base/bytes.h"
+#include "gossip/floors/floor_store.h"
+#include "gossip/library/reading.h"
+#include "gossip/members/members.h"
+#include "gossip/state/outbox.h"
+#include "gossip/values/key_index.h"
+#include "gossip/values/siblings.h"
+
+enum {
+    SCANNED_AT_ONCE = 512,
+    LOOKED_AT_ONCE = 64,
+    CHANGES_MAX = 512,
+    TICK_MS = 50,
+    RETRY_MS = 10000,
+    /* The running time is saved soon after a start, and then less and less often. */
+    SAVE_FIRST_MS = 1000,
+    SAVE_MS = 60000,
+    /* A long ttl passes in steps that double, so that a replaced value's entry goes soon. */
+    STEP_FIRST_MS = 60000,
+    /* Others wait for the writer, and then each for those with a lesser key. */
+    TURN_PERIODS = 2,
+    PATIENCE_PERIODS = 128,
+    /* Between two deletes of others' values: a tenth of the default budget of events. */
+    SLOT_MS = 6,
+};
+
+static const uint8_t state_key[1] = {0};
+
+struct entry {
+    uint64_t look; /* Running times: when to look at it, */
+    uint64_t due;  /* and when it is over. */
+    uint64_t step; /* How long it has waited last; 0: it is this node's turn. */
+    uint64_t ttl_ms;
+    struct gossip_dot dot;
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+};
+
+void ttl_clear(struct ttl *ttl)
+{
+    table_changes_clear(&ttl->changes);
+}
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint64_t running_ms(const struct gossip *gossip)
+{
+    return service_now_ms(gossip) - gossip->ttl.zero_ms;
+}
+
+static bool is_own(const struct gossip_node *node, struct gossip_dot dot)
+{
+    return members_is_self(node, node->authors.items[dot.author]->stored.key);
+}
+
+/* ---- The table. ---- */
+
+/* The greatest byte comes first, so that keys sort by time. */
+static void write_key(const struct entry *entry, uint8_t ret_key[TTL_KEY_SIZE])
+{
+    for (unsigned i = 0; i < 8; i++) {
+        ret_key[i] = (uint8_t)(entry->look >> (56 - 8 * i));
+        ret_key[12 + i] = (uint8_t)(entry->dot.seq >> (56 - 8 * i));
+    }
+    put_fixed(ret_key + 8, entry->dot.author, 4);
+}
+
+static int add(struct ttl *ttl, const struct entry *entry)
+{
+    uint8_t value[24 + GOSSIP_VALUE_KEY_MAX];
+    uint8_t key[TTL_KEY_SIZE];
+    size_t size = strlen(entry->key);
+
+    write_key(entry, key);
+    put_fixed(value, entry->due, 8);
+    put_fixed(value + 8, entry->step, 8);
+    put_fixed(value + 16, entry->ttl_ms, 8);
+    memcpy(value + 24, entry->key, size);
+    ttl->unsaved_due = least(ttl->unsaved_due, entry->look);
+    return table_changes_add(&ttl->changes,
+                             &(struct gossip_entry){SPACE_TTL, key, sizeof(key), value, 24 + size});
+}
+
+static int take_entry(void *context, const struct gossip_entry *stored)
+{
+    struct entry *entry = context;
+
+    if (stored->key_size != TTL_KEY_SIZE || stored->value_size <= 24 ||
+        !key_is_valid(stored->value + 24, stored->value_size - 24))
+        return GOSSIP_ERR_DAMAGED;
+    *entry = (struct entry){.due = get_fixed(stored->value, 8),
+                            .step = get_fixed(stored->value + 8, 8),
+                            .ttl_ms = get_fixed(stored->value + 16, 8),
+                            .dot.author = (uint32_t)get_fixed(stored->key + 8, 4)};
+    for (unsigned i = 0; i < 8; i++) {
+        entry->look = entry->look << 8 | stored->key[i];
+        entry->dot.seq = entry->dot.seq << 8 | stored->key[12 + i];
+    }
+    memcpy(entry->key, stored->value + 24, stored->value_size - 24);
+    return 1;
+}
+
+/* Reads the first saved entry that is not done. Returns 1 or 0. */
+static int read_next(struct gossip *gossip, struct entry *ret_entry)
+{
+    struct gossip_table *table = gossip->options.table;
+    uint8_t from[TTL_KEY_SIZE + 1] = {0};
+    int found;
+
+    memcpy(from, gossip->ttl.done, TTL_KEY_SIZE);
+    found = table->ops->scan(table, SPACE_TTL, from, sizeof(from), take_entry, ret_entry);
+    if (found >= 0)
+        gossip->ttl.saved_due = found > 0 ? ret_entry->look : UINT64_MAX;
+    return found;
+}
+
+static int take_state(void *context, const struct gossip_entry *stored)
+{
+    struct ttl *ttl = context;
+
+    if (stored->key_size != sizeof(state_key) || stored->value_size < 25)
+        return GOSSIP_ERR_DAMAGED;
+    ttl->zero_ms -= get_fixed(stored->value, 8);
+    ttl->scanned = get_fixed(stored->value + 8, 8);
+    ttl->revision = get_fixed(stored->value + 16, 8);
+    ttl->is_used = stored->value[24] != 0;
+    return 1;
+}
+
+static int load(struct gossip *gossip)
+{
+    struct gossip_table *table = gossip->options.table;
+    struct ttl *ttl = &gossip->ttl;
+    struct entry first;
+    int found;
+
+    *ttl = (struct ttl){.zero_ms = service_now_ms(gossip),
+                        .unsaved_due = UINT64_MAX,
+                        .save_every_ms = SAVE_FIRST_MS,
+                        .save_ms = service_now_ms(gossip) + SAVE_FIRST_MS};
+    found = table->ops->scan(table, SPACE_TTL, state_key, sizeof(state_key), take_state, ttl);
+    if (found >= 0)
+        found = read_next(gossip, &first);
+    ttl->is_loaded = found >= 0;
+    return found;
+}
+
+/* It may use the reserve: deletes are what frees a full store. */
+static int save(struct gossip *gossip)
+{
+    struct gossip_table *table = gossip->options.table;
+    struct ttl *ttl = &gossip->ttl;
+    uint8_t state[25] = {[24] = ttl->is_used};
+    int error;
+
+    put_fixed(state, running_ms(gossip), 8);
+    put_fixed(state + 8, ttl->scanned, 8);
+    put_fixed(state + 16, ttl->search.is_open ? ~ttl->revision : ttl->revision, 8);
+    error = table_changes_add(
+        &ttl->changes,
+        &(struct gossip_entry){SPACE_TTL, state_key, sizeof(state_key), state, sizeof(state)});
+    if (error < 0)
+        return error;
+    floor_need(gossip->node, GOSSIP_NEED_DELETE);
+    error = table->ops->save(table, ttl->changes.entries, ttl->changes.count);
+    floor_need(gossip->node, GOSSIP_NEED_WRITE);
+    if (error < 0) {
+        ttl->changes.count--;
+        ttl->pause_ms = service_now_ms(gossip) + RETRY_MS;
+        return error == GOSSIP_ERR_FULL ? GOSSIP_OK : error;
+    }
+    table_changes_clear(&ttl->changes);
+    memset(ttl->done, 0, sizeof(ttl->done));
+    ttl->saved_due = least(ttl->saved_due, ttl->unsaved_due);
+    ttl->unsaved_due = UINT64_MAX;
+    ttl->is_unsaved = false;
+    ttl->save_every_ms = least(2 * ttl->save_every_ms, SAVE_MS);
+    ttl->save_ms = service_now_ms(gossip) + ttl->save_every_ms;
+    return GOSSIP_OK;
+}
+
+/* ---- Finding the values. ---- */
+
+static int start_count(struct gossip *gossip, struct gossip_dot dot, const struct frame *frame)
+{
+    uint64_t now = running_ms(gossip) + 1; /* A part of this millisecond has passed. */
+    struct entry entry = {.ttl_ms = frame_ttl_ms(frame), .step = STEP_FIRST_MS, .dot = dot};
+    const uint8_t *payload;
+    size_t size;
+
+    if (entry.ttl_ms == 0 || !payload_find(frame, &payload, &size))
+        return GOSSIP_OK;
+    frame_copy_key(frame, entry.key);
+    entry.due = now + entry.ttl_ms;
+    if (!is_own(gossip->node, dot))
+        entry.due += TURN_PERIODS * (uint64_t)gossip->node->period_ms;
+    entry.look = least(entry.due, now + entry.step);
+    gossip->ttl.has_found = true;
+    return add(&gossip->ttl, &entry);
+}
+
+struct scan {
+    struct gossip *gossip;
+    uint64_t *after;
+    uint64_t end;
+    size_t left;
+};
+
+static int scan_event(void *context, const struct gossip_record *record)
+{
+    const struct gossip_event_record *event = &record->as.event;
+    struct scan *scan = context;
+    struct frame frame;
+    int error = GOSSIP_OK;
+
+    if (event->delivery > scan->end)
+        return 2;
+    if (scan->left-- == 0)
+        return 1;
+    /* Who reads a damaged event is told. It must not stop the node here. */
+    if (!event->is_damaged && frame_read(event->body, event->body_size, &frame))
+        error = start_count(scan->gossip, (struct gossip_dot){event->author, event->seq}, &frame);
+    if (error >= 0)
+        *scan->after = event->delivery;
+    return error;
+}
+
+static int scan_events(struct gossip *gossip, uint64_t *after, uint64_t end)
+{
+    struct scan scan = {gossip, after, end, SCANNED_AT_ONCE};
+    int result = events_follow(&gossip->node->contexts, *after, scan_event, &scan);
+
+    if (result == 0 || result == 2)
+        *after = end;
+    return result;
+}
+
+/* Returns 1 if more are left. */
+static int scan_kept(struct gossip *gossip)
+{
+    struct gossip_node *node = gossip->node;
+    struct kept_event kept = {.place = gossip->ttl.search.place};
+    int result = node->floor.exists;
+
+    for (size_t i = 0; i < SCANNED_AT_ONCE && result > 0; i++) {
+        struct gossip_dot dot;
+
+        result = kept_next(kept_of(node), NULL, &kept);
+        if (result <= 0)
+            break;
+        dot = (struct gossip_dot){authors_find(&node->authors, kept.excerpt.author),
+                                  kept.excerpt.seq};
+        if (dot.author != NO_AUTHOR && start_count(gossip, dot, &kept.excerpt.frame) < 0)
+            result = GOSSIP_ERR_NOMEM;
+        else
+            gossip->ttl.search.place = kept.place;
+    }
+    kept_event_clear(&kept);
+    return result;
+}
+
+static void begin_search(struct ttl *ttl)
+{
+    memset(&ttl->search, 0, sizeof(ttl->search));
+    ttl->search.is_open = true;
+    ttl->search.end = ttl->is_used ? ttl->scanned : 0;
+}
+
+/* Returns 1 if there is more to search. */
+static int find_values(struct gossip *gossip)
+{
+    const struct gossip_node *node = gossip->node;
+    struct ttl *ttl = &gossip->ttl;
+    bool is_first = !ttl->is_used && (node->last_ttl > 0 || ttl->has_found);
+    uint64_t revision;
+    int result;
+
+    /* A version before 0.3.0 may have stored such values without a note. */
+    ttl->is_used = ttl->is_used || is_first;
+    revision =
+        ttl->is_used ? values_revision(gossip) : node->floor.marks.taken + node->floor.marks.found;
+    if (is_first || revision != ttl->revision ||
+        (node->last_ttl > ttl->scanned && node->floor.marks.last_gone > ttl->scanned)) {
+        if (node->floor.marks.last_gone > ttl->scanned)
+            ttl->scanned = node->floor.marks.last_gone;
+        ttl->revision = revision;
+        begin_search(ttl);
+    }
+    if (node->last_ttl > ttl->scanned) {
+        result = scan_events(gossip, &ttl->scanned, node->last_ttl);
+        return result < 0 ? result : result == 1 || ttl->search.is_open;
+    }
+    ttl->scanned = node->delivery;
+    if (!ttl->search.is_open)
+        return 0;
+    if (ttl->search.after < ttl->search.end) {
+        result = scan_events(gossip, &ttl->search.after, ttl->search.end);
+        return result < 0 ? result : 1;
+    }
+    result = scan_kept(gossip);
+    ttl->search.is_open = result != 0;
+    ttl->is_unsaved = result == 0;
+    return result < 0 ? result : result > 0 || (ttl->has_found && !ttl->is_used);
+}
+
+/* ---- Deleting. ---- */
+
+/* Whether a delete by another node may be on its way. */
+static bool may_be_coming(const struct gossip_node *node, struct gossip_dot dot)
+{
+    uint64_t expired_ms = node->authors.items[dot.author]->expired_ms;
+
+    for (size_t i = 0; i < node->peers.count; i++) {
+        if (node->peers.items[i]->pull.open)
+            return true;
+    }
+    return expired_ms != 0 && node->now_ms - expired_ms < TURN_PERIODS * (uint64_t)node->period_ms;
+}
+
+/* The writer has had its turn, whether or not this node has noticed its end. */
+static uint64_t find_turn(struct gossip *gossip, struct gossip_dot dot)
+{
+    const struct gossip_node *node = gossip->node;
+    uint32_t writer = peers_find_key(&node->peers, node->authors.items[dot.author]->stored.key);
+    uint64_t turn = running_ms(gossip) + 1;
+
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        if (i != writer && peer->state == GOSSIP_PEER_ALIVE &&
+            memcmp(peer->certificate.key, node->identity->key, GOSSIP_KEY_SIZE) < 0)
+            turn += TURN_PERIODS * (uint64_t)node->period_ms;
+    }
+    gossip->ttl.slot = turn > gossip->ttl.slot + SLOT_MS ? turn : gossip->ttl.slot + SLOT_MS;
+    return gossip->ttl.slot;
+}
+
+/* Asks for the delete, or adds an entry for a later look. */
+static int look_at(struct gossip *gossip, struct entry entry)
+{
+    struct gossip_node *node = gossip->node;
+    uint64_t period_ms = node->period_ms;
+    uint64_t now = running_ms(gossip);
+    int count = siblings_count_with(node, entry.key, entry.dot);
+    int error;
+
+    if (count <= 0)
+        return count;
+    if (now < entry.due) {
+        entry.step *= 2;
+        entry.look = least(entry.due, now + entry.step);
+    } else if (count > GOSSIP_BESIDE_MAX + 1) {
+        entry.look = now + STEP_FIRST_MS; /* A delete cannot spare so many others. */
+    } else if (entry.step == 0 || is_own(node, entry.dot)) {
+        error = publication_expire(gossip, entry.key, entry.dot, entry.ttl_ms);
+        gossip->ttl.asked += error >= 0;
+        return error;
+    } else if (now - entry.due < PATIENCE_PERIODS * period_ms && may_be_coming(node, entry.dot)) {
+        entry.look = now + TURN_PERIODS * period_ms + (now - entry.due);
+    } else {
+        entry.step = 0;
+        entry.look = find_turn(gossip, entry.dot);
+    }
+    return add(&gossip->ttl, &entry);
+}
+
+static int look_at_due(struct gossip *gossip)
+{
+    struct ttl *ttl = &gossip->ttl;
+    struct entry entry;
+    int found = key_index_prepare(gossip->node);
+
+    for (size_t i = 0; found >= 0 && (found = read_next(gossip, &entry)) > 0; i++) {
+        uint8_t key[TTL_KEY_SIZE];
+
+        if (entry.look > running_ms(gossip) || i == LOOKED_AT_ONCE)
+            break;
+        write_key(&entry, key);
+        found = look_at(gossip, entry);
+        if (found >= 0)
+            found = table_changes_add(&ttl->changes,
+                                      &(struct gossip_entry){SPACE_TTL, key, sizeof(key), NULL, 0});
+        if (found >= 0)
+            memcpy(ttl->done, key, sizeof(key));
+    }
+    if (found != GOSSIP_ERR_INDEXING && found != GOSSIP_ERR_LIMIT)
+        return found;
+    ttl->pause_ms = service_now_ms(gossip) + TICK_MS;
+    return GOSSIP_OK;
+}
+
+void ttl_note_result(struct gossip *gossip, int error)
+{
+    gossip->ttl.asked--;
+    if (error >= 0 || error == GOSSIP_ERR_NOT_FOUND)
+        return;
+    /* Its entry is gone. */
+    begin_search(&gossip->ttl);
+    gossip->ttl.pause_ms = service_now_ms(gossip) + RETRY_MS;
+}
+
+/* ---- Turns. ---- */
+
+static bool is_at_work(const struct gossip *gossip)
+{
+    const struct gossip_node *node = gossip->node;
+
+    return gossip->options.transport != NULL && node->keys != NULL && node_keeps_events(node) &&
+           !node->has_left && node->end == NULL && !gossip->is_uncounted &&
+           !node_saves_nothing(node) &&
+           (gossip->ttl.is_loaded || node->last_ttl > 0 ||
+            node->floor.marks.taken + node->floor.marks.found > 0);
+}
+
+/* When to save, on the monotonic clock. */
+static uint64_t save_due_ms(const struct ttl *ttl)
+{
+    if (ttl->changes.count >= CHANGES_MAX || ttl->is_unsaved)
+        return 0;
+    if (ttl->changes.count == 0 && ttl->saved_due == UINT64_MAX)
+        return UINT64_MAX;
+    return ttl->unsaved_due == UINT64_MAX
+               ? ttl->save_ms
+               : least(ttl->save_ms, ttl->unsaved_due + ttl->zero_ms + TICK_MS / 2);
+}
+
+int ttl_work(struct gossip *gossip)
+{
+    struct ttl *ttl = &gossip->ttl;
+    uint64_t now = service_now_ms(gossip);
+    int more = 0;
+    int error = GOSSIP_OK;
+
+    if (!is_at_work(gossip))
+        return GOSSIP_OK;
+    if (!ttl->is_loaded && (error = load(gossip)) < 0)
+        return error;
+    if (ttl->changes.count < CHANGES_MAX && (more = find_values(gossip)) < 0)
+        return more;
+    /* An entry is removed only after its delete is saved. */
+    if (ttl->asked == 0 && ttl->pause_ms <= now && save_due_ms(ttl) <= now) {
+        error = save(gossip);
+        more = 1;
+    } else if (ttl->asked == 0 && ttl->pause_ms <= now && ttl->saved_due <= running_ms(gossip)) {
+        error = look_at_due(gossip);
+    }
+    ttl->deadline_ms = save_due_ms(ttl);
+    if (ttl->saved_due != UINT64_MAX)
+        ttl->deadline_ms =
+            least(ttl->deadline_ms,
+                  ttl->saved_due <= running_ms(gossip) ? 0 : ttl->saved_due + ttl->zero_ms);
+    if (ttl->deadline_ms < ttl->pause_ms)
+        ttl->deadline_ms = ttl->pause_ms;
+    if (more || ttl->deadline_ms <= now)
+        ttl->deadline_ms = now + 1;
+    return error < 0 ? error : GOSSIP_OK;
+}
+
+uint64_t ttl_deadline_ms(const struct gossip *gossip)
+{
+    return gossip->ttl.is_loaded && gossip->ttl.asked == 0 && is_at_work(gossip)
+               ? gossip->ttl.deadline_ms
+               : UINT64_MAX;
+}

@@ -1,0 +1,305 @@
+/*
+ * A view works in rounds. It fixes the node's clock, shows each key that an event since the last
+ * round has written, and says CURRENT. Any other cause of a change is a RESET, and a new listing.
+ */
+#include "gossip/view.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/bytes.h"
+#include "gossip/base/hex.h"
+#include "gossip/base/options.h"
+#include "gossip/library/reading.h"
+
+enum {
+    LOOK_AT_ONCE = 256,
+    PATIENCE_MS = 60000,
+    /* A cursor has a delivery number, and a hash of all that the copy depends on. */
+    CURSOR_BYTES = 8 + GOSSIP_ID_SIZE,
+    CURSOR_SIZE = 2 + 2 * CURSOR_BYTES + 1,
+    /* The struct of the first version ends here. */
+    CHANGE_LEAST = offsetof(struct gossip_change, cursor) + sizeof(const char *),
+};
+
+enum phase {
+    PHASE_LOST,    /* The copy is of no use. */
+    PHASE_RESUMED, /* The copy is as of the reader, and no CURRENT has said so yet. */
+    PHASE_CURRENT,
+    PHASE_LISTING,
+    PHASE_CHANGES,
+};
+
+struct gossip_view {
+    struct gossip_reader *reader;
+    enum phase phase;
+    uint64_t revision;
+    struct gossip_values *values; /* Of this round, which ends at */
+    uint64_t end;                 /* this delivery number. */
+    bool has_event;               /* The reader's last event is still to be looked at. */
+    bool has_key;                 /* values stands at a key that is still to be shown. */
+    struct writer data;
+    char prefix[GOSSIP_VALUE_KEY_MAX + 1];
+    char cursor[CURSOR_SIZE];
+};
+
+void gossip_view_close(struct gossip_view *view)
+{
+    if (view == NULL)
+        return;
+    gossip_values_close(view->values);
+    gossip_reader_close(view->reader);
+    free(view->data.data);
+    free(view);
+}
+
+/* The last events of all authors are in the hash: after a restore, a delivery number may stand for
+ * other events. */
+static void write_cursor(struct gossip_view *view, uint64_t delivery)
+{
+    const struct progress *progress = &view->reader->progress;
+    const struct gossip_node *node = view->reader->gossip->node;
+    uint8_t bytes[8 + GOSSIP_HASH_SIZE];
+    uint8_t numbers[16];
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < progress->count && i < node->authors.count; i++) {
+        const struct token_entry *passed = &progress->passed[i];
+
+        if (passed->seq > 0)
+            sum += (get_fixed(node->authors.items[i]->stored.id, 8) | 1) *
+                   (passed->seq + (get_fixed(passed->head, TOKEN_HEAD_SIZE) << 32));
+    }
+    put_fixed(bytes, delivery, 8);
+    put_fixed(numbers, view->revision, 8);
+    put_fixed(numbers + 8, sum, 8);
+    node->crypto->hash(bytes + 8,
+                       (struct gossip_piece[]){{numbers, sizeof(numbers)},
+                                               {node->identity->key, GOSSIP_KEY_SIZE},
+                                               {node->amnesia.fingerprint, 8},
+                                               {view->prefix, strlen(view->prefix)}},
+                       4);
+    memcpy(view->cursor, "w1", 2);
+    hex_write(bytes, CURSOR_BYTES, view->cursor + 2);
+}
+
+/* Moves the reader to a delivery number. */
+static int place(struct gossip_view *view, uint64_t delivery)
+{
+    struct gossip_reader *reader = view->reader;
+
+    reader->after = delivery;
+    reader->floor = UINT64_MAX;
+    view->revision = values_revision(reader->gossip);
+    view->has_event = view->has_key = false;
+    return progress_pass_until(&reader->progress, reader->gossip, delivery);
+}
+
+static int resume(struct gossip_view *view, const char *cursor)
+{
+    uint8_t bytes[CURSOR_BYTES];
+    uint64_t delivery;
+    int error;
+
+    if (strlen(cursor) != CURSOR_SIZE - 1 || strncmp(cursor, "w1", 2) != 0 ||
+        !hex_read(cursor + 2, CURSOR_BYTES, bytes))
+        return GOSSIP_ERR_INVALID;
+    delivery = get_fixed(bytes, 8);
+    if (delivery > view->reader->gossip->node->delivery)
+        return GOSSIP_OK;
+    error = place(view, delivery);
+    if (error < 0)
+        return error;
+    write_cursor(view, delivery);
+    if (strcmp(view->cursor, cursor) == 0)
+        view->phase = PHASE_RESUMED;
+    return GOSSIP_OK;
+}
+
+static void hold_pruning(struct gossip_view *view)
+{
+    struct gossip_reader *reader = view->reader;
+
+    reader->keep_from = reader->after + !view->has_event;
+    reader->keep_ms = view->phase == PHASE_LOST ? 0 : service_now_ms(reader->gossip) + PATIENCE_MS;
+}
+
+int gossip_view_open(struct gossip *gossip, const char *prefix, const char *cursor,
+                     struct gossip_view **ret_view)
+{
+    struct gossip_view *view = calloc(1, sizeof(*view));
+    int error = view == NULL ? GOSSIP_ERR_NOMEM : reader_create(gossip, &view->reader);
+
+    if (error >= 0 &&
+        (prefix == NULL || strlen(prefix) > GOSSIP_VALUE_KEY_MAX || gossip->node->keys == NULL))
+        error = GOSSIP_ERR_INVALID;
+    if (error >= 0)
+        memcpy(view->prefix, prefix, strlen(prefix) + 1);
+    if (error >= 0 && cursor != NULL)
+        error = resume(view, cursor);
+    if (error < 0) {
+        gossip_view_close(view);
+        return error;
+    }
+    hold_pruning(view);
+    *ret_view = view;
+    return GOSSIP_OK;
+}
+
+/* ---- Rounds. The steps return 1 with a change, GO_ON, 0 or an error. ---- */
+
+enum { GO_ON = 2 };
+
+static int open_round(struct gossip_view *view)
+{
+    const struct gossip_query query = {
+        .size = sizeof(query), .key = view->prefix, .match = GOSSIP_MATCH_PREFIX};
+
+    gossip_values_close(view->values);
+    view->values = NULL;
+    view->end = view->reader->gossip->node->delivery;
+    return gossip_values_open(view->reader->gossip, &query, &view->values);
+}
+
+static int begin_listing(struct gossip_view *view, struct gossip_change *change)
+{
+    int error = open_round(view);
+
+    if (error >= 0)
+        error = place(view, view->end);
+    if (error < 0)
+        return error;
+    view->phase = PHASE_LISTING;
+    change->kind = GOSSIP_CHANGE_RESET;
+    return 1;
+}
+
+/* PRUNED if the copy cannot be brought up to date by events. */
+static int check_copy(struct gossip_view *view)
+{
+    int error = reader_check(view->reader);
+
+    return error >= 0 && view->revision != values_revision(view->reader->gossip) ? GOSSIP_ERR_PRUNED
+                                                                                 : error;
+}
+
+static int begin_changes(struct gossip_view *view)
+{
+    int error = check_copy(view);
+
+    if (error < 0 ||
+        (view->phase == PHASE_CURRENT && view->end == view->reader->gossip->node->delivery))
+        return error;
+    error = open_round(view);
+    view->phase = error < 0 ? PHASE_RESUMED : PHASE_CHANGES;
+    return error < 0 ? error : GO_ON;
+}
+
+static int end_round(struct gossip_view *view, struct gossip_change *change)
+{
+    int error = check_copy(view);
+
+    if (error < 0)
+        return error;
+    view->phase = PHASE_CURRENT;
+    write_cursor(view, view->end);
+    change->kind = GOSSIP_CHANGE_CURRENT;
+    change->cursor = view->cursor;
+    return 1;
+}
+
+static int show_key(struct gossip_view *view, struct gossip_change *change)
+{
+    struct gossip_value value = {.size = sizeof(value)};
+    int found = gossip_values_next(view->values, &value);
+    const char *key = values_rewind(view->values);
+
+    if (found < 0)
+        return found;
+    /* A copy, since the program may read the other values. */
+    view->data = (struct writer){.data = view->data.data, .capacity = view->data.capacity};
+    writer_reserve(&view->data, value.data_size + 1);
+    if (value.data_size > 0)
+        write_bytes(&view->data, value.data, value.data_size);
+    if (view->data.failed)
+        return GOSSIP_ERR_NOMEM;
+    view->has_key = false;
+    if (found == 0 && view->phase == PHASE_LISTING)
+        return GO_ON;
+    change->kind = GOSSIP_CHANGE_KEY;
+    change->key = key;
+    change->data = found == 0 ? NULL : view->data.data;
+    change->data_size = value.data_size;
+    change->count = value.count;
+    change->values = view->values;
+    return 1;
+}
+
+static int find_listed(struct gossip_view *view, struct gossip_change *change)
+{
+    int found = values_go_on(view->values);
+
+    view->has_key = found > 0;
+    if (found == 0)
+        return end_round(view, change);
+    return found < 0 ? found : GO_ON;
+}
+
+/* A key is shown at the last of its events in the round. */
+static int find_changed(struct gossip_view *view, struct gossip_change *change)
+{
+    struct gossip_reader *reader = view->reader;
+    struct gossip_event event;
+    int found;
+
+    if (view->has_event) {
+        found = values_go_to(view->values, reader->notes.key, reader->after);
+        view->has_event = found < 0;
+        view->has_key = found > 0;
+        return found < 0 ? found : GO_ON;
+    }
+    found = reader->after < view->end ? reader_step(reader, &event) : 0;
+    if (found == 0)
+        return end_round(view, change);
+    /* Events of the round that no longer count were pruned, and the reader has gone too far. */
+    if (found > 0 && reader->after > view->end)
+        return GOSSIP_ERR_PRUNED;
+    view->has_event = found == 1 && reader->notes.key[0] != '\0' &&
+                      strncmp(reader->notes.key, view->prefix, strlen(view->prefix)) == 0;
+    return found < 0 ? found : GO_ON;
+}
+
+static int step(struct gossip_view *view, struct gossip_change *change)
+{
+    switch (view->phase) {
+    case PHASE_LOST:
+        return begin_listing(view, change);
+    case PHASE_LISTING:
+        return view->has_key ? show_key(view, change) : find_listed(view, change);
+    case PHASE_CHANGES:
+        return view->has_key ? show_key(view, change) : find_changed(view, change);
+    case PHASE_RESUMED:
+    case PHASE_CURRENT:
+        break;
+    }
+    return begin_changes(view);
+}
+
+int gossip_view_next(struct gossip_view *view, struct gossip_change *ret_change)
+{
+    struct gossip_change change = {.size = ret_change->size, .kind = GOSSIP_CHANGE_BUSY};
+    int result = change.size < CHANGE_LEAST ? GOSSIP_ERR_INVALID : GO_ON;
+
+    for (unsigned i = 0; result == GO_ON && i < LOOK_AT_ONCE; i++) {
+        result = step(view, &change);
+        if (result == GOSSIP_ERR_PRUNED) {
+            view->phase = PHASE_LOST;
+            result = GO_ON;
+        }
+    }
+    hold_pruning(view);
+    if (result <= 0)
+        return result == GOSSIP_ERR_INDEXING ? 0 : result;
+    options_write(ret_change, &change, sizeof(change));
+    return 1;
+}

@@ -1,0 +1,68 @@
+/*
+ * Readers. A reader shows the events that gossip_event_pop() shows, but never skips one silently.
+ * A node can have any number of readers.
+ *
+ * Each event comes at least once. To apply it exactly once, store its id in a unique column of what
+ * it changes. An event that was shown and is cut later is not taken back: for values, use view.h.
+ * The rules of gossip.h about memory and threads hold here too.
+ */
+#ifndef GOSSIP_READER_H
+#define GOSSIP_READER_H
+
+#include "gossip/values.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* A place in the events of a node. */
+struct gossip_reader;
+
+/* Opens a reader. after is a cursor or a token, "now", or NULL for the first event ever written. If
+ * it covers events that this node lacks, their authors' events come again. *ret_reader is the
+ * caller's to close. INVALID, FOREIGN (another cluster or a newer version), OBSERVER, IO, DAMAGED,
+ * NOMEM. */
+int gossip_reader_open(struct gossip *gossip, const char *after, struct gossip_reader **ret_reader);
+
+/*
+ * Shows the next event, lent until the next gossip_reader_next(). Returns 1, or 0 if there is none
+ * yet. PRUNED: events that you have not read are gone. It comes at each call, and after each
+ * restart from your cursor, until gossip_reader_accept_loss(). IO, DAMAGED, NOMEM; then the next
+ * call tries the same event again.
+ *
+ * This node prunes no unread event, unless it is at its store_max. It also keeps what you have read
+ * until you call this again after a gossip_run(), so another thread has time to commit it.
+ */
+int gossip_reader_next(struct gossip_reader *reader, struct gossip_event *ret_event);
+
+/* Moves the reader and its cursor past the events that are gone. Returns how many, at most INT_MAX;
+ * this includes those that nodes write for themselves. NOMEM, and the errors of gossip_run(). */
+int gossip_reader_accept_loss(struct gossip_reader *reader);
+
+/* The id of the event shown last: 32 hex digits, the same at all nodes, lent like the event. A copy
+ * that was written after a fork has the id of its original. So has a request that its node wrote
+ * twice although it had a once key, after a restore or after pruning. So never reuse a once key. */
+const char *gossip_reader_id(const struct gossip_reader *reader);
+
+/* The key of that event, lent likewise. NULL: it has none. */
+const char *gossip_reader_key(const struct gossip_reader *reader);
+
+/* The cursor of all that was shown, lent until the next call on the reader. Never NULL. */
+const char *gossip_reader_cursor(struct gossip_reader *reader);
+
+/* Closes it. This is the only call that is allowed after gossip_destroy(). NULL is allowed. */
+void gossip_reader_close(struct gossip_reader *reader);
+
+/* Writes a token of all events that this node holds, as `gossip clock --token` does. Free
+ * *ret_token with free(). IO, DAMAGED, NOMEM. */
+int gossip_token(struct gossip *gossip, char **ret_token);
+
+/* Whether this node has all events of a token or cursor: 1 or 0, as `gossip wait clock` judges it.
+ * To read your own write at another node, ask after each gossip_run(). INVALID, FOREIGN, NOMEM. */
+int gossip_has(struct gossip *gossip, const char *token);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

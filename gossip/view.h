@@ -1,0 +1,63 @@
+/*
+ * Views. A view keeps your copy of the values under a prefix right, whatever changes them: an
+ * event, an eviction, a fork, a floor, a value found at a peer, expiry.
+ *
+ *     RESET  KEY KEY KEY  CURRENT    KEY  CURRENT    CURRENT    KEY KEY  CURRENT    RESET  KEY ...
+ *
+ * A view has no queue: it reads the store when you ask. So a slow reader costs no memory, and skips
+ * values that were replaced meanwhile. Pruning waits for a view that is read at least once a
+ * minute. The rules of gossip.h about memory and threads hold here too.
+ */
+#ifndef GOSSIP_VIEW_H
+#define GOSSIP_VIEW_H
+
+#include "gossip/values.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* The values under a prefix, and their changes. */
+struct gossip_view;
+
+/* Ignore kinds that you do not know. */
+enum gossip_change_kind {
+    GOSSIP_CHANGE_RESET,   /* Empty your copy, and forget your cursor. All keys follow. */
+    GOSSIP_CHANGE_KEY,     /* Set or remove this key. It comes at most once before each CURRENT. */
+    GOSSIP_CHANGE_CURRENT, /* Your copy is what this node held at one moment. */
+    GOSSIP_CHANGE_BUSY,    /* Nothing yet, after a few milliseconds of searching. */
+};
+
+/* Set size before the call. Pointers are lent until the next call on the view, or gossip_run(). */
+struct gossip_change {
+    size_t size; /* sizeof(struct gossip_change) */
+    enum gossip_change_kind kind;
+    const char *key;     /* KEY has this field and the next four. */
+    const uint8_t *data; /* The newest value. NULL: the key has none. */
+    size_t data_size;
+    size_t count;                 /* More than 1: a conflict. */
+    struct gossip_values *values; /* All of them, and their context. Do not close it. */
+    const char *cursor;           /* CURRENT: to go on later from your copy as it is now. */
+};
+
+/* Opens a view of the keys that begin with prefix; "" begins them all. Without a cursor it starts
+ * with RESET. So it does if the cursor is too old, or of another store or prefix: that is no error.
+ * *ret_view is the caller's to close. INVALID (prefix; not a view's cursor; the store has no
+ * table), OBSERVER, IO, DAMAGED, NOMEM. */
+int gossip_view_open(struct gossip *gossip, const char *prefix, const char *cursor,
+                     struct gossip_view **ret_view);
+
+/* Shows the next change. Returns 1, or 0 if there is none until the next gossip_run(); also while
+ * the node cannot read values yet. If you read until 0 without running the node in between, the
+ * last change is CURRENT, so you never serve half a copy. If you stop earlier, collect changes
+ * aside until CURRENT. INVALID (size), IO, DAMAGED, NOMEM; then the next call tries again. */
+int gossip_view_next(struct gossip_view *view, struct gossip_change *ret_change);
+
+/* Closes it. This is the only call that is allowed after gossip_destroy(). NULL is allowed. */
+void gossip_view_close(struct gossip_view *view);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

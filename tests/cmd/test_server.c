@@ -1,0 +1,213 @@
+/*
+ * libgossip-server, as a program links it. tests/process/cli_programs.py runs verbs beside it.
+ */
+#include "gossip/server.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <ftw.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+static char why[768];
+static char place[] = "/tmp/gossip-server-XXXXXX";
+
+static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *walk)
+{
+    (void)status;
+    (void)kind;
+    (void)walk;
+    return remove(path);
+}
+
+static int enter(void **state)
+{
+    (void)state;
+    memset(place + sizeof(place) - 7, 'X', 6);
+    return mkdtemp(place) == NULL || chdir(place) < 0;
+}
+
+static int leave(void **state)
+{
+    (void)state;
+    return chdir("/") < 0 || nftw(place, remove_one, 8, FTW_DEPTH | FTW_PHYS) < 0;
+}
+
+/* The options have blanks between them. */
+static int open_with(const char *options, struct gossip_server **ret_server)
+{
+    char *words[16] = {0};
+    char text[256];
+    char *rest = text;
+
+    snprintf(text, sizeof(text), "%s", options);
+    for (size_t i = 0; rest != NULL; i++)
+        words[i] = strsep(&rest, " ");
+    return gossip_server_open(words, why, sizeof(why), ret_server);
+}
+
+static int create(const char *name, struct gossip_new_node node)
+{
+    node.size = sizeof(node);
+    node.name = name;
+    return gossip_directory_create(name, &node, why, sizeof(why));
+}
+
+static struct gossip_server *found(const char *more)
+{
+    struct gossip_server *server = NULL;
+    char options[256];
+
+    snprintf(options, sizeof(options), "--dir a --listen=127.0.0.1:0 --period 10 %s", more);
+    assert_int_equal(create("a", (struct gossip_new_node){.founds = true}), 1);
+    assert_int_equal(open_with(options, &server), GOSSIP_OK);
+    return server;
+}
+
+static const char *ask(struct gossip_server *server, const char *request, int status)
+{
+    const char *answer = NULL;
+
+    assert_int_equal(gossip_server_ask(server, request, false, &answer), status);
+    return answer;
+}
+
+static void test_refusals_say_why(void **state)
+{
+    static const struct {
+        const char *options;
+        int error;
+        const char *why;
+    } rows[] = {
+        {"--dir a", GOSSIP_ERR_INVALID, "--listen ADDR:PORT"},
+        {"--listen :0", GOSSIP_ERR_INVALID, "--dir D"},
+        {"--dir a --list :0", GOSSIP_ERR_INVALID, "--list is not known"},
+        {"--dir a --listen", GOSSIP_ERR_INVALID, "needs a value"},
+        {"--dir a --listen :0 --restorable=1", GOSSIP_ERR_INVALID, "needs no value"},
+        {"--dir a --listen :0 --keep soon", GOSSIP_ERR_INVALID, "soon"},
+        {"--dir a --listen :0 --log-fd 999", GOSSIP_ERR_INVALID, "open for writing"},
+        {"--dir none --listen :0", GOSSIP_ERR_NOT_FOUND, "none"},
+        {"--dir a --listen 127.0.0.1:0", GOSSIP_ERR_LOCKED, "a/store.db"},
+    };
+    struct gossip_server *server = found("--log-fd none");
+    struct gossip_server *other = NULL;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        assert_int_equal(open_with(rows[i].options, &other), rows[i].error);
+        assert_non_null(strstr(why, rows[i].why));
+    }
+    assert_int_equal(create("a", (struct gossip_new_node){0}), 0);
+    assert_int_equal(create("b", (struct gossip_new_node){0}), GOSSIP_ERR_INVALID);
+    assert_int_equal(create("b", (struct gossip_new_node){.invitation = ""}), GOSSIP_ERR_INVALID);
+    assert_int_equal(create("b c", (struct gossip_new_node){.founds = true}), GOSSIP_ERR_INVALID);
+    assert_int_equal(access("b", F_OK), -1);
+    ask(server, "GET /v1/watch", GOSSIP_ERR_INVALID);
+    ask(server, "POST /v1/events", GOSSIP_ERR_INVALID);
+    ask(server, "GET", GOSSIP_ERR_INVALID);
+    ask(server, "GET /nothing", 404);
+    gossip_server_close(server);
+}
+
+static int send_request(const char *request)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = "a/api.sock"};
+    int client = socket(AF_UNIX, SOCK_STREAM, 0);
+
+    assert_int_equal(connect(client, (struct sockaddr *)&address, sizeof(address)), 0);
+    assert_int_equal(write(client, request, strlen(request)), strlen(request));
+    return client;
+}
+
+/* The log goes to a pipe that nobody reads: SIGPIPE would end this test. */
+static void test_results_go_to_who_asked(void **state)
+{
+    struct gossip_server *server;
+    struct gossip_result result;
+    struct gossip *node;
+    char answer[512] = "";
+    uint64_t ticket;
+    int log[2];
+    int client;
+
+    (void)state;
+    assert_int_equal(pipe(log), 0);
+    snprintf(answer, sizeof(answer), "--log-fd %d", log[1]);
+    server = found(answer);
+    close(log[0]);
+    node = gossip_server_node(server);
+    client = send_request("PUT /v1/value?key=a%20b HTTP/1.0\r\nContent-Length: 2\r\n\r\non");
+    assert_int_equal(gossip_publish(node, "own", 3, &ticket), GOSSIP_OK);
+    while (recv(client, answer, sizeof(answer) - 1, MSG_DONTWAIT) < 0) {
+        poll(&(struct pollfd){gossip_server_poll_fd(server), POLLIN, 0}, 1,
+             gossip_server_timeout_ms(server));
+        assert_int_equal(gossip_server_run(server, 0), 1);
+    }
+    close(client);
+    assert_non_null(strstr(answer, " 200 "));
+    assert_int_equal(gossip_result_pop(node, &result), 1);
+    assert_int_equal(result.ticket, ticket);
+    assert_int_equal(gossip_result_pop(node, &result), 0);
+    assert_string_equal(ask(server, "GET /v1/value?key=a%20b", 200), "on");
+    assert_non_null(strstr(ask(server, "GET /metrics", 200), "gossip_api_watchers 0"));
+    ask(server, "POST /v1/stop", 200);
+    assert_int_equal(gossip_server_run(server, 0), 0);
+    gossip_server_close(server);
+    close(log[1]);
+}
+
+static atomic_int joined;
+
+static void *join(void *line)
+{
+    joined = create("b", (struct gossip_new_node){.invitation = line});
+    return NULL;
+}
+
+static void test_invite_and_evict(void **state)
+{
+    struct gossip_server *a = found("--log-fd none");
+    char *line = strdup(ask(a, "POST /v1/invitations", 200));
+    struct gossip_server *b = NULL;
+    struct gossip_notice notice = {0};
+    pthread_t thread;
+
+    (void)state;
+    assert_int_equal(pthread_create(&thread, NULL, join, line), 0);
+    while (joined == 0)
+        assert_int_equal(gossip_server_run(a, 10), 1);
+    pthread_join(thread, NULL);
+    free(line);
+    assert_int_equal(joined, 1);
+    assert_int_equal(open_with("--dir b --listen 127.0.0.1:0 --period 10 --log-fd none", &b), 0);
+    while (strstr(ask(a, "GET /v1/peers", 200), "alive") == NULL)
+        assert_int_equal(gossip_server_run(a, 1) + gossip_server_run(b, 1), 2);
+    ask(a, "POST /v1/evict?name=b", 200);
+    while (gossip_notice_pop(gossip_server_node(b), &notice) == 0 ||
+           notice.kind != GOSSIP_NOTICE_EVICTED)
+        assert_int_equal(gossip_server_run(a, 1) + gossip_server_run(b, 1), 2);
+    gossip_server_close(b);
+    gossip_server_close(a);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_refusals_say_why, enter, leave),
+        cmocka_unit_test_setup_teardown(test_results_go_to_who_asked, enter, leave),
+        cmocka_unit_test_setup_teardown(test_invite_and_evict, enter, leave),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,676 @@
+/*
+ * Views, readers and values that expire, in a virtual world. Each node has a program with a copy of
+ * the values under "k", and with the ids that it has read. Both outlive the process.
+ *
+ * scripts/soak --services runs more seeds of the last story.
+ */
+#include "tests/support/story_values.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/sim/world/world_state.h"
+#include "gossip/library/reading.h"
+#include "gossip/membership.h"
+#include "gossip/values/key_index.h"
+#include "gossip/view.h"
+
+enum { NODES = 5, KEYS = 12, PUTS_MAX = 400, TEXT_SIZE = 512, ID_SIZE = 33, PATIENCE_MS = 600000 };
+
+struct program {
+    struct gossip_view *view;
+    struct gossip_reader *reader;
+    char copy[KEYS][TEXT_SIZE]; /* By the number in the key: its values. */
+    bool is_shown[KEYS];        /* In this round. */
+    char view_cursor[64];
+    char *cursor;
+    bool has_read[PUTS_MAX];
+    unsigned resets;
+    unsigned losses;
+};
+
+struct put {
+    uint64_t asked_ms;
+    uint64_t ttl_ms;
+    char id[ID_SIZE];
+};
+
+static struct program programs[NODES];
+static struct put puts_made[PUTS_MAX];
+static unsigned put_count;
+static struct splitmix lots;
+static const struct gossip_retention keep_none = {.size = sizeof(keep_none)};
+
+static unsigned draw(unsigned bound)
+{
+    return (unsigned)splitmix_below(&lots, bound);
+}
+
+static void close_program(struct program *program)
+{
+    gossip_view_close(program->view);
+    gossip_reader_close(program->reader);
+    program->view = NULL;
+    program->reader = NULL;
+}
+
+static struct world *begin(struct story *story, unsigned nodes)
+{
+    struct world *world = story_begin_with(
+        story, nodes, &(struct world_options){.unchecked = true, .index_every = 16});
+
+    lots.state = story->seed;
+    put_count = 0;
+    story_meet(world);
+    return world;
+}
+
+static void end(struct story *story)
+{
+    story_end(story);
+    for (unsigned i = 0; i < NODES; i++) {
+        close_program(&programs[i]);
+        free(programs[i].cursor);
+    }
+    memset(programs, 0, sizeof(programs));
+}
+
+static void add_values(struct gossip_values *values, char ret_text[TEXT_SIZE])
+{
+    struct gossip_value value = {.size = sizeof(value)};
+    size_t size = 0;
+    int found;
+
+    ret_text[0] = '\0';
+    while ((found = gossip_values_next(values, &value)) == 1)
+        size += (size_t)snprintf(ret_text + size, TEXT_SIZE - size, "%s%.*s", size > 0 ? " " : "",
+                                 (int)value.data_size, value.data);
+    assert_int_equal(found, 0);
+}
+
+/* Lent until the next call. */
+static const char *values_of(struct world *world, unsigned node, unsigned number)
+{
+    static char text[TEXT_SIZE];
+    struct gossip_values *values;
+    char key[16];
+
+    snprintf(key, sizeof(key), "k%u", number);
+    assert_int_equal(gossip_values_open(world_gossip(world, node),
+                                        &(struct gossip_query){sizeof(struct gossip_query), key},
+                                        &values),
+                     GOSSIP_OK);
+    add_values(values, text);
+    gossip_values_close(values);
+    return text;
+}
+
+/* The value is the number of the put, and so is the once key of every other one. */
+static void put_with(struct world *world, unsigned node, unsigned number, uint64_t ttl_ms,
+                     bool deletes)
+{
+    char key[16];
+    char text[16];
+    struct gossip_publication put = {
+        .size = sizeof(put), .key = key, .ttl_ms = ttl_ms, .deletes = deletes};
+
+    assert_true(put_count < PUTS_MAX);
+    snprintf(key, sizeof(key), "%c%u", number < KEYS ? 'k' : 'x', number);
+    snprintf(text, sizeof(text), "%u", put_count);
+    if (!deletes) {
+        put.data = text;
+        put.data_size = strlen(text);
+    }
+    if (put_count % 2 == 0) {
+        put.once = text;
+        put.once_size = strlen(text);
+    }
+    puts_made[put_count++] = (struct put){.asked_ms = world_now(world), .ttl_ms = ttl_ms};
+    world_publish_with(world, node, &put);
+    world_run(world, 1);
+}
+
+static void put(struct world *world, unsigned node, unsigned number, uint64_t ttl_ms)
+{
+    put_with(world, node, number, ttl_ms, false);
+}
+
+static unsigned number_in(const uint8_t *data, size_t size)
+{
+    char text[16];
+
+    snprintf(text, sizeof(text), "%.*s", (int)size, data);
+    return (unsigned)strtoul(text, NULL, 10);
+}
+
+/* ---- The program. ---- */
+
+/* NULL while its process is down. */
+static struct program *program_of(struct world *world, unsigned node)
+{
+    struct program *program = &programs[node];
+    struct gossip *gossip = world_gossip(world, node);
+
+    if (program->reader != NULL && program->reader->gossip == NULL)
+        close_program(program);
+    if (gossip == NULL)
+        return NULL;
+    if (program->reader == NULL) {
+        memset(program->is_shown, 0, sizeof(program->is_shown));
+        assert_int_equal(gossip_reader_open(gossip, program->cursor, &program->reader), GOSSIP_OK);
+        assert_int_equal(gossip_view_open(gossip, "k",
+                                          *program->view_cursor ? program->view_cursor : NULL,
+                                          &program->view),
+                         GOSSIP_OK);
+    }
+    return program;
+}
+
+static void take_change(struct program *program, const struct gossip_change *change)
+{
+    if (change->kind == GOSSIP_CHANGE_KEY) {
+        unsigned number = (unsigned)strtoul(change->key + 1, NULL, 10);
+
+        assert_true(change->key[0] == 'k' && !program->is_shown[number]);
+        program->is_shown[number] = true;
+        add_values(change->values, program->copy[number]);
+        assert_int_equal(change->data == NULL, program->copy[number][0] == '\0');
+        assert_true(change->data == NULL ||
+                    memcmp(change->data, program->copy[number], change->data_size) == 0);
+    } else if (change->kind != GOSSIP_CHANGE_BUSY) {
+        memset(program->is_shown, 0, sizeof(program->is_shown));
+        snprintf(program->view_cursor, sizeof(program->view_cursor), "%s",
+                 change->kind == GOSSIP_CHANGE_CURRENT ? change->cursor : "");
+    }
+    if (change->kind == GOSSIP_CHANGE_RESET) {
+        memset(program->copy, 0, sizeof(program->copy));
+        program->resets++;
+    }
+}
+
+/* Takes at most so many changes. If there are no more, the copy must be right. */
+static void view(struct world *world, unsigned node, unsigned most)
+{
+    struct program *program = program_of(world, node);
+    struct gossip_change change = {.size = sizeof(change)};
+    int found = 1;
+
+    if (program == NULL)
+        return;
+    for (; most > 0 && (found = gossip_view_next(program->view, &change)) == 1; most--)
+        take_change(program, &change);
+    assert_true(found >= 0);
+    world_wake(world, &world->nodes[node]);
+    if (found == 1 || key_index_backlog(world_gossip(world, node)->node) > 0)
+        return;
+    assert_true(*program->view_cursor);
+    for (unsigned i = 0; i < KEYS; i++)
+        assert_string_equal(program->copy[i], values_of(world, node, i));
+}
+
+static void take_event(struct program *program, const struct gossip_event *event)
+{
+    struct put *made = &puts_made[number_in(event->data, event->size)];
+
+    if (made->id[0] == '\0')
+        memcpy(made->id, gossip_reader_id(program->reader), ID_SIZE);
+    assert_string_equal(made->id, gossip_reader_id(program->reader));
+    for (const struct put *other = puts_made; other < puts_made + put_count; other++)
+        assert_true(other == made || strcmp(other->id, made->id) != 0);
+    program->has_read[made - puts_made] = true;
+}
+
+static void read_events(struct world *world, unsigned node, unsigned most)
+{
+    struct program *program = program_of(world, node);
+    struct gossip_event event;
+    int found;
+
+    if (program == NULL)
+        return;
+    for (; most > 0 && (found = gossip_reader_next(program->reader, &event)) != 0; most--) {
+        if (found == GOSSIP_ERR_PRUNED) {
+            assert_int_equal(gossip_reader_next(program->reader, &event), GOSSIP_ERR_PRUNED);
+            assert_true(gossip_reader_accept_loss(program->reader) > 0);
+            program->losses++;
+            continue;
+        }
+        assert_int_equal(found, 1);
+        if (event.data != NULL)
+            take_event(program, &event);
+    }
+    free(program->cursor);
+    program->cursor = strdup(gossip_reader_cursor(program->reader));
+}
+
+static uint64_t prune(struct world *world, unsigned node)
+{
+    struct gossip_pruned pruned = {.size = sizeof(pruned)};
+
+    world_ask_members(world, node);
+    world_run(world, 5 * STORY_SECOND_MS);
+    world_prune(world, node, &keep_none, &pruned);
+    return pruned.events;
+}
+
+static void restart(struct world *world, unsigned node)
+{
+    world_stop(world, node);
+    world_start(world, node);
+}
+
+/* ---- Views and readers. ---- */
+
+static void view_follows_an_eviction(struct story *story)
+{
+    struct world *world = begin(story, 3);
+
+    put(world, 0, 1, 0);
+    story_meet(world);
+    world_isolate(world, 0);
+    put(world, 2, 1, 0);
+    world_run(world, STORY_MINUTE_MS);
+    view(world, 1, UINT32_MAX);
+    assert_string_equal(programs[1].copy[1], "1");
+    restart(world, 1);
+    view(world, 1, UINT32_MAX);
+    assert_int_equal(programs[1].resets, 1); /* Its cursor fits. */
+    assert_true(world_evict_by(world, 2, 0));
+    world_rejoin(world, 0);
+    world_run(world, 5 * STORY_MINUTE_MS);
+    view(world, 1, UINT32_MAX);
+    assert_string_equal(programs[1].copy[1], "0");
+    end(story);
+}
+
+static void pruning_waits_for_them(struct story *story)
+{
+    struct world *world = begin(story, 2);
+
+    view(world, 0, UINT32_MAX);
+    put(world, 1, 1, 0);
+    put(world, 1, 2, 0);
+    assert_int_equal(prune(world, 0), 0);
+    world_run(world, 2 * STORY_MINUTE_MS); /* The view is given up, the reader never. */
+    assert_int_equal(prune(world, 0), 0);
+    read_events(world, 0, 1);
+    assert_int_equal(prune(world, 0), 0); /* It may still commit that. */
+    read_events(world, 0, 1);
+    assert_int_equal(prune(world, 0), 1);
+    view(world, 0, UINT32_MAX);
+    assert_int_equal(programs[0].resets, 2);
+    assert_int_equal(programs[0].losses, 0);
+    end(story);
+}
+
+static void loss_stays_until_accepted(struct story *story)
+{
+    struct world *world = begin(story, 2);
+    struct gossip_event event;
+    char *token;
+
+    read_events(world, 0, 1);
+    close_program(&programs[0]);
+    put(world, 1, 1, 0);
+    put(world, 1, 2, 0);
+    assert_int_equal(prune(world, 0), 2);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(gossip_reader_next(program_of(world, 0)->reader, &event),
+                         GOSSIP_ERR_PRUNED);
+        assert_string_equal(gossip_reader_cursor(programs[0].reader), programs[0].cursor);
+        restart(world, 0);
+    }
+    assert_int_equal(gossip_reader_accept_loss(program_of(world, 0)->reader), 2);
+    assert_int_equal(gossip_reader_next(programs[0].reader, &event), 0);
+
+    world_isolate(world, 0);
+    put(world, 1, 3, 0);
+    assert_int_equal(gossip_token(world_gossip(world, 1), &token), GOSSIP_OK);
+    assert_int_equal(gossip_has(world_gossip(world, 0), token), 0);
+    assert_int_equal(gossip_has(world_gossip(world, 0), "c1x"), GOSSIP_ERR_INVALID);
+    world_rejoin(world, 0);
+    story_meet(world);
+    assert_int_equal(gossip_has(world_gossip(world, 0), token), 1);
+    free(token);
+    close_program(&programs[0]);
+    free(programs[0].cursor);
+    programs[0].cursor = strdup("now");
+    put(world, 1, 4, 0);
+    program_of(world, 0);
+    story_meet(world);
+    read_events(world, 0, UINT32_MAX);
+    assert_true(programs[0].losses == 0 && !programs[0].has_read[2] && programs[0].has_read[3]);
+    end(story);
+}
+
+/* The reader has had the events that the restored node gets only as a floor. */
+static void restore_is_no_loss(struct story *story)
+{
+    struct world *world = begin(story, 3);
+
+    put(world, 1, 1, 0);
+    story_meet(world);
+    story_back_up(world, 0);
+    put(world, 1, 2, 0);
+    story_await(world, 0, 1, 2);
+    read_events(world, 0, UINT32_MAX);
+    assert_int_equal(prune(world, 1) + prune(world, 2), 4);
+    story_set_back(world, 0);
+    program_of(world, 0);
+    story_settle(world);
+    assert_int_equal(world_gossip(world, 0)->node->floor.marks.taken, 1);
+    read_events(world, 0, UINT32_MAX);
+    assert_int_equal(programs[0].losses, 0);
+    end(story);
+}
+
+/* One put is copied after the fork, and the other is asked for twice. */
+static void ids_survive_a_restore(struct story *story)
+{
+    struct world *world = begin(story, 3);
+    unsigned events = 0;
+    struct gossip_reader *reader;
+    struct gossip_event event;
+
+    story_back_up(world, 0);
+    put(world, 0, 1, 0);
+    world_run(world, STORY_MINUTE_MS);
+    put(world, 0, 2, 0);
+    story_meet(world);
+    read_events(world, 1, UINT32_MAX);
+    story_set_back(world, 0);
+    put_count = 2;
+    put(world, 0, 3, 0);
+    assert_int_equal(world_tell_with(world, 0,
+                                     &(struct gossip_publication){sizeof(struct gossip_publication),
+                                                                  "0", 1, "0", 1, .key = "k1"}),
+                     GOSSIP_OK);
+    story_settle(world);
+    assert_int_equal(gossip_reader_open(world_gossip(world, 1), programs[1].cursor, &reader),
+                     GOSSIP_OK);
+    while (gossip_reader_next(reader, &event) == 1)
+        events += event.supersedes != NULL;
+    gossip_reader_close(reader);
+    assert_int_equal(events, 4);
+    read_events(world, 1, UINT32_MAX);
+    end(story);
+}
+
+static void write_after_failing_over(struct story *story)
+{
+    struct world *world = begin(story, 2);
+    struct gossip_publication write;
+    char *context;
+
+    story_puts(world, 0, "old");
+    story_meet(world);
+    world_isolate(world, 0);
+    story_puts(world, 0, "read");
+    context = world_context(world, 0, STORY_KEY);
+    write = story_put_of("new", context);
+    assert_int_equal(world_tell_with(world, 1, &write), GOSSIP_ERR_NOT_FOUND);
+    write.fails_over = true;
+    world_run(world, 1000);
+    assert_int_equal(world_tell_with(world, 1, &write), GOSSIP_OK);
+    assert_string_equal(story_values(world, 1), "new");
+    world_rejoin(world, 0);
+    story_meet(world);
+    assert_string_equal(story_values(world, 0), "new read");
+    free(context);
+    end(story);
+}
+
+/* ---- Expiry. ---- */
+
+static uint64_t published(struct world *world, unsigned nodes)
+{
+    uint64_t count = 0;
+
+    for (unsigned i = 0; i < nodes; i++)
+        count += world_gossip(world, i) == NULL ? 0 : story_stats(world, i).published;
+    return count;
+}
+
+static void one_delete_for_one_value(struct story *story)
+{
+    struct world *world = begin(story, 4);
+
+    world_set_skew(world, 1, 60 * (int64_t)24 * STORY_HOUR_MS);
+    put(world, 0, 1, 5000);
+    put(world, 0, 2, 5000);
+    world_run(world, 3000);
+    put(world, 0, 2, 0);
+    world_run(world, 1990);
+    assert_string_equal(values_of(world, 1, 1), "0");
+    world_run(world, 200);
+    assert_string_equal(values_of(world, 1, 1), "");
+    put(world, 3, 3, 5000);
+    world_run(world, 1000);
+    world_stop(world, 3);
+    world_run(world, STORY_MINUTE_MS);
+    assert_string_equal(values_of(world, 1, 2), "2");
+    assert_string_equal(values_of(world, 1, 3), "");
+    assert_int_equal(published(world, 3), 3 + 2);
+    end(story);
+}
+
+static void other_values_stay(struct story *story)
+{
+    struct world *world = begin(story, 3);
+
+    world_isolate(world, 1);
+    put(world, 0, 1, 30000);
+    put(world, 1, 1, 0);
+    put(world, 0, 2, 30000);
+    world_rejoin(world, 1);
+    world_run(world, 25000);
+    assert_string_equal(values_of(world, 2, 1), "1 0");
+    /* The writer renews one while the others, cut off, delete it. */
+    world_isolate(world, 0);
+    put(world, 0, 2, STORY_HOUR_MS);
+    world_run(world, STORY_MINUTE_MS);
+    assert_string_equal(values_of(world, 2, 2), "");
+    world_rejoin(world, 0);
+    story_meet(world);
+    assert_string_equal(values_of(world, 2, 1), "1");
+    assert_string_equal(values_of(world, 2, 2), "3");
+    end(story);
+}
+
+static void running_time_outlives_restarts(struct story *story)
+{
+    struct world *world = begin(story, 1);
+    unsigned starts = 0;
+
+    put(world, 0, 1, 5 * STORY_MINUTE_MS);
+    for (; *values_of(world, 0, 1) != '\0'; starts++) {
+        assert_true(starts < 20);
+        world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
+        world_run(world, STORY_HOUR_MS);
+        world_start(world, 0);
+        world_run(world, 40 * STORY_SECOND_MS);
+    }
+    assert_true(starts >= 8);
+    end(story);
+}
+
+static void value_of_a_floor_expires(struct story *story)
+{
+    struct world *world = begin(story, 2);
+
+    put(world, 0, 1, 10 * STORY_MINUTE_MS);
+    assert_int_equal(prune(world, 0) + prune(world, 1), 2);
+    assert_int_equal(world_add(world), 2);
+    world_run(world, 3 * STORY_MINUTE_MS);
+    world_stop(world, 0);
+    world_stop(world, 1);
+    world_run(world, 6 * STORY_MINUTE_MS);
+    assert_string_equal(values_of(world, 2, 1), "0");
+    world_run(world, 6 * STORY_MINUTE_MS);
+    assert_string_equal(values_of(world, 2, 1), "");
+    end(story);
+}
+
+/* ---- Campaigns. ---- */
+
+/* A world_application. An expiry names its put only by the ttl, which is different for each. */
+static void judge_expiry(void *context, unsigned node, const struct gossip_event *event)
+{
+    struct world *world = context;
+    struct event_notes notes;
+    bool is_known = false;
+
+    assert_int_equal(event_notes_read(world_gossip(world, node), event->dot, &notes), GOSSIP_OK);
+    if (event->data != NULL || notes.ttl_ms == 0)
+        return;
+    for (unsigned i = 0; i < put_count; i++) {
+        if (puts_made[i].ttl_ms != notes.ttl_ms)
+            continue;
+        assert_true(world_now(world) >= puts_made[i].asked_ms + notes.ttl_ms);
+        is_known = true;
+    }
+    assert_true(is_known);
+}
+
+static void disturb(struct world *world, unsigned node)
+{
+    switch (draw(12)) {
+    case 0:
+    case 1:
+        if (world_state(world, node) == WORLD_UP)
+            world_kill(world, node, (enum virtual_damage)draw(VIRTUAL_DAMAGES));
+        break;
+    case 2:
+        world_split(world, 1 + draw(NODES - 1));
+        break;
+    case 3:
+    case 4:
+        world_heal(world);
+        break;
+    case 5:
+        world_stop(world, node);
+        if (node < 2 && !world_restore(world, node))
+            world_backup(world, node);
+        world_start(world, node);
+        break;
+    case 6:
+        if (draw(4) == 0 && node < NODES - 1 && world_state(world, node) == WORLD_UP)
+            world_evict_by(world, NODES - 1, node);
+        break;
+    case 7:
+        world_set_skew(world, node, ((int64_t)draw(120) - 60) * 24 * STORY_HOUR_MS);
+        break;
+    default:
+        if (world_state(world, node) == WORLD_UP)
+            prune(world, node);
+    }
+}
+
+static void act(struct world *world)
+{
+    unsigned node = draw(NODES);
+    unsigned lot = draw(20);
+
+    if (world_state(world, node) == WORLD_DOWN && !world_is_retired(world, node))
+        world_start(world, node);
+    else if (lot < 7)
+        put_with(world, node, draw(KEYS + 2), lot < 3 ? 1000 * draw(100) + put_count + 1 : 0,
+                 lot == 6);
+    else if (lot < 12)
+        view(world, node, draw(2) == 0 ? draw(4) : UINT32_MAX);
+    else if (lot < 16)
+        read_events(world, node, draw(2) == 0 ? draw(4) : UINT32_MAX);
+    else
+        disturb(world, node);
+    world_run(world, draw(4) == 0 ? draw(10000) : draw(50));
+}
+
+/* What any reader has got from an event that is still here, this one has got too. */
+static void judge_reader(struct world *world, unsigned node)
+{
+    const struct program *program = &programs[node];
+    struct gossip_values *values;
+    struct gossip_value value = {.size = sizeof(value)};
+    struct gossip_event event = {0};
+
+    while (gossip_event_after(world_gossip(world, node), event.delivery, &event) == 1) {
+        if (event.data != NULL && !event.contested)
+            assert_true(program->has_read[number_in(event.data, event.size)]);
+    }
+    assert_int_equal(gossip_values_open(world_gossip(world, node),
+                                        &(struct gossip_query){sizeof(struct gossip_query), "",
+                                                               GOSSIP_MATCH_PREFIX},
+                                        &values),
+                     GOSSIP_OK);
+    while (gossip_values_next(values, &value) == 1) {
+        assert_int_equal(puts_made[number_in(value.data, value.data_size)].ttl_ms, 0);
+        assert_true(program->has_read[number_in(value.data, value.data_size)] ||
+                    program->losses > 0);
+    }
+    gossip_values_close(values);
+}
+
+static void all_under_faults(struct story *story)
+{
+    struct world *world = begin(story, NODES);
+
+    world_set_application(world, judge_expiry, world);
+    for (unsigned i = 0; i < 300; i++)
+        act(world);
+    world_heal(world);
+    for (unsigned i = 0; i < NODES; i++) {
+        if (world_state(world, i) == WORLD_DOWN && !world_is_retired(world, i))
+            world_start(world, i);
+    }
+    world_tell_evictions(world);
+    world_run(world, 2 * PATIENCE_MS);
+    for (unsigned i = 0; i < NODES; i++) {
+        if (!world_takes_part(world, i))
+            continue;
+        view(world, i, UINT32_MAX);
+        read_events(world, i, UINT32_MAX);
+        judge_reader(world, i);
+    }
+    end(story);
+}
+
+LONG_STORY(view_follows_an_eviction, 2)
+LONG_STORY(pruning_waits_for_them, 2)
+LONG_STORY(loss_stays_until_accepted, 2)
+STORY_OF_DISKS(restore_is_no_loss)
+STORY_OF_DISKS(ids_survive_a_restore)
+LONG_STORY(write_after_failing_over, 2)
+LONG_STORY(one_delete_for_one_value, 4)
+LONG_STORY(other_values_stay, 2)
+LONG_STORY(running_time_outlives_restarts, 1)
+LONG_STORY(value_of_a_floor_expires, 2)
+STORY_OF_DISKS(all_under_faults)
+
+/* test_services [--counts FROM TO | --log SEED] */
+int main(int argc, char **argv)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(view_follows_an_eviction),
+        STORY_TEST(pruning_waits_for_them),
+        STORY_TEST(loss_stays_until_accepted),
+        STORY_TEST(restore_is_no_loss),
+        STORY_TEST(ids_survive_a_restore),
+        STORY_TEST(write_after_failing_over),
+        STORY_TEST(one_delete_for_one_value),
+        STORY_TEST(other_values_stay),
+        STORY_TEST(running_time_outlives_restarts),
+        STORY_TEST(value_of_a_floor_expires),
+        STORY_TEST(all_under_faults),
+    };
+
+    if (argc > 2)
+        return story_soak(all_under_faults, argv[2], argv[argc - 1]);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
