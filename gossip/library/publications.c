@@ -203,7 +203,7 @@ void publication_finish(struct gossip *gossip, const struct gossip_result *resul
 
     assert(publication->result.ticket == result->ticket);
     if (publication->asker == ASKER_TTL) {
-        ttl_note_result(gossip, result->error);
+        ttl_note_result(gossip, publication->terms, result->error);
         publication_destroy(publication);
         return;
     }

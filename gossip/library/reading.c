@@ -102,12 +102,33 @@ static void ignore_misfit(void *context, enum misfit misfit, struct gossip_dot d
     (void)dot;
 }
 
+struct resuming {
+    struct gossip_reader *reader;
+    progress_report *report;
+    void *context;
+};
+
+/* A cursor that names another event than the stored one says nothing of that author. */
+static void note_misfit(void *context, enum misfit misfit, struct gossip_dot dot)
+{
+    const struct resuming *resuming = context;
+    struct gossip_reader *reader = resuming->reader;
+
+    if (misfit == MISFIT_OTHER) {
+        const uint8_t *id = reader->gossip->node->authors.items[dot.author]->stored.id;
+
+        reader->claimed.entries[token_find(&reader->claimed, id) - reader->claimed.entries].seq = 0;
+    }
+    resuming->report(resuming->context, misfit, dot);
+}
+
 int reader_resume(struct gossip_reader *reader, struct token *cursor, progress_report *report,
                   void *context)
 {
     reader->claimed = *cursor;
     *cursor = (struct token){0};
-    return progress_resume(&reader->progress, reader->gossip, &reader->claimed, report, context);
+    return progress_resume(&reader->progress, reader->gossip, &reader->claimed, note_misfit,
+                           &(struct resuming){reader, report, context});
 }
 
 int reader_find_start(struct gossip_reader *reader)
@@ -164,6 +185,7 @@ int gossip_reader_open(struct gossip *gossip, const char *after, struct gossip_r
         gossip_reader_close(reader);
         return error;
     }
+    reader->shown = reader->after;
     reader->keep_from = reader->after + 1;
     reader->keep_ms = UINT64_MAX;
     reader->runs = gossip->runs;
@@ -284,12 +306,13 @@ int gossip_reader_next(struct gossip_reader *reader, struct gossip_event *ret_ev
     int found = reserve(reader);
 
     if (reader->runs != reader->gossip->runs)
-        reader->keep_from = reader->after + 1;
+        reader->keep_from = reader->shown + 1;
     reader->runs = reader->gossip->runs;
     while (found >= 0 && (found = reader_step(reader, &event)) > 0) {
         if (found == READER_PASSED || !event_is_for_applications(&event))
             continue;
         reader_identify(reader);
+        reader->shown = event.delivery;
         *ret_event = event;
         break;
     }

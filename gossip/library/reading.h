@@ -20,6 +20,7 @@ struct gossip_reader {
     struct progress progress;
     struct token claimed; /* The cursor that it was opened with. */
     uint64_t after;       /* The delivery number of the last event that it has looked at. */
+    uint64_t shown;       /* Of the last one that it has shown: a saved cursor may end there. */
     uint64_t floor;       /* It has lost nothing as of this version of the floor. */
     uint64_t keep_from;   /* Pruning keeps the events from this delivery number on, */
     uint64_t keep_ms;     /* until this time. */

@@ -11,9 +11,9 @@
 #include "gossip/values/siblings.h"
 
 enum {
-    SCANNED_AT_ONCE = 512,
-    LOOKED_AT_ONCE = 64,
-    CHANGES_MAX = 512,
+    SCANNED_AT_ONCE = 256,
+    LOOKED_AT_ONCE = 32,
+    CHANGES_MAX = 256,
     TICK_MS = 50,
     RETRY_MS = 10000,
     /* The running time is saved soon after a start, and then less and less often. */
@@ -395,14 +395,15 @@ static int look_at_due(struct gossip *gossip)
     return GOSSIP_OK;
 }
 
-void ttl_note_result(struct gossip *gossip, int error)
+void ttl_note_result(struct gossip *gossip, const struct publish_terms *terms, int error)
 {
+    struct entry again = {
+        .look = running_ms(gossip) + RETRY_MS, .ttl_ms = terms->ttl_ms, .dot = terms->expires};
+
     gossip->ttl.asked--;
-    if (error >= 0 || error == GOSSIP_ERR_NOT_FOUND)
-        return;
-    /* Its entry is gone. */
-    begin_search(&gossip->ttl);
-    gossip->ttl.pause_ms = service_now_ms(gossip) + RETRY_MS;
+    memcpy(again.key, terms->key, strlen(terms->key) + 1);
+    if (error < 0 && error != GOSSIP_ERR_NOT_FOUND && add(&gossip->ttl, &again) < 0)
+        begin_search(&gossip->ttl);
 }
 
 /* ---- Turns. ---- */

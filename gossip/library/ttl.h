@@ -52,6 +52,6 @@ int ttl_work(struct gossip *gossip);
 uint64_t ttl_deadline_ms(const struct gossip *gossip);
 
 /* Takes the result of publication_expire(). */
-void ttl_note_result(struct gossip *gossip, int error);
+void ttl_note_result(struct gossip *gossip, const struct publish_terms *terms, int error);
 
 #endif

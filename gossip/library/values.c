@@ -140,6 +140,7 @@ int gossip_values_open(struct gossip *gossip, const struct gossip_query *given,
     if (values == NULL)
         return GOSSIP_ERR_NOMEM;
     values->gossip = gossip;
+    values->siblings.last.is_wanted = true;
     values->delivery = gossip->node->delivery;
     values->match = query.match;
     values->with_deletes = query.with_deletes;
@@ -165,20 +166,18 @@ void values_skip_deleted(struct gossip_values *values)
     values->skips = true;
 }
 
-static bool holds(const struct event_copy *copy, struct gossip_dot dot)
-{
-    return dot.seq != 0 && copy->record.author == dot.author && copy->record.seq == dot.seq;
-}
-
 static int read_frame(struct gossip_values *values, const struct keyed_event *event,
                       struct frame *ret_frame)
 {
     const struct gossip_event_record *record = &values->copy.record;
-    int found =
-        holds(&values->copy, event->dot) && memcmp(record->hash, event->hash, GOSSIP_HASH_SIZE) == 0
-            ? GOSSIP_OK
-            : event_copy_read(values->gossip, event->dot, &values->copy);
+    struct gossip_dot last = values->siblings.last.dot;
+    int found;
 
+    if (last.author == event->dot.author && last.seq == event->dot.seq) {
+        *ret_frame = values->siblings.last.frame;
+        return GOSSIP_OK;
+    }
+    found = event_copy_read(values->gossip, event->dot, &values->copy);
     if (found >= 0)
         return frame_read(record->body, record->body_size, ret_frame) ? GOSSIP_OK
                                                                       : GOSSIP_ERR_DAMAGED;
@@ -317,6 +316,11 @@ uint64_t values_revision(const struct gossip *gossip)
 }
 
 /* ---- The key of an event. ---- */
+
+static bool holds(const struct event_copy *copy, struct gossip_dot dot)
+{
+    return dot.seq != 0 && copy->record.author == dot.author && copy->record.seq == dot.seq;
+}
 
 int event_frame_read(struct gossip *gossip, struct gossip_dot dot, struct event_copy *other,
                      const struct event_copy **ret_copy, struct frame *ret_frame)

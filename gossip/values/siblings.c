@@ -18,11 +18,13 @@ struct walk {
     const struct gossip_vclock *clock;
     struct keyed_event event; /* Where the walk stands; seq 0: nowhere. */
     struct beside beside;     /* Of that event. */
+    struct siblings *found;   /* Gets a copy of each event that is read; or NULL. */
 };
 
 void siblings_clear(struct siblings *siblings)
 {
     free(siblings->events);
+    free(siblings->last.fields.data);
     *siblings = (struct siblings){0};
 }
 
@@ -36,6 +38,24 @@ static int siblings_add(struct siblings *siblings, const struct keyed_event *eve
     siblings->events = events;
     events[siblings->count++] = *event;
     return GOSSIP_OK;
+}
+
+/* Without memory there is no copy, and the caller reads the event again. */
+static void keep_last(struct siblings *siblings, struct gossip_dot dot, const struct frame *frame)
+{
+    struct writer *fields;
+
+    if (siblings == NULL || !siblings->last.is_wanted)
+        return;
+    fields = &siblings->last.fields;
+    fields->size = 0;
+    writer_reserve(fields, frame->fields_size);
+    write_bytes(fields, frame->fields, frame->fields_size);
+    siblings->last.dot = fields->failed ? (struct gossip_dot){0} : dot;
+    siblings->last.frame = (struct frame){.hlc = frame->hlc,
+                                          .kind = frame->kind,
+                                          .fields = fields->data,
+                                          .fields_size = frame->fields_size};
 }
 
 static int take_event(void *context, const struct gossip_record *record)
@@ -56,6 +76,7 @@ static int take_event(void *context, const struct gossip_record *record)
     memcpy(walk->event.original, supersedes_find(&frame, &bytes) ? bytes : stored->hash,
            GOSSIP_HASH_SIZE);
     beside_field_find(&frame, &walk->beside);
+    keep_last(walk->found, walk->event.dot, &frame);
     return 1;
 }
 
@@ -79,6 +100,7 @@ static int add_kept(const struct walk *walk, struct siblings *siblings)
         memcpy(event.original,
                supersedes_find(&excerpt->frame, &original) ? original : excerpt->hash,
                GOSSIP_HASH_SIZE);
+        keep_last(walk->found, event.dot, &excerpt->frame);
         if (event.dot.author == NO_AUTHOR)
             result = GOSSIP_ERR_DAMAGED;
         else if (gossip_vclock_covers_dot(walk->clock, event.dot.author, event.dot.seq) &&
@@ -328,11 +350,13 @@ static bool has_older(const struct siblings *siblings, const struct keyed_event 
 int siblings_find(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
                   struct siblings *siblings)
 {
-    struct walk walk = {.node = node, .key = key, .clock = clock};
+    struct walk walk = {.node = node, .key = key, .clock = clock, .found = siblings};
     struct siblings lasts = {0};
-    int error = find_lasts(&walk, &lasts);
+    int error;
 
     siblings->count = 0;
+    siblings->last.dot.seq = 0;
+    error = find_lasts(&walk, &lasts);
     if (error >= 0 && lasts.count > 0)
         error = find_candidates(&walk, &lasts, siblings);
     if (error >= 0)

@@ -26,6 +26,14 @@ struct siblings {
     struct keyed_event *events;
     size_t count;
     size_t capacity;
+
+    /* If is_wanted is set: the event that was read last, which is usually the only value. */
+    struct {
+        bool is_wanted;
+        struct gossip_dot dot; /* seq 0: none. */
+        struct frame frame;    /* Without entries. */
+        struct writer fields;
+    } last;
 };
 
 void siblings_clear(struct siblings *siblings);

@@ -110,6 +110,20 @@ class ValuesTest(Fixture):
         event = json.loads(answer.readline())
         self.assertEqual((event["dot"], event["id"]), ("a:3", first))
 
+    def test_other_keys_are_no_loss(self):
+        cursor = self.path("cursor")
+        watch = self.spawn(GOSSIP, "watch", "--dir", self.path("a"), "--key", "flag/", "--strict", "--cursor",
+                           cursor, "--reconnect", "--count", "2")
+        self.do("a", "put", "flag/a", "first")
+        self.assertIn("first", watch.stdout.readline())
+        self.do("a", "put", "other", "x")
+        self.do("a", "prune", "--older-than", "0s")
+        self.down("a")
+        self.up("a")
+        self.do("a", "put", "flag/a", "second")
+        self.assertIn("second", watch.stdout.read())
+        self.assertEqual(watch.wait(PATIENCE), OK)
+
     def test_named_causes(self):
         self.add("b")
         for text in "question", "other":
@@ -120,6 +134,7 @@ class ValuesTest(Fixture):
         self.do("b", "wait", "clock", '{"a": 2, "b": 1}')
         self.check(self.call("b", "wait", "clock", "a:3", "--timeout", "50ms"), TIMED_OUT, err="needs 3")
         self.check(self.call("b", "publish", "--seen", "a:x", "no"), USAGE, err="looks like n1:3")
+        self.check(self.call("b", "wait", "clock", "a:1 " * 5000), USAGE, err="at most 16384 bytes")
         waiting = self.spawn(GOSSIP, "wait", "--dir", self.path("b"), "clock", "c:1")
         self.add("c")
         self.do("c", "publish", "late")

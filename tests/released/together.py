@@ -269,6 +269,18 @@ class ValuesTest(TogetherFixture):
         self.assertEqual(member.lines("keys"), [{"key": "cart", "count": 2}], member.name)
         self.assertEqual(member.run("get", "--newest", "cart"), "lamp", member.name)
 
+    @unittest.skipIf(IS_FIRST, "0.1.0 has no values")
+    def test_expiry(self):
+        """The release passes a put that expires on, and obeys its delete. It would drop a ttl."""
+        a = self.member("a", GOSSIP)
+        old = self.member("old", RELEASE, a)
+        result = gossip("put", "--dir", old.directory, "--ttl", "1s", "never", "x")
+        self.check(result, 1, err="too old for --ttl")
+        a.run("put", "--ttl", "500ms", "brief", "x")
+        a.run("put", "--ttl", "1h", "long", "x")
+        self.assert_agree([a, old], {"a": 3})
+        self.assertEqual(old.run("keys"), "long\n")
+
     def test_values_pass_through(self):
         """A release that knows no keys passes puts and deletes on. This version finds them in its
         store."""

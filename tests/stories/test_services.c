@@ -34,6 +34,8 @@ struct program {
     bool has_read[PUTS_MAX];
     unsigned resets;
     unsigned losses;
+    struct token_entry lost[64]; /* The floors of authors at its losses. */
+    size_t lost_count;
 };
 
 struct put {
@@ -227,6 +229,31 @@ static void take_event(struct program *program, const struct gossip_event *event
     program->has_read[made - puts_made] = true;
 }
 
+static struct token_entry *lost_of(struct program *program, const struct gossip *gossip,
+                                   uint32_t number)
+{
+    const uint8_t *id = gossip->node->authors.items[number]->stored.id;
+    struct token_entry *entry = program->lost;
+
+    while (entry < program->lost + program->lost_count && memcmp(entry->id, id, TOKEN_ID_SIZE) != 0)
+        entry++;
+    program->lost_count += entry == program->lost + program->lost_count;
+    assert_true(program->lost_count < sizeof(program->lost) / sizeof(*entry));
+    memcpy(entry->id, id, TOKEN_ID_SIZE);
+    return entry;
+}
+
+static void note_loss(struct program *program, const struct gossip *gossip)
+{
+    struct gossip_author author;
+
+    for (uint32_t i = 0; gossip_author(gossip, i, &author) == GOSSIP_OK; i++) {
+        if (lost_of(program, gossip, i)->seq < author.floor)
+            lost_of(program, gossip, i)->seq = author.floor;
+    }
+    program->losses++;
+}
+
 static void read_events(struct world *world, unsigned node, unsigned most)
 {
     struct program *program = program_of(world, node);
@@ -239,7 +266,7 @@ static void read_events(struct world *world, unsigned node, unsigned most)
         if (found == GOSSIP_ERR_PRUNED) {
             assert_int_equal(gossip_reader_next(program->reader, &event), GOSSIP_ERR_PRUNED);
             assert_true(gossip_reader_accept_loss(program->reader) > 0);
-            program->losses++;
+            note_loss(program, world_gossip(world, node));
             continue;
         }
         assert_int_equal(found, 1);
@@ -501,6 +528,21 @@ static void running_time_outlives_restarts(struct story *story)
     end(story);
 }
 
+static void full_disk_only_delays(struct story *story)
+{
+    struct world *world = begin(story, 1);
+
+    put(world, 0, 1, STORY_HOUR_MS);
+    world_run(world, STORY_HOUR_MS - 100);
+    world_fail_saves(world, 0, GOSSIP_ERR_FULL);
+    world_run(world, STORY_MINUTE_MS);
+    assert_string_equal(values_of(world, 0, 1), "0");
+    world_fail_saves(world, 0, GOSSIP_OK);
+    world_run(world, 3 * STORY_MINUTE_MS);
+    assert_string_equal(values_of(world, 0, 1), "");
+    end(story);
+}
+
 static void value_of_a_floor_expires(struct story *story)
 {
     struct world *world = begin(story, 2);
@@ -592,17 +634,19 @@ static void act(struct world *world)
     world_run(world, draw(4) == 0 ? draw(10000) : draw(50));
 }
 
-/* What any reader has got from an event that is still here, this one has got too. */
+/* The reader has got each event and value that is here, or was told that it is lost. */
 static void judge_reader(struct world *world, unsigned node)
 {
-    const struct program *program = &programs[node];
+    struct program *program = &programs[node];
+    struct gossip *gossip = world_gossip(world, node);
     struct gossip_values *values;
     struct gossip_value value = {.size = sizeof(value)};
     struct gossip_event event = {0};
 
     while (gossip_event_after(world_gossip(world, node), event.delivery, &event) == 1) {
         if (event.data != NULL && !event.contested)
-            assert_true(program->has_read[number_in(event.data, event.size)]);
+            assert_true(program->has_read[number_in(event.data, event.size)] ||
+                        event.dot.seq <= lost_of(program, gossip, event.dot.author)->seq);
     }
     assert_int_equal(gossip_values_open(world_gossip(world, node),
                                         &(struct gossip_query){sizeof(struct gossip_query), "",
@@ -612,7 +656,7 @@ static void judge_reader(struct world *world, unsigned node)
     while (gossip_values_next(values, &value) == 1) {
         assert_int_equal(puts_made[number_in(value.data, value.data_size)].ttl_ms, 0);
         assert_true(program->has_read[number_in(value.data, value.data_size)] ||
-                    program->losses > 0);
+                    value.dot.seq <= lost_of(program, gossip, value.dot.author)->seq);
     }
     gossip_values_close(values);
 }
@@ -650,6 +694,7 @@ LONG_STORY(write_after_failing_over, 2)
 LONG_STORY(one_delete_for_one_value, 4)
 LONG_STORY(other_values_stay, 2)
 LONG_STORY(running_time_outlives_restarts, 1)
+LONG_STORY(full_disk_only_delays, 1)
 LONG_STORY(value_of_a_floor_expires, 2)
 STORY_OF_DISKS(all_under_faults)
 
@@ -657,17 +702,12 @@ STORY_OF_DISKS(all_under_faults)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(view_follows_an_eviction),
-        STORY_TEST(pruning_waits_for_them),
-        STORY_TEST(loss_stays_until_accepted),
-        STORY_TEST(restore_is_no_loss),
-        STORY_TEST(ids_survive_a_restore),
-        STORY_TEST(write_after_failing_over),
-        STORY_TEST(one_delete_for_one_value),
-        STORY_TEST(other_values_stay),
-        STORY_TEST(running_time_outlives_restarts),
-        STORY_TEST(value_of_a_floor_expires),
-        STORY_TEST(all_under_faults),
+        STORY_TEST(view_follows_an_eviction),       STORY_TEST(pruning_waits_for_them),
+        STORY_TEST(loss_stays_until_accepted),      STORY_TEST(restore_is_no_loss),
+        STORY_TEST(ids_survive_a_restore),          STORY_TEST(write_after_failing_over),
+        STORY_TEST(one_delete_for_one_value),       STORY_TEST(other_values_stay),
+        STORY_TEST(running_time_outlives_restarts), STORY_TEST(full_disk_only_delays),
+        STORY_TEST(value_of_a_floor_expires),       STORY_TEST(all_under_faults),
     };
 
     if (argc > 2)

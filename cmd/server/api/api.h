@@ -157,6 +157,9 @@ enum { API_STREAM_WAITS = -1001 };
 /* And its hint like this, if it watches keys and values have changed without an event. */
 #define API_CHANGED "values have changed without an event"
 
+/* A line of a strict watch that begins like this only has a cursor. */
+#define API_PASSED "{\"passed\":\""
+
 /* Writes the next bytes of a stream to buffer. Returns their number, 0 at the end,
  * API_STREAM_AGAIN, API_STREAM_WAITS, or an error of enum gossip_error. After an error, every
  * further read returns the same error. */

@@ -7,6 +7,8 @@
 #include "cmd/answers/names.h"
 #include "gossip/format/token.h"
 
+enum { NAMES_MAX = 16384 };
+
 static const char separators[] = "{}, \t\r\n";
 
 bool api_names_events(const char *text)
@@ -19,8 +21,10 @@ static int read_clock(const struct gossip *gossip, const char *text, struct goss
 {
     struct text word = {0};
     struct names *names = NULL;
-    int error = names_of(gossip, &names);
+    int error = strlen(text) > NAMES_MAX ? GOSSIP_ERR_INVALID : names_of(gossip, &names);
 
+    if (error == GOSSIP_ERR_INVALID)
+        text_print(ret_explanation, "names of events have at most %d bytes together", NAMES_MAX);
     for (text += strspn(text, separators); *text && error >= 0; text += strspn(text, separators)) {
         struct gossip_dot dot;
 

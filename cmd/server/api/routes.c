@@ -98,7 +98,7 @@ const struct route routes[] = {
                          FLAG("all", "also events that nodes write for themselves"),
                          FLAG("cursors", "in text, the cursor before each line"),
                          FLAG("senders", "the address that brought each event")),
-     .form = ROUTE_LINES, .answer = "Event|Error", .handle = api_handle_watch},
+     .form = ROUTE_LINES, .answer = "Event|Error|{passed:string}", .handle = api_handle_watch},
     {ROUTE("GET", "/v1/wait", "wait", "Answers once a condition is true."),
      FOR(READER), SLOW,
      .parameters = TAKES(TEXT("for", "caught-up, in-step, received, left or revocations"),

@@ -19,6 +19,15 @@ enum {
     STARTING_PERIODS = 3,
 };
 
+/* For names of events, in wait->body, of which some author was not known yet. They are read again
+ * only when the node knows more authors. */
+struct api_named {
+    size_t authors;
+    bool is_read;
+    struct api_wait known;
+    struct text explanation;
+};
+
 void api_wait_close(struct api_wait *wait)
 {
     if (!wait)
@@ -26,6 +35,11 @@ void api_wait_close(struct api_wait *wait)
     if (wait->condition && wait->condition->end)
         wait->condition->end(wait->api);
     wait->api->watchers[wait->asker]--;
+    if (wait->named) {
+        token_clear(&wait->named->known.token);
+        text_clear(&wait->named->explanation);
+        free(wait->named);
+    }
     token_clear(&wait->token);
     text_clear(&wait->body);
     text_clear(&wait->notice);
@@ -209,33 +223,27 @@ static void answer_clock(const struct view *view, const struct api_wait *wait,
 static const struct api_condition clock_reached = {
     .is_met = has_clock, .answer = answer_clock, .explain = explain_clock};
 
-/* For names of events, in wait->body, of which some author was not known yet. */
-static bool look_at_names(const struct view *view, const struct api_wait *wait,
-                          struct text *ret_explanation)
-{
-    struct api_wait known = {0};
-    bool has = api_read_events(view->gossip, wait->body.data, &known.token, ret_explanation) >= 0;
-
-    if (has && view->names)
-        explain_clock(view, &known, ret_explanation);
-    has = has && has_clock(view, &known);
-    token_clear(&known.token);
-    return has;
-}
-
 static bool has_named(const struct view *view, const struct api_wait *wait)
 {
-    struct text explanation = {0};
-    bool has = look_at_names(view, wait, &explanation);
+    struct api_named *named = wait->named;
 
-    text_clear(&explanation);
-    return has;
+    if (!named->is_read && named->authors != gossip_author_count(view->gossip)) {
+        named->authors = gossip_author_count(view->gossip);
+        text_clear(&named->explanation);
+        named->is_read = api_read_events(view->gossip, wait->body.data, &named->known.token,
+                                         &named->explanation) >= 0;
+    }
+    return named->is_read && has_clock(view, &named->known);
 }
 
 static void explain_named(const struct view *view, const struct api_wait *wait,
                           struct text *ret_text)
 {
-    look_at_names(view, wait, ret_text);
+    if (wait->named->is_read)
+        explain_clock(view, &wait->named->known, ret_text);
+    else
+        text_add(ret_text, wait->named->explanation.size > 0 ? wait->named->explanation.data
+                                                             : "an author is not known");
 }
 
 static const struct api_condition named_reached = {
@@ -347,7 +355,8 @@ static bool read_condition(const struct view *view, const struct api_request *re
                            clock.size > 0 ? clock.data : "", &wait->token, &explanation);
     if (error == GOSSIP_ERR_NOT_FOUND) {
         wait->condition = &named_reached;
-        error = GOSSIP_OK;
+        wait->named = calloc(1, sizeof(*wait->named));
+        error = wait->named ? GOSSIP_OK : GOSSIP_ERR_NOMEM;
     }
     if (error == GOSSIP_ERR_NOMEM || explanation.failed)
         api_answer_failure(response, GOSSIP_ERR_NOMEM);

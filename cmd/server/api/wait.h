@@ -26,12 +26,13 @@ struct api_wait {
     struct api *api;
     enum api_asker asker;
     const struct api_condition *condition;
-    struct token token;    /* The clock to wait for. */
-    struct gossip_dot dot; /* The event that others are to have, */
-    uint64_t by;           /* and how many of them. */
-    bool is_direct;        /* A neighbour's report does not count. */
-    uint64_t mark;         /* Of gossip_catch_up(); 0: any exchange counts. */
-    struct text body;      /* Of a request that has made its change, and then waits. */
+    struct token token;      /* The clock to wait for. */
+    struct api_named *named; /* Or names of events; else NULL. */
+    struct gossip_dot dot;   /* The event that others are to have, */
+    uint64_t by;             /* and how many of them. */
+    bool is_direct;          /* A neighbour's report does not count. */
+    uint64_t mark;           /* Of gossip_catch_up(); 0: any exchange counts. */
+    struct text body;        /* Of a request that has made its change, and then waits. */
     struct text notice;
     bool plain;
 };

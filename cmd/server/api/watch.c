@@ -9,6 +9,7 @@
 #include "cmd/answers/names.h"
 #include "cmd/answers/plain.h"
 #include "cmd/args/token.h"
+#include "cmd/base/json_writer.h"
 #include "cmd/server/api/state.h"
 #include "gossip/library/reading.h"
 
@@ -26,6 +27,8 @@ struct api_watch {
     uint64_t revision; /* Of the values, at the opening. */
     uint64_t left;     /* Events still to show. */
     bool plain;
+    bool is_strict;
+    bool has_passed; /* Events that it does not show, since the last cursor that it has. */
     bool all;        /* Also show events that nodes write for themselves. */
     bool cursors;    /* In text, begin each line with its cursor. */
     bool senders;    /* In JSON, say which peer brought the event. */
@@ -153,9 +156,9 @@ static bool place(struct api_watch *watch, const struct view *view, const char *
     return error == GOSSIP_OK;
 }
 
-/* Passes the events that are pruned, and names them. If is_strict, that is an error: PRUNED. */
-static int find_start(struct api_watch *watch, const struct view *view, bool is_strict,
-                      struct text *ret_notice)
+/* Passes the events that are pruned, and names them. For a strict watch that is an error: PRUNED.
+ */
+static int find_start(struct api_watch *watch, const struct view *view, struct text *ret_notice)
 {
     int error = reader_find_start(watch->reader);
 
@@ -165,8 +168,8 @@ static int find_start(struct api_watch *watch, const struct view *view, bool is_
         error = progress_pass_floor(&watch->reader->progress, view->gossip, tell_misfit,
                                     &(struct notice){view->names, ret_notice}) < 0
                     ? GOSSIP_ERR_NOMEM
-                : is_strict ? GOSSIP_ERR_PRUNED
-                            : GOSSIP_OK;
+                : watch->is_strict ? GOSSIP_ERR_PRUNED
+                                   : GOSSIP_OK;
     return ret_notice->failed ? GOSSIP_ERR_NOMEM : error;
 }
 
@@ -197,6 +200,7 @@ struct api_watch *api_watch_open(struct api *api, const struct view *view,
                                 .left = api_number(request, "count", UINT64_MAX),
                                 .only_keyed = prefix != NULL,
                                 .plain = request->plain,
+                                .is_strict = api_is_set(request, "strict"),
                                 .all = api_is_set(request, "all"),
                                 .names.shows_all = api_is_set(request, "full"),
                                 .senders = api_is_set(request, "senders"),
@@ -210,7 +214,7 @@ struct api_watch *api_watch_open(struct api *api, const struct view *view,
         is_placed = place(watch, view, after.data, response, ret_notice);
     text_clear(&after);
     if (error >= 0 && is_placed)
-        error = find_start(watch, view, api_is_set(request, "strict"), ret_notice);
+        error = find_start(watch, view, ret_notice);
     if (error == GOSSIP_ERR_PRUNED)
         api_answer_error(response, 410, EXIT_MISSED, ret_notice->data,
                          "rebuild what depends on them, and go on once without --strict");
@@ -253,6 +257,22 @@ static int add_line(struct api_watch *watch, const struct gossip_event *event, c
     return ret_line->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
 
+/* Else the reader would take events that are pruned, and never were for it, for a loss. */
+static int add_passed(struct api_watch *watch, struct text *ret_line)
+{
+    char *cursor = progress_cursor(&watch->reader->progress, watch->api->options.gossip);
+
+    if (!cursor)
+        return GOSSIP_ERR_NOMEM;
+    json_open(ret_line, NULL);
+    json_put_string(ret_line, "passed", cursor);
+    json_close(ret_line);
+    text_add(ret_line, "\n");
+    free(cursor);
+    watch->has_passed = false;
+    return ret_line->failed ? GOSSIP_ERR_NOMEM : 1;
+}
+
 uint64_t api_watch_unread(const struct api_watch *watch)
 {
     return watch->reader->after + 1;
@@ -282,7 +302,7 @@ int api_watch_overtake(struct api_watch *watch, struct text *ret_line)
 
 bool api_watch_is_ready(const struct api_watch *watch)
 {
-    return watch->left == 0 || watch->api->ends || watch->api->failed < 0 ||
+    return watch->left == 0 || watch->has_passed || watch->api->ends || watch->api->failed < 0 ||
            watch->reader->after < gossip_last_delivery(watch->api->options.gossip);
 }
 
@@ -298,13 +318,17 @@ int api_watch_next(struct api_watch *watch, struct text *ret_line)
 
         if (found == GOSSIP_ERR_PRUNED)
             return api_watch_overtake(watch, ret_line);
+        if (found == 0 && watch->has_passed)
+            return add_passed(watch, ret_line);
         if (found <= 0)
             return found < 0 ? found : API_STREAM_WAITS;
+        watch->has_passed = watch->is_strict;
         if (found == READER_PASSED || (!watch->all && !log_is_published(&event)) ||
             (watch->only_keyed &&
              (!*key || strncmp(key, watch->prefix, strlen(watch->prefix)) != 0)))
             continue;
         found = add_line(watch, &event, *key ? key : NULL, ret_line);
+        watch->has_passed = false;
         watch->left--;
         return found < 0 ? found : 1;
     }
