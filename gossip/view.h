@@ -37,7 +37,9 @@ struct gossip_change {
     size_t data_size;
     size_t count;                 /* More than 1: a conflict. */
     struct gossip_values *values; /* All of them, and their context. Do not close it. */
-    const char *cursor;           /* CURRENT: to go on later from your copy as it is now. */
+    /* CURRENT: to go on later from your copy as it is now. Save both together; or forget the cursor
+     * before you apply the next KEY, which a restore of the node could take back. */
+    const char *cursor;
 };
 
 /* Opens a view of the keys that begin with prefix; "" begins them all. Without a cursor it starts

@@ -16,27 +16,21 @@ struct viewing {
     enum exit_code code;
 };
 
-static bool begins(const char *line, const char *start)
-{
-    return strncmp(line, start, strlen(start)) == 0;
-}
-
-/* The cursor goes before the reader hears of a reset, and is saved after it has all lines. */
+/* A cursor fits the reader's copy only at its own line. So the file goes before any change is
+ * printed, and comes back if the last line is a cursor. */
 static void print_lines(struct viewing *viewing, char *lines, char *end)
 {
     const char *current = viewing->json ? "{\"current\":\"" : "current\t";
+    bool has_changes = false;
     char *cursor = NULL;
 
     for (char *line = lines; viewing->file && line < end; line = strchr(line, '\n') + 1) {
-        if (begins(line, current))
-            cursor = line + strlen(current);
-        if (!begins(line, viewing->json ? "{\"reset\"" : "reset\n"))
-            continue;
-        cursor = NULL;
-        if (unlink(viewing->file) < 0 && errno != ENOENT)
-            viewing->code =
-                complain_of_system("cannot remove", viewing->file, "check who may write there");
+        cursor = strncmp(line, current, strlen(current)) == 0 ? line + strlen(current) : NULL;
+        has_changes = has_changes || !cursor;
     }
+    if (has_changes && unlink(viewing->file) < 0 && errno != ENOENT)
+        viewing->code =
+            complain_of_system("cannot remove", viewing->file, "check who may write there");
     if (viewing->code == EXIT_OK)
         viewing->code = output_write(&viewing->output, lines, (size_t)(end - lines));
     if (viewing->code == EXIT_OK && cursor && !viewing->output.closed) {

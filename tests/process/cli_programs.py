@@ -86,6 +86,9 @@ class ValuesTest(Fixture):
         self.assertEqual(json.loads(answer.readline()), {"current": found[1]})
         self.do("a", "publish", "no value")
         self.assertNotEqual(json.loads(answer.readline())["current"], found[1])
+        self.do("a", "put", "k", "2")
+        answer = self.request("a", "GET", f"/v1/view?once=1&after={found[1]}", Accept="text/event-stream")
+        self.assertRegex(answer.read(), b'^id: \ndata: {"key"')
         self.assertEqual(self.request("a", "GET", "/v1/view?after=old").status, 400)
 
     def test_watch_tells_of_a_cut(self):

@@ -27,8 +27,9 @@ enum { NODES = 5, KEYS = 12, PUTS_MAX = 400, TEXT_SIZE = 512, ID_SIZE = 33, PATI
 struct program {
     struct gossip_view *view;
     struct gossip_reader *reader;
-    char copy[KEYS][TEXT_SIZE]; /* By the number in the key: its values. */
-    bool is_shown[KEYS];        /* In this round. */
+    char copy[KEYS][TEXT_SIZE];  /* By the number in the key: its values. */
+    char saved[KEYS][TEXT_SIZE]; /* The copy as of view_cursor. */
+    bool is_shown[KEYS];         /* In this round. */
     char view_cursor[64];
     char *cursor;
     bool has_read[PUTS_MAX];
@@ -166,6 +167,7 @@ static struct program *program_of(struct world *world, unsigned node)
         return NULL;
     if (program->reader == NULL) {
         memset(program->is_shown, 0, sizeof(program->is_shown));
+        memcpy(program->copy, program->saved, sizeof(program->copy));
         assert_int_equal(gossip_reader_open(gossip, program->cursor, &program->reader), GOSSIP_OK);
         assert_int_equal(gossip_view_open(gossip, "k",
                                           *program->view_cursor ? program->view_cursor : NULL,
@@ -191,6 +193,8 @@ static void take_change(struct program *program, const struct gossip_change *cha
         snprintf(program->view_cursor, sizeof(program->view_cursor), "%s",
                  change->kind == GOSSIP_CHANGE_CURRENT ? change->cursor : "");
     }
+    if (change->kind == GOSSIP_CHANGE_CURRENT)
+        memcpy(program->saved, program->copy, sizeof(program->copy));
     if (change->kind == GOSSIP_CHANGE_RESET) {
         memset(program->copy, 0, sizeof(program->copy));
         program->resets++;

@@ -68,7 +68,6 @@ struct api_view *api_view_open(struct api *api, const struct api_request *reques
     view->as_events = request->wants_events;
     view->plain = request->plain && !view->as_events;
     view->is_once = api_is_set(request, "once");
-    view->has_news = true;
     view->names.shows_all = api_is_set(request, "full");
     api->watchers[view->asker]++;
     return view;
@@ -119,7 +118,8 @@ static int add_change(struct api_view *view, const struct gossip_change *change,
     int error = GOSSIP_OK;
     size_t count;
 
-    if (view->as_events && change->kind != GOSSIP_CHANGE_KEY)
+    /* No cursor fits a copy in the middle of a round. */
+    if (view->as_events && (change->kind != GOSSIP_CHANGE_KEY || !view->has_news))
         text_print(line, "id: %s\n", change->cursor ? change->cursor : "");
     if (view->as_events)
         text_add(line, "data: ");
@@ -170,7 +170,7 @@ int api_view_next(struct api_view *view, struct text *ret_line)
     if (change.kind != GOSSIP_CHANGE_CURRENT)
         return add_change(view, &change, ret_line);
     text_add(&view->cursor, change.cursor);
-    view->due_ms = view->has_news ? 0 : view->told_ms + QUIET_MS;
+    view->due_ms = view->has_news || view->told_ms == 0 ? 0 : view->told_ms + QUIET_MS;
     if (view->cursor.failed)
         return GOSSIP_ERR_NOMEM;
     return view->due_ms <= now_ms() ? add_current(view, ret_line) : API_STREAM_AGAIN;
