@@ -166,7 +166,7 @@ static enum exit_code delete_prefix(struct writing *writing)
     enum exit_code code =
         ask(&(struct ask){.method = "GET",
                           .path = "/v1/view",
-                          .arguments = {{"prefix", writing->prefix}, {"once", "1"}},
+                          .arguments = {{"prefix", writing->prefix}, {"dump", "1"}},
                           .retry_ms = writing->question.retry_ms,
                           .take = take_listed,
                           .taker = &listing},

@@ -113,7 +113,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     if (!command_line_check(&line, 0, 1) || !keyed_check_prefix(&line, prefix))
         return line.code;
     ask_add(&question, "prefix", prefix);
-    ask_add(&question, "once", question.files ? "1" : NULL);
+    ask_add(&question, "dump", question.files ? "1" : NULL);
     viewing.json = line.json;
     question.plain = !line.json;
     return show(&viewing, &question, line.directory);

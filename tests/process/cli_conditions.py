@@ -27,7 +27,7 @@ SKIPPED = []
 # What each verb exits with. The columns: a directory that is not there; a file in its place; a
 # directory without a node; a node whose store is another's; one that the user may not enter; a node
 # that is stopped; one that runs; the same with /dev/full as standard output; and one that is killed
-# with -9 while it is asked.
+# with -9 while it is asked; verbs that only read then use its files.
 COLUMNS = ("missing", "file", "empty", "another's", "forbidden", "stopped", "running", "full",
            "killed")
 ROWS = {
@@ -39,11 +39,11 @@ ROWS = {
     "publish":  (NO_NODE, CONFIGURATION, NO_NODE, NO_NODE, PERMISSION, NO_NODE, OK, INPUT_OUTPUT,
                  INPUT_OUTPUT),
     "log":      (CONFIGURATION, CONFIGURATION, CONFIGURATION, CONFIGURATION, PERMISSION, OK, OK,
-                 INPUT_OUTPUT, INPUT_OUTPUT),
+                 INPUT_OUTPUT, OK),
     "clock":    (CONFIGURATION, CONFIGURATION, CONFIGURATION, CONFIGURATION, PERMISSION, OK, OK,
-                 INPUT_OUTPUT, INPUT_OUTPUT),
+                 INPUT_OUTPUT, OK),
     "relation": (CONFIGURATION, CONFIGURATION, CONFIGURATION, CONFIGURATION, PERMISSION, OK, OK,
-                 INPUT_OUTPUT, INPUT_OUTPUT),
+                 INPUT_OUTPUT, OK),
     "peers":    (NO_NODE, CONFIGURATION, NO_NODE, NO_NODE, PERMISSION, NO_NODE, OK, INPUT_OUTPUT,
                  INPUT_OUTPUT),
     "status":   (NO_NODE, CONFIGURATION, NO_NODE, NO_NODE, PERMISSION, NO_NODE, OK, INPUT_OUTPUT,
@@ -61,11 +61,11 @@ ROWS = {
     "recover":  (CONFIGURATION, CONFIGURATION, CONFIGURATION, CONFIGURATION, PERMISSION, NO, LOCKED,
                  LOCKED, LOCKED),
     "export":   (CONFIGURATION, CONFIGURATION, CONFIGURATION, CONFIGURATION, PERMISSION, OK, OK,
-                 INPUT_OUTPUT, INPUT_OUTPUT),
+                 INPUT_OUTPUT, OK),
     "import":   (CONFIGURATION, CONFIGURATION, CONFIGURATION, CONFIGURATION, PERMISSION, OK, LOCKED,
                  LOCKED, LOCKED),
     "proof":    (CONFIGURATION, CONFIGURATION, CONFIGURATION, CONFIGURATION, PERMISSION, OK, OK,
-                 INPUT_OUTPUT, INPUT_OUTPUT),
+                 INPUT_OUTPUT, OK),
     "watch":    (NO_NODE, CONFIGURATION, NO_NODE, NO_NODE, PERMISSION, NO_NODE, OK, INPUT_OUTPUT,
                  NO_NODE),
     # Nobody answers at the invitation's address.
@@ -84,8 +84,8 @@ ROWS = {
 ROWS.update(dict.fromkeys(["put", "delete", "resolve", "prune"], ROWS["publish"]))
 ROWS.update(dict.fromkeys(["remove", "admit", "take-floor"], ROWS["evict"]))
 ROWS["restore"] = ROWS["compact"] = ROWS["verify"]
-ROWS.update(dict.fromkeys(["get", "keys", "members"], ROWS["log"]))
-ROWS.update(dict.fromkeys(["top", "invite"], ROWS["status"]))
+ROWS.update(dict.fromkeys(["get", "keys", "view", "members"], ROWS["log"]))
+ROWS.update(dict.fromkeys(["top", "invite", "dismiss"], ROWS["status"]))
 
 # What follows the verb and its --dir. FILE is a file that is not there, ARCHIVE one of an export,
 # KEY the cluster's key, LINE an invitation of a node that has stopped.

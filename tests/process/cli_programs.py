@@ -78,7 +78,7 @@ class ValuesTest(Fixture):
 
     def test_server_sent_events(self):
         self.do("a", "put", "k", "1")
-        answer = self.request("a", "GET", "/v1/view?once=1", Accept="text/event-stream")
+        answer = self.request("a", "GET", "/v1/view?dump=1", Accept="text/event-stream")
         self.assertEqual(answer.getheader("Content-Type"), "text/event-stream")
         found = re.fullmatch(r'id: \ndata: {"reset":true}\n\ndata: {"key":"k".*}\n\n'
                              r'id: (\w+)\ndata: {"current":"\1"}\n\n', answer.read().decode())
@@ -87,7 +87,7 @@ class ValuesTest(Fixture):
         self.do("a", "publish", "no value")
         self.assertNotEqual(json.loads(answer.readline())["current"], found[1])
         self.do("a", "put", "k", "2")
-        answer = self.request("a", "GET", f"/v1/view?once=1&after={found[1]}", Accept="text/event-stream")
+        answer = self.request("a", "GET", f"/v1/view?dump=1&after={found[1]}", Accept="text/event-stream")
         self.assertRegex(answer.read(), b'^id: \ndata: {"key"')
         self.assertEqual(self.request("a", "GET", "/v1/view?after=old").status, 400)
 

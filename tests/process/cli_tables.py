@@ -25,7 +25,7 @@ except ImportError as missing:
 ON, OFF = ("1", "true", "True", "yes", "ON"), ("0", "false", "FALSE", "no", "off")
 ODD = 'q"b\\n\nü€'
 # Arguments with which a request has an answer, where it needs some.
-NEEDED = {"/v1/value": "key=k", "/v1/relation": "a=n1:1&b=n1:2", "/v1/watch": "count=1",
+NEEDED = {"/v1/value": "key=k", "/v1/relation": "a=n1:1&b=n1:2", "/v1/watch": "count=1", "/v1/view": "dump=1",
           "/v1/wait": "for=in-step", "/v1/proof": "id=ab", "/v1/proof/record": "id=ab"}
 
 
@@ -172,6 +172,7 @@ class TablesTest(CommandFixture):
         hold("POST", "/v1/admit?key=abcdef12", key, 404)
         hold("POST", "/v1/take-floor?name=n2", status=409)
         hold("POST", "/v1/renew", b"none", 400)
+        hold("POST", "/v1/dismiss", key)
         for method, path, _ in self.routes():
             if method == "GET":
                 hold(method, "%s?%s" % (path, NEEDED.get(path, "")),
@@ -244,7 +245,7 @@ class TablesTest(CommandFixture):
         node = self.start(odd)
         lines("publish", ODD, has=None)
         lines("put", ODD, ODD, has=None)
-        for verb, *words in (["get", ODD], ["keys"], ["log"], ["watch", "--count", "2"],
+        for verb, *words in (["get", ODD], ["keys"], ["view"], ["log"], ["watch", "--count", "2"],
                              ["backup", copy]):
             lines(verb, *words)
         lines("join", lines("invite", has=None)[0]["invitation"], "--name", "guest", directory=odd + "2")

@@ -752,7 +752,7 @@ class WatchTest(fixture.CommandFixture):
         self.check(gossip("wait", *where, "in-step", "--timeout", "25h"), USAGE, err="1d")
         node = self.start(directory)
         self.check(gossip("wait", *where, "clock", token[:-2]), USAGE, err="damaged")
-        self.check(gossip("wait", *where, "clock", "n1:1"), USAGE, err="no token")
+        self.check(gossip("wait", *where, "clock", "n1"), USAGE, err="no token")
         for number, code in (signal.SIGTERM, NO_NODE), (signal.SIGKILL, INPUT_OUTPUT):
             waiting = subprocess.Popen([GOSSIP, "wait", *where, "in-step"], env=environment(),
                                        stdout=subprocess.PIPE, stderr=subprocess.PIPE)

@@ -72,7 +72,7 @@ const struct route routes[] = {
      FOR(READER), SLOW,
      .parameters = TAKES(TEXT("prefix", "only keys that begin with this"),
                          TEXT("after", "the cursor of a line current"),
-                         FLAG("once", "end after the first line current")),
+                         FLAG("dump", "end after the first line current")),
      .form = ROUTE_LINES,
      .answer = "{reset:boolean}|{current:string}|{key:string,count:integer,values:[Value],"
                "concurrent_delete?:boolean,context:string}",

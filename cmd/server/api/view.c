@@ -22,7 +22,7 @@ struct api_view {
     struct names_cache names;
     bool plain;
     bool as_events;
-    bool is_once;
+    bool is_dump;
     bool has_ended;
     bool has_news;      /* Lines were shown since the last "current". */
     bool is_indexing;   /* The node could not read values at the last look. */
@@ -67,7 +67,7 @@ struct api_view *api_view_open(struct api *api, const struct api_request *reques
     view->asker = api->asker;
     view->as_events = request->wants_events;
     view->plain = request->plain && !view->as_events;
-    view->is_once = api_is_set(request, "once");
+    view->is_dump = api_is_set(request, "dump");
     view->names.shows_all = api_is_set(request, "full");
     api->watchers[view->asker]++;
     return view;
@@ -139,7 +139,7 @@ static int add_current(struct api_view *view, struct text *line)
 {
     view->told_ms = now_ms();
     view->due_ms = view->told_ms + HEARTBEAT_MS;
-    view->has_ended = view->is_once;
+    view->has_ended = view->is_dump;
     return add_change(
         view, &(struct gossip_change){.kind = GOSSIP_CHANGE_CURRENT, .cursor = view->cursor.data},
         line);
@@ -154,7 +154,7 @@ int api_view_next(struct api_view *view, struct text *ret_line)
     if (view->has_ended)
         return 0;
     if (view->api->ends)
-        return view->is_once ? GOSSIP_ERR_STOPPED : 0;
+        return view->is_dump ? GOSSIP_ERR_STOPPED : 0;
     found = gossip_view_next(view->view, &change);
     if (found < 0)
         return found;
