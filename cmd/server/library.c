@@ -212,7 +212,7 @@ static bool read_request(char *text, struct api_argument *arguments, struct api_
 }
 
 static void answer(struct gossip_server *server, const struct route *route,
-                   struct api_request *request)
+                   struct api_request request)
 {
     struct file_path path = directory_path(&server->directory, DIRECTORY_CLUSTER);
     char key[GOSSIP_IDENTITY_TEXT_MAX] = "";
@@ -224,9 +224,9 @@ static void answer(struct gossip_server *server, const struct route *route,
         gossip_cluster_to_text(cluster, key);
         gossip_cluster_destroy(cluster);
     }
-    request->body = key;
-    request->size = strlen(key);
-    api_handle(server->api, request, &server->answer);
+    request.body = key;
+    request.size = strlen(key);
+    api_handle(server->api, &request, &server->answer);
     gossip_wipe(key, sizeof(key));
     /* A revocation is made by now, and would only wait for members to confirm it. */
     if (server->answer.wait && api_wait_look(server->api, server->answer.wait, true, &late)) {
@@ -250,7 +250,7 @@ int gossip_server_ask(struct gossip_server *server, const char *request, bool as
     if (read_request(text, arguments, &parts)) {
         route = route_find(&parts, false, &server->answer);
         if (route && !route->is_slow)
-            answer(server, route, &parts);
+            answer(server, route, parts);
         if (!route || !route->is_slow)
             result = server->answer.status;
     }

@@ -302,7 +302,7 @@ void reader_identify(struct gossip_reader *reader)
 
 int gossip_reader_next(struct gossip_reader *reader, struct gossip_event *ret_event)
 {
-    struct gossip_event event;
+    struct gossip_event event = {0};
     int found = reserve(reader);
 
     if (reader->runs != reader->gossip->runs)

@@ -103,7 +103,8 @@ class TablesTest(CommandFixture):
                 self.assertEqual(status, self.ask("GET", base)[0])
                 if status == 200:
                     self.assertIn("ctx", headers["Gossip-Notice"])
-                for name in (name for name in parameters if parameters[name].get("type") == "boolean"):
+                for name in (name for name in parameters if parameters[name].get("type") == "boolean"
+                             and name + "=" not in base):
                     for words in ON, OFF:
                         answers = [self.ask("GET", "%s%s=%s" % (base, name, word)) for word in words]
                         seen = {(status, headers["Gossip-Notice"]) for status, headers, _ in answers}
