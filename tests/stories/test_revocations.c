@@ -214,9 +214,10 @@ static void record_that_cannot_be_taken(struct story *story)
     struct gossip_node *node = world_gossip(world, OPERATOR)->node;
     const struct signed_record *record;
 
-    for (uint8_t i = 0; i < (story->seed % 2 == 0 ? 1 : 70); i++)
-        assert_int_equal(records_add(&node->records, node->crypto, (uint8_t[]){99, i}, 2, &record),
-                         GOSSIP_OK);
+    for (int i = 0; i < (story->seed % 2 == 0 ? 1 : 70); i++)
+        assert_int_equal(
+            records_add(&node->records, node->crypto, (uint8_t[]){99, (uint8_t)i}, 2, &record),
+            GOSSIP_OK);
     records_hash(&node->records, node->crypto, node->set);
     restart(world, LOST);
     world_stop(world, VICTIM);
