@@ -148,7 +148,7 @@ class Structure(unittest.TestCase):
                 ("gossip", "sync", "base", 2), ("gossip", "sync", "library", 0),
                 ("gossip", "sync", "attic", 1), ("store", "sqlite", "base", 2),
                 ("cmd", "server/api", "server/node", 2), ("cmd", "server/api", "picture/export", 0),
-                ("cmd", "server/api", "server", 1)]:
+                ("cmd", "server/api", "server", 0), ("cmd", "server/api", "lab", 1)]:
             include = f'#include "{top}/{high}/h.h"\n'
             files = {f"{top}/{high}/h.c": include + "void f(void) {}\n",
                      f"{top}/{room}/u.c": include + "void g(void);\nvoid g(void) { f(); }\n"}
