@@ -9,6 +9,8 @@
 #include "cmd/base/allocate.h"
 #include "cmd/sim/world/world_state.h"
 #include "gossip/base/splitmix.h"
+#include "gossip/history/departure.h"
+#include "gossip/library/service.h"
 #include "tests/campaign/campaign_health.h"
 #include "tests/campaign/campaign_writers.h"
 
@@ -533,14 +535,34 @@ static void require_quiet(struct campaign *campaign)
                        IDLE_MS / 1000, nodes, after.sent - before.sent, allowed);
 }
 
+/* Whether a member has pruned the event by which node left. A node that was restored from before
+ * that cannot get the event again, and as one that has left it must get no floor. */
+static bool is_leaving_pruned(struct world *world, unsigned node)
+{
+    for (unsigned i = 0; i < world_nodes(world); i++) {
+        const struct gossip_node *other =
+            world_takes_part(world, i) ? world_gossip(world, i)->node : NULL;
+        uint32_t number =
+            other == NULL ? NO_AUTHOR : departure_find(other, world_identity(world, node)->key);
+
+        if (number != NO_AUTHOR &&
+            other->authors.items[number]->stored.floor == other->authors.items[number]->stored.have)
+            return true;
+    }
+    return false;
+}
+
 /* A node that was just started may still be about to leave, or to learn that it has left. */
 static void retire_all_left(struct campaign *campaign)
 {
     if (campaign->coverage.actions[ACTION_LEAVE] == 0)
         return;
     world_run(campaign->world, 20 * SECOND_MS);
-    for (unsigned i = 0; i < world_nodes(campaign->world); i++)
+    for (unsigned i = 0; i < world_nodes(campaign->world); i++) {
         retire_if_left(campaign->world, i);
+        if (!world_is_retired(campaign->world, i) && is_leaving_pruned(campaign->world, i))
+            world_retire(campaign->world, i);
+    }
 }
 
 /* The checker excuses some values that are missing below floors, but they must be missing
