@@ -414,6 +414,8 @@ static void test_range_of_seeds(void **state)
         fflush(stdout);
         story_tell_seed(soak->teller, WORLD_SQLITE, seed);
     }
+    /* Without a count, scripts/soak takes the run for one that has ended early. */
+    printf("count\tstories told\t%" PRIu64 "\n", soak->to + 1 - soak->from);
 }
 
 int story_soak(story_teller *teller, const char *from, const char *to)
