@@ -90,7 +90,7 @@ static const struct command_option publish_options[] = {
      .is_newer = true,
      .value = "CURSOR",
      .text = "what the writer had been shown: a cursor of `watch` or `clock --token`, or @FILE "
-             "with one"},
+             "with one; or events, as n1:3"},
     {.name = "timeout",
      .id = 'T',
      .is_newer = true,

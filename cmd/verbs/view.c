@@ -139,7 +139,7 @@ const struct command command_view = {
     .usage = "[--dir D] [--follow] [--cursor FILE] [--timeout TIME] [--json]\n"
              "                   [PREFIX]",
     .text =
-        "Prints what keeps a copy of the values under PREFIX right, whatever changes them.\n"
+        "Prints the values under PREFIX. Apply the lines in order, and your copy is right.\n"
         "Works on a running and on a stopped node. The fields of a line have tabs between them:\n"
         "\n"
         "  reset                    empty your copy; all keys follow\n"

@@ -246,6 +246,7 @@ const struct command command_wait = {
         "\n"
         "clock TOKEN: waits until the node has all events of a token of `gossip clock --token`,\n"
         "from this node or another one. If TOKEN is -, it is read from standard input.\n"
+        "TOKEN may also name events, as n1:3 or '{n1:3 n2:1}'.\n"
         "\n"
         "received EVENT: waits until K other members have confirmed that they saved the event.\n"
         "\n"
