@@ -336,12 +336,12 @@ enum gossip_sqlite_mode {
 
 /*
  * Opens the SQLite store in the file path. While the store is open, it holds a lock (flock) on path
- * + ".lock", which names the holder's pid, and nothing else may open the database file. An open
- * store shows only what is durable, also after a process was killed in the middle of a save. On
- * failure ret_explanation (unless NULL; size bytes) tells in one line what is wrong, where, and
- * what to do next. NOT_FOUND, EXISTS, LOCKED (another process holds it: at once, not after a wait),
- * PERMISSION (also a read-only file), FOREIGN (not a gossip store, or made by a newer version),
- * DAMAGED, FULL, IO, NOMEM.
+ * + ".lock", which names the holder's pid. Other users of SQLite are refused too, even after this
+ * process has opened and closed the file. An open store shows only what is durable, also after a
+ * process was killed in the middle of a save. On failure ret_explanation (unless NULL; size bytes)
+ * tells in one line what is wrong, where, and what to do next. NOT_FOUND, EXISTS, LOCKED (another
+ * process holds it: at once, not after a wait), PERMISSION (also a read-only file), FOREIGN (not a
+ * gossip store, or made by a newer version), DAMAGED, FULL, IO, NOMEM.
  */
 int gossip_sqlite_open(const char *path, enum gossip_sqlite_mode mode, char *ret_explanation,
                        size_t size, struct gossip_store **ret_store);

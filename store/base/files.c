@@ -272,6 +272,13 @@ static void real_unlock(struct file_system *files, int lock)
     lock_release(lock);
 }
 
+static int real_pin(struct file_system *files, const char *path, int *ret_lock,
+                    struct explanation *explanation)
+{
+    (void)files;
+    return lock_pin(path, ret_lock, explanation);
+}
+
 static const struct file_system_ops real_ops = {
     .resolve = real_resolve,
     .examine = real_examine,
@@ -287,6 +294,7 @@ static const struct file_system_ops real_ops = {
     .allocate = real_allocate,
     .lock = real_lock,
     .unlock = real_unlock,
+    .pin = real_pin,
 };
 
 struct file_system *file_system_real(void)

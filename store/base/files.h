@@ -1,6 +1,6 @@
 /*
  * The file system as stores need it, except for the content of the database file. Only SQLite reads
- * and writes that: closing a second descriptor of the file would release SQLite's locks.
+ * and writes that.
  *
  * It is a table of functions, so that a store can also stand on a virtual disk
  * (store/virtual/virtual_disk.h).
@@ -85,6 +85,10 @@ struct file_system_ops {
     int (*lock)(struct file_system *files, const char *path, const char *what, int *ret_lock,
                 struct explanation *explanation);
     void (*unlock)(struct file_system *files, int lock);
+
+    /* Like lock_pin(); unlock() releases *ret_lock. NULL if SQLite's locks cannot vanish here. */
+    int (*pin)(struct file_system *files, const char *path, int *ret_lock,
+               struct explanation *explanation);
 };
 
 /* An implementation embeds this as its first member. */

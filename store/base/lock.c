@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +22,11 @@ enum {
 
     /* Somebody may remove the lock file between our open() and flock(), although nobody should. */
     ATTEMPTS = 10,
+
+    /* The bytes that SQLite locks (https://sqlite.org/fileformat2.html#the_lock_byte_page). Every
+     * reader locks the first for a moment, and then the others while it reads. */
+    PENDING_BYTE = 0x40000000,
+    LOCK_BYTES = 512,
 };
 
 /* Says what to change, because the user cannot know about lock files. */
@@ -161,6 +167,50 @@ int lock_acquire(const char *path, const char *what, struct owner owner, int *re
     }
     explanation_set(explanation, "%s: somebody keeps removing the lock file: end them first", path);
     return GOSSIP_ERR_LOCKED;
+}
+
+/* Exchanges the process's lock on the pending byte for one of the descriptor (an OFD lock). The two
+ * kinds exclude each other even in one process. Meanwhile the other bytes keep readers out. */
+static int exchange_pending(int descriptor)
+{
+    struct flock pending = {.l_type = F_UNLCK, .l_start = PENDING_BYTE, .l_len = 1};
+    struct flock asked = {.l_type = F_WRLCK, .l_start = PENDING_BYTE, .l_len = 1};
+    int result;
+
+    /* Some systems have no OFD locks. SQLite's locks then stay as they are. */
+    if (fcntl(descriptor, F_OFD_GETLK, &asked) < 0)
+        return errno == EINVAL ? 0 : -1;
+    if (fcntl(descriptor, F_SETLK, &pending) < 0)
+        return -1;
+    pending.l_type = F_WRLCK;
+    /* A reader that is being refused holds the byte for a moment. */
+    for (int attempt = 0; (result = fcntl(descriptor, F_OFD_SETLK, &pending)) < 0 &&
+                          errno == EAGAIN && attempt < ATTEMPTS;
+         attempt++)
+        poll(NULL, 0, 10);
+    return result;
+}
+
+int lock_pin(const char *path, int *ret_descriptor, struct explanation *explanation)
+{
+    struct flock other = {.l_type = F_WRLCK, .l_start = PENDING_BYTE + 1, .l_len = LOCK_BYTES - 1};
+    int descriptor = open(path, O_RDWR | O_CLOEXEC | O_NONBLOCK);
+    int error = GOSSIP_OK;
+
+    if (descriptor < 0)
+        return file_failed(explanation, path, "open it");
+    /* Another thread may have closed the file just now, and let a reader in. */
+    if (exchange_pending(descriptor) < 0 || fcntl(descriptor, F_GETLK, &other) < 0)
+        error = errno == EAGAIN ? GOSSIP_ERR_LOCKED : file_failed(explanation, path, "lock it");
+    else if (other.l_type != F_UNLCK)
+        error = GOSSIP_ERR_LOCKED;
+    if (error == GOSSIP_ERR_LOCKED)
+        explanation_set(explanation, "%s: another process has it open; end that one first", path);
+    if (error < 0)
+        close(descriptor);
+    else
+        *ret_descriptor = descriptor;
+    return error;
 }
 
 void lock_release(int descriptor)

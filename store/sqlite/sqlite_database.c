@@ -190,6 +190,7 @@ int sqlite_database_begin(struct sqlite_database *database, struct file_system *
 {
     *database = (struct sqlite_database){
         .files = files,
+        .pin = -1,
         .checkpoint_pages = CHECKPOINT_PAGES,
         .checkpoint_at = CHECKPOINT_PAGES,
     };
@@ -314,6 +315,24 @@ int sqlite_database_connect(struct sqlite_database *database, const char *path)
     return configure(database);
 }
 
+/* A read takes SQLite's exclusive lock only if the database has a log. A copy that another tool
+ * has made may have none yet. */
+int sqlite_database_lock(struct sqlite_database *database)
+{
+    struct file_system *files = database->files;
+    sqlite3_file *file = NULL;
+    int code;
+
+    if (files->ops->pin == NULL)
+        return GOSSIP_OK;
+    code = sqlite3_file_control(database->db, "main", SQLITE_FCNTL_FILE_POINTER, &file);
+    if (code == SQLITE_OK)
+        code = file->pMethods->xLock(file, SQLITE_LOCK_EXCLUSIVE);
+    if (code != SQLITE_OK)
+        return sqlite_database_failed(database, PHASE_OPENING, code);
+    return files->ops->pin(files, database->path, &database->pin, &database->explanation);
+}
+
 /* ---- The log. ---- */
 
 int sqlite_database_use_log(struct sqlite_database *database)
@@ -374,6 +393,9 @@ void sqlite_database_disconnect(struct sqlite_database *database)
 
     assert(code == SQLITE_OK); /* BUSY, if anything: a statement that we have forgotten. */
     database->db = NULL;
+    if (database->pin >= 0)
+        database->files->ops->unlock(database->files, database->pin);
+    database->pin = -1;
 }
 
 void sqlite_database_abandon(struct sqlite_database *database)

@@ -28,6 +28,7 @@ struct sqlite_database {
     struct file_system *files;
     char *path;
     struct sqlite3 *db;        /* NULL: not connected. */
+    int pin;                   /* From files->ops->pin(), or -1. */
     uint64_t wal_pages;        /* Pages in the log after the last commit. */
     uint64_t checkpoint_at;    /* The next checkpoint comes at this many pages. */
     uint64_t checkpoint_pages; /* The usual distance of checkpoints. */
@@ -47,6 +48,10 @@ int sqlite_database_begin(struct sqlite_database *database, struct file_system *
  * while the file is made. The caller closes the connection, also after an error. LOCKED,
  * PERMISSION, NOT_FOUND, FULL, DAMAGED, NOMEM, IO. */
 int sqlite_database_connect(struct sqlite_database *database, const char *path);
+
+/* Keeps all other users of SQLite out of the file until the connection is closed. The connection
+ * must have read the file. LOCKED, PERMISSION, IO. */
+int sqlite_database_lock(struct sqlite_database *database);
 
 /* The first makes SQLite write commits to a log (WAL). The second counts the log's pages from then
  * on. */

@@ -689,9 +689,8 @@ int sqlite_file_renew(struct sqlite_database *database)
     return error == GOSSIP_OK ? sqlite_file_settle(database) : error;
 }
 
-/* When the version is known, SQLite has read the file, and the connection holds its lock until it
- * is closed. Nothing may be written before: another program could be reading the database, and copy
- * the log into it when it ends. To write the log again takes room on file systems that copy on
+/* Nothing may be written before the database is locked: another program could be reading it, and
+ * copy the log into it when it ends. To write the log again takes room on file systems that copy on
  * write. Without room the store can still be read. */
 int sqlite_file_open(struct sqlite_database *database)
 {
@@ -703,6 +702,8 @@ int sqlite_file_open(struct sqlite_database *database)
         error = sqlite_database_connect(database, database->path);
     if (error == GOSSIP_OK)
         error = check_version(database, &version);
+    if (error == GOSSIP_OK)
+        error = sqlite_database_lock(database);
     if (error == GOSSIP_OK && database->had_log) {
         error = renew_log(database);
         database->is_renewal_due = error == GOSSIP_ERR_FULL;

@@ -234,19 +234,53 @@ static void test_second_process_is_refused(void **state)
     assert_int_equal(in_process("query", place), SQLITE_BUSY);
     assert_int_equal(save_event(store, 1), GOSSIP_OK);
 
-    /* This takes SQLite's locks from this process; the lock file's stays. */
+    /* This takes SQLite's own locks from this process. */
     descriptor = open(place->path, O_RDONLY);
     assert_true(descriptor >= 0);
     close(descriptor);
-    assert_int_not_equal(in_process("query", place), SQLITE_BUSY);
+    assert_int_equal(in_process("query", place), SQLITE_BUSY);
+    assert_int_equal(query_in_process(place), SQLITE_BUSY);
     assert_int_equal(in_process("open", place), -GOSSIP_ERR_LOCKED);
     assert_int_equal(save_event(store, 2), GOSSIP_OK);
 
     close_store(store);
+    assert_int_equal(in_process("query", place), SQLITE_OK);
     assert_int_equal(in_process("open", place), 0);
     store = open_store(place, GOSSIP_SQLITE_OPEN);
     assert_true(count_events(store) == 2);
     close_store(store);
+}
+
+/* A reader that got in would remove the log when it ends, and later saves would go to a file
+ * without a name. */
+static int die_after_copy_and_reader(struct place *place)
+{
+    struct gossip_store *store = open_store(place, GOSSIP_SQLITE_OPEN);
+
+    if (save_event(store, 1) < 0 || close(open(place->path, O_RDONLY)) < 0)
+        return 1;
+    in_process("query", place);
+    _exit(save_event(store, 2) < 0);
+}
+
+static void test_program_reads_its_own_store(void **state)
+{
+    static const char *const modes[] = {"wal", "delete"};
+    struct place *place = *state;
+
+    for (size_t i = 0; i < COUNT(modes); i++) {
+        struct gossip_store *store;
+        char sql[64];
+
+        close_store(open_store(place, GOSSIP_SQLITE_CREATE));
+        snprintf(sql, sizeof(sql), "PRAGMA journal_mode = %s", modes[i]);
+        assert_sql(place->path, sql, modes[i]);
+        assert_int_equal(in_child(die_after_copy_and_reader, place), 0);
+        store = open_store(place, GOSSIP_SQLITE_OPEN);
+        assert_int_equal(count_events(store), 2);
+        close_store(store);
+        assert_int_equal(gossip_store_remove(place->path, NULL, 0), GOSSIP_OK);
+    }
 }
 
 /* A second name for the file, or a lock file that somebody removed, is no way in. */
@@ -645,6 +679,7 @@ int main(int count, char **arguments)
         TEST(test_log_is_bounded),
         TEST(test_size_of_an_event),
         TEST(test_second_process_is_refused),
+        TEST(test_program_reads_its_own_store),
         TEST(test_lock_cannot_be_bypassed),
         TEST(test_no_write_without_sqlites_lock),
         TEST(test_lock_dies_with_its_holder),
