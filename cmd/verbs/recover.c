@@ -201,6 +201,8 @@ static enum exit_code fill_store(struct recovering *recovering, struct gossip_st
     if (error == GOSSIP_OK)
         error = files_has_double(store, &recovering->has_double);
     if (error == GOSSIP_OK)
+        error = sqlite_store_empty_log(store);
+    if (error == GOSSIP_OK)
         return EXIT_OK;
     if (recovering->waiting_error != 0) {
         errno = recovering->waiting_error;

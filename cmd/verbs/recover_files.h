@@ -33,7 +33,8 @@ enum exit_code aside_clean(const struct directory *directory);
  * the disk cannot read with zeros; without, fails, because another try may succeed. */
 enum exit_code aside_copy(const struct directory *directory, bool past_unreadable);
 
-/* Call this when the new store is complete and closed. */
+/* Call this when the new store is complete and closed, after sqlite_store_empty_log(): only its
+ * database is moved. */
 enum exit_code aside_finish_building(const struct directory *directory);
 
 /* Moves the old files aside and puts the new ones in their place, durably. ret_stamp is the ending

@@ -9,6 +9,7 @@
 #include "cmd/verbs/verify.h"
 #include "gossip/format/identity.h"
 #include "store/base/lock.h"
+#include "store/sqlite/sqlite.h"
 
 static enum exit_code check(const struct command_line *line, const struct gossip_identity *own,
                             const char *backup, struct files *files)
@@ -27,10 +28,15 @@ static enum exit_code check(const struct command_line *line, const struct gossip
         return EXIT_CONFIGURATION;
     }
     code = verify_quietly(files, backup, line->json);
-    error = code == EXIT_OK ? files->store->ops->save(files->store, &mark, 1) : GOSSIP_OK;
+    if (code != EXIT_OK)
+        return code;
+    error = files->store->ops->save(files->store, &mark, 1);
+    if (error == GOSSIP_OK)
+        error = sqlite_store_empty_log(files->store);
     if (error < 0)
-        complain("restore: %s", files->store->ops->explain(files->store));
-    return error < 0 ? exit_for(error) : code;
+        complain("restore: cannot build the new store: %s; the old one was left as it is",
+                 files->store->ops->explain(files->store));
+    return exit_for(error);
 }
 
 /* stamp is NULL if there was no store. */

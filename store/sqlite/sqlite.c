@@ -207,6 +207,15 @@ static const struct gossip_table_ops table_ops = {sizeof(table_ops), table_save,
                                                   table_commit,      table_measure, table_limit,
                                                   table_need,        table_shrink};
 
+int sqlite_store_empty_log(struct gossip_store *base)
+{
+    struct sqlite_store *store = (struct sqlite_store *)base;
+    int error = begin_writing(store);
+
+    assert(base->ops->save == sqlite_save);
+    return error < 0 ? error : sqlite_database_empty_log(&store->database);
+}
+
 int sqlite_store_compact(struct gossip_store *base)
 {
     struct sqlite_store *store = (struct sqlite_store *)base;

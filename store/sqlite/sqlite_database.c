@@ -369,6 +369,17 @@ int sqlite_database_copy_log(struct sqlite_database *database)
     return sqlite_database_failed(database, PHASE_CHECKPOINTING, code);
 }
 
+int sqlite_database_empty_log(struct sqlite_database *database)
+{
+    int code =
+        sqlite3_wal_checkpoint_v2(database->db, "main", SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+
+    if (code != SQLITE_OK)
+        return sqlite_database_failed(database, PHASE_CHECKPOINTING, code);
+    database->wal_pages = 0;
+    return GOSSIP_OK;
+}
+
 bool sqlite_database_log_is_long(const struct sqlite_database *database, bool is_scattered)
 {
     uint64_t sooner = is_scattered ? database->checkpoint_pages / 4 * 3 : 0;

@@ -62,6 +62,9 @@ void sqlite_database_count_log(struct sqlite_database *database);
  * DAMAGED, IO, NOMEM. */
 int sqlite_database_copy_log(struct sqlite_database *database);
 
+/* The same, and cuts the log's file to no bytes. */
+int sqlite_database_empty_log(struct sqlite_database *database);
+
 /* Copies the log into the database when it has grown long. Lack of room or memory is no error: the
  * log grows on, and the next try comes when it has grown by as much again. DAMAGED, IO. Pruning
  * changes scattered pages, which take longer to copy: then a quarter is enough. */

@@ -302,17 +302,13 @@ static int run(struct sqlite_room *room, const char *sql)
  */
 static int cut_files(struct sqlite_room *room)
 {
-    int code = sqlite3_wal_checkpoint_v2(room->database->db, "main", SQLITE_CHECKPOINT_TRUNCATE,
-                                         NULL, NULL);
     struct sizes sizes;
-    int error = code == SQLITE_OK
-                    ? read_sizes(room, &sizes)
-                    : sqlite_database_failed(room->database, PHASE_CHECKPOINTING, code);
+    int error = sqlite_database_empty_log(room->database);
 
-    room->database->wal_pages = 0;
-    return code != SQLITE_OK || error < 0 || room->reserve <= spare_of(&sizes)
-               ? error
-               : allocate(room, spare_of(&sizes));
+    if (error >= 0)
+        error = read_sizes(room, &sizes);
+    return error < 0 || room->reserve <= spare_of(&sizes) ? error
+                                                          : allocate(room, spare_of(&sizes));
 }
 
 int sqlite_room_compact(struct sqlite_room *room)

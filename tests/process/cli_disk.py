@@ -9,12 +9,15 @@ With GOSSIP_DISK_MINUTES=N, test_left_alone takes so long, on volumes of 64 MiB.
 
 import contextlib
 import fcntl
+import functools
 import json
 import os
 import pty
 import random
 import select
+import shutil
 import signal
+import sqlite3
 import subprocess
 import sys
 import termios
@@ -23,10 +26,27 @@ import unittest
 
 from cli_retention import ALL, RetentionFixture
 from clients import Clients, request
-from fixture import GOSSIP, NO, PATIENCE, USAGE, Connection, environment, wait_until
+from fixture import GOSSIP, INPUT_OUTPUT, NO, OK, PATIENCE, USAGE, Connection, environment, wait_until
 
 MIB = 1 << 20
+PAGE = 4096
 LIMIT = ("--store-max", "4MiB")
+
+
+def with_mounts(test):
+    """Runs the test in a mount namespace of its own."""
+    @functools.wraps(test)
+    def outside(self):
+        if "GOSSIP_DISK_MOUNTS" in os.environ:
+            test(self)
+            return
+        if subprocess.run(["unshare", "-Urm", "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("no mount namespace of our own")
+        done = subprocess.run(["unshare", "-Urm", sys.executable, __file__, GOSSIP, test.__name__],
+                              env={**os.environ, "GOSSIP_DISK_MOUNTS": "1"},
+                              capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+    return outside
 
 
 class DiskTest(RetentionFixture):
@@ -147,17 +167,6 @@ class DiskTest(RetentionFixture):
         os.close(theirs)
         self.assertRegex(shown, rb"^\rprune: [0-9.]+ s")
 
-    def test_full_volume(self):
-        if "GOSSIP_DISK_MOUNTS" in os.environ:
-            self.on_full_volume()
-            return
-        if subprocess.run(["unshare", "-Urm", "true"], capture_output=True, check=False).returncode != 0:
-            self.skipTest("no mount namespace of our own")
-        done = subprocess.run(["unshare", "-Urm", sys.executable, __file__, GOSSIP, "test_full_volume"],
-                              env={**os.environ, "GOSSIP_DISK_MOUNTS": "1"},
-                              capture_output=True, text=True, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
-
     def mount(self, name, size):
         os.mkdir(self.path(name + "-volume"))
         subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}", "volume", self.path(name + "-volume")], check=True)
@@ -165,7 +174,47 @@ class DiskTest(RetentionFixture):
         self.init(name, self.path(name + "-volume/node"), None if name == "a" else self.path("a/cluster.key"))
         os.symlink(name + "-volume/node", self.path(name))
 
-    def on_full_volume(self):
+    @with_mounts
+    def test_repairs_with_little_room(self):
+        """Each either fails and changes nothing, or leaves a whole store."""
+        self.mount("a", 16 * MIB)
+        self.up("a")
+        self.write("a", 60, 10000)
+        self.do("a", "stop")
+        self.do("a", "backup", self.path("copy"))
+        before, clock = self.tree(self.path("a")), self.do("a", "clock")
+        size = os.path.getsize(self.path("copy"))
+        for verb in ["recover", "--force"], ["restore", self.path("copy")]:
+            codes = set()
+            for room in [*range(size - 4 * PAGE, size + 24 * PAGE, PAGE), *range(size, 4 * size, size // 4)]:
+                with self.subTest(verb=verb[0], room=room):
+                    with self.only_free("a-volume", room):
+                        result = self.call("a", *verb)
+                    codes.add(result.code)
+                    if result.code == OK:
+                        self.do("a", "verify")
+                        self.assertEqual(self.do("a", "clock"), clock)
+                        with contextlib.closing(sqlite3.connect(self.path("a/store.db"))) as store:
+                            self.assertEqual(store.execute("SELECT value FROM meta WHERE name = 'backup'").fetchall(), [(1,)])
+                    else:
+                        self.check(result, INPUT_OUTPUT)
+                        self.assertEqual(self.tree(self.path("a")), before)
+                for name in os.listdir(self.path("a")):
+                    os.unlink(self.path("a/" + name))
+                for name, content in before.items():
+                    with open(os.open(self.path("a/" + name), os.O_WRONLY | os.O_CREAT, 0o600), "wb") as file:
+                        file.write(content)
+            self.assertEqual(codes, {OK, INPUT_OUTPUT})
+
+    @contextlib.contextmanager
+    def only_free(self, volume, room):
+        with open(self.path(volume + "/other"), "wb") as file:
+            os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(self.path(volume)).free - room)
+        yield
+        os.unlink(file.name)
+
+    @with_mounts
+    def test_full_volume(self):
         self.mount("a", 8 * MIB)
         a, b = self.pair()
         b.end()
