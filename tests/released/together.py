@@ -18,6 +18,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 RELEASE = os.path.abspath(sys.argv.pop(2))
 VERSION = sys.argv.pop(2)
 IS_FIRST = VERSION == "0.1.0"
+IS_BEFORE_THIRD = VERSION in ("0.1.0", "0.2.0")
 sys.path.insert(0, os.path.join(HERE, "../process"))
 
 from fixture import GOSSIP, OK, CommandFixture, gossip, wait_until  # pylint: disable=wrong-import-position
@@ -230,6 +231,21 @@ class EvictTest(TogetherFixture):
             member.start(*(other for other in rest if other != member))
         self.assert_agree(rest, clock)
 
+    @unittest.skipIf(IS_BEFORE_THIRD, "it ignores removals")
+    def test_remove_by_either(self):
+        a = self.member("a", GOSSIP)
+        b = self.member("b", RELEASE, a)
+        for name, remover, command in ("c", a, RELEASE), ("d", b, GOSSIP):
+            removed = Member(self, name, command, self.path("a/cluster.key"))
+            removed.start(remover)
+            wait_until(lambda: all(peer["version"] for member in (a, b) for peer in member.lines("peers"))
+                       and name in a.alive() & b.alive(), "all know each other")
+            self.assertEqual(remover.lines("remove", name, "--cluster", self.path("a/cluster.key"))[0]["too_old"], [])
+            for member in a, b:
+                wait_until(lambda: (name, "evicted") in [(each["name"], each["state"]) for each in member.lines("members")],
+                           member.name + " has the removal")
+
+    @unittest.skipUnless(IS_BEFORE_THIRD, "later releases obey removals")
     def test_remove(self):
         """A release stores a removal, passes it on and stays in step. What it takes of the removed
         member counts everywhere."""
@@ -271,24 +287,24 @@ class ValuesTest(TogetherFixture):
 
     @unittest.skipIf(IS_FIRST, "0.1.0 has no values")
     def test_expiry(self):
-        """The release passes a put that expires on, and obeys its delete. It would drop a ttl."""
+        """The release passes a put that expires on, and obeys its delete. 0.2.0 would drop a ttl."""
         a = self.member("a", GOSSIP)
         old = self.member("old", RELEASE, a)
-        result = gossip("put", "--dir", old.directory, "--ttl", "1s", "never", "x")
-        self.check(result, 1, err="too old for --ttl")
+        result = gossip("put", "--dir", old.directory, "--ttl", "500ms", "short", "x")
+        self.check(result, *((1, None, "too old for --ttl") if IS_BEFORE_THIRD else (OK,)))
         a.run("put", "--ttl", "500ms", "brief", "x")
         a.run("put", "--ttl", "1h", "long", "x")
-        self.assert_agree([a, old], {"a": 3})
+        self.assert_agree([a, old], {"a": 3} if IS_BEFORE_THIRD else {"a": 3, "old": 2})
         self.assertEqual(old.run("keys"), "long\n")
 
     @unittest.skipIf(IS_FIRST, "0.1.0 gives no receipts")
     def test_received_by(self):
-        """The release confirms a write. Its own node would not wait, so it is not asked to."""
+        """The release confirms a write. A node of 0.2.0 would not wait, so it is not asked to."""
         a = self.member("a", GOSSIP)
         old = self.member("old", RELEASE, a)
         for words in ("put", "k", "x"), ("delete", "k"), ("publish", "x"):
-            self.check(gossip(*words, "--dir", old.directory, "--received-by", "1"), 1,
-                       err="too old for --received-by")
+            self.check(gossip(*words, "--dir", old.directory, "--received-by", "1", "--timeout", "60s"),
+                       *((1, None, "too old for --received-by") if IS_BEFORE_THIRD else (OK,)))
         a.run("put", "--received-by", "1", "--timeout", "60s", "k", "x")
         self.assertEqual(old.run("get", "k"), "x")
 
@@ -380,11 +396,12 @@ class RetentionTest(TogetherFixture):
         while a.lines("status")[0]["floor"]["events"] < 100:
             gossip("publish", "--dir", a.directory, "--lines", stdin=(b"x" * 5000 + b"\n") * 20)
         os.kill(old.node.process.pid, signal.SIGCONT)
-        wait_until(lambda: old.lines("status")[0]["floor"]["gap"] == "ignored", "old shows the gap")
-        self.assertRegex(a.run("status"), r"old lacks events that the limit has pruned")
-        old.stop()
-        old.command = GOSSIP
-        old.start(a, options=options)
+        if IS_BEFORE_THIRD:
+            wait_until(lambda: old.lines("status")[0]["floor"]["gap"] == "ignored", "old shows the gap")
+            self.assertRegex(a.run("status"), r"old lacks events that the limit has pruned")
+            old.stop()
+            old.command = GOSSIP
+            old.start(a, options=options)
         wait_until(lambda: old.clock() == a.clock(), "old has caught up")
         self.assertEqual(old.run("get", "key"), "value")
 
