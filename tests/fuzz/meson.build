@@ -18,6 +18,12 @@ foreach name, dependency : fuzzers
   if get_option('fuzz')
     executable('fuzz_' + name, 'fuzz_' + name + '.c', dependencies: dependency,
       link_args: '-fsanitize=fuzzer')
+  elif has_asan and cc.get_id() == 'clang' # Each input of the corpus once, and no new ones.
+    test('fuzz_' + name, find_program('sh'), suite: 'fuzz', timeout: 120,
+      args: ['-c', 'exec "$0" "$1"/*',
+        executable('fuzz_' + name, 'fuzz_' + name + '.c', dependencies: dependency,
+          link_args: '-fsanitize=fuzzer'),
+        tree / (name == 'script' ? 'examples/lab' : 'tests/corpus' / name)])
   else # Compiled all the same, so that none falls behind what it looks at.
     static_library('fuzz_' + name, 'fuzz_' + name + '.c', dependencies: dependency)
   endif

@@ -51,5 +51,6 @@ endforeach
 
 # These use strace, and a sanitizer does not go well with another tracer.
 if not is_sanitized
-  scripts += {'cli_file_systems': {}, 'strace_faults': {'timeout': 600, 'priority': 10}}
+  scripts += {'cli_file_systems': {},
+    'strace_faults': {'timeout': 600, 'priority': 10, 'less': {'GOSSIP_CRASH_SAMPLE': '4'}}}
 endif

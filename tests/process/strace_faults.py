@@ -29,7 +29,7 @@ import time
 GOSSIP = os.path.abspath(sys.argv[1])
 ALL = os.environ.get("GOSSIP_CRASH_ALL") == "1"
 PATIENCE = 60
-SAMPLE = 12  # Of the calls of one kind in one life.
+SAMPLE = int(os.environ.get("GOSSIP_CRASH_SAMPLE", 12))  # Of the calls of one kind in one life.
 SKIPPED = 77
 NO, NO_NODE, TIMED_OUT, INPUT_OUTPUT = 1, 3, 4, 74
 REFUSED, NOT_ASKED, UNKNOWN = "refused", "not asked", "unknown"  # Instead of a number.

@@ -1,11 +1,12 @@
 # The Python package, by pytest. Python cannot load a library that needs a sanitizer.
 if not is_sanitized
   libraries = [libgossip_server, libgossip_sim]
-  foreach name : ['calls', 'clock', 'ends', 'memory', 'page', 'sim', 'start', 'structs']
+  foreach name : ['calls', 'clock', 'ends', 'page', 'sim', 'start', 'structs']
     scripts += {'python_' + name: {'file': 'run.py', 'args': [gossip_command, 'test_' + name + '.py'],
-      'depends': libraries, 'quick': name not in ['ends', 'memory'], 'timeout': 1200,
-      'priority': name == 'memory' ? 10 : 0}}
+      'depends': libraries, 'quick': name != 'ends', 'timeout': 1200}}
   endforeach
+  scripts += {'python_memory': {'file': 'run.py', 'args': [gossip_command, 'test_memory.py'],
+    'depends': libraries, 'timeout': 1200, 'priority': 10, 'less': {'GOSSIP_TEST_EVENTS': '300000'}}}
 
   # With the options of this build, so that ccache has all objects.
   setup_args = []
@@ -14,7 +15,7 @@ if not is_sanitized
   endforeach
   for_pip = {'CC': compiler, 'PIP_CONFIG_SETTINGS': 'setup-args=' + ' '.join(setup_args)}
   scripts += {'python_install': {'file': 'run.py', 'args': [gossip_command, 'test_install.py'],
-    'depends': libraries, 'env': for_pip, 'timeout': 1800}}
+    'depends': libraries, 'env': for_pip, 'timeout': 1800, 'priority': 10}}
 
   foreach program : benchmarks
     if program.name() == 'benchmark_load'

@@ -1,7 +1,11 @@
 """Many events leave the memory flat."""
 
+import os
+
 import pytest
 from support import gossip, program, service
+
+EVENTS = int(os.environ.get("GOSSIP_TEST_EVENTS", 1000000))
 
 # Reads each event, and has a view and its changes. Prints the resident bytes and Python's blocks
 # after each tenth.
@@ -47,10 +51,10 @@ def directory(tmp_path):
     (tmp_path / "n1/store.db").unlink()  # pytest keeps its folders.
 
 
-def test_a_million_events_through_a_node(directory):
-    check_flat("Node(sys.argv[1], **QUICK)", directory, 1000000)
+def test_events_through_a_node(directory):
+    check_flat("Node(sys.argv[1], **QUICK)", directory, EVENTS)
 
 
 def test_events_through_connect(directory):
     with service(directory):
-        check_flat("connect(sys.argv[1])", directory, 60000)
+        check_flat("connect(sys.argv[1])", directory, EVENTS * 6 // 100)

@@ -11,7 +11,7 @@ programs = {
   'memory_faults': {'with': fast_lab, 'wrap': allocations, 'suites': ['long'], 'quick': false},
   'migration': {'with': fast_lab},
   'owner': {},
-  'restarts': {'with': fast_lab, 'suites': ['long']},
+  'restarts': {'with': fast_lab, 'suites': ['long'], 'less': {'GOSSIP_TEST_RESTARTS': '20000'}},
   'room': {'with': fast_lab},
   'salvage': {'joined': 'library'},
   'sqlite': {'sources': sqlite_fixture, 'suites': ['processes'], 'timeout': 300},

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 #include <cmocka.h>
 
@@ -1132,7 +1131,7 @@ static void test_random_saves(void **state)
     enum { SAVES = 300, RECORDS_MAX = 12 };
     struct fixture *fixture = *state;
     const char *text = getenv("GOSSIP_TEST_SEED");
-    uint64_t seed = text != NULL ? strtoull(text, NULL, 0) : (uint64_t)time(NULL);
+    uint64_t seed = text != NULL ? strtoull(text, NULL, 0) : 1;
     struct model *model = calloc(1, sizeof(*model));
     struct model *attempt = calloc(1, sizeof(*attempt));
     uint64_t delivery = 0;

@@ -14,7 +14,7 @@ programs = {
   'forks': {'suites': ['long']},
   'guards': {'suites': ['long'], 'quick': false},
   'health': {'suites': ['long']},
-  'honest': {'suites': ['long'], 'quick': false},
+  'honest': {'suites': ['long'], 'quick': false, 'less': {'GOSSIP_TEST_SEEDS': '1'}},
   'hostile': {'suites': ['long']},
   'joins': {'joined': 'worlds', 'timeout': 600},
   'layouts': {'suites': ['long']},

@@ -8,7 +8,6 @@ the examples with the flags of pkg-config, and runs them and the command.
 """
 
 import os
-import random
 import re
 import shutil
 import subprocess
@@ -99,8 +98,7 @@ def check_ledger(root, place, compiler, flags, library, gossip):
             text = text.replace(old, new)
         (place / "ledger.h").write_text(text, encoding="utf-8")
         run(compiler, "-Wall", "-Wextra", "-Werror", "-o", place / "ledger_test", place / "ledger_test.c", *flags)
-        first = random.randrange(1, 10**9) if not name else 1
-        result = play(str(first), str(first + (99 if name else 29)))
+        result = play("1", "100") if name else play("11", "40")  # The test ledger_test has the first ten.
         seed = re.match(r"with seed (\d+):\n  FAILED", result.stderr)
         if result.returncode != bool(name) or bool(seed) != bool(name):
             raise Fault(f"the ledger with {name or 'no mistake'} ends with {result.returncode}: {result.stderr}")

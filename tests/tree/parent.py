@@ -100,7 +100,8 @@ def main():
             f"[wrap-git]\nurl = file://{place / 'origin'}\nrevision = HEAD\ndepth = 1\n",
             encoding="utf-8")
         build = parent / "build"
-        run("meson", "setup", build, parent, "--prefix=/usr", "--libdir=lib", env=environment)
+        run("meson", "setup", build, parent, "--prefix=/usr", "--libdir=lib",
+            "--force-fallback-for=gossip", env=environment)  # Even if gossip is installed.
         run("ninja", "-C", build, env=environment)
         tests = run("meson", "test", "-C", build, "--list", env=environment).splitlines()
         if tests[-1].split()[-1] != "program" or any("gossip" in line for line in tests):
