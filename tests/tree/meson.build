@@ -52,7 +52,7 @@ endif
 
 foreach name, arguments : rules
   scripts += {name: {'file': 'structure.py', 'args': [name, tree, arguments],
-    'depends': name == 'rooms' ? gossip_command : [], 'suites': ['structure'], 'quick': true}}
+    'depends': name == 'rooms' ? gossip_command : [], 'suites': ['structure'], 'quick': name != 'headers'}}
 endforeach
 
 # Every command that a page shows, with the output that it shows.
