@@ -7,6 +7,7 @@
 
 #include "cmd/args/command.h"
 #include "cmd/base/ticker.h"
+#include "cmd/verbs/request.h"
 #include "gossip/gossip.h"
 #include "gossip/state/museum.h"
 
@@ -14,6 +15,7 @@ static enum exit_code run(int argc, char **argv)
 {
     static char help[] = "help";
     static char version[] = "version";
+    struct command_line line = {.words = argv + 2};
     const struct command *command;
     enum exit_code code;
 
@@ -31,8 +33,11 @@ static enum exit_code run(int argc, char **argv)
         return command_refuse_verb(argv[1]);
     if (command->is_long)
         ticker_start(command->name);
-    code = command->run(command, argc - 1, argv + 1);
+    line.command = command;
+    code = command->run ? command->run(&line) : request_run(&line);
     ticker_stop();
+    if (line.wants_help)
+        command_help(command);
     return code;
 }
 

@@ -42,6 +42,8 @@ static void put_paragraphs(const char *text)
             printf("```\n");
         literal = is_literal;
         snprintf(line, sizeof(line), "%.*s", (int)length, text);
+        if (!literal && length > 0 && strchr("-.[|:;", *line))
+            putchar('\\'); /* It would begin a list, a table or a comment. */
         if (literal)
             printf("%s", line);
         else
@@ -84,13 +86,17 @@ static const char *const page_names[GROUPS] = {
 
 static void put_usage(const struct command *command)
 {
+    struct text usage = {0};
+
+    command_add_usage(command, &usage);
     printf("```\ngossip %s ", command->name);
-    for (const char *text = command->usage; *text; text++) {
+    for (const char *text = usage.data; *text; text++) {
         putchar(*text);
         if (*text == '\n') /* Remove what the usage text is indented for help. */
             text += strspn(text + 1, " ") > 4 ? strspn(text + 1, " ") - 4 : 0;
     }
     printf("\n```\n\n");
+    text_clear(&usage);
 }
 
 static void put_verb(const struct command *command)
@@ -262,7 +268,7 @@ static void put_markdown_terms(const char *text)
 static void put_synopsis(const struct command *command)
 {
     printf("    gossip %s", command->name);
-    for (const char *text = command->usage; *text;) {
+    for (const char *text = command->usage ? command->usage : ""; *text;) {
         size_t size = *text == '[' ? bracketed_size(text, '[', ']') : 0;
         bool is_option = strncmp(text, "[--", 3) == 0 || strncmp(text, "[OPTION]", 8) == 0;
 

@@ -36,7 +36,7 @@ struct gossip_new_node {
  * On failure ret_explanation (unless NULL; size bytes) tells in one line what is wrong, and what to
  * do next. INVALID, EXISTS (parts of a node are there; the inviter cannot admit this one),
  * NOT_FOUND (the inviter does not answer), PERMISSION (the invitation is over; or the system
- * refuses), LOCKED, IO, NOMEM.
+ * refuses), LOCKED, FULL, IO, NOMEM.
  */
 int gossip_directory_create(const char *path, const struct gossip_new_node *node,
                             char *ret_explanation, size_t size);
@@ -49,10 +49,12 @@ struct gossip_server;
  *
  *     {"--dir", "state", "--listen", ":7001", "--join", "n1:7001", "--keep", "30d", NULL}
  *
- * They are copied. It waits up to two seconds for names, and up to ten for its own address.
- * *ret_server is the caller's to close. ret_explanation is as above; after a success it has a
- * warning, or is empty. NOT_FOUND (no directory), INVALID (an option or a file does not fit),
- * LOCKED (the node runs already; its address is not there), PERMISSION, DAMAGED, IO, NOMEM.
+ * They are copied, and may name configuration files with --config. It waits up to two seconds for
+ * names, and up to ten for its own address. *ret_server is the caller's to close. ret_explanation
+ * is as above; after a success it has a warning, or is empty. The errors are those of
+ * gossip_directory_open(), such as IN_USE for a port that is taken and FOREIGN for another node's
+ * store. INVALID also if an option or a file that it names does not fit; LOCKED also if its address
+ * is not there.
  */
 int gossip_server_open(char *const options[], char *ret_explanation, size_t size,
                        struct gossip_server **ret_server);

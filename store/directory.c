@@ -1,15 +1,16 @@
 /*
  * Starts a node on its directory. gossip_create() comes last, because it counts a boot.
  */
-#include "gossip/directory.h"
+#include "store/directory.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "gossip/base/options.h"
-#include "gossip/retention.h"
-#include "store/base/node_files.h"
+#include "gossip/directory.h"
+#include "gossip/format/identity.h"
 #include "store/observer/file.h"
 #include "store/sqlite/sqlite.h"
 
@@ -39,12 +40,113 @@ struct opening {
     struct complaint complaint;
 };
 
-static int no_memory(struct opening *opening)
+static int no_memory(const char *path, struct complaint *complaint)
 {
-    return complaint_set(&opening->complaint, GOSSIP_ERR_NOMEM,
-                         "no memory to start the node on %s; free some and try again",
-                         opening->path);
+    return complaint_set(complaint, GOSSIP_ERR_NOMEM,
+                         "no memory to start the node on %s; free some and try again", path);
 }
+
+/* ---- The steps. ---- */
+
+int directory_open_store(struct file_system *files, const char *path, const char *name,
+                         enum gossip_sqlite_mode mode, struct complaint *complaint,
+                         struct gossip_store **ret_store)
+{
+    char file[PATH_MAX + 1 + NAME_MAX];
+    int error;
+
+    snprintf(file, sizeof(file), "%s/%s", path, name);
+    error =
+        sqlite_store_open(files, file, mode, complaint->text, sizeof(complaint->text), ret_store);
+    return error == GOSSIP_ERR_NOMEM ? no_memory(path, complaint) : error;
+}
+
+/* Explains an error of gossip_create(). detail is what the store says. */
+static int explain_start(const char *path, bool is_observer, const char *detail, int error,
+                         struct complaint *complaint)
+{
+    const char *colon = *detail ? ": " : "";
+    const char *next = *detail
+                           ? "look at the disk, and try again"
+                           : "the store is in order: see what refuses getrandom(), and try again";
+
+    if (is_observer && (error == GOSSIP_ERR_FOREIGN || error == GOSSIP_ERR_DAMAGED))
+        next = "put back the " DIRECTORY_KEY " that belongs to " DIRECTORY_CLOCK
+               ", or remove " DIRECTORY_CLOCK "*, and the observer begins again";
+    else if (error == GOSSIP_ERR_FOREIGN)
+        return complaint_set(
+            complaint, error,
+            "%s/%s belongs to another node than %s/%s, or is damaged; put back the files that "
+            "belong together, or if these do, run `gossip recover --dir %s`: it keeps them, "
+            "and saves all that can be verified",
+            path, DIRECTORY_STORE, path, DIRECTORY_KEY, path);
+    else if (error == GOSSIP_ERR_DAMAGED)
+        return complaint_set(
+            complaint, error,
+            "what is stored in %s/%s contradicts itself%s%s; leave its files as they are, and "
+            "run `gossip recover --dir %s`: it keeps them, and saves all that can be verified",
+            path, DIRECTORY_STORE, colon, detail, path);
+    else if (error == GOSSIP_ERR_CLONED)
+        return complaint_set(
+            complaint, error,
+            "another process runs with the key of %s, so this one has stopped; if this is the "
+            "copy, `gossip recover --dir %s --new-key --name N --cluster KEYFILE` makes it a "
+            "node of its own; if it is the original, end the copy, and start this one again",
+            path, path);
+    else if (error == GOSSIP_ERR_NOMEM)
+        return no_memory(path, complaint);
+    else if (error == GOSSIP_ERR_PERMISSION && *detail)
+        return complaint_set(complaint, error, "cannot start the node on %s: %s", path, detail);
+    else if (error == GOSSIP_ERR_FORGED)
+        next = "restore " DIRECTORY_KEY " from a copy";
+    else if (error == GOSSIP_ERR_INVALID)
+        next = "a number in options.node is out of range: see struct gossip_options";
+    else if (error == GOSSIP_ERR_LIMIT)
+        next = "join fewer addresses";
+    else if (error == GOSSIP_ERR_SET_BACK)
+        next = "leave options.node->after at 0, and go on with gossip_resume()";
+    return complaint_set(complaint, error, "cannot start the node on %s: %s%s%s; %s", path,
+                         gossip_strerror(error), colon, detail, next);
+}
+
+int directory_check_store(const char *path, const struct gossip_identity *identity,
+                          struct complaint *complaint)
+{
+    static const char *const names[] = {".", DIRECTORY_STORE};
+    char file[PATH_MAX + 1 + NAME_MAX];
+    uint8_t key[GOSSIP_KEY_SIZE];
+    int has_key;
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        snprintf(file, sizeof(file), "%s/%s", path, names[i]);
+        if (faccessat(AT_FDCWD, file, R_OK | W_OK, AT_EACCESS) < 0)
+            return complaint_of_errno(complaint, "cannot write to", file, "check who may do that");
+    }
+    has_key = sqlite_store_peek(file, complaint->text, sizeof(complaint->text), key);
+    if (has_key == 1 && !identity_had_key(identity, key))
+        return explain_start(path, false, "", GOSSIP_ERR_FOREIGN, complaint);
+    return has_key < 0 ? has_key : GOSSIP_OK;
+}
+
+int directory_start(const char *path, struct gossip_options options, struct complaint *complaint,
+                    struct gossip_saver **ret_saver, struct gossip **ret_gossip)
+{
+    struct gossip_store *store = options.store;
+    int error = ret_saver ? gossip_saver_open(path, ret_saver) : GOSSIP_OK;
+
+    options.size = sizeof(options);
+    if (options.time == NULL)
+        options.time = gossip_system_time();
+    if (ret_saver && error == GOSSIP_OK)
+        options.saver = *ret_saver;
+    if (error == GOSSIP_OK)
+        error = gossip_create(&options, ret_gossip);
+    return error == GOSSIP_OK ? error
+                              : explain_start(path, !(store->ops->abilities & GOSSIP_STORE_EVENTS),
+                                              store->ops->explain(store), error, complaint);
+}
+
+/* ---- All of them, for programs. ---- */
 
 /* Returns what is wrong with them, or NULL. */
 static const char *read_options(struct opening *opening,
@@ -125,20 +227,16 @@ static int open_clock(struct opening *opening, struct gossip_directory *director
 static int open_store(struct opening *opening, struct gossip_directory *directory)
 {
     struct file_system *files = file_system_own(&directory->files, node_files_owner(opening->path));
-    bool is_observer = opening->options.is_observer;
-    char *path =
-        file_beside(opening->path, is_observer ? "/" DIRECTORY_CLOCK : "/" DIRECTORY_STORE);
+    char *path;
     int error;
 
-    if (path == NULL)
-        return no_memory(opening);
-    if (is_observer)
-        error = open_clock(opening, directory, path);
-    else
-        error = sqlite_store_open(files, path, GOSSIP_SQLITE_OPEN, opening->complaint.text,
-                                  sizeof(opening->complaint.text), &directory->store);
+    if (!opening->options.is_observer)
+        return directory_open_store(files, opening->path, DIRECTORY_STORE, GOSSIP_SQLITE_OPEN,
+                                    &opening->complaint, &directory->store);
+    path = file_beside(opening->path, "/" DIRECTORY_CLOCK);
+    error = path == NULL ? GOSSIP_ERR_NOMEM : open_clock(opening, directory, path);
     free(path);
-    return error == GOSSIP_ERR_NOMEM ? no_memory(opening) : error;
+    return error == GOSSIP_ERR_NOMEM ? no_memory(opening->path, &opening->complaint) : error;
 }
 
 static int open_network(struct opening *opening, struct gossip_directory *directory)
@@ -150,7 +248,7 @@ static int open_network(struct opening *opening, struct gossip_directory *direct
     opening->joins =
         calloc(options->join_count + 1, ADDRESSES_OF_NAME_MAX * sizeof(*opening->joins));
     if (opening->joins == NULL)
-        return no_memory(opening);
+        return no_memory(opening->path, &opening->complaint);
     for (size_t i = 0; i < options->join_count; i++) {
         int count = gossip_udp_resolve(options->joins[i], opening->joins + opening->node.join_count,
                                        ADDRESSES_OF_NAME_MAX, text, size);
@@ -162,53 +260,17 @@ static int open_network(struct opening *opening, struct gossip_directory *direct
     return gossip_udp_open(options->listen, text, size, &directory->transport);
 }
 
-/* What to do after an error of gossip_create(). */
-static const char *advice_for(int error, bool is_observer)
-{
-    switch (error) {
-    case GOSSIP_ERR_INVALID:
-        return "a number in options.node is out of range: see struct gossip_options";
-    case GOSSIP_ERR_LIMIT:
-        return "join fewer addresses";
-    case GOSSIP_ERR_SET_BACK:
-        return "leave options.node->after at 0, and go on with gossip_resume()";
-    case GOSSIP_ERR_FOREIGN:
-        return "put back the store and the " DIRECTORY_KEY " that belong together";
-    case GOSSIP_ERR_DAMAGED:
-        return is_observer ? "remove " DIRECTORY_CLOCK "*, and the observer begins again"
-                           : "leave its files as they are, and run `gossip recover`";
-    case GOSSIP_ERR_CLONED:
-        return "end the copy, or give it a key of its own with `gossip recover --new-key`";
-    default:
-        return "look at the disk and the memory, and try again";
-    }
-}
-
 static int create_node(struct opening *opening, struct gossip_directory *directory)
 {
     struct gossip_options *node = &opening->node;
-    const char *detail;
-    int error;
 
-    node->size = sizeof(*node);
     node->store = directory->store;
     node->transport = directory->transport;
     node->identity = directory->identity;
     node->joins = opening->joins;
-    if (node->time == NULL)
-        node->time = gossip_system_time();
-    if (node->saver == NULL && gossip_saver_open(opening->path, &directory->saver) < 0)
-        return no_memory(opening);
-    if (node->saver == NULL)
-        node->saver = directory->saver;
     gossip_system_boot(node->machine_boot);
-    error = gossip_create(node, &directory->gossip);
-    if (error == GOSSIP_OK)
-        return GOSSIP_OK;
-    detail = directory->store->ops->explain(directory->store);
-    return complaint_set(&opening->complaint, error, "cannot start the node on %s: %s%s%s; %s",
-                         opening->path, gossip_strerror(error), *detail != '\0' ? ": " : "", detail,
-                         advice_for(error, opening->options.is_observer));
+    return directory_start(opening->path, *node, &opening->complaint,
+                           node->saver == NULL ? &directory->saver : NULL, &directory->gossip);
 }
 
 static int open_all(struct opening *opening, struct gossip_directory **ret_directory)
@@ -217,7 +279,7 @@ static int open_all(struct opening *opening, struct gossip_directory **ret_direc
     int error;
 
     if (directory == NULL)
-        return no_memory(opening);
+        return no_memory(opening->path, &opening->complaint);
     directory->lock = -1;
     error = read_identity(opening, directory);
     if (error == GOSSIP_OK)

@@ -1,20 +1,13 @@
 #include "cmd/args/amount.h"
 
-static bool refuse(struct command_line *line, const char *option, const char *fault,
-                   const char *next)
+static void refuse(struct command_line *line, const char *fault, const char *next)
 {
-    command_line_refuse(line, "%s \"%s\" %s; %s", option, line->value, fault, next);
-    return false;
+    command_line_refuse(line, "--keep \"%s\" %s; %s", line->value, fault, next);
 }
 
-bool amount_read_time(struct command_line *line, const char *option, uint64_t *ret_ms)
+void amount_read_keep(struct command_line *line, void *field)
 {
-    return command_line_read_amount(line, option,
-                                    (struct command_range){MEASURE_TIME, 0, 0, UNITS_MAX}, ret_ms);
-}
-
-bool amount_read_keep(struct command_line *line, struct gossip_retention *rules)
-{
+    struct gossip_retention *rules = field;
     uint64_t *const rule_of[] = {[MEASURE_TIME] = &rules->keep_ms,
                                  [MEASURE_SIZE] = &rules->keep_bytes,
                                  [MEASURE_COUNT] = &rules->keep_events};
@@ -23,18 +16,18 @@ bool amount_read_keep(struct command_line *line, struct gossip_retention *rules)
     const char *fault = units_read_any(line->value, &measure, &amount);
 
     if (fault)
-        return refuse(line, "--keep", fault,
-                      "write a time (10min, 12h, 30d), a size (10MB, 10GiB) or a number of events "
-                      "(5000, 1e6)");
-    if (amount == 0)
-        return refuse(line, "--keep", "could mean nothing or everything",
-                      "a node without --keep keeps all events, and `gossip prune --older-than 0s` "
-                      "keeps none");
-    if (*rule_of[measure] != 0)
-        return refuse(line, "--keep", "is the second rule of its kind",
-                      "give at most one time, one size and one number");
-    *rule_of[measure] = amount;
-    return true;
+        refuse(line, fault,
+               "write a time (10min, 12h, 30d), a size (10MB, 10GiB) or a number of events "
+               "(5000, 1e6)");
+    else if (amount == 0)
+        refuse(line, "could mean nothing or everything",
+               "a node without --keep keeps all events, and `gossip prune --older-than 0s` "
+               "keeps none");
+    else if (*rule_of[measure] != 0)
+        refuse(line, "is the second rule of its kind",
+               "give at most one time, one size and one number");
+    else
+        *rule_of[measure] = amount;
 }
 
 bool amount_has_rule(const struct gossip_retention *rules)

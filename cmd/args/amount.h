@@ -9,10 +9,8 @@
 #include "cmd/base/text.h"
 #include "gossip/retention.h"
 
-/* Read optarg: a time with its unit; or a time, size or number of events, which becomes one more
- * rule. After an error they set line->ended and return false. */
-bool amount_read_time(struct command_line *line, const char *option, uint64_t *ret_ms);
-bool amount_read_keep(struct command_line *line, struct gossip_retention *rules);
+/* Reads a time, size or number of events as one more rule of a struct gossip_retention. */
+option_reader amount_read_keep;
 
 /* Whether there is a rule of age, size or number. */
 bool amount_has_rule(const struct gossip_retention *rules);

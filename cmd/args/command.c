@@ -9,142 +9,13 @@
 #include "cmd/base/text.h"
 #include "gossip/base/hex.h"
 
-enum { HELP_WIDTH = 88, OPTION_WIDTH_MAX = 24 };
+const struct command_option command_option_dir = {.name = "dir",
+                                                  .value = "D",
+                                                  .offers = OFFER_DIRECTORY,
+                                                  .text = "the node's directory (else GOSSIP_DIR)"};
 
-/* Prints text wrapped at HELP_WIDTH, and indents all lines but the first. */
-static void print_wrapped(const char *text, int indent)
-{
-    int column = indent;
-
-    for (const char *word = text; *word;) {
-        int length = (int)strcspn(word, " ");
-
-        if (column > indent && column + 1 + length > HELP_WIDTH) {
-            printf("\n%*s", indent, "");
-            column = indent;
-        }
-        column += printf("%s%.*s", column > indent ? " " : "", length, word);
-        word += length;
-        word += strspn(word, " ");
-    }
-    printf("\n");
-}
-
-static int option_width(const struct command_option *option)
-{
-    return (int)(strlen(option->name) + (option->value ? 1 + strlen(option->value) : 0));
-}
-
-static void print_option(const struct command_option *option, int width)
-{
-    int used = printf("  --%s%s%s", option->name, option->value ? " " : "",
-                      option->value ? option->value : "");
-
-    if (used > width + 4)
-        printf("\n%*s", width + 6, "");
-    else
-        printf("%*s", width + 6 - used, "");
-    print_wrapped(option->text, width + 6);
-}
-
-void command_help(const struct command *command)
-{
-    const struct command_option directory = {
-        .name = "dir", .value = "D", .text = "the node's directory (else GOSSIP_DIR)"};
-    const struct command_option json = {.name = "json", .text = command->json};
-    int width = option_width(&directory);
-
-    for (size_t i = 0; command->options && command->options[i].name; i++)
-        if (width < option_width(&command->options[i]) &&
-            option_width(&command->options[i]) <= OPTION_WIDTH_MAX)
-            width = option_width(&command->options[i]);
-    printf("usage: gossip %s %s\n\n%s", command->name, command->usage, command->text);
-    if (!command->nowhere || command->options || command->json)
-        printf("\n");
-    if (!command->nowhere)
-        print_option(&directory, width);
-    for (size_t i = 0; command->options && command->options[i].name; i++)
-        print_option(&command->options[i], width);
-    if (command->json)
-        print_option(&json, width);
-    printf("%s%s\nExamples:\n%s", command->notes ? "\n" : "", command->notes ? command->notes : "",
-           command->examples);
-}
-
-static void add_option(struct command_line *line, const char *name, bool has_value, int id)
-{
-    assert(line->option_count < COMMAND_OPTIONS_MAX + 3);
-    line->options[line->option_count++] = (struct option){
-        .name = name, .has_arg = has_value ? required_argument : no_argument, .val = id};
-}
-
-/* The one of count options that begins with start[length]; NULL if none or several do. */
-static const struct option *find_only(const struct option *options, size_t count, const char *start,
-                                      size_t length)
-{
-    const struct option *found = NULL;
-
-    for (size_t i = 0; i < count; i++) {
-        if (strncmp(options[i].name, start, length) != 0)
-            continue;
-        if (found)
-            return NULL;
-        found = &options[i];
-    }
-    return found;
-}
-
-/* `log --d` meant --dir before there was --dot. Each such abbreviation becomes an option of its
- * own, because getopt_long() prefers an exact match. The older options stand first. */
-static void keep_abbreviations(struct command_line *line, size_t older_count)
-{
-    size_t kept = 0;
-
-    for (size_t i = older_count; i < line->option_count; i++) {
-        const char *name = line->options[i].name;
-
-        for (size_t length = 1; name[length]; length++) {
-            const struct option *older = find_only(line->options, older_count, name, length);
-            struct option *added = &line->options[line->option_count + kept];
-
-            if (!older)
-                continue;
-            assert(kept < COMMAND_ABBREVIATIONS_MAX && length < sizeof(*line->abbreviations));
-            *added = *older;
-            added->name = memcpy(line->abbreviations[kept++], name, length);
-        }
-    }
-}
-
-static void add_own_options(struct command_line *line, bool are_newer)
-{
-    for (const struct command_option *own = line->command->options; own && own->name; own++)
-        if (own->is_newer == are_newer)
-            add_option(line, own->name, own->value != NULL, own->id);
-}
-
-void command_line_start(struct command_line *line, const struct command *command, int argc,
-                        char **argv)
-{
-    const char *directory = getenv("GOSSIP_DIR");
-    size_t older_count;
-
-    *line = (struct command_line){.command = command,
-                                  .argc = argc,
-                                  .argv = argv,
-                                  .directory = directory && *directory ? directory : NULL};
-    if (!command->nowhere)
-        add_option(line, "dir", true, 'd');
-    if (command->json)
-        add_option(line, "json", false, 'j');
-    add_option(line, "help", false, 'h');
-    add_own_options(line, false);
-    older_count = line->option_count;
-    add_own_options(line, true);
-    keep_abbreviations(line, older_count);
-    opterr = 0;
-    optind = 1;
-}
+static const struct command_option json = {.name = "json"};
+static const struct command_option help = {.name = "help"};
 
 void command_line_refuse(struct command_line *line, const char *format, ...)
 {
@@ -155,41 +26,89 @@ void command_line_refuse(struct command_line *line, const char *format, ...)
     va_start(arguments, format);
     vsnprintf(message, sizeof(message), format, arguments);
     va_end(arguments);
+    if (line->file)
+        text_print(&escaped, "%s, line %zu: ", line->file, line->line_number);
     text_add_escaped(&escaped, message, strlen(message), TEXT_ESCAPE_TERMINAL);
     complain("%s: %s; see `gossip %s --help`", line->command->name,
              escaped.failed ? "usage" : escaped.data, line->command->name);
     text_clear(&escaped);
     line->ended = true;
-    line->code = EXIT_USAGE;
+    line->code = line->file ? EXIT_CONFIGURATION : EXIT_USAGE;
 }
 
-/* The word with the option that getopt_long() does not know. optopt is a letter, or 0 for a long
- * option; for a long one with a value that it does not take, it is the option's id. optind does not
- * point past a word of several letters yet. */
-static const char *unknown_option(const struct command_line *line)
+/* The options of a verb: its own, then those that it shares. Returns NULL past the last. */
+static const struct command_option *option_at(const struct command *command, size_t index)
 {
-    const char *last = line->argv[optind - 1];
-    const char *next = optind < line->argc ? line->argv[optind] : "";
+    const struct command_option *shared[4] = {&help};
+    size_t own = 0;
+    size_t count = 1;
 
-    if (optopt != 0 && strncmp(last, "--", 2) != 0 && last[0] == '-' && last[1] == optopt)
-        return last;
-    return optopt != 0 && next[0] == '-' && next[1] == optopt ? next : last;
+    while (command->options && command->options[own].name)
+        own++;
+    assert(own <= COMMAND_OPTIONS_MAX);
+    if (!command->nowhere)
+        shared[count++] = &command_option_dir;
+    if (command->json)
+        shared[count++] = &json;
+    return index < own ? &command->options[index] : shared[index - own];
 }
 
-static void refuse_option(struct command_line *line)
+static const struct command_option *find_exact(const struct command *command, const char *name,
+                                               size_t size)
 {
-    const char *word = unknown_option(line);
+    const struct command_option *option;
 
-    for (size_t i = 0; i < line->option_count; i++) {
-        const struct option *option = &line->options[i];
+    for (size_t i = 0; (option = option_at(command, i)) != NULL; i++)
+        if (strlen(option->name) == size && memcmp(option->name, name, size) == 0)
+            break;
+    return option;
+}
 
-        if (word[0] == '-' && strcmp(word + 1, option->name) == 0) {
-            command_line_refuse(line, "the option %s is written with two dashes: --%s", word,
-                                option->name);
-            return;
-        }
+const struct command_option *command_find_option(const struct command *command, const char *name,
+                                                 size_t size)
+{
+    const struct command_option *option = find_exact(command, name, size);
+
+    return option == &help || option == &json ? NULL : option;
+}
+
+/* An abbreviation means the oldest option that begins with it: `log --d` meant --dir before there
+ * was --dot. Returns NULL if several are as old. */
+static const struct command_option *find_abbreviated(const struct command *command,
+                                                     const char *start, size_t size)
+{
+    const struct command_option *found = NULL;
+    const struct command_option *option;
+    bool is_only = false;
+
+    for (size_t i = 0; (option = option_at(command, i)) != NULL; i++) {
+        if (strncmp(option->name, start, size) != 0 || (found && option->since > found->since))
+            continue;
+        is_only = !found || option->since < found->since;
+        found = option;
     }
-    if (line->command->takes_text)
+    return is_only ? found : NULL;
+}
+
+/* word begins with a dash. Returns NULL if it names no option. */
+static const struct command_option *find_named(const struct command_line *line, const char *word)
+{
+    const struct command_option *option;
+    size_t size = strcspn(word + 2, "=");
+
+    if (word[1] != '-')
+        return word[1] == 'h' && !line->is_of_program ? &help : NULL;
+    if (line->is_of_program)
+        return command_find_option(line->command, word + 2, size);
+    option = find_exact(line->command, word + 2, size);
+    return option || size == 0 ? option : find_abbreviated(line->command, word + 2, size);
+}
+
+static void refuse_option(struct command_line *line, const char *word)
+{
+    if (word[1] != '-' && find_exact(line->command, word + 1, strlen(word + 1)))
+        command_line_refuse(line, "the option %s is written with two dashes: -%s", word, word);
+    else if (line->command->takes_text)
         command_line_refuse(line,
                             "the option %.40s is not known or needs no value; before a key or text "
                             "that begins with -, put `--`",
@@ -198,53 +117,86 @@ static void refuse_option(struct command_line *line)
         command_line_refuse(line, "the option %s is not known or needs no value", word);
 }
 
-/* Says if an option replaces the value that it had before. */
-static void note_value(struct command_line *line, int id)
+size_t command_option_index(const struct command *command, const struct command_option *option)
 {
-    size_t i = 0;
-
-    while (i < line->option_count && line->options[i].val != id)
-        i++;
-    if (i == line->option_count || line->options[i].has_arg == no_argument)
-        return;
-    for (const struct command_option *own = line->command->options; own && own->name; own++)
-        if (own->id == id && own->repeats)
-            return;
-    if (line->values[i] && strcmp(line->values[i], optarg) != 0)
-        complain("%s: --%s takes one value, so %s is not used, but the later %s",
-                 line->command->name, line->options[i].name, line->values[i], optarg);
-    line->values[i] = optarg;
+    return option == &command_option_dir ? COMMAND_OPTIONS_MAX
+                                         : (size_t)(option - command->options);
 }
 
-int command_line_next(struct command_line *line)
+void command_line_set(struct command_line *line, const struct command_option *option, char *value)
 {
-    for (;;) {
-        int option = getopt_long(line->argc, line->argv, ":h", line->options, NULL);
+    size_t index = command_option_index(line->command, option);
+    const char *before = line->values[index];
 
-        note_value(line, option);
-        line->value = optarg;
-        switch (option) {
-        case 'd':
-            line->directory = optarg;
-            break;
-        case 'j':
-            line->json = true;
-            break;
-        case 'h':
-            command_help(line->command);
-            line->ended = true;
-            line->code = EXIT_OK;
-            return -1;
-        case ':':
-            command_line_refuse(line, "%s needs a value", line->argv[optind - 1]);
-            return -1;
-        case '?':
-            refuse_option(line);
-            return -1;
-        default:
-            return option;
+    if (index < COMMAND_OPTIONS_MAX)
+        line->given |= UINT64_C(1) << index;
+    if (before && value && !option->repeats && strcmp(before, value) != 0)
+        complain("%s: %s%s--%s takes one value, so %s is not used, but the later %s",
+                 line->command->name, line->file ? line->file : "", line->file ? ": " : "",
+                 option->name, before, value);
+    line->option = option;
+    line->values[index] = line->value = value;
+}
+
+/* Returns whether word is an option that the caller has to read. */
+static bool read_option(struct command_line *line, char *word)
+{
+    const struct command_option *option = find_named(line, word);
+    char *value = word[1] == '-' ? strchr(word, '=') : NULL;
+
+    if (!option || (value && !option->value && !(line->has_settings && option->read)))
+        refuse_option(line, word);
+    else if (option == &help)
+        line->ended = line->wants_help = true;
+    else if (option == &json)
+        line->json = true;
+    else if (option->value && !value && !*line->words)
+        command_line_refuse(line, "%s needs a value", word);
+    else
+        command_line_set(line, option, value ? value + 1 : option->value ? *line->words++ : NULL);
+    return !line->ended && option != &json;
+}
+
+/* The arguments take the places of the words that have been read. */
+bool command_line_next(struct command_line *line)
+{
+    bool has_options = true;
+
+    if (!line->arguments) {
+        const char *directory = line->is_of_program ? NULL : getenv("GOSSIP_DIR");
+
+        line->directory = directory && *directory ? directory : NULL;
+        line->arguments = line->words;
+    }
+    while (!line->ended && *line->words) {
+        char *word = *line->words++;
+
+        if (has_options && strcmp(word, "--") == 0) {
+            has_options = false;
+        } else if (!has_options || word[0] != '-' || word[1] == '\0') {
+            line->arguments[line->count++] = word;
+            has_options = has_options && !getenv("POSIXLY_CORRECT");
+        } else if (read_option(line, word)) {
+            return true;
         }
     }
+    line->arguments[line->count] = NULL;
+    return false;
+}
+
+void command_line_take(struct command_line *line, void *fields)
+{
+    if (line->option == &command_option_dir)
+        line->directory = line->value;
+    else if (line->option->read)
+        line->option->read(line, (char *)fields + line->option->offset);
+}
+
+bool command_line_read(struct command_line *line, void *fields)
+{
+    while (command_line_next(line))
+        command_line_take(line, fields);
+    return !line->ended;
 }
 
 /* Quotes the first form of the usage, in one line. */
@@ -267,14 +219,11 @@ static void refuse_missing_argument(struct command_line *line)
 
 bool command_line_check_arguments(struct command_line *line, int minimum, int maximum)
 {
-    int count = line->argc - optind;
-
     if (line->ended)
         return false;
-    if (count > maximum)
-        command_line_refuse(line, "too many arguments, from \"%s\" on",
-                            line->argv[optind + maximum]);
-    else if (count < minimum)
+    if (line->count > maximum)
+        command_line_refuse(line, "too many arguments, from \"%s\" on", line->arguments[maximum]);
+    else if (line->count < minimum)
         refuse_missing_argument(line);
     return !line->ended;
 }
@@ -296,51 +245,6 @@ bool command_line_check(struct command_line *line, int minimum, int maximum)
            command_line_check_directory(line);
 }
 
-bool command_line_read_amount(struct command_line *line, const char *option,
-                              struct command_range range, uint64_t *ret_amount)
-{
-    static const char *const kinds[][2] = {
-        [MEASURE_TIME] = {"a time", ", such as 500ms, 10s or 1h30m"},
-        [MEASURE_SIZE] = {"a size", ", such as 64MiB, 500MB or 1.5GB"},
-        [MEASURE_RATE] = {"a rate", ", such as 64KiB/s or 2Mbit/s"},
-        [MEASURE_COUNT] = {"a whole number", ""},
-    };
-    uint64_t amount = 0;
-    const char *fault =
-        units_read(line->value, strlen(line->value), range.measure, range.bare, &amount);
-    bool has_maximum = range.maximum < UNITS_MAX;
-
-    if (!fault && amount >= range.minimum && amount <= range.maximum) {
-        *ret_amount = amount;
-        return true;
-    }
-    command_line_refuse(
-        line, "%s is %s from %s %s%s%s, not \"%s\"%s%s", option, kinds[range.measure][0],
-        units_write(range.measure, range.minimum).text, has_maximum ? "to " : "on",
-        has_maximum ? units_write(range.measure, range.maximum).text : "",
-        has_maximum && range.measure == MEASURE_SIZE ? ", such as 64KiB" : kinds[range.measure][1],
-        line->value, fault ? ", which " : "", fault ? fault : "");
-    return false;
-}
-
-bool command_line_read_small(struct command_line *line, const char *option,
-                             struct command_range range, uint32_t *ret_amount)
-{
-    uint64_t amount;
-
-    if (!command_line_read_amount(line, option, range, &amount))
-        return false;
-    *ret_amount = (uint32_t)amount;
-    return true;
-}
-
-bool command_line_read_duration(struct command_line *line, const char *option, uint32_t minimum_ms,
-                                uint32_t maximum_ms, uint32_t *ret_ms)
-{
-    return command_line_read_small(
-        line, option, (struct command_range){MEASURE_TIME, 1000, minimum_ms, maximum_ms}, ret_ms);
-}
-
 bool command_line_read_key(struct command_line *line, const char *option, const char *text,
                            uint8_t ret_key[GOSSIP_KEY_SIZE])
 {
@@ -353,10 +257,4 @@ bool command_line_read_key(struct command_line *line, const char *option, const 
                             "them",
                             option);
     return fits;
-}
-
-bool command_line_read_count(struct command_line *line, const char *option, uint64_t *ret_count)
-{
-    return command_line_read_amount(
-        line, option, (struct command_range){MEASURE_COUNT, 1, 1, UNITS_MAX}, ret_count);
 }

@@ -4,38 +4,9 @@
 #ifndef CMD_COMMAND_H
 #define CMD_COMMAND_H
 
+#include "cmd/args/option.h"
 #include "cmd/base/exit.h"
-#include "cmd/base/units.h"
 #include "gossip/limits.h"
-
-#include <getopt.h>
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-/* What shells offer as completion for a value or an argument. */
-enum command_offer {
-    OFFER_NOTHING,
-    OFFER_FILE,
-    OFFER_DIRECTORY, /* A node's directory. */
-    OFFER_DOT,
-    OFFER_AUTHOR,
-    OFFER_KEY,
-    OFFER_WORDS, /* The words in the field words. */
-    OFFER_VERB,
-    OFFER_WORDS_AND_FILES,
-};
-
-struct command_option {
-    const char *name;  /* NULL ends the list. */
-    int id;            /* 'A' to 'Z': what command_line_next() returns. */
-    bool is_newer;     /* Its verb was released without it: it takes no abbreviation from others. */
-    bool repeats;      /* It may be given several times, or its verb refuses that. */
-    const char *value; /* What help calls the option's value; NULL: it has none. */
-    enum command_offer offers;
-    const char *words; /* Separated by spaces. */
-    const char *text;  /* What the option does, in one line of any length. */
-};
 
 /* Groups of verbs, in the order of help. Each has a page in the manual. */
 enum command_group {
@@ -49,6 +20,17 @@ enum command_group {
     GROUPS,
 };
 
+/* All that a verb does if it is one request to the node, and prints the answer. */
+struct command_request {
+    const char *method;
+    const char *path;
+    const char *arguments[2]; /* The names of the verb's arguments in the query. */
+    bool files;               /* These three are as in struct ask. */
+    bool ends;
+    const char *unsure;
+    bool sends_cluster_key; /* Its one option is --cluster. Other options are flags of the query. */
+};
+
 /* A verb. Help, manual pages and shell completions are made from these tables. */
 struct command {
     const char *name;
@@ -56,7 +38,7 @@ struct command {
     enum command_offer offers; /* For its arguments. */
     const char *words;
     const char *summary;                  /* One line, for `gossip help`. */
-    const char *usage;                    /* The usage line without "gossip" and the verb. */
+    const char *usage;                    /* Its usage after the verb; NULL: from its options. */
     const char *text;                     /* The description, in paragraphs. */
     const struct command_option *options; /* Its own options; NULL: none. */
     bool nowhere;                         /* It does not take --dir. */
@@ -65,10 +47,11 @@ struct command {
     const char *json;     /* What --json prints, in one line; NULL: it does not take --json. */
     const char *notes;    /* More text after the options, in paragraphs; NULL: none. */
     const char *examples; /* Example command lines. */
-    enum exit_code (*run)(const struct command *command, int argc, char **argv);
+    enum exit_code (*run)(struct command_line *line); /* NULL: it makes the request. */
+    struct command_request request;
 };
 
-enum { COMMAND_OPTIONS_MAX = 28, COMMAND_ABBREVIATIONS_MAX = 16 };
+enum { COMMAND_OPTIONS_MAX = 64 };
 
 /* All verbs, in the order in which a new user needs them, and their number. */
 extern const struct command *const commands[];
@@ -83,31 +66,53 @@ const char *command_group_summary(enum command_group group);
 /* Returns the text of `gossip help` on a topic; NULL if there is no such topic. */
 const char *command_topic(const char *name);
 
+/* Set command and words, and leave the rest zero. */
 struct command_line {
     const struct command *command;
-    /* For getopt_long(): option_count options, then abbreviations that older options keep. */
-    struct option options[COMMAND_OPTIONS_MAX + COMMAND_ABBREVIATIONS_MAX + 4];
-    size_t option_count;
-    const char *values[COMMAND_OPTIONS_MAX + 3]; /* The last value of each. */
-    char abbreviations[COMMAND_ABBREVIATIONS_MAX][16];
-    int argc;
-    char **argv;
-    char *value;           /* Of the last option. */
+    char **words;          /* Those that are not read yet; NULL ends them. Reading changes them. */
+    bool is_of_program;    /* It has no abbreviations, no --help, and no GOSSIP_DIR. */
+    bool has_settings;     /* A flag may have a value, as in a configuration file. */
     const char *directory; /* From --dir or GOSSIP_DIR; NULL if neither is given. */
     bool json;
-    bool ended; /* Do nothing more: exit with code. */
+    char **arguments; /* The words that are no options; NULL ends them. */
+    int count;
+    uint64_t given; /* A bit for each row of the verb's options. */
+
+    const struct command_option *option; /* The last one, and its value; NULL for a flag. */
+    char *value;
+    const char *values[COMMAND_OPTIONS_MAX + 1]; /* The last value of each row, and of --dir. */
+    const char *file; /* The configuration file that it is in, or NULL. */
+    size_t line_number;
+
+    bool ended; /* Do nothing more: exit with code, after the help if it is wanted. */
+    bool wants_help;
     enum exit_code code;
 };
 
-void command_line_start(struct command_line *line, const struct command *command, int argc,
-                        char **argv);
+/* The options that verbs share. */
+extern const struct command_option command_option_dir;
 
-/* Returns the next of the verb's own options, with its value in optarg and line->value. Returns -1
- * at the end or after an error; then see line->ended. */
-int command_line_next(struct command_line *line);
+/* Reads all words, and the values of the verb's own options into fields, the verb's struct. Returns
+ * false if line->ended. */
+bool command_line_read(struct command_line *line, void *fields);
+
+/* Its steps. The first goes on to the next option, which may be --dir, and returns false at the end
+ * or after an error. The second reads the value of that option. */
+bool command_line_next(struct command_line *line);
+void command_line_take(struct command_line *line, void *fields);
+
+/* Makes this the last option, and says so if it replaces another value. */
+void command_line_set(struct command_line *line, const struct command_option *option, char *value);
+
+/* The place of a row among the verb's options; COMMAND_OPTIONS_MAX for --dir. */
+size_t command_option_index(const struct command *command, const struct command_option *option);
+
+/* Returns the row with exactly this name, also that of --dir; or NULL. */
+const struct command_option *command_find_option(const struct command *command, const char *name,
+                                                 size_t size);
 
 /* Call this after the options. Checks that there is a directory and that there are minimum to
- * maximum arguments, from argv[optind] on. Returns false if line->ended. */
+ * maximum arguments. Returns false if line->ended. */
 bool command_line_check(struct command_line *line, int minimum, int maximum);
 
 /* The same without the directory. */
@@ -124,30 +129,13 @@ void command_line_refuse(struct command_line *line, const char *format, ...)
 bool command_line_read_key(struct command_line *line, const char *option, const char *text,
                            uint8_t ret_key[GOSSIP_KEY_SIZE]);
 
-struct command_range {
-    enum measure measure;
-    uint64_t bare; /* As for units_read(). */
-    uint64_t minimum;
-    uint64_t maximum;
-};
-
-/* Reads line->value. If it is not in range, sets line->ended and returns false. */
-bool command_line_read_amount(struct command_line *line, const char *option,
-                              struct command_range range, uint64_t *ret_amount);
-bool command_line_read_small(struct command_line *line, const char *option,
-                             struct command_range range, uint32_t *ret_amount);
-
-/* The same for a time; without a unit, in seconds. */
-bool command_line_read_duration(struct command_line *line, const char *option, uint32_t minimum_ms,
-                                uint32_t maximum_ms, uint32_t *ret_ms);
-
-/* The same for a number from 1 on. */
-bool command_line_read_count(struct command_line *line, const char *option, uint64_t *ret_count);
-
 /* Prints that there is no verb called name. */
 enum exit_code command_refuse_verb(const char *name);
 
 /* Prints the help of a verb. */
 void command_help(const struct command *command);
+
+/* Adds the usage without "gossip" and the verb. */
+void command_add_usage(const struct command *command, struct text *text);
 
 #endif

@@ -43,11 +43,11 @@ const char *rights_to_put_out(unsigned rights)
     return (rights & GOSSIP_RIGHT_EVICT) == 0 ? NULL : rights_text(rights & GOSSIP_RIGHT_REMOVE);
 }
 
-void rights_read_option(struct command_line *line, unsigned *ret_rights)
+void rights_read_option(struct command_line *line, void *field)
 {
-    if (!rights_read(optarg, ret_rights))
+    if (!rights_read(line->value, field))
         command_line_refuse(
             line,
             "--rights is admit, evict or admit,evict, or remove in place of evict; not \"%s\"",
-            optarg);
+            line->value);
 }

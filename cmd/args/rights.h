@@ -9,8 +9,8 @@
 /* Sets bits of enum gossip_right. Returns false if text is no such list. */
 bool rights_read(const char *text, unsigned *ret_rights);
 
-/* The same for optarg. After an error it sets line->ended. */
-void rights_read_option(struct command_line *line, unsigned *ret_rights);
+/* The same for an option. */
+option_reader rights_read_option;
 
 /* What rights_read() reads; "none" for none. */
 const char *rights_text(unsigned rights);

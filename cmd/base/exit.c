@@ -10,8 +10,7 @@
 
 #include "cmd/base/journal.h"
 #include "cmd/base/ticker.h"
-#include "gossip/gossip.h"
-#include "store/base/owner.h"
+#include "store/base/node_files.h"
 
 enum exit_code exit_for(int error)
 {
@@ -117,37 +116,35 @@ void keep_secrets_from_dumps(void)
         close(file);
 }
 
-enum exit_code complain_of_system(const char *what, const char *path, const char *next)
+int complain_of(int result, const struct complaint *complaint)
 {
-    int error = errno;
-    struct explanation advice;
-
-    if (error == EACCES || error == EPERM)
-        next = owner_advice(path, &advice, next);
-    complain("%s %s: %s; %s", what, path, strerror(error), next);
-    switch (error) {
-    case EACCES:
-    case EPERM:
-    case EROFS:
-        return EXIT_PERMISSION;
-    case ENOENT:
-    case ENOTDIR:
-    case ENAMETOOLONG:
-    case ELOOP:
-        return EXIT_CONFIGURATION;
-    case ENOMEM:
-    case EMFILE:
-    case ENFILE:
-        return EXIT_MEMORY;
-    default:
-        return EXIT_INPUT_OUTPUT;
-    }
+    if (result < 0)
+        complain("%s", complaint->text);
+    return result;
 }
 
-void complain_of_making_key(const char *verb, int error)
+int complain_of_errno(const char *what, const char *path, const char *next)
 {
-    complain("%s: cannot make a key: %s; %s", verb, gossip_strerror(error),
-             error == GOSSIP_ERR_IO ? "the system gives no random numbers: see what refuses "
-                                      "getrandom(), and try again"
-                                    : "free some memory, or raise `ulimit -v`");
+    struct complaint complaint;
+    int error = complain_of(complaint_of_errno(&complaint, what, path, next), &complaint);
+
+    /* The caller has named this file, so a missing one is a wrong argument. */
+    return error == GOSSIP_ERR_NOT_FOUND ? GOSSIP_ERR_INVALID
+           : error == GOSSIP_ERR_EXISTS  ? GOSSIP_ERR_IO
+                                         : error;
+}
+
+enum exit_code complain_of_system(const char *what, const char *path, const char *next)
+{
+    return exit_for(complain_of_errno(what, path, next));
+}
+
+int complain_of_making_key(const char *verb, int error)
+{
+    if (error < 0)
+        complain("%s: cannot make a key: %s; %s", verb, gossip_strerror(error),
+                 error == GOSSIP_ERR_IO ? "the system gives no random numbers: see what refuses "
+                                          "getrandom(), and try again"
+                                        : "free some memory, or raise `ulimit -v`");
+    return error;
 }

@@ -5,6 +5,8 @@
 #ifndef CMD_EXIT_H
 #define CMD_EXIT_H
 
+#include "gossip/gossip.h"
+
 #include <stdarg.h>
 #include <stddef.h>
 
@@ -33,12 +35,17 @@ void complain(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* From now on the complaints of this thread replace ret_line[size] instead. NULL ends that. */
 void complain_into(char *ret_line, size_t size);
 
+/* Prints the complaint if result is an enum gossip_error. Returns result. */
+struct complaint;
+int complain_of(int result, const struct complaint *complaint);
+
 /* Prints the error in errno: "what path: reason; next". next says what the user can do. Returns
- * the matching exit code. */
+ * the matching enum gossip_error; the second, for verbs, its exit code. */
+int complain_of_errno(const char *what, const char *path, const char *next);
 enum exit_code complain_of_system(const char *what, const char *path, const char *next);
 
-/* Prints that verb cannot make a key, and what the user can do. */
-void complain_of_making_key(const char *verb, int error);
+/* If error is one, prints that verb cannot make a key, and what the user can do. Returns error. */
+int complain_of_making_key(const char *verb, int error);
 
 /* Leaves all memory of this process and its children out of core dumps. */
 void keep_secrets_from_dumps(void);

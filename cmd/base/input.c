@@ -34,33 +34,32 @@ static ssize_t read_some(int file, void *block, size_t size)
     }
 }
 
-enum exit_code input_read_up_to(const char *path, size_t maximum, const char *next,
-                                struct text *ret_data)
+int input_read_up_to(const char *path, size_t maximum, const char *next, struct text *ret_data)
 {
     char block[4096];
     int file = input_open(path);
-    enum exit_code code = EXIT_OK;
+    int error = GOSSIP_OK;
     ssize_t count = 0;
 
     if (file < 0)
-        return complain_of_system("cannot open", input_name(path), next);
+        return complain_of_errno("cannot open", input_name(path), next);
     while (ret_data->size <= maximum && !ret_data->failed &&
            (count = read_some(file, block, sizeof(block))) > 0)
         text_add_bytes(ret_data, block, (size_t)count);
     if (count < 0) {
-        code = complain_of_system("cannot read", input_name(path), next);
+        error = complain_of_errno("cannot read", input_name(path), next);
     } else if (ret_data->failed) {
         complain("no memory for %s; free some and try again", input_name(path));
-        code = EXIT_MEMORY;
+        error = GOSSIP_ERR_NOMEM;
     }
     close(file);
-    return code;
+    return error;
 }
 
 enum exit_code input_read(const char *verb, const char *path, struct text *ret_data)
 {
     enum exit_code code =
-        input_read_up_to(path, GOSSIP_PAYLOAD_MAX, "nothing was published", ret_data);
+        exit_for(input_read_up_to(path, GOSSIP_PAYLOAD_MAX, "nothing was published", ret_data));
 
     if (code != EXIT_OK || ret_data->size <= GOSSIP_PAYLOAD_MAX)
         return code;
@@ -94,7 +93,8 @@ enum exit_code input_read_token(const char *value, struct text *ret_token)
     if (!value)
         return EXIT_OK;
     if (*value == '@')
-        code = text_file_read(value + 1, GOSSIP_PAYLOAD_MAX, "nothing was published", ret_token);
+        code = exit_for(
+            text_file_read(value + 1, GOSSIP_PAYLOAD_MAX, "nothing was published", ret_token));
     /* An empty file is a wrong token, not a missing one. */
     text_add(ret_token, *value == '@' ? "" : value);
     if (code != EXIT_OK || !ret_token->failed)

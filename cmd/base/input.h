@@ -17,8 +17,7 @@ int input_open(const char *path);
 
 /* Adds the file to ret_data. Stops a few thousand bytes after maximum, so that the caller can see
  * that it is too large. next says what the user can do if it cannot be read. */
-enum exit_code input_read_up_to(const char *path, size_t maximum, const char *next,
-                                struct text *ret_data);
+int input_read_up_to(const char *path, size_t maximum, const char *next, struct text *ret_data);
 
 /* Writes the whole file to output. */
 enum exit_code input_copy(const char *path, struct output *output);

@@ -83,23 +83,23 @@ static bool open_socket(const union socket_address *address, socklen_t size, int
     return false;
 }
 
-static enum exit_code complain_of_port(const char *text)
+static int complain_of_port(const char *text)
 {
     switch (errno) {
     case EADDRINUSE:
         complain("%s: another process uses the port; choose another", text);
-        return EXIT_CONFIGURATION;
+        return GOSSIP_ERR_IN_USE;
     case EADDRNOTAVAIL:
     case EAFNOSUPPORT:
         complain("%s: this machine does not have the address; choose another", text);
-        return EXIT_CONFIGURATION;
+        return GOSSIP_ERR_INVALID;
     default:
-        return complain_of_system("cannot listen on", text, "choose another port");
+        return complain_of_errno("cannot listen on", text, "choose another port");
     }
 }
 
-enum exit_code loopback_listen(const char *option, const struct gossip_address *address,
-                               int *ret_socket, struct gossip_address *ret_address)
+int loopback_listen(const char *option, const struct gossip_address *address, int *ret_socket,
+                    struct gossip_address *ret_address)
 {
     char digits[GOSSIP_ADDRESS_TEXT_MAX];
     char text[2 * GOSSIP_ADDRESS_TEXT_MAX];
@@ -114,11 +114,11 @@ enum exit_code loopback_listen(const char *option, const struct gossip_address *
     size = sizeof(socket_address);
     if (getsockname(descriptor, &socket_address.any, &size) < 0 ||
         address_from_socket(&socket_address, size, ret_address) < 0) {
-        enum exit_code code = complain_of_port(text);
+        int error = complain_of_port(text);
 
         close(descriptor);
-        return code;
+        return error;
     }
     *ret_socket = descriptor;
-    return EXIT_OK;
+    return GOSSIP_OK;
 }

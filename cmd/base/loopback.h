@@ -20,7 +20,7 @@ bool loopback_is_host(const char *host);
 /* Listens for TCP on the address that option has given; with port 0 the system chooses one.
  * *ret_address is the real address. The caller closes *ret_socket. Prints an error unless it
  * returns EXIT_OK. */
-enum exit_code loopback_listen(const char *option, const struct gossip_address *address,
-                               int *ret_socket, struct gossip_address *ret_address);
+int loopback_listen(const char *option, const struct gossip_address *address, int *ret_socket,
+                    struct gossip_address *ret_address);
 
 #endif

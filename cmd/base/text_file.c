@@ -15,18 +15,17 @@ static bool is_utf16(const char *path, const char *text, size_t size)
     return true;
 }
 
-enum exit_code text_file_read(const char *path, size_t maximum, const char *next,
-                              struct text *ret_text)
+int text_file_read(const char *path, size_t maximum, const char *next, struct text *ret_text)
 {
-    enum exit_code code = input_read_up_to(path, maximum, next, ret_text);
+    int error = input_read_up_to(path, maximum, next, ret_text);
     size_t mark;
 
-    if (code != EXIT_OK || ret_text->size == 0)
-        return code;
+    if (error < 0 || ret_text->size == 0)
+        return error;
     if (is_utf16(input_name(path), ret_text->data, ret_text->size))
-        return EXIT_DAMAGED;
+        return GOSSIP_ERR_DAMAGED;
     mark = typed_mark_size(ret_text->data, ret_text->size);
     ret_text->size -= mark;
     memmove(ret_text->data, ret_text->data + mark, ret_text->size + 1);
-    return EXIT_OK;
+    return GOSSIP_OK;
 }

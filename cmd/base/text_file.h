@@ -9,7 +9,6 @@
 
 /* Reads a file as input_read_up_to() does, into an empty ret_text. Removes a byte-order mark, and
  * refuses UTF-16. */
-enum exit_code text_file_read(const char *path, size_t maximum, const char *next,
-                              struct text *ret_text);
+int text_file_read(const char *path, size_t maximum, const char *next, struct text *ret_text);
 
 #endif

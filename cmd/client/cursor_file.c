@@ -56,7 +56,7 @@ enum exit_code cursor_file_read(const char *path, struct text *ret_cursor)
 
     if (access(path, F_OK) < 0 && errno == ENOENT)
         return EXIT_OK;
-    code = text_file_read(path, CURSOR_MAX, "check who may read it", ret_cursor);
+    code = exit_for(text_file_read(path, CURSOR_MAX, "check who may read it", ret_cursor));
     if (code != EXIT_OK)
         return code;
     typed_begin(&typed, ret_cursor->data, ret_cursor->size);

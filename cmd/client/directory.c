@@ -10,31 +10,30 @@
 #include <unistd.h>
 
 #include "gossip/format/identity.h"
-#include "store/sqlite/sqlite.h"
 
-enum { EXPLANATION_SIZE = 1024 };
-
-/* Prints the complaint if result, from a function of node_files.h, is an error. */
 static enum exit_code report(int result, const struct complaint *complaint)
 {
-    if (result >= 0)
-        return EXIT_OK;
-    complain("%s", complaint->text);
-    return exit_for(result);
+    return result < 0 ? exit_for(complain_of(result, complaint)) : EXIT_OK;
+}
+
+int directory_find(const char *path, struct directory *ret_directory)
+{
+    struct complaint complaint;
+    int descriptor = node_files_open(path, "name the directory of a node with --dir", &complaint);
+
+    if (descriptor < 0)
+        return complain_of(descriptor, &complaint);
+    *ret_directory =
+        (struct directory){.path = path, .descriptor = descriptor, .owner = node_files_owner(path)};
+    return GOSSIP_OK;
 }
 
 enum exit_code directory_open(const char *path, enum exit_code missing,
                               struct directory *ret_directory)
 {
-    struct complaint complaint;
-    int descriptor = node_files_open(path, "name the directory of a node with --dir", &complaint);
-    enum exit_code code = report(descriptor, &complaint);
+    int error = directory_find(path, ret_directory);
 
-    if (code != EXIT_OK)
-        return descriptor == GOSSIP_ERR_NOT_FOUND ? missing : code;
-    *ret_directory =
-        (struct directory){.path = path, .descriptor = descriptor, .owner = node_files_owner(path)};
-    return EXIT_OK;
+    return error == GOSSIP_ERR_NOT_FOUND ? missing : exit_for(error);
 }
 
 void directory_close(struct directory *directory)
@@ -176,17 +175,15 @@ static const char *write_file(const struct directory *directory, const char *nam
     return "cannot write";
 }
 
-enum exit_code directory_write(const struct directory *directory, const char *name,
-                               const void *data, size_t size)
+int directory_write(const struct directory *directory, const char *name, const void *data,
+                    size_t size)
 {
     struct file_path path = directory_path(directory, name);
     const char *failure = write_file(directory, name, data, size, false);
-    enum exit_code code =
-        failure ? complain_of_system(failure, path.text,
-                                     "check the disk and who may write there, and try again")
-                : EXIT_OK;
 
-    return code;
+    return failure ? complain_of_errno(failure, path.text,
+                                       "check the disk and who may write there, and try again")
+                   : GOSSIP_OK;
 }
 
 bool directory_replace(const struct directory *directory, const char *name, const void *data,
@@ -205,13 +202,15 @@ enum exit_code directory_key(const struct directory *directory,
     return report(error, &complaint);
 }
 
-enum exit_code directory_identity(const struct directory *directory,
-                                  struct gossip_identity **ret_identity)
+int directory_identity(const struct directory *directory, struct gossip_identity **ret_identity)
 {
     struct complaint complaint;
     int error = node_files_check(directory->descriptor, directory->path, &complaint);
 
-    return error < 0 ? report(error, &complaint) : directory_key(directory, ret_identity);
+    if (error == GOSSIP_OK)
+        error =
+            node_files_identity(directory->descriptor, directory->path, &complaint, ret_identity);
+    return complain_of(error, &complaint);
 }
 
 static void tell_of_next_cluster(const char *path)
@@ -259,27 +258,23 @@ enum exit_code directory_cluster(const char *path, struct gossip_cluster **ret_c
     return directory_cluster_quietly(path, ret_cluster);
 }
 
-enum exit_code directory_try_store(const struct directory *directory, char *ret_explanation,
-                                   size_t size, struct gossip_store **ret_store)
+int directory_try_store(const struct directory *directory, struct complaint *complaint,
+                        struct gossip_store **ret_store)
 {
-    struct file_path path = directory_path(directory, DIRECTORY_STORE);
-    int error = sqlite_store_open(directory_files(directory), path.text, GOSSIP_SQLITE_OPEN,
-                                  ret_explanation, size, ret_store);
+    int error = directory_open_store(directory_files(directory), directory->path, DIRECTORY_STORE,
+                                     GOSSIP_SQLITE_OPEN, complaint, ret_store);
 
-    if (error < 0 && error != GOSSIP_ERR_LOCKED)
-        complain("%s", ret_explanation);
-    return exit_for(error);
+    return error == GOSSIP_ERR_LOCKED ? error : complain_of(error, complaint);
 }
 
-enum exit_code directory_store(const struct directory *directory, struct gossip_store **ret_store)
+enum exit_code directory_store(const struct directory *directory, const char *name,
+                               enum gossip_sqlite_mode mode, struct gossip_store **ret_store)
 {
-    char explanation[EXPLANATION_SIZE];
-    enum exit_code code =
-        directory_try_store(directory, explanation, sizeof(explanation), ret_store);
+    struct complaint complaint;
 
-    if (code == EXIT_LOCKED)
-        complain("%s", explanation);
-    return code;
+    return report(directory_open_store(directory_files(directory), directory->path, name, mode,
+                                       &complaint, ret_store),
+                  &complaint);
 }
 
 enum exit_code directory_cluster_text(const char *node_path, const char *path,

@@ -1,15 +1,13 @@
 /*
- * A node's directory and its files. Functions that return an enum exit_code print an error unless
- * it is EXIT_OK.
+ * A node's directory and its files. Functions that return an enum exit_code, or an int with an
+ * enum gossip_error, complain of each error. The libraries call only the second kind.
  */
 #ifndef CMD_DIRECTORY_H
 #define CMD_DIRECTORY_H
 
 #include "cmd/base/exit.h"
 #include "gossip/gossip.h"
-#include "store/base/files.h"
-#include "store/base/node_files.h"
-#include "store/base/owner.h"
+#include "store/directory.h"
 
 #include <limits.h>
 #include <stdbool.h>
@@ -24,7 +22,8 @@ struct directory {
     struct file_system_owned *files; /* For directory_files(); NULL: that of the process. */
 };
 
-/* Returns missing if there is no directory at path. */
+/* If there is no directory at path, the first returns NOT_FOUND, and the second missing. */
+int directory_find(const char *path, struct directory *ret_directory);
 enum exit_code directory_open(const char *path, enum exit_code missing,
                               struct directory *ret_directory);
 void directory_close(struct directory *directory);
@@ -59,8 +58,8 @@ bool directory_rename(const struct directory *directory, const char *from, const
 
 /* Creates a file with data[size], mode 0600, durably: after a crash the file is complete or
  * missing. It must not exist yet. */
-enum exit_code directory_write(const struct directory *directory, const char *name,
-                               const void *data, size_t size);
+int directory_write(const struct directory *directory, const char *name, const void *data,
+                    size_t size);
 
 /* The same, but it replaces a file of this name, and prints nothing. On failure returns false, see
  * errno. */
@@ -69,8 +68,7 @@ bool directory_replace(const struct directory *directory, const char *name, cons
 
 /* Reads the node's key. Fails if the key or the store is missing, or if the key is damaged or
  * can be used by others. */
-enum exit_code directory_identity(const struct directory *directory,
-                                  struct gossip_identity **ret_identity);
+int directory_identity(const struct directory *directory, struct gossip_identity **ret_identity);
 
 /* The same, but the store may be missing. */
 enum exit_code directory_key(const struct directory *directory,
@@ -86,13 +84,14 @@ void directory_tell_of_renewals(const struct directory *directory,
 enum exit_code directory_cluster(const char *path, struct gossip_cluster **ret_cluster);
 enum exit_code directory_cluster_quietly(const char *path, struct gossip_cluster **ret_cluster);
 
-/* Opens the store. */
-enum exit_code directory_store(const struct directory *directory, struct gossip_store **ret_store);
+/* Opens the store in the file name. */
+enum exit_code directory_store(const struct directory *directory, const char *name,
+                               enum gossip_sqlite_mode mode, struct gossip_store **ret_store);
 
-/* The same, but if another process uses the store, prints no error: returns EXIT_LOCKED and writes
- * the message to ret_explanation. */
-enum exit_code directory_try_store(const struct directory *directory, char *ret_explanation,
-                                   size_t size, struct gossip_store **ret_store);
+/* Opens the node's store. If another process uses it, does not complain: returns LOCKED and fills
+ * complaint. */
+int directory_try_store(const struct directory *directory, struct complaint *complaint,
+                        struct gossip_store **ret_store);
 
 /* Reads the cluster's key from path, or else from cluster.key in the node's directory. If neither
  * is there, ret_text is empty: the node itself may have the right. The caller wipes ret_text. */

@@ -20,9 +20,9 @@ struct files {
     struct gossip *gossip;
 };
 
-/* If another process uses the store, returns EXIT_LOCKED and writes the message to ret_explanation.
- * Prints all other errors. */
-enum exit_code files_open(const struct directory *directory, char *ret_explanation, size_t size,
+/* Prints errors. But with ret_locked, if another process uses the store, it writes the message
+ * there, and returns EXIT_LOCKED. */
+enum exit_code files_open(const struct directory *directory, struct complaint *ret_locked,
                           struct files *ret_files);
 
 /* Copies the file backup to a new file in a directory, and opens that copy for reading, without the
@@ -35,14 +35,5 @@ void files_close(struct files *files);
  * go on until `gossip recover` has told it whether it is the original or the copy. Returns
  * an error of the store. */
 int files_has_double(struct gossip_store *store, bool *ret_has_double);
-
-/* Finds the address at which the node was admitted, if it has not met any node since. Else
- * ret_address stays empty. Prints an error. */
-enum exit_code files_find_inviter(const struct directory *directory, struct gossip_store *store,
-                                  struct text *ret_address);
-
-/* Prints why gossip_create() has failed, and returns the exit code. */
-enum exit_code files_complain_of_start(const struct directory *directory,
-                                       struct gossip_store *store, int error);
 
 #endif

@@ -621,7 +621,7 @@ static enum exit_code read_picture(const char *directory, double shown_count,
 static enum exit_code read_text(const char *directory, const char *name, struct text *ret_text)
 {
     char *path = folder_path(directory, name);
-    enum exit_code code = text_file_read(path, TEXT_FILE_MAX, NEXT, ret_text);
+    enum exit_code code = exit_for(text_file_read(path, TEXT_FILE_MAX, NEXT, ret_text));
 
     if (code == EXIT_OK && ret_text->size > TEXT_FILE_MAX) {
         complain("%s is larger than %d MiB; use fewer expectations", path, TEXT_FILE_MAX >> 20);

@@ -21,34 +21,14 @@ enum {
 };
 
 /* Ends what complain_into(line) has begun. */
-static int explain(enum exit_code code, char *line, char *ret_explanation, size_t size)
+static int explain(int error, char *line, char *ret_explanation, size_t size)
 {
     complain_into(NULL, 0);
     for (char *at = line; (at = strpbrk(at, "\r\n")) != NULL;)
         *at = ' '; /* A path may contain line ends. */
     if (ret_explanation)
         snprintf(ret_explanation, size, "%s", line);
-    switch (code) {
-    case EXIT_OK:
-        return GOSSIP_OK;
-    case EXIT_NO:
-        return GOSSIP_ERR_EXISTS;
-    case EXIT_NO_NODE:
-    case EXIT_TIMED_OUT:
-        return GOSSIP_ERR_NOT_FOUND;
-    case EXIT_DAMAGED:
-        return GOSSIP_ERR_DAMAGED;
-    case EXIT_MEMORY:
-        return GOSSIP_ERR_NOMEM;
-    case EXIT_INPUT_OUTPUT:
-        return GOSSIP_ERR_IO;
-    case EXIT_LOCKED:
-        return GOSSIP_ERR_LOCKED;
-    case EXIT_PERMISSION:
-        return GOSSIP_ERR_PERMISSION;
-    default:
-        return GOSSIP_ERR_INVALID;
-    }
+    return error;
 }
 
 /* ---- Making a node. ---- */
@@ -79,24 +59,24 @@ static const char *read_new_node(const struct gossip_new_node *given, struct gos
                : NULL;
 }
 
-static enum exit_code make_node(const char *path, const struct gossip_new_node *given)
+static int make_node(const char *path, const struct gossip_new_node *given)
 {
     struct guest guest = {.verb = "join"};
     struct gossip_new_node wish = {0};
     const char *fault = path ? read_new_node(given, &wish, &guest) : "path is NULL";
     struct new_node node = {.verb = wish.invitation ? "join" : "init",
                             .guest = wish.invitation ? &guest : NULL};
-    enum exit_code code = fault ? EXIT_USAGE : EXIT_OK;
+    int error = fault ? GOSSIP_ERR_INVALID : GOSSIP_OK;
 
     if (fault)
         complain("cannot make a node: %s", fault);
     else if (!node.guest)
-        code = new_node_make_keys(&node, wish.name, wish.rights, wish.cluster);
-    if (code == EXIT_OK)
-        code = new_node_make(&node, path);
+        error = new_node_make_keys(&node, wish.name, wish.rights, wish.cluster);
+    if (error == GOSSIP_OK)
+        error = new_node_make(&node, path);
     new_node_clear(&node);
     gossip_wipe(&guest.line, sizeof(guest.line));
-    return code;
+    return error == GOSSIP_ERR_UNCONFIRMED ? GOSSIP_ERR_NOT_FOUND : error;
 }
 
 int gossip_directory_create(const char *path, const struct gossip_new_node *node,
@@ -107,7 +87,7 @@ int gossip_directory_create(const char *path, const struct gossip_new_node *node
     int error;
 
     complain_into(line, sizeof(line));
-    error = explain(is_there ? EXIT_OK : make_node(path, node), line, ret_explanation, size);
+    error = explain(is_there ? GOSSIP_OK : make_node(path, node), line, ret_explanation, size);
     return error < 0 ? error : !is_there;
 }
 
@@ -137,26 +117,30 @@ static char **copy_words(char *const words[])
 int gossip_server_open(char *const options[], char *ret_explanation, size_t size,
                        struct gossip_server **ret_server)
 {
+    static const struct command node = {.name = "node", .options = node_option_table};
     struct gossip_server *server = calloc(1, sizeof(*server));
     char **words = copy_words(options);
     char line[LINE_SIZE] = "";
-    enum exit_code code = EXIT_MEMORY;
+    struct command_line given = {.command = &node, .words = words, .is_of_program = true};
+    int error = GOSSIP_ERR_NOMEM;
 
     complain_into(line, sizeof(line));
     if (!server || !words)
         complain("no memory to start a node; free some and try again");
-    else if (!node_options_read_words(words, &server->options))
-        code = EXIT_USAGE;
     else
-        code = server_start(server, &server->options);
-    if (code == EXIT_OK) {
+        error = node_options_read(&given, &server->options);
+    if (error == GOSSIP_OK)
+        error = server_start(server);
+    if (error == GOSSIP_OK) {
         server->words = words;
         *ret_server = server;
     } else {
+        if (server)
+            settings_clear(&server->options.settings);
         free(words);
         free(server);
     }
-    return explain(code, line, ret_explanation, size);
+    return explain(error, line, ret_explanation, size);
 }
 
 struct gossip *gossip_server_node(const struct gossip_server *server)
@@ -169,6 +153,7 @@ void gossip_server_close(struct gossip_server *server)
     if (!server)
         return;
     server_end(server);
+    settings_clear(&server->options.settings);
     free(server->words);
     free(server);
 }

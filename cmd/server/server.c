@@ -14,15 +14,13 @@
 
 #include "cmd/answers/names.h"
 #include "cmd/answers/plain.h"
-#include "cmd/args/amount.h"
 #include "cmd/args/fault_lines.h"
 #include "cmd/base/loopback.h"
 #include "cmd/base/now.h"
 #include "cmd/base/text_file.h"
-#include "cmd/client/client.h"
-#include "cmd/client/files.h"
 #include "cmd/server/api/listener.h"
 #include "cmd/server/api/microhttpd.h"
+#include "gossip/base/typed.h"
 #include "gossip/library/service.h"
 #include "transport/address.h"
 #include "transport/faults.h"
@@ -35,6 +33,7 @@ enum {
     LOCKED_TRIES = 200,
     LOCKED_WAIT_MS = 5,
     FAULTS_FILE_MAX = 65536,
+    INVITER_FILE_MAX = 1024,
     /* At boot an interface may get its address, and a resolver its network, after we start. */
     ADDRESS_WAIT_MS = 10000,
     ADDRESS_TRY_MS = 200,
@@ -52,36 +51,59 @@ static uint64_t now_us(void *context)
 }
 
 /* Wraps the store, so that its calls are counted and timed for /metrics. */
-static enum exit_code count_calls(struct gossip_server *server)
+static int count_calls(struct gossip_server *server)
 {
     if (gossip_metrics_open(server->store, now_us, NULL, &server->store) == GOSSIP_OK)
-        return EXIT_OK;
+        return GOSSIP_OK;
     complain("no memory to open the store; free some and try again");
-    return EXIT_MEMORY;
+    return GOSSIP_ERR_NOMEM;
+}
+
+/* Whether a node serves the socket of this directory: 1 or 0. */
+static int is_served(const struct directory *directory)
+{
+    struct sockaddr_un address;
+    socklen_t size;
+    int descriptor = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    bool is;
+
+    if (descriptor < 0)
+        return complain_of_errno("cannot make a socket for", directory->path,
+                                 "close something and try again");
+    directory_address(directory, DIRECTORY_SOCKET, &address, &size);
+    is = connect(descriptor, (const struct sockaddr *)&address, size) == 0 || errno == EAGAIN;
+    close(descriptor);
+    return is;
 }
 
 /* Opens the store. If another node uses it, fails at once. If only a verb uses it,
  * tries again for a moment. */
-static enum exit_code open_store(struct gossip_server *server)
+static int open_store(struct gossip_server *server)
 {
-    char explanation[EXPLANATION_SIZE];
-    struct client client;
-    enum exit_code code = EXIT_LOCKED;
+    struct complaint complaint;
+    int error;
 
-    for (int i = 0; i < LOCKED_TRIES; i++) {
-        if (i > 0)
-            nanosleep(&(struct timespec){.tv_nsec = LOCKED_WAIT_MS * 1000000L}, NULL);
-        code = directory_try_store(&server->directory, explanation, sizeof(explanation),
-                                   &server->store);
-        if (code != EXIT_LOCKED)
-            return code == EXIT_OK ? count_calls(server) : code;
-        if (client_connect(&server->directory, &client) == EXIT_OK) {
-            client_close(&client);
-            break;
-        }
+    for (int i = 1; (error = directory_try_store(&server->directory, &complaint, &server->store)) ==
+                    GOSSIP_ERR_LOCKED;
+         i++) {
+        if (i == LOCKED_TRIES || is_served(&server->directory) != 0)
+            return complain_of(error, &complaint);
+        nanosleep(&(struct timespec){.tv_nsec = LOCKED_WAIT_MS * 1000000L}, NULL);
     }
-    complain("%s", explanation);
-    return code;
+    return error < 0 ? error : count_calls(server);
+}
+
+/* A node that runs has its files and addresses, so a check cannot try them. */
+static int check_store(struct gossip_server *server)
+{
+    struct complaint complaint;
+    int is_running = is_served(&server->directory);
+
+    server->is_running = is_running == 1;
+    if (is_running != 0)
+        return is_running < 0 ? is_running : GOSSIP_OK;
+    return complain_of(directory_check_store(server->directory.path, server->identity, &complaint),
+                       &complaint);
 }
 
 enum family { FAMILY_IPV4 = 1, FAMILY_IPV6 = 2, FAMILY_BOTH = 3 };
@@ -97,8 +119,7 @@ static enum family family_of(const struct gossip_address *address)
 
 /* A socket for IPv6 alone cannot reach IPv4 addresses, and the reverse. So refuse such options at
  * once. A name is allowed, since it may get an address of the other kind. */
-static enum exit_code check_families(const struct gossip_server *server,
-                                     const struct node_options *options)
+static int check_families(const struct gossip_server *server, const struct node_options *options)
 {
     size_t count;
     const struct gossip_address *joins = joins_addresses(server->joins, &count);
@@ -109,166 +130,152 @@ static enum exit_code check_families(const struct gossip_server *server,
     for (size_t i = 0; i < count; i++)
         reachable |= family_of(&bound) & family_of(&joins[i]);
     if (count == 0 || reachable != 0 || joins_have_names(server->joins))
-        return EXIT_OK;
+        return GOSSIP_OK;
     complain("--listen %s and --join %s: one is IPv4 and the other IPv6; listen on :PORT for both, "
              "or join an address of the same kind",
              options->listen, options->joins[0]);
-    return EXIT_CONFIGURATION;
+    return GOSSIP_ERR_INVALID;
 }
 
 /* Sets the faults in the file before the first datagram. */
-static enum exit_code read_faults(struct gossip_server *server, const char *path)
+static int read_faults(struct gossip_server *server, const char *path)
 {
     static const char hint[] = "name a file of faults, as POST /v1/faults takes them";
     struct fault *faults = calloc(FAULTS_MAX, sizeof(*faults));
     struct text lines = {0};
     struct text explanation = {0};
-    enum exit_code code;
+    int error;
 
     if (faults) {
-        code = text_file_read(path, FAULTS_FILE_MAX - 1, hint, &lines);
+        error = text_file_read(path, FAULTS_FILE_MAX - 1, hint, &lines);
     } else {
         complain("no memory for the faults in %s; free some and try again", path);
-        code = EXIT_MEMORY;
+        error = GOSSIP_ERR_NOMEM;
     }
-    if (code == EXIT_OK && lines.size >= FAULTS_FILE_MAX) {
+    if (error == GOSSIP_OK && lines.size >= FAULTS_FILE_MAX) {
         complain("%s has more than %d bytes; %s", path, FAULTS_FILE_MAX, hint);
-        code = EXIT_DAMAGED;
-    } else if (code == EXIT_OK && !fault_lines_read(lines.data, lines.size, faults,
-                                                    &server->fault_count, &explanation)) {
+        error = GOSSIP_ERR_DAMAGED;
+    } else if (error == GOSSIP_OK && !fault_lines_read(lines.data, lines.size, faults,
+                                                       &server->fault_count, &explanation)) {
         complain("%s, %s", path, explanation.failed ? hint : explanation.data);
-        code = EXIT_DAMAGED;
+        error = GOSSIP_ERR_DAMAGED;
     }
-    if (code == EXIT_OK)
+    if (error == GOSSIP_OK)
         faults_set(server->transport, faults, server->fault_count);
     text_clear(&explanation);
     text_clear(&lines);
     free(faults);
-    return code;
+    return error;
 }
 
-static enum exit_code open_faults(struct gossip_server *server, const struct node_options *options)
+static int open_faults(struct gossip_server *server, const struct node_options *options)
 {
     int error;
 
     if (!options->allow_faults)
-        return EXIT_OK;
+        return GOSSIP_OK;
     error = faults_open(server->transport, gossip_system_time(), &server->transport);
     if (error < 0) {
         complain("cannot put faults around the transport: %s; close something and try again",
                  gossip_strerror(error));
-        return exit_for(error);
+        return error;
     }
     server->allows_faults = true;
-    return options->faults ? read_faults(server, options->faults) : EXIT_OK;
+    return options->faults ? read_faults(server, options->faults) : GOSSIP_OK;
 }
 
 /* Another node may have been given the same directory, and this one's socket is not made yet. */
-static enum exit_code check_shared(const struct gossip_server *server, const struct door *door)
+static int check_shared(const struct gossip_server *server, const struct door *door)
 {
     struct stat status;
     struct stat other;
-    struct client client;
+    int served;
 
     if (fstat(door->directory.descriptor, &status) < 0)
-        return complain_of_system("cannot look at", door->directory.path, "check the disk");
+        return complain_of_errno("cannot look at", door->directory.path, "check the disk");
     for (const struct door *before = server->doors; before < door; before++) {
         if (before->directory.path && fstat(before->directory.descriptor, &other) == 0 &&
             other.st_dev == status.st_dev && other.st_ino == status.st_ino) {
             complain("--dir, --readers and --writers need a directory each, and %s is named twice",
                      door->directory.path);
-            return EXIT_CONFIGURATION;
+            return GOSSIP_ERR_INVALID;
         }
     }
-    if (client_connect(&door->directory, &client) != EXIT_OK)
-        return EXIT_OK;
-    client_close(&client);
+    if (server->options.is_check &&
+        faccessat(door->directory.descriptor, ".", W_OK, AT_EACCESS) < 0)
+        return complain_of_errno("cannot write to", door->directory.path, "check who may do that");
+    served = server->is_running ? 0 : is_served(&door->directory);
+    if (served <= 0)
+        return served;
     complain("another node serves %s/%s; give each node a directory of its own",
              door->directory.path, DIRECTORY_SOCKET);
-    return EXIT_LOCKED;
+    return GOSSIP_ERR_LOCKED;
 }
 
-static enum exit_code open_shared(struct gossip_server *server, const struct node_options *options)
+static int open_shared(struct gossip_server *server, const struct node_options *options)
 {
-    enum exit_code code = EXIT_OK;
+    int error = GOSSIP_OK;
 
     server->doors[API_OPERATOR].directory = server->directory;
-    for (size_t i = API_WRITER; i < API_ASKERS && code == EXIT_OK; i++) {
-        const char *path = options->shared[i == API_WRITER];
+    for (size_t i = API_WRITER; i < API_ASKERS && error == GOSSIP_OK; i++) {
+        const char *path = i == API_WRITER ? options->writers : options->readers;
         int descriptor = path ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
 
         if (!path)
             continue;
         if (descriptor < 0)
-            return complain_of_system("cannot open", path,
-                                      "make it with `install -d -m 2750 -o USER -g GROUP`");
+            return complain_of_errno("cannot open", path,
+                                     "make it with `install -d -m 2750 -o USER -g GROUP`");
         server->doors[i].directory = (struct directory){.path = path, .descriptor = descriptor};
-        code = check_shared(server, &server->doors[i]);
-        if (code == EXIT_OK)
-            code = listener_open(&server->doors[i].directory, true, &server->doors[i].listener);
+        error = check_shared(server, &server->doors[i]);
+        if (error == GOSSIP_OK && !options->is_check)
+            error = listener_open(&server->doors[i].directory, true, &server->doors[i].listener);
     }
-    return code;
+    return error;
 }
 
-static enum exit_code open_tcp(struct gossip_server *server, const struct node_options *options)
+static int open_tcp(struct gossip_server *server, const struct node_options *options)
 {
-    enum exit_code code = EXIT_OK;
+    int error = GOSSIP_OK;
 
     if (options->has_http)
-        code = loopback_listen("--http", &options->http, &server->probes.listener,
-                               &server->probes.address);
-    if (code == EXIT_OK && options->has_page)
-        code = loopback_listen("--page", &options->page, &server->page.listener,
-                               &server->page.address);
-    return code;
+        error = loopback_listen("--http", &options->http, &server->probes.listener,
+                                &server->probes.address);
+    if (error == GOSSIP_OK && options->has_page)
+        error = loopback_listen("--page", &options->page, &server->page.listener,
+                                &server->page.address);
+    return error;
 }
 
-static enum exit_code open_gossip(struct gossip_server *server, const struct node_options *options)
+static int open_gossip(struct gossip_server *server, const struct node_options *options)
 {
-    size_t join_count;
-    const struct gossip_address *joins = joins_addresses(server->joins, &join_count);
-    struct gossip_options complete = {
-        .size = sizeof(complete),
-        .store = server->store,
-        .transport = server->transport,
-        .time = gossip_system_time(),
-        .identity = server->identity,
-        .joins = joins,
-        .join_count = join_count,
-        .joins_awaited = joins_awaited(server->joins),
-        .period_ms = options->period_ms,
-        .payload_max = options->payload_max,
-        .fanout = options->fanout,
-        .alone_after_ms = options->alone_after_ms,
-        .absent_ms = options->absent_ms,
-        .store_max = options->store_max,
-        .rate_max = options->rate_max,
-        .advertised = options->advertise ? &server->advertised : NULL,
-        .flags = GOSSIP_ASK_VERSIONS | (options->is_restorable ? GOSSIP_RESTORABLE : 0),
-        .retention = amount_has_rule(&options->keep) ? &options->keep : NULL,
-        .choice = options->choice};
-    int error = gossip_saver_open(server->directory.path, &server->saver);
+    struct gossip_options node = options->node;
+    struct complaint complaint;
+    int error;
 
-    complete.saver = server->saver;
-    memcpy(complete.budgets, options->budgets, sizeof(complete.budgets));
-    gossip_system_boot(complete.machine_boot);
-    if (error >= 0)
-        error = gossip_create(&complete, &server->gossip);
+    node.store = server->store;
+    node.transport = server->transport;
+    node.identity = server->identity;
+    node.joins = joins_addresses(server->joins, &node.join_count);
+    node.joins_awaited = joins_awaited(server->joins);
+    node.advertised = options->advertise ? &server->advertised : NULL;
+    node.flags |= GOSSIP_ASK_VERSIONS;
+    gossip_system_boot(node.machine_boot);
+    error =
+        directory_start(server->directory.path, node, &complaint, &server->saver, &server->gossip);
     if (error >= 0) {
         inviter_lend_key(server->inviter, server->gossip);
         service_switch_off(server->gossip, options->without);
     }
-    return error < 0 ? files_complain_of_start(&server->directory, server->store, error) : EXIT_OK;
+    return complain_of(error, &complaint);
 }
 
-static enum exit_code open_api(struct gossip_server *server, const struct node_options *options)
+static int open_api(struct gossip_server *server, const struct node_options *options)
 {
-    enum exit_code code =
-        listener_open(&server->directory, false, &server->doors[API_OPERATOR].listener);
-    int error;
+    int error = listener_open(&server->directory, false, &server->doors[API_OPERATOR].listener);
 
-    if (code != EXIT_OK)
-        return code;
+    if (error < 0)
+        return error;
     error = notices_copy_from_now(server->gossip);
     if (error == GOSSIP_OK)
         error = log_open(options->log_fd, options->log_format, gossip_system_time(), &server->log);
@@ -280,13 +287,13 @@ static enum exit_code open_api(struct gossip_server *server, const struct node_o
                                   .store = server->store,
                                   .counted = server->store,
                                   .directory = &server->directory,
-                                  .payload_max = options->payload_max,
+                                  .payload_max = options->node.payload_max,
                                   .joins = joins_list(server->joins),
                                   .inviter = server->inviter,
                                   .advertise = options->advertise,
                                   .keep = options->keep,
                                   .unheard_ms = options->unheard_ms,
-                                  .period_ms = options->period_ms,
+                                  .period_ms = options->node.period_ms,
                                   .faults = server->allows_faults ? server->transport : NULL},
             &server->api);
     for (enum api_asker i = 0; i < API_ASKERS && error == GOSSIP_OK; i++)
@@ -304,23 +311,50 @@ static enum exit_code open_api(struct gossip_server *server, const struct node_o
     if (error < 0)
         complain("cannot serve requests on %s/%s: %s; close something and try again",
                  server->directory.path, DIRECTORY_SOCKET, gossip_strerror(error));
-    return exit_for(error);
+    return error;
+}
+
+static int find_peer(void *context, const struct gossip_record *record)
+{
+    (void)context;
+    return record->kind == GOSSIP_RECORD_PEER;
+}
+
+/* Reads the address at which the node was admitted, if it has not met any node since. */
+static int find_inviter(struct gossip_server *server)
+{
+    struct file_path path = directory_path(&server->directory, DIRECTORY_INVITER);
+    struct text *text = &server->inviter_address;
+    struct typed typed;
+    const char *line;
+    size_t size;
+    int error;
+
+    /* gossip_create() reports a store that cannot be loaded. */
+    if ((access(path.text, F_OK) < 0 && errno == ENOENT) ||
+        (server->store && server->store->ops->load(server->store, find_peer, NULL) != 0))
+        return GOSSIP_OK;
+    error =
+        text_file_read(path.text, INVITER_FILE_MAX, "remove it, and name a node with --join", text);
+    typed_begin(&typed, text->data, text->size);
+    if (error == GOSSIP_OK && typed_next(&typed, &line, &size)) {
+        text->data[(size_t)(line - text->data) + size] = '\0';
+        server->options.joins[server->options.join_count++] = line;
+    }
+    return error;
 }
 
 /* Without --join, a node that was invited first joins its inviter. */
-static enum exit_code open_joins(struct gossip_server *server, struct node_options *options)
+static int open_joins(struct gossip_server *server, struct node_options *options)
 {
-    enum exit_code code = EXIT_OK;
+    int error = options->join_count == 0 ? find_inviter(server) : GOSSIP_OK;
 
-    if (options->join_count == 0)
-        code = files_find_inviter(&server->directory, server->store, &server->inviter_address);
-    if (server->inviter_address.size > 0)
-        options->joins[options->join_count++] = server->inviter_address.data;
-    if (code == EXIT_OK)
-        code = joins_open(options->joins, options->join_count, &server->joins);
-    if (code == EXIT_OK && faccessat(server->directory.descriptor, DIRECTORY_CLUSTER, F_OK, 0) == 0)
+    if (error == GOSSIP_OK)
+        error = joins_open(options->joins, options->join_count, &server->joins);
+    if (error == GOSSIP_OK &&
+        faccessat(server->directory.descriptor, DIRECTORY_CLUSTER, F_OK, 0) == 0)
         joins_note_founder(server->joins);
-    return code;
+    return error;
 }
 
 static int try_addresses(struct gossip_server *server, const struct node_options *options,
@@ -336,18 +370,21 @@ static int try_addresses(struct gossip_server *server, const struct node_options
                                        &server->transport);
 }
 
-/* Ends with a code after which a service is started again, if an address does not come. */
-static enum exit_code open_transport(struct gossip_server *server,
-                                     const struct node_options *options)
+/* LOCKED if an address does not come: a service is started again after that error. */
+static int open_transport(struct gossip_server *server, const struct node_options *options)
 {
     char explanation[EXPLANATION_SIZE];
     uint64_t end_ms = now_ms() + ADDRESS_WAIT_MS;
     int error = try_addresses(server, options, explanation);
 
+    if (error == GOSSIP_ERR_IN_USE && server->is_running)
+        error = gossip_udp_open(":0", explanation, sizeof(explanation), &server->transport);
     if (error < 0)
         complain("%s", explanation);
     if (error != GOSSIP_ERR_NOT_FOUND)
-        return exit_for(error);
+        return error;
+    if (options->is_check)
+        return GOSSIP_ERR_LOCKED;
     complain("the address may come late, as that of a VPN; this waits up to %d s",
              ADDRESS_WAIT_MS / 1000);
     while (error == GOSSIP_ERR_NOT_FOUND && now_ms() < end_ms) {
@@ -356,46 +393,47 @@ static enum exit_code open_transport(struct gossip_server *server,
     }
     if (error < 0)
         complain("%s", explanation);
-    return error == GOSSIP_ERR_NOT_FOUND ? EXIT_LOCKED : exit_for(error);
+    return error == GOSSIP_ERR_NOT_FOUND ? GOSSIP_ERR_LOCKED : error;
 }
 
-static enum exit_code open_node(struct gossip_server *server, struct node_options *options)
+static int open_node(struct gossip_server *server, struct node_options *options)
 {
     const char *failure = microhttpd_load();
-    enum exit_code code = directory_identity(&server->directory, &server->identity);
+    int error = directory_identity(&server->directory, &server->identity);
 
-    if (code == EXIT_OK && failure) {
+    if (error == GOSSIP_OK && failure) {
         complain("a node needs libmicrohttpd: %s; install it, on Debian as libmicrohttpd12",
                  failure);
-        code = EXIT_CONFIGURATION;
+        error = GOSSIP_ERR_INVALID;
     }
-    if (code == EXIT_OK)
-        code = open_store(server);
-    if (code == EXIT_OK)
+    if (error == GOSSIP_OK)
+        error = options->is_check ? check_store(server) : open_store(server);
+    if (error == GOSSIP_OK)
         directory_tell_of_renewals(&server->directory, server->identity);
-    if (code == EXIT_OK)
-        code = open_joins(server, options);
-    if (code == EXIT_OK)
-        code = open_transport(server, options);
-    if (code == EXIT_OK)
-        code = check_families(server, options);
-    if (code == EXIT_OK)
-        code = inviter_open(&server->directory, server->identity, &server->transport,
-                            &server->inviter);
-    if (code == EXIT_OK)
-        code = open_faults(server, options);
-    if (code == EXIT_OK)
-        code = open_shared(server, options);
-    if (code == EXIT_OK && server->before_start)
-        code = server->before_start(server);
-    if (code == EXIT_OK)
-        code = open_tcp(server, options);
+    if (error == GOSSIP_OK)
+        error = open_joins(server, options);
+    if (error == GOSSIP_OK)
+        error = open_transport(server, options);
+    if (error == GOSSIP_OK)
+        error = check_families(server, options);
+    if (error == GOSSIP_OK)
+        error = inviter_open(&server->directory, server->identity, &server->transport,
+                             &server->inviter);
+    if (error == GOSSIP_OK)
+        error = open_faults(server, options);
+    if (error == GOSSIP_OK)
+        error = open_shared(server, options);
+    if (error == GOSSIP_OK && server->before_start)
+        error = server->before_start(server);
+    if (error == GOSSIP_OK && !server->is_running)
+        error = open_tcp(server, options);
+    if (error < 0 || options->is_check)
+        return error;
     /* This counts a start of the node, so do it after all other checks. */
-    if (code == EXIT_OK)
-        code = open_gossip(server, options);
-    if (code == EXIT_OK)
-        code = open_api(server, options);
-    return code;
+    error = open_gossip(server, options);
+    if (error == GOSSIP_OK)
+        error = open_api(server, options);
+    return error;
 }
 
 static void close_port(struct port *port)
@@ -695,7 +733,7 @@ static void drain(struct gossip_server *server)
     }
 }
 
-enum exit_code server_end(struct gossip_server *server)
+int server_end(struct gossip_server *server)
 {
     int error = server->error;
 
@@ -720,26 +758,27 @@ enum exit_code server_end(struct gossip_server *server)
     log_add_number(server->log, FIELD_CODE, (uint64_t)exit_for(error));
     log_end(server->log);
     close_node(server);
-    return exit_for(error);
+    return error;
 }
 
-enum exit_code server_start(struct gossip_server *server, struct node_options *options)
+int server_start(struct gossip_server *server)
 {
-    enum exit_code code = directory_open(options->directory, EXIT_NO_NODE, &server->directory);
+    struct node_options *options = &server->options;
+    int error = directory_find(options->directory, &server->directory);
 
-    if (code != EXIT_OK)
-        return code;
+    if (error < 0)
+        return error;
     server->directory.files = &server->files;
     server->own = server->epoll = server->probes.listener = server->page.listener = -1;
     for (size_t i = 0; i < API_ASKERS; i++)
         server->doors[i].listener = -1;
-    code = open_node(server, options);
-    if (code != EXIT_OK) {
+    error = open_node(server, options);
+    if (error < 0 || options->is_check) {
         close_node(server);
-        return code;
+        return error < 0 ? error : server->is_running;
     }
     log_ready(server);
     log_faults(server);
     api_note_turn(server->api);
-    return EXIT_OK;
+    return GOSSIP_OK;
 }

@@ -29,10 +29,12 @@ struct door {
 
 /* A running node. The fields are in the order in which they are opened. */
 struct gossip_server {
+    struct node_options options;
     struct directory directory;
     struct file_system_owned files;
     struct gossip_identity *identity;
     struct gossip_store *store; /* Counts and times the calls of the real store. */
+    bool is_running;            /* A check has found the node running. */
     struct text inviter_address;
     struct joins *joins;
     struct gossip_transport *transport;
@@ -52,22 +54,22 @@ struct gossip_server {
 
     /* For the command. The first is called right before the start is counted, and may set own: one
      * more descriptor that ends a wait. */
-    enum exit_code (*before_start)(struct gossip_server *server);
+    int (*before_start)(struct gossip_server *server);
     int own;
     bool is_own_ready;
 
     /* For programs. */
     char **words; /* The options, in one block. */
-    struct node_options options;
     int epoll;
     struct api_response answer;
 };
 
-/* Starts a server that is all zero. The texts of options are lent until the end. Complains if that
- * fails; EXIT_NO_NODE: there is no directory. */
-enum exit_code server_start(struct gossip_server *server, struct node_options *options);
+/* Starts a server that is all zero but for its options. Returns an enum gossip_error, as
+ * gossip_server_open() does, and complains of it. With options.is_check it only tries what needs no
+ * write, and closes all again; it returns 1 if the node is running. */
+int server_start(struct gossip_server *server);
 
-/* Commits and answers what was accepted, and closes all. Returns the code for the process. */
-enum exit_code server_end(struct gossip_server *server);
+/* Commits and answers what was accepted, and closes all. Returns the error that has stopped it. */
+int server_end(struct gossip_server *server);
 
 #endif

@@ -17,6 +17,7 @@
 #include "cmd/client/directory.h"
 #include "cmd/client/files.h"
 #include "cmd/server/api/api.h"
+#include "gossip/base/crypto.h"
 #include "store/base/lock.h"
 
 enum {
@@ -43,6 +44,18 @@ void ask_add(struct ask *ask, const char *name, const char *value)
     assert(i < ASK_ARGUMENTS_MAX);
     ask->arguments[i].name = name;
     ask->arguments[i].value = value;
+}
+
+void ask_add_number(struct ask *ask, const char *name, uint64_t value)
+{
+    size_t i = 0;
+
+    while (ask->numbers[i][0])
+        i++;
+    if (value == 0)
+        return;
+    snprintf(ask->numbers[i], sizeof(ask->numbers[i]), "%" PRIu64, value);
+    ask_add(ask, name, ask->numbers[i]);
 }
 
 /* Only for answers that a terminal shows. */
@@ -408,7 +421,7 @@ static void complain_of_no_socket(const struct directory *directory)
 
 static enum exit_code ask_once(const struct ask *ask, const char *path, struct tries *tries)
 {
-    char explanation[1024];
+    struct complaint locked;
     struct directory directory;
     struct client client;
     struct files files;
@@ -435,7 +448,7 @@ static enum exit_code ask_once(const struct ask *ask, const char *path, struct t
             complain_of_no_socket(&directory);
             break;
         }
-        code = files_open(&directory, explanation, sizeof(explanation), &files);
+        code = files_open(&directory, &locked, &files);
         if (code == EXIT_OK) {
             code = ask_files(ask, &files);
             files_close(&files);
@@ -444,7 +457,7 @@ static enum exit_code ask_once(const struct ask *ask, const char *path, struct t
         if (code != EXIT_LOCKED)
             break;
         if (i + 1 == LOCKED_TRIES)
-            complain("%s" LINK_SERVER, explanation);
+            complain("%s" LINK_SERVER, locked.text);
         else
             nanosleep(&(struct timespec){.tv_nsec = LOCKED_WAIT_MS * 1000000L}, NULL);
     }
@@ -462,6 +475,21 @@ enum exit_code ask(const struct ask *ask, const char *path)
         nanosleep(&(struct timespec){.tv_nsec = RETRY_WAIT_MS * 1000000L}, NULL);
         code = ask_once(ask, path, &tries);
     }
+    return code;
+}
+
+enum exit_code ask_with_cluster_key(const struct ask *question, const char *path,
+                                    const char *key_path)
+{
+    char key[GOSSIP_IDENTITY_TEXT_MAX];
+    struct ask with_key = *question;
+    enum exit_code code = directory_cluster_text(path, key_path, key);
+
+    with_key.body = key;
+    with_key.size = strlen(key);
+    if (code == EXIT_OK)
+        code = ask(&with_key, path);
+    gossip_wipe(key, sizeof(key));
     return code;
 }
 

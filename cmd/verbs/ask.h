@@ -21,6 +21,7 @@ struct ask {
         const char *name;
         const char *value; /* NULL ends the list. */
     } arguments[ASK_ARGUMENTS_MAX];
+    char numbers[ASK_ARGUMENTS_MAX][24]; /* The values of ask_add_number(). */
     const void *body;
     size_t size;
     const char *seen; /* For writes: a cursor and a context, of any length; or NULL. */
@@ -45,24 +46,30 @@ struct ask {
     bool writes; /* The request may wait after a start of the node. Then print the reason. */
 };
 
-/* The option --received-by. */
-#define ASK_RECEIVED_BY_OPTION                                                                     \
+/* The options --received-by and --timeout, for a struct whose field question is a struct ask. */
+#define ASK_RECEIVED_BY_OPTION(type)                                                               \
     {                                                                                              \
-        .name = "received-by", .id = 'R', .value = "K", .is_newer = true,                          \
+        .name = "received-by", .value = "K", .since = 3,                                           \
+        OPTION_AMOUNT(type, question.received_by, MEASURE_COUNT, 1, 1, UINT32_MAX),                \
         .text = "answer only when K other members have saved it too. After --timeout the exit "    \
                 "code is 4, and it is written all the same"                                        \
     }
-#define ASK_RECEIVED_BY_RANGE ((struct command_range){MEASURE_COUNT, 1, 1, UINT32_MAX})
+#define ASK_TIMEOUT(type) OPTION_SECONDS(type, question.retry_ms, 0, ASK_RETRY_MAX_MS)
 
 /* A node before 0.3.0 ignores arguments that it does not know. This refuses such a node before an
  * option is lost on it. */
 enum exit_code ask_check_option(const char *path, const char *option, const char *argument);
 
-/* Adds an argument, unless value is NULL. */
+/* Adds an argument, unless value is NULL or 0. */
 void ask_add(struct ask *ask, const char *name, const char *value);
+void ask_add_number(struct ask *ask, const char *name, uint64_t value);
 
 /* Sends the request to the node of the directory path, and writes the answer. EXIT_NO_NODE if no
  * node is running and its files do not help. */
 enum exit_code ask(const struct ask *ask, const char *path);
+
+/* The same with the cluster's key as the body: see directory_cluster_text(). */
+enum exit_code ask_with_cluster_key(const struct ask *question, const char *path,
+                                    const char *key_path);
 
 #endif

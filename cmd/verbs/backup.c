@@ -86,7 +86,7 @@ static enum exit_code back_up_stopped(const char *name, const char *path)
 
     if (code != EXIT_OK)
         return code;
-    code = directory_store(&directory, &store);
+    code = directory_store(&directory, DIRECTORY_STORE, GOSSIP_SQLITE_OPEN, &store);
     directory_close(&directory);
     if (code != EXIT_OK)
         return code;
@@ -147,30 +147,27 @@ static enum exit_code print_backup(const char *directory, struct text *path)
     return input_copy("-", &(struct output){0});
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+static enum exit_code run(struct command_line *line)
 {
-    struct command_line line;
     struct text path = {0};
     enum exit_code code;
     bool is_printed;
 
-    command_line_start(&line, command, argc, argv);
-    command_line_next(&line);
-    if (!command_line_check(&line, 1, 1))
-        return line.code;
-    if (!*argv[optind]) {
-        command_line_refuse(&line, "the name of the file is empty");
-        return line.code;
+    if (!command_line_read(line, NULL) || !command_line_check(line, 1, 1))
+        return line->code;
+    if (!*line->arguments[0]) {
+        command_line_refuse(line, "the name of the file is empty");
+        return line->code;
     }
-    is_printed = strcmp(argv[optind], "-") == 0;
-    if (is_printed && (line.json || isatty(STDOUT_FILENO))) {
-        command_line_refuse(&line, "a backup is not shown on a terminal or as JSON: name a file");
-        return line.code;
+    is_printed = strcmp(line->arguments[0], "-") == 0;
+    if (is_printed && (line->json || isatty(STDOUT_FILENO))) {
+        command_line_refuse(line, "a backup is not shown on a terminal or as JSON: name a file");
+        return line->code;
     }
-    code = is_printed ? print_backup(line.directory, &path)
-                      : back_up(line.directory, argv[optind], &path);
+    code = is_printed ? print_backup(line->directory, &path)
+                      : back_up(line->directory, line->arguments[0], &path);
     if (code == EXIT_OK && !is_printed)
-        code = tell(&line, argv[optind], path.data);
+        code = tell(line, line->arguments[0], path.data);
     text_clear(&path);
     return code;
 }

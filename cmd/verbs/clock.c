@@ -1,30 +1,7 @@
 #include "cmd/args/command.h"
 
-#include <stddef.h>
-
-#include "cmd/verbs/ask.h"
-
-static enum exit_code run_clock(const struct command *command, int argc, char **argv)
-{
-    struct command_line line;
-    const char *token = "0";
-
-    command_line_start(&line, command, argc, argv);
-    while (command_line_next(&line) != -1)
-        token = "1";
-    if (!command_line_check(&line, 0, 0))
-        return line.code;
-    return ask(&(struct ask){.method = "GET",
-                             .path = "/v1/clock",
-                             .arguments = {{"token", token}},
-                             .plain = !line.json,
-                             .files = true},
-               line.directory);
-}
-
 static const struct command_option clock_options[] = {
     {.name = "token",
-     .id = 'T',
      .text =
          "as one word, for `gossip wait clock` and `gossip watch --after` at this node or another"},
     {.name = NULL},
@@ -43,5 +20,5 @@ const struct command command_clock = {
     .examples = "  gossip clock --dir n1\n"
                 "  gossip clock --dir n1 --json | jq .clock.n2\n"
                 "  gossip wait clock --dir n2 $(gossip clock --dir n1 --token)\n",
-    .run = run_clock,
+    .request = {"GET", "/v1/clock", .files = true},
 };

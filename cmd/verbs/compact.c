@@ -35,26 +35,20 @@ static enum exit_code compact(const struct command_line *line, struct files *fil
     return output_print(&text);
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+static enum exit_code run(struct command_line *line)
 {
-    char explanation[1024];
-    struct command_line line;
     struct directory directory;
     struct files files;
     enum exit_code code;
 
-    command_line_start(&line, command, argc, argv);
-    command_line_next(&line);
-    if (!command_line_check(&line, 0, 0))
-        return line.code;
-    code = directory_open(line.directory, EXIT_CONFIGURATION, &directory);
+    if (!command_line_read(line, NULL) || !command_line_check(line, 0, 0))
+        return line->code;
+    code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
         return code;
-    code = files_open(&directory, explanation, sizeof(explanation), &files);
-    if (code == EXIT_LOCKED)
-        complain("%s", explanation);
+    code = files_open(&directory, NULL, &files);
     if (code == EXIT_OK) {
-        code = compact(&line, &files);
+        code = compact(line, &files);
         files_close(&files);
     }
     directory_close(&directory);

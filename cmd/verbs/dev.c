@@ -278,27 +278,25 @@ static void stay(struct dev *dev, bool json)
     }
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+static enum exit_code run(struct command_line *line)
 {
     struct dev dev = {.count = NODES_DEFAULT};
-    struct command_line line;
     enum exit_code code;
     enum exit_code ending;
     sigset_t signals;
     bool ended;
 
-    command_line_start(&line, command, argc, argv);
-    command_line_next(&line);
-    if (!command_line_check_arguments(&line, 0, 1))
-        return line.code;
-    if (optind < argc) {
+    if (!command_line_read(line, NULL) || !command_line_check_arguments(line, 0, 1))
+        return line->code;
+    if (line->count > 0) {
         char *end;
-        unsigned long number = strtoul(argv[optind], &end, 10);
+        unsigned long number = strtoul(line->arguments[0], &end, 10);
 
-        if (!*argv[optind] || *end || argv[optind][0] == '-' || number < 1 || number > NODES_MAX) {
-            command_line_refuse(&line, "N is a number of nodes from 1 to %d, not \"%s\"", NODES_MAX,
-                                argv[optind]);
-            return line.code;
+        if (!*line->arguments[0] || *end || line->arguments[0][0] == '-' || number < 1 ||
+            number > NODES_MAX) {
+            command_line_refuse(line, "N is a number of nodes from 1 to %d, not \"%s\"", NODES_MAX,
+                                line->arguments[0]);
+            return line->code;
         }
         dev.count = (unsigned)number;
     }
@@ -306,8 +304,8 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     sigprocmask(SIG_BLOCK, &signals, NULL);
     code = start_all(&dev, &ended);
     if (code == EXIT_OK && !ended) {
-        show(&dev, line.json);
-        stay(&dev, line.json);
+        show(&dev, line->json);
+        stay(&dev, line->json);
     }
     ending = end_all(&dev);
     return code == EXIT_OK ? ending : code;

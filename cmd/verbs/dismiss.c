@@ -1,39 +1,7 @@
 #include "cmd/args/command.h"
 
-#include <string.h>
-
-#include "cmd/client/directory.h"
-#include "cmd/verbs/ask.h"
-#include "gossip/base/crypto.h"
-
-static enum exit_code run(const struct command *command, int argc, char **argv)
-{
-    char key[GOSSIP_IDENTITY_TEXT_MAX];
-    struct command_line line;
-    const char *path = NULL;
-    enum exit_code code;
-
-    command_line_start(&line, command, argc, argv);
-    while (command_line_next(&line) != -1)
-        path = optarg;
-    if (!command_line_check(&line, 0, 0))
-        return line.code;
-    code = directory_cluster_text(line.directory, path, key);
-    if (code == EXIT_OK)
-        code = ask(&(struct ask){.method = "POST",
-                                 .path = "/v1/dismiss",
-                                 .body = key,
-                                 .size = strlen(key),
-                                 .plain = !line.json,
-                                 .unsure = "they may be dismissed: look with `gossip status`"},
-                   line.directory);
-    gossip_wipe(key, sizeof(key));
-    return code;
-}
-
 static const struct command_option options[] = {
     {.name = "cluster",
-     .id = 'C',
      .value = "KEYFILE",
      .offers = OFFER_FILE,
      .text = "the cluster's secret key (cluster.key in the node's directory)"},
@@ -54,5 +22,6 @@ const struct command command_dismiss = {
             "\"everywhere\":true}",
     .options = options,
     .examples = "  gossip dismiss --dir n1\n",
-    .run = run,
+    .request = {"POST", "/v1/dismiss", .sends_cluster_key = true,
+                .unsure = "they may be dismissed: look with `gossip status`"},
 };

@@ -13,6 +13,12 @@
 
 enum { STEP_MS = 10000, GRACE_MS = 5000 };
 
+struct evict_options {
+    const char *cluster;
+    bool force;
+    bool yes;
+};
+
 /* Only those events of the member will count that this node holds. So first get what other
  * nodes have, if possible. */
 static void get_in_step(const char *directory)
@@ -69,43 +75,35 @@ static enum exit_code evict(const struct command_line *line, const char *name, b
     return ask(&question, line->directory);
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+static enum exit_code run(struct command_line *line)
 {
-    struct command_line line;
+    struct evict_options options = {0};
     char key[GOSSIP_IDENTITY_TEXT_MAX];
-    const char *path = NULL;
     enum exit_code code;
-    bool force = false;
-    bool yes = false;
-    int option;
 
-    command_line_start(&line, command, argc, argv);
-    while ((option = command_line_next(&line)) != -1) {
-        if (option == 'F')
-            force = true;
-        else if (option == 'Y')
-            yes = true;
-        else
-            path = optarg;
-    }
-    if (!command_line_check(&line, 1, 1))
-        return line.code;
-    code = directory_cluster_text(line.directory, path, key);
+    if (!command_line_read(line, &options) || !command_line_check(line, 1, 1))
+        return line->code;
+    code = directory_cluster_text(line->directory, options.cluster, key);
     if (code == EXIT_OK)
-        code = evict(&line, argv[optind], force, yes, key);
+        code = evict(line, line->arguments[0], options.force, options.yes, key);
     gossip_wipe(key, sizeof(key));
     return code;
 }
 
 static const struct command_option options[] = {
     {.name = "cluster",
-     .id = 'C',
+     OPTION_TEXT(struct evict_options, cluster),
      .value = "KEYFILE",
      .offers = OFFER_FILE,
      .text = "the cluster's secret key (cluster.key in the node's directory; without it the node "
              "needs the right to evict)"},
-    {.name = "force", .id = 'F', .text = "allow the node to evict itself"},
-    {.name = "yes", .id = 'Y', .is_newer = true, .text = "do not ask on a terminal"},
+    {.name = "force",
+     OPTION_FLAG(struct evict_options, force),
+     .text = "allow the node to evict itself"},
+    {.name = "yes",
+     OPTION_FLAG(struct evict_options, yes),
+     .since = 3,
+     .text = "do not ask on a terminal"},
     {.name = NULL},
 };
 

@@ -6,43 +6,38 @@
 
 #include "cmd/verbs/ask.h"
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+struct export_options {
+    const char *author;
+    bool is_unsigned;
+};
+
+static enum exit_code run(struct command_line *line)
 {
     struct ask question = {.method = "GET", .path = "/v1/export", .files = true};
-    struct command_line line;
-    const char *author = NULL;
-    bool is_unsigned = false;
-    int option;
+    struct export_options options = {0};
 
-    command_line_start(&line, command, argc, argv);
-    while ((option = command_line_next(&line)) != -1) {
-        if (option == 'A')
-            author = optarg;
-        else
-            is_unsigned = true;
-    }
-    ask_add(&question, "author", author);
-    ask_add(&question, "unsigned", is_unsigned ? "1" : NULL);
-    if (!command_line_check(&line, 0, 1))
-        return line.code;
-    if (optind < argc && strcmp(argv[optind], "-") != 0)
-        question.out = argv[optind];
+    if (!command_line_read(line, &options) || !command_line_check(line, 0, 1))
+        return line->code;
+    ask_add(&question, "author", options.author);
+    ask_add_number(&question, "unsigned", options.is_unsigned);
+    if (line->count > 0 && strcmp(line->arguments[0], "-") != 0)
+        question.out = line->arguments[0];
     if (!question.out && isatty(STDOUT_FILENO)) {
-        command_line_refuse(&line, "an archive is not shown on a terminal: name a file");
-        return line.code;
+        command_line_refuse(line, "an archive is not shown on a terminal: name a file");
+        return line->code;
     }
-    return ask(&question, line.directory);
+    return ask(&question, line->directory);
 }
 
 static const struct command_option export_options[] = {
     {.name = "author",
-     .id = 'A',
+     OPTION_TEXT(struct export_options, author),
      .value = "A",
      .offers = OFFER_AUTHOR,
      .text = "only events of A, in all its epochs (n1#ab12: in that one)"},
     {.name = "unsigned",
-     .id = 'U',
-     .is_newer = true,
+     OPTION_FLAG(struct export_options, is_unsigned),
+     .since = 3,
      .text = "do not sign that the file is complete, so that versions before 0.3.0 can read it"},
     {.name = NULL},
 };

@@ -77,29 +77,25 @@ static enum exit_code show(const struct command_line *line, const char *key, str
                               : complain_of_conflict(line, key, values);
 }
 
-static enum exit_code run_get(const struct command *command, int argc, char **argv)
+struct get_options {
+    struct ask question;
+    bool newest;
+};
+
+static enum exit_code run_get(struct command_line *line)
 {
-    struct ask question = {.files = true, .retry_ms = ASK_RETRY_MS};
+    struct get_options options = {.question = {.files = true, .retry_ms = ASK_RETRY_MS}};
     struct json_values values = {0};
     struct text answer = {0};
-    struct command_line line;
-    bool newest = false;
     enum exit_code code;
-    int option;
 
-    command_line_start(&line, command, argc, argv);
-    while (!line.ended && (option = command_line_next(&line)) != -1) {
-        if (option == 'N')
-            newest = true;
-        else
-            keyed_read_timeout(&line, &question);
-    }
-    if (!command_line_check(&line, 1, 1) || !keyed_check(&line, argv[optind]))
-        return line.code;
-    ask_add(&question, "newest", newest ? "1" : NULL);
-    code = keyed_get(question, line.directory, argv[optind], &answer, &values);
+    if (!command_line_read(line, &options) || !command_line_check(line, 1, 1) ||
+        !keyed_check(line, line->arguments[0]))
+        return line->code;
+    ask_add_number(&options.question, "newest", options.newest);
+    code = keyed_get(options.question, line->directory, line->arguments[0], &answer, &values);
     if (code == EXIT_OK)
-        code = show(&line, argv[optind], &answer, &values);
+        code = show(line, line->arguments[0], &answer, &values);
     json_values_clear(&values);
     text_clear(&answer);
     return code;
@@ -107,9 +103,9 @@ static enum exit_code run_get(const struct command *command, int argc, char **ar
 
 static const struct command_option get_options[] = {
     {.name = "newest",
-     .id = 'N',
+     OPTION_FLAG(struct get_options, newest),
      .text = "of several values take the newest, which is the same at every node that has them"},
-    KEYED_TIMEOUT_OPTION("the node indexes its keys"),
+    KEYED_TIMEOUT_OPTION(struct get_options, "the node indexes its keys"),
     {.name = NULL},
 };
 

@@ -192,42 +192,36 @@ enum exit_code command_refuse_verb(const char *name)
     return EXIT_USAGE;
 }
 
-static enum exit_code run_help(const struct command *command, int argc, char **argv)
+static enum exit_code run_help(struct command_line *line)
 {
     const struct command *about;
     const char *topic;
-    struct command_line line;
 
-    command_line_start(&line, command, argc, argv);
-    command_line_next(&line);
-    if (!command_line_check_arguments(&line, 0, 1))
-        return line.code;
-    if (optind == argc) {
+    if (!command_line_read(line, NULL) || !command_line_check_arguments(line, 0, 1))
+        return line->code;
+    if (line->count == 0) {
         print_help();
         return EXIT_OK;
     }
-    topic = command_topic(argv[optind]);
+    topic = command_topic(line->arguments[0]);
     if (topic) {
         fputs(topic, stdout);
         return EXIT_OK;
     }
-    about = command_find(argv[optind]);
+    about = command_find(line->arguments[0]);
     if (!about)
-        return command_refuse_verb(argv[optind]);
+        return command_refuse_verb(line->arguments[0]);
     command_help(about);
     return EXIT_OK;
 }
 
-static enum exit_code run_version(const struct command *command, int argc, char **argv)
+static enum exit_code run_version(struct command_line *line)
 {
-    struct command_line line;
     struct text text = {0};
 
-    command_line_start(&line, command, argc, argv);
-    command_line_next(&line);
-    if (!command_line_check_arguments(&line, 0, 0))
-        return line.code;
-    if (line.json)
+    if (!command_line_read(line, NULL) || !command_line_check_arguments(line, 0, 0))
+        return line->code;
+    if (line->json)
         json_word("version", gossip_version(), &text);
     else
         text_print(&text, "gossip %s", gossip_version());

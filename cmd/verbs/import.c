@@ -25,6 +25,8 @@
 /* The archive's file. It is read several times. */
 struct source {
     const char *path;
+    const char *cluster; /* The key that it must be of, as text; or NULL. */
+    bool is_only_checked;
     int file;
     int error;         /* The errno of a failed read; 0: none. */
     bool may_drop;     /* Its floor may drop values of the node. */
@@ -74,8 +76,7 @@ static enum exit_code open_source(const char *path, struct source *source)
         strcmp(path, "-") == 0 || (stat(path, &status) == 0 && S_ISFIFO(status.st_mode));
     enum exit_code code = EXIT_OK;
 
-    *source =
-        (struct source){.path = input_name(path), .file = -1, .floor.size = sizeof(source->floor)};
+    source->path = input_name(path);
     if (is_stream)
         code = copy_stream(path, &source->file);
     else if ((source->file = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK)) < 0)
@@ -383,16 +384,16 @@ static enum exit_code import(struct source *source, struct files *files, bool js
 
 static enum exit_code run_import(const struct command_line *line, struct source *source)
 {
-    char explanation[1024];
+    struct complaint locked;
     struct directory directory;
     struct files files;
     enum exit_code code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);
 
     if (code != EXIT_OK)
         return code;
-    code = files_open(&directory, explanation, sizeof(explanation), &files);
+    code = files_open(&directory, &locked, &files);
     if (code == EXIT_LOCKED)
-        complain("%s; import works on a stopped node", explanation);
+        complain("%s; import works on a stopped node", locked.text);
     if (code == EXIT_OK) {
         code = import(source, &files, line->json);
         files_close(&files);
@@ -401,45 +402,26 @@ static enum exit_code run_import(const struct command_line *line, struct source 
     return code;
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+static enum exit_code run(struct command_line *line)
 {
-    struct command_line line;
     struct gossip_archive archive;
-    struct source source;
+    struct source source = {.file = -1, .floor.size = sizeof(source.floor)};
     uint8_t cluster[GOSSIP_KEY_SIZE];
-    const char *cluster_text = NULL;
-    bool only_check = false;
-    bool may_drop = false;
-    bool yes = false;
     enum exit_code code;
-    int option;
 
-    command_line_start(&line, command, argc, argv);
-    while ((option = command_line_next(&line)) != -1) {
-        if (option == 'K')
-            only_check = true;
-        else if (option == 'V')
-            may_drop = true;
-        else if (option == 'Y')
-            yes = true;
-        else
-            cluster_text = optarg;
-    }
-    if (!command_line_check_arguments(&line, 1, 1) ||
-        (!only_check && !command_line_check_directory(&line)) ||
-        (cluster_text && !command_line_read_key(&line, "--cluster", cluster_text, cluster)))
-        return line.code;
-    code = open_source(argv[optind], &source);
-    source.may_drop = may_drop;
-    source.is_confirmed = yes;
-    if (code == EXIT_OK && !only_check) {
-        code = run_import(&line, &source);
+    if (!command_line_read(line, &source) || !command_line_check_arguments(line, 1, 1) ||
+        (!source.is_only_checked && !command_line_check_directory(line)) ||
+        (source.cluster && !command_line_read_key(line, "--cluster", source.cluster, cluster)))
+        return line->code;
+    code = open_source(line->arguments[0], &source);
+    if (code == EXIT_OK && !source.is_only_checked) {
+        code = run_import(line, &source);
     } else if (code == EXIT_OK) {
         code = check(&source, &archive);
-        if (code == EXIT_OK && cluster_text)
+        if (code == EXIT_OK && source.cluster)
             code = compare_cluster(&source, &archive, cluster);
         if (code == EXIT_OK)
-            code = tell(&source, &archive, NULL, line.json);
+            code = tell(&source, &archive, NULL, line->json);
     }
     if (source.file >= 0)
         close(source.file);
@@ -449,16 +431,19 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
 
 static const struct command_option import_options[] = {
     {.name = "drop-values",
-     .id = 'V',
-     .is_newer = true,
+     OPTION_FLAG(struct source, may_drop),
+     .since = 2,
      .text = "take the file's floor even if it lacks values that this node has"},
-    {.name = "yes", .id = 'Y', .is_newer = true, .text = "do not ask on a terminal"},
+    {.name = "yes",
+     OPTION_FLAG(struct source, is_confirmed),
+     .since = 3,
+     .text = "do not ask on a terminal"},
     {.name = "check",
-     .id = 'K',
+     OPTION_FLAG(struct source, is_only_checked),
      .text =
          "only verify the file, and name who has signed that it is complete; no node is needed"},
     {.name = "cluster",
-     .id = 'C',
+     OPTION_TEXT(struct source, cluster),
      .value = "KEY",
      .text = "with --check: the public key of the cluster that it must belong to"},
     {.name = NULL},

@@ -50,51 +50,48 @@ static enum exit_code tell(const struct new_node *node, bool json)
     return output_print(&text);
 }
 
-static enum exit_code run_init(const struct command *command, int argc, char **argv)
+struct init_options {
+    const char *name;
+    const char *cluster;
+    unsigned rights;
+};
+
+static enum exit_code run_init(struct command_line *line)
 {
-    const char *name = NULL;
-    const char *cluster_path = NULL;
+    struct init_options options = {0};
     struct gossip_cluster *cluster = NULL;
     struct new_node node = {.verb = "init"};
-    struct command_line line;
-    unsigned rights = 0;
     enum exit_code code;
-    int option;
 
-    command_line_start(&line, command, argc, argv);
-    while (!line.ended && (option = command_line_next(&line)) != -1) {
-        if (option == 'N')
-            name = optarg;
-        else if (option == 'R')
-            rights_read_option(&line, &rights);
-        else
-            cluster_path = optarg;
-    }
-    if (!command_line_check(&line, 0, 0) || !check_name(&line, name))
-        return line.code;
+    if (!command_line_read(line, &options) || !command_line_check(line, 0, 0) ||
+        !check_name(line, options.name))
+        return line->code;
     keep_secrets_from_dumps();
-    code = cluster_path ? directory_cluster(cluster_path, &cluster) : EXIT_OK;
+    code = options.cluster ? directory_cluster(options.cluster, &cluster) : EXIT_OK;
     if (code == EXIT_OK)
-        code = new_node_make_keys(&node, name, rights, cluster);
+        code = exit_for(new_node_make_keys(&node, options.name, options.rights, cluster));
     if (code == EXIT_OK)
-        code = new_node_make(&node, line.directory);
+        code = exit_for(new_node_make(&node, line->directory));
     if (code == EXIT_OK)
-        code = tell(&node, line.json);
+        code = tell(&node, line->json);
     new_node_clear(&node);
     gossip_cluster_destroy(cluster);
     return code;
 }
 
 static const struct command_option init_options[] = {
-    {.name = "name", .id = 'N', .value = "N", .text = "1 to 32 of A-Z a-z 0-9 . _ -"},
+    {.name = "name",
+     OPTION_TEXT(struct init_options, name),
+     .value = "N",
+     .text = "1 to 32 of A-Z a-z 0-9 . _ -"},
     {.name = "cluster",
-     .id = 'C',
+     OPTION_TEXT(struct init_options, cluster),
      .value = "KEYFILE",
      .offers = OFFER_FILE,
      .text = "join the cluster whose key is in KEYFILE"},
     {.name = "rights",
-     .id = 'R',
-     .is_newer = true,
+     OPTION_BY(rights_read_option, struct init_options, rights),
+     .since = 2,
      .value = "LIST",
      .offers = OFFER_WORDS,
      .words = "admit evict remove admit,evict admit,remove",
@@ -120,38 +117,33 @@ const struct command command_init = {
     .run = run_init,
 };
 
-static enum exit_code run_join(const struct command *command, int argc, char **argv)
+static enum exit_code run_join(struct command_line *line)
 {
     struct guest guest = {.verb = "join", .timeout_ms = GUEST_TIMEOUT_MS};
     struct new_node node = {.verb = "join", .guest = &guest};
-    struct command_line line;
     enum exit_code code;
-    int option;
 
     keep_secrets_from_dumps();
-    command_line_start(&line, command, argc, argv);
-    while (!line.ended && (option = command_line_next(&line)) != -1) {
-        if (option == 'N')
-            guest.name = optarg;
-        else
-            command_line_read_duration(&line, "--timeout", 1, TIMEOUT_MAX_MS, &guest.timeout_ms);
-    }
-    if (!command_line_check(&line, 1, 1) || !check_name(&line, guest.name))
-        return line.code;
-    code = invite_line_take("join", argv[optind], &guest.line);
+    if (!command_line_read(line, &guest) || !command_line_check(line, 1, 1) ||
+        !check_name(line, guest.name))
+        return line->code;
+    code = invite_line_take("join", line->arguments[0], &guest.line);
     if (code == EXIT_OK)
-        code = new_node_make(&node, line.directory);
+        code = exit_for(new_node_make(&node, line->directory));
     if (code == EXIT_OK)
-        code = tell(&node, line.json);
+        code = tell(&node, line->json);
     new_node_clear(&node);
     gossip_wipe(&guest.line, sizeof(guest.line));
     return code;
 }
 
 static const struct command_option join_options[] = {
-    {.name = "name", .id = 'N', .value = "N", .text = "1 to 32 of A-Z a-z 0-9 . _ -"},
+    {.name = "name",
+     OPTION_TEXT(struct guest, name),
+     .value = "N",
+     .text = "1 to 32 of A-Z a-z 0-9 . _ -"},
     {.name = "timeout",
-     .id = 'T',
+     OPTION_SECONDS(struct guest, timeout_ms, 1, TIMEOUT_MAX_MS),
      .value = "TIME",
      .text = "how long to wait for the inviter (10s)"},
     {.name = NULL},

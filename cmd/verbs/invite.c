@@ -12,55 +12,29 @@
 #include "gossip/base/hex.h"
 
 struct invite_options {
-    char uses[24];
-    char for_ms[24];
-    char expiry_ms[24];
+    uint64_t uses;
+    uint64_t for_ms;
+    uint64_t expiry_ms;
     unsigned rights;
     char addresses[INVITE_ADDRESSES_SIZE];
     const char *cluster;
-    bool has_terms; /* Any of the above is given. */
     bool lists;
     const char *revoked;
 };
 
-static void add_address(struct command_line *line, char addresses[INVITE_ADDRESSES_SIZE])
+static void add_address(struct command_line *line, void *field)
 {
-    const char *fault = invite_check_addresses(optarg);
+    char *addresses = field;
+    const char *fault = invite_check_addresses(line->value);
     size_t size = strlen(addresses);
 
-    if (!fault && size + 1 + strlen(optarg) >= INVITE_ADDRESSES_SIZE)
+    if (!fault && size + 1 + strlen(line->value) >= INVITE_ADDRESSES_SIZE)
         fault = "the addresses are too long";
     if (fault)
-        command_line_refuse(line, "--address \"%s\": %s", optarg, fault);
+        command_line_refuse(line, "--address \"%s\": %s", line->value, fault);
     else
-        snprintf(addresses + size, INVITE_ADDRESSES_SIZE - size, "%s%s", size ? "," : "", optarg);
-}
-
-static void read_option(struct command_line *line, int option, struct invite_options *options)
-{
-    uint64_t number = 0;
-
-    options->has_terms |= option != 'L' && option != 'K';
-    if (option == 'U' && command_line_read_count(line, "--uses", &number))
-        snprintf(options->uses, sizeof(options->uses), "%" PRIu64, number);
-    else if (option == 'F' && amount_read_time(line, "--for", &number))
-        snprintf(options->for_ms, sizeof(options->for_ms), "%" PRIu64, number);
-    else if (option == 'E' && amount_read_time(line, "--expire-after", &number))
-        snprintf(options->expiry_ms, sizeof(options->expiry_ms), "%" PRIu64, number);
-    else if (option == 'R')
-        rights_read_option(line, &options->rights);
-    else if (option == 'A')
-        add_address(line, options->addresses);
-    else if (option == 'C')
-        options->cluster = optarg;
-    else if (option == 'K')
-        options->revoked = optarg;
-    else if (option == 'L')
-        options->lists = true;
-    if (strcmp(options->for_ms, "0") == 0)
-        command_line_refuse(line, "--for is a time above 0, such as 1h");
-    else if (strcmp(options->expiry_ms, "0") == 0)
-        command_line_refuse(line, "--expire-after is a time above 0, such as 1h");
+        snprintf(addresses + size, INVITE_ADDRESSES_SIZE - size, "%s%s", size ? "," : "",
+                 line->value);
 }
 
 static enum exit_code revoke_one(const struct command_line *line, const char *which)
@@ -82,76 +56,75 @@ static enum exit_code revoke_one(const struct command_line *line, const char *wh
                line->directory);
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+static enum exit_code run(struct command_line *line)
 {
     struct invite_options options = {0};
     struct ask question = {.method = "GET", .path = "/v1/invitations"};
-    char key[GOSSIP_IDENTITY_TEXT_MAX] = "";
-    struct command_line line;
-    enum exit_code code = EXIT_OK;
-    int option;
 
     keep_secrets_from_dumps();
-    command_line_start(&line, command, argc, argv);
-    while (!line.ended && (option = command_line_next(&line)) != -1)
-        read_option(&line, option, &options);
-    if (!line.ended && options.has_terms + options.lists + (options.revoked != NULL) > 1)
-        command_line_refuse(&line, "--list and --revoke go with no other option");
-    if (!command_line_check(&line, 0, 0))
-        return line.code;
+    if (command_line_read(line, &options) && (options.lists || options.revoked) &&
+        (line->given & (line->given - 1)) != 0)
+        command_line_refuse(line, "--list and --revoke go with no other option");
+    if (!command_line_check(line, 0, 0))
+        return line->code;
     if (options.revoked)
-        return revoke_one(&line, options.revoked);
-    question.plain = !line.json;
+        return revoke_one(line, options.revoked);
+    question.plain = !line->json;
     if (!options.lists) {
         question.method = "POST";
         question.unsure = "an invitation may be open that nobody has: see `gossip invite --list`";
-        ask_add(&question, "uses", *options.uses ? options.uses : NULL);
-        ask_add(&question, "for_ms", *options.for_ms ? options.for_ms : NULL);
-        ask_add(&question, "expire_after_ms", *options.expiry_ms ? options.expiry_ms : NULL);
+        ask_add_number(&question, "uses", options.uses);
+        ask_add_number(&question, "for_ms", options.for_ms);
+        ask_add_number(&question, "expire_after_ms", options.expiry_ms);
         ask_add(&question, "rights", rights_text(options.rights));
         ask_add(&question, "address", *options.addresses ? options.addresses : NULL);
     }
-    if (options.cluster)
-        code = directory_cluster_text(line.directory, options.cluster, key);
-    question.body = key;
-    question.size = strlen(key);
-    if (code == EXIT_OK)
-        code = ask(&question, line.directory);
-    gossip_wipe(key, sizeof(key));
-    return code;
+    return options.cluster ? ask_with_cluster_key(&question, line->directory, options.cluster)
+                           : ask(&question, line->directory);
 }
 
 static const struct command_option options[] = {
-    {.name = "uses", .id = 'U', .value = "N", .text = "how many nodes it admits, up to 10000 (1)"},
-    {.name = "for", .id = 'F', .value = "TIME", .text = "how long it is valid, up to 366d (1h)"},
+    {.name = "uses",
+     OPTION_COUNT(struct invite_options, uses),
+     .value = "N",
+     .text = "how many nodes it admits, up to 10000 (1)"},
+    {.name = "for",
+     OPTION_TIME(struct invite_options, for_ms),
+     .value = "TIME",
+     .text = "how long it is valid, up to 366d (1h)"},
     {.name = "expire-after",
-     .id = 'E',
-     .is_newer = true,
+     OPTION_TIME(struct invite_options, expiry_ms),
+     .since = 3,
      .value = "TIME",
      .text =
          "remove each of its members once no node has heard it for so long, up to 194d (never)"},
     {.name = "address",
      .repeats = true,
-     .id = 'A',
+     OPTION_BY(add_address, struct invite_options, addresses),
      .value = "ADDR:PORT",
      .text = "where others reach this node, by address or name; may be repeated (that of "
              "--advertise, or those it listens on)"},
     {.name = "rights",
-     .id = 'R',
+     OPTION_BY(rights_read_option, struct invite_options, rights),
      .value = "LIST",
      .offers = OFFER_WORDS,
      .words = "admit evict remove admit,evict admit,remove",
      .text = "let the new nodes admit others, evict any, or remove those that expire; needs the "
              "cluster's key (none)"},
     {.name = "cluster",
-     .id = 'C',
-     .is_newer = true,
+     OPTION_TEXT(struct invite_options, cluster),
+     .since = 3,
      .value = "KEYFILE",
      .offers = OFFER_FILE,
      .text = "the cluster's secret key; the node holds it in memory, until the invitation ends or "
              "the node stops (cluster.key in the directory)"},
-    {.name = "list", .id = 'L', .text = "show the invitations of this node"},
-    {.name = "revoke", .id = 'K', .value = "ID", .text = "take one back, by its id or its line"},
+    {.name = "list",
+     OPTION_FLAG(struct invite_options, lists),
+     .text = "show the invitations of this node"},
+    {.name = "revoke",
+     OPTION_TEXT(struct invite_options, revoked),
+     .value = "ID",
+     .text = "take one back, by its id or its line"},
     {.name = NULL},
 };
 

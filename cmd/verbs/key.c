@@ -43,29 +43,26 @@ static void add_identity(const struct gossip_identity *identity, struct text *te
     add_key(text, colour, "certificate", certificate->bytes, certificate->size);
 }
 
-static enum exit_code run_key(const struct command *command, int argc, char **argv)
+static enum exit_code run_key(struct command_line *line)
 {
-    struct command_line line;
     struct directory directory;
     struct gossip_identity *identity = NULL;
     struct text text = {0};
     enum exit_code code;
 
-    command_line_start(&line, command, argc, argv);
-    command_line_next(&line);
-    if (!line.ended && optind < argc)
-        command_line_refuse(&line, "too many arguments: this verb shows who the node is; for "
-                                   "values use `gossip keys` and `gossip get`");
-    if (!command_line_check(&line, 0, 0))
-        return line.code;
-    code = directory_open(line.directory, EXIT_CONFIGURATION, &directory);
+    if (command_line_read(line, NULL) && line->count > 0)
+        command_line_refuse(line, "too many arguments: this verb shows who the node is; for "
+                                  "values use `gossip keys` and `gossip get`");
+    if (!command_line_check(line, 0, 0))
+        return line->code;
+    code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
         return code;
     code = directory_key(&directory, &identity);
     directory_close(&directory);
     if (code != EXIT_OK)
         return code;
-    if (line.json) {
+    if (line->json) {
         json_identity(identity, &text);
         text_add(&text, "\n");
     } else {

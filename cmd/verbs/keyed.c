@@ -6,9 +6,10 @@
 #include "cmd/base/output.h"
 #include "gossip/format/frame.h"
 
-void keyed_read_timeout(struct command_line *line, struct ask *question)
+void keyed_read_prefix(struct command_line *line, void *field)
 {
-    command_line_read_duration(line, "--timeout", 0, ASK_RETRY_MAX_MS, &question->retry_ms);
+    if (keyed_check_prefix(line, line->value))
+        option_read_text(line, field);
 }
 
 bool keyed_check_prefix(struct command_line *line, const char *prefix)

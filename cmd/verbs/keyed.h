@@ -8,13 +8,15 @@
 #include "cmd/args/command.h"
 #include "cmd/verbs/ask.h"
 
-/* The option --timeout, and its reader. */
-#define KEYED_TIMEOUT_OPTION(what)                                                                 \
+/* The option --timeout, for a struct whose field question is a struct ask. */
+#define KEYED_TIMEOUT_OPTION(type, what)                                                           \
     {                                                                                              \
-        .name = "timeout", .id = 'T', .value = "TIME",                                             \
+        .name = "timeout", .value = "TIME", ASK_TIMEOUT(type),                                     \
         .text = "how long to wait while " what " (default 10s)"                                    \
     }
-void keyed_read_timeout(struct command_line *line, struct ask *question);
+
+/* Reads an option whose value is the start of a key. */
+option_reader keyed_read_prefix;
 
 /* Check a key, or the start of one. If it is not valid, they set line->ended and return false. */
 bool keyed_check(struct command_line *line, const char *key);

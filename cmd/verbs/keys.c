@@ -2,49 +2,44 @@
 
 #include "cmd/verbs/keyed.h"
 
-static enum exit_code run_keys(const struct command *command, int argc, char **argv)
-{
-    struct ask question = {
-        .method = "GET", .path = "/v1/keys", .files = true, .retry_ms = ASK_RETRY_MS};
-    struct command_line line;
-    const char *after = NULL;
-    const char *limit = NULL;
-    bool conflicts = false;
-    const char *prefix;
-    uint64_t count;
-    int option;
+struct keys_options {
+    struct ask question;
+    uint64_t limit;
+    const char *after;
+    bool conflicts;
+};
 
-    command_line_start(&line, command, argc, argv);
-    while (!line.ended && (option = command_line_next(&line)) != -1) {
-        if (option == 'A' && keyed_check_prefix(&line, optarg))
-            after = optarg;
-        else if (option == 'N' && command_line_read_count(&line, "--limit", &count))
-            limit = optarg;
-        else if (option == 'C')
-            conflicts = true;
-        else if (option == 'T')
-            keyed_read_timeout(&line, &question);
-    }
-    prefix = optind < argc ? argv[optind] : "";
-    if (!command_line_check(&line, 0, 1) || !keyed_check_prefix(&line, prefix))
-        return line.code;
-    ask_add(&question, "prefix", prefix);
-    ask_add(&question, "after", after);
-    ask_add(&question, "limit", limit);
-    ask_add(&question, "conflicts", conflicts ? "1" : NULL);
-    question.plain = !line.json;
-    return ask(&question, line.directory);
+static enum exit_code run_keys(struct command_line *line)
+{
+    struct keys_options options = {
+        .question = {.method = "GET", .path = "/v1/keys", .files = true, .retry_ms = ASK_RETRY_MS}};
+    struct ask *question = &options.question;
+
+    if (!command_line_read(line, &options) || !command_line_check(line, 0, 1) ||
+        (line->count > 0 && !keyed_check_prefix(line, line->arguments[0])))
+        return line->code;
+    ask_add(question, "prefix", line->count > 0 ? line->arguments[0] : "");
+    ask_add(question, "after", options.after);
+    ask_add_number(question, "limit", options.limit);
+    ask_add_number(question, "conflicts", options.conflicts);
+    question->plain = !line->json;
+    return ask(question, line->directory);
 }
 
 static const struct command_option keys_options[] = {
-    {.name = "limit", .id = 'N', .value = "N", .text = "only the first N"},
+    {.name = "limit",
+     OPTION_COUNT(struct keys_options, limit),
+     .value = "N",
+     .text = "only the first N"},
     {.name = "after",
-     .id = 'A',
+     OPTION_BY(keyed_read_prefix, struct keys_options, after),
      .value = "KEY",
      .offers = OFFER_KEY,
      .text = "start after KEY, such as the last one of the page before"},
-    {.name = "conflicts", .id = 'C', .text = "only keys with several values"},
-    KEYED_TIMEOUT_OPTION("the node indexes its keys"),
+    {.name = "conflicts",
+     OPTION_FLAG(struct keys_options, conflicts),
+     .text = "only keys with several values"},
+    KEYED_TIMEOUT_OPTION(struct keys_options, "the node indexes its keys"),
     {.name = NULL},
 };
 

@@ -20,21 +20,51 @@
 #include "cmd/lab/run/workers.h"
 #include "cmd/verbs/lab_report.h"
 
-#define OPTION(id) (1U << ((id) - 'A'))
+/* The rows of lab_options. */
+enum {
+    ROW_ON,
+    ROW_SEED,
+    ROW_SEEDS,
+    ROW_SET,
+    ROW_CSV,
+    ROW_PLOT,
+    ROW_FIGURE,
+    ROW_TITLE,
+    ROW_X_LABEL,
+    ROW_Y_LABEL,
+    ROW_X_SCALE,
+    ROW_CURVE,
+    ROW_JOBS,
+    ROW_JUNIT,
+    ROW_SHRINK,
+    ROW_OUT,
+    ROW_ABSENT_AFTER,
+    ROW_PERIOD,
+    ROW_SVG,
+    ROW_SHIVIZ,
+    ROW_DOT,
+    ROW_PERFETTO,
+    ROW_FAULTS,
+    ROW_EXCHANGES,
+};
+
+#define OPTION(name) (UINT64_C(1) << ROW_##name)
 
 /* Each of these asks for a figure. With --set and --seeds, they can stand in a script. */
 #define FIGURE_OPTIONS                                                                             \
-    (OPTION('Y') | OPTION('H') | OPTION('X') | OPTION('W') | OPTION('A') | OPTION('U'))
+    (OPTION(PLOT) | OPTION(TITLE) | OPTION(X_LABEL) | OPTION(Y_LABEL) | OPTION(X_SCALE) |          \
+     OPTION(CURVE))
 
 struct lab {
-    struct command_line line;
+    struct command_line *line;
     struct run_wish wish;
     struct parameters parameters;
     bool is_many;
     const char *junit;
     struct units_text period; /* The time between a node's exchanges; empty: the default. */
     struct units_text absent; /* The limit of absence; empty: the default. */
-    unsigned given;           /* The options that were given: bit 0 is 'A'. */
+    enum export_format format;
+    struct export_extras extras;
 };
 
 /* ---- Scripts. ---- */
@@ -73,7 +103,7 @@ static enum exit_code play_source(struct lab *lab, const struct text *source)
     enum exit_code code;
 
     if (parameters_cases(&lab->parameters) > 1 || lab->wish.is_csv ||
-        (lab->given & (FIGURE_OPTIONS | OPTION('I'))))
+        (lab->line->given & (FIGURE_OPTIONS | OPTION(FIGURE))))
         return run_sweep(&lab->wish, source);
     code = run_load(&lab->wish, source, &script);
     if (code == EXIT_OK)
@@ -97,7 +127,7 @@ static enum exit_code run_list(const struct lab *lab)
     for (size_t i = 0; i < ready_script_count; i++) {
         size_t start = text.size;
 
-        if (lab->line.json) {
+        if (lab->line->json) {
             struct text title = {0};
 
             add_title(&ready_scripts[i], &title);
@@ -125,10 +155,10 @@ static enum exit_code run_new(struct lab *lab, const char *path)
     enum exit_code code = EXIT_OK;
 
     if (!ready) {
-        command_line_refuse(&lab->line,
+        command_line_refuse(lab->line,
                             "there is no ready script \"%s\"; `gossip lab list` shows them",
                             lab->wish.name);
-        return lab->line.code;
+        return lab->line->code;
     }
     if (!path) {
         snprintf(named, sizeof(named), "%s.lab", ready->name);
@@ -155,137 +185,98 @@ static bool read_number(const char *text, char **ret_end, uint64_t *ret_number)
     return *text >= '0' && *text <= '9' && errno == 0;
 }
 
-static void read_time(struct lab *lab, const char *option, struct units_text *ret_time)
+static void read_time(struct command_line *line, void *field)
 {
     uint64_t ms;
 
-    if (command_line_read_amount(&lab->line, option,
-                                 (struct command_range){MEASURE_TIME, 0, 1, UNITS_MAX}, &ms))
-        *ret_time = units_write(MEASURE_TIME, ms);
+    if (option_find_amount(line, (struct command_range){MEASURE_TIME, 0, 1, UNITS_MAX}, &ms))
+        *(struct units_text *)field = units_write(MEASURE_TIME, ms);
 }
 
-static void read_seed(struct lab *lab)
+static void read_place(struct command_line *line, void *fields)
 {
+    static const struct stage_place *const places[] = {&stage_sim, &stage_local, &stage_netns};
+    unsigned index;
+
+    if (option_find_word(line, &index))
+        ((struct lab *)fields)->wish.place = places[index];
+}
+
+static void read_seed(struct command_line *line, void *fields)
+{
+    struct lab *lab = fields;
     char *end;
 
-    if (!read_number(optarg, &end, &lab->wish.seed) || *end)
-        command_line_refuse(&lab->line, "--seed is a number, not \"%s\"", optarg);
+    if (!read_number(line->value, &end, &lab->wish.seed) || *end)
+        command_line_refuse(line, "--seed is a number, not \"%s\"", line->value);
     lab->wish.last = lab->wish.seed;
 }
 
-static void read_seeds(struct lab *lab)
+static void read_seeds(struct command_line *line, void *fields)
 {
+    struct lab *lab = fields;
     char *end;
 
     lab->is_many = true;
-    if (!read_number(optarg, &end, &lab->wish.seed) || strncmp(end, "..", 2) != 0 ||
+    if (!read_number(line->value, &end, &lab->wish.seed) || strncmp(end, "..", 2) != 0 ||
         !read_number(end + 2, &end, &lab->wish.last) || *end || lab->wish.last < lab->wish.seed ||
         lab->wish.last == UINT64_MAX)
-        command_line_refuse(&lab->line, "--seeds is two numbers such as 1..100, not \"%s\"",
-                            optarg);
+        command_line_refuse(line, "--seeds is two numbers such as 1..100, not \"%s\"", line->value);
 }
 
-static void read_set(struct lab *lab)
+static void read_set(struct command_line *line, void *fields)
 {
-    const char *expected = parameters_add(&lab->parameters, optarg);
+    const char *expected = parameters_add(&((struct lab *)fields)->parameters, line->value);
 
     if (expected)
-        command_line_refuse(&lab->line, "--set takes %s, not \"%s\"", expected, optarg);
+        command_line_refuse(line, "--set takes %s, not \"%s\"", expected, line->value);
 }
 
-static void read_figure_option(struct lab *lab, int option)
+static void read_csv(struct command_line *line, void *fields)
 {
-    struct sweep_figure *figure = &lab->wish.figure;
+    struct lab *lab = fields;
 
-    switch (option) {
-    case 'Y':
-        figure->plot = optarg;
-        if (sweep_find_measure(optarg) < 0)
-            command_line_refuse(&lab->line, "--plot is one of " SWEEP_MEASURES ", not \"%s\"",
-                                optarg);
-        break;
-    case 'H':
-        figure->title = optarg;
-        break;
-    case 'X':
-        figure->x_label = optarg;
-        break;
-    case 'W':
-        figure->y_label = optarg;
-        break;
-    case 'A':
-        figure->x_scale = strcmp(optarg, "log") == 0 ? CHART_LOGARITHMIC : CHART_LINEAR;
-        if (strcmp(optarg, "log") != 0 && strcmp(optarg, "linear") != 0)
-            command_line_refuse(&lab->line, "--x-scale is linear or log, not \"%s\"", optarg);
-        break;
-    case 'U':
-        if (figure->curve_count == CHART_CURVES_MAX)
-            command_line_refuse(&lab->line, "a figure takes at most %d curves", CHART_CURVES_MAX);
-        else if (*optarg)
-            figure->curves[figure->curve_count++] = optarg;
-        break;
-    }
+    lab->wish.is_csv = true;
+    export_read_option(line, &lab->format);
 }
 
-/* NULL: there is no place of this name. */
-static const struct stage_place *find_place(const char *name)
+static void read_plot(struct command_line *line, void *field)
 {
-    static const struct stage_place *const places[] = {&stage_sim, &stage_local, &stage_netns};
-
-    for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++)
-        if (strcmp(places[i]->ops->name, name) == 0)
-            return places[i];
-    return NULL;
+    if (sweep_find_measure(line->value) < 0)
+        command_line_refuse(line, "--plot is one of " SWEEP_MEASURES ", not \"%s\"", line->value);
+    option_read_text(line, field);
 }
 
-static void read_option(struct lab *lab, int option)
+static void read_scale(struct command_line *line, void *field)
 {
-    lab->given |= 1U << (option - 'A');
-    switch (option) {
-    case 'P':
-        lab->wish.place = find_place(optarg);
-        if (!lab->wish.place)
-            command_line_refuse(&lab->line, "--on is sim, local or netns, not \"%s\"", optarg);
-        break;
-    case 'S':
-        read_seed(lab);
-        break;
-    case 'R':
-        read_seeds(lab);
-        break;
-    case 'T':
-        read_set(lab);
-        break;
-    case 'C':
-        lab->wish.is_csv = true;
-        break;
-    case 'J':
-        command_line_read_small(&lab->line, "--jobs",
-                                (struct command_range){MEASURE_COUNT, 1, 1, WORKERS_MAX},
-                                &lab->wish.jobs);
-        break;
-    case 'N':
-        lab->junit = optarg;
-        if (!*optarg || strcmp(optarg, "-") == 0)
-            command_line_refuse(&lab->line, "--junit takes the name of a file");
-        break;
-    case 'L':
-        lab->wish.is_shrinking = true;
-        break;
-    case 'O':
-        lab->wish.out = optarg;
-        if (!*optarg)
-            command_line_refuse(&lab->line, "the name of the directory is empty");
-        break;
-    case 'B':
-        read_time(lab, "--absent-after", &lab->absent);
-        break;
-    case 'E':
-        read_time(lab, "--period", &lab->period);
-        break;
-    default:
-        read_figure_option(lab, option);
-    }
+    unsigned is_log;
+
+    if (option_find_word(line, &is_log))
+        *(enum chart_scale *)field = is_log ? CHART_LOGARITHMIC : CHART_LINEAR;
+}
+
+static void read_curve(struct command_line *line, void *field)
+{
+    struct sweep_figure *figure = field;
+
+    if (figure->curve_count == CHART_CURVES_MAX)
+        command_line_refuse(line, "a figure takes at most %d curves", CHART_CURVES_MAX);
+    else if (*line->value)
+        figure->curves[figure->curve_count++] = line->value;
+}
+
+static void read_junit(struct command_line *line, void *field)
+{
+    if (!*line->value || strcmp(line->value, "-") == 0)
+        command_line_refuse(line, "--junit takes the name of a file");
+    option_read_text(line, field);
+}
+
+static void read_out(struct command_line *line, void *field)
+{
+    if (!*line->value)
+        command_line_refuse(line, "the name of the directory is empty");
+    option_read_text(line, field);
 }
 
 /* ---- The figure of a script. ---- */
@@ -294,16 +285,17 @@ static void read_option(struct lab *lab, int option)
 static void read_figure_set(struct lab *lab, size_t *place)
 {
     struct parameter *items = lab->parameters.items;
-    size_t length = strcspn(optarg, " \t=");
+    size_t length = strcspn(lab->line->value, " \t=");
     size_t index = *place;
     struct parameter moved;
 
     while (index < lab->parameters.count &&
-           (strlen(items[index].name) != length || memcmp(items[index].name, optarg, length) != 0))
+           (strlen(items[index].name) != length ||
+            memcmp(items[index].name, lab->line->value, length) != 0))
         index++;
     if (index == lab->parameters.count)
-        read_set(lab);
-    if (lab->line.ended)
+        read_set(lab->line, lab);
+    if (lab->line->ended)
         return;
     moved = items[index];
     memmove(items + *place + 1, items + *place, (index - *place) * sizeof(moved));
@@ -311,39 +303,41 @@ static void read_figure_set(struct lab *lab, size_t *place)
 }
 
 /* words are "--title Rounds by size". The options in typed win. */
-static void read_figure_line(struct lab *lab, char *words, unsigned typed, size_t *set_count)
+static void read_figure_line(struct lab *lab, char *words, uint64_t typed, size_t *set_count)
 {
-    const struct command_option *option = lab->line.command->options;
+    struct command_line *line = lab->line;
     size_t length = strcspn(words, " \t");
+    uint64_t row;
 
-    while (option->name && (length != strlen(option->name) + 2 || strncmp(words, "--", 2) != 0 ||
-                            strncmp(words + 2, option->name, length - 2) != 0))
-        option++;
-    optarg = words + length + strspn(words + length, " \t");
-    if (!option->name || !(OPTION(option->id) & (FIGURE_OPTIONS | OPTION('T') | OPTION('R'))))
-        command_line_refuse(&lab->line,
+    line->option = strncmp(words, "--", 2) == 0
+                       ? command_find_option(line->command, words + 2, length - 2)
+                       : NULL;
+    line->value = words + length + strspn(words + length, " \t");
+    row = line->option ? UINT64_C(1) << (line->option - line->command->options) : 0;
+    if (!(row & (FIGURE_OPTIONS | OPTION(SET) | OPTION(SEEDS))))
+        command_line_refuse(line,
                             "found \"%s\", expected --set, --seeds, --plot, --title, --x-label, "
                             "--y-label, --x-scale or --curve, a blank and its value",
                             words);
-    else if (option->id == 'T')
+    else if (row == OPTION(SET))
         read_figure_set(lab, set_count);
-    else if (!(typed & OPTION(option->id)))
-        read_option(lab, option->id);
+    else if (!(typed & row))
+        command_line_take(line, lab);
 }
 
 /* Reads the comments "# figure: --OPTION VALUE". It cuts lines up, and the options point into it.
  */
 static enum exit_code read_figure_lines(struct lab *lab, char *lines)
 {
-    bool has_seed = (lab->given & OPTION('S')) || lab->wish.place != &stage_sim;
-    unsigned typed = lab->given | (has_seed ? OPTION('R') : 0);
+    bool has_seed = (lab->line->given & OPTION(SEED)) || lab->wish.place != &stage_sim;
+    uint64_t typed = lab->line->given | (has_seed ? OPTION(SEEDS) : 0);
     struct text name = {0};
     char problem[1024] = "";
     size_t set_count = 0;
     unsigned number = 0;
 
     complain_into(problem, sizeof(problem));
-    for (char *line; !lab->line.ended && (line = strsep(&lines, "\n")) != NULL; number++) {
+    for (char *line; !lab->line->ended && (line = strsep(&lines, "\n")) != NULL; number++) {
         size_t length = strlen(line);
         int start = 0;
 
@@ -353,7 +347,7 @@ static enum exit_code read_figure_lines(struct lab *lab, char *lines)
             read_figure_line(lab, line + start, typed, &set_count);
     }
     complain_into(NULL, 0);
-    if (!lab->line.ended)
+    if (!lab->line->ended)
         return EXIT_OK;
     text_add_escaped(&name, lab->wish.name, strlen(lab->wish.name), TEXT_ESCAPE_TERMINAL);
     complain("lab: %s:%u:%s", name.failed ? "" : name.data, number, problem + strlen("lab:"));
@@ -368,7 +362,7 @@ static enum exit_code run_script(struct lab *lab, bool only_checks)
     enum exit_code code = run_read(lab->wish.name, &source);
     char *lines = NULL;
 
-    if (code == EXIT_OK && (lab->given & OPTION('I'))) {
+    if (code == EXIT_OK && (lab->line->given & OPTION(FIGURE))) {
         lines = room_copy(source.data, source.size);
         code = read_figure_lines(lab, lines);
     }
@@ -417,10 +411,10 @@ static enum exit_code run_up(struct lab *lab, char **arguments, int count)
     enum exit_code code;
     char *nodes;
 
-    if (lab->wish.place == &stage_sim && (lab->given & 1U << ('P' - 'A')) != 0) {
-        command_line_refuse(&lab->line,
+    if (lab->wish.place == &stage_sim && (lab->line->given & OPTION(ON))) {
+        command_line_refuse(lab->line,
                             "experiments by hand run in real time: use --on local or --on netns");
-        return lab->line.code;
+        return lab->line->code;
     }
     if (lab->wish.place == &stage_sim)
         lab->wish.place = &stage_local;
@@ -436,8 +430,8 @@ static enum exit_code run_wait(struct lab *lab, char **arguments, int count)
     char line[64];
 
     if (count > 0 && strlen(arguments[0]) > 32) {
-        command_line_refuse(&lab->line, "wait takes a time such as 10s");
-        return lab->line.code;
+        command_line_refuse(lab->line, "wait takes a time such as 10s");
+        return lab->line->code;
     }
     snprintf(line, sizeof(line), "expect converged within %s", count > 0 ? arguments[0] : "60s");
     return hand_ask(&lab->wish, line);
@@ -484,28 +478,28 @@ static const struct {
     const char *word;
     int minimum; /* The number of arguments after the word. */
     int maximum;
-    unsigned options;
+    uint64_t options;
     const char *takes;
 } forms[] = {
     [FORM_RUN] = {"run", 1, INT_MAX,
-                  OPTION('P') | OPTION('S') | OPTION('R') | OPTION('L') | OPTION('O') |
-                      OPTION('T') | OPTION('C') | OPTION('I') | OPTION('J') | OPTION('N') |
+                  OPTION(ON) | OPTION(SEED) | OPTION(SEEDS) | OPTION(SHRINK) | OPTION(OUT) |
+                      OPTION(SET) | OPTION(CSV) | OPTION(FIGURE) | OPTION(JOBS) | OPTION(JUNIT) |
                       FIGURE_OPTIONS,
                   "files of scripts, or names of ready ones"},
     [FORM_NEW] = {"new", 1, 2, 0, "the name of a ready script, and a file"},
     [FORM_LIST] = {"list", 0, 0, 0, "no argument"},
-    [FORM_CHECK] = {"check", 1, 1, OPTION('P') | OPTION('T') | OPTION('I'),
+    [FORM_CHECK] = {"check", 1, 1, OPTION(ON) | OPTION(SET) | OPTION(FIGURE),
                     "the file of a script, or the name of a ready one"},
     [FORM_REPORT] = {"report", 0, 2,
-                     OPTION('O') | OPTION('G') | OPTION('Z') | OPTION('D') | OPTION('F') |
-                         OPTION('C') | OPTION('K') | OPTION('V'),
+                     OPTION(OUT) | OPTION(SVG) | OPTION(SHIVIZ) | OPTION(DOT) | OPTION(PERFETTO) |
+                         OPTION(CSV) | OPTION(FAULTS) | OPTION(EXCHANGES),
                      "a directory of results, and a file"},
-    [FORM_UP] = {"up", 1, INT_MAX, OPTION('P') | OPTION('O') | OPTION('E') | OPTION('B'),
+    [FORM_UP] = {"up", 1, INT_MAX, OPTION(ON) | OPTION(OUT) | OPTION(PERIOD) | OPTION(ABSENT_AFTER),
                  "how many nodes, or their names"},
-    [FORM_WAIT] = {"wait", 0, 1, OPTION('O'), "a time such as 10s"},
-    [FORM_STATUS] = {"status", 0, 0, OPTION('O'), "no argument"},
-    [FORM_DOWN] = {"down", 0, 0, OPTION('O'), "no argument"},
-    [FORM_STATEMENT] = {"a statement", 0, INT_MAX, OPTION('O'), NULL},
+    [FORM_WAIT] = {"wait", 0, 1, OPTION(OUT), "a time such as 10s"},
+    [FORM_STATUS] = {"status", 0, 0, OPTION(OUT), "no argument"},
+    [FORM_DOWN] = {"down", 0, 0, OPTION(OUT), "no argument"},
+    [FORM_STATEMENT] = {"a statement", 0, INT_MAX, OPTION(OUT), NULL},
 };
 
 static bool has_ending(const char *file, const char *ending)
@@ -521,255 +515,254 @@ static void check_report_file(struct lab *lab, const char *file)
 
     if (file && (has_ending(file, ".pdf") || has_ending(file, ".png")))
         command_line_refuse(
-            &lab->line,
+            lab->line,
             "report writes no PDF or PNG: write an .svg file, and convert it with rsvg-convert");
     else if (!file && first && access(first, F_OK) < 0 &&
              (export_format_of(first) != EXPORT_NONE || has_ending(first, ".html")))
         command_line_refuse(
-            &lab->line,
+            lab->line,
             "report takes the directory first, such as %s/latest, and then the file \"%s\"",
             lab->wish.out, first);
 }
 
 static enum exit_code run_report(struct lab *lab, const char *file)
 {
-    static const char ids[] = {[EXPORT_SVG] = 'G',
-                               [EXPORT_SHIVIZ] = 'Z',
-                               [EXPORT_DOT] = 'D',
-                               [EXPORT_PERFETTO] = 'F',
-                               [EXPORT_CSV] = 'C'};
-    const struct export_extras extras = {.has_faults = lab->given & OPTION('K'),
-                                         .has_exchanges = lab->given & OPTION('V')};
-    enum export_format chosen = EXPORT_NONE;
+    const struct export_extras extras = lab->extras;
+    enum export_format chosen = lab->format;
 
-    for (enum export_format format = EXPORT_SVG; format <= EXPORT_CSV; format++)
-        if (lab->given & OPTION(ids[format]))
-            export_choose(&lab->line, format, &chosen);
     if (!file || strcmp(file, "-") == 0)
-        export_check(&lab->line, chosen);
+        export_check(lab->line, chosen);
     else if (chosen == EXPORT_NONE)
         chosen = export_format_of(file);
-    if (!lab->line.ended && extras.has_faults && chosen != EXPORT_CSV && chosen != EXPORT_SHIVIZ)
-        command_line_refuse(&lab->line, "--faults is for --csv and --shiviz");
-    if (!lab->line.ended && extras.has_exchanges && (chosen == EXPORT_NONE || chosen == EXPORT_DOT))
+    if (!lab->line->ended && extras.has_faults && chosen != EXPORT_CSV && chosen != EXPORT_SHIVIZ)
+        command_line_refuse(lab->line, "--faults is for --csv and --shiviz");
+    if (!lab->line->ended && extras.has_exchanges &&
+        (chosen == EXPORT_NONE || chosen == EXPORT_DOT))
         command_line_refuse(
-            &lab->line,
+            lab->line,
             "--exchanges is for --svg, --csv, --shiviz and --perfetto; the page has a button");
-    if (!lab->line.ended)
+    if (!lab->line->ended)
         check_report_file(lab, file);
-    return lab->line.ended ? lab->line.code : lab_report(&lab->wish, chosen, extras, file);
+    return lab->line->ended ? lab->line->code : lab_report(&lab->wish, chosen, extras, file);
 }
 
 /* Adds a space before arguments that begin with ->, so that they are not taken for options. */
-static void spare_arrows(int argc, char **argv)
+static void spare_arrows(char **words)
 {
     static char nothing[] = "";
 
-    for (int i = 1; i < argc; i++)
-        if (strncmp(argv[i], "->", 2) == 0)
-            argv[i] = join((char *[]){nothing, argv[i]}, 2);
-}
-
-static const char *first_name(const struct command_option *option, unsigned among)
-{
-    while (!(among & OPTION(option->id)))
-        option++;
-    return option->name;
+    for (; *words; words++)
+        if (strncmp(*words, "->", 2) == 0)
+            *words = join((char *[]){nothing, *words}, 2);
 }
 
 static void check_form(struct lab *lab, enum form form, int count)
 {
-    unsigned odd = lab->given & ~forms[form].options;
+    uint64_t odd = lab->line->given & ~forms[form].options;
 
     if (count < forms[form].minimum || count > forms[form].maximum)
-        command_line_refuse(&lab->line, "%s takes %s", forms[form].word, forms[form].takes);
+        command_line_refuse(lab->line, "%s takes %s", forms[form].word, forms[form].takes);
     else if (form == FORM_RUN && lab->wish.place != &stage_sim &&
              (lab->is_many || lab->wish.is_shrinking))
-        command_line_refuse(&lab->line, "--seeds and --shrink are for --on sim, where a seed does "
-                                        "the same again");
-    else if (form == FORM_RUN && lab->wish.is_csv && lab->line.json)
-        command_line_refuse(&lab->line, "take --csv or --json, not both");
+        command_line_refuse(lab->line, "--seeds and --shrink are for --on sim, where a seed does "
+                                       "the same again");
+    else if (form == FORM_RUN && lab->wish.is_csv && lab->line->json)
+        command_line_refuse(lab->line, "take --csv or --json, not both");
     else if (form == FORM_RUN && lab->wish.is_csv && count > 1)
-        command_line_refuse(&lab->line, "--csv takes one script: each has its own columns");
+        command_line_refuse(lab->line, "--csv takes one script: each has its own columns");
     else if (odd != 0)
-        command_line_refuse(&lab->line, "%s does not take --%s", forms[form].word,
-                            first_name(lab->line.command->options, odd));
+        command_line_refuse(lab->line, "%s does not take --%s", forms[form].word,
+                            lab->line->command->options[__builtin_ctzll(odd)].name);
 }
 
-static enum exit_code run_form(struct lab *lab, const struct command *command, int argc,
-                               char **argv)
+static enum exit_code run_form(struct lab *lab)
 {
+    char **words = lab->line->words; /* Reading leaves the arguments there. */
     enum form form = FORM_RUN;
-    int option;
     int count;
 
-    spare_arrows(argc, argv);
-    command_line_start(&lab->line, command, argc, argv);
-    while ((option = command_line_next(&lab->line)) != -1)
-        read_option(lab, option);
-    if (!command_line_check_arguments(&lab->line, 1, INT_MAX))
-        return lab->line.code;
-    while (form < FORM_STATEMENT && strcmp(argv[optind], forms[form].word) != 0)
+    spare_arrows(words);
+    if (!command_line_read(lab->line, lab) || !command_line_check_arguments(lab->line, 1, INT_MAX))
+        return lab->line->code;
+    while (form < FORM_STATEMENT && strcmp(words[0], forms[form].word) != 0)
         form++;
-    count = argc - optind - 1;
-    if (form == FORM_STATEMENT && !is_statement(argv[optind]))
-        command_line_refuse(&lab->line,
+    count = lab->line->count - 1;
+    if (form == FORM_STATEMENT && !is_statement(words[0]))
+        command_line_refuse(lab->line,
                             "the first word is run, new, list, check, report, up, wait, status, "
                             "down or a statement such as kill, not \"%s\"",
-                            argv[optind]);
+                            words[0]);
     else
         check_form(lab, form, count);
-    if (lab->line.ended)
-        return lab->line.code;
-    lab->wish.is_json = lab->line.json;
-    lab->wish.name = argv[optind + 1];
+    if (lab->line->ended)
+        return lab->line->code;
+    lab->wish.is_json = lab->line->json;
+    lab->wish.name = words[1];
     switch (form) {
     case FORM_RUN:
-        return run_scripts(lab, argv + optind + 1, count);
+        return run_scripts(lab, words + 1, count);
     case FORM_NEW:
-        return run_new(lab, argv[optind + 2]);
+        return run_new(lab, words[2]);
     case FORM_LIST:
         return run_list(lab);
     case FORM_CHECK:
         return run_script(lab, true);
     case FORM_REPORT:
-        return run_report(lab, count > 1 ? argv[optind + 2] : NULL);
+        return run_report(lab, count > 1 ? words[2] : NULL);
     case FORM_UP:
-        return run_up(lab, argv + optind + 1, count);
+        return run_up(lab, words + 1, count);
     case FORM_WAIT:
-        return run_wait(lab, argv + optind + 1, count);
+        return run_wait(lab, words + 1, count);
     default:
-        return run_line(lab, argv + optind, count + 1);
+        return run_line(lab, words, count + 1);
     }
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+static enum exit_code run(struct command_line *line)
 {
-    struct lab lab = {.wish = {.place = &stage_sim, .out = HAND_OUT, .seed = 1, .last = 1}};
+    struct lab lab = {.line = line,
+                      .wish = {.place = &stage_sim, .out = HAND_OUT, .seed = 1, .last = 1}};
     enum exit_code code;
 
     lab.wish.parameters = &lab.parameters;
-    code = run_form(&lab, command, argc, argv);
+    code = run_form(&lab);
     parameters_clear(&lab.parameters);
     return code;
 }
 
 static const struct command_option lab_options[] = {
-    {.name = "on",
-     .id = 'P',
-     .value = "PLACE",
-     .offers = OFFER_WORDS,
-     .words = "sim local netns",
-     .text = "where to play it: sim (default of run), local (default of up) or netns"},
-    {.name = "seed",
-     .id = 'S',
-     .value = "N",
-     .text = "decides all that is random on sim; with processes, only which nodes `any` and "
-             "`random` choose (default 1)"},
-    {.name = "seeds",
-     .id = 'R',
-     .value = "A..B",
-     .text = "play it with each of these seeds, and sum up"},
-    {.name = "set",
-     .repeats = true,
-     .id = 'T',
-     .is_newer = true,
-     .value = "NAME=A,B",
-     .text = "the value of $NAME in the script; with several, play each and draw a figure"},
-    {.name = "csv",
-     .id = 'C',
-     .text = "print CSV: run prints a row for each run, report a row for each delivery"},
-    {.name = "plot",
-     .id = 'Y',
-     .is_newer = true,
-     .value = "COLUMN",
-     .offers = OFFER_WORDS,
-     .words = SWEEP_MEASURES,
-     .text = "the column of the CSV that the figure shows (default convergence_ms); passed: the "
+    [ROW_ON] = {.name = "on",
+                .read = read_place,
+                .value = "PLACE",
+                .offers = OFFER_WORDS,
+                .words = "sim local netns",
+                .text = "where to play it: sim (default of run), local (default of up) or netns"},
+    [ROW_SEED] =
+        {.name = "seed",
+         .read = read_seed,
+         .value = "N",
+         .text = "decides all that is random on sim; with processes, only which nodes `any` and "
+                 "`random` choose (default 1)"},
+    [ROW_SEEDS] = {.name = "seeds",
+                   .read = read_seeds,
+                   .value = "A..B",
+                   .text = "play it with each of these seeds, and sum up"},
+    [ROW_SET] = {.name = "set",
+                 .repeats = true,
+                 .read = read_set,
+                 .since = 2,
+                 .value = "NAME=A,B",
+                 .text =
+                     "the value of $NAME in the script; with several, play each and draw a figure"},
+    [ROW_CSV] = {.name = "csv",
+                 .read = read_csv,
+                 .text =
+                     "print CSV: run prints a row for each run, report a row for each delivery"},
+    [ROW_PLOT] =
+        {.name = "plot",
+         OPTION_BY(read_plot, struct lab, wish.figure.plot),
+         .since = 2,
+         .value = "COLUMN",
+         .offers = OFFER_WORDS,
+         .words = SWEEP_MEASURES,
+         .text =
+             "the column of the CSV that the figure shows (default convergence_ms); passed: the "
              "share of failed runs"},
-    {.name = "figure",
-     .id = 'I',
-     .is_newer = true,
-     .text = "draw the script's own figure, with the options in its `# figure:` lines"},
-    {.name = "title",
-     .id = 'H',
-     .is_newer = true,
-     .value = "TEXT",
-     .text = "of the figure; '' leaves it out"},
-    {.name = "x-label",
-     .id = 'X',
-     .is_newer = true,
-     .value = "TEXT",
-     .text = "the name of the x axis"},
-    {.name = "y-label",
-     .id = 'W',
-     .is_newer = true,
-     .value = "TEXT",
-     .text = "the name of the y axis"},
-    {.name = "x-scale",
-     .id = 'A',
-     .is_newer = true,
-     .value = "SCALE",
-     .offers = OFFER_WORDS,
-     .words = "linear log",
-     .text = "linear or log (default: log if the values are crowded)"},
-    {.name = "curve",
-     .repeats = true,
-     .id = 'U',
-     .is_newer = true,
-     .value = "FORMULA",
-     .text = "draw this beside the runs, such as 'log2 n + ln n', or 'NAME: FORMULA'"},
-    {.name = "jobs",
-     .id = 'J',
-     .is_newer = true,
-     .value = "N",
-     .text = "runs at once on sim (default: as many as cores and memory allow)"},
-    {.name = "junit",
-     .id = 'N',
-     .is_newer = true,
-     .value = "FILE",
-     .offers = OFFER_FILE,
-     .text = "write a JUnit report, with one test for each script"},
-    {.name = "shrink",
-     .id = 'L',
-     .text = "after a failure, remove statements that are not needed for it, and save the rest"},
-    {.name = "out",
-     .id = 'O',
-     .value = "DIR",
-     .offers = OFFER_FILE,
-     .text = "where results and experiments by hand are kept (default gossip-lab); latest points "
+    [ROW_FIGURE] = {.name = "figure",
+
+                    .since = 3,
+                    .text =
+                        "draw the script's own figure, with the options in its `# figure:` lines"},
+    [ROW_TITLE] = {.name = "title",
+                   OPTION_TEXT(struct lab, wish.figure.title),
+                   .since = 3,
+                   .value = "TEXT",
+                   .text = "of the figure; '' leaves it out"},
+    [ROW_X_LABEL] = {.name = "x-label",
+                     OPTION_TEXT(struct lab, wish.figure.x_label),
+                     .since = 3,
+                     .value = "TEXT",
+                     .text = "the name of the x axis"},
+    [ROW_Y_LABEL] = {.name = "y-label",
+                     OPTION_TEXT(struct lab, wish.figure.y_label),
+                     .since = 3,
+                     .value = "TEXT",
+                     .text = "the name of the y axis"},
+    [ROW_X_SCALE] = {.name = "x-scale",
+                     OPTION_BY(read_scale, struct lab, wish.figure.x_scale),
+                     .since = 3,
+                     .value = "SCALE",
+                     .offers = OFFER_WORDS,
+                     .words = "linear log",
+                     .text = "linear or log (default: log if the values are crowded)"},
+    [ROW_CURVE] = {.name = "curve",
+                   .repeats = true,
+                   OPTION_BY(read_curve, struct lab, wish.figure),
+                   .since = 3,
+                   .value = "FORMULA",
+                   .text =
+                       "draw this beside the runs, such as 'log2 n + ln n', or 'NAME: FORMULA'"},
+    [ROW_JOBS] = {.name = "jobs",
+                  OPTION_AMOUNT(struct lab, wish.jobs, MEASURE_COUNT, 1, 1, WORKERS_MAX),
+                  .since = 3,
+                  .value = "N",
+                  .text = "runs at once on sim (default: as many as cores and memory allow)"},
+    [ROW_JUNIT] = {.name = "junit",
+                   OPTION_BY(read_junit, struct lab, junit),
+                   .since = 3,
+                   .value = "FILE",
+                   .offers = OFFER_FILE,
+                   .text = "write a JUnit report, with one test for each script"},
+    [ROW_SHRINK] =
+        {.name = "shrink",
+         OPTION_FLAG(struct lab, wish.is_shrinking),
+         .text =
+             "after a failure, remove statements that are not needed for it, and save the rest"},
+    [ROW_OUT] =
+        {.name = "out",
+         OPTION_BY(read_out, struct lab, wish.out),
+         .value = "DIR",
+         .offers = OFFER_FILE,
+         .text =
+             "where results and experiments by hand are kept (default gossip-lab); latest points "
              "to the newest"},
-    {.name = "absent-after",
-     .id = 'B',
-     .is_newer = true,
-     .value = "TIME",
-     .text =
-         "for up: keep no events for a node that was not heard for this long (default 30 days)"},
-    {.name = "period",
-     .id = 'E',
-     .value = "TIME",
-     .text = "of up: the time between a node's exchanges (default 1s)"},
-    {.name = "svg", .id = 'G', .is_newer = true, .text = "of report: print the diagram as SVG"},
-    {.name = "shiviz",
-     .id = 'Z',
-     .is_newer = true,
-     .text = "of report: print a log that ShiViz opens"},
-    {.name = "dot",
-     .id = 'D',
-     .is_newer = true,
-     .text = "of report: print the causal graph, for Graphviz"},
-    {.name = "perfetto",
-     .id = 'F',
-     .is_newer = true,
-     .text = "of report: print a trace that Perfetto opens"},
-    {.name = "faults",
-     .id = 'K',
-     .is_newer = true,
-     .text = "of report --csv and --shiviz: also kills, starts, partitions and heals"},
-    {.name = "exchanges",
-     .id = 'V',
-     .is_newer = true,
-     .text = "of report --svg, --csv, --shiviz and --perfetto: also each exchange of a run on sim"},
+    [ROW_ABSENT_AFTER] = {.name = "absent-after",
+                          OPTION_BY(read_time, struct lab, absent),
+                          .since = 2,
+                          .value = "TIME",
+                          .text = "for up: keep no events for a node that was not heard for this "
+                                  "long (default 30 days)"},
+    [ROW_PERIOD] = {.name = "period",
+                    OPTION_BY(read_time, struct lab, period),
+                    .value = "TIME",
+                    .text = "of up: the time between a node's exchanges (default 1s)"},
+    [ROW_SVG] = {.name = "svg",
+                 OPTION_BY(export_read_option, struct lab, format),
+                 .since = 2,
+                 .text = "of report: print the diagram as SVG"},
+    [ROW_SHIVIZ] = {.name = "shiviz",
+                    OPTION_BY(export_read_option, struct lab, format),
+                    .since = 2,
+                    .text = "of report: print a log that ShiViz opens"},
+    [ROW_DOT] = {.name = "dot",
+                 OPTION_BY(export_read_option, struct lab, format),
+                 .since = 2,
+                 .text = "of report: print the causal graph, for Graphviz"},
+    [ROW_PERFETTO] = {.name = "perfetto",
+                      OPTION_BY(export_read_option, struct lab, format),
+                      .since = 2,
+                      .text = "of report: print a trace that Perfetto opens"},
+    [ROW_FAULTS] = {.name = "faults",
+                    OPTION_FLAG(struct lab, extras.has_faults),
+                    .since = 3,
+                    .text =
+                        "of report --csv and --shiviz: also kills, starts, partitions and heals"},
+    [ROW_EXCHANGES] =
+        {.name = "exchanges",
+         OPTION_FLAG(struct lab, extras.has_exchanges),
+         .since = 3,
+         .text =
+             "of report --svg, --csv, --shiviz and --perfetto: also each exchange of a run on sim"},
     {NULL},
 };
 

@@ -57,20 +57,22 @@ static enum exit_code leave(const struct command_line *line, uint32_t timeout_ms
     return code;
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
-{
-    struct command_line line;
-    uint32_t timeout_ms = DEFAULT_MS;
+struct leave_options {
+    uint32_t timeout_ms;
+};
 
-    command_line_start(&line, command, argc, argv);
-    while (!line.ended && command_line_next(&line) != -1)
-        command_line_read_duration(&line, "--timeout", 0, LAST_MS, &timeout_ms);
-    return command_line_check(&line, 0, 0) ? leave(&line, timeout_ms) : line.code;
+static enum exit_code run(struct command_line *line)
+{
+    struct leave_options options = {DEFAULT_MS};
+
+    if (!command_line_read(line, &options) || !command_line_check(line, 0, 0))
+        return line->code;
+    return leave(line, options.timeout_ms);
 }
 
 static const struct command_option options[] = {
     {.name = "timeout",
-     .id = 'T',
+     OPTION_SECONDS(struct leave_options, timeout_ms, 0, LAST_MS),
      .value = "TIME",
      .text = "how long to wait for another member: 500ms, 10s, 2m or 1h (60s)"},
     {.name = NULL},

@@ -12,117 +12,77 @@
 /* The request and the texts that its arguments point to. */
 struct request {
     struct ask ask;
-    size_t count;
     struct text since;
     struct text authors;
     enum export_format format;
 };
 
-static void add_argument(struct command_line *line, struct request *request, const char *name,
-                         const char *value)
+/* The request's arguments have the names of the options. */
+static void add_argument(struct command_line *line, struct request *request, const char *value)
 {
-    for (size_t i = 0; i < request->count; i++) {
-        if (strcmp(request->ask.arguments[i].name, name) != 0)
-            continue;
-        command_line_refuse(line, "--%s stands there twice", name);
-        return;
-    }
-    request->ask.arguments[request->count].name = name;
-    request->ask.arguments[request->count++].value = value;
+    for (size_t i = 0; request->ask.arguments[i].name; i++)
+        if (request->ask.arguments[i].name == line->option->name)
+            command_line_refuse(line, "--%s stands there twice", line->option->name);
+    if (!line->ended)
+        ask_add(&request->ask, line->option->name, value);
 }
 
-static void read_since(struct command_line *line, struct request *request)
+static void pass_on(struct command_line *line, void *request)
 {
+    add_argument(line, request, line->value ? line->value : "1");
+}
+
+static void read_key(struct command_line *line, void *request)
+{
+    if (keyed_check_prefix(line, line->value))
+        pass_on(line, request);
+}
+
+static void read_since(struct command_line *line, void *fields)
+{
+    struct request *request = fields;
     struct gossip_time *time = gossip_system_time();
     uint64_t since_ms;
-    const char *fault = when_read(optarg, time->ops->wall_ms(time), &since_ms);
+    const char *fault = when_read(line->value, time->ops->wall_ms(time), &since_ms);
 
     if (fault) {
-        command_line_refuse(line, "--since \"%s\" %s; " WHEN_HINT, optarg, fault);
+        command_line_refuse(line, "--since \"%s\" %s; " WHEN_HINT, line->value, fault);
         return;
     }
     text_clear(&request->since);
     text_add_time(&request->since, since_ms);
     if (!request->since.failed)
-        add_argument(line, request, "since", request->since.data);
+        add_argument(line, request, request->since.data);
 }
 
-static void read_option(struct command_line *line, struct request *request, int option)
+static void read_author(struct command_line *line, void *field)
 {
-    switch (option) {
-    case 'S':
-        read_since(line, request);
-        break;
-    case 'A':
-        if (request->authors.size > 0)
-            text_add(&request->authors, ",");
-        text_add(&request->authors, optarg);
-        break;
-    case 'B':
-        add_argument(line, request, "before", optarg);
-        break;
-    case 'F':
-        add_argument(line, request, "after", optarg);
-        break;
-    case 'W':
-        add_argument(line, request, "concurrent-with", optarg);
-        break;
-    case 'K':
-        if (keyed_check_prefix(line, optarg))
-            add_argument(line, request, "key", optarg);
-        break;
-    case 'N':
-        add_argument(line, request, "limit", optarg);
-        break;
-    case 'L':
-        add_argument(line, request, "all", "1");
-        break;
-    case 'G':
-        export_choose(line, EXPORT_SVG, &request->format);
-        break;
-    case 'Z':
-        export_choose(line, EXPORT_SHIVIZ, &request->format);
-        break;
-    case 'D':
-        export_choose(line, EXPORT_DOT, &request->format);
-        break;
-    case 'P':
-        export_choose(line, EXPORT_PERFETTO, &request->format);
-        break;
-    case 'V':
-        export_choose(line, EXPORT_CSV, &request->format);
-        break;
-    default:
-        add_argument(line, request, "contested", "1");
-        break;
-    }
+    struct text *authors = field;
+
+    text_print(authors, "%s%s", authors->size > 0 ? "," : "", line->value);
 }
 
-static enum exit_code run_log(const struct command *command, int argc, char **argv)
+static enum exit_code run_log(struct command_line *line)
 {
-    struct command_line line;
     struct request request = {.ask = {.method = "GET", .path = "/v1/log", .files = true}};
     enum exit_code code;
-    int option;
 
-    command_line_start(&line, command, argc, argv);
-    while (!line.ended && (option = command_line_next(&line)) != -1)
-        read_option(&line, &request, option);
-    export_check(&line, request.format);
-    if (command_line_check(&line, 0, 0)) {
+    command_line_read(line, &request);
+    export_check(line, request.format);
+    if (command_line_check(line, 0, 0)) {
         if (request.authors.size > 0)
-            add_argument(&line, &request, "author", request.authors.data);
-        request.ask.plain = !line.json;
+            ask_add(&request.ask, "author", request.authors.data);
+        request.ask.plain = !line->json;
         if (request.since.failed || request.authors.failed) {
             complain("log: no memory to ask with; free some and try again");
             code = EXIT_MEMORY;
         } else if (request.format != EXPORT_NONE) {
-            code = export_log(&request.ask, line.directory, request.format, &(struct output){0});
+            code = export_log(&request.ask, line->directory, request.format, &(struct output){0});
         } else {
-            code = ask(&request.ask, line.directory);
+            code = ask(&request.ask, line->directory);
         }
     } else {
-        code = line.code;
+        code = line->code;
     }
     text_clear(&request.since);
     text_clear(&request.authors);
@@ -132,58 +92,73 @@ static enum exit_code run_log(const struct command *command, int argc, char **ar
 static const struct command_option log_options[] = {
     {.name = "since",
      .repeats = true,
-     .id = 'S',
+     .read = read_since,
      .value = "TIME",
      .text = "events written at TIME or later, by the clock of the author's machine: "
              "2026-01-02T03:04:05Z, 2026-01-02, or an age: 90s, 10m, 2h, 7d"},
     {.name = "key",
-     .id = 'K',
-     .is_newer = true,
+     .read = read_key,
+     .since = 3,
      .repeats = true,
      .value = "PREFIX",
      .offers = OFFER_KEY,
      .text = "only puts and deletes of keys that begin with PREFIX"},
     {.name = "author",
      .repeats = true,
-     .id = 'A',
+     OPTION_BY(read_author, struct request, authors),
      .value = "A",
      .offers = OFFER_AUTHOR,
      .text = "events of A, in all its epochs (n1#ab12: in that one); may be repeated"},
     {.name = "before",
      .repeats = true,
-     .id = 'B',
+     .read = pass_on,
      .value = "EVENT",
      .offers = OFFER_DOT,
      .text = "events that could have caused EVENT"},
     {.name = "after",
      .repeats = true,
-     .id = 'F',
+     .read = pass_on,
      .value = "EVENT",
      .offers = OFFER_DOT,
      .text = "events that EVENT could have caused"},
     {.name = "concurrent-with",
      .repeats = true,
-     .id = 'W',
+     .read = pass_on,
      .value = "EVENT",
      .offers = OFFER_DOT,
      .text = "events that are neither"},
     {.name = "limit",
      .repeats = true,
-     .id = 'N',
+     .read = pass_on,
      .value = "N",
      .text = "the last N of these, 1 to 1000000"},
     {.name = "all",
-     .id = 'L',
+     .read = pass_on,
      .text = "also events that nobody published: nodes write some to carry context, begin an epoch "
              "or leave"},
     {.name = "contested",
-     .id = 'C',
+     .read = pass_on,
      .text = "instead, events that no longer count: their author has forked or was evicted"},
-    {.name = "svg", .id = 'G', .is_newer = true, .text = "print a space-time diagram, as SVG"},
-    {.name = "shiviz", .id = 'Z', .is_newer = true, .text = "print a log that ShiViz opens"},
-    {.name = "dot", .id = 'D', .is_newer = true, .text = "print the causal graph, for Graphviz"},
-    {.name = "perfetto", .id = 'P', .is_newer = true, .text = "print a trace that Perfetto opens"},
-    {.name = "csv", .id = 'V', .is_newer = true, .text = "print a table with a row for each event"},
+    {.name = "svg",
+     OPTION_BY(export_read_option, struct request, format),
+     .since = 2,
+     .text = "print a space-time diagram, as SVG"},
+    {.name = "shiviz",
+     OPTION_BY(export_read_option, struct request, format),
+     .since = 2,
+     .text = "print a log that ShiViz opens"},
+    {.name = "dot",
+     OPTION_BY(export_read_option, struct request, format),
+     .since = 2,
+     .text = "print the causal graph, for Graphviz"},
+    {.name = "perfetto",
+     OPTION_BY(export_read_option, struct request, format),
+     .since = 2,
+     .text = "print a trace that Perfetto opens"},
+    {.name = "csv",
+     OPTION_BY(export_read_option, struct request, format),
+     .since = 2,
+     .text = "print a table with a row for each event"},
     {.name = NULL},
 };
 
@@ -191,9 +166,10 @@ const struct command command_log = {
     .name = "log",
     .group = GROUP_EVENTS,
     .summary = "show all events, each after its causes",
-    .usage = "[--dir D] [--since TIME] [--author A]... [--before EVENT] [--after EVENT]\n"
-             "           [--concurrent-with EVENT] [--limit N] [--all] [--contested]\n"
-             "           [--json | --svg | --shiviz | --dot | --perfetto | --csv]",
+    .usage =
+        "[--dir D] [--since TIME] [--author A]... [--before EVENT] [--after EVENT]\n"
+        "           [--concurrent-with EVENT] [--key PREFIX] [--limit N] [--all] [--contested]\n"
+        "           [--json | --svg | --shiviz | --dot | --perfetto | --csv]",
     .text =
         "Shows all events, each after everything that could have caused it. Nodes with the same\n"
         "events show the same order. Events must fit all options. Works on a running and on a\n"

@@ -1,20 +1,5 @@
 #include "cmd/args/command.h"
 
-#include "cmd/verbs/ask.h"
-
-static enum exit_code run(const struct command *command, int argc, char **argv)
-{
-    struct command_line line;
-
-    command_line_start(&line, command, argc, argv);
-    command_line_next(&line);
-    if (!command_line_check(&line, 0, 0))
-        return line.code;
-    return ask(
-        &(struct ask){.method = "GET", .path = "/v1/members", .plain = !line.json, .files = true},
-        line.directory);
-}
-
 const struct command command_members = {
     .name = "members",
     .group = GROUP_STATE,
@@ -25,5 +10,5 @@ const struct command command_members = {
     .json = "one object a line: name, key, state, self, absent",
     .examples = "  gossip members --dir n1\n"
                 "  gossip members --dir n1 --json | jq -r 'select(.absent).name'\n",
-    .run = run,
+    .request = {"GET", "/v1/members", .files = true},
 };

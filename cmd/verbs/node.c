@@ -8,12 +8,13 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "cmd/base/output.h"
 #include "cmd/base/signals.h"
 #include "cmd/server/node/notify.h"
 #include "cmd/server/server.h"
 
 /* SIGHUP ends the node like SIGTERM, because its terminal has closed. */
-static enum exit_code open_signals(struct gossip_server *server)
+static int open_signals(struct gossip_server *server)
 {
     sigset_t signals;
 
@@ -21,9 +22,9 @@ static enum exit_code open_signals(struct gossip_server *server)
     if (sigprocmask(SIG_BLOCK, &signals, NULL) == 0)
         server->own = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
     if (server->own < 0)
-        return complain_of_system("cannot wait for signals on", server->directory.path,
-                                  "close something and try again");
-    return EXIT_OK;
+        return complain_of_errno("cannot wait for signals on", server->directory.path,
+                                 "close something and try again");
+    return GOSSIP_OK;
 }
 
 static bool is_signalled(struct gossip_server *server)
@@ -52,50 +53,76 @@ static void notify(struct gossip_server *server, const char *state)
     log_end(server->log);
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+/* What it prints is a configuration file. */
+static enum exit_code check(struct gossip_server *server, const struct command_line *line)
 {
-    struct gossip_server server = {.before_start = open_signals, .own = -1};
-    struct command_line line;
+    struct text text = {0};
     enum exit_code code;
+    int result;
 
-    command_line_start(&line, command, argc, argv);
-    if (!node_options_read(&line, &server.options))
-        return line.code;
-    keep_secrets_from_dumps();
-    code = server_start(&server, &server.options);
-    if (code == EXIT_OK) {
-        notify(&server, "READY=1");
-        while (gossip_server_run(&server, -1) == 1 && !is_signalled(&server))
+    settings_print(&server->options.settings, line, &server->options, &text);
+    code = output_print(&text);
+    result = server_start(server);
+    if (code != EXIT_OK || result < 0)
+        return result < 0 ? exit_for(result) : code;
+    text_add(&text, result == 0
+                        ? "# The node would start. `gossip verify` checks what it has stored.\n"
+                        : "# The node would start after it has stopped. It runs now, so its "
+                          "ports and its store were not tried.\n");
+    return output_print(&text);
+}
+
+static int serve(struct gossip_server *server)
+{
+    int error;
+
+    server->before_start = open_signals;
+    error = server_start(server);
+    if (error == GOSSIP_OK) {
+        notify(server, "READY=1");
+        while (gossip_server_run(server, -1) == 1 && !is_signalled(server))
             continue;
-        notify(&server, "STOPPING=1");
-        code = server_end(&server);
+        notify(server, "STOPPING=1");
+        error = server_end(server);
     }
-    if (server.own >= 0)
-        close(server.own);
-    return code == EXIT_NO_NODE ? EXIT_CONFIGURATION : code;
+    if (server->own >= 0)
+        close(server->own);
+    return error;
+}
+
+static enum exit_code run(struct command_line *line)
+{
+    struct gossip_server server = {.own = -1};
+    int error = node_options_read(line, &server.options);
+    enum exit_code code = line->ended ? line->code : exit_for(error);
+
+    keep_secrets_from_dumps();
+    if (error == GOSSIP_OK)
+        code = server.options.is_check ? check(&server, line) : exit_for(serve(&server));
+    settings_clear(&server.options.settings);
+    return code;
 }
 
 const struct command command_node = {
     .name = "node",
     .group = GROUP_RUN,
     .summary = "run a node in the foreground",
-    .usage = "--dir D --listen ADDR:PORT [--join ADDR:PORT]... [--period MS] [--fanout N]\n"
-             "                   [--payload-max BYTES] [--choice HOW] [--alone-after TIME]\n"
-             "                   [--budget NAME=N]... [--log-format FORMAT] [--http ADDR:PORT]\n"
-             "                   [--keep AMOUNT]... [--store-max SIZE] [--absent-after TIME]\n"
-             "                   [--advertise ADDR:PORT] [--rate-max SPEED]\n"
-             "                   [--unheard-after TIME] [--http-open]\n"
-             "                   [--page ADDR:PORT] [--page-host NAME]...\n"
-             "                   [--readers DIR] [--writers DIR] [--log-fd N]\n"
-             "                   [--allow-faults] [--faults FILE]",
     .text =
-        "Runs the node of the directory D until SIGTERM, SIGINT, SIGHUP or `gossip stop`. Its log\n"
-        "goes to standard error. The first line, event=ready, has the address. Other verbs talk\n"
-        "to the node through D/api.sock.\n",
+        "Runs the node of the directory D until SIGTERM, SIGINT, SIGHUP or `gossip stop`. It "
+        "needs\n"
+        "--listen. Its log goes to standard error. The first line, event=ready, has the address.\n"
+        "Other verbs talk to the node through D/api.sock.\n",
+    .notes =
+        "A configuration file has lines such as `store-max = 10GB` and `restorable = yes`, and\n"
+        "comments after #. Its relative paths begin at its own directory. A later file wins over\n"
+        "an earlier one, and the command line over all, as with --restorable=no. The winner\n"
+        "replaces a whole list, such as all joins, but only the budgets that it names. An empty\n"
+        "value in a file brings the default back.\n",
     .options = node_option_table,
     .examples =
         "  gossip node --dir n1 --listen 127.0.0.1:7001\n"
         "  gossip node --dir n2 --listen [::1]:7002 --join localhost:7001\n"
-        "  gossip node --dir n3 --listen :7003 --http 127.0.0.1:9464 --page 127.0.0.1:8080\n",
+        "  gossip node --dir n3 --listen :7003 --http 127.0.0.1:9464 --page 127.0.0.1:8080\n"
+        "  gossip node --dir n1 --config n1.conf --check\n",
     .run = run,
 };

@@ -1,19 +1,5 @@
 #include "cmd/args/command.h"
 
-#include "cmd/verbs/ask.h"
-
-static enum exit_code run_peers(const struct command *command, int argc, char **argv)
-{
-    struct command_line line;
-
-    command_line_start(&line, command, argc, argv);
-    command_line_next(&line);
-    if (!command_line_check(&line, 0, 0))
-        return line.code;
-    return ask(&(struct ask){.method = "GET", .path = "/v1/peers", .plain = !line.json},
-               line.directory);
-}
-
 const struct command command_peers = {
     .name = "peers",
     .group = GROUP_STATE,
@@ -26,5 +12,5 @@ const struct command command_peers = {
             "heard_ms, exchanges, answered, author, lacks, lacks_since, version",
     .examples = "  gossip peers --dir n1\n"
                 "  gossip peers --dir n1 --json | jq -r 'select(.state==\"silent\").name'\n",
-    .run = run_peers,
+    .request = {"GET", "/v1/peers"},
 };

@@ -63,7 +63,7 @@ static enum exit_code find_cluster(struct command_line *line, const char *text,
     code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
         return code;
-    code = directory_identity(&directory, &identity);
+    code = exit_for(directory_identity(&directory, &identity));
     directory_close(&directory);
     if (code != EXIT_OK)
         return code;
@@ -76,8 +76,8 @@ static enum exit_code find_cluster(struct command_line *line, const char *text,
 static enum exit_code read_record(const char *path, uint8_t *record, size_t *ret_size)
 {
     struct text text = {0};
-    enum exit_code code = input_read_up_to(path, GOSSIP_RECORD_MAX,
-                                           "name a file that `gossip proof` has written", &text);
+    enum exit_code code = exit_for(input_read_up_to(
+        path, GOSSIP_RECORD_MAX, "name a file that `gossip proof` has written", &text));
 
     *ret_size = text.size <= GOSSIP_RECORD_MAX ? text.size : GOSSIP_RECORD_MAX + 1;
     if (text.data)
@@ -132,56 +132,39 @@ static enum exit_code run_check(struct command_line *line, const char *path,
 
 /* ---- The command line. ---- */
 
-static bool read_options(struct command_line *line, struct proof_options *ret_options)
+static enum exit_code run(struct command_line *line)
 {
     struct proof_options options = {0};
-    int option;
-
-    while ((option = command_line_next(line)) != -1) {
-        if (option == 'O')
-            options.out = optarg;
-        else
-            options.cluster = optarg;
-    }
-    *ret_options = options;
-    return command_line_check_arguments(line, 1, 2);
-}
-
-static enum exit_code run(const struct command *command, int argc, char **argv)
-{
-    struct proof_options options;
-    struct command_line line;
     const char *what;
     bool has_argument;
 
-    command_line_start(&line, command, argc, argv);
-    if (!read_options(&line, &options))
-        return line.code;
-    what = argv[optind];
-    has_argument = argc - optind == 2;
+    if (!command_line_read(line, &options) || !command_line_check_arguments(line, 1, 2))
+        return line->code;
+    what = line->arguments[0];
+    has_argument = line->count == 2;
     if (strcmp(what, "list") == 0 && !has_argument)
-        return command_line_check_directory(&line) ? run_list(&line) : line.code;
-    if (strcmp(what, "show") == 0 && has_argument && !*argv[optind + 1]) {
-        command_line_refuse(&line, "the id of a proof is empty; `gossip proof list` shows them");
-        return line.code;
+        return command_line_check_directory(line) ? run_list(line) : line->code;
+    if (strcmp(what, "show") == 0 && has_argument && !*line->arguments[1]) {
+        command_line_refuse(line, "the id of a proof is empty; `gossip proof list` shows them");
+        return line->code;
     }
     if (strcmp(what, "show") == 0 && has_argument)
-        return command_line_check_directory(&line) ? run_show(&line, argv[optind + 1], &options)
-                                                   : line.code;
+        return command_line_check_directory(line) ? run_show(line, line->arguments[1], &options)
+                                                  : line->code;
     if (strcmp(what, "check") == 0 && has_argument)
-        return run_check(&line, argv[optind + 1], &options);
-    command_line_refuse(&line, "say list, show ID or check FILE");
-    return line.code;
+        return run_check(line, line->arguments[1], &options);
+    command_line_refuse(line, "say list, show ID or check FILE");
+    return line->code;
 }
 
 static const struct command_option proof_options[] = {
     {.name = "out",
-     .id = 'O',
+     OPTION_TEXT(struct proof_options, out),
      .value = "FILE",
      .offers = OFFER_FILE,
      .text = "where show writes the proof; FILE must not exist"},
     {.name = "cluster",
-     .id = 'C',
+     OPTION_TEXT(struct proof_options, cluster),
      .value = "KEY",
      .text = "for check: the cluster's public key, 64 hex digits (else the node's)"},
     {.name = NULL},

@@ -23,83 +23,74 @@ static enum exit_code publish_one(struct ask question, const char *data, const c
     return code;
 }
 
-static enum exit_code run_publish(const struct command *command, int argc, char **argv)
-{
-    struct command_line line;
-    struct text cursor = {0};
-    struct ask question = {.method = "POST",
-                           .path = "/v1/events",
-                           .retry_ms = ASK_RETRY_MS,
-                           .writes = true,
-                           .unsure = "the event may or may not be written: look with `gossip log` "
-                                     "before publishing it again"};
-    enum exit_code code;
-    const char *seen = NULL;
-    const char *once = NULL;
-    bool lines = false;
-    int option;
+struct publishing {
+    struct ask question;
+    const char *seen;
+    const char *once;
+    bool lines;
+};
 
-    command_line_start(&line, command, argc, argv);
-    while (!line.ended && (option = command_line_next(&line)) != -1) {
-        if (option == 'L')
-            lines = true;
-        else if (option == 'S')
-            seen = optarg;
-        else if (option == 'R')
-            command_line_read_amount(&line, "--received-by", ASK_RECEIVED_BY_RANGE,
-                                     &question.received_by);
-        else if (option == 'T')
-            command_line_read_duration(&line, "--timeout", 0, ASK_RETRY_MAX_MS, &question.retry_ms);
-        else
-            once = optarg;
-    }
-    if (!command_line_check(&line, lines ? 0 : 1, 1))
-        return line.code;
-    if (!line.ended && once && lines)
-        command_line_refuse(&line, "--once is for one event, and --lines for many");
-    else if (once && (*once == '\0' || strlen(once) > GOSSIP_ONCE_MAX))
-        command_line_refuse(&line, "--once takes a key of 1 to %d bytes", GOSSIP_ONCE_MAX);
-    else if (lines && optind < argc && strcmp(argv[optind], "-") != 0)
-        command_line_refuse(&line, "with --lines, standard input is published, not \"%s\"",
-                            argv[optind]);
-    if (line.ended)
-        return line.code;
-    question.plain = !line.json;
-    ask_add(&question, "once", once);
-    if (once)
-        question.unsure = "the event may or may not be written: publish it again with the same key";
-    code = input_read_token(seen, &cursor);
-    question.seen = cursor.data;
-    if (code == EXIT_OK && question.received_by > 0)
-        code = ask_check_option(line.directory, "--received-by", "received_by");
-    if (code == EXIT_OK && lines)
-        code = publish_lines(line.directory, &question);
+static enum exit_code run_publish(struct command_line *line)
+{
+    struct publishing options = {
+        .question = {.method = "POST",
+                     .path = "/v1/events",
+                     .retry_ms = ASK_RETRY_MS,
+                     .writes = true,
+                     .unsure = "the event may or may not be written: look with `gossip log` "
+                               "before publishing it again"}};
+    struct ask *question = &options.question;
+    struct text cursor = {0};
+    enum exit_code code;
+
+    if (!command_line_read(line, &options) || !command_line_check(line, options.lines ? 0 : 1, 1))
+        return line->code;
+    if (options.once && options.lines)
+        command_line_refuse(line, "--once is for one event, and --lines for many");
+    else if (options.once && (*options.once == '\0' || strlen(options.once) > GOSSIP_ONCE_MAX))
+        command_line_refuse(line, "--once takes a key of 1 to %d bytes", GOSSIP_ONCE_MAX);
+    else if (options.lines && line->count > 0 && strcmp(line->arguments[0], "-") != 0)
+        command_line_refuse(line, "with --lines, standard input is published, not \"%s\"",
+                            line->arguments[0]);
+    if (line->ended)
+        return line->code;
+    question->plain = !line->json;
+    ask_add(question, "once", options.once);
+    if (options.once)
+        question->unsure =
+            "the event may or may not be written: publish it again with the same key";
+    code = input_read_token(options.seen, &cursor);
+    question->seen = cursor.data;
+    if (code == EXIT_OK && question->received_by > 0)
+        code = ask_check_option(line->directory, "--received-by", "received_by");
+    if (code == EXIT_OK && options.lines)
+        code = publish_lines(line->directory, question);
     else if (code == EXIT_OK)
-        code = publish_one(question, argv[optind], line.directory);
+        code = publish_one(*question, line->arguments[0], line->directory);
     text_clear(&cursor);
     return code;
 }
 
 static const struct command_option publish_options[] = {
     {.name = "once",
-     .id = 'O',
+     OPTION_TEXT(struct publishing, once),
      .value = "KEY",
      .text = "write the event only if none has this KEY yet, and print its name: so you can repeat "
              "the call"},
     {.name = "lines",
-     .id = 'L',
+     OPTION_FLAG(struct publishing, lines),
      .text = "publish each line of standard input as an event; stop at the first that cannot be "
              "written, and say which"},
     {.name = "seen",
-     .id = 'S',
-     .is_newer = true,
+     OPTION_TEXT(struct publishing, seen),
+     .since = 2,
      .value = "CURSOR",
      .text = "what the writer had been shown: a cursor of `watch` or `clock --token`, or @FILE "
              "with one; or events, as n1:3"},
-    ASK_RECEIVED_BY_OPTION,
+    ASK_RECEIVED_BY_OPTION(struct publishing),
     {.name = "timeout",
-     .id = 'T',
-     .is_newer = true,
+     ASK_TIMEOUT(struct publishing),
+     .since = 2,
      .value = "TIME",
      .text = "how long to wait for events of CURSOR that are not here yet, and for K members "
              "(default 10s)"},

@@ -9,7 +9,7 @@
 #include "cmd/verbs/keyed.h"
 
 struct writing {
-    struct command_line line;
+    struct command_line *line;
     struct ask question;
     const char *file; /* Has the value; or NULL. */
     const char *context;
@@ -18,50 +18,14 @@ struct writing {
     const char *prefix; /* Delete all keys that begin with it; or NULL. */
     bool is_all;
     bool fails_over;
-    char ttl[24]; /* In milliseconds; or empty. */
+    uint64_t ttl_ms; /* 0: none. */
 };
 
-static void read_ttl(struct writing *writing)
+static void read_once(struct command_line *line, void *field)
 {
-    uint64_t ttl_ms;
-
-    if (command_line_read_amount(&writing->line, "--ttl",
-                                 (struct command_range){MEASURE_TIME, 0, 1, GOSSIP_TTL_MAX_MS},
-                                 &ttl_ms))
-        snprintf(writing->ttl, sizeof(writing->ttl), "%" PRIu64, ttl_ms);
-}
-
-static void read_options(struct writing *writing)
-{
-    struct command_line *line = &writing->line;
-    int option;
-
-    writing->question.retry_ms = ASK_RETRY_MS;
-    while (!line->ended && (option = command_line_next(line)) != -1) {
-        if (option == 'F')
-            writing->file = optarg;
-        else if (option == 'C')
-            writing->context = optarg;
-        else if (option == 'S')
-            writing->seen = optarg;
-        else if (option == 'L')
-            read_ttl(writing);
-        else if (option == 'R')
-            command_line_read_amount(line, "--received-by", ASK_RECEIVED_BY_RANGE,
-                                     &writing->question.received_by);
-        else if (option == 'V')
-            writing->fails_over = true;
-        else if (option == 'P')
-            writing->prefix = optarg;
-        else if (option == 'A')
-            writing->is_all = true;
-        else if (option == 'T')
-            keyed_read_timeout(line, &writing->question);
-        else if (*optarg && strlen(optarg) <= GOSSIP_ONCE_MAX)
-            writing->once = optarg;
-        else
-            command_line_refuse(line, "--once takes an ID of 1 to %d bytes", GOSSIP_ONCE_MAX);
-    }
+    if (!*line->value || strlen(line->value) > GOSSIP_ONCE_MAX)
+        command_line_refuse(line, "--once takes an ID of 1 to %d bytes", GOSSIP_ONCE_MAX);
+    option_read_text(line, field);
 }
 
 static enum exit_code write_key(const struct writing *writing, const char *key)
@@ -82,16 +46,16 @@ static enum exit_code write_key(const struct writing *writing, const char *key)
     question.path = "/v1/value";
     question.context = context.data;
     question.seen = seen.data;
-    question.plain = !writing->line.json;
+    question.plain = !writing->line->json;
     question.writes = true;
     question.unsure = writing->once ? "the key may or may not be changed: repeat the same call"
                                     : "the key may or may not be changed: look with `gossip get`";
     ask_add(&question, "key", key);
     ask_add(&question, "once", writing->once);
-    ask_add(&question, "ttl_ms", *writing->ttl ? writing->ttl : NULL);
+    ask_add_number(&question, "ttl_ms", writing->ttl_ms);
     ask_add(&question, "failover", writing->fails_over ? "1" : NULL);
     if (code == EXIT_OK)
-        code = ask(&question, writing->line.directory);
+        code = ask(&question, writing->line->directory);
     text_clear(&context);
     text_clear(&seen);
     text_clear(&value);
@@ -101,30 +65,29 @@ static enum exit_code write_key(const struct writing *writing, const char *key)
 static enum exit_code check_node(const struct writing *writing)
 {
     if (writing->question.received_by > 0)
-        return ask_check_option(writing->line.directory, "--received-by", "received_by");
-    return *writing->ttl ? ask_check_option(writing->line.directory, "--ttl", "ttl_ms") : EXIT_OK;
+        return ask_check_option(writing->line->directory, "--received-by", "received_by");
+    return writing->ttl_ms > 0 ? ask_check_option(writing->line->directory, "--ttl", "ttl_ms")
+                               : EXIT_OK;
 }
 
-static enum exit_code run_put(const struct command *command, int argc, char **argv)
+static enum exit_code run_put(struct command_line *line)
 {
-    struct writing writing = {.question = {.method = "PUT"}};
+    struct writing writing = {line, {.method = "PUT", .retry_ms = ASK_RETRY_MS}};
     enum exit_code code;
     int count;
 
-    command_line_start(&writing.line, command, argc, argv);
-    read_options(&writing);
+    command_line_read(line, &writing);
     count = writing.file ? 1 : 2;
-    if (!command_line_check(&writing.line, count, count) ||
-        !keyed_check(&writing.line, argv[optind]))
-        return writing.line.code;
-    if (!writing.file && strcmp(argv[optind + 1], "-") == 0)
+    if (!command_line_check(line, count, count) || !keyed_check(line, line->arguments[0]))
+        return line->code;
+    if (!writing.file && strcmp(line->arguments[1], "-") == 0)
         writing.file = "-";
     if (!writing.file) {
-        writing.question.body = argv[optind + 1];
-        writing.question.size = strlen(argv[optind + 1]);
+        writing.question.body = line->arguments[1];
+        writing.question.size = strlen(line->arguments[1]);
     }
     code = check_node(&writing);
-    return code == EXIT_OK ? write_key(&writing, argv[optind]) : code;
+    return code == EXIT_OK ? write_key(&writing, line->arguments[0]) : code;
 }
 
 /* The keys of a view, and their contexts. */
@@ -162,7 +125,7 @@ static enum exit_code delete_prefix(struct writing *writing)
                           .retry_ms = writing->question.retry_ms,
                           .take = take_listed,
                           .taker = &listing},
-            writing->line.directory);
+            writing->line->directory);
 
     if (code == EXIT_OK && listing.is_unreadable) {
         complain("no memory to list the keys; nothing was deleted; name a longer prefix");
@@ -184,7 +147,7 @@ static enum exit_code delete_prefix(struct writing *writing)
 
 static bool check_prefix(struct writing *writing)
 {
-    struct command_line *line = &writing->line;
+    struct command_line *line = writing->line;
 
     if (!command_line_check(line, 0, 0))
         return false;
@@ -198,51 +161,50 @@ static bool check_prefix(struct writing *writing)
     return !line->ended && keyed_check_prefix(line, writing->prefix);
 }
 
-static enum exit_code run_delete(const struct command *command, int argc, char **argv)
+static enum exit_code run_delete(struct command_line *line)
 {
-    struct writing writing = {.question = {.method = "DELETE"}};
+    struct writing writing = {line, {.method = "DELETE", .retry_ms = ASK_RETRY_MS}};
     enum exit_code code;
     bool is_many;
 
-    command_line_start(&writing.line, command, argc, argv);
-    read_options(&writing);
+    command_line_read(line, &writing);
     is_many = writing.prefix || writing.is_all;
-    if (is_many
-            ? !check_prefix(&writing)
-            : !command_line_check(&writing.line, 1, 1) || !keyed_check(&writing.line, argv[optind]))
-        return writing.line.code;
+    if (is_many ? !check_prefix(&writing)
+                : !command_line_check(line, 1, 1) || !keyed_check(line, line->arguments[0]))
+        return line->code;
     code = check_node(&writing);
     if (code != EXIT_OK)
         return code;
-    return is_many ? delete_prefix(&writing) : write_key(&writing, argv[optind]);
+    return is_many ? delete_prefix(&writing) : write_key(&writing, line->arguments[0]);
 }
 
 /* clang-format off */
 #define WRITING_OPTIONS \
-    {.name = "context", .id = 'C', .value = "C", \
+    {.name = "context", OPTION_TEXT(struct writing, context), .value = "C", \
      .text = "replace only the values that `gossip get` showed with this context; @FILE reads it " \
              "from a file"}, \
-    {.name = "seen", .id = 'S', .value = "CURSOR", \
+    {.name = "seen", OPTION_TEXT(struct writing, seen), .value = "CURSOR", \
      .text = "as for publish; without --context, replace only the values that CURSOR covers"}, \
-    {.name = "failover", .id = 'V', .is_newer = true, \
+    {.name = "failover", OPTION_FLAG(struct writing, fails_over), .since = 3, \
      .text = "write even if the context or cursor names events that are not here; such values " \
              "conflict with this one when they arrive"}, \
-    {.name = "once", .id = 'O', .value = "ID", \
+    {.name = "once", OPTION_BY(read_once, struct writing, once), .value = "ID", \
      .text = "write only if no event of this node has this ID yet: so you can repeat the call"}, \
-    ASK_RECEIVED_BY_OPTION, \
-    KEYED_TIMEOUT_OPTION("events of the context or cursor are not here, the node indexes its " \
+    ASK_RECEIVED_BY_OPTION(struct writing), \
+    KEYED_TIMEOUT_OPTION(struct writing, \
+                         "events of the context or cursor are not here, the node indexes its " \
                          "keys, or fewer than K members have it")
 /* clang-format on */
 
 static const struct command_option put_options[] = {
     {.name = "file",
-     .id = 'F',
+     OPTION_TEXT(struct writing, file),
      .value = "FILE",
      .offers = OFFER_FILE,
      .text = "take the value from FILE, byte for byte, instead of VALUE"},
     {.name = "ttl",
-     .id = 'L',
-     .is_newer = true,
+     OPTION_AMOUNT(struct writing, ttl_ms, MEASURE_TIME, 0, 1, GOSSIP_TTL_MAX_MS),
+     .since = 3,
      .value = "TIME",
      .text = "delete this value once a node has held it for so long, such as 30s; put it again to "
              "renew it. This is no lease: it may stay longer"},
@@ -252,12 +214,15 @@ static const struct command_option put_options[] = {
 
 static const struct command_option delete_options[] = {
     {.name = "prefix",
-     .id = 'P',
-     .is_newer = true,
+     OPTION_TEXT(struct writing, prefix),
+     .since = 3,
      .value = "PREFIX",
      .offers = OFFER_KEY,
      .text = "instead of KEY, delete each key that begins with PREFIX, one after the other"},
-    {.name = "all", .id = 'A', .is_newer = true, .text = "the same for all keys"},
+    {.name = "all",
+     OPTION_FLAG(struct writing, is_all),
+     .since = 3,
+     .text = "the same for all keys"},
     WRITING_OPTIONS,
     {.name = NULL},
 };

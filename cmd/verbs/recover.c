@@ -155,13 +155,12 @@ static enum exit_code check_owner(const struct recovering *recovering, const str
 
 /* Opens a node on a store, without a network. */
 static int open_node(const struct recovering *recovering, struct gossip_store *store,
-                     struct gossip **ret_gossip)
+                     struct complaint *complaint, struct gossip **ret_gossip)
 {
-    return gossip_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
-                                                  .store = store,
-                                                  .time = gossip_system_time(),
-                                                  .identity = recovering->identity},
-                         ret_gossip);
+    return directory_start(
+        recovering->directory.path,
+        (struct gossip_options){.store = store, .identity = recovering->identity}, complaint, NULL,
+        ret_gossip);
 }
 
 static void note_lost(void *context, const char *key)
@@ -182,10 +181,11 @@ static enum exit_code fill_store(struct recovering *recovering, struct gossip_st
     };
     struct gossip *gossip;
     enum exit_code code;
-    int error = open_node(recovering, store, &gossip);
+    struct complaint complaint;
+    int error = open_node(recovering, store, &complaint, &gossip);
 
     if (error < 0)
-        return files_complain_of_start(&recovering->directory, store, error);
+        return exit_for(complain_of(error, &complaint));
     recovering->floor = (struct gossip_floor_recovery){.size = sizeof(recovering->floor),
                                                        .tell_lost = note_lost,
                                                        .context = recovering->lost_keys};
@@ -216,18 +216,12 @@ static enum exit_code fill_store(struct recovering *recovering, struct gossip_st
 
 static enum exit_code build_store(struct recovering *recovering)
 {
-    char explanation[EXPLANATION_SIZE];
-    char *path = directory_file(&recovering->directory, ASIDE_BUILDING);
     struct gossip_store *store;
-    enum exit_code code;
-    int error = sqlite_store_open(directory_files(&recovering->directory), path,
-                                  GOSSIP_SQLITE_CREATE, explanation, sizeof(explanation), &store);
+    enum exit_code code =
+        directory_store(&recovering->directory, ASIDE_BUILDING, GOSSIP_SQLITE_CREATE, &store);
 
-    free(path);
-    if (error < 0) {
-        complain("recover: %s", explanation);
-        return exit_for(error);
-    }
+    if (code != EXIT_OK)
+        return code;
     code = fill_store(recovering, store);
     store->ops->close(store);
     return code;
@@ -286,7 +280,8 @@ static int find_faults(const struct recovering *recovering, struct gossip_store 
                        uint64_t *ret_faults)
 {
     struct gossip *gossip;
-    int error = open_node(recovering, store, &gossip);
+    struct complaint complaint;
+    int error = open_node(recovering, store, &complaint, &gossip);
 
     if (error < 0)
         return error;
@@ -399,7 +394,7 @@ static enum exit_code write_key(const struct recovering *recovering)
         return EXIT_MEMORY;
     }
     gossip_identity_to_text(recovering->identity, text);
-    code = directory_write(&recovering->directory, ASIDE_KEY, text, strlen(text));
+    code = exit_for(directory_write(&recovering->directory, ASIDE_KEY, text, strlen(text)));
     gossip_secret_free(text);
     return code;
 }
@@ -721,11 +716,12 @@ static enum exit_code keep_key(const struct command_line *line, struct recoverin
     };
     bool has_double = false;
     struct gossip_store *store;
-    enum exit_code code = directory_identity(&recovering->directory, &recovering->identity);
+    enum exit_code code =
+        exit_for(directory_identity(&recovering->directory, &recovering->identity));
     int error;
 
     if (code == EXIT_OK)
-        code = directory_store(&recovering->directory, &store);
+        code = directory_store(&recovering->directory, DIRECTORY_STORE, GOSSIP_SQLITE_OPEN, &store);
     if (code != EXIT_OK)
         return code;
     error = files_has_double(store, &has_double);
@@ -753,31 +749,8 @@ static enum exit_code keep_key(const struct command_line *line, struct recoverin
 static bool read_options(struct command_line *line, struct recover_options *ret_options)
 {
     struct recover_options options = {0};
-    int option;
 
-    while ((option = command_line_next(line)) != -1) {
-        switch (option) {
-        case 'N':
-            options.new_key = true;
-            break;
-        case 'K':
-            options.keep_key = true;
-            break;
-        case 'E':
-            options.empty = true;
-            break;
-        case 'F':
-            options.force = true;
-            break;
-        case 'A':
-            options.name = optarg;
-            break;
-        default:
-            options.cluster = optarg;
-            break;
-        }
-    }
-    if (!command_line_check(line, 0, 0))
+    if (!command_line_read(line, &options) || !command_line_check(line, 0, 0))
         return false;
     if (options.new_key && options.keep_key)
         command_line_refuse(line, "either --new-key or --keep-key: a copy, or the original");
@@ -793,23 +766,21 @@ static bool read_options(struct command_line *line, struct recover_options *ret_
     return !line->ended;
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+static enum exit_code run(struct command_line *line)
 {
     struct recover_options options;
     struct recovering recovering = {0};
-    struct command_line line;
     enum exit_code code;
 
-    command_line_start(&line, command, argc, argv);
-    if (!read_options(&line, &options))
-        return line.code;
-    code = directory_open(line.directory, EXIT_CONFIGURATION, &recovering.directory);
+    if (!read_options(line, &options))
+        return line->code;
+    code = directory_open(line->directory, EXIT_CONFIGURATION, &recovering.directory);
     if (code != EXIT_OK)
         return code;
     recovering.has_new_key = options.new_key;
-    code = recover(&line, &options, &recovering);
+    code = recover(line, &options, &recovering);
     if (code == EXIT_OK && options.keep_key)
-        code = keep_key(&line, &recovering);
+        code = keep_key(line, &recovering);
     gossip_identity_destroy(recovering.identity);
     free(recovering.archive);
     directory_close(&recovering.directory);
@@ -818,28 +789,28 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
 
 static const struct command_option recover_options[] = {
     {.name = "empty",
-     .id = 'E',
+     OPTION_FLAG(struct recover_options, empty),
      .text = "start an empty store if no event can be verified; events that only this node had are "
              "lost"},
     {.name = "force",
-     .id = 'F',
+     OPTION_FLAG(struct recover_options, force),
      .text = "build a new store even if the old one is sound, for a new epoch; leave out parts "
              "that the disk cannot read"},
     {.name = "new-key",
-     .id = 'N',
+     OPTION_FLAG(struct recover_options, new_key),
      .text = "for a copy of another node: make it a node of its own, called N; it keeps the events "
              "as those of the other node"},
     {.name = "name",
-     .id = 'A',
+     OPTION_TEXT(struct recover_options, name),
      .value = "N",
      .text = "with --new-key: 1 to 32 of A-Z a-z 0-9 . _ -"},
     {.name = "cluster",
-     .id = 'C',
+     OPTION_TEXT(struct recover_options, cluster),
      .value = "KEYFILE",
      .offers = OFFER_FILE,
      .text = "with --new-key: the key of the cluster"},
     {.name = "keep-key",
-     .id = 'K',
+     OPTION_FLAG(struct recover_options, keep_key),
      .text = "for a node that stopped because a copy of it ran: forget that"},
     {.name = NULL},
 };

@@ -11,67 +11,52 @@
 
 enum { NAMES_MAX = 200 };
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
-{
-    char key[GOSSIP_IDENTITY_TEXT_MAX];
-    struct command_line line;
-    struct text names = {0};
-    const char *path = NULL;
-    enum exit_code code;
-    bool force = false;
-    char silent[24] = "";
-    uint64_t ms;
-    int option;
+struct remove_options {
+    const char *cluster;
+    uint64_t silent_ms;
+    bool force;
+};
 
-    command_line_start(&line, command, argc, argv);
-    while (!line.ended && (option = command_line_next(&line)) != -1) {
-        if (option == 'F')
-            force = true;
-        else if (option == 'C')
-            path = optarg;
-        else if (amount_read_time(&line, "--silent-for", &ms))
-            snprintf(silent, sizeof(silent), "%" PRIu64, ms);
-    }
-    if (!line.ended && *silent && (optind < argc || strcmp(silent, "0") == 0))
-        command_line_refuse(
-            &line, "--silent-for is a time above 0, such as 7d, and takes the place of names");
-    if (!command_line_check(&line, *silent ? 0 : 1, NAMES_MAX))
-        return line.code;
-    for (int i = optind; i < argc; i++)
-        text_print(&names, "%s%s", i > optind ? "," : "", argv[i]);
+static enum exit_code run(struct command_line *line)
+{
+    struct ask question = {.method = "POST",
+                           .path = "/v1/remove",
+                           .unsure = "they may be removed: repeat the command"};
+    struct remove_options options = {0};
+    struct text names = {0};
+    enum exit_code code;
+
+    if (command_line_read(line, &options) && options.silent_ms > 0 && line->count > 0)
+        command_line_refuse(line, "--silent-for takes the place of names");
+    if (!command_line_check(line, options.silent_ms > 0 ? 0 : 1, NAMES_MAX))
+        return line->code;
+    for (int i = 0; i < line->count; i++)
+        text_print(&names, "%s%s", i > 0 ? "," : "", line->arguments[i]);
+    ask_add(&question, "name", names.data);
+    ask_add_number(&question, "silent_for_ms", options.silent_ms);
+    ask_add_number(&question, "force", options.force);
+    question.retry_ms = options.silent_ms > 0 ? ASK_RETRY_MS : 0;
+    question.plain = !line->json;
     code = names.failed
-               ? complain_of_system("cannot ask the node on", line.directory, "free some memory")
-               : directory_cluster_text(line.directory, path, key);
-    if (code == EXIT_OK)
-        code = ask(&(struct ask){.method = "POST",
-                                 .path = "/v1/remove",
-                                 .arguments = {{*silent ? "silent_for_ms" : "name",
-                                                *silent ? silent : names.data},
-                                               {"force", force ? "1" : "0"}},
-                                 .retry_ms = *silent ? ASK_RETRY_MS : 0,
-                                 .body = key,
-                                 .size = strlen(key),
-                                 .plain = !line.json,
-                                 .unsure = "they may be removed: repeat the command"},
-                   line.directory);
-    gossip_wipe(key, sizeof(key));
+               ? complain_of_system("cannot ask the node on", line->directory, "free some memory")
+               : ask_with_cluster_key(&question, line->directory, options.cluster);
     text_clear(&names);
     return code;
 }
 
 static const struct command_option options[] = {
     {.name = "cluster",
-     .id = 'C',
+     OPTION_TEXT(struct remove_options, cluster),
      .value = "KEYFILE",
      .offers = OFFER_FILE,
      .text = "the cluster's secret key (cluster.key in the node's directory; without it the node "
              "needs the right to evict, or for members that expire the right to remove)"},
     {.name = "silent-for",
-     .id = 'S',
+     OPTION_TIME(struct remove_options, silent_ms),
      .value = "TIME",
      .text = "remove all members that no node has heard for so long, while this one ran"},
     {.name = "force",
-     .id = 'F',
+     OPTION_FLAG(struct remove_options, force),
      .text = "allow the node to remove itself; with --silent-for, half of the members or more"},
     {.name = NULL},
 };

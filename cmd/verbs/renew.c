@@ -226,7 +226,7 @@ static enum exit_code get_by_key(const struct directory *directory, const struct
     if (code == EXIT_OK)
         code = directory_has(directory, DIRECTORY_NEXT_KEY, &was_begun);
     if (code == EXIT_OK && !was_begun)
-        code = directory_write(directory, DIRECTORY_NEXT_KEY, "", 0);
+        code = exit_for(directory_write(directory, DIRECTORY_NEXT_KEY, "", 0));
     if (code == EXIT_OK)
         error = gossip_renew_identity(files->gossip, cluster, ret_identity);
     if (error < 0 && !was_begun)
@@ -255,7 +255,7 @@ static enum exit_code get_by_invitation(const struct directory *directory,
         complain("renew: the invitation is for another cluster; ask a member of this node's");
         return EXIT_CONFIGURATION;
     }
-    return guest_ask(&guest, ret_identity);
+    return exit_for(guest_ask(&guest, ret_identity));
 }
 
 static enum exit_code save_identity(const struct directory *directory,
@@ -297,13 +297,10 @@ static enum exit_code tell_node(const struct gossip_identity *identity, bool jso
 static enum exit_code renew_node(const struct command_line *line, const struct directory *directory,
                                  const struct renew_options *options)
 {
-    char explanation[EXPLANATION_SIZE];
     struct gossip_identity *identity = NULL;
     struct files files;
-    enum exit_code code = files_open(directory, explanation, sizeof(explanation), &files);
+    enum exit_code code = files_open(directory, NULL, &files);
 
-    if (code == EXIT_LOCKED)
-        complain("%s", explanation);
     if (code != EXIT_OK)
         return code;
     code = options->invitation
@@ -317,7 +314,7 @@ static enum exit_code renew_node(const struct command_line *line, const struct d
                  GOSSIP_EVICTION_EPOCHS_MAX);
     files_close(&files);
     /* The new key takes the store over when it first opens it. */
-    if (code == EXIT_OK && files_open(directory, explanation, sizeof(explanation), &files) == 0)
+    if (code == EXIT_OK && files_open(directory, NULL, &files) == 0)
         files_close(&files);
     if (code == EXIT_OK)
         code = tell_node(identity, line->json);
@@ -329,21 +326,12 @@ static enum exit_code renew_node(const struct command_line *line, const struct d
 static bool read_options(struct command_line *line, struct renew_options *options)
 {
     bool is_cluster;
-    int option;
 
-    while ((option = command_line_next(line)) != -1) {
-        if (option == 'C')
-            options->cluster = optarg;
-        else if (option == 'I')
-            options->invitation = optarg;
-        else
-            options->force = true;
-    }
-    if (!command_line_check(line, 1, 1))
+    if (!command_line_read(line, options) || !command_line_check(line, 1, 1))
         return false;
-    is_cluster = strcmp(line->argv[optind], "cluster") == 0;
-    if (!is_cluster && strcmp(line->argv[optind], "node") != 0)
-        command_line_refuse(line, "say whose key: node or cluster, not \"%s\"", line->argv[optind]);
+    is_cluster = strcmp(line->arguments[0], "cluster") == 0;
+    if (!is_cluster && strcmp(line->arguments[0], "node") != 0)
+        command_line_refuse(line, "say whose key: node or cluster, not \"%s\"", line->arguments[0]);
     else if (options->invitation && (is_cluster || options->cluster))
         command_line_refuse(line, "--invitation is for `renew node`, in place of --cluster");
     else if (options->force && !is_cluster)
@@ -351,40 +339,38 @@ static bool read_options(struct command_line *line, struct renew_options *option
     return is_cluster;
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+static enum exit_code run(struct command_line *line)
 {
     struct renew_options options = {0};
     struct directory directory;
-    struct command_line line;
     enum exit_code code;
     bool is_cluster;
 
     keep_secrets_from_dumps();
-    command_line_start(&line, command, argc, argv);
-    is_cluster = read_options(&line, &options);
-    if (line.ended)
-        return line.code;
-    code = directory_open(line.directory, EXIT_CONFIGURATION, &directory);
+    is_cluster = read_options(line, &options);
+    if (line->ended)
+        return line->code;
+    code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
         return code;
-    code = is_cluster ? renew_cluster(&line, &directory, &options)
-                      : renew_node(&line, &directory, &options);
+    code = is_cluster ? renew_cluster(line, &directory, &options)
+                      : renew_node(line, &directory, &options);
     directory_close(&directory);
     return code;
 }
 
 static const struct command_option options[] = {
     {.name = "cluster",
-     .id = 'C',
+     OPTION_TEXT(struct renew_options, cluster),
      .value = "KEYFILE",
      .offers = OFFER_FILE,
      .text = "the cluster's secret key (cluster.key in the node's directory)"},
     {.name = "invitation",
-     .id = 'I',
+     OPTION_TEXT(struct renew_options, invitation),
      .value = "LINE",
      .text = "for a node: get the new key admitted by an invitation; - is standard input"},
     {.name = "force",
-     .id = 'F',
+     OPTION_FLAG(struct renew_options, force),
      .text = "for the cluster: assume that unreachable members are newer than 0.1.0"},
     {.name = NULL},
 };

@@ -9,7 +9,7 @@
 #include "cmd/verbs/merge_tool.h"
 
 struct resolving {
-    struct command_line line;
+    struct command_line *line;
     struct ask question;
     struct merge_tool tool;
     bool with_base;
@@ -82,12 +82,12 @@ static enum exit_code write_merged(const struct resolving *resolving, const char
                           .size = merged->size,
                           .context = context,
                           .retry_ms = resolving->question.retry_ms,
-                          .plain = !resolving->line.json,
+                          .plain = !resolving->line->json,
                           .writes = true,
                           .unsure = "the key may or may not be changed: look with `gossip get`"},
-            resolving->line.directory);
+            resolving->line->directory);
 
-    if (code != EXIT_OK && resolving->tool.is_editor && !resolving->line.json) {
+    if (code != EXIT_OK && resolving->tool.is_editor && !resolving->line->json) {
         complain("resolve: so that your work is not lost, this is what you saved:");
         keyed_print_value(merged->data, merged->size);
     }
@@ -102,7 +102,7 @@ static enum exit_code resolve(const struct resolving *resolving, const struct js
     if (values->count == 0)
         return keyed_complain_of_none(resolving->tool.key);
     if (values->count == 1) {
-        if (resolving->line.json) {
+        if (resolving->line->json) {
             json_open(&text, NULL);
             json_put_string(&text, "dot", values->items[0].dot);
             json_put_flag(&text, "unchanged", true);
@@ -130,24 +130,16 @@ static enum exit_code resolve(const struct resolving *resolving, const struct js
 
 static bool read_options(struct resolving *resolving)
 {
-    struct command_line *line = &resolving->line;
+    struct command_line *line = resolving->line;
     struct merge_tool *tool = &resolving->tool;
-    int option;
 
-    while (!line->ended && (option = command_line_next(line)) != -1) {
-        if (option == 'W')
-            tool->command = optarg + strspn(optarg, " \t\n;");
-        else if (option == 'E')
-            tool->is_editor = true;
-        else if (option == 'B')
-            resolving->with_base = true;
-        else
-            keyed_read_timeout(line, &resolving->question);
-    }
-    if (!command_line_check(line, 1, 1) || !keyed_check(line, line->argv[optind]))
+    if (!command_line_read(line, resolving) || !command_line_check(line, 1, 1) ||
+        !keyed_check(line, line->arguments[0]))
         return false;
-    tool->key = line->argv[optind];
-    if (!tool->command && tool->is_editor)
+    tool->key = line->arguments[0];
+    if (tool->command)
+        tool->command += strspn(tool->command, " \t\n;");
+    else if (tool->is_editor)
         tool->command = users_editor();
     if (!tool->command || !*tool->command) {
         command_line_refuse(line, "say how to merge: --with COMMAND, or --edit");
@@ -161,19 +153,17 @@ static bool read_options(struct resolving *resolving)
     return true;
 }
 
-static enum exit_code run_resolve(const struct command *command, int argc, char **argv)
+static enum exit_code run_resolve(struct command_line *line)
 {
-    struct resolving resolving = {.question = {.retry_ms = ASK_RETRY_MS}};
+    struct resolving resolving = {.line = line, .question = {.retry_ms = ASK_RETRY_MS}};
     struct json_values values = {0};
     struct text answer = {0};
     enum exit_code code;
 
-    command_line_start(&resolving.line, command, argc, argv);
     if (!read_options(&resolving))
-        return resolving.line.code;
+        return line->code;
     ask_add(&resolving.question, "base", resolving.with_base ? "1" : NULL);
-    code = keyed_get(resolving.question, resolving.line.directory, resolving.tool.key, &answer,
-                     &values);
+    code = keyed_get(resolving.question, line->directory, resolving.tool.key, &answer, &values);
     text_clear(&answer);
     if (code == EXIT_OK)
         code = resolve(&resolving, &values);
@@ -183,19 +173,19 @@ static enum exit_code run_resolve(const struct command *command, int argc, char 
 
 static const struct command_option resolve_options[] = {
     {.name = "with",
-     .id = 'W',
+     OPTION_TEXT(struct resolving, tool.command),
      .value = "COMMAND",
      .offers = OFFER_FILE,
      .text = "a shell command; the files are added as arguments, and GOSSIP_KEY is the key"},
     {.name = "edit",
-     .id = 'E',
+     OPTION_FLAG(struct resolving, tool.is_editor),
      .text = "COMMAND is an editor (default: VISUAL, EDITOR or vi): it keeps the terminal, and you "
              "save the first file; implied for well-known editors"},
     {.name = "base",
-     .id = 'B',
+     OPTION_FLAG(struct resolving, with_base),
      .text = "merge two values at a time, with their common ancestor as a file between them; "
              "implied for diff3"},
-    KEYED_TIMEOUT_OPTION("the node indexes its keys"),
+    KEYED_TIMEOUT_OPTION(struct resolving, "the node indexes its keys"),
     {.name = NULL},
 };
 

@@ -98,20 +98,17 @@ static enum exit_code restore(const struct command_line *line, const struct dire
     return code == EXIT_OK ? tell(line, had_store ? stamp : NULL) : code;
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+static enum exit_code run(struct command_line *line)
 {
-    struct command_line line;
     struct directory directory;
     struct complaint complaint;
     bool has_key = false;
     enum exit_code code;
     int lock;
 
-    command_line_start(&line, command, argc, argv);
-    command_line_next(&line);
-    if (!command_line_check(&line, 1, 1))
-        return line.code;
-    code = directory_open(line.directory, EXIT_CONFIGURATION, &directory);
+    if (!command_line_read(line, NULL) || !command_line_check(line, 1, 1))
+        return line->code;
+    code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
         return code;
     code = directory_has(&directory, DIRECTORY_KEY, &has_key);
@@ -122,7 +119,7 @@ static enum exit_code run(const struct command *command, int argc, char **argv)
     if (code == EXIT_OK)
         code = aside_lock(&directory, &lock);
     if (code == EXIT_OK) {
-        code = restore(&line, &directory, argv[optind]);
+        code = restore(line, &directory, line->arguments[0]);
         lock_release(lock);
     }
     directory_close(&directory);

@@ -24,25 +24,20 @@ static enum exit_code complain_of_problems(const char *directory)
     return code;
 }
 
-static enum exit_code run_status(const struct command *command, int argc, char **argv)
+static enum exit_code run_status(struct command_line *line)
 {
-    struct command_line line;
-    bool judges = false;
     enum exit_code code;
 
-    command_line_start(&line, command, argc, argv);
-    while (command_line_next(&line) != -1)
-        judges = true;
-    if (!command_line_check(&line, 0, 0))
-        return line.code;
-    code = ask(&(struct ask){.method = "GET", .path = "/v1/status", .plain = !line.json},
-               line.directory);
-    return code == EXIT_OK && judges ? complain_of_problems(line.directory) : code;
+    if (!command_line_read(line, NULL) || !command_line_check(line, 0, 0))
+        return line->code;
+    code = ask(&(struct ask){.method = "GET", .path = "/v1/status", .plain = !line->json},
+               line->directory);
+    return code == EXIT_OK && line->given != 0 ? complain_of_problems(line->directory) : code;
 }
 
 static const struct command_option status_options[] = {
     {.name = "exit-code",
-     .id = 'E',
+
      .text = "exit with 1 if something is wrong, and name it on standard error: read-only, "
              "waiting, set-back, evicted, alone, held, poisonous, stamps-ahead, left, gap, "
              "no-values, stuck, unheard, too-old or revoked-key"},

@@ -336,23 +336,19 @@ static enum exit_code follow(const char *path)
     return code == EXIT_OK ? left : code;
 }
 
-static enum exit_code run_top(const struct command *command, int argc, char **argv)
+static enum exit_code run_top(struct command_line *line)
 {
     struct ask once = {.method = "GET", .path = "/v1/live", .arguments = {{"limit", "10"}}};
-    struct command_line line;
-    bool follows = screen_is_there();
 
-    command_line_start(&line, command, argc, argv);
-    while (command_line_next(&line) != -1)
-        follows = false;
-    if (!command_line_check(&line, 0, 0))
-        return line.code;
-    once.plain = !line.json;
-    return follows && !line.json ? follow(line.directory) : ask(&once, line.directory);
+    if (!command_line_read(line, NULL) || !command_line_check(line, 0, 0))
+        return line->code;
+    once.plain = !line->json;
+    return screen_is_there() && line->given == 0 && !line->json ? follow(line->directory)
+                                                                : ask(&once, line->directory);
 }
 
 static const struct command_option top_options[] = {
-    {.name = "once", .id = 'O', .text = "print it once, as without a terminal"},
+    {.name = "once", .text = "print it once, as without a terminal"},
     {.name = NULL},
 };
 

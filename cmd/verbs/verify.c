@@ -389,34 +389,28 @@ static enum exit_code verify_backup(struct report *report, const char *backup)
     return code;
 }
 
-static enum exit_code run_verify(const struct command *command, int argc, char **argv)
+static enum exit_code run_verify(struct command_line *line)
 {
-    char explanation[1024];
-    struct command_line line;
     struct directory directory;
     struct report report = {.directory = &directory};
     struct files files;
     enum exit_code code;
 
-    command_line_start(&line, command, argc, argv);
-    command_line_next(&line);
-    if (!command_line_check_arguments(&line, 0, 1) ||
-        (optind == argc && !command_line_check_directory(&line)))
-        return line.code;
-    report.json = line.json;
-    report.colour = !line.json && colour_is_wanted(STDOUT_FILENO);
-    if (optind < argc)
-        return verify_backup(&report, argv[optind]);
-    code = directory_open(line.directory, EXIT_CONFIGURATION, &directory);
+    if (!command_line_read(line, NULL) || !command_line_check_arguments(line, 0, 1) ||
+        (line->count == 0 && !command_line_check_directory(line)))
+        return line->code;
+    report.json = line->json;
+    report.colour = !line->json && colour_is_wanted(STDOUT_FILENO);
+    if (line->count > 0)
+        return verify_backup(&report, line->arguments[0]);
+    code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
         return code;
     /* Before the store is opened: SQLite gives its new files the mode of the database, and each
      * would count as one more fault. */
     code = check_files(&report);
     if (code == EXIT_OK)
-        code = files_open(&directory, explanation, sizeof(explanation), &files);
-    if (code == EXIT_LOCKED)
-        complain("%s", explanation);
+        code = files_open(&directory, NULL, &files);
     if (code == EXIT_OK) {
         code = verify(&report, &files);
         files_close(&files);

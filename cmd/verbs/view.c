@@ -9,6 +9,8 @@
 #include "cmd/verbs/keyed.h"
 
 struct viewing {
+    struct ask question;
+    bool follows;
     const char *file;
     bool json;
     struct text lines;
@@ -85,48 +87,39 @@ static enum exit_code show(struct viewing *viewing, struct ask *question, const 
     return code;
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+static enum exit_code run(struct command_line *line)
 {
-    struct viewing viewing = {0};
-    struct ask question = {.method = "GET",
-                           .path = "/v1/view",
-                           .files = true,
-                           .retry_ms = ASK_RETRY_MS,
-                           .take = take_block,
-                           .taker = &viewing};
-    struct command_line line;
-    const char *prefix;
-    int option;
+    struct viewing viewing = {.question = {.method = "GET",
+                                           .path = "/v1/view",
+                                           .retry_ms = ASK_RETRY_MS,
+                                           .take = take_block,
+                                           .taker = &viewing}};
+    struct ask *question = &viewing.question;
 
-    command_line_start(&line, command, argc, argv);
-    while (!line.ended && (option = command_line_next(&line)) != -1) {
-        if (option == 'F')
-            question.files = false;
-        else if (option == 'T')
-            keyed_read_timeout(&line, &question);
-        else if (*optarg && strcmp(optarg, "-") != 0)
-            viewing.file = optarg;
-        else
-            command_line_refuse(&line, "--cursor names no file");
-    }
-    prefix = optind < argc ? argv[optind] : "";
-    if (!command_line_check(&line, 0, 1) || !keyed_check_prefix(&line, prefix))
-        return line.code;
-    ask_add(&question, "prefix", prefix);
-    ask_add(&question, "dump", question.files ? "1" : NULL);
-    viewing.json = line.json;
-    question.plain = !line.json;
-    return show(&viewing, &question, line.directory);
+    if (command_line_read(line, &viewing) && viewing.file &&
+        (!*viewing.file || strcmp(viewing.file, "-") == 0))
+        command_line_refuse(line, "--cursor names no file");
+    if (!command_line_check(line, 0, 1) ||
+        (line->count > 0 && !keyed_check_prefix(line, line->arguments[0])))
+        return line->code;
+    ask_add(question, "prefix", line->count > 0 ? line->arguments[0] : "");
+    ask_add_number(question, "dump", !viewing.follows);
+    viewing.json = line->json;
+    question->files = !viewing.follows;
+    question->plain = !line->json;
+    return show(&viewing, question, line->directory);
 }
 
 static const struct command_option options[] = {
-    {.name = "follow", .id = 'F', .text = "go on with each change; needs a running node"},
+    {.name = "follow",
+     OPTION_FLAG(struct viewing, follows),
+     .text = "go on with each change; needs a running node"},
     {.name = "cursor",
-     .id = 'C',
+     OPTION_TEXT(struct viewing, file),
      .value = "FILE",
      .offers = OFFER_FILE,
      .text = "keep the position in FILE, and the next time show only what has changed since"},
-    KEYED_TIMEOUT_OPTION("the node indexes its keys"),
+    KEYED_TIMEOUT_OPTION(struct viewing, "the node indexes its keys"),
     {.name = NULL},
 };
 

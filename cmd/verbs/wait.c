@@ -139,88 +139,78 @@ static enum exit_code wait_node(const struct command_line *line, const char *nam
     return ask(&question, line->directory);
 }
 
-static enum exit_code wait_received(const struct command_line *line, const char *dot,
-                                    const char *by, bool is_direct, uint32_t timeout_ms)
+struct wait_options {
+    uint32_t timeout_ms;
+    uint64_t by;
+    bool is_direct;
+};
+
+static enum exit_code wait_received(const struct command_line *line,
+                                    const struct wait_options *options)
 {
     char timeout[16];
+    struct ask question = {
+        .method = "GET",
+        .path = "/v1/wait",
+        .arguments = {{"for", "received"}, {"dot", line->arguments[1]}, {"timeout_ms", timeout}},
+        .plain = !line->json,
+        .patience_ms = (int)options->timeout_ms + GRACE_MS};
 
-    snprintf(timeout, sizeof(timeout), "%" PRIu32, timeout_ms);
-    return ask(&(struct ask){.method = "GET",
-                             .path = "/v1/wait",
-                             .arguments = {{"for", "received"},
-                                           {"dot", dot},
-                                           {"by", by},
-                                           {"timeout_ms", timeout},
-                                           {"direct", is_direct ? "1" : "0"}},
-                             .plain = !line->json,
-                             .patience_ms = (int)timeout_ms + GRACE_MS},
-               line->directory);
+    snprintf(timeout, sizeof(timeout), "%" PRIu32, options->timeout_ms);
+    ask_add_number(&question, "by", options->by > 0 ? options->by : 1);
+    ask_add_number(&question, "direct", options->is_direct);
+    return ask(&question, line->directory);
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+static enum exit_code run(struct command_line *line)
 {
-    struct command_line line;
-    uint32_t timeout_ms = DEFAULT_MS;
+    struct wait_options options = {.timeout_ms = DEFAULT_MS};
     struct text token = {0};
-    bool in_step;
-    bool clock;
-    bool up;
-    const char *by = NULL;
-    bool is_direct = false;
-    uint64_t count;
-    int option;
+    const char *what;
+    enum exit_code code;
 
-    command_line_start(&line, command, argc, argv);
-    while (!line.ended && (option = command_line_next(&line)) != -1) {
-        if (option == 'T')
-            command_line_read_duration(&line, "--timeout", 0, LAST_MS, &timeout_ms);
-        else if (option == 'I')
-            is_direct = true;
-        else if (command_line_read_count(&line, "--by", &count))
-            by = optarg;
+    if (!command_line_read(line, &options) || !command_line_check(line, 1, 2))
+        return line->code;
+    what = line->arguments[0];
+    if (line->count == 2 && strcmp(what, "received") == 0)
+        return wait_received(line, &options);
+    if (options.by > 0 || options.is_direct) {
+        command_line_refuse(line, "%s goes with received EVENT",
+                            options.by > 0 ? "--by" : "--direct");
+        return line->code;
     }
-    if (!command_line_check(&line, 1, 2))
-        return line.code;
-    if (strcmp(argv[optind], "received") == 0 && argc - optind == 2)
-        return wait_received(&line, argv[optind + 1], by ? by : "1", is_direct, timeout_ms);
-    if (by || is_direct) {
-        command_line_refuse(&line, "%s goes with received EVENT", by ? "--by" : "--direct");
-        return line.code;
+    if (line->count == 1 && strcmp(what, "up") == 0)
+        return wait_up(line->directory, options.timeout_ms, line->json);
+    if (line->count == 1 && (strcmp(what, "in-step") == 0 || strcmp(what, "caught-up") == 0 ||
+                             strcmp(what, "revocations") == 0))
+        return wait_node(line, "for", what, options.timeout_ms);
+    if (line->count == 1 || strcmp(what, "clock") != 0) {
+        command_line_refuse(line, "say what to wait for: caught-up, up, in-step, or clock TOKEN; "
+                                  "or received EVENT, or revocations");
+        return line->code;
     }
-    in_step = (strcmp(argv[optind], "in-step") == 0 || strcmp(argv[optind], "caught-up") == 0 ||
-               strcmp(argv[optind], "revocations") == 0) &&
-              argc - optind == 1;
-    clock = strcmp(argv[optind], "clock") == 0 && argc - optind == 2;
-    up = strcmp(argv[optind], "up") == 0 && argc - optind == 1;
-    if (!in_step && !clock && !up) {
-        command_line_refuse(&line, "say what to wait for: caught-up, up, in-step, or clock TOKEN; "
-                                   "or received EVENT, or revocations");
-        return line.code;
-    }
-    if (up)
-        return wait_up(line.directory, timeout_ms, line.json);
-    if (in_step || strcmp(argv[argc - 1], "-") != 0)
-        return wait_node(&line, in_step ? "for" : "clock", argv[argc - 1], timeout_ms);
-    line.code = read_token(&token);
-    if (line.code == EXIT_OK)
-        line.code = wait_node(&line, "clock", token.data, timeout_ms);
+    if (strcmp(line->arguments[1], "-") != 0)
+        return wait_node(line, "clock", line->arguments[1], options.timeout_ms);
+    code = read_token(&token);
+    if (code == EXIT_OK)
+        code = wait_node(line, "clock", token.data, options.timeout_ms);
     text_clear(&token);
-    return line.code;
+    return code;
 }
 
 static const struct command_option wait_options[] = {
     {.name = "timeout",
-     .id = 'T',
+     OPTION_SECONDS(struct wait_options, timeout_ms, 0, LAST_MS),
      .value = "TIME",
      .text = "how long at most: 500ms, 10s, 2m or 1h; 0 only looks (60s)"},
     {.name = "by",
-     .id = 'B',
-     .is_newer = true,
+     OPTION_COUNT(struct wait_options, by),
+     .since = 2,
      .value = "K",
      .text = "for received: how many other members (1)"},
     {.name = "direct",
-     .id = 'I',
-     .is_newer = true,
+     OPTION_FLAG(struct wait_options, is_direct),
+     .since = 3,
      .text = "for received: count only members that answer this node"},
     {.name = NULL},
 };

@@ -7,16 +7,13 @@
 
 enum { RETRY_MS = 1000, RETRY_MAX_MS = 3600 * 1000 };
 
-/* Takes what follows "--" as the command. Returns how many words stand before it. */
-static int split_command(int argc, char **argv, struct watch_command *command)
+/* Takes what follows "--" as the command, and ends the words there. */
+static void split_command(char **words, struct watch_command *command)
 {
-    for (int i = 1; i < argc; i++) {
-        if (strcmp(argv[i], "--") == 0) {
-            command->words = argv + i + 1;
-            return i;
-        }
-    }
-    return argc;
+    while (*words && strcmp(*words, "--") != 0)
+        words++;
+    command->words = *words ? words + 1 : NULL;
+    *words = NULL;
 }
 
 static bool check_command(struct command_line *line, struct watch *watch)
@@ -37,44 +34,8 @@ static bool check_command(struct command_line *line, struct watch *watch)
 
 static bool read_options(struct command_line *line, struct watch *watch)
 {
-    int option;
-
-    while (!line->ended && (option = command_line_next(line)) != -1) {
-        switch (option) {
-        case 'A':
-            watch->after = optarg;
-            break;
-        case 'C':
-            watch->file = optarg;
-            break;
-        case 'N':
-            command_line_read_count(line, "--count", &watch->left);
-            break;
-        case 'K':
-            watch->key = optarg;
-            keyed_check_prefix(line, optarg);
-            break;
-        case 'L':
-            watch->all = true;
-            break;
-        case 'S':
-            watch->is_strict = true;
-            break;
-        case 'F':
-            watch->confirms = true;
-            break;
-        case 'P':
-            command_line_read_duration(line, "--pause", 1, RETRY_MAX_MS, &watch->command.pause_ms);
-            break;
-        case 'T':
-            command_line_read_count(line, "--tries", &watch->command.tries);
-            break;
-        default:
-            watch->reconnects = true;
-            break;
-        }
-    }
-    if (!command_line_check(line, 0, 0) || !check_command(line, watch))
+    if (!command_line_read(line, watch) || !command_line_check(line, 0, 0) ||
+        !check_command(line, watch))
         return false;
     if (watch->after && !*watch->after)
         command_line_refuse(line, "--after names no event");
@@ -86,59 +47,60 @@ static bool read_options(struct command_line *line, struct watch *watch)
     return !line->ended;
 }
 
-static enum exit_code run(const struct command *command, int argc, char **argv)
+static enum exit_code run(struct command_line *line)
 {
     struct watch watch = {.left = ALL, .signals = -1, .changes = -1, .lock = -1};
-    struct command_line line;
 
-    command_line_start(&line, command, split_command(argc, argv, &watch.command), argv);
-    if (!read_options(&line, &watch))
-        return line.code;
-    return watch_follow(&watch, line.directory);
+    split_command(line->words, &watch.command);
+    if (!read_options(line, &watch))
+        return line->code;
+    return watch_follow(&watch, line->directory);
 }
 
 static const struct command_option watch_options[] = {
     {.name = "after",
-     .id = 'A',
+     OPTION_TEXT(struct watch, after),
      .value = "WHERE",
      .offers = OFFER_DOT,
      .text = "start after a cursor (from --json, or from `gossip clock --token`), after an event, "
              "or with what comes from now on: now"},
-    {.name = "count", .id = 'N', .value = "N", .text = "end after N events"},
+    {.name = "count", OPTION_COUNT(struct watch, left), .value = "N", .text = "end after N events"},
     {.name = "cursor",
-     .id = 'C',
+     OPTION_TEXT(struct watch, file),
      .value = "FILE",
      .offers = OFFER_FILE,
      .text = "keep the position in FILE, and continue from there the next time; --after says where "
              "to start while there is no FILE"},
     {.name = "confirm",
-     .id = 'F',
-     .is_newer = true,
+     OPTION_FLAG(struct watch, confirms),
+     .since = 2,
      .text = "move the cursor only when a line on standard input confirms the next event"},
     {.name = "key",
-     .id = 'K',
-     .is_newer = true,
+     OPTION_BY(keyed_read_prefix, struct watch, key),
+     .since = 2,
      .value = "PREFIX",
      .offers = OFFER_KEY,
      .text = "only puts and deletes of keys that begin with PREFIX"},
     {.name = "all",
-     .id = 'L',
-     .is_newer = true,
+     OPTION_FLAG(struct watch, all),
+     .since = 2,
      .text = "also events that nobody published, as `log --all`"},
     {.name = "strict",
-     .id = 'S',
-     .is_newer = true,
+     OPTION_FLAG(struct watch, is_strict),
+     .since = 3,
      .text = "exit with 6 if unread events are pruned; with --key, also if values change without "
              "an event"},
-    {.name = "reconnect", .id = 'R', .text = "if the node ends or is not running yet, wait for it"},
+    {.name = "reconnect",
+     OPTION_FLAG(struct watch, reconnects),
+     .text = "if the node ends or is not running yet, wait for it"},
     {.name = "pause",
-     .id = 'P',
-     .is_newer = true,
+     OPTION_SECONDS(struct watch, command.pause_ms, 1, RETRY_MAX_MS),
+     .since = 2,
      .value = "TIME",
      .text = "how long to wait before COMMAND runs again; it doubles, up to a minute (1s)"},
     {.name = "tries",
-     .id = 'T',
-     .is_newer = true,
+     OPTION_COUNT(struct watch, command.tries),
+     .since = 2,
      .value = "N",
      .text = "exit with 1 if COMMAND has failed N times for one event (never)"},
     {.name = NULL},

@@ -4,4 +4,5 @@ set -eu
 scdoc=$1 awk=$2 tidy=$3
 shift 3
 source=$("$@")
-printf '%s\n' "$source" | "$scdoc" | "$awk" -f "$tidy"
+page=$(printf '%s\n' "$source" | "$scdoc")
+printf '%s\n' "$page" | "$awk" -f "$tidy"

@@ -7,9 +7,6 @@
 
 #include "gossip/retention.h"
 
-/* The default of gossip_options.absent_ms. */
-#define ABSENT_MS (UINT64_C(30) * 24 * 3600 * 1000)
-
 /* The part that is saved. All zero: the store has never had a floor. */
 struct floor_marks {
     uint64_t passed;      /* No event up to this delivery number is left that counts. */

@@ -12,7 +12,8 @@ from typing import Any
 from . import _library as c
 from ._driver import DESCRIBE, Request
 from ._engine import Engine
-from ._errors import BY_CODE, Error, Invalid, Stopped, advise, check
+from ._errors import (BY_CODE, Child, Cloned, Error, Evicted, Exists, Forged, Full, InUse, Invalid,
+                      Io, Limit, NotFound, Permission, Renewed, SetBack, Stopped, advise, check)
 from ._handover import Reply
 from ._worker import Threaded, poll_timeout_ms
 
@@ -20,14 +21,31 @@ Path = str | os.PathLike[str]
 Option = Path | float | Sequence[str] | None
 
 
+# If a node does not start, these errors are also of the class that 0.3.0 raised in their place.
+ALSO: dict[type[Error], type[Error]] = {
+    NotFound: Invalid, InUse: Invalid, Forged: Invalid, Cloned: Invalid, SetBack: Invalid,
+    Renewed: Invalid, Child: Invalid, Full: Io, Evicted: Permission, Limit: Exists}
+
+
+def _start_error(code: int, text: str, is_missing: bool) -> Error:
+    """is_missing: the directory is not there, or the inviter does not answer."""
+    kind = BY_CODE.get(code, Error)
+    if kind in ALSO and not (kind is NotFound and is_missing):
+        kind = type(kind.__name__, (kind, ALSO[kind]),
+                    {"__module__": kind.__module__,
+                     "__reduce__": lambda self: (_start_error, (code, text, is_missing))})
+    return kind(text)
+
+
 def _words_of(options: Mapping[str, Option]) -> list[bytes]:
     words = []
     for name, given in options.items():
         option = "--" + name.replace("_", "-")
         for value in given if isinstance(given, (list, tuple)) else [given]:
-            if value is not None and value is not False:
-                word = option if value is True else f"{option}={value}"
-                words.append(encode_path(word))
+            if value is False and options.get("config"):  # It wins over the file.
+                words.append(encode_path(option + "=no"))
+            elif value is not None and value is not False:
+                words.append(encode_path(option if value is True else f"{option}={value}"))
     return words
 
 
@@ -61,10 +79,11 @@ class Server(Engine, Threaded):
         result = 0
         if self._new_node is not None:
             result = self.library.directory_create(self._directory, self._new_node, why, len(why))
+        is_missing = result < 0 or not os.path.isdir(self._directory)
         if result >= 0:
             result = self.library.server_open(words, why, len(why), self._server)
         if result < 0:
-            raise BY_CODE.get(result, Error)(os.fsdecode(why.value))
+            raise _start_error(result, os.fsdecode(why.value), is_missing)
         if why.value:
             logging.getLogger("gossip_node").warning("%s", os.fsdecode(why.value))
         self.node = self.library.server_node(self._server)

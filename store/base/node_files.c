@@ -32,9 +32,8 @@ int complaint_set(struct complaint *complaint, int error, const char *format, ..
     return error;
 }
 
-/* Explains the error in errno. */
-static int refused(struct complaint *complaint, const char *what, const char *path,
-                   const char *next)
+int complaint_of_errno(struct complaint *complaint, const char *what, const char *path,
+                       const char *next)
 {
     int number = errno;
     int error = file_error(number);
@@ -95,7 +94,7 @@ int node_files_open(const char *path, const char *next, struct complaint *compla
     if (directory >= 0)
         return directory;
     if (errno != ENOENT)
-        return refused(complaint, "cannot open the directory", path, next);
+        return complaint_of_errno(complaint, "cannot open the directory", path, next);
     return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
                          "there is no directory %s; `gossip init --dir %s --name NAME` makes one",
                          path, path);
@@ -125,7 +124,8 @@ int node_files_has(int directory, const char *path, const char *name, struct com
         return 1;
     if (errno == ENOENT)
         return 0;
-    return refused(complaint, "cannot look into the directory", path, "check who may read it");
+    return complaint_of_errno(complaint, "cannot look into the directory", path,
+                              "check who may read it");
 }
 
 int node_files_check(int directory, const char *path, struct complaint *complaint)
@@ -197,7 +197,7 @@ static int read_open_secret(int file, const char *path, struct complaint *compla
             secret->size += (size_t)count;
     } while ((count > 0 && secret->size < KEY_FILE_MAX) || (count < 0 && errno == EINTR));
     if (count < 0)
-        return refused(complaint, "cannot read", path, "check the disk");
+        return complaint_of_errno(complaint, "cannot read", path, "check the disk");
     if (typed_is_utf16(secret->text, secret->size))
         return complaint_set(
             complaint, GOSSIP_ERR_INVALID,
@@ -218,7 +218,8 @@ static int read_secret(int at, const char *name, const char *path, struct compla
         return read_open_secret(STDIN_FILENO, "standard input", complaint, secret);
     file = openat(at, name, O_RDONLY | (secret->is_given ? 0 : O_NONBLOCK) | O_CLOEXEC | O_NOCTTY);
     if (file < 0)
-        return refused(complaint, "cannot read", path, "check that it is there, and whose it is");
+        return complaint_of_errno(complaint, "cannot read", path,
+                                  "check that it is there, and whose it is");
     /* The link may be newer than our look at the directory. */
     error = fstat(file, &status) == 0 ? check_link(at, name, path, &status, complaint) : GOSSIP_OK;
     if (error >= 0)

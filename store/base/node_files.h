@@ -33,6 +33,10 @@ struct complaint {
 int complaint_set(struct complaint *complaint, int error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Explains the error in errno: "what path: reason; next". Returns its enum gossip_error. */
+int complaint_of_errno(struct complaint *complaint, const char *what, const char *path,
+                       const char *next);
+
 /* Opens the directory, and returns its descriptor. NOT_FOUND only if nothing is at path. next
  * says what the user can do after another error. */
 int node_files_open(const char *path, const char *next, struct complaint *complaint);

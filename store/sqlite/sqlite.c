@@ -616,6 +616,24 @@ int sqlite_store_check_unused(struct file_system *files, const char *path, char 
     return error;
 }
 
+int sqlite_store_peek(const char *path, char *ret_explanation, size_t size,
+                      uint8_t ret_key[GOSSIP_KEY_SIZE])
+{
+    struct sqlite_database database;
+    int result = sqlite_database_begin(&database, file_system_real());
+
+    if (result == GOSSIP_OK)
+        result = resolve(&database, path, GOSSIP_SQLITE_OPEN);
+    if (result == GOSSIP_OK)
+        result = sqlite_file_examine(&database);
+    if (result == GOSSIP_OK)
+        result = sqlite_file_peek(&database, ret_key);
+    snprintf(ret_explanation, size, "%s",
+             result == GOSSIP_ERR_NOMEM ? "out of memory" : database.explanation.text);
+    free(database.path);
+    return result;
+}
+
 int gossip_sqlite_check(struct gossip_store *base, gossip_sqlite_report *report, void *context)
 {
     struct sqlite_store *store = (struct sqlite_store *)base;

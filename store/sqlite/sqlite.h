@@ -23,6 +23,11 @@ int sqlite_store_remove(struct file_system *files, const char *path, char *ret_e
 int sqlite_store_check_unused(struct file_system *files, const char *path, char *ret_explanation,
                               size_t size);
 
+/* Examines the real file path, and reads which node's key it names, without a lock and without any
+ * write. Returns 1; or 0 if only its log could tell. Errors of opening a store. */
+int sqlite_store_peek(const char *path, char *ret_explanation, size_t size,
+                      uint8_t ret_key[GOSSIP_KEY_SIZE]);
+
 /* Like gossip_sqlite_salvage(), for a path in files. */
 int sqlite_store_salvage(struct file_system *files, const char *path, gossip_record_visit *visit,
                          void *context, struct gossip_salvaged *ret_salvaged);

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "gossip/base/bytes.h"
+#include "gossip/base/hex.h"
 #include "gossip/gossip.h"
 #include "store/sqlite/checksum.h"
 #include "store/sqlite/migration.h"
@@ -715,6 +716,39 @@ int sqlite_file_open(struct sqlite_database *database)
     if (error == GOSSIP_OK && !database->is_migrating)
         error = sqlite_database_use_log(database);
     return error;
+}
+
+/* SQLite reads an "immutable" file without its log. After a crash such a file may seem damaged. */
+int sqlite_file_peek(struct sqlite_database *database, uint8_t ret_key[GOSSIP_KEY_SIZE])
+{
+    sqlite3_str *builder = sqlite3_str_new(NULL);
+    char answer[2 * GOSSIP_KEY_SIZE + 2] = "";
+    int code = SQLITE_NOMEM;
+    int error;
+    bool has_log = is_beside(database, "-wal", &error);
+    char *name;
+
+    sqlite3_str_appendall(builder, "file:");
+    for (const char *at = database->path; *at; at++)
+        sqlite3_str_appendf(builder, "%%%02x", (unsigned char)*at);
+    sqlite3_str_appendall(builder, "?immutable=1");
+    name = sqlite3_str_finish(builder);
+    if (name != NULL)
+        code = sqlite3_open_v2(name, &database->db, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, NULL);
+    sqlite3_free(name);
+    if (code == SQLITE_OK) /* The file may come from anywhere. */
+        code = sqlite3_db_config(database->db, SQLITE_DBCONFIG_ENABLE_VIEW, 0, NULL);
+    if (code != SQLITE_OK)
+        error = sqlite_database_failed(database, PHASE_OPENING, code);
+    else if (error == GOSSIP_OK)
+        error =
+            sqlite_database_ask(database, "SELECT lower(hex(value)) FROM meta WHERE name = 'key'",
+                                answer, sizeof(answer));
+    sqlite_database_disconnect(database);
+    if (error < 0)
+        return error == GOSSIP_ERR_DAMAGED && has_log ? 0 : error;
+    return strlen(answer) == (size_t)2 * GOSSIP_KEY_SIZE &&
+           hex_read(answer, GOSSIP_KEY_SIZE, ret_key);
 }
 
 int sqlite_file_keep(struct sqlite_database *database)

@@ -62,4 +62,7 @@ int sqlite_file_remove(struct sqlite_database *database);
 int sqlite_file_discard(struct file_system *files, const char *path,
                         struct explanation *explanation);
 
+/* Like sqlite_store_peek(), after sqlite_file_examine(). */
+int sqlite_file_peek(struct sqlite_database *database, uint8_t ret_key[GOSSIP_KEY_SIZE]);
+
 #endif

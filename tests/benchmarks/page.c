@@ -48,7 +48,7 @@ static void insist(bool holds, const char *complaint)
 static void read_file(const char *path, struct text *ret_text)
 {
     text_clear(ret_text);
-    insist(text_file_read(path, FILE_MAX, "run this in an empty directory", ret_text) == EXIT_OK,
+    insist(text_file_read(path, FILE_MAX, "run this in an empty directory", ret_text) == GOSSIP_OK,
            "a file is missing");
     text_add(ret_text, "");
 }

@@ -122,7 +122,7 @@ static void test_listen(void **state)
 
     (void)state;
     assert_null(loopback_read("127.0.0.1:0", &address));
-    assert_int_equal(loopback_listen("--http", &address, &listener, &bound), EXIT_OK);
+    assert_int_equal(loopback_listen("--http", &address, &listener, &bound), GOSSIP_OK);
     assert_int_not_equal(bound.port, 0);
     assert_true(address_is_loopback(&bound));
     size = address_to_socket(&bound, &peer);

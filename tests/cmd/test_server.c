@@ -3,6 +3,8 @@
  */
 #include "gossip/server.h"
 
+#include "gossip/directory.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -94,7 +96,10 @@ static void test_refusals_say_why(void **state)
         {"--listen :0", GOSSIP_ERR_INVALID, "--dir D"},
         {"--dir a --list :0", GOSSIP_ERR_INVALID, "--list is not known"},
         {"--dir a --listen", GOSSIP_ERR_INVALID, "needs a value"},
-        {"--dir a --listen :0 --restorable=1", GOSSIP_ERR_INVALID, "needs no value"},
+        {"--dir a --listen :0 --restorable=2", GOSSIP_ERR_INVALID, "yes or no"},
+        {"--dir a --listen :0 --check", GOSSIP_ERR_INVALID, "only for the command"},
+        {"--dir a --listen :0 --help", GOSSIP_ERR_INVALID, "--help is not known"},
+        {"--dir a --config none.conf", GOSSIP_ERR_INVALID, "none.conf"},
         {"--dir a --listen :0 --keep soon", GOSSIP_ERR_INVALID, "soon"},
         {"--dir a --listen :0 --log-fd 999", GOSSIP_ERR_INVALID, "open for writing"},
         {"--dir none --listen :0", GOSSIP_ERR_NOT_FOUND, "none"},
@@ -118,6 +123,44 @@ static void test_refusals_say_why(void **state)
     ask(server, "GET", GOSSIP_ERR_INVALID);
     ask(server, "GET /nothing", 404);
     assert_non_null(strstr(ask(server, "GET /v1/relation?a=%2F%2f:1&b=a:1", 404), "//"));
+    gossip_server_close(server);
+}
+
+static void assert_both_ways(const char *name, const char *listen, int error)
+{
+    struct gossip_directory_options options = {.size = sizeof(options), .listen = listen};
+    struct gossip_directory *directory;
+    struct gossip_server *server;
+    char other[sizeof(why)];
+    char words[128];
+
+    snprintf(words, sizeof(words), "--dir %s --listen %s", name, listen);
+    assert_int_equal(open_with(words, &server), error);
+    assert_int_equal(gossip_directory_open(name, &options, other, sizeof(other), &directory),
+                     error);
+    assert_string_equal(why, other);
+}
+
+static void test_same_errors_by_every_way_in(void **state)
+{
+    struct gossip_server *server = found("--log-fd none");
+    const char *status = NULL;
+    char taken[32];
+
+    (void)state;
+    assert_int_equal(gossip_server_ask(server, "GET /v1/status", true, &status), 200);
+    assert_int_equal(sscanf(strstr(status, "127.0.0.1:"), "%31[0-9.:]", taken), 1);
+    assert_int_equal(create("b", (struct gossip_new_node){.founds = true}), 1);
+    assert_int_equal(create("c", (struct gossip_new_node){.founds = true}), 1);
+    assert_both_ways("a", "127.0.0.1:0", GOSSIP_ERR_LOCKED);
+    assert_both_ways("b", taken, GOSSIP_ERR_IN_USE);
+    assert_int_equal(rename("c/store.db", "b/store.db"), 0);
+    assert_both_ways("b", "127.0.0.1:0", GOSSIP_ERR_FOREIGN);
+    assert_both_ways("c", "127.0.0.1:0", GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(truncate("b/store.db", 0), 0);
+    assert_both_ways("b", "127.0.0.1:0", GOSSIP_ERR_DAMAGED);
+    assert_int_equal(chmod("b/node.key", 0644), 0);
+    assert_both_ways("b", "127.0.0.1:0", GOSSIP_ERR_PERMISSION);
     gossip_server_close(server);
 }
 
@@ -206,6 +249,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_refusals_say_why, enter, leave),
+        cmocka_unit_test_setup_teardown(test_same_errors_by_every_way_in, enter, leave),
         cmocka_unit_test_setup_teardown(test_results_go_to_who_asked, enter, leave),
         cmocka_unit_test_setup_teardown(test_invite_and_evict, enter, leave),
     };

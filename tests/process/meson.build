@@ -5,6 +5,7 @@ scripts = {
   'cli': {'timeout': 600, 'priority': 20},
   'cli_colour': {},
   'cli_conditions': {'timeout': 600},
+  'cli_config': {'quick': true},
   'cli_conventions': {'quick': true},
   'cli_dev': {'alone': true},
   'cli_events': {'timeout': 600, 'priority': 10},

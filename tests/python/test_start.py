@@ -3,6 +3,7 @@
 import asyncio
 import gc
 import os
+import pickle
 import threading
 
 import pytest
@@ -33,6 +34,28 @@ def test_one_node_to_a_directory(tmp_path):
     with Node(tmp_path / "n1", name="n1", founds=True, restorable=True, page=None, **QUICK):
         with pytest.raises(gossip_node.Locked):
             Node(tmp_path / "n1", **QUICK)
+
+
+def test_errors_of_a_start_are_also_what_they_were(tmp_path):
+    with Node(tmp_path / "n1", name="n1", founds=True, **QUICK) as node:
+        with pytest.raises(gossip_node.InUse) as taken:
+            Node(tmp_path / "n2", name="n2", founds=True, **QUICK | {"listen": node.ask("GET /v1/status")["address"]})
+    os.rename(tmp_path / "n2/store.db", tmp_path / "n1/store.db")
+    with pytest.raises(gossip_node.Foreign) as foreign:
+        Node(tmp_path / "n1", **QUICK)
+    with pytest.raises(gossip_node.NotFound) as incomplete:
+        Node(tmp_path / "n2", **QUICK)
+    for error in taken.value, foreign.value, incomplete.value:
+        assert isinstance(pickle.loads(pickle.dumps(error)), gossip_node.Invalid)
+    with pytest.raises(gossip_node.NotFound) as missing:
+        Node(tmp_path / "n3", **QUICK)
+    assert not isinstance(missing.value, gossip_node.Invalid)
+
+
+def test_keywords_win_over_a_configuration_file(tmp_path):
+    (tmp_path / "n1.conf").write_text("store-max = 10MB\nperiod = 1min\nhttp-open = yes\n")
+    with Node(tmp_path / "n1", name="n1", founds=True, config=tmp_path / "n1.conf", http_open=False, **QUICK) as node:
+        assert node.ask("GET /v1/status")["disk"]["limit"] == 10**7
 
 
 def test_only_connect_asks_what_streams(tmp_path):

@@ -64,7 +64,7 @@ static bool add_target(struct local *local, enum statement_kind kind, unsigned n
         text_add(target, "force=1");
     } else if (kind != STATEMENT_ADMIT) {
         text_print(target, "name=%s", local->nodes[number].certified);
-    } else if (directory_identity(&local->nodes[number].home, &identity) == EXIT_OK) {
+    } else if (directory_identity(&local->nodes[number].home, &identity) == GOSSIP_OK) {
         text_add(target, "key=");
         text_add_hex(target, gossip_identity_key(identity), GOSSIP_KEY_SIZE);
         gossip_identity_destroy(identity);

@@ -39,7 +39,7 @@ enum exit_code run_read(const char *name, struct text *ret_text)
         text_clear(&escaped);
         return EXIT_CONFIGURATION;
     }
-    return text_file_read(name, SCRIPT_SIZE_MAX, "name the file of a script", ret_text);
+    return exit_for(text_file_read(name, SCRIPT_SIZE_MAX, "name the file of a script", ret_text));
 }
 
 /* A value that the script does not use is a typing error. */

@@ -23,8 +23,13 @@ static void refuse_second(struct command_line *line, enum export_format chosen, 
                             formats[chosen].option, option);
 }
 
-void export_choose(struct command_line *line, enum export_format format, enum export_format *chosen)
+void export_read_option(struct command_line *line, void *field)
 {
+    enum export_format *chosen = field;
+    enum export_format format = EXPORT_SVG;
+
+    while (strcmp(formats[format].option, line->option->name) != 0)
+        format++;
     if (format != *chosen)
         refuse_second(line, *chosen, formats[format].option);
     *chosen = format;

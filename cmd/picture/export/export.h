@@ -26,9 +26,8 @@ struct export_extras {
 
 struct ask;
 
-/* For the option of a format: sets *chosen, or refuses a second format. */
-void export_choose(struct command_line *line, enum export_format format,
-                   enum export_format *chosen);
+/* For an option that is named after a format: sets an enum export_format, or refuses a second. */
+option_reader export_read_option;
 
 /* The format that a file's ending names, such as .svg; else EXPORT_NONE. */
 enum export_format export_format_of(const char *file);

@@ -10,28 +10,28 @@
 
 #define UNFINISHED DIRECTORY_SOCKET ".new"
 
-static enum exit_code check_replaceable(const struct directory *directory)
+static int check_replaceable(const struct directory *directory)
 {
     struct stat status;
 
     if (fstatat(directory->descriptor, DIRECTORY_SOCKET, &status, AT_SYMLINK_NOFOLLOW) < 0 ||
         S_ISSOCK(status.st_mode))
-        return EXIT_OK;
+        return GOSSIP_OK;
     complain("%s/%s is there and is no socket; move it away", directory->path, DIRECTORY_SOCKET);
-    return EXIT_CONFIGURATION;
+    return GOSSIP_ERR_INVALID;
 }
 
-enum exit_code listener_open(const struct directory *directory, bool is_shared, int *ret_socket)
+int listener_open(const struct directory *directory, bool is_shared, int *ret_socket)
 {
     struct sockaddr_un address;
     socklen_t size;
-    enum exit_code code = check_replaceable(directory);
+    int error = check_replaceable(directory);
     int descriptor = -1;
     int bound;
     struct file_path path;
 
-    if (code != EXIT_OK)
-        return code;
+    if (error < 0)
+        return error;
     path = directory_path(directory, DIRECTORY_SOCKET);
     directory_address(directory, UNFINISHED, &address, &size);
     if (unlinkat(directory->descriptor, UNFINISHED, 0) < 0 && errno != ENOENT)
@@ -52,13 +52,13 @@ enum exit_code listener_open(const struct directory *directory, bool is_shared, 
         renameat(directory->descriptor, UNFINISHED, directory->descriptor, DIRECTORY_SOCKET) < 0)
         goto fail;
     *ret_socket = descriptor;
-    return EXIT_OK;
+    return GOSSIP_OK;
 
 fail:
-    code = complain_of_system("cannot make the socket", path.text, "check who may write there");
+    error = complain_of_errno("cannot make the socket", path.text, "check who may write there");
     if (descriptor >= 0)
         close(descriptor);
-    return code;
+    return error;
 }
 
 void listener_close(const struct directory *directory, int socket)

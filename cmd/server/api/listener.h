@@ -8,7 +8,7 @@
 
 /* Makes the socket with mode 0600, or 0660 if is_shared, and replaces one from an earlier node. The
  * caller makes sure that no other node listens there. */
-enum exit_code listener_open(const struct directory *directory, bool is_shared, int *ret_socket);
+int listener_open(const struct directory *directory, bool is_shared, int *ret_socket);
 
 /* Closes and removes the socket. */
 void listener_close(const struct directory *directory, int socket);

@@ -1,10 +1,12 @@
 #include "cmd/server/invite/book.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cmd/base/text_file.h"
 #include "gossip/base/hex.h"
@@ -72,27 +74,28 @@ static bool read_lines(struct typed *typed, struct invite_book *book)
     return true;
 }
 
-enum exit_code book_read(const struct directory *directory, struct invite_book *ret_book)
+int book_read(const struct directory *directory, struct invite_book *ret_book)
 {
     struct file_path path = directory_path(directory, DIRECTORY_INVITATIONS);
     struct text text = {0};
     struct typed typed;
-    bool has_file;
-    enum exit_code code = directory_has(directory, DIRECTORY_INVITATIONS, &has_file);
+    bool has_file =
+        faccessat(directory->descriptor, DIRECTORY_INVITATIONS, F_OK, 0) == 0 || errno != ENOENT;
+    int error = GOSSIP_OK;
 
     ret_book->directory = directory;
     ret_book->count = 0;
-    if (code == EXIT_OK && has_file)
-        code = text_file_read(path.text, (size_t)(INVITATIONS_MAX + 1) * LINE_SIZE,
-                              "check who may read it", &text);
+    if (has_file)
+        error = text_file_read(path.text, (size_t)(INVITATIONS_MAX + 1) * LINE_SIZE,
+                               "check who may read it", &text);
     typed_begin(&typed, text.data, text.size);
-    if (code == EXIT_OK && has_file && !read_lines(&typed, ret_book)) {
+    if (error == GOSSIP_OK && has_file && !read_lines(&typed, ret_book)) {
         complain("%s is damaged in line %zu; remove it, which takes all invitations back",
                  path.text, typed.line);
-        code = EXIT_DAMAGED;
+        error = GOSSIP_ERR_DAMAGED;
     }
     text_clear(&text);
-    return code;
+    return error;
 }
 
 static bool save(struct invite_book *book)

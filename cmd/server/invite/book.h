@@ -35,7 +35,7 @@ struct invite_book {
 };
 
 /* Reads the directory's file, if there is one. directory is lent. Prints an error. */
-enum exit_code book_read(const struct directory *directory, struct invite_book *ret_book);
+int book_read(const struct directory *directory, struct invite_book *ret_book);
 
 struct invitation *book_find(struct invite_book *book, const uint8_t id[INVITE_ID_SIZE]);
 

@@ -28,7 +28,7 @@ struct visit {
 };
 
 /* A silent name server must not keep us from the other addresses. */
-static enum exit_code look_up(struct visit *visit)
+static int look_up(struct visit *visit)
 {
     const char *all = visit->guest->line.addresses;
     int error = resolver_open(&visit->resolver);
@@ -44,7 +44,7 @@ static enum exit_code look_up(struct visit *visit)
         complain(
             "%s: cannot look up the invitation's address: %s; end other programs, and try again",
             visit->guest->verb, gossip_strerror(error));
-    return exit_for(error);
+    return error;
 }
 
 /* Sends the request to the addresses that have been found since the last call. */
@@ -66,38 +66,37 @@ static void take_addresses(struct visit *visit)
                                     visit->count - before);
 }
 
-static enum exit_code complain_of_file(const struct guest *guest, const char *what)
+static int complain_of_file(const struct guest *guest, const char *what)
 {
-    return complain_of_system(what, guest->directory->path, "check the disk and try again");
+    return complain_of_errno(what, guest->directory->path, "check the disk and try again");
 }
 
 /* Takes the key of an earlier try, unless that has become the node's own. */
-static enum exit_code resume_key(struct visit *visit, uint8_t seed[GOSSIP_SEED_SIZE])
+static int resume_key(struct visit *visit, uint8_t seed[GOSSIP_SEED_SIZE])
 {
     const struct guest *guest = visit->guest;
     int file = openat(guest->directory->descriptor, DIRECTORY_NEXT_KEY,
                       O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     ssize_t size = file < 0 ? -1 : read(file, seed, GOSSIP_SEED_SIZE);
-    enum exit_code code = size < 0 && errno != ENOENT
-                              ? complain_of_file(guest, "cannot read " DIRECTORY_NEXT_KEY " in")
-                              : EXIT_OK;
-    int error;
+    int error = size < 0 && errno != ENOENT
+                    ? complain_of_file(guest, "cannot read " DIRECTORY_NEXT_KEY " in")
+                    : GOSSIP_OK;
 
     if (file >= 0)
         close(file);
     if (size != GOSSIP_SEED_SIZE)
-        return code;
+        return error;
     error = identity_begin(gossip_crypto_sodium(), seed, &visit->identity);
-    if (error < 0) {
-        complain_of_making_key(guest->verb, error);
-    } else if (guest->old && memcmp(guest->old->key, visit->identity->key, GOSSIP_KEY_SIZE) == 0) {
+    if (error < 0)
+        return complain_of_making_key(guest->verb, error);
+    if (guest->old && memcmp(guest->old->key, visit->identity->key, GOSSIP_KEY_SIZE) == 0) {
         gossip_identity_destroy(visit->identity);
         visit->identity = NULL;
     }
-    return exit_for(error);
+    return error;
 }
 
-static enum exit_code make_key(struct visit *visit, uint8_t seed[GOSSIP_SEED_SIZE])
+static int make_key(struct visit *visit, uint8_t seed[GOSSIP_SEED_SIZE])
 {
     const struct guest *guest = visit->guest;
     struct gossip_time *time = gossip_system_time();
@@ -105,33 +104,28 @@ static enum exit_code make_key(struct visit *visit, uint8_t seed[GOSSIP_SEED_SIZ
 
     if (error >= 0)
         error = identity_begin(gossip_crypto_sodium(), seed, &visit->identity);
-    if (error < 0) {
-        complain_of_making_key(guest->verb, error);
-        return exit_for(error);
-    }
+    if (error < 0)
+        return complain_of_making_key(guest->verb, error);
     visit->is_key_unused = true;
     return directory_replace(guest->directory, DIRECTORY_NEXT_KEY, seed, GOSSIP_SEED_SIZE)
-               ? EXIT_OK
+               ? GOSSIP_OK
                : complain_of_file(guest, "cannot write to");
 }
 
-static enum exit_code make_request(struct visit *visit)
+static int make_request(struct visit *visit)
 {
     const struct guest *guest = visit->guest;
     uint8_t seed[GOSSIP_SEED_SIZE];
-    enum exit_code code = resume_key(visit, seed);
-    int error;
+    int error = resume_key(visit, seed);
 
-    if (code == EXIT_OK && !visit->identity)
-        code = make_key(visit, seed);
+    if (error == GOSSIP_OK && !visit->identity)
+        error = make_key(visit, seed);
     gossip_wipe(seed, sizeof(seed));
-    if (code != EXIT_OK)
-        return code;
+    if (error < 0)
+        return error;
     error = invite_write_request(&guest->line, visit->identity, guest->name, guest->old,
                                  guest->old_signed, visit->request);
-    if (error < 0)
-        complain_of_making_key(guest->verb, error);
-    return exit_for(error);
+    return complain_of_making_key(guest->verb, error);
 }
 
 static void note_address(struct visit *visit, const struct gossip_address *address)
@@ -172,7 +166,7 @@ static bool hear(struct visit *visit, uint64_t end_ms, enum invite_outcome *ret_
     return is_heard;
 }
 
-static enum exit_code complain_of_refusal(const struct guest *guest, enum invite_outcome outcome)
+static int complain_of_refusal(const struct guest *guest, enum invite_outcome outcome)
 {
     static const char *const reasons[INVITE_OUTCOMES] = {
         [INVITE_USED_UP] = "the invitation is used up; ask for a new one",
@@ -188,10 +182,10 @@ static enum exit_code complain_of_refusal(const struct guest *guest, enum invite
     };
 
     complain("%s: %s refuses %s: %s", guest->verb, guest->answered, guest->name, reasons[outcome]);
-    return outcome <= INVITE_REVOKED ? EXIT_PERMISSION : EXIT_NO;
+    return outcome <= INVITE_REVOKED ? GOSSIP_ERR_PERMISSION : GOSSIP_ERR_EXISTS;
 }
 
-static enum exit_code ask_again_and_again(struct visit *visit)
+static int ask_again_and_again(struct visit *visit)
 {
     const struct guest *guest = visit->guest;
     uint64_t end_ms = now_ms() + guest->timeout_ms;
@@ -202,11 +196,11 @@ static enum exit_code ask_again_and_again(struct visit *visit)
         if (visit->count > 0)
             visit->transport->ops->send(visit->transport, visit->datagrams, visit->count);
         if (hear(visit, now + AGAIN_MS < end_ms ? now + AGAIN_MS : end_ms, &outcome))
-            return outcome == INVITE_ADMITTED ? EXIT_OK : complain_of_refusal(guest, outcome);
+            return outcome == INVITE_ADMITTED ? GOSSIP_OK : complain_of_refusal(guest, outcome);
     }
     if (visit->looking + visit->count == 0) {
         complain("%s: the invitation's address: %s", guest->verb, visit->last.explanation);
-        return exit_for(visit->last.count);
+        return visit->last.count == GOSSIP_ERR_NOT_FOUND ? GOSSIP_ERR_INVALID : visit->last.count;
     }
     visit->is_key_unused = visit->is_key_unused && visit->count == 0;
     complain("%s: no answer from %s within %g s; check that %sthe inviter runs, that UDP passes "
@@ -214,7 +208,7 @@ static enum exit_code ask_again_and_again(struct visit *visit)
              "repeat this command",
              guest->verb, guest->line.addresses, guest->timeout_ms / 1000.0,
              visit->looking > 0 ? "the name server answers, that " : "");
-    return EXIT_TIMED_OUT;
+    return GOSSIP_ERR_UNCONFIRMED;
 }
 
 void guest_forget_key(const struct directory *directory)
@@ -223,32 +217,31 @@ void guest_forget_key(const struct directory *directory)
         complain_of_system("cannot remove " DIRECTORY_NEXT_KEY " in", directory->path, "remove it");
 }
 
-enum exit_code guest_ask(struct guest *guest, struct gossip_identity **ret_identity)
+int guest_ask(struct guest *guest, struct gossip_identity **ret_identity)
 {
     struct visit visit = {.guest = guest};
     char explanation[EXPLANATION_SIZE];
     int error = gossip_udp_open(":0", explanation, sizeof(explanation), &visit.transport);
-    enum exit_code code;
 
     if (error < 0) {
         complain("%s: %s", guest->verb, explanation);
-        return exit_for(error);
+        return error;
     }
-    code = look_up(&visit);
-    if (code == EXIT_OK)
-        code = make_request(&visit);
-    if (code == EXIT_OK)
-        code = ask_again_and_again(&visit);
+    error = look_up(&visit);
+    if (error == GOSSIP_OK)
+        error = make_request(&visit);
+    if (error == GOSSIP_OK)
+        error = ask_again_and_again(&visit);
     gossip_transport_close(visit.transport);
     resolver_close(visit.resolver);
-    if (code != EXIT_OK) {
+    if (error < 0) {
         if (visit.is_key_unused)
             guest_forget_key(guest->directory);
         gossip_identity_destroy(visit.identity);
-        return code;
+        return error;
     }
     if (guest->old)
         identity_succeed(visit.identity, guest->old);
     *ret_identity = visit.identity;
-    return EXIT_OK;
+    return GOSSIP_OK;
 }

@@ -23,7 +23,7 @@ struct guest {
 /* Makes a key and has it admitted. *ret_identity is the caller's. Prints an error. While the
  * inviter may have admitted the key, it stays in DIRECTORY_NEXT_KEY, and the next call asks for the
  * same one. Call guest_forget_key() after the identity is saved. */
-enum exit_code guest_ask(struct guest *guest, struct gossip_identity **ret_identity);
+int guest_ask(struct guest *guest, struct gossip_identity **ret_identity);
 void guest_forget_key(const struct directory *directory);
 
 #endif

@@ -1,6 +1,5 @@
 /*
- * Makes the directory of a new node. Functions that return an enum exit_code complain unless it is
- * EXIT_OK.
+ * Makes the directory of a new node. Functions return an enum gossip_error, and complain of it.
  */
 #ifndef CMD_NEW_NODE_H
 #define CMD_NEW_NODE_H
@@ -19,11 +18,11 @@ struct new_node {
 };
 
 /* Makes the node's key, and has cluster admit it. If that is NULL, makes a cluster too. */
-enum exit_code new_node_make_keys(struct new_node *node, const char *name, unsigned rights,
-                                  const struct gossip_cluster *cluster);
+int new_node_make_keys(struct new_node *node, const char *name, unsigned rights,
+                       const struct gossip_cluster *cluster);
 
 /* Writes the files, after it has asked the inviter. If that fails, removes what it has made. */
-enum exit_code new_node_make(struct new_node *node, const char *path);
+int new_node_make(struct new_node *node, const char *path);
 
 void new_node_clear(struct new_node *node);
 

@@ -106,9 +106,8 @@ static void close_both(struct gossip_transport *transport)
     free(transport);
 }
 
-enum exit_code inviter_open(const struct directory *directory,
-                            const struct gossip_identity *identity,
-                            struct gossip_transport **transport, struct inviter **ret_inviter)
+int inviter_open(const struct directory *directory, const struct gossip_identity *identity,
+                 struct gossip_transport **transport, struct inviter **ret_inviter)
 {
     static const struct gossip_transport_ops ops = {poll_fd,    receive,  send_on,
                                                     address_of, stats_of, close_both};
@@ -116,7 +115,7 @@ enum exit_code inviter_open(const struct directory *directory,
 
     if (!inviter) {
         complain("no memory to start a node; free some and try again");
-        return EXIT_MEMORY;
+        return GOSSIP_ERR_NOMEM;
     }
     inviter->base.ops = &ops;
     inviter->inner = *transport;

@@ -12,9 +12,8 @@ struct inviter;
 
 /* Reads the directory's invitations, and replaces *transport by one that wraps it. Closing that one
  * also frees *ret_inviter. directory and identity are lent until then. Prints an error. */
-enum exit_code inviter_open(const struct directory *directory,
-                            const struct gossip_identity *identity,
-                            struct gossip_transport **transport, struct inviter **ret_inviter);
+int inviter_open(const struct directory *directory, const struct gossip_identity *identity,
+                 struct gossip_transport **transport, struct inviter **ret_inviter);
 
 struct invite_book *inviter_book(struct inviter *inviter);
 

@@ -337,7 +337,7 @@ int joins_timeout_ms(const struct joins *joins)
 
 /* ---- Opening. ---- */
 
-static enum exit_code read_text(struct joins *joins, const char *text)
+static int read_text(struct joins *joins, const char *text)
 {
     struct join *join = &joins->items[joins->count];
     char explanation[RESOLVER_EXPLANATION_SIZE];
@@ -350,17 +350,17 @@ static enum exit_code read_text(struct joins *joins, const char *text)
     if (address_parse(text, &parts, &reason) == GOSSIP_OK && parts.host == ADDRESS_HOST_NAME &&
         parts.port != 0) {
         join->is_name = true;
-        return EXIT_OK;
+        return GOSSIP_OK;
     }
     /* This is an address in digits, or an error: no look-up is needed. */
     count = gossip_udp_resolve(text, join->addresses, RESOLVER_ADDRESSES_MAX, explanation,
                                sizeof(explanation));
     if (count < 0) {
         complain("%s", explanation);
-        return exit_for(count);
+        return count;
     }
     join->count = (size_t)count;
-    return EXIT_OK;
+    return GOSSIP_OK;
 }
 
 static bool is_asking(const struct joins *joins)
@@ -424,10 +424,9 @@ void joins_note_founder(struct joins *joins)
     joins->is_founder = true;
 }
 
-enum exit_code joins_open(const char *const *texts, size_t count, struct joins **ret_joins)
+int joins_open(const char *const *texts, size_t count, struct joins **ret_joins)
 {
     struct joins *joins = calloc(1, sizeof(*joins));
-    enum exit_code code = EXIT_OK;
     int error = GOSSIP_ERR_NOMEM;
 
     if (joins) {
@@ -439,9 +438,13 @@ enum exit_code joins_open(const char *const *texts, size_t count, struct joins *
         if (joins->items && joins->addresses)
             error = joins->poll < 0 ? GOSSIP_ERR_IO : GOSSIP_OK;
     }
-    for (size_t i = 0; i < count && error == GOSSIP_OK && code == EXIT_OK; i++)
-        code = read_text(joins, texts[i]);
-    if (code == EXIT_OK && error == GOSSIP_OK) {
+    for (size_t i = 0; i < count && error == GOSSIP_OK; i++) {
+        if ((error = read_text(joins, texts[i])) < 0) {
+            joins_close(joins);
+            return error;
+        }
+    }
+    if (error == GOSSIP_OK) {
         own_addresses_open(&joins->own);
         error = watch(joins, joins->own.events);
         if (error == GOSSIP_OK)
@@ -452,16 +455,13 @@ enum exit_code joins_open(const char *const *texts, size_t count, struct joins *
     if (error < 0) {
         complain("cannot look after the nodes to join: %s; close something and try again",
                  gossip_strerror(error));
-        code = exit_for(error);
-    }
-    if (!joins || code != EXIT_OK) {
         joins_close(joins);
-        return code;
+        return error;
     }
     gather(joins);
     joins->is_changed = false; /* The caller passes them to gossip_create(). */
     *ret_joins = joins;
-    return EXIT_OK;
+    return GOSSIP_OK;
 }
 
 void joins_close(struct joins *joins)

@@ -1,32 +1,28 @@
 /*
- * The command line of `gossip node`.
+ * The options of `gossip node`, from its command line and from configuration files.
  */
 #ifndef CMD_NODE_OPTIONS_H
 #define CMD_NODE_OPTIONS_H
 
-#include "cmd/args/command.h"
+#include "cmd/args/settings.h"
 #include "cmd/server/node/log.h"
 #include "gossip/retention.h"
 
 enum { JOINS_MAX = 64, PAGE_HOSTS_MAX = 16 };
 
 struct node_options {
+    struct gossip_options node; /* The server adds what it opens. */
+    struct settings settings;   /* Owns the texts. */
+    bool is_check;
     const char *directory;
-    const char *shared[2]; /* The directories of --readers and --writers; or NULL. */
-    int log_fd;            /* -1: none. */
+    const char *readers; /* Directories; or NULL. */
+    const char *writers;
+    int log_fd; /* -1: none. */
     const char *listen;
     const char *joins[JOINS_MAX];
     size_t join_count;
-    uint32_t period_ms;
-    uint32_t fanout;
-    uint32_t payload_max;
-    uint32_t alone_after_ms;
-    uint64_t absent_ms; /* 0: use the default. */
     struct gossip_retention keep;
-    uint64_t store_max;    /* 0: any size. */
     const char *advertise; /* NULL: none. */
-    uint64_t rate_max;     /* 0: any rate. */
-    enum gossip_peer_choice choice;
     bool is_restorable;
     uint64_t unheard_ms; /* 0: never. */
     const char *http_text;
@@ -41,15 +37,13 @@ struct node_options {
     const char *faults; /* A file with faults to set at the start; or NULL. */
     unsigned without;   /* Bits of enum without. */
     enum log_format log_format;
-    uint64_t budgets[GOSSIP_BUDGETS_ROOM]; /* 0: use the default. */
 };
 
 extern const struct command_option node_option_table[];
 
-/* Reads all options; their texts are lent from the line. Returns false if line->ended. */
-bool node_options_read(struct command_line *line, struct node_options *ret_options);
-
-/* The same without getopt(), for words that end with NULL and abbreviate nothing. Changes them. */
-bool node_options_read_words(char **words, struct node_options *ret_options);
+/* Reads all options of a line whose command has this table. ret_options points into itself, so it
+ * must stay where it is. Returns an enum gossip_error, as settings_read() does. Clear its settings
+ * in any case. */
+int node_options_read(struct command_line *line, struct node_options *ret_options);
 
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "gossip/membership.h"
+#include "gossip/node.h"
 
 /* For so long, datagrams of a member's earlier process can be on their way. */
 enum { LATE_MS = 120000 };
