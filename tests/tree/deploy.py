@@ -45,7 +45,7 @@ class Case(unittest.TestCase):
 class Units(Case):
     def test_systemd_has_no_complaint(self):
         for unit in UNITS.glob("*@.*"):
-            text = unit.read_text().replace("/usr/libexec/gossip/backup", str(BACKUP))
+            text = unit.read_text().replace("/usr/libexec/gossip", str(UNITS))
             (self.place / unit.name).write_text(text)
         result = attempt("systemd-analyze", "verify", "--man=no", self.place / "gossip@n1.service",
                          self.place / "gossip-backup@n1.service", self.place / "gossip-backup@n1.timer")
@@ -72,6 +72,53 @@ class Texts(unittest.TestCase):
 
     def test_the_packages_have_the_version_of_the_project(self):
         self.assertEqual((ROOT / "debian/changelog").read_text().split()[1], f"({VERSION})")
+
+
+class Settings(Case):
+    """The service's script and the package's postinst, with all their paths in a folder."""
+
+    def setUp(self):
+        super().setUp()
+        for folder in "etc/default", "usr/share/gossip", "var/lib/gossip":
+            (self.place / folder).mkdir(parents=True)
+        shutil.copy(UNITS / "gossip.conf", self.place / "usr/share/gossip")
+        text = re.sub("/(etc|var)/", rf"{self.place}/\1/", (UNITS / "node").read_text())
+        (self.place / "node").write_text(text.replace("/usr/bin/gossip", str(GOSSIP)))
+        self.succeed(GOSSIP, "init", "--dir", self.place / "var/lib/gossip/n1", "--name", "n1")
+
+    def install(self, *version):
+        self.succeed("env", f"DPKG_ROOT={self.place}", "sh", ROOT / "debian/gossip.postinst", "configure", *version)
+
+    def settings(self, *variables):
+        """With the variables that systemd would set. The check prints them before it tries the port."""
+        unit = re.search(r"(?m)^Environment=(.*)", (UNITS / "gossip@.service").read_text())[1].split()
+        installed = self.place / "etc/default/gossip.installed"
+        unit += re.findall(r"(?m)^GOSSIP.*", installed.read_text()) if installed.exists() else []
+        said = attempt("env", *unit, *variables, "sh", self.place / "node", "n1", "--check").stdout
+        return dict(re.findall(r"(?m)^([\w-]+) = (\S*)", said))
+
+    def assert_has(self, settings, **expected):
+        self.assertEqual({name: settings[name.replace("_", "-")] for name in expected}, expected)
+
+    def test_one_setting_drops_no_other(self):
+        self.install()
+        with open(self.place / "etc/gossip/gossip.conf", "a", encoding="ascii") as file:
+            file.write("store-max = 10GB\n")
+        self.assert_has(self.settings(), listen=":7001", restorable="yes", unheard_after="5m", store_max="10GB")
+        (self.place / "etc/gossip/gossip@n1.conf").write_text("listen = :0\nrestorable = no\nunheard-after = 1h\n")
+        self.install("0.3.0")
+        self.assert_has(self.settings(), listen=":0", restorable="no", unheard_after="1h", store_max="10GB")
+
+    def test_released_variables(self):
+        self.install()
+        self.assert_has(self.settings("GOSSIP_LISTEN=:0", "GOSSIP_RESTORABLE=", "GOSSIP_UNHEARD="),
+                        listen=":0", restorable="no", unheard_after="never")
+        self.assert_has(self.settings("GOSSIP_UNHEARD=--unheard-after 1h"), restorable="yes", unheard_after="1h")
+
+    def test_upgrade_leaves_nodes_as_they_were(self):
+        self.install("0.2.0")
+        self.assert_has(self.settings(), listen=":7001", restorable="no", unheard_after="5m")
+        self.assert_has(self.settings("GOSSIP_RESTORABLE=--restorable"), restorable="yes")
 
 
 class Backups(Case):
