@@ -1,0 +1,1204 @@
+/*
+ * The guards in the talk between peers: what a node believes of acks, pieces, reports, receipts and
+ * addresses, and what a peer can make it send or hold. Each case fails if one condition is missing.
+ */
+#include "tests/core/halted.h"
+
+#include "gossip/members/absence.h"
+#include "gossip/members/cuts.h"
+#include "gossip/members/holdings.h"
+#include "gossip/members/revocations.h"
+#include "gossip/sync/addresses.h"
+#include "gossip/sync/exchange.h"
+#include "gossip/sync/flow.h"
+#include "gossip/sync/goals.h"
+#include "gossip/sync/greet.h"
+#include "gossip/sync/pull.h"
+#include "gossip/sync/receipts.h"
+#include "gossip/sync/receive.h"
+#include "gossip/sync/reports.h"
+#include "gossip/sync/serve.h"
+#include "gossip/sync/suspicion.h"
+
+enum { REQUEST = 7 };
+
+static const uint8_t zeros[GOSSIP_PLAIN_MAX];
+static const struct wire_bytes large = {zeros, GOSSIP_PLAIN_MAX - 1};
+
+/* ---- Acks and flows. ---- */
+
+static enum gossip_verdict send_ack(const struct ack *ack)
+{
+    uint8_t message[ACK_SIZE_MAX];
+
+    return tell(n2, n1, MESSAGE_ACK, message, ack_write(ack, message));
+}
+
+/* An ack of n2 for all boxes of n1 but one; 0: for all. */
+static struct ack ack_all_but(uint64_t missing, uint64_t request)
+{
+    struct ack ack = {
+        .request = request, .greatest = peer_of(n1, n2)->counter, .size = ACK_BITS_MOST / 8};
+
+    for (uint64_t counter = ack.greatest; ack_covers(&ack, counter); counter--) {
+        if (counter != missing)
+            ack_add(&ack, counter);
+    }
+    return ack;
+}
+
+/* n1 begins an answer of so many large parts to n2. */
+static struct flow *begin_answer(size_t parts)
+{
+    struct peer *peer = peer_of(n1, n2);
+
+    OK(flow_begin_answer(n1, peer, REQUEST));
+    for (size_t i = 0; i < parts; i++)
+        OK(flow_add_part(n1, peer, REQUEST, false, large));
+    return peer->flow;
+}
+
+GUARD(part_has_arrived_only_with_all_its_pieces)
+{
+    for (int lost = 0; is_case(lost, PIECES_MAX + 1); lost++) {
+        struct flow *flow;
+        struct ack ack;
+        uint64_t first;
+
+        halt(2);
+        peer_of(n1, n2)->path.is_narrow = true;
+        flow = begin_answer(1);
+        first = peer_of(n1, n2)->counter + 1;
+        OK(flows_time(n1));
+        assert_int_equal(count_sent(n1, n2, MESSAGE_PIECE), PIECES_MAX);
+        lose_mail();
+        pass(n1, STORY_SECOND_MS);
+        ack = ack_all_but(first + lost, REQUEST);
+        assert_int_equal(send_ack(&ack), GOSSIP_DATAGRAM_ACCEPTED);
+        OK(flows_time(n1));
+        assert_int_equal(flow->open, lost < PIECES_MAX);
+        assert_int_equal(count_sent(n1, n2, MESSAGE_PIECE), lost < PIECES_MAX ? PIECES_MAX : 0);
+    }
+}
+
+GUARD(ack_tells_only_of_boxes_that_were_sent)
+{
+    struct ack ack = {.greatest = 200, .size = ACK_BITS_LEAST / 8};
+    struct flow *flow;
+
+    memset(ack.bits, 0xff, sizeof(ack.bits));
+    for (uint64_t counter = 0; counter <= 300; counter++)
+        assert_int_equal(ack_has(&ack, counter), counter > 200 - ACK_BITS_LEAST && counter <= 200);
+    assert_false(ack_covers(&(struct ack){.greatest = 1, .size = 1}, 0));
+    assert_false(ack_covers(&(struct ack){.greatest = 1, .size = 1}, UINT64_MAX));
+
+    halt(2);
+    flow = begin_answer(1);
+    OK(flows_time(n1));
+    ack = ack_all_but(0, REQUEST);
+    ack.greatest++;
+    assert_int_equal(send_ack(&ack), GOSSIP_DATAGRAM_UNASKED);
+    assert_int_equal(flow->open, 1);
+    assert_int_equal(tell(n2, n1, MESSAGE_ACK, zeros, ACK_SIZE_MAX + 1), GOSSIP_DATAGRAM_MALFORMED);
+    assert_int_equal(tell(n2, n1, MESSAGE_ACK, zeros, 17 + ACK_BITS_LEAST / 8 - 1),
+                     GOSSIP_DATAGRAM_MALFORMED);
+}
+
+GUARD(ack_names_only_boxes_that_have_arrived)
+{
+    struct ack ack = {.asks = true, .size = ACK_BITS_LEAST / 8};
+    uint64_t lost;
+
+    halt(2);
+    lost = ++peer_of(n2, n1)->counter;
+    send_ack(&ack);
+    OK(flows_time(n1));
+    assert_true(ack_read(last_sent(n1, n2, MESSAGE_ACK), &ack));
+    assert_true(ack_has(&ack, lost - 1) && ack_has(&ack, lost + 1));
+    assert_false(ack_has(&ack, lost));
+    assert_false(ack.asks);
+}
+
+GUARD(only_a_later_ack_without_the_request_ends_an_answer)
+{
+    enum { GIVEN_UP, STILL_OPEN, OVERTAKEN, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct flow *flow;
+
+        halt(2);
+        n1->box_counter = peer_of(n2, n1)->counter + (why == OVERTAKEN ? 2 : 0);
+        flow = begin_answer(100);
+        flow->rest_count = 1;
+        OK(flows_time(n1));
+        send_ack(
+            &(struct ack){.request = why == STILL_OPEN ? REQUEST : 0, .size = ACK_BITS_LEAST / 8});
+        assert_int_equal(flow->open, why == GIVEN_UP ? 0 : 100);
+        assert_int_equal(flow->rest_count, why != GIVEN_UP);
+        assert_int_equal(flow->waiting.first == NULL, why == GIVEN_UP);
+    }
+}
+
+GUARD(answer_to_an_exchange_does_not_stand_for_acks_of_parts)
+{
+    struct flow *flow;
+
+    halt(2);
+    flow = begin_answer(1);
+    OK(flows_time(n1));
+    lose_mail();
+    exchange(n1, n2);
+    assert_non_null(flow->flying.first);
+    pass(n1, STORY_SECOND_MS);
+    OK(flows_time(n1));
+    assert_int_equal(count_sent(n1, n2, MESSAGE_ACK), 1);
+}
+
+GUARD(pull_that_was_lost_gets_an_empty_answer_after_two_acks)
+{
+    halt(2);
+    begin_answer(1);
+    for (size_t i = 0; i < 4; i++) {
+        send_ack(
+            &(struct ack){.request = i < 2 ? REQUEST : REQUEST + 1, .size = ACK_BITS_LEAST / 8});
+        assert_int_equal(count_sent(n1, n2, MESSAGE_PART), i == 3);
+    }
+}
+
+GUARD(peer_that_never_acks_costs_a_bounded_amount)
+{
+    struct peer *peer;
+    struct flow *flow;
+    size_t bytes;
+
+    halt(2);
+    peer = peer_of(n1, n2);
+    flow = begin_answer(0);
+
+    /* Pushes stop after a window in the network and one that waits. */
+    for (size_t i = 0; i < 200 && flow_takes_push(n1, peer); i++)
+        OK(flow_add_part(n1, peer, 0, false, large));
+    assert_in_range(count_sent(n1, n2, MESSAGE_PART), 1, WINDOW_OPEN / large.size + 1);
+    assert_true(peer_wants_exchange(peer));
+    assert_null(flow->waiting.first);
+    assert_false(flow_takes_push(n1, peer));
+
+    /* A chunk waits once, and only so many wait. */
+    for (uint64_t name = 0; name < 1000; name++) {
+        OK(flow_add_chunk(n1, peer, name / 2, large));
+        if (name == 9)
+            assert_int_equal(flow->waiting.bytes, 5 * (large.size + BOX_OVERHEAD));
+    }
+    assert_in_range(flow->waiting.bytes, 1, (512 << 10) + GOSSIP_DATAGRAM_MAX);
+
+    /* Without room in the flows nothing more is held. */
+    flow_reset(n1, peer);
+    assert_int_equal(n1->flows.bytes, 0);
+    lose_mail();
+    n1->flows.bytes = GOSSIP_FLOWS_BYTES;
+    flow->congestion.window = 0;
+    for (size_t i = 0; i < 100; i++)
+        OK(flow_add_part(n1, peer, 0, false, large));
+    bytes = n1->flows.bytes - GOSSIP_FLOWS_BYTES;
+    assert_in_range(bytes, 1, large.size);
+    assert_int_equal(count_sent(n1, n2, MESSAGE_PART), 100);
+    n1->flows.rate_us = (n1->now_ms + 1) * 1000;
+    OK(flow_add_part(n1, peer, 0, false, large));
+    assert_int_equal(count_sent(n1, n2, MESSAGE_PART), 100);
+}
+
+GUARD(nothing_flows_to_a_peer_that_is_gone)
+{
+    enum { EVICTED, RESTARTED, WE_ARE_OUT, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct peer *peer;
+
+        halt(2);
+        peer = peer_of(n1, n2);
+        begin_answer(3);
+        if (why == RESTARTED)
+            OK(greet_proven(n1, peer->number, &peer->address, peer->boot_id + 1, 0));
+        else
+            give_removal(n1, by_cluster(), (why == EVICTED ? n2 : n1)->identity->key);
+        OK(flows_time(n1));
+        assert_int_equal(count_sent(n1, n2, MESSAGE_PART), 0);
+        if (why == RESTARTED)
+            assert_false(peer->acks);
+    }
+}
+
+/* The peer must hold all that follows a lost part. */
+GUARD(answer_does_not_run_far_ahead_of_a_lost_part)
+{
+    struct flow *flow;
+
+    halt(2);
+    flow = begin_answer(0);
+    flow->congestion.window = flow->congestion.burst = WINDOW_MOST;
+    for (size_t i = 0; i < GOSSIP_RUNS_HELD; i++)
+        OK(flow_add_part(n1, flow->peer, REQUEST, true, (struct wire_bytes){zeros, 10}));
+    OK(flows_time(n1));
+    assert_in_range(count_sent(n1, n2, MESSAGE_PART), GOSSIP_RUNS_HELD / 2, GOSSIP_RUNS_HELD - 2);
+}
+
+GUARD(only_pulls_and_acks_leave_before_the_save)
+{
+    halt(2);
+    for (unsigned kind = 1; kind < MESSAGE_KINDS; kind++) {
+        lose_mail();
+        OK(node_send(n1, 0, kind, zeros, 1));
+        assert_int_equal(n1->batch.ask_count, kind == MESSAGE_PULL || kind == MESSAGE_ACK);
+    }
+}
+
+/* ---- Pieces. ---- */
+
+static enum gossip_verdict take_piece(struct path *path, uint64_t counter, const unsigned head[3],
+                                      size_t bytes, size_t *ret_size)
+{
+    uint8_t piece[PIECE_HEADER_SIZE + GOSSIP_PLAIN_MAX] = {(uint8_t)head[0], (uint8_t)head[1]};
+    uint8_t plain[GOSSIP_PLAIN_MAX];
+
+    put_fixed(piece + 2, head[2], 2);
+    return path_take_piece(path, (struct reader){piece, PIECE_HEADER_SIZE + bytes, 0, false},
+                           &counter, plain, ret_size);
+}
+
+GUARD(piece_must_fit_its_message)
+{
+    static const struct {
+        uint64_t counter;
+        unsigned head[3]; /* Index, count, and size of the message. */
+        size_t bytes;
+    } wrong[] = {
+        {9, {0, 1, 6}, 6},  {9, {0, 4, 8}, 2},
+        {9, {2, 2, 6}, 3},  {1, {1, 2, 6}, 3},
+        {9, {0, 2, 1}, 0},  {9, {0, 2, GOSSIP_PLAIN_MAX + 1}, GOSSIP_PLAIN_MAX / 2},
+        {9, {0, 2, 6}, 4},  {9, {0, 2, 6}, 2},
+        {21, {1, 3, 9}, 3}, {21, {1, 2, 6}, 3},
+    };
+    struct path path = {0};
+    size_t size;
+
+    assert_int_equal(take_piece(&path, 20, (unsigned[]){0, 3, 6}, 2, &size),
+                     GOSSIP_DATAGRAM_ACCEPTED);
+    for (int i = 0; is_case(i, sizeof(wrong) / sizeof(wrong[0])); i++) {
+        size = 1;
+        assert_int_equal(take_piece(&path, wrong[i].counter, wrong[i].head, wrong[i].bytes, &size),
+                         GOSSIP_DATAGRAM_MALFORMED);
+        assert_int_equal(size, 0);
+    }
+    take_piece(&path, 22, (unsigned[]){2, 3, 6}, 2, &size);
+    assert_int_equal(size, 0);
+    take_piece(&path, 31, (unsigned[]){1, 3, 6}, 2, &size);
+    assert_int_equal(size, 0);
+    take_piece(&path, 21, (unsigned[]){1, 3, 6}, 2, &size);
+    assert_int_equal(size, 6);
+    take_piece(&path, 21, (unsigned[]){1, 3, 6}, 2, &size);
+    assert_int_equal(size, 0);
+    path_drop_pieces(&path);
+}
+
+GUARD(message_in_pieces_is_checked_like_a_whole_one)
+{
+    enum { SIGNED_BY_ANOTHER, OF_TWO_BOOTS, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        uint8_t plain[GOSSIP_PLAIN_MAX] = {MESSAGE_DIGEST};
+        uint8_t piece[GOSSIP_PLAIN_MAX];
+        struct reader digest;
+        struct peer *peer;
+        size_t size;
+
+        halt(2);
+        peer = peer_of(n1, n2);
+        OK(exchange_begin(n1, peer->number));
+        digest = last_sent(n1, n2, MESSAGE_DIGEST);
+        memcpy(plain + 1, digest.data, digest.size);
+        size = digest.size + 1;
+        tell(n2, n1, MESSAGE_PIECE, piece, piece_write(plain, size, 0, 2, piece));
+        if (why == OF_TWO_BOOTS)
+            peer_set_boot(peer, ++n2->boot_id, 0);
+        assert_int_equal(tell(n2, n1, MESSAGE_PIECE, piece, piece_write(plain, size, 1, 2, piece)),
+                         why == OF_TWO_BOOTS ? GOSSIP_DATAGRAM_ACCEPTED : GOSSIP_DATAGRAM_FORGED);
+    }
+}
+
+/* ---- Pulls. ---- */
+
+/* n2 has written event 2, and n1 has asked for it. Returns an empty part of the answer. */
+static struct wire_part begin_pull(unsigned nodes)
+{
+    halt(nodes);
+    put(n2, NULL);
+    lose_mail();
+    exchange(n1, n2);
+    assert_true(peer_of(n1, n2)->pull.open);
+    return (struct wire_part){.has_request = true,
+                              .request = peer_of(n1, n2)->pull.request,
+                              .count = 2,
+                              .has_introduction = true};
+}
+
+GUARD(parts_of_other_answers_do_not_count)
+{
+    enum { SOUND, OTHER_REQUEST, NO_REQUEST, TOO_MANY_PARTS, CLOSED, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct wire_part part = begin_pull(2);
+        struct peer *peer = peer_of(n1, n2);
+
+        part.request += why == OTHER_REQUEST;
+        part.has_request = why != NO_REQUEST;
+        part.count = GOSSIP_RUN_SIZE_MAX + (why == TOO_MANY_PARTS);
+        peer->pull.open = why != CLOSED;
+        OK(pull_note_part(n1, peer->number, &part, GOSSIP_DATAGRAM_ACCEPTED));
+        assert_int_equal(peer->pull.received, why == SOUND);
+    }
+}
+
+GUARD(answer_goes_on_only_behind_parts_that_were_taken)
+{
+    enum {
+        TAKEN,
+        KNOWN,
+        GOES_ON,
+        REFUSED = GOES_ON,
+        DROPPED,
+        READ_ONLY,
+        ANOTHER_BRINGS_THEM,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct wire_part part = begin_pull(3);
+        struct peer *peer = peer_of(n1, n2);
+
+        n1->stats.dropped++;
+        OK(pull_note_part(n1, peer->number, &part,
+                          why == REFUSED ? GOSSIP_DATAGRAM_NO_ROOM
+                          : why == KNOWN ? GOSSIP_DATAGRAM_DUPLICATE
+                                         : GOSSIP_DATAGRAM_ACCEPTED));
+        assert_int_equal(peer->pull.brought, why != REFUSED && why != KNOWN);
+        n1->stats.dropped += why == DROPPED;
+        n1->read_only = why == READ_ONLY;
+        if (why == ANOTHER_BRINGS_THEM)
+            author_of(n1, n2)->asked_peer = peer_of(n1, n3)->number;
+        peer->exchange = EXCHANGE_NONE;
+        part.index = 1;
+        part.count = 4;
+        OK(pull_note_part(n1, peer->number, &part, GOSSIP_DATAGRAM_ACCEPTED));
+        assert_int_equal(peer->pull.open, why < GOES_ON);
+        assert_int_equal(peer_wants_exchange(peer), why >= GOES_ON);
+    }
+}
+
+GUARD(peer_cannot_keep_a_pull_open_with_parts_that_prove_nothing)
+{
+    struct wire_part part = begin_pull(2);
+    struct peer *peer = peer_of(n1, n2);
+    uint64_t end_ms = n1->now_ms + 20 * 2 * peer_patience(peer);
+
+    peer->acks = true;
+    part.count = 1000;
+    for (; peer->pull.open && part.index < 200; part.index++) {
+        OK(pull_note_part(n1, peer->number, &part, GOSSIP_DATAGRAM_ACCEPTED));
+        pass(n1, peer_patience(peer));
+        OK(pull_time(n1));
+    }
+    assert_int_equal(n1->now_ms, end_ms);
+}
+
+/* Asks n1 in the name of n2 for all events of writer. Returns the last one that n1 sends. */
+static uint64_t last_served(struct gossip_node *writer)
+{
+    struct wire_pull pull = {.request = REQUEST, .events = 100, .size = 65536, .want_count = 1};
+    struct wire_part part;
+    struct reader message;
+    int error = GOSSIP_OK;
+
+    lose_mail();
+    pull.wants[0] =
+        (struct wire_want){.author = author_of(n1, writer)->stored.id, .first = 1, .last = 100};
+    assert_int_equal(serve_pull(n1, peer_of(n1, n2)->number, &pull, &error),
+                     GOSSIP_DATAGRAM_ACCEPTED);
+    OK(error);
+    message = last_sent(n1, n2, MESSAGE_PART);
+    assert_true(wire_decode_part(&n1->arena, message.data, message.size, &part));
+    return part.run.last;
+}
+
+GUARD(member_that_has_left_gets_nothing_new)
+{
+    halt(2);
+    OK(try_publish(n2, &(struct publish_terms){.leaves = true}, 0));
+    commit(n2);
+    carry(n2, n1, MESSAGE_PART);
+    assert_int_equal(peer_of(n1, n2)->left_ms, n1->now_ms);
+    put(n1, NULL);
+    assert_int_equal(count_sent(n1, n2, MESSAGE_PART), 0);
+    assert_int_equal(last_served(n1), 1);
+    assert_int_equal(last_served(n2), 2);
+}
+
+GUARD(pulls_wait_for_their_limits)
+{
+    enum {
+        FREE,
+        FLOWS_AT_ITS_RATE,
+        SERVED,
+        BATCH_IS_FULL = SERVED,
+        HAS_READ_TOO_MUCH,
+        PUSHES_WAIT,
+        RATE_IS_USED,
+        FLOWS_ARE_FULL,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct wire_pull pull = {.request = why == PUSHES_WAIT ? 0 : REQUEST,
+                                 .size = 1,
+                                 .events = why == RATE_IS_USED ? 1 : FLOW_PULL_EVENTS};
+        struct peer *peer;
+        int error = GOSSIP_OK;
+
+        halt(2);
+        peer = peer_of(n1, n2);
+        flow_of(n1, peer)->pushes = why == PUSHES_WAIT;
+        if (why == BATCH_IS_FULL)
+            n1->batch.datagram_bytes = 4 * GOSSIP_WINDOW_BYTES;
+        if (why == HAS_READ_TOO_MUCH)
+            serve_note_read(n1, peer->number, GOSSIP_ANSWERS_BYTES);
+        if (why == FLOWS_AT_ITS_RATE || why >= RATE_IS_USED)
+            n1->flows.rate_us = (n1->now_ms + 1) * 1000;
+        if (why == FLOWS_ARE_FULL)
+            n1->flows.bytes = GOSSIP_FLOWS_BYTES;
+        assert_int_equal(serve_pull(n1, peer->number, &pull, &error),
+                         why < SERVED ? GOSSIP_DATAGRAM_ACCEPTED : GOSSIP_DATAGRAM_LIMITED);
+    }
+}
+
+GUARD(later_windows_wait_for_the_same_limits)
+{
+    enum { FREE, BATCH_IS_FULL, HAS_READ_TOO_MUCH, FLOWS_ARE_FULL, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct flow *flow;
+
+        halt(2);
+        flow = begin_answer(0);
+        send_ack(&(struct ack){.request = REQUEST, .size = ACK_BITS_LEAST / 8});
+        flow->rest[flow->rest_count++] = (struct flow_want){.first = 1, .last = 1};
+        memcpy(flow->rest[0].author, author_of(n1, n1)->stored.id, GOSSIP_ID_SIZE);
+        if (why == BATCH_IS_FULL)
+            n1->batch.datagram_bytes = 4 * GOSSIP_WINDOW_BYTES;
+        if (why == HAS_READ_TOO_MUCH)
+            serve_note_read(n1, flow->peer->number, GOSSIP_ANSWERS_BYTES);
+        if (why == FLOWS_ARE_FULL)
+            n1->flows.bytes = GOSSIP_FLOWS_BYTES;
+        flow->peer->read_bytes *= why == HAS_READ_TOO_MUCH;
+        OK(flows_time(n1));
+        assert_int_equal(flow->rest_count, why != FREE);
+        assert_int_equal(flow->peer->read_bytes > 0, why == FREE || why == HAS_READ_TOO_MUCH);
+    }
+}
+
+GUARD(made_up_authors_of_an_evicted_key_count_in_its_budget)
+{
+    static const uint8_t stream[] = {1, 0};
+    const struct gossip_identity *member;
+
+    halt(2);
+    member = add_member(n1, 1, 0);
+    give_eviction(n1, by_cluster(), member->key);
+    n1->budgets.limits[GOSSIP_BUDGET_EPOCHS] = 1;
+    for (uint8_t i = 0; i < 30; i++) {
+        const uint8_t epoch[GOSSIP_EPOCH_SIZE] = {i};
+        uint8_t id[GOSSIP_ID_SIZE];
+        struct wire_part part = {
+            .run = {.present = true,
+                    .author = id,
+                    .first = 1,
+                    .last = 1,
+                    .size = sizeof(stream),
+                    .previous = zeros,
+                    .data = {stream, sizeof(stream)},
+                    .seal = zeros,
+                    .has_introduction = true,
+                    .introduction = {member->key,
+                                     epoch,
+                                     {member->certificate.bytes, member->certificate.size}}}};
+        int error = GOSSIP_OK;
+
+        author_id(n1->crypto, member->key, epoch, id);
+        receive_part(n1, peer_of(n1, n2)->number, &part, &error);
+        OK(error);
+    }
+    assert_in_range(n1->authors.count, 2 + 1, 2 + 11);
+}
+
+/* ---- Catching up. ---- */
+
+GUARD(node_has_caught_up_only_with_all_that_was_listed_after_the_mark)
+{
+    struct peer *peer;
+    uint64_t mark;
+
+    halt(2);
+    peer = peer_of(n1, n2);
+    OK(exchange_begin(n1, peer->number));
+    carry(n1, n2, MESSAGE_DIGEST);
+    put(n2, NULL);
+    mark = goals_mark(n1);
+    carry(n2, n1, MESSAGE_DIGEST);
+    assert_false(goals_is_reached(n1, peer, mark));
+    assert_true(peer_wants_exchange(peer));
+    n1->has_caught_up = false;
+    exchange(n1, n2);
+    assert_false(goals_is_reached(n1, peer, mark));
+    assert_false(n1->has_caught_up);
+    carry(n2, n1, MESSAGE_PART);
+    assert_true(goals_is_reached(n1, peer, mark));
+    assert_true(n1->has_caught_up);
+    assert_false(goals_is_reached(n1, peer, goals_mark(n1)));
+}
+
+GUARD(lists_of_a_goal_must_leave_no_hole)
+{
+    enum { WHOLE, HOLE, NO_LIST, RESTARTED, WITHOUT_END, OLDER_ANSWER, CASES };
+    static const uint8_t ids[3][GOSSIP_ID_SIZE] = {{1}, {2}, {3}};
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct wire_list rest = {.present = why != NO_LIST, .first = ids[why == HOLE ? 2 : 1]};
+        struct peer *peer;
+        uint64_t mark;
+
+        halt(2);
+        peer = peer_of(n1, n2);
+        mark = goals_mark(n1);
+        peer->goal.asked[0] = mark + 1;
+        peer->goal.asked[1] = mark + (why != OLDER_ANSWER);
+        peer->in_step = false;
+        OK(goals_note_answer(n1, peer, 0, &(struct wire_list){.present = true, .last = ids[1]}));
+        OK(goals_note_answer(n1, peer, 0, &(struct wire_list){.present = true, .last = ids[0]}));
+        assert_false(goals_is_reached(n1, peer, mark));
+        peer->boot_id += why == RESTARTED;
+        if (why == WITHOUT_END) {
+            peer->goal.count = GOSSIP_CONTEXT_ENTRIES_MAX + 1;
+            peer->goal.events = calloc(peer->goal.count, sizeof(*peer->goal.events));
+            assert_non_null(peer->goal.events);
+            peer->goal.events[GOSSIP_CONTEXT_ENTRIES_MAX].seq = 1;
+        }
+        OK(goals_note_answer(n1, peer, 1, &rest));
+        assert_int_equal(peer->goal.is_listed, why == WHOLE);
+        assert_int_equal(goals_is_reached(n1, peer, mark), why == WHOLE);
+    }
+}
+
+GUARD(answer_to_an_exchange_counts_once)
+{
+    uint8_t message[GOSSIP_PLAIN_MAX];
+    struct reader answer;
+    size_t size;
+
+    halt(2);
+    OK(exchange_begin(n1, 0));
+    carry(n1, n2, MESSAGE_DIGEST);
+    answer = last_sent(n2, n1, MESSAGE_DIGEST);
+    size = answer.size - GOSSIP_SIGNATURE_SIZE;
+    memcpy(message, answer.data, size);
+    assert_int_equal(tell(n2, n1, MESSAGE_DIGEST, message, size), GOSSIP_DATAGRAM_ACCEPTED);
+    assert_int_equal(tell(n2, n1, MESSAGE_DIGEST, message, size), GOSSIP_DATAGRAM_UNASKED);
+}
+
+/* ---- Receipts. ---- */
+
+GUARD(claim_without_a_hash_counts_only_without_room)
+{
+    enum {
+        AT_LIMIT,
+        READ_ONLY,
+        BELIEVED,
+        HAS_ROOM = BELIEVED,
+        NO_RESERVE,
+        OWN_EVENTS,
+        NOT_LATER,
+        UNKNOWN_AUTHOR,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        uint8_t bytes[128] = {0};
+        struct writer receipt = {bytes, sizeof(bytes), GOSSIP_NONCE_SIZE + 2 + 8, false};
+        const struct author *author;
+        struct peer *peer;
+
+        halt(3);
+        peer = peer_of(n1, n2);
+        author = author_of(n1, why == OWN_EVENTS ? n1 : n3);
+        gossip_vclock_clear(&peer->holdings.clock);
+        peer->holdings.unanswered = 1;
+        n1->has_reserve = why != NO_RESERVE;
+        n1->read_only = why == READ_ONLY;
+        n1->is_at_limit = why != READ_ONLY && why != HAS_ROOM;
+        write_bytes(&receipt, why == UNKNOWN_AUTHOR ? n1->set : author->stored.id, GOSSIP_ID_SIZE);
+        write_varint(&receipt, why == NOT_LATER ? 2 : 10); /* Twice the number of events. */
+        write_fixed(&receipt, 0, GOSSIP_SHORT_HASH_SIZE);
+        assert_int_equal(tell(n2, n1, MESSAGE_RECEIPT, bytes, receipt.size),
+                         GOSSIP_DATAGRAM_ACCEPTED);
+        assert_int_equal(gossip_vclock_get(&peer->holdings.clock, author->stored.number),
+                         why < BELIEVED);
+    }
+}
+
+/* ---- Reports. ---- */
+
+enum {
+    IS_HEARD = 1,
+    HAS_TOLD = 2,
+    KEEPS_EVENTS = 4,
+    TAKES_FLOORS = 8,
+    HAS_RECORDS = 16,
+    HAS_EVENTS = 32,
+    HAS_VERSION = 64,
+    HAS_LACKS = 128,
+    AGE_UNIT_MS = 128
+};
+
+/* n1 has not heard n3 for an hour, and knows nothing of it. */
+static struct peer *lose_n3(void)
+{
+    struct peer *member = peer_of(n1, n3);
+
+    member->state = GOSSIP_PEER_SILENT;
+    peer_forget_holdings(member);
+    pass(n1, STORY_HOUR_MS);
+    return member;
+}
+
+/* n1 asks about n3. n4, if there is one, is asked too. */
+static void ask_about_n3(void)
+{
+    lose_mail();
+    pass(n1, STORY_SECOND_MS);
+    n1->reports.surveying_ms = 0;
+    assert_int_equal(reports_survey(n1), GOSSIP_ERR_NOT_FOUND);
+    pass(n1, 1);
+    OK(reports_time(n1));
+}
+
+/* Answers the question with these bytes about n3. */
+static enum gossip_verdict report(struct gossip_node *neighbour, const uint8_t *member, size_t size)
+{
+    uint8_t bytes[64] = {0};
+
+    memcpy(bytes, last_sent(n1, neighbour, MESSAGE_REPORT_ASK).data, 4);
+    memcpy(bytes + 5, member, size);
+    return tell(neighbour, n1, MESSAGE_REPORT, bytes, 5 + size);
+}
+
+static void hear_report(void)
+{
+    ask_about_n3();
+    assert_int_equal(carry(n1, n2, MESSAGE_REPORT_ASK), GOSSIP_DATAGRAM_ACCEPTED);
+    assert_int_equal(carry(n2, n1, MESSAGE_REPORT), GOSSIP_DATAGRAM_ACCEPTED);
+}
+
+static uint64_t reported_of(struct gossip_node *writer)
+{
+    return gossip_vclock_get(&peer_of(n1, n3)->holdings.clock,
+                             author_of(n1, writer)->stored.number);
+}
+
+GUARD(neighbour_reports_only_what_it_knows)
+{
+    enum {
+        ALL,
+        OTHER_RECORDS,
+        NO_RECEIPT,
+        OBSERVER,
+        TAKES_NO_FLOORS,
+        NO_CLOCK,
+        LACKS_ONE,
+        HEARD,
+        SILENT = HEARD,
+        NEVER_HEARD,
+        TOLD_BY_ASKER,
+        OTHER_MEMBERS,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct peer *member;
+        struct peer *known;
+
+        halt(3);
+        put(n1, NULL);
+        put(n1, NULL);
+        carry(n1, n2, MESSAGE_PART);
+        OK(holdings_note_all(n1, peer_of(n1, n2)));
+        put(n1, NULL);
+        member = lose_n3();
+        known = peer_of(n2, n3);
+        OK(gossip_vclock_set(&known->holdings.clock, author_of(n2, n1)->stored.number,
+                             why == LACKS_ONE ? 2 : 3));
+        known->holdings.records -= why == OTHER_RECORDS;
+        known->holdings.has_receipt = why != NO_RECEIPT;
+        known->holdings.flags &= why == OBSERVER          ? ~(unsigned)RECEIPT_KEEPS_EVENTS
+                                 : why == TAKES_NO_FLOORS ? ~(unsigned)RECEIPT_TAKES_FLOORS
+                                                          : ~0U;
+        known->holdings.is_known = why != NO_CLOCK;
+        if (why >= SILENT && why != OTHER_MEMBERS) {
+            known->state = GOSSIP_PEER_SILENT;
+            known->heard = why != NEVER_HEARD;
+            pass(n2, why == NEVER_HEARD ? 0 : STORY_HOUR_MS / 2);
+        }
+        if (why == TOLD_BY_ASKER)
+            known->reported =
+                (struct reported){n2->now_ms, n2->now_ms + 1, peer_of(n2, n1)->number};
+        if (why == OTHER_MEMBERS)
+            add_member(n2, 1, 0);
+
+        /* Only the second question names authors. */
+        hear_report();
+        hear_report();
+        assert_int_equal(absence_is_indirect(n1, member), why < HEARD);
+        assert_int_equal(member->holdings.is_reported, why < HEARD);
+        assert_int_equal(reports_survey(n1),
+                         why == OTHER_MEMBERS ? GOSSIP_ERR_NOT_FOUND : GOSSIP_OK);
+        assert_int_equal(absence_ms(n1, member) / (STORY_HOUR_MS / 2),
+                         why < HEARD                             ? 0
+                         : why == SILENT || why == TOLD_BY_ASKER ? 1
+                                                                 : 2);
+        assert_int_equal(reported_of(n1), why >= HEARD || why == NO_CLOCK ? 0
+                                          : why == LACKS_ONE              ? 2
+                                                                          : 3);
+        if (why >= HEARD)
+            continue;
+        assert_int_equal(member->holdings.is_known, why != NO_CLOCK);
+        assert_int_equal(member->holdings.records == n1->records.count, why != OTHER_RECORDS);
+        assert_int_equal(member->holdings.has_receipt, why != NO_RECEIPT);
+        assert_int_equal((member->holdings.flags & RECEIPT_KEEPS_EVENTS) != 0,
+                         why != NO_RECEIPT && why != OBSERVER);
+        assert_int_equal((member->holdings.flags & RECEIPT_TAKES_FLOORS) != 0,
+                         why != NO_RECEIPT && why != TAKES_NO_FLOORS);
+    }
+}
+
+GUARD(report_counts_only_as_the_answer_to_our_question)
+{
+    enum {
+        SOUND,
+        OTHER_REQUEST,
+        ANSWERED_ALREADY,
+        NEVER_ASKED,
+        CUT_SHORT,
+        HUGE_VERSION,
+        MEMBERS_HAVE_CHANGED,
+        HEARD_MEANWHILE,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        uint8_t bytes[] = {0, 0, 0,    0,    0,    IS_HEARD | HAS_EVENTS | HAS_VERSION,
+                           0, 0, 0x80, 0x80, 0x80, why == HUGE_VERSION ? 8 : 1};
+        struct peer *member;
+
+        halt(3);
+        member = lose_n3();
+        if (why != NEVER_ASKED) {
+            ask_about_n3();
+            memcpy(bytes, last_sent(n1, n2, MESSAGE_REPORT_ASK).data, 4);
+        }
+        if (why == ANSWERED_ALREADY) {
+            report(n2, zeros, 0);
+            assert_int_equal(tell(n2, n1, MESSAGE_REPORT, bytes, sizeof(bytes)),
+                             GOSSIP_DATAGRAM_UNASKED);
+            memset(bytes, 0, 4);
+        }
+        bytes[0] ^= why == OTHER_REQUEST;
+        if (why == MEMBERS_HAVE_CHANGED)
+            give_removal(n1, by_cluster(), n1->set);
+        if (why == HEARD_MEANWHILE)
+            member->state = GOSSIP_PEER_ALIVE;
+        assert_int_equal(tell(n2, n1, MESSAGE_REPORT, bytes, sizeof(bytes) - (why == CUT_SHORT)),
+                         why == SOUND || why >= MEMBERS_HAVE_CHANGED ? GOSSIP_DATAGRAM_ACCEPTED
+                         : why < CUT_SHORT                           ? GOSSIP_DATAGRAM_UNASKED
+                                                                     : GOSSIP_DATAGRAM_MALFORMED);
+        assert_int_equal(reported_of(n1), why == SOUND);
+    }
+    assert_int_equal(tell(n2, n1, MESSAGE_REPORT, zeros, 4), GOSSIP_DATAGRAM_MALFORMED);
+}
+
+GUARD(word_of_a_neighbour_ends)
+{
+    enum { RESTART_IS_REPORTED, WE_MEET_THE_MEMBER, HEARD_NO_MORE, WORD_IS_OLD, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct peer *member;
+
+        halt(3);
+        member = lose_n3();
+        ask_about_n3();
+        report(n2, (uint8_t[]){IS_HEARD | HAS_EVENTS, 0, 1}, 3);
+        assert_true(absence_is_indirect(n1, member));
+        assert_true(suspicion_is_indirect(n1, member));
+        ask_about_n3();
+        report(
+            n2,
+            (uint8_t[]){why == HEARD_NO_MORE ? 0 : IS_HEARD, 0, why == RESTART_IS_REPORTED ? 2 : 1},
+            3 - (why == HEARD_NO_MORE));
+        if (why == WE_MEET_THE_MEMBER)
+            OK(greet_proven(n1, member->number, &member->address, member->boot_id, 0));
+        if (why == WORD_IS_OLD)
+            pass(n1, 4 * STORY_MINUTE_MS);
+        assert_int_equal(reported_of(n1), why >= HEARD_NO_MORE);
+        assert_int_equal(absence_is_indirect(n1, member), why == RESTART_IS_REPORTED);
+    }
+}
+
+/* Else word that goes round in a circle would keep a member present for ever. */
+GUARD(only_newer_word_changes_the_informant)
+{
+    struct peer *member;
+    uint64_t fresh_ms;
+
+    halt(4);
+    member = lose_n3();
+    ask_about_n3();
+    report(n2, (uint8_t[]){IS_HEARD, 10, 1}, 3);
+    fresh_ms = member->reported.fresh_ms;
+    pass(n1, 1);
+    report(n4, (uint8_t[]){IS_HEARD | HAS_EVENTS, 10, 1}, 3);
+    assert_int_equal(reported_of(n1), 0);
+    assert_int_equal(absence_ms(n1, member), 10 * AGE_UNIT_MS + 1);
+    ask_about_n3();
+    report(n4, (uint8_t[]){0, 100}, 2);
+    report(n2, (uint8_t[]){IS_HEARD | HAS_EVENTS, 100, 1}, 3);
+    assert_int_equal(member->reported.fresh_ms, fresh_ms);
+    assert_int_equal(reported_of(n1), 1);
+}
+
+GUARD(reported_lack_cannot_raise_a_clock_past_ours)
+{
+    halt(3);
+    lose_n3();
+    ask_about_n3();
+    report(n2, (uint8_t[]){IS_HEARD, 0, 1}, 3);
+    ask_about_n3();
+    assert_int_equal(report(n2, (uint8_t[]){IS_HEARD | HAS_LACKS, 0, 1, 1, 2, 100}, 6),
+                     GOSSIP_DATAGRAM_ACCEPTED);
+    assert_int_equal(peer_of(n1, n3)->holdings.clock.count, 0);
+}
+
+GUARD(survey_needs_a_new_answer_of_each_neighbour)
+{
+    struct peer *other;
+
+    halt(4);
+    other = peer_of(n1, n4);
+    lose_n3();
+    ask_about_n3();
+    report(n2, (uint8_t[]){0, 100}, 2);
+    assert_int_equal(reports_survey(n1), GOSSIP_ERR_NOT_FOUND);
+    report(n4, (uint8_t[]){0, 100}, 2);
+    peer_set_boot(other, ++n4->boot_id, 0);
+    assert_int_equal(reports_survey(n1), GOSSIP_ERR_NOT_FOUND);
+    pass(n1, n1->period_ms);
+    OK(reports_time(n1));
+    report(n4, (uint8_t[]){0, 100}, 2);
+    OK(reports_survey(n1));
+
+    /* Its answers serve once, and a question about present members only is none of them. */
+    assert_int_equal(reports_survey(n1), GOSSIP_ERR_NOT_FOUND);
+    other->state = GOSSIP_PEER_SILENT;
+    pass(n1, n1->period_ms);
+    lose_mail();
+    OK(reports_want(n1));
+    report(n2, (uint8_t[]){0, 100, 0, 100}, 4);
+    assert_int_equal(reports_survey(n1), GOSSIP_ERR_NOT_FOUND);
+
+    /* Absent members are asked about too. */
+    peer_of(n1, n3)->absence.before_ms = other->absence.before_ms = ABSENT_MS;
+    lose_mail();
+    OK(reports_time(n1));
+    report(n2, (uint8_t[]){0, 100}, 2);
+    assert_int_equal(reports_survey(n1), GOSSIP_ERR_NOT_FOUND);
+    report(n2, (uint8_t[]){0, 100}, 2);
+
+    /* Answers grow old. */
+    pass(n1, 20 * STORY_SECOND_MS);
+    assert_int_equal(reports_survey(n1), GOSSIP_ERR_NOT_FOUND);
+    peer_of(n1, n2)->holdings.version = GOSSIP_VERSION_NUMBER(0, 2, 0);
+    assert_int_equal(reports_survey(n1), GOSSIP_ERR_OLD);
+}
+
+GUARD(guest_is_asked_about_well_before_it_expires)
+{
+    halt(2);
+    add_member(n1, 1, 40 << EXPIRY_SHIFT);
+    pass(n1, 3 * n1->period_ms);
+    OK(reports_time(n1));
+    assert_int_equal(count_sent(n1, n2, MESSAGE_REPORT_ASK), 1);
+    assert_int_equal(n1->reports.round_ms, n1->now_ms + 10 * STORY_SECOND_MS);
+}
+
+GUARD(question_for_reports_is_checked)
+{
+    enum {
+        SOUND,
+        TOO_MANY_HOPS,
+        TOO_MANY_AUTHORS,
+        CUT_SHORT,
+        LIMITED,
+        HAS_READ_TOO_MUCH = LIMITED,
+        TOO_OFTEN,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        uint8_t question[14 + 24 * 17 + 1] = {[12] = 16 + (why == TOO_MANY_HOPS),
+                                              [13] = 24 + (why == TOO_MANY_AUTHORS),
+                                              [14 + 24 * 17] = 1};
+        struct peer *asker;
+
+        halt(3);
+        asker = peer_of(n1, n2);
+        memcpy(question + 4, n1->set, 8);
+        asker->read_bytes = 0;
+        if (why == HAS_READ_TOO_MUCH)
+            serve_note_read(n1, asker->number, GOSSIP_ANSWERS_BYTES);
+        if (why == TOO_OFTEN)
+            asker->digests = (struct bucket){
+                .full_ms = (double)n1->now_ms + STORY_HOUR_MS, .is_used = true, .is_empty = true};
+        assert_int_equal(tell(n2, n1, MESSAGE_REPORT_ASK, question,
+                              sizeof(question) - (why == CUT_SHORT ? 2 : 0)),
+                         why == SOUND    ? GOSSIP_DATAGRAM_ACCEPTED
+                         : why < LIMITED ? GOSSIP_DATAGRAM_MALFORMED
+                                         : GOSSIP_DATAGRAM_LIMITED);
+        assert_int_equal(asker->read_bytes > 0, why == SOUND || why == HAS_READ_TOO_MUCH);
+    }
+}
+
+GUARD(question_is_passed_on_with_fewer_hops_and_never_back)
+{
+    enum { PASSED_ON, LAST_HOP, ASKER_IS_INFORMANT, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        uint8_t question[15] = {[12] = why == LAST_HOP ? 0 : 5, [14] = 0xff};
+        struct peer *member;
+
+        halt(4);
+        member = lose_n3();
+        member->reported = (struct reported){
+            n1->now_ms, n1->now_ms + 1, peer_of(n1, why == ASKER_IS_INFORMANT ? n2 : n4)->number};
+        memcpy(question + 4, n1->set, 8);
+        tell(n2, n1, MESSAGE_REPORT_ASK, question, sizeof(question));
+        assert_int_equal(count_sent(n1, NULL, MESSAGE_REPORT_ASK), why == PASSED_ON);
+        if (why == PASSED_ON)
+            assert_int_equal(last_sent(n1, n4, MESSAGE_REPORT_ASK).data[12], 4);
+    }
+}
+
+/* ---- Addresses. ---- */
+
+static enum gossip_verdict name_address(enum message_kind kind, const uint8_t *id,
+                                        struct gossip_address address)
+{
+    uint8_t entry[GOSSIP_ID_SIZE + ADDRESS_SIZE];
+    uint8_t message[64];
+
+    memcpy(entry, id, GOSSIP_ID_SIZE);
+    address_write(&address, entry + GOSSIP_ID_SIZE);
+    return tell(n2, n1, kind, message,
+                wire_encode_addresses(&(struct wire_addresses){.entries = {entry, sizeof(entry)}},
+                                      message, sizeof(message)));
+}
+
+GUARD(address_is_tried_only_if_it_can_help)
+{
+    enum {
+        SOUND,
+        NO_PORT,
+        LINK_LOCAL,
+        IS_ALIVE,
+        IS_OUT,
+        EITHER,
+        UNKNOWN_NODE = EITHER,
+        HAS_ANOTHER,
+        CASES
+    };
+
+    for (int i = 0; is_case(i, 2 * CASES); i++) {
+        int why = i % CASES;
+        bool is_hearsay = i >= CASES;
+        enum message_kind kind = is_hearsay ? MESSAGE_HEARSAY : MESSAGE_ADDRESSES;
+        struct gossip_address address = {.ip = {why == LINK_LOCAL ? 0xfe : 0xfd, 0x80},
+                                         .port = why != NO_PORT};
+        const struct gossip_identity *member;
+        size_t targets;
+
+        halt(2);
+        member = add_member(n1, 1, 0);
+        if (why == IS_ALIVE)
+            n1->peers.items[1]->state = GOSSIP_PEER_ALIVE;
+        if (why == IS_OUT)
+            give_removal(n1, by_cluster(), member->key);
+        if (why == HAS_ANOTHER)
+            name_address(kind, member->node, (struct gossip_address){.ip = {0xfd}, .port = 2});
+        targets = n1->peers.target_count;
+        assert_int_equal(name_address(kind, why == UNKNOWN_NODE ? n1->set : member->node,
+                                      address) == GOSSIP_DATAGRAM_MALFORMED,
+                         why == NO_PORT);
+        assert_int_equal(n1->peers.target_count - targets,
+                         why == SOUND || (why >= EITHER && !is_hearsay));
+    }
+}
+
+GUARD(peer_can_make_us_try_only_so_many_addresses)
+{
+    size_t targets;
+
+    halt(2);
+    targets = n1->peers.target_count;
+    for (uint16_t port = 1; port < 2 * GOSSIP_TOLD_MAX; port++)
+        name_address(MESSAGE_ADDRESSES, n1->set,
+                     (struct gossip_address){.ip = {0xfd}, .port = port});
+    assert_in_range(n1->peers.target_count - targets, GOSSIP_TOLD_MAX - 1, GOSSIP_TOLD_MAX + 1);
+
+    /* It says once where others reach it. */
+    name_address(MESSAGE_ADDRESSES, n2->identity->node,
+                 (struct gossip_address){.ip = {0xfd}, .port = 1});
+    name_address(MESSAGE_ADDRESSES, n2->identity->node,
+                 (struct gossip_address){.ip = {0xfd}, .port = 2});
+    assert_int_equal(peer_of(n1, n2)->advertised.port, 1);
+}
+
+GUARD(hearsay_is_not_passed_on)
+{
+    for (int is_hearsay = 0; is_case(is_hearsay, 2); is_hearsay++) {
+        const struct gossip_identity *member;
+        uint8_t ids[60][GOSSIP_ID_SIZE];
+        uint8_t message[GOSSIP_PLAIN_MAX];
+
+        halt(2);
+        member = add_member(n1, 1, 0);
+        name_address(is_hearsay ? MESSAGE_HEARSAY : MESSAGE_ADDRESSES, member->node,
+                     (struct gossip_address){.ip = {0xfd}, .port = 1});
+
+        /* However often a node is asked for, the answer fits a datagram. */
+        for (size_t i = 0; i < 60; i++)
+            memcpy(ids[i], i == 0 ? n1->set : member->node, GOSSIP_ID_SIZE);
+        tell(n2, n1, MESSAGE_ADDRESSES, message,
+             wire_encode_addresses(&(struct wire_addresses){.ask = {ids[0], sizeof(ids)}}, message,
+                                   sizeof(message)));
+        assert_int_equal(count_sent(n1, n2, MESSAGE_HEARSAY), !is_hearsay);
+        if (!is_hearsay)
+            assert_true(last_sent(n1, n2, MESSAGE_HEARSAY).size > GOSSIP_PLAIN_MAX / 2);
+    }
+}
+
+GUARD(own_event_wakes_only_addresses_that_were_proven_or_configured)
+{
+    enum {
+        CONFIGURED,
+        PROVEN,
+        WOKEN,
+        ONLY_HEARD_OF = WOKEN,
+        IS_SELF,
+        IS_OUT,
+        IS_ABSENT,
+        TOO_SOON,
+        TOO_OFTEN,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct target *target;
+
+        halt(1);
+        add_member(n1, 1, 0);
+        OK(targets_add(&n1->peers, &(struct gossip_address){.ip = {0xfd}, .port = 1}, 0,
+                       n1->now_ms + STORY_HOUR_MS, STORY_MINUTE_MS, &target));
+        target->configured = why == CONFIGURED;
+        target->kept = why != CONFIGURED && why != ONLY_HEARD_OF;
+        target->is_self = why == IS_SELF;
+        n1->peers.items[0]->end = why == IS_OUT ? n1->records.items[0] : NULL;
+        n1->peers.items[0]->absence.before_ms = why == IS_ABSENT ? ABSENT_MS : 0;
+        for (int i = 0; i < (why == TOO_OFTEN ? 5 : why == TOO_SOON); i++) {
+            pass(n1, n1->period_ms);
+            greet_wake(n1);
+            target->due_ms = n1->now_ms + STORY_HOUR_MS;
+        }
+        pass(n1, n1->period_ms - (why == TOO_SOON));
+        OK(try_publish(n1, NULL, 1));
+        assert_int_equal(target->due_ms == n1->now_ms, why < WOKEN);
+    }
+}
+
+GUARD(only_the_address_of_an_expired_guest_is_forgotten)
+{
+    enum { EXPIRED, LASTS, NOT_EXPIRED, NOT_TRIED, CONFIGURED, URGENT, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct target *target;
+
+        halt(1);
+        add_member(n1, 1, why == LASTS ? 0 : 100 << EXPIRY_SHIFT);
+        OK(targets_add(&n1->peers, &(struct gossip_address){.ip = {0xfd}, .port = 1}, 0, n1->now_ms,
+                       STORY_MINUTE_MS, &target));
+        target->kept = true;
+        target->configured = why == CONFIGURED;
+        target->urgent = why == URGENT;
+        target->tries = why != NOT_TRIED;
+        n1->peers.items[0]->absence.before_ms = why == NOT_EXPIRED ? 0 : ABSENT_MS;
+        OK(greet_time(n1));
+        assert_int_equal(count_sent(n1, NULL, SENT_HELLO), why != EXPIRED);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        GUARD_TEST(part_has_arrived_only_with_all_its_pieces),
+        GUARD_TEST(ack_tells_only_of_boxes_that_were_sent),
+        GUARD_TEST(ack_names_only_boxes_that_have_arrived),
+        GUARD_TEST(only_a_later_ack_without_the_request_ends_an_answer),
+        GUARD_TEST(answer_to_an_exchange_does_not_stand_for_acks_of_parts),
+        GUARD_TEST(pull_that_was_lost_gets_an_empty_answer_after_two_acks),
+        GUARD_TEST(peer_that_never_acks_costs_a_bounded_amount),
+        GUARD_TEST(nothing_flows_to_a_peer_that_is_gone),
+        GUARD_TEST(answer_does_not_run_far_ahead_of_a_lost_part),
+        GUARD_TEST(only_pulls_and_acks_leave_before_the_save),
+        GUARD_TEST(piece_must_fit_its_message),
+        GUARD_TEST(message_in_pieces_is_checked_like_a_whole_one),
+        GUARD_TEST(parts_of_other_answers_do_not_count),
+        GUARD_TEST(answer_goes_on_only_behind_parts_that_were_taken),
+        GUARD_TEST(peer_cannot_keep_a_pull_open_with_parts_that_prove_nothing),
+        GUARD_TEST(member_that_has_left_gets_nothing_new),
+        GUARD_TEST(pulls_wait_for_their_limits),
+        GUARD_TEST(later_windows_wait_for_the_same_limits),
+        GUARD_TEST(made_up_authors_of_an_evicted_key_count_in_its_budget),
+        GUARD_TEST(node_has_caught_up_only_with_all_that_was_listed_after_the_mark),
+        GUARD_TEST(lists_of_a_goal_must_leave_no_hole),
+        GUARD_TEST(answer_to_an_exchange_counts_once),
+        GUARD_TEST(claim_without_a_hash_counts_only_without_room),
+        GUARD_TEST(neighbour_reports_only_what_it_knows),
+        GUARD_TEST(report_counts_only_as_the_answer_to_our_question),
+        GUARD_TEST(word_of_a_neighbour_ends),
+        GUARD_TEST(only_newer_word_changes_the_informant),
+        GUARD_TEST(reported_lack_cannot_raise_a_clock_past_ours),
+        GUARD_TEST(survey_needs_a_new_answer_of_each_neighbour),
+        GUARD_TEST(guest_is_asked_about_well_before_it_expires),
+        GUARD_TEST(question_for_reports_is_checked),
+        GUARD_TEST(question_is_passed_on_with_fewer_hops_and_never_back),
+        GUARD_TEST(address_is_tried_only_if_it_can_help),
+        GUARD_TEST(peer_can_make_us_try_only_so_many_addresses),
+        GUARD_TEST(hearsay_is_not_passed_on),
+        GUARD_TEST(own_event_wakes_only_addresses_that_were_proven_or_configured),
+        GUARD_TEST(only_the_address_of_an_expired_guest_is_forgotten),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,724 @@
+/*
+ * The guards around own events: a node uses no dot twice after a reboot, and loses no value when it
+ * writes events again after a fork. Each case fails if one condition is missing.
+ */
+#include "tests/core/halted.h"
+
+#include "gossip/floors/diverged.h"
+#include "gossip/history/branch.h"
+#include "gossip/history/issued.h"
+#include "gossip/members/cuts.h"
+#include "gossip/publish/branch_fetch.h"
+#include "gossip/publish/epoch.h"
+#include "gossip/publish/lineage.h"
+#include "gossip/publish/originals.h"
+#include "gossip/publish/seen.h"
+#include "gossip/sync/greet.h"
+#include "gossip/values/key_index.h"
+#include "gossip/values/siblings.h"
+
+/* ---- After a reboot. ---- */
+
+static void begin_doubt(void)
+{
+    n1->amnesia.reboot =
+        (struct reboot){.is_unsure = true, .present = {1}, .pause_ms = n1->period_ms};
+}
+
+static void vouch(struct gossip_node *other)
+{
+    exchange(n1, other);
+    carry(n1, other, MESSAGE_HASHES_ASK);
+    carry(other, n1, MESSAGE_HASHES);
+}
+
+GUARD(all_members_must_vouch)
+{
+    enum {
+        ALL_VOUCH,
+        ONE_HAS_LEFT,
+        ONE_IS_EVICTED,
+        SURE_CASES,
+        KNOWS_MORE_MEMBERS = SURE_CASES,
+        RECORDS_ARE_OLD_WORD,
+        NEW_MEMBER_HERE,
+        DOES_NOT_ANSWER,
+        LEFT_BUT_ALIVE,
+        ROUND_IS_OVER,
+        HAS_EVIDENCE,
+        DISK_IS_FULL,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        halt(3);
+        begin_doubt();
+        exchange(n1, n3);
+        peer_of(n1, n3)->has_left = why == ONE_HAS_LEFT || why == LEFT_BUT_ALIVE;
+        if (why == ONE_HAS_LEFT)
+            peer_of(n1, n3)->state = GOSSIP_PEER_SILENT;
+        if (why == ONE_IS_EVICTED) {
+            give_removal(n1, by_cluster(), n3->identity->key);
+            give_removal(n2, by_cluster(), n3->identity->key);
+        }
+        if (why == KNOWS_MORE_MEMBERS)
+            add_member(n3, 1, 0);
+        OK(reboot_time(n1));
+        assert_true(epoch_is_due(n1));
+        vouch(n2);
+        if (why == RECORDS_ARE_OLD_WORD) {
+            carry(n1, n3, MESSAGE_HASHES_ASK);
+            carry(n3, n1, MESSAGE_HASHES);
+        } else if (why == DOES_NOT_ANSWER || why == LEFT_BUT_ALIVE) {
+            exchange(n1, n3);
+        } else if (why != ONE_HAS_LEFT && why != ONE_IS_EVICTED) {
+            vouch(n3);
+        }
+        if (why == NEW_MEMBER_HERE)
+            add_member(n1, 1, 0);
+        if (why == ROUND_IS_OVER)
+            n1->now_ms = n1->amnesia.reboot.end_ms;
+        n1->amnesia.evidence = why == HAS_EVIDENCE ? GOSSIP_EVIDENCE_SIDE : 0;
+        n1->read_only = why == DISK_IS_FULL;
+        OK(reboot_time(n1));
+        assert_int_equal(n1->amnesia.reboot.is_unsure, why >= SURE_CASES);
+        assert_int_equal(epoch_is_due(n1), why >= SURE_CASES);
+        assert_int_equal(is_saving(n1, "machine"), why < SURE_CASES);
+    }
+}
+
+GUARD(round_begins_when_all_can_answer)
+{
+    enum { ALL_CAN, ONE_IS_SILENT, ONE_HAS_NOT_MET_US, NOBODY_IS_LEFT, PAUSING, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        halt(3);
+        begin_doubt();
+        if (why == ONE_IS_SILENT)
+            peer_of(n1, n3)->state = GOSSIP_PEER_SILENT;
+        if (why == ONE_HAS_NOT_MET_US)
+            peer_of(n1, n3)->answers = 0;
+        for (size_t i = 0; i < 2 && why == NOBODY_IS_LEFT; i++) {
+            n1->peers.items[i]->state = GOSSIP_PEER_SILENT;
+            n1->peers.items[i]->has_left = true;
+        }
+        n1->amnesia.reboot.due_ms = n1->now_ms + (why == PAUSING);
+        OK(reboot_time(n1));
+        assert_int_equal(count_sent(n1, NULL, MESSAGE_HASHES_ASK), why == ALL_CAN ? 2 : 0);
+        assert_true(n1->amnesia.reboot.is_unsure);
+    }
+}
+
+/* Events may move from a member that has not answered yet to one that has. */
+GUARD(answers_of_an_earlier_round_do_not_count)
+{
+    uint64_t round_ms;
+
+    halt(3);
+    begin_doubt();
+    OK(reboot_time(n1));
+    round_ms = n1->amnesia.reboot.end_ms - n1->now_ms;
+    assert_in_range(round_ms, 2 * peer_patience(peer_of(n1, n2)),
+                    5 * peer_patience(peer_of(n1, n2)));
+    vouch(n2);
+    lose_mail();
+    pass(n1, round_ms);
+    OK(reboot_time(n1));
+    assert_int_equal(reboot_deadline(n1), n1->now_ms + n1->period_ms);
+    pass(n1, n1->period_ms);
+    OK(reboot_time(n1));
+    vouch(n3);
+    exchange(n1, n2);
+    OK(reboot_time(n1));
+    assert_true(n1->amnesia.reboot.is_unsure);
+    vouch(n2);
+    OK(reboot_time(n1));
+    assert_false(n1->amnesia.reboot.is_unsure);
+}
+
+GUARD(only_a_fresh_answer_without_more_events_vouches)
+{
+    enum { SOUND, HAS_MORE, HOLDS_MORE_BACK, OLD_BOX, OTHER_AUTHOR, UNASKED, IS_SURE, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        uint8_t entries[2 * WIRE_HASHES_ENTRY_SIZE] = {0};
+        struct wire_hashes hashes = {.have = 1 + (why == HAS_MORE),
+                                     .entries = {entries, WIRE_HASHES_ENTRY_SIZE}};
+        struct peer *peer;
+
+        halt(2);
+        peer = peer_of(n1, n2);
+        begin_doubt();
+        if (why != UNASKED)
+            OK(reboot_time(n1));
+        n1->amnesia.reboot.is_unsure = why != IS_SURE;
+        n1->box_counter = peer->window.greatest + (why != OLD_BOX);
+        hashes.author = author_of(n1, why == OTHER_AUTHOR ? n2 : n1)->stored.id;
+        put_fixed(entries, 1, 8);
+        put_fixed(entries + WIRE_HASHES_ENTRY_SIZE, 2, 8);
+        if (why == HOLDS_MORE_BACK)
+            hashes.entries.size = sizeof(entries);
+        assert_int_equal(reboot_receive(n1, peer->number, &hashes), why < OLD_BOX);
+        assert_int_equal(peer->vouch == VOUCH_GIVEN, why == SOUND);
+    }
+}
+
+GUARD(author_learns_of_its_events_that_are_held_back)
+{
+    struct wire_hashes_ask ask;
+    struct wire_hashes hashes;
+    struct reader message;
+    uint8_t question[GOSSIP_PLAIN_MAX];
+    size_t size;
+
+    halt(3);
+    OK(amnesia_ask(n1, peer_of(n1, n2)->number));
+    message = last_sent(n1, n2, MESSAGE_HASHES_ASK);
+    size = message.size;
+    memcpy(question, message.data, size);
+    assert_true(wire_decode_hashes_ask(&n1->arena, question, size, &ask));
+    assert_int_equal(ask.seqs.size, 16);
+    assert_int_equal(get_fixed(ask.seqs.data, 8), 1);
+    assert_int_equal(get_fixed(ask.seqs.data + 8, 8), 2);
+    put(n3, NULL);
+    carry(n3, n1, MESSAGE_PART);
+    put(n1, NULL);
+    carry(n1, n2, MESSAGE_PART);
+    assert_int_equal(n2->held.count, 1);
+
+    for (size_t i = 0; i < 2; i++) {
+        struct gossip_node *asker = i == 0 ? n3 : n1;
+
+        tell(asker, n2, MESSAGE_HASHES_ASK, question, size);
+        message = last_sent(n2, asker, MESSAGE_HASHES);
+        assert_true(wire_decode_hashes(&n1->arena, message.data, message.size, &hashes));
+        assert_int_equal(hashes.have, 1);
+        assert_int_equal(hashes.entries.size, (1 + i) * WIRE_HASHES_ENTRY_SIZE);
+    }
+}
+
+GUARD(later_boot_in_a_vouching_answer_is_evidence)
+{
+    for (int is_full = 0; is_case(is_full, 3); is_full++) {
+        halt(2);
+        begin_doubt();
+        peer_of(n2, n1)->greeting.boot_id++;
+        n1->amnesia.known_boot = 0;
+        n1->amnesia.is_minted = false;
+        n1->amnesia.asked_count = 0;
+        OK(reboot_time(n1));
+        n1->read_only = is_full > 0;
+        n1->has_reserve = is_full == 1;
+        vouch(n2);
+        assert_int_equal(n1->amnesia.evidence, is_full == 2 ? 0 : GOSSIP_EVIDENCE_BOOT);
+    }
+}
+
+GUARD(start_doubts_another_boot_of_the_machine)
+{
+    enum {
+        REBOOTED,
+        NO_ID,
+        MANY_EPOCHS,
+        DOUBTED,
+        SAME_BOOT = DOUBTED,
+        NOT_RESTORABLE,
+        OFFLINE,
+        NEW_STORE,
+        TOO_MANY_EPOCHS,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        uint8_t boot[GOSSIP_BOOT_ID_SIZE] = {why != NO_ID};
+        struct gossip_node_config config = {.machine_boot = why == NOT_RESTORABLE ? NULL : boot,
+                                            .is_offline = why == OFFLINE};
+        size_t epochs = why == TOO_MANY_EPOCHS ? 48 : why == MANY_EPOCHS ? 47 : 1;
+
+        halt(2);
+        n1->amnesia.reboot.noted[0] = why == SAME_BOOT;
+        for (size_t i = 1; i < epochs; i++) {
+            const uint8_t epoch[GOSSIP_EPOCH_SIZE] = {(uint8_t)i};
+            uint32_t number;
+
+            OK(cuts_add_author(n1, n1->identity->key, epoch, &number));
+        }
+        OK(reboot_start(n1, &config, why == NEW_STORE));
+        assert_int_equal(epoch_is_due(n1), why < DOUBTED);
+        assert_int_equal(is_saving(n1, "machine"), why == NEW_STORE);
+    }
+}
+
+GUARD(one_new_epoch_ends_the_doubt)
+{
+    uint32_t before;
+
+    halt(2);
+    begin_doubt();
+    before = n1->self;
+    OK(try_publish(n1, NULL, 1));
+    assert_int_not_equal(n1->self, before);
+    assert_false(epoch_is_due(n1));
+    commit(n1);
+    assert_int_equal(reload(n1)->amnesia.reboot.noted[0], 1);
+}
+
+GUARD(wait_at_the_start)
+{
+    enum { HEARD, DOUBT_HAS_WAITED, HAS_RESERVE, ENDS, IN_DOUBT = ENDS, DISK_IS_FULL, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct amnesia *amnesia;
+
+        halt(2);
+        amnesia = &n1->amnesia;
+        amnesia->start = START_HEARD;
+        amnesia->heard_ms = n1->now_ms;
+        amnesia->end_ms = n1->now_ms + GOSSIP_ALONE_AFTER_MS;
+        amnesia->asked_count = 1;
+        amnesia->asked[0].has_answered = true;
+        amnesia->reboot.is_unsure = why == IN_DOUBT || why == DOUBT_HAS_WAITED;
+        pass(n1, n1->period_ms - (why != DOUBT_HAS_WAITED));
+        n1->read_only = why == HAS_RESERVE || why == DISK_IS_FULL;
+        n1->has_reserve = why == HAS_RESERVE;
+        if (why == IN_DOUBT)
+            assert_int_equal(amnesia_deadline(n1), n1->now_ms + 1);
+        OK(amnesia_time(n1));
+        assert_int_equal(gossip_node_may_publish(n1), why < ENDS);
+    }
+}
+
+GUARD(node_that_waited_in_vain_asks_once_it_can_save)
+{
+    halt(2);
+    n1->amnesia.start = START_ALONE;
+    n1->amnesia.asked_count = 0;
+    n1->read_only = true;
+    OK(amnesia_time(n1));
+    assert_int_equal(count_sent(n1, n2, MESSAGE_HASHES_ASK), 0);
+    n1->has_reserve = true;
+    OK(amnesia_time(n1));
+    assert_int_equal(count_sent(n1, n2, MESSAGE_HASHES_ASK), 1);
+}
+
+/* ---- Without room. ---- */
+
+GUARD(only_deletes_and_leaving_use_the_reserve)
+{
+    enum { AT_LIMIT, ONLY_RESERVE, NO_ROOM, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        int expected = why == NO_ROOM ? GOSSIP_ERR_FULL : GOSSIP_OK;
+
+        halt(1);
+        n1->is_at_limit = why == AT_LIMIT;
+        n1->read_only = why != AT_LIMIT;
+        n1->has_reserve = why == ONLY_RESERVE;
+        assert_int_equal(try_publish(n1, NULL, 1), GOSSIP_ERR_FULL);
+        assert_int_equal(try_publish(n1, &(struct publish_terms){.key = "a"}, 1), GOSSIP_ERR_FULL);
+        assert_int_equal(try_publish(n1, &(struct publish_terms){.key = "a", .deletes = true}, 0),
+                         expected);
+        assert_int_equal(try_publish(n1, &(struct publish_terms){.leaves = true}, 0), expected);
+    }
+}
+
+/* ---- Values. ---- */
+
+static size_t count_values(struct gossip_node *node, const char *key)
+{
+    struct siblings siblings = {0};
+    size_t count = 0;
+
+    OK(key_index_prepare(node));
+    OK(siblings_find(node, key, &node->have, &siblings));
+    for (size_t i = 0; i < siblings.count; i++)
+        count += !siblings.events[i].is_delete;
+    siblings_clear(&siblings);
+    return count;
+}
+
+GUARD(expiry_deletes_one_value_only)
+{
+    struct publish_terms expiry = {.key = "a", .deletes = true, .ttl_ms = 5};
+
+    halt(2);
+    OK(try_publish(n1, &(struct publish_terms){.key = "a", .ttl_ms = 5}, 1));
+    put(n2, "a");
+    carry(n2, n1, MESSAGE_PART);
+    assert_int_equal(count_values(n1, "a"), 2);
+    expiry.expires = (struct gossip_dot){n1->self, 2};
+    OK(try_publish(n1, &expiry, 0));
+    assert_int_equal(count_values(n1, "a"), 1);
+    assert_int_equal(author_of(n1, n1)->expired_ms, n1->now_ms);
+    put(n1, "a");
+    assert_int_equal(try_publish(n1, &expiry, 0), GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(count_values(n1, "a"), 1);
+    assert_int_equal(reload(n1)->last_ttl, 3);
+}
+
+GUARD(writer_that_fails_over_replaces_only_what_it_has_seen)
+{
+    for (int is_cursor = 0; is_case(is_cursor, 2); is_cursor++) {
+        struct token_entry entry = {.seq = 3};
+        struct publish_terms terms = {.key = "a", .has_seen = is_cursor, .has_context = !is_cursor};
+
+        halt(3);
+        put(n2, "a");
+        put(n3, "a");
+        carry(n2, n1, MESSAGE_PART);
+        carry(n3, n1, MESSAGE_PART);
+        memcpy(entry.id, author_of(n1, n2)->stored.id, TOKEN_ID_SIZE);
+        *(is_cursor ? &terms.seen : &terms.context) = (struct token){.entries = &entry, .count = 1};
+        assert_int_equal(try_publish(n1, &terms, 1), GOSSIP_ERR_NOT_FOUND);
+        terms.fails_over = true;
+        OK(try_publish(n1, &terms, 1));
+        assert_int_equal(count_values(n1, "a"), 2);
+        assert_int_equal(
+            siblings_count_with(n1, "a", (struct gossip_dot){author_of(n1, n3)->stored.number, 2}),
+            2);
+
+        /* The event of that number is here, and is another one: the writer has not seen ours. */
+        entry = (struct token_entry){.seq = 2, .head = {1}};
+        memcpy(entry.id, author_of(n1, n3)->stored.id, TOKEN_ID_SIZE);
+        OK(try_publish(n1, &terms, 1));
+        assert_true(siblings_count_with(
+                        n1, "a", (struct gossip_dot){author_of(n1, n3)->stored.number, 2}) > 0);
+    }
+}
+
+/* ---- Writing again after a fork. ---- */
+
+/* A put of key "a" that follows chain, as a run of one event. It is lent until the next call. */
+static struct run make_put(const struct author *author, struct chain *chain, uint64_t hlc)
+{
+    static uint8_t stream[64];
+    struct chain_owner owner = {n1->identity->cluster, author->stored.key, author->stored.epoch};
+    struct run run = {
+        .first = chain->seq + 1, .last = chain->seq + 1, .data = stream, .has_seal = true};
+    size_t size = frame_size(GOSSIP_EVENT_APPLICATION, NULL, 0);
+    uint8_t *body = stream + 1;
+    struct frame frame;
+
+    frame_write(body, hlc, GOSSIP_EVENT_APPLICATION, NULL, 0);
+    key_field_write(body + size, "a");
+    size += key_field_size("a");
+    payload_field_write(body + size, "x", 1);
+    size += payload_field_size(1);
+    stream[0] = (uint8_t)size;
+    run.size = (uint32_t)size + 1;
+    memcpy(run.previous, chain->hash, GOSSIP_HASH_SIZE);
+    assert_true(frame_read(body, size, &frame));
+    chain_advance(chain, n1->crypto, &owner, body, size, &frame);
+    seal_sign(n1->crypto, chain->hash, n1->identity->secret, run.seal);
+    return run;
+}
+
+/* n1 has forked at event 2, and n2 says that it has a branch up to have. */
+static struct chain begin_fetch(uint64_t have)
+{
+    struct chain chain;
+
+    halt(2);
+    OK(branch_chain(n1, n1->self, 1, &chain));
+    prove_fork(n1, n1, 2);
+    OK(branch_fetches_begin(n1));
+    assert_false(reissue_wants(n1, n1->self, 0, 2));
+    assert_true(reissue_receive(n1, 0, n1->self, have));
+    assert_false(reissue_receive(n1, 0, n1->self, have));
+    return chain;
+}
+
+GUARD(peer_cannot_make_up_a_branch)
+{
+    enum {
+        SOUND,
+        OTHER_PREVIOUS,
+        TOO_EARLY,
+        FORGED,
+        BAD_SEAL = FORGED,
+        NO_SEAL,
+        BYTES_BEHIND,
+        CUT_SHORT,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct chain chain = begin_fetch(3);
+        struct run run = make_put(author_of(n1, n1), &chain, n1->hlc);
+        enum gossip_verdict verdict;
+
+        assert_true(reissue_wants(n1, n1->self, 0, 2));
+        assert_false(reissue_wants(n1, n1->self, 0, 1));
+        assert_false(reissue_wants(n1, n1->self, 1, 2));
+        assert_false(reissue_wants(n1, author_of(n1, n2)->stored.number, 0, 2));
+        run.previous[0] ^= why == OTHER_PREVIOUS;
+        run.first = run.last += why == TOO_EARLY;
+        run.seal[0] ^= why == BAD_SEAL;
+        run.has_seal = why != NO_SEAL;
+        run.size += (why == BYTES_BEHIND) - (why == CUT_SHORT);
+        OK(reissue_take_run(n1, n1->self, &run, &verdict));
+        assert_int_equal(verdict, why == SOUND   ? GOSSIP_DATAGRAM_ACCEPTED
+                                  : why < FORGED ? GOSSIP_DATAGRAM_DUPLICATE
+                                                 : GOSSIP_DATAGRAM_FORGED);
+        assert_int_equal(n1->reissue.waiting_count, why == SOUND);
+        assert_int_equal(n1->reissue.has_forgotten_put, why == SOUND);
+        assert_int_equal(n1->reissue.fetching, 1);
+    }
+}
+
+static void fetch_put(struct chain *chain, uint64_t hlc)
+{
+    struct run run = make_put(n1->authors.items[n1->reissue.fetches[0].author], chain, hlc);
+    enum gossip_verdict verdict;
+
+    OK(reissue_take_run(n1, n1->reissue.fetches[0].author, &run, &verdict));
+    assert_int_equal(verdict, GOSSIP_DATAGRAM_ACCEPTED);
+}
+
+GUARD(branch_that_may_have_grown_is_fetched_again)
+{
+    enum {
+        LEARNS_OF_CUT_LATER,
+        LEARNS_OF_CUT_MEANWHILE,
+        SHOWS_MORE,
+        FLOOR_IS_GIVEN_UP,
+        AGAIN,
+        SHOWS_THE_SAME = AGAIN,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct chain chain = begin_fetch(2);
+
+        if (why == LEARNS_OF_CUT_MEANWHILE)
+            reissue_knows(n1, 0, n1->self);
+        n1->reissue.seeks = false;
+        fetch_put(&chain, n1->hlc);
+        assert_int_equal(n1->reissue.fetching, 0);
+        assert_false(reissue_wants(n1, n1->self, 0, 3));
+        if (why == LEARNS_OF_CUT_LATER)
+            reissue_knows_all(n1, 0, &(struct digest_path){0});
+        if (why == SHOWS_MORE || why == SHOWS_THE_SAME)
+            reissue_shown(n1, 0, n1->self, 2 + (why == SHOWS_MORE));
+        if (why == FLOOR_IS_GIVEN_UP)
+            originals_forget(n1);
+        else
+            assert_true(n1->reissue.seeks);
+        OK(branch_fetches_begin(n1));
+        assert_int_equal(n1->reissue.fetching, why < AGAIN);
+    }
+}
+
+GUARD(peer_that_gives_no_branch_is_asked_again_later)
+{
+    begin_fetch(2);
+    for (size_t i = 0; i < 20 && n1->reissue.fetching > 0; i++) {
+        n1->now_ms = n1->reissue.fetches[0].due_ms;
+        OK(branch_fetches_go_on(n1));
+    }
+    assert_int_equal(n1->reissue.fetching, 0);
+    assert_int_equal(count_sent(n1, n2, MESSAGE_PULL), 10);
+    assert_int_equal(n1->reissue.seek_ms, n1->now_ms + STORY_MINUTE_MS);
+}
+
+GUARD(copy_waits_for_what_may_have_replaced_it)
+{
+    enum {
+        FREE,
+        FLOOR_WAITS_FOR_COPY,
+        WRITTEN,
+        PEER_HAS_MORE = WRITTEN,
+        FLOOR_IS_COMING,
+        FLOOR_IS_TURNING,
+        DIVERGED_BEFORE_VALUES,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct chain chain = begin_fetch(2);
+
+        fetch_put(&chain, n1->hlc);
+        peer_of(n1, n2)->shown = why == PEER_HAS_MORE ? SHOWN_OWN : SHOWN_ALL;
+        n1->floor.is_taking = why != FREE && why != PEER_HAS_MORE;
+        n1->floor.is_turning = why == FLOOR_WAITS_FOR_COPY || why == FLOOR_IS_TURNING;
+        n1->reissue.has_diverged = why == FLOOR_WAITS_FOR_COPY || why == DIVERGED_BEFORE_VALUES;
+        OK(reissue_time(n1));
+        assert_int_equal(n1->stats.reissued, why < WRITTEN);
+        assert_int_equal(n1->reissue.has_forgotten_put, why >= WRITTEN);
+    }
+}
+
+GUARD(lists_show_what_a_peer_has_more)
+{
+    struct peer *peer;
+
+    halt(2);
+    peer = peer_of(n1, n2);
+    put(n2, NULL);
+    assert_int_equal(peer->shown, SHOWN_ALL);
+    issued_look_again(n1);
+    assert_int_equal(peer->shown, SHOWN_NOTHING);
+    exchange(n1, n2);
+    assert_int_equal(peer->shown, SHOWN_OWN);
+    carry(n2, n1, MESSAGE_PART);
+    put(n1, NULL);
+    exchange(n1, n2);
+    assert_int_equal(peer->shown, SHOWN_ALL);
+    OK(greet_proven(n1, peer->number, &peer->address, peer->boot_id + 1, 0));
+    assert_int_equal(peer->shown, SHOWN_NOTHING);
+}
+
+/* n2 has replaced event 2 of some branch. That was the forgotten put only if the stored branch,
+ * which is the other one, cannot be meant. */
+GUARD(forgotten_put_stays_in_doubt)
+{
+    enum {
+        OTHER_IS_SHORTER,
+        OTHER_IS_LATER,
+        REPLACED,
+        OTHER_MAY_BE_MEANT = REPLACED,
+        NO_OTHER_IS_KNOWN,
+        OTHER_IS_OF_ANOTHER_AUTHOR,
+        CASES
+    };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct known_branch *other;
+        struct beside beside;
+        struct chain chain;
+
+        halt(2);
+        OK(branch_chain(n1, n1->self, 1, &chain));
+        put(n1, "b");
+        carry(n1, n2, MESSAGE_PART);
+        pass(n2, 10);
+        put(n2, "a");
+        carry(n2, n1, MESSAGE_PART);
+        prove_fork(n1, n1, 2);
+        OK(originals_find_stored(n1));
+        assert_false(n1->reissue.has_forgotten_put);
+        originals_forget(n1);
+        OK(branch_fetches_begin(n1));
+        assert_true(reissue_receive(n1, 0, n1->self, 2));
+        fetch_put(&chain, 1);
+        assert_int_equal(n1->reissue.branch_count, 2);
+        other = &n1->reissue.branches[0];
+        other->last -= why == OTHER_IS_SHORTER || why == OTHER_IS_OF_ANOTHER_AUTHOR;
+        other->author += why == OTHER_IS_OF_ANOTHER_AUTHOR;
+        if (why == OTHER_IS_LATER)
+            other->first_hlc = n2->hlc;
+        if (why == NO_OTHER_IS_KNOWN)
+            *other = n1->reissue.branches[1];
+        assert_int_equal(keyed_original_judge(n1, n1->reissue.waiting[0].keyed, &beside),
+                         why < REPLACED ? GOSSIP_REISSUED_REPLACED : GOSSIP_REISSUED_WHOLE);
+    }
+}
+
+GUARD(stored_put_is_replaced_only_by_an_own_write)
+{
+    for (int is_own = 0; is_case(is_own, 2); is_own++) {
+        struct beside beside;
+        uint32_t forked;
+
+        halt(2);
+        forked = n1->self;
+        put(n1, "a");
+        carry(n1, n2, MESSAGE_PART);
+        if (is_own) {
+            begin_doubt();
+            put(n1, "a");
+        } else {
+            put(n2, "a");
+            carry(n2, n1, MESSAGE_PART);
+        }
+        {
+            uint32_t self = n1->self;
+
+            n1->self = forked;
+            prove_fork(n1, n1, 2);
+            n1->self = self;
+        }
+        OK(originals_find_stored(n1));
+        assert_int_equal(keyed_original_judge(n1, n1->reissue.waiting[0].keyed, &beside),
+                         is_own ? GOSSIP_REISSUED_REPLACED : GOSSIP_REISSUED_WHOLE);
+    }
+}
+
+GUARD(each_event_behind_an_own_cut_waits_once)
+{
+    halt(2);
+    put(n1, "a");
+    OK(try_publish(n1, &(struct publish_terms){.key = "b", .ttl_ms = 5}, 1));
+    erase(n1, "c");
+    put(n1, NULL);
+    put(n2, "d");
+    carry(n2, n1, MESSAGE_PART);
+    prune_all_but(n1, 3);
+    prove_fork(n1, n2, 2);
+    prove_fork(n1, n1, 3);
+    for (size_t i = 0; i < 2; i++) {
+        OK(originals_find_stored(n1));
+        assert_int_equal(n1->reissue.waiting_count, 3);
+    }
+    assert_int_equal(n1->reissue.waiting[0].ttl_ms, 5);
+    assert_true(n1->reissue.waiting[1].is_delete);
+
+    /* A branch that begins below the floor cannot be verified. */
+    OK(branch_fetches_begin(n1));
+    assert_int_equal(n1->reissue.fetching, 0);
+
+    /* Once one event has found no room, no later one overtakes it. */
+    originals_forget(n1);
+    n1->reissue.is_full = true;
+    OK(originals_find_stored(n1));
+    assert_int_equal(n1->reissue.waiting_count, 0);
+    originals_forget(n1);
+    n1->reissue.waiting_bytes = REISSUE_BYTES_MAX - 1;
+    OK(originals_find_stored(n1));
+    assert_int_equal(n1->reissue.waiting_count, 0);
+    assert_true(n1->reissue.is_full);
+    originals_forget(n1);
+
+    OK(originals_find_stored(n1));
+    peer_of(n1, n2)->shown = SHOWN_OWN;
+    OK(reissue_time(n1));
+    assert_int_equal(n1->stats.reissued, 3);
+    assert_int_not_equal(n1->last_ttl, 4);
+    OK(originals_find_issued(n1));
+    OK(originals_find_stored(n1));
+    assert_int_equal(n1->reissue.waiting_count, 0);
+
+    /* A copy in a branch that is given up is no copy any more. */
+    author_of(n1, n1)->diverged = author_have(author_of(n1, n1));
+    OK(originals_find_issued(n1));
+    assert_int_equal(n1->reissue.issued_count, 2);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        GUARD_TEST(all_members_must_vouch),
+        GUARD_TEST(round_begins_when_all_can_answer),
+        GUARD_TEST(answers_of_an_earlier_round_do_not_count),
+        GUARD_TEST(only_a_fresh_answer_without_more_events_vouches),
+        GUARD_TEST(author_learns_of_its_events_that_are_held_back),
+        GUARD_TEST(later_boot_in_a_vouching_answer_is_evidence),
+        GUARD_TEST(start_doubts_another_boot_of_the_machine),
+        GUARD_TEST(one_new_epoch_ends_the_doubt),
+        GUARD_TEST(wait_at_the_start),
+        GUARD_TEST(node_that_waited_in_vain_asks_once_it_can_save),
+        GUARD_TEST(only_deletes_and_leaving_use_the_reserve),
+        GUARD_TEST(expiry_deletes_one_value_only),
+        GUARD_TEST(writer_that_fails_over_replaces_only_what_it_has_seen),
+        GUARD_TEST(peer_cannot_make_up_a_branch),
+        GUARD_TEST(branch_that_may_have_grown_is_fetched_again),
+        GUARD_TEST(peer_that_gives_no_branch_is_asked_again_later),
+        GUARD_TEST(copy_waits_for_what_may_have_replaced_it),
+        GUARD_TEST(lists_show_what_a_peer_has_more),
+        GUARD_TEST(forgotten_put_stays_in_doubt),
+        GUARD_TEST(stored_put_is_replaced_only_by_an_own_write),
+        GUARD_TEST(each_event_behind_an_own_cut_waits_once),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
