@@ -7,10 +7,12 @@
 #include "gossip/floors/arrivals.h"
 #include "gossip/floors/diverged.h"
 #include "gossip/floors/give.h"
+#include "gossip/floors/proving.h"
 #include "gossip/floors/prune.h"
 #include "gossip/floors/raise.h"
 #include "gossip/floors/revived.h"
 #include "gossip/floors/take.h"
+#include "gossip/format/archive.h"
 #include "gossip/format/proof.h"
 #include "gossip/format/roster.h"
 #include "gossip/history/branch.h"
@@ -20,12 +22,13 @@
 #include "gossip/publish/originals.h"
 #include "gossip/publish/publish.h"
 #include "gossip/sync/audit.h"
+#include "gossip/sync/flow.h"
 #include "gossip/sync/gap.h"
 #include "gossip/sync/pages.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
 
-enum { HOUR_MS = STORY_HOUR_MS, DAY_MS = 24 * HOUR_MS };
+enum { HOUR_MS = STORY_HOUR_MS, DAY_MS = 24 * HOUR_MS, VOID_AUTHORS = 1000 };
 
 /* ---- Pruning. ---- */
 
@@ -300,6 +303,18 @@ GUARD(nothing_is_old_for_a_while_after_the_clock_has_jumped)
     }
 }
 
+GUARD(events_of_earlier_runs_need_no_sample)
+{
+    struct arrivals arrivals = {0};
+    uint64_t old;
+
+    halt(2);
+    OK(arrivals_look(n1, &arrivals, ABSENT_MS * 2, n1->wall_ms, 1, &old));
+    assert_int_equal(old, 1);
+    OK(arrivals_look(n1, &arrivals, ABSENT_MS * 2, n1->wall_ms + 4 * ABSENT_MS, 1, &old));
+    assert_int_equal(arrivals.halt_ms, n1->now_ms + HOUR_MS);
+}
+
 GUARD(clock_that_is_set_back_makes_nothing_older)
 {
     struct arrivals arrivals = {0};
@@ -358,7 +373,12 @@ static bool go_on(void)
     carry(n1, n2, MESSAGE_PAGE_ASK);
     commit(n2);
     carry(n2, n1, MESSAGE_RECEIPT);
-    carry(n2, n1, MESSAGE_PAGE);
+    do {
+        carry(n1, n2, MESSAGE_ACK);
+        OK(flows_time(n2));
+        pass(n2, 1);
+    } while (carry(n2, n1, MESSAGE_PAGE) != GOSSIP_DATAGRAM_VERDICTS &&
+             flows_time(n1) == GOSSIP_OK);
     while (result == 0 && gap_has_work(n1) && gap_turning(n1) == NULL)
         result = gap_work(n1, &notice);
     assert_true(result >= 0);
@@ -367,7 +387,7 @@ static bool go_on(void)
 
 static bool comes_to_last_commit(void)
 {
-    for (size_t i = 0; i < 8; i++) {
+    for (size_t i = 0; i < 30; i++) {
         if (go_on())
             return true;
     }
@@ -438,11 +458,14 @@ GUARD(floor_is_taken_only_for_a_reason)
                              why < NO_ROOM ? GOSSIP_GAP_IGNORED : GOSSIP_GAP_WAITING);
             continue;
         }
+        assert_true(gap_trust(n1, giver));
+        assert_true((giver->holdings.flags & RECEIPT_HAS_FLOOR) != 0);
         finish_floor();
         assert_int_equal(author_have(author_of(n1, n3)), 3);
         assert_int_equal(n1->floor.marks.kept, 2);
         assert_int_equal(n1->floor.marks.is_forced, why == FORCED);
         assert_int_equal(n1->floor.marks.last_gone, 3);
+        assert_true(audit_is_needed(n1));
     }
 }
 
@@ -457,8 +480,100 @@ GUARD(trust_is_for_one_gap_and_one_process)
     assert_false(comes_to_last_commit());
     assert_true(gap_trust(n1, giver));
     assert_int_equal(gap_state(n1, giver), GOSSIP_GAP_WAITING);
+    giver->state = GOSSIP_PEER_SILENT;
+    assert_int_equal(gap_state(n1, giver), GOSSIP_GAP_NONE);
     peer_set_boot(giver, giver->boot_id + 1, 0);
     assert_false(giver->holdings.is_trusted);
+}
+
+/* n1 takes the floor of n2, who has pruned all that it has. */
+static void take_floor(void)
+{
+    open_gap(n2);
+    assert_true(gap_trust(n1, peer_of(n1, n2)));
+    finish_floor();
+}
+
+/* Requires that a node could take each value of the floor of n1. */
+static void require_proven_values(void)
+{
+    struct kept_event kept = {0};
+
+    while (kept_next(kept_of(n1), NULL, &kept) > 0) {
+        const struct author *author =
+            n1->authors.items[authors_find(&n1->authors, kept.excerpt.author)];
+
+        assert_true(kept_get_links(kept_of(n1), &kept) >= 0);
+        assert_true(proving_check(n1, author->stored.key, author->stored.epoch, &kept.excerpt));
+    }
+    kept_event_clear(&kept);
+}
+
+GUARD(value_stays_if_each_floor_has_it_or_does_not_cover_it)
+{
+    uint64_t last_gone;
+
+    halt(2);
+    put(n1, "replaced here");
+    put(n1, "replaced there");
+    carry(n1, n2, MESSAGE_PART);
+    put(n2, "replaced there");
+    put(n1, "replaced here");
+    prune_all_but(n1, 0);
+    put(n1, NULL);
+    last_gone = n1->floor.marks.last_gone;
+    n1->floor.marks.is_forced = 1;
+    take_floor();
+    assert_false(is_kept(kept_of(n1), "replaced here", author_of(n1, n1), 2));
+    assert_false(is_kept(kept_of(n1), "replaced there", author_of(n1, n1), 3));
+    assert_true(is_kept(kept_of(n1), "replaced here", author_of(n1, n1), 4));
+    assert_int_equal(n1->floor.marks.kept, 4);
+    assert_int_equal(author_of(n1, n1)->stored.floor, 4);
+    assert_int_equal(n1->floor.marks.last_gone, last_gone);
+    assert_true(n1->floor.marks.is_forced);
+    require_proven_values();
+}
+
+GUARD(floor_of_many_pages_arrives_whole)
+{
+    enum { LARGE_VALUES, MANY_LINKS, MANY_AUTHORS, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        size_t values = why == LARGE_VALUES ? 9 : why == MANY_LINKS ? 110 : 20;
+
+        halt(2);
+        n2->without = WITHOUT_PUSH;
+        for (size_t i = 0; i < values; i++) {
+            n2->amnesia.evidence = why == MANY_AUTHORS ? GOSSIP_EVIDENCE_SIDE : 0;
+            OK(try_publish(
+                n2,
+                &(struct publish_terms){.key = {'k', (char)('0' + i / 10), (char)('0' + i % 10)}},
+                why == LARGE_VALUES ? 60000 : 1));
+            while (why == MANY_LINKS && author_have(author_of(n2, n2)) % GOSSIP_SEAL_EVERY != 0)
+                OK(try_publish(n2, NULL, 1));
+            commit(n2);
+        }
+        peer_of(n1, n2)->acks = why == MANY_AUTHORS;
+        take_floor();
+        assert_int_equal(n1->floor.marks.kept, values + 2);
+        assert_int_equal(author_of(n1, n1)->stored.floor, 1);
+        require_proven_values();
+    }
+}
+
+GUARD(floor_that_has_moved_is_taken_anew)
+{
+    halt(2);
+    open_gap(n2);
+    gap_trust(n1, peer_of(n1, n2));
+    go_on();
+    go_on();
+    put(n2, "c");
+    prune_all_but(n2, 0);
+    assert_false(comes_to_last_commit());
+    pass(n1, STORY_MINUTE_MS);
+    finish_floor();
+    assert_int_equal(n1->floor.marks.kept, 3);
 }
 
 GUARD(word_of_pruned_events_is_checked)
@@ -673,6 +788,33 @@ GUARD(page_has_only_items_of_its_kind)
     }
 }
 
+static struct page_item item_of(const struct writer *page, size_t index)
+{
+    struct reader items = {page->data, page->size, 0, false};
+    struct page_item item;
+
+    for (size_t i = 0; i <= index; i++)
+        assert_true(page_next(&items, &item));
+    return item;
+}
+
+GUARD(value_must_be_what_its_author_wrote)
+{
+    for (int is_bare = 0; is_case(is_bare, 2); is_bare++) {
+        struct writer page;
+        struct page_item item;
+        struct excerpt excerpt;
+
+        reach_page(QUERY_BARE);
+        page = open_page(&(struct query){.kind = is_bare ? QUERY_BARE : QUERY_KEPT});
+        item = item_of(&page, 1);
+        assert_true(excerpt_read(item.bytes, item.size, &excerpt));
+        page.data[excerpt.body + excerpt.body_size - 1 - page.data] ^= 1;
+        give(&page);
+        assert_true(is_given_up());
+    }
+}
+
 GUARD(giver_pays_for_its_authors)
 {
     struct query query = reach_page(QUERY_AUTHORS);
@@ -694,25 +836,24 @@ static int compare_ids(const void *a, const void *b)
     return memcmp(a, b, GOSSIP_ID_SIZE);
 }
 
-/* Adds so many authors of an evicted key that another page may follow. Anybody can make them up.
- * Their ids are less than before. */
-static void fill_with_void_authors(struct writer *page, const uint8_t *key, const uint8_t *before)
+static struct {
+    uint8_t id[GOSSIP_ID_SIZE];
+    uint8_t epoch[GOSSIP_EPOCH_SIZE];
+} void_authors[VOID_AUTHORS];
+
+/* Evicts key, and makes up authors of it, as anybody can. They ascend, up to the first real one. */
+static void make_void_authors(const uint8_t *key)
 {
-    static struct void_author {
-        uint8_t id[GOSSIP_ID_SIZE];
-        uint8_t epoch[GOSSIP_EPOCH_SIZE];
-    } authors[1000];
+    const uint8_t *first = n1->authors.items[n1->authors.by_id[0]]->stored.id;
     size_t count = 0;
 
-    for (uint64_t epoch = 1; count < sizeof(authors) / sizeof(authors[0]); epoch++) {
-        put_fixed(authors[count].epoch, epoch, GOSSIP_EPOCH_SIZE);
-        author_id(n1->crypto, key, authors[count].epoch, authors[count].id);
-        count += memcmp(authors[count].id, before, GOSSIP_ID_SIZE) < 0;
+    give_eviction(n1, by_cluster(), key);
+    for (uint64_t epoch = 1; count < VOID_AUTHORS; epoch++) {
+        put_fixed(void_authors[count].epoch, epoch, GOSSIP_EPOCH_SIZE);
+        author_id(n1->crypto, key, void_authors[count].epoch, void_authors[count].id);
+        count += memcmp(void_authors[count].id, first, GOSSIP_ID_SIZE) < 0;
     }
-    qsort(authors, count, sizeof(authors[0]), compare_ids);
-    for (size_t i = 0; i < count; i++)
-        page_add_author(page, &(struct page_author){.key = key, .epoch = authors[i].epoch});
-    assert_true(page->size >= PAGE_ENOUGH);
+    qsort(void_authors, count, sizeof(void_authors[0]), compare_ids);
 }
 
 /* A giver could fill the memory with them. If a later page allows the floor, none may be missing.
@@ -723,14 +864,16 @@ GUARD(authors_are_not_kept_before_the_floor_is_allowed)
     const uint8_t *key = add_member(n1, 1, 0)->key;
     struct query next = {.kind = QUERY_AUTHORS};
 
-    give_eviction(n1, by_cluster(), key);
+    make_void_authors(key);
     place_make("", n1->set, 0, &next.after);
     for (size_t i = 0; i < 2; i++) {
         struct writer page = open_page(&query);
         size_t start;
 
         page.size = 5 + PAGE_VERSION_SIZE;
-        fill_with_void_authors(&page, key, n1->authors.items[n1->authors.by_id[0]]->stored.id);
+        for (size_t j = 0; j < VOID_AUTHORS; j++)
+            page_add_author(&page,
+                            &(struct page_author){.key = key, .epoch = void_authors[j].epoch});
         start = page_begin(&page, PAGE_NEXT);
         writer_reserve(&page, 1 + next.after.size);
         query_write(&next, &page);
@@ -747,6 +890,56 @@ GUARD(authors_are_not_kept_before_the_floor_is_allowed)
                          i == 0);
     }
     assert_int_equal(n1->authors.count, 2);
+}
+
+/* Each author names a whole roster, and takes a few bytes when it is packed. */
+GUARD(packed_page_does_not_grow_without_bound)
+{
+    enum { NAMED = 16000, FITTING = 3 * (PAGE_MAX / (NAMED * PAGE_MENTION_SIZE)) };
+    static uint8_t mentions[NAMED][PAGE_MENTION_SIZE];
+
+    for (int is_over = 0; is_case(is_over, 2); is_over++) {
+        struct query query = reach_page(QUERY_AUTHORS);
+        struct writer honest = open_page(&query);
+        struct page_item item = item_of(&honest, 1);
+        struct writer page = {0};
+        struct writer bytes = {0};
+        struct writer packed = {0};
+        struct roster roster = {0};
+        struct page_author author;
+
+        assert_true(page_read_author(&item, &author));
+        author.key = add_member(n1, 1, 0)->key;
+        author.last.seal = NULL;
+        author.mentions = mentions[0];
+        author.mention_count = NAMED;
+        make_void_authors(author.key);
+        for (size_t i = 0; i < NAMED; i++) {
+            put_fixed(mentions[i], 0x10000 + i, GOSSIP_ID_SIZE / 2);
+            put_fixed(mentions[i] + GOSSIP_ID_SIZE, 1, 8);
+            roster_write_entry(&bytes, mentions[i], 1);
+        }
+        OK(roster_read(bytes.data, bytes.size, &roster));
+        page_add(&page, PAGE_VERSION, item_of(&honest, 0).bytes, PAGE_VERSION_SIZE);
+        page_add(&page, PAGE_ROSTER, bytes.data, bytes.size);
+        for (size_t i = 0; i < FITTING + 3 * (size_t)is_over; i++) {
+            author.epoch = void_authors[i].epoch;
+            author.last.author = void_authors[i].id;
+            bytes.size = 0;
+            page_add_author(&bytes, &author);
+            item = item_of(&bytes, 0);
+            OK(roster_pack(&roster, &item, &packed));
+            page_add(&page, item.kind, item.bytes, item.size);
+        }
+        end_page(&page, QUERY_KEPT);
+        give(&page);
+        assert_int_equal(gap_state(n1, peer_of(n1, n2)),
+                         is_over ? GOSSIP_GAP_WAITING : GOSSIP_GAP_IGNORED);
+        roster_clear(&roster);
+        free(honest.data);
+        free(bytes.data);
+        free(packed.data);
+    }
 }
 
 GUARD(packed_item_names_only_entries_of_the_roster)
@@ -825,20 +1018,10 @@ GUARD(links_have_their_form_order_and_bound)
     taken_links_clear(&links);
 }
 
-static struct page_item item_of(const struct writer *page, size_t index)
-{
-    struct reader items = {page->data, page->size, 0, false};
-    struct page_item item;
-
-    for (size_t i = 0; i <= index; i++)
-        assert_true(page_next(&items, &item));
-    return item;
-}
-
 /* Three puts share a seal with the event after them. The middle one comes first or not at all. */
 GUARD(value_without_its_links_must_lead_to_the_seal)
 {
-    enum { SOUND, OTHER_BODY, OTHER_BODY_AND_HASH, OTHER_SEAL, MORE_LINKS, CASES };
+    enum { SOUND, OTHER_BODY, OTHER_HASH, OTHER_BODY_AND_HASH, OTHER_SEAL, MORE_LINKS, CASES };
     struct writer shared = {0};
     struct writer values = {0};
     struct chain_owner owner;
@@ -873,6 +1056,8 @@ GUARD(value_without_its_links_must_lead_to_the_seal)
                    inner, hash);
         if (why == OTHER_BODY_AND_HASH)
             excerpt.hash = hash;
+        if (why == OTHER_HASH)
+            excerpt.hash = n1->set;
         if (why == OTHER_SEAL)
             excerpt.seal = n1->identity->secret;
         if (why == MORE_LINKS)
@@ -928,6 +1113,102 @@ GUARD(version_of_a_page_changes_with_the_floor)
                             PAGE_VERSION_SIZE);
     free(pages[0].data);
     free(pages[1].data);
+}
+
+/* Meanwhile the node may have pruned an event that replaces the value. */
+GUARD(value_of_a_peer_is_not_taken_after_the_floor_has_moved)
+{
+    for (int has_moved = 0; is_case(has_moved, 2); has_moved++) {
+        struct kept_event kept = {0};
+        struct floor_commit loss;
+
+        halt(2);
+        put(n1, "a");
+        carry(n1, n2, MESSAGE_PART);
+        prune_all_but(n1, 0);
+        floor_commit_begin(n1, kept_of(n1), &loss);
+        assert_int_equal(kept_next(kept_of(n1), NULL, &kept), 1);
+        assert_true(kept_remove(&loss.changes, &kept) >= 0);
+        loss.marks.is_thinned = 1;
+        OK(floor_commit_save(n1, &loss));
+        floor_commit_clear(&loss);
+        kept_event_clear(&kept);
+
+        OK(audit_review(n1, 0));
+        OK(audit_time(n1));
+        for (size_t i = 0; i < 2; i++) {
+            struct query query = asked_query();
+            struct writer page = open_page(&query);
+
+            n1->floor.marks.skips += has_moved && i == 1;
+            give(&page);
+            assert_int_equal(audit_has_work(n1), !has_moved && i == 1);
+            pass(n1, STORY_SECOND_MS);
+            OK(audit_time(n1));
+        }
+    }
+}
+
+static int read_archive(void *context, void *buffer, size_t size)
+{
+    struct reader *bytes = context;
+
+    if (size > bytes->size - bytes->offset)
+        size = bytes->size - bytes->offset;
+    memcpy(buffer, read_bytes(bytes, size), size);
+    return (int)size;
+}
+
+static void append(struct writer *bytes, const struct archive_writer *writer)
+{
+    writer_reserve(bytes, writer->size);
+    write_bytes(bytes, writer->bytes, writer->size);
+}
+
+GUARD(end_of_an_archive_must_be_what_its_exporter_signed)
+{
+    enum {
+        WITH_ALL_AUTHORS,
+        WITH_SOME,
+        SOUND,
+        OTHER_SIGNER = SOUND,
+        OTHER_COUNT,
+        TWO_ROSTERS,
+        CASES
+    };
+    static const uint8_t entry[GOSSIP_ID_SIZE + 1];
+
+    halt(2);
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct signer signer = identity_signer(n1->identity);
+        struct archive_writer writer = {0};
+        struct archive_reader reader = {0};
+        struct gossip_archive told = {0};
+        struct archive_block block;
+        struct writer bytes = {0};
+        struct reader source;
+
+        OK(archive_write_pruned_header(&writer, n1->crypto, n1->identity->cluster));
+        append(&bytes, &writer);
+        for (int i = 0; i <= (why == TWO_ROSTERS); i++) {
+            OK(archive_write_item(&writer, ARCHIVE_FLOOR,
+                                  &(struct page_item){PAGE_ROSTER, entry, sizeof(entry)}));
+            append(&bytes, &writer);
+        }
+        if (why == OTHER_SIGNER)
+            signer.issuer = n2->identity->key;
+        writer.events += why == OTHER_COUNT;
+        OK(archive_write_signed_end(&writer, &signer, why != WITH_SOME));
+        append(&bytes, &writer);
+        source = (struct reader){bytes.data, bytes.size, 0, false};
+        OK(archive_open(&reader, n1->crypto, read_archive, &source, &told));
+        assert_int_equal(archive_next(&reader, &block), why < SOUND ? 0 : GOSSIP_ERR_DAMAGED);
+        assert_int_equal(reader.is_signed, why < SOUND);
+        assert_int_equal(reader.is_signed && reader.has_all_authors, why == WITH_ALL_AUTHORS);
+        archive_close(&reader);
+        archive_writer_clear(&writer);
+        free(bytes.data);
+    }
 }
 
 /* ---- A floor over another chain. ---- */
@@ -987,6 +1268,51 @@ GUARD(longer_chain_yields_only_if_it_is_own_and_unconfirmed)
         take_destroy(n1, take);
         assert_int_equal(author->diverged, 0);
         assert_false(n1->reissue.has_diverged);
+    }
+}
+
+static void work(struct take *take)
+{
+    while (take_has_work(n1, take) && !take_turns_next(take))
+        OK(take_work(n1, take));
+}
+
+/* The stamps show nothing: the floor's last event is later than all of ours. */
+GUARD(values_and_memory_show_where_an_own_chain_has_diverged)
+{
+    enum { BY_A_VALUE, BY_MEMORY, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct gossip_effects effects;
+        struct page_item item;
+        struct writer page;
+        struct take *take;
+
+        halt(2);
+        OK(try_publish(n1, &(struct publish_terms){.key = "a"}, 2));
+        n1->gathered.next_ms = 0;
+        pass(n1, STORY_HOUR_MS);
+        OK(try_publish(n1, NULL, 1));
+        OK(try_publish(n1, NULL, 1));
+        OK(gossip_node_take(n1, &effects));
+        carry(n1, n2, MESSAGE_PART);
+        prune_all_but(n2, 0);
+        reload(n1)->amnesia.start = START_OVER;
+        put(n1, "b");
+        author_of(n1, n1)->in_run.first_written = why == BY_MEMORY ? 2 : 0;
+
+        take = read_authors();
+        assert_int_equal(take_accept(n1, take), 1);
+        assert_int_equal(author_of(n1, n1)->diverged, 0);
+        work(take);
+        page = open_page(&(struct query){.kind = QUERY_KEPT});
+        item = item_of(&page, 1);
+        if (why == BY_A_VALUE)
+            OK(take_kept(n1, take, &item));
+        take_end(n1, take);
+        assert_int_equal(author_of(n1, n1)->diverged, 2);
+        free(page.data);
+        take_destroy(n1, take);
     }
 }
 
@@ -1081,12 +1407,6 @@ GUARD(own_chain_diverges_at_the_first_event_that_the_floor_cannot_have)
     }
 }
 
-static void work(struct take *take)
-{
-    while (take_has_work(n1, take) && !take_turns_next(take))
-        OK(take_work(n1, take));
-}
-
 /* n1 was set back, and has written two puts. n2 has pruned the put that n1 has forgotten. */
 GUARD(floor_waits_until_the_own_branch_is_written_again)
 {
@@ -1098,7 +1418,9 @@ GUARD(floor_waits_until_the_own_branch_is_written_again)
 
     halt(2);
     forked = n1->self;
+    put(n1, "b");
     OK(try_publish(n1, &(struct publish_terms){.key = "a"}, 2));
+    n1->gathered.next_ms = 0;
     OK(gossip_node_take(n1, &effects));
     carry(n1, n2, MESSAGE_PART);
     prune_all_but(n2, 0);
@@ -1114,6 +1436,8 @@ GUARD(floor_waits_until_the_own_branch_is_written_again)
     page = open_page(&(struct query){.kind = QUERY_KEPT});
     item = item_of(&page, 1);
     OK(take_kept(n1, take, &item));
+    item = item_of(&page, 2);
+    OK(take_kept(n1, take, &item));
     free(page.data);
     work(take);
     take_end(n1, take);
@@ -1126,11 +1450,12 @@ GUARD(floor_waits_until_the_own_branch_is_written_again)
     take_destroy(n1, take);
 
     reload(n1);
-    assert_int_equal(n1->authors.items[forked]->stored.have, 2);
-    assert_int_equal(n1->authors.items[forked]->stored.cut, 3);
-    assert_int_equal(n1->store->ops->has(n1->store, forked, 3), 0);
+    assert_int_equal(n1->authors.items[forked]->stored.have, 3);
+    assert_int_equal(n1->authors.items[forked]->stored.cut, 4);
+    assert_int_equal(n1->store->ops->has(n1->store, forked, 4), 0);
     OK(key_index_prepare(n1));
-    assert_int_equal(siblings_count_with(n1, "a", (struct gossip_dot){forked, 2}), 2);
+    assert_int_equal(siblings_count_with(n1, "a", (struct gossip_dot){forked, 3}), 2);
+    assert_int_equal(siblings_count_with(n1, "b", (struct gossip_dot){forked, 2}), 0);
 }
 
 GUARD(authors_without_a_seal_need_somebody_who_names_them)
@@ -1187,24 +1512,33 @@ int main(void)
         GUARD_TEST(only_values_of_deleted_keys_are_dropped),
         GUARD_TEST(event_is_old_only_once_it_has_been_here_for_long),
         GUARD_TEST(nothing_is_old_for_a_while_after_the_clock_has_jumped),
+        GUARD_TEST(events_of_earlier_runs_need_no_sample),
         GUARD_TEST(clock_that_is_set_back_makes_nothing_older),
         GUARD_TEST(count_of_kept_values_begins_anew_when_the_floor_moves),
         GUARD_TEST(floor_is_taken_only_for_a_reason),
         GUARD_TEST(trust_is_for_one_gap_and_one_process),
+        GUARD_TEST(value_stays_if_each_floor_has_it_or_does_not_cover_it),
+        GUARD_TEST(floor_of_many_pages_arrives_whole),
+        GUARD_TEST(floor_that_has_moved_is_taken_anew),
         GUARD_TEST(word_of_pruned_events_is_checked),
         GUARD_TEST(floor_that_is_needed_no_more_is_dropped),
         GUARD_TEST(only_an_own_fork_below_a_floor_opens_a_gap),
         GUARD_TEST(pages_come_in_their_order_and_only_the_last_is_short),
         GUARD_TEST(page_has_only_items_of_its_kind),
+        GUARD_TEST(value_must_be_what_its_author_wrote),
         GUARD_TEST(giver_pays_for_its_authors),
         GUARD_TEST(authors_are_not_kept_before_the_floor_is_allowed),
+        GUARD_TEST(packed_page_does_not_grow_without_bound),
         GUARD_TEST(packed_item_names_only_entries_of_the_roster),
         GUARD_TEST(packed_item_does_not_grow_past_a_page),
         GUARD_TEST(links_have_their_form_order_and_bound),
         GUARD_TEST(value_without_its_links_must_lead_to_the_seal),
         GUARD_TEST(pages_go_only_to_members_that_ask_well),
         GUARD_TEST(version_of_a_page_changes_with_the_floor),
+        GUARD_TEST(value_of_a_peer_is_not_taken_after_the_floor_has_moved),
+        GUARD_TEST(end_of_an_archive_must_be_what_its_exporter_signed),
         GUARD_TEST(longer_chain_yields_only_if_it_is_own_and_unconfirmed),
+        GUARD_TEST(values_and_memory_show_where_an_own_chain_has_diverged),
         GUARD_TEST(only_an_own_seal_shows_another_branch),
         GUARD_TEST(own_chain_diverges_at_the_first_event_that_the_floor_cannot_have),
         GUARD_TEST(floor_waits_until_the_own_branch_is_written_again),

@@ -14,6 +14,7 @@
 #include "gossip/members/revocations.h"
 #include "gossip/members/standing.h"
 #include "gossip/sync/door.h"
+#include "gossip/sync/flow.h"
 #include "gossip/sync/greet.h"
 #include "gossip/sync/records_first.h"
 #include "gossip/sync/refuse.h"
@@ -105,6 +106,13 @@ GUARD(only_newer_word_ends_an_absence)
     assert_int_equal(n1->absences_ms, 0);
     OK(holdings_note_all(n1, peer));
     assert_false(absence_was_long(n1, peer));
+    assert_true(peer->absence.was_in_step);
+
+    /* Any box of a member ends its absence. */
+    halt(2);
+    pass(n1, GUEST_MS);
+    tell(n2, n1, MESSAGE_RECEIPT_ASK, n1->set, 0);
+    assert_int_equal(absence_ms(n1, peer_of(n1, n2)), 0);
 }
 
 GUARD(saved_absence_is_never_longer_than_the_real_one)
@@ -165,6 +173,8 @@ GUARD(small_right_removes_only_guests)
     whole = certify(by_cluster(), small->key, GOSSIP_RIGHT_EVICT);
     give_certificate(n1, &whole);
     assert_non_null(peer_of(n1, n2)->end);
+    assert_null(member_of(n1, small)->end);
+    assert_true(standing_is_named(n1, unknown->key));
     assert_non_null(n1->end);
 }
 
@@ -264,6 +274,63 @@ GUARD(part_of_an_eviction_cuts_only_its_span)
     }
 }
 
+GUARD(span_must_hold_the_entries_of_its_eviction)
+{
+    enum {
+        SOUND,
+        BEGINS_LATER,
+        ENDS_EARLIER,
+        IS_SHORT,
+        NO_ENTRIES,
+        CASES,
+        SPAN_SIZE = 2 * GOSSIP_EPOCH_SIZE
+    };
+    static const uint8_t hash[GOSSIP_HASH_SIZE];
+    struct eviction parts[2];
+
+    halt(1);
+    for (int why = 0; is_case(why, CASES); why++) {
+        uint8_t *bytes = parts[1].bytes;
+        uint8_t *span;
+
+        make_parts(n1->set, hash, parts);
+        span = bytes + parts[1].size - GOSSIP_SIGNATURE_SIZE - SPAN_SIZE;
+        span[GOSSIP_EPOCH_SIZE - 1] = why == BEGINS_LATER ? 130 : 129;
+        memcpy(span + GOSSIP_EPOCH_SIZE, parts[1].last[0].epoch, GOSSIP_EPOCH_SIZE);
+        span[SPAN_SIZE - 1] = why == ENDS_EARLIER ? 128 : 129;
+        span[-1] = SPAN_SIZE - (why == IS_SHORT);
+        parts[1].size -= why == IS_SHORT;
+        if (why == NO_ENTRIES) {
+            memmove(bytes + 1 + 2 + GOSSIP_KEY_SIZE, span - 2, 2 + SPAN_SIZE);
+            parts[1].size = 1 + 2 + GOSSIP_KEY_SIZE + 2 + SPAN_SIZE + GOSSIP_SIGNATURE_SIZE;
+        }
+        assert_int_equal(eviction_read(n1->crypto, &n1->arena, bytes, parts[1].size, &parts[0]),
+                         why == SOUND);
+    }
+}
+
+GUARD(lowest_cut_of_all_evictions_counts)
+{
+    static const uint8_t epoch[GOSSIP_EPOCH_SIZE];
+    struct eviction eviction;
+    struct signer signer;
+    uint64_t sum;
+
+    halt(2);
+    signer = by_cluster();
+    for (uint64_t seq = 9; seq > 0; seq--) {
+        sum = cuts_sum(n1);
+        eviction_make(n1->crypto, &signer, n2->identity->key, &(struct eviction_last){.seq = seq},
+                      1, &eviction);
+        give_record(n1, eviction.bytes, eviction.size);
+        assert_int_equal(cuts_of_key(n1, n2->identity->key, epoch), seq + 1);
+        assert_int_not_equal(cuts_sum(n1), sum);
+    }
+    sum = cuts_sum(n1);
+    prove_fork(n1, n1, 2);
+    assert_int_not_equal(cuts_sum(n1), sum);
+}
+
 GUARD(only_an_eviction_that_omits_a_certificate_voids_it)
 {
     enum { EVICTED, REMOVED, NAMED, OUTSIDE_OF_SPAN, OTHER_IS_EVICTED, CASES };
@@ -316,6 +383,7 @@ GUARD(record_of_a_revoked_member_raises_an_alarm)
     };
 
     for (int why = 0; is_case(why, CASES); why++) {
+        const struct gossip_identity *honest;
         const struct gossip_identity *thief;
         struct certificate certificate;
         struct peer *peer;
@@ -331,7 +399,7 @@ GUARD(record_of_a_revoked_member_raises_an_alarm)
             settle();
         peer->has_left = why == LEFT_LONG_AGO || why == LEFT_BEFORE_START || why == JUST_LEFT;
         if (why == LEFT_BEFORE_START) {
-            n1->period_ms = UINT32_MAX;
+            n1->now_ms = 1;
         } else {
             peer->left_ms = n1->now_ms;
             pass(n1, 10 * n1->period_ms - (why == JUST_LEFT));
@@ -343,6 +411,15 @@ GUARD(record_of_a_revoked_member_raises_an_alarm)
         give_removal(n1, identity_signer(thief), outsider(3)->key);
         assert_int_equal(n1->revocations.alarms, why < LATE ? 2 : 0);
         assert_null(revocations_alarm(n1, n1->revocations.alarms));
+        if (why < LATE)
+            assert_ptr_not_equal(revocations_alarm(n1, 0), revocations_alarm(n1, 1));
+
+        /* A thief's certificate does not make the records of an honest member late. */
+        honest = add_member(n1, 4, GOSSIP_RIGHT_EVICT);
+        certificate = certify(identity_signer(thief), honest->key, 0);
+        give_certificate(n1, &certificate);
+        give_removal(n1, identity_signer(honest), outsider(5)->key);
+        assert_int_equal(n1->revocations.alarms, why < LATE ? 3 : 0);
     }
 }
 
@@ -500,6 +577,19 @@ GUARD(revocations_stay_fresh_across_a_restart)
     }
 }
 
+GUARD(own_revocation_is_never_fresh)
+{
+    const struct gossip_cluster *cluster;
+
+    halt(2);
+    cluster = renew(n1, world_cluster(halted_world), 1);
+    OK(revocations_note_own(n1, cluster->renewal.id));
+    assert_true(peer_wants_exchange(peer_of(n1, n2)));
+    commit(n1);
+    add_member(reload(n1), 1, 0);
+    assert_int_equal(n1->revocations.alarms, 1);
+}
+
 GUARD(revocation_is_complete_when_each_member_has_shown_it)
 {
     const struct gossip_identity *member;
@@ -513,7 +603,7 @@ GUARD(revocation_is_complete_when_each_member_has_shown_it)
     settle();
     assert_false(revocations_lacks(n1, peer_of(n1, n2)));
     peer_of(n1, n2)->exchange = peer_of(n1, n3)->exchange = EXCHANGE_NONE;
-    assert_true(revocations_ask(n1, 1));
+    assert_true(revocations_ask(n1, 3));
     assert_true(peer_wants_exchange(peer_of(n1, n3)));
     assert_false(peer_wants_exchange(peer_of(n1, n2)));
     commit(n1);
@@ -688,6 +778,13 @@ GUARD(secret_is_withheld_until_the_evictions_are_here)
     n1->read_only = false;
     assert_true(entry->is_withheld);
 
+    /* Nor does a peer that has the renewal, and tells no secret. */
+    carry(n1, n3, MESSAGE_RENEWALS);
+    OK(door_tell(n3, peer_of(n3, n1)->number, 1));
+    carry(n3, n1, MESSAGE_RENEWALS);
+    exchange(n1, n3);
+    assert_true(entry->is_withheld);
+
     give_removal(n1, by_cluster(), n3->identity->key);
     exchange(n1, n2);
     assert_true(tells_secret(n2));
@@ -829,6 +926,28 @@ GUARD(events_and_pages_wait_for_the_records_of_a_peer_met_anew)
     assert_false(records_first_waits(peer));
 }
 
+GUARD(record_that_cannot_be_taken_does_not_withhold_a_secret_for_ever)
+{
+    const struct gossip_cluster *cluster;
+    const struct signed_record *record;
+    struct certificate useless;
+    size_t rounds = 0;
+
+    halt(2);
+    useless = certify(identity_signer(outsider(1)), outsider(2)->key, 0);
+    OK(records_add(&n2->records, n2->crypto, useless.bytes, useless.size, &record));
+    cluster = renew(n2, world_cluster(halted_world), 1);
+    OK(door_tell(n2, 0, 1));
+    carry(n2, n1, MESSAGE_RENEWALS);
+    for (; keyring_find(&n1->keyring, &cluster->renewal)->is_withheld && rounds < 10; rounds++) {
+        exchange(n1, n2);
+        carry(n1, n2, MESSAGE_PULL);
+        OK(flows_time(n2));
+        carry(n2, n1, MESSAGE_PART);
+    }
+    assert_int_equal(rounds, 5);
+}
+
 GUARD(evicted_member_can_check_its_eviction_and_gets_no_secret)
 {
     for (int has_issuer = 0; is_case(has_issuer, 2); has_issuer++) {
@@ -856,6 +975,7 @@ GUARD(only_the_right_hash_confirms_an_own_event)
 {
     static const uint8_t nonce[GOSSIP_NONCE_SIZE];
     uint8_t head[GOSSIP_SHORT_HASH_SIZE] = {0};
+    uint8_t hash[GOSSIP_HASH_SIZE];
     struct digest_entry entry = {.have = 2, .head = head};
     struct author *own;
     struct peer *peer;
@@ -866,8 +986,12 @@ GUARD(only_the_right_hash_confirms_an_own_event)
     peer = peer_of(n1, n2);
     entry.id = own->stored.id;
     assert_int_equal(own->in_run.first_written, 1);
+    gossip_vclock_clear(&peer->holdings.clock);
     holdings_note_difference(n1, peer, (struct gossip_dot){author_of(n1, n3)->stored.number, 1});
     assert_false(holdings_differ_in_own(n1, peer));
+    pass(n1, 1);
+    holdings_note_difference(n1, peer, (struct gossip_dot){author_of(n1, n2)->stored.number, 1});
+    assert_int_equal(peer->holdings.differs_ms, n1->now_ms - 1);
     OK(holdings_note(n1, peer, nonce, &entry));
     assert_int_equal(own->in_run.confirmed, 1);
     assert_true(holdings_differ_in_own(n1, peer));
@@ -882,6 +1006,12 @@ GUARD(only_the_right_hash_confirms_an_own_event)
     assert_int_equal(own->in_run.confirmed, 2);
     put(n1, NULL);
     OK(holdings_note_all(n1, peer));
+    assert_int_equal(own->in_run.confirmed, 3);
+    entry.have = 1;
+    gossip_vclock_clear(&peer_of(n1, n3)->holdings.clock);
+    assert_int_equal(branch_hash(n1, n1->self, 1, hash), 1);
+    digest_head_of(n1->crypto, nonce, entry.id, 1, hash, head);
+    OK(holdings_note(n1, peer_of(n1, n3), nonce, &entry));
     assert_int_equal(own->in_run.confirmed, 3);
     assert_false(holdings_differ_in_own(n1, peer));
 }
@@ -930,6 +1060,19 @@ GUARD(cut_names_each_value_that_it_takes_back)
     assert_int_equal(count_notices(n1, GOSSIP_NOTICE_TAKEN_BACK), 4);
     assert_string_equal(n1->batch.texts[n1->batch.notice_count - 1], "b");
     assert_int_equal(n1->stats.contested, 5);
+}
+
+GUARD(cut_counts_the_values_that_it_cannot_name)
+{
+    enum { NAMED_MAX = 4096 };
+
+    halt(1);
+    for (size_t i = 0; i < NAMED_MAX + 2; i++)
+        OK(try_publish(n1, &(struct publish_terms){.key = "a"}, 1));
+    commit(n1);
+    prove_fork(n1, n1, 2);
+    assert_int_equal(count_notices(n1, GOSSIP_NOTICE_TAKEN_BACK), NAMED_MAX + 1);
+    assert_int_equal(n1->batch.notices[n1->batch.notice_count - 1].number, 2);
 }
 
 GUARD(events_that_never_come_are_called_stuck)
@@ -985,6 +1128,8 @@ int main(void)
         GUARD_TEST(only_another_key_lifts_an_expiry),
         GUARD_TEST(eviction_needs_room_or_the_reserve),
         GUARD_TEST(part_of_an_eviction_cuts_only_its_span),
+        GUARD_TEST(span_must_hold_the_entries_of_its_eviction),
+        GUARD_TEST(lowest_cut_of_all_evictions_counts),
         GUARD_TEST(only_an_eviction_that_omits_a_certificate_voids_it),
         GUARD_TEST(record_of_a_revoked_member_raises_an_alarm),
         GUARD_TEST(certificate_that_the_eviction_names_is_not_late),
@@ -992,6 +1137,7 @@ int main(void)
         GUARD_TEST(second_renewal_of_a_key_is_late_while_both_are_current),
         GUARD_TEST(only_the_whole_right_dismisses_an_alarm),
         GUARD_TEST(revocations_stay_fresh_across_a_restart),
+        GUARD_TEST(own_revocation_is_never_fresh),
         GUARD_TEST(revocation_is_complete_when_each_member_has_shown_it),
         GUARD_TEST(old_key_or_secret_lets_no_stranger_in),
         GUARD_TEST(only_genuine_strangers_are_listed),
@@ -1001,10 +1147,12 @@ int main(void)
         GUARD_TEST(identity_without_secrets_only_reads),
         GUARD_TEST(lists_end_the_wait_for_records),
         GUARD_TEST(events_and_pages_wait_for_the_records_of_a_peer_met_anew),
+        GUARD_TEST(record_that_cannot_be_taken_does_not_withhold_a_secret_for_ever),
         GUARD_TEST(evicted_member_can_check_its_eviction_and_gets_no_secret),
         GUARD_TEST(only_the_right_hash_confirms_an_own_event),
         GUARD_TEST(member_is_overtaken_only_by_a_forced_floor),
         GUARD_TEST(cut_names_each_value_that_it_takes_back),
+        GUARD_TEST(cut_counts_the_values_that_it_cannot_name),
         GUARD_TEST(events_that_never_come_are_called_stuck),
     };
 

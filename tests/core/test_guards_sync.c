@@ -139,6 +139,103 @@ GUARD(only_a_later_ack_without_the_request_ends_an_answer)
     }
 }
 
+GUARD(new_pull_ends_the_answer_to_the_one_before)
+{
+    struct flow *flow;
+    struct ack ack;
+
+    halt(2);
+    flow = begin_answer(100);
+    OK(flows_time(n1));
+    pass(n1, STORY_SECOND_MS);
+    ack = (struct ack){.request = REQUEST,
+                       .greatest = flow->peer->counter - 2,
+                       .size = ACK_BITS_LEAST / 8,
+                       .bits = {1}};
+    send_ack(&ack);
+    assert_non_null(flow->lost.first);
+    OK(flow_begin_answer(n1, flow->peer, REQUEST + 1));
+    assert_null(flow->lost.first);
+    assert_null(flow->waiting.first);
+
+    /* Acks of the old parts do not count for the new answer. */
+    OK(flow_add_part(n1, flow->peer, REQUEST + 1, false, large));
+    ack = ack_all_but(0, REQUEST + 1);
+    send_ack(&ack);
+    assert_int_equal(flow->open, 1);
+}
+
+GUARD(part_is_lost_only_if_a_later_one_has_arrived_and_it_is_late)
+{
+    enum { LOST, MAY_BE_OVERTAKEN, IS_THE_LAST, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        struct flow *flow;
+        struct ack ack;
+
+        halt(2);
+        flow = begin_answer(2);
+        ack = ack_all_but(0, REQUEST);
+        OK(flows_time(n1));
+        pass(n1, why == MAY_BE_OVERTAKEN ? 0 : STORY_SECOND_MS);
+        if (why != IS_THE_LAST)
+            ack = ack_all_but(flow->peer->counter - 1, REQUEST);
+        send_ack(&ack);
+        assert_int_equal(flow->lost.first != NULL, why == LOST);
+    }
+}
+
+GUARD(questions_for_acks_get_rarer_and_end_for_an_old_peer)
+{
+    for (int acks = 0; is_case(acks, 2); acks++) {
+        uint64_t start_ms;
+
+        halt(2);
+        start_ms = n1->now_ms;
+        begin_answer(1)->invitations = 0;
+        peer_of(n1, n2)->acks = acks;
+        lose_mail();
+        for (size_t i = 0; i <= 100; i++) {
+            OK(flows_time(n1));
+            n1->now_ms = flows_deadline(n1);
+        }
+        assert_int_equal(count_sent(n1, n2, MESSAGE_ACK), acks ? 100 : 6);
+        assert_true(n1->now_ms - start_ms > 80 * (uint64_t)PATIENCE_MAX_MS);
+    }
+}
+
+GUARD(answers_keep_to_the_limit_of_the_rate)
+{
+    halt(2);
+    n1->flows.rate_max = 10 * GOSSIP_DATAGRAM_MAX;
+    begin_answer(30);
+    for (size_t ms = 0; ms < 1000; ms++) {
+        OK(flows_time(n1));
+        pass(n1, 1);
+    }
+    assert_in_range(count_sent(n1, n2, MESSAGE_PART), 10, 11);
+}
+
+GUARD(busy_flow_excuses_a_silent_peer_only_for_a_while)
+{
+    struct peer *peer;
+
+    halt(2);
+    peer = peer_of(n1, n2);
+    assert_int_equal(flow_busy_until(n1, peer), 0);
+    begin_answer(1);
+    assert_in_range(flow_busy_until(n1, peer), peer->heard_ms + 1,
+                    peer->heard_ms + 3 * n1->period_ms);
+    peer->flow->probes = 2;
+    peer->pull.open = true;
+    peer->pull.brought = false;
+    assert_int_equal(flow_busy_until(n1, peer), 0);
+    peer->pull.brought = true;
+    assert_int_equal(flow_busy_until(n1, peer), peer->asked_ms + 30 * n1->period_ms);
+    peer->pull.open = false;
+    assert_int_equal(flow_busy_until(n1, peer), 0);
+}
+
 GUARD(answer_to_an_exchange_does_not_stand_for_acks_of_parts)
 {
     struct flow *flow;
@@ -263,6 +360,28 @@ static enum gossip_verdict take_piece(struct path *path, uint64_t counter, const
     put_fixed(piece + 2, head[2], 2);
     return path_take_piece(path, (struct reader){piece, PIECE_HEADER_SIZE + bytes, 0, false},
                            &counter, plain, ret_size);
+}
+
+GUARD(path_is_narrow_after_nine_large_losses_in_a_row)
+{
+    enum { LATE_MS = 10, KNOWN_MS = 600000 };
+    struct ack ack = {.size = ACK_BITS_LEAST / 8};
+    struct path path = {0};
+
+    for (uint64_t counter = 1; counter <= 18; counter++) {
+        assert_int_equal(path_count_pieces(&path, large.size, 0), 1);
+        path_note_sent(&path, counter, counter == 9 ? 700 : GOSSIP_DATAGRAM_MAX, 0);
+        path_note_ack(&path, &ack, LATE_MS, LATE_MS);
+        ack.greatest = counter;
+        ack.bits[0] = counter == 9;
+        path_note_ack(&path, &ack, LATE_MS, LATE_MS - 1);
+        assert_int_equal(path.trial_count, counter != 9);
+        path_note_ack(&path, &ack, LATE_MS, LATE_MS);
+    }
+    path_doubt(&path);
+    assert_int_equal(path_count_pieces(&path, 700 - BOX_OVERHEAD, KNOWN_MS), 1);
+    assert_int_equal(path_count_pieces(&path, large.size, KNOWN_MS), 2);
+    assert_int_equal(path_count_pieces(&path, large.size, KNOWN_MS + LATE_MS), 1);
 }
 
 GUARD(piece_must_fit_its_message)
@@ -398,7 +517,7 @@ GUARD(peer_cannot_keep_a_pull_open_with_parts_that_prove_nothing)
 {
     struct wire_part part = begin_pull(2);
     struct peer *peer = peer_of(n1, n2);
-    uint64_t end_ms = n1->now_ms + 20 * 2 * peer_patience(peer);
+    uint64_t end_ms = n1->now_ms + 20 * peer_patience(peer) * 2;
 
     peer->acks = true;
     part.count = 1000;
@@ -408,6 +527,65 @@ GUARD(peer_cannot_keep_a_pull_open_with_parts_that_prove_nothing)
         OK(pull_time(n1));
     }
     assert_int_equal(n1->now_ms, end_ms);
+}
+
+GUARD(only_new_data_prolongs_a_pull)
+{
+    enum { NEW_DATA, EMPTY_PART, KNOWN_PART, CASES };
+
+    for (int i = 0; is_case(i, 2 * CASES); i++) {
+        struct wire_part part = begin_pull(2);
+        struct peer *peer = peer_of(n1, n2);
+        uint64_t deadline_ms = peer->pull.deadline_ms;
+
+        peer->acks = true;
+        part.has_request = i < CASES;
+        part.has_introduction = i % CASES != EMPTY_PART;
+        pass(n1, 1);
+        OK(pull_note_part(n1, peer->number, &part,
+                          i % CASES == KNOWN_PART ? GOSSIP_DATAGRAM_DUPLICATE
+                                                  : GOSSIP_DATAGRAM_ACCEPTED));
+        assert_int_equal(peer->pull.deadline_ms > deadline_ms, i % CASES == NEW_DATA);
+    }
+}
+
+GUARD(one_pull_brings_a_bounded_range_of_records)
+{
+    for (int is_large = 0; is_case(is_large, 2); is_large++) {
+        static uint8_t bytes[4096] = {GOSSIP_SIGNED_CERTIFICATE};
+        size_t size = is_large ? sizeof(bytes) : 16;
+        struct peer *peer;
+
+        halt(2);
+        peer = peer_of(n1, n2);
+        for (size_t i = 0; i < (is_large ? 300 : RECORDS_FROM_MAX + 50); i++) {
+            const struct signed_record *record;
+
+            put_fixed(bytes + 1, i, 8);
+            OK(records_add(&n1->records, n1->crypto, bytes, size, &record));
+        }
+        peer->read_bytes = 0;
+        serve_pull(n1, peer->number,
+                   &(struct wire_pull){.request = REQUEST, .records = {zeros, GOSSIP_ID_SIZE}},
+                   &(int){0});
+        assert_in_range(peer->records_place, 200,
+                        is_large ? GOSSIP_WINDOW_BYTES / size + 2 : RECORDS_FROM_MAX);
+        assert_true(peer->read_bytes >= 200 * size);
+    }
+}
+
+GUARD(messages_that_take_long_share_one_limit)
+{
+    static const uint8_t kinds[] = {MESSAGE_DIGEST, MESSAGE_TREE, MESSAGE_RECEIPT_ASK,
+                                    MESSAGE_REPORT_ASK, MESSAGE_ACK};
+
+    halt(2);
+    peer_of(n1, n2)->digests = (struct bucket){
+        .full_ms = (double)n1->now_ms + STORY_HOUR_MS, .is_used = true, .is_empty = true};
+    for (int i = 0; is_case(i, sizeof(kinds)); i++)
+        assert_int_equal(tell(n2, n1, kinds[i], zeros, 1), kinds[i] == MESSAGE_ACK
+                                                               ? GOSSIP_DATAGRAM_MALFORMED
+                                                               : GOSSIP_DATAGRAM_LIMITED);
 }
 
 /* Asks n1 in the name of n2 for all events of writer. Returns the last one that n1 sends. */
@@ -440,6 +618,11 @@ GUARD(member_that_has_left_gets_nothing_new)
     assert_int_equal(count_sent(n1, n2, MESSAGE_PART), 0);
     assert_int_equal(last_served(n1), 1);
     assert_int_equal(last_served(n2), 2);
+    assert_int_equal(serve_pull(n1, 0,
+                                &(struct wire_pull){
+                                    .request = REQUEST, .wants = {{zeros, 1, 1}}, .want_count = 1},
+                                &(int){0}),
+                     GOSSIP_DATAGRAM_ACCEPTED);
 }
 
 GUARD(pulls_wait_for_their_limits)
@@ -593,6 +776,78 @@ GUARD(lists_of_a_goal_must_leave_no_hole)
         OK(goals_note_answer(n1, peer, 1, &rest));
         assert_int_equal(peer->goal.is_listed, why == WHOLE);
         assert_int_equal(goals_is_reached(n1, peer, mark), why == WHOLE);
+    }
+}
+
+GUARD(goal_is_reached_over_several_lists)
+{
+    struct peer *peer;
+    uint64_t mark;
+
+    halt(2);
+    peer = peer_of(n1, n2);
+    n2->without = WITHOUT_PUSH;
+    for (size_t i = 0; i < 70; i++) {
+        n2->amnesia.evidence = GOSSIP_EVIDENCE_SIDE;
+        put(n2, NULL);
+    }
+    lose_mail();
+    mark = goals_mark(n1);
+    assert_false(goals_is_reached(n1, peer, mark));
+    for (size_t i = 0; i < 4 && !(peer->goal.is_listed && peer->goal.mark == mark); i++) {
+        peer_of(n2, n1)->list_place = 0;
+        exchange(n1, n2);
+    }
+    assert_true(peer->goal.is_listed);
+    assert_in_range(peer->goal.count, 70, 75);
+
+    /* The list may be asked for from past the last author. */
+    peer->goal.is_listed = false;
+    memset(peer->goal.listed, 0xff, GOSSIP_ID_SIZE);
+    exchange(n1, n2);
+    assert_true(peer->goal.is_listed);
+}
+
+/* Answers an exchange of n1 with these lists, and other roots than n1 has. */
+static enum gossip_verdict answer_with(struct wire_list authors, struct wire_list records)
+{
+    struct peer *peer = peer_of(n1, n2);
+    struct wire_digest digest = {
+        .step = 2, .root = zeros, .records_root = zeros, .authors = authors, .records = records};
+    uint8_t message[GOSSIP_PLAIN_MAX];
+
+    OK(exchange_begin(n1, peer->number));
+    digest.exchange = peer->asked[(peer->asked_next - 1) % EXCHANGES_KEPT];
+    return tell(n2, n1, MESSAGE_DIGEST, message,
+                wire_encode_digest(&digest, message, sizeof(message)));
+}
+
+GUARD(broken_list_reaches_no_goal)
+{
+    uint64_t mark;
+
+    halt(2);
+    mark = goals_mark(n1);
+    assert_int_equal(answer_with((struct wire_list){.present = true, .entries = {zeros, 3}},
+                                 (struct wire_list){0}),
+                     GOSSIP_DATAGRAM_MALFORMED);
+    assert_false(goals_is_reached(n1, peer_of(n1, n2), mark));
+}
+
+GUARD(node_that_lacks_most_records_asks_for_a_range_if_there_is_room)
+{
+    static const size_t lacked[] = {14, 15, NEEDED_RECORDS_MAX - 1, NEEDED_RECORDS_MAX};
+    uint8_t ids[NEEDED_RECORDS_MAX][GOSSIP_ID_SIZE] = {0};
+
+    for (size_t i = 0; i < NEEDED_RECORDS_MAX; i++)
+        ids[i][GOSSIP_ID_SIZE - 1] = (uint8_t)(i + 1);
+    for (int i = 0; is_case(i, 4); i++) {
+        halt(2);
+        answer_with((struct wire_list){0},
+                    (struct wire_list){.present = true,
+                                       .last = ids[lacked[i] - 1],
+                                       .entries = {ids[0], lacked[i] * GOSSIP_ID_SIZE}});
+        assert_int_equal(n1->records_from_ms != 0, i == 1 || i == 2);
     }
 }
 
@@ -786,6 +1041,99 @@ GUARD(neighbour_reports_only_what_it_knows)
     }
 }
 
+/* n2 passes on what n4 has told it: with its age, the member's boot and its version. */
+GUARD(word_that_is_passed_on_stays_as_old_as_it_is)
+{
+    struct peer *member;
+    struct peer *known;
+
+    halt(4);
+    member = lose_n3();
+    known = peer_of(n2, n3);
+    known->state = GOSSIP_PEER_SILENT;
+    pass(n2, STORY_HOUR_MS);
+    known->reported = (struct reported){n2->now_ms - STORY_MINUTE_MS, n2->now_ms + 1,
+                                        peer_of(n2, n4)->number, 77};
+    known->holdings.has_receipt = false;
+    known->holdings.seems_old = true;
+    known->holdings.version = 0;
+    hear_report();
+    assert_true(absence_is_indirect(n1, member));
+    assert_in_range(absence_ms(n1, member), STORY_MINUTE_MS, STORY_MINUTE_MS + 3 * AGE_UNIT_MS);
+    assert_int_equal(member->reported.boot, 77);
+    assert_int_equal(holdings_hold(n1, member), GOSSIP_HOLD_OLD);
+}
+
+/* Both nodes must number the members alike, or one member's word would count for another. */
+GUARD(each_report_is_of_the_member_that_was_asked_about)
+{
+    enum { MEMBERS = 120 };
+    size_t questions = 0;
+
+    halt(2);
+    for (size_t i = 0; i < MEMBERS; i++) {
+        const struct gossip_identity *member = add_member(n1, (uint8_t)i, 0);
+
+        give_certificate(n2, &member->certificate);
+        n1->peers.items[1 + i]->has_left = i % 10 == 0;
+        n2->peers.items[1 + i]->heard = true;
+        n2->peers.items[1 + i]->absence.before_ms = (1 + i) * STORY_HOUR_MS * 1000;
+        n1->peers.items[1 + i]->absence.before_ms = UINT64_MAX / 2;
+        n2->peers.items[1 + i]->holdings.version = RECEIPT_VERSION_MASK;
+        n2->peers.items[1 + i]->reported = (struct reported){1, n2->now_ms + i % 2, 1};
+    }
+    ask_about_n3();
+    for (; carry(n1, n2, MESSAGE_REPORT_ASK) == GOSSIP_DATAGRAM_ACCEPTED && questions < 9;
+         questions++)
+        assert_int_equal(carry(n2, n1, MESSAGE_REPORT), GOSSIP_DATAGRAM_ACCEPTED);
+    assert_int_equal(questions, 2);
+    OK(reports_survey(n1));
+    for (size_t i = 0; i < MEMBERS; i += 2) {
+        uint64_t hours = absence_ms(n1, n1->peers.items[1 + i]) / STORY_HOUR_MS;
+
+        assert_int_equal(hours == (1 + i) * 1000, i % 10 != 0);
+    }
+}
+
+GUARD(question_names_a_bounded_number_of_authors)
+{
+    halt(3);
+    n1->without = WITHOUT_PUSH;
+    for (size_t i = 0; i < 30; i++) {
+        n1->amnesia.evidence = GOSSIP_EVIDENCE_SIDE;
+        put(n1, NULL);
+    }
+    OK(holdings_note_all(n1, peer_of(n1, n2)));
+    lose_n3();
+    ask_about_n3();
+    report(n2, (uint8_t[]){IS_HEARD, 0, 1}, 3);
+    ask_about_n3();
+    assert_int_equal(last_sent(n1, n2, MESSAGE_REPORT_ASK).data[13], 24);
+
+    /* n2 knows none of the new ones. */
+    peer_of(n2, n3)->holdings.clock.count = 0;
+    carry(n1, n2, MESSAGE_REPORT_ASK);
+    assert_int_equal(carry(n2, n1, MESSAGE_REPORT), GOSSIP_DATAGRAM_ACCEPTED);
+    assert_int_equal(peer_of(n1, n3)->holdings.clock.count, 0);
+}
+
+/* A neighbour may not have noticed yet that the member is gone. */
+GUARD(first_word_of_a_member_that_was_just_heard_counts_briefly)
+{
+    struct peer *member;
+
+    halt(3);
+    member = lose_n3();
+    member->heard_ms = n1->now_ms;
+    ask_about_n3();
+    report(n2, (uint8_t[]){IS_HEARD, 0, 1}, 3);
+    assert_true(absence_is_indirect(n1, member));
+    assert_false(suspicion_is_indirect(n1, member));
+    assert_int_equal(member->reported.fresh_ms, member->heard_ms + 40 * n1->period_ms);
+    suspicion_confirm(n1, member);
+    assert_false(absence_is_indirect(n1, member));
+}
+
 GUARD(report_counts_only_as_the_answer_to_our_question)
 {
     enum {
@@ -890,6 +1238,10 @@ GUARD(reported_lack_cannot_raise_a_clock_past_ours)
     assert_int_equal(report(n2, (uint8_t[]){IS_HEARD | HAS_LACKS, 0, 1, 1, 2, 100}, 6),
                      GOSSIP_DATAGRAM_ACCEPTED);
     assert_int_equal(peer_of(n1, n3)->holdings.clock.count, 0);
+
+    /* Bytes behind the last member mean nothing. */
+    ask_about_n3();
+    assert_int_equal(report(n2, zeros, 20), GOSSIP_DATAGRAM_ACCEPTED);
 }
 
 GUARD(survey_needs_a_new_answer_of_each_neighbour)
@@ -953,7 +1305,6 @@ GUARD(question_for_reports_is_checked)
         CUT_SHORT,
         LIMITED,
         HAS_READ_TOO_MUCH = LIMITED,
-        TOO_OFTEN,
         CASES
     };
 
@@ -969,9 +1320,7 @@ GUARD(question_for_reports_is_checked)
         asker->read_bytes = 0;
         if (why == HAS_READ_TOO_MUCH)
             serve_note_read(n1, asker->number, GOSSIP_ANSWERS_BYTES);
-        if (why == TOO_OFTEN)
-            asker->digests = (struct bucket){
-                .full_ms = (double)n1->now_ms + STORY_HOUR_MS, .is_used = true, .is_empty = true};
+
         assert_int_equal(tell(n2, n1, MESSAGE_REPORT_ASK, question,
                               sizeof(question) - (why == CUT_SHORT ? 2 : 0)),
                          why == SOUND    ? GOSSIP_DATAGRAM_ACCEPTED
@@ -1075,6 +1424,51 @@ GUARD(peer_can_make_us_try_only_so_many_addresses)
     assert_int_equal(peer_of(n1, n2)->advertised.port, 1);
 }
 
+GUARD(naming_an_address_again_brings_it_no_more_hellos)
+{
+    const struct gossip_address address = {.ip = {0xfd}, .port = 1};
+
+    halt(2);
+    for (size_t i = 0; i < 8; i++) {
+        name_address(MESSAGE_ADDRESSES, n1->set, address);
+        OK(greet_time(n1));
+        pass(n1, n1->period_ms);
+    }
+    assert_int_equal(count_sent(n1, NULL, SENT_HELLO), GOSSIP_HELLOS_TOLD);
+}
+
+GUARD(full_table_of_addresses_does_not_stop_the_node)
+{
+    struct gossip_address address = {.ip = {0xfd}};
+    const uint8_t *member;
+    struct target *target;
+
+    halt(2);
+    member = add_member(n1, 1, 0)->node;
+    do
+        address.port++;
+    while (targets_add(&n1->peers, &address, NO_PEER, n1->now_ms, 1, &target) == GOSSIP_OK);
+    assert_int_equal(name_address(MESSAGE_ADDRESSES, member, address), GOSSIP_DATAGRAM_NO_ROOM);
+    assert_int_equal(name_address(MESSAGE_HEARSAY, member, address), GOSSIP_DATAGRAM_NO_ROOM);
+}
+
+GUARD(addresses_of_many_members_fit_a_datagram)
+{
+    halt(2);
+    for (uint8_t i = 0; i < 70; i++)
+        add_member(n1, i, 0);
+    OK(addresses_ask(n1));
+    assert_in_range(last_sent(n1, n2, MESSAGE_ADDRESSES).size, 32 * GOSSIP_ID_SIZE,
+                    33 * GOSSIP_ID_SIZE);
+    for (size_t i = 1; i < n1->peers.count; i++) {
+        n1->peers.items[i]->state = GOSSIP_PEER_ALIVE;
+        n1->peers.items[i]->address = (struct gossip_address){.ip = {0xfd}, .port = 1};
+    }
+    OK(addresses_introduce(n1, 0));
+    assert_in_range(last_sent(n1, n2, MESSAGE_ADDRESSES).size, 30 * (GOSSIP_ID_SIZE + ADDRESS_SIZE),
+                    31 * (GOSSIP_ID_SIZE + ADDRESS_SIZE));
+}
+
 GUARD(hearsay_is_not_passed_on)
 {
     for (int is_hearsay = 0; is_case(is_hearsay, 2); is_hearsay++) {
@@ -1165,26 +1559,42 @@ int main(void)
         GUARD_TEST(ack_tells_only_of_boxes_that_were_sent),
         GUARD_TEST(ack_names_only_boxes_that_have_arrived),
         GUARD_TEST(only_a_later_ack_without_the_request_ends_an_answer),
+        GUARD_TEST(new_pull_ends_the_answer_to_the_one_before),
+        GUARD_TEST(part_is_lost_only_if_a_later_one_has_arrived_and_it_is_late),
+        GUARD_TEST(questions_for_acks_get_rarer_and_end_for_an_old_peer),
+        GUARD_TEST(answers_keep_to_the_limit_of_the_rate),
+        GUARD_TEST(busy_flow_excuses_a_silent_peer_only_for_a_while),
         GUARD_TEST(answer_to_an_exchange_does_not_stand_for_acks_of_parts),
         GUARD_TEST(pull_that_was_lost_gets_an_empty_answer_after_two_acks),
         GUARD_TEST(peer_that_never_acks_costs_a_bounded_amount),
         GUARD_TEST(nothing_flows_to_a_peer_that_is_gone),
         GUARD_TEST(answer_does_not_run_far_ahead_of_a_lost_part),
         GUARD_TEST(only_pulls_and_acks_leave_before_the_save),
+        GUARD_TEST(path_is_narrow_after_nine_large_losses_in_a_row),
         GUARD_TEST(piece_must_fit_its_message),
         GUARD_TEST(message_in_pieces_is_checked_like_a_whole_one),
         GUARD_TEST(parts_of_other_answers_do_not_count),
         GUARD_TEST(answer_goes_on_only_behind_parts_that_were_taken),
         GUARD_TEST(peer_cannot_keep_a_pull_open_with_parts_that_prove_nothing),
+        GUARD_TEST(only_new_data_prolongs_a_pull),
+        GUARD_TEST(one_pull_brings_a_bounded_range_of_records),
+        GUARD_TEST(messages_that_take_long_share_one_limit),
         GUARD_TEST(member_that_has_left_gets_nothing_new),
         GUARD_TEST(pulls_wait_for_their_limits),
         GUARD_TEST(later_windows_wait_for_the_same_limits),
         GUARD_TEST(made_up_authors_of_an_evicted_key_count_in_its_budget),
         GUARD_TEST(node_has_caught_up_only_with_all_that_was_listed_after_the_mark),
         GUARD_TEST(lists_of_a_goal_must_leave_no_hole),
+        GUARD_TEST(goal_is_reached_over_several_lists),
+        GUARD_TEST(broken_list_reaches_no_goal),
+        GUARD_TEST(node_that_lacks_most_records_asks_for_a_range_if_there_is_room),
         GUARD_TEST(answer_to_an_exchange_counts_once),
         GUARD_TEST(claim_without_a_hash_counts_only_without_room),
         GUARD_TEST(neighbour_reports_only_what_it_knows),
+        GUARD_TEST(word_that_is_passed_on_stays_as_old_as_it_is),
+        GUARD_TEST(each_report_is_of_the_member_that_was_asked_about),
+        GUARD_TEST(question_names_a_bounded_number_of_authors),
+        GUARD_TEST(first_word_of_a_member_that_was_just_heard_counts_briefly),
         GUARD_TEST(report_counts_only_as_the_answer_to_our_question),
         GUARD_TEST(word_of_a_neighbour_ends),
         GUARD_TEST(only_newer_word_changes_the_informant),
@@ -1195,6 +1605,9 @@ int main(void)
         GUARD_TEST(question_is_passed_on_with_fewer_hops_and_never_back),
         GUARD_TEST(address_is_tried_only_if_it_can_help),
         GUARD_TEST(peer_can_make_us_try_only_so_many_addresses),
+        GUARD_TEST(naming_an_address_again_brings_it_no_more_hellos),
+        GUARD_TEST(full_table_of_addresses_does_not_stop_the_node),
+        GUARD_TEST(addresses_of_many_members_fit_a_datagram),
         GUARD_TEST(hearsay_is_not_passed_on),
         GUARD_TEST(own_event_wakes_only_addresses_that_were_proven_or_configured),
         GUARD_TEST(only_the_address_of_an_expired_guest_is_forgotten),

@@ -4,6 +4,7 @@
  */
 #include "tests/core/halted.h"
 
+#include "gossip/clocks/hlc.h"
 #include "gossip/floors/diverged.h"
 #include "gossip/history/branch.h"
 #include "gossip/history/issued.h"
@@ -12,6 +13,7 @@
 #include "gossip/publish/epoch.h"
 #include "gossip/publish/lineage.h"
 #include "gossip/publish/originals.h"
+#include "gossip/publish/publish.h"
 #include "gossip/publish/seen.h"
 #include "gossip/sync/greet.h"
 #include "gossip/values/key_index.h"
@@ -105,6 +107,7 @@ GUARD(round_begins_when_all_can_answer)
         n1->amnesia.reboot.due_ms = n1->now_ms + (why == PAUSING);
         OK(reboot_time(n1));
         assert_int_equal(count_sent(n1, NULL, MESSAGE_HASHES_ASK), why == ALL_CAN ? 2 : 0);
+        assert_int_equal(n1->amnesia.reboot.end_ms != 0, why == ALL_CAN);
         assert_true(n1->amnesia.reboot.is_unsure);
     }
 }
@@ -122,7 +125,18 @@ GUARD(answers_of_an_earlier_round_do_not_count)
                     5 * peer_patience(peer_of(n1, n2)));
     vouch(n2);
     lose_mail();
-    pass(n1, round_ms);
+
+    /* Within the round, a question without an answer is repeated. */
+    peer_of(n1, n3)->exchange = EXCHANGE_NONE;
+    assert_true(reboot_deadline(n1) < n1->amnesia.reboot.end_ms);
+    n1->now_ms = reboot_deadline(n1);
+    OK(reboot_time(n1));
+    assert_int_equal(count_sent(n1, n2, MESSAGE_HASHES_ASK), 0);
+    assert_int_equal(count_sent(n1, n3, MESSAGE_HASHES_ASK), 1);
+    assert_true(peer_wants_exchange(peer_of(n1, n3)));
+    lose_mail();
+
+    n1->now_ms = n1->amnesia.reboot.end_ms;
     OK(reboot_time(n1));
     assert_int_equal(reboot_deadline(n1), n1->now_ms + n1->period_ms);
     pass(n1, n1->period_ms);
@@ -195,6 +209,19 @@ GUARD(author_learns_of_its_events_that_are_held_back)
         assert_int_equal(hashes.have, 1);
         assert_int_equal(hashes.entries.size, (1 + i) * WIRE_HASHES_ENTRY_SIZE);
     }
+}
+
+GUARD(node_without_events_asks_for_its_first)
+{
+    struct wire_hashes_ask ask;
+    struct reader message;
+
+    halt_with(&(struct world_options){.nodes = 2});
+    OK(amnesia_ask(n1, 0));
+    message = last_sent(n1, n2, MESSAGE_HASHES_ASK);
+    assert_true(wire_decode_hashes_ask(&n1->arena, message.data, message.size, &ask));
+    assert_int_equal(ask.seqs.size, 8);
+    assert_int_equal(get_fixed(ask.seqs.data, 8), 1);
 }
 
 GUARD(later_boot_in_a_vouching_answer_is_evidence)
@@ -301,6 +328,25 @@ GUARD(node_that_waited_in_vain_asks_once_it_can_save)
     assert_int_equal(count_sent(n1, n2, MESSAGE_HASHES_ASK), 1);
 }
 
+/* Only such a node may take a floor from a member that it was not in step with. */
+GUARD(node_was_away_after_half_the_limit)
+{
+    for (int is_long = 0; is_case(is_long, 2); is_long++) {
+        struct gossip_node_config config = {.period_ms = 1000, .fanout = 1, .is_offline = true};
+        struct gossip_node *node;
+
+        halt(1);
+        assert_true(n1->was_away);
+        config.crypto = n1->crypto;
+        config.identity = n1->identity;
+        config.store = n1->store;
+        config.wall_ms = hlc_ms(n1->hlc) + ABSENT_MS / 2 - !is_long;
+        OK(gossip_node_create(&config, &node));
+        assert_int_equal(node->was_away, is_long);
+        gossip_node_destroy(node);
+    }
+}
+
 /* ---- Without room. ---- */
 
 GUARD(only_deletes_and_leaving_use_the_reserve)
@@ -354,6 +400,71 @@ GUARD(expiry_deletes_one_value_only)
     assert_int_equal(try_publish(n1, &expiry, 0), GOSSIP_ERR_NOT_FOUND);
     assert_int_equal(count_values(n1, "a"), 1);
     assert_int_equal(reload(n1)->last_ttl, 3);
+}
+
+/* Adds values to "a" that replace nothing. */
+static void add_values(struct gossip_node *node, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        OK(try_publish(node, &(struct publish_terms){.key = "a", .has_context = true}, 1));
+    commit(node);
+}
+
+/* n1 has one value of "a", and learns of so many others. */
+static void crowd(size_t others)
+{
+    halt(3);
+    put(n1, "a");
+    add_values(n2, others / 2);
+    add_values(n3, others - others / 2);
+    for (size_t i = 0; i < 4; i++) {
+        struct gossip_node *writer = i % 2 == 0 ? n2 : n3;
+
+        exchange(n1, writer);
+        carry(n1, writer, ANY_KIND);
+        commit(writer);
+        carry(writer, n1, ANY_KIND);
+    }
+    assert_int_equal(count_values(n1, "a"), others + 1);
+}
+
+GUARD(nothing_is_replaced_for_lack_of_room_to_name_it)
+{
+    for (int is_over = 0; is_case(is_over, 2); is_over++) {
+        struct publish_terms expiry = {.key = "a", .deletes = true};
+        struct beside beside;
+
+        crowd(GOSSIP_BESIDE_MAX + is_over);
+        expiry.expires = (struct gossip_dot){n1->self, 2};
+        assert_int_equal(try_publish(n1, &expiry, 0), is_over ? GOSSIP_ERR_STALE : GOSSIP_OK);
+        prove_fork(n1, n1, 2);
+        OK(originals_find_stored(n1));
+        assert_int_equal(keyed_original_judge(n1, n1->reissue.waiting[0].keyed, &beside),
+                         is_over ? GOSSIP_REISSUED_KEYLESS : GOSSIP_REISSUED_WHOLE);
+    }
+}
+
+GUARD(expiry_spares_other_values_of_the_same_author)
+{
+    halt(1);
+    add_values(n1, 2);
+    OK(try_publish(
+        n1, &(struct publish_terms){.key = "a", .deletes = true, .expires = {n1->self, 3}}, 0));
+    assert_int_equal(siblings_count_with(n1, "a", (struct gossip_dot){n1->self, 2}), 1);
+}
+
+GUARD(only_a_sound_time_on_a_key_expires)
+{
+    enum { SOUND, TOO_LONG, NO_KEY, CASES };
+
+    for (int why = 0; is_case(why, CASES); why++) {
+        halt(1);
+        OK(publish_fields(
+            n1, &(struct publication_fields){.key = why == NO_KEY ? NULL : "a",
+                                             .payload = n1->set,
+                                             .ttl_ms = GOSSIP_TTL_MAX_MS + (why == TOO_LONG)}));
+        assert_int_equal(n1->last_ttl != 0, why == SOUND);
+    }
 }
 
 GUARD(writer_that_fails_over_replaces_only_what_it_has_seen)
@@ -475,6 +586,97 @@ static void fetch_put(struct chain *chain, uint64_t hlc)
     assert_int_equal(verdict, GOSSIP_DATAGRAM_ACCEPTED);
 }
 
+/* An event whose number requires a seal must end its run. */
+GUARD(branch_cannot_skip_a_seal)
+{
+    struct chain chain = begin_fetch(100);
+    uint8_t stream[128];
+    enum gossip_verdict verdict;
+    struct run first;
+    struct run second;
+
+    n1->reissue.fetches[0].chain.seq = chain.seq = GOSSIP_SEAL_EVERY - 1;
+    first = make_put(author_of(n1, n1), &chain, n1->hlc);
+    memcpy(stream, first.data, first.size);
+    second = make_put(author_of(n1, n1), &chain, n1->hlc);
+    memcpy(stream + first.size, second.data, second.size);
+    memcpy(first.seal, second.seal, sizeof(first.seal));
+    first.data = stream;
+    first.size += second.size;
+    first.last++;
+    OK(reissue_take_run(n1, n1->self, &first, &verdict));
+    assert_int_equal(verdict, GOSSIP_DATAGRAM_FORGED);
+}
+
+GUARD(branch_is_known_by_its_first_event_and_its_greatest_number)
+{
+    struct chain start = begin_fetch(3);
+    struct chain chain = start;
+
+    fetch_put(&chain, 5);
+    fetch_put(&chain, 6);
+    originals_forget(n1);
+    OK(branch_fetches_begin(n1));
+    assert_true(reissue_receive(n1, 0, n1->self, 3));
+    fetch_put(&start, 5);
+    assert_int_equal(n1->reissue.branch_count, 1);
+    assert_int_equal(n1->reissue.branches[0].first_hlc, 5);
+    assert_int_equal(n1->reissue.branches[0].last, 3);
+}
+
+GUARD(fetch_ends_if_the_peer_has_nothing_or_is_gone)
+{
+    begin_fetch(1);
+    assert_int_equal(n1->reissue.fetching, 0);
+
+    begin_fetch(2);
+    peer_of(n1, n2)->state = GOSSIP_PEER_SILENT;
+    OK(branch_fetches_go_on(n1));
+    OK(branch_fetches_begin(n1));
+    assert_int_equal(n1->reissue.fetching, 0);
+    peer_of(n1, n2)->state = GOSSIP_PEER_ALIVE;
+    OK(branch_fetches_begin(n1));
+    assert_int_equal(n1->reissue.fetching, 1);
+
+    /* The events before the cut must be here first. */
+    halt(2);
+    prove_fork(n1, n1, 3);
+    OK(branch_fetches_begin(n1));
+    assert_int_equal(n1->reissue.fetching, 0);
+    assert_true(n1->reissue.seeks);
+}
+
+/* Else a member could keep an event from being written again, by naming it in one of its own. */
+GUARD(only_own_copies_that_count_stand_for_an_original)
+{
+    enum { OWN, OF_ANOTHER, BEHIND_A_CUT, CASES };
+
+    for (int i = 0; is_case(i, 2 * CASES); i++) {
+        static const uint8_t original[GOSSIP_HASH_SIZE] = {1};
+        int why = i % CASES;
+        struct gossip_node *writer;
+
+        halt(2);
+        writer = why == OF_ANOTHER ? n2 : n1;
+        OK(publish_fields(
+            writer, &(struct publication_fields){.supersedes = original, .payload = original}));
+        commit(writer);
+        carry(n2, n1, MESSAGE_PART);
+        if (i >= CASES)
+            prune_all_but(n1, 0);
+        if (why == BEHIND_A_CUT)
+            prove_fork(n1, n1, 2);
+        OK(originals_find_issued(n1));
+        assert_int_equal(issued_has(&n1->reissue, original), why == OWN);
+
+        /* The copy of a copy names the first original. */
+        OK(originals_find_stored(n1));
+        assert_int_equal(n1->reissue.waiting_count, i == BEHIND_A_CUT);
+        if (i == BEHIND_A_CUT)
+            assert_memory_equal(n1->reissue.waiting[0].hash, original, GOSSIP_HASH_SIZE);
+    }
+}
+
 GUARD(branch_that_may_have_grown_is_fetched_again)
 {
     enum {
@@ -528,6 +730,7 @@ GUARD(copy_waits_for_what_may_have_replaced_it)
         FLOOR_WAITS_FOR_COPY,
         WRITTEN,
         PEER_HAS_MORE = WRITTEN,
+        SILENT_PEER_MAY_RETURN,
         FLOOR_IS_COMING,
         FLOOR_IS_TURNING,
         DIVERGED_BEFORE_VALUES,
@@ -539,7 +742,11 @@ GUARD(copy_waits_for_what_may_have_replaced_it)
 
         fetch_put(&chain, n1->hlc);
         peer_of(n1, n2)->shown = why == PEER_HAS_MORE ? SHOWN_OWN : SHOWN_ALL;
-        n1->floor.is_taking = why != FREE && why != PEER_HAS_MORE;
+        if (why == SILENT_PEER_MAY_RETURN) {
+            add_member(n1, 1, 0);
+            n1->peers.items[1]->shown = SHOWN_ALL;
+        }
+        n1->floor.is_taking = why == FLOOR_WAITS_FOR_COPY || why >= FLOOR_IS_COMING;
         n1->floor.is_turning = why == FLOOR_WAITS_FOR_COPY || why == FLOOR_IS_TURNING;
         n1->reissue.has_diverged = why == FLOOR_WAITS_FOR_COPY || why == DIVERGED_BEFORE_VALUES;
         OK(reissue_time(n1));
@@ -564,6 +771,14 @@ GUARD(lists_show_what_a_peer_has_more)
     put(n1, NULL);
     exchange(n1, n2);
     assert_int_equal(peer->shown, SHOWN_ALL);
+
+    /* An author that is not known here may be one of ours. */
+    issued_look_again(n1);
+    n2->amnesia.evidence = GOSSIP_EVIDENCE_SIDE;
+    put(n2, NULL);
+    exchange(n1, n2);
+    assert_int_equal(peer->shown, SHOWN_NOTHING);
+    peer->shown = SHOWN_ALL;
     OK(greet_proven(n1, peer->number, &peer->address, peer->boot_id + 1, 0));
     assert_int_equal(peer->shown, SHOWN_NOTHING);
 }
@@ -579,6 +794,7 @@ GUARD(forgotten_put_stays_in_doubt)
         OTHER_MAY_BE_MEANT = REPLACED,
         NO_OTHER_IS_KNOWN,
         OTHER_IS_OF_ANOTHER_AUTHOR,
+        WRITE_IS_OURS,
         CASES
     };
 
@@ -586,8 +802,10 @@ GUARD(forgotten_put_stays_in_doubt)
         struct known_branch *other;
         struct beside beside;
         struct chain chain;
+        uint32_t forked;
 
         halt(2);
+        forked = n1->self;
         OK(branch_chain(n1, n1->self, 1, &chain));
         put(n1, "b");
         carry(n1, n2, MESSAGE_PART);
@@ -603,14 +821,25 @@ GUARD(forgotten_put_stays_in_doubt)
         fetch_put(&chain, 1);
         assert_int_equal(n1->reissue.branch_count, 2);
         other = &n1->reissue.branches[0];
-        other->last -= why == OTHER_IS_SHORTER || why == OTHER_IS_OF_ANOTHER_AUTHOR;
+        other->last -=
+            why == OTHER_IS_SHORTER || why == WRITE_IS_OURS || why == OTHER_IS_OF_ANOTHER_AUTHOR;
         other->author += why == OTHER_IS_OF_ANOTHER_AUTHOR;
         if (why == OTHER_IS_LATER)
             other->first_hlc = n2->hlc;
         if (why == NO_OTHER_IS_KNOWN)
             *other = n1->reissue.branches[1];
+        if (why == WRITE_IS_OURS)
+            n1->self = author_of(n1, n2)->stored.number;
         assert_int_equal(keyed_original_judge(n1, n1->reissue.waiting[0].keyed, &beside),
                          why < REPLACED ? GOSSIP_REISSUED_REPLACED : GOSSIP_REISSUED_WHOLE);
+        n1->self = forked;
+
+        /* The copy of a replaced put has no key. */
+        peer_of(n1, n2)->shown = SHOWN_ALL;
+        n1->reissue.is_due = n1->reissue.seeks = false;
+        OK(reissue_time(n1));
+        if (why != WRITE_IS_OURS)
+            assert_int_equal(count_values(n1, "a"), why < REPLACED ? 1 : 2);
     }
 }
 
@@ -619,6 +848,7 @@ GUARD(stored_put_is_replaced_only_by_an_own_write)
     for (int is_own = 0; is_case(is_own, 2); is_own++) {
         struct beside beside;
         uint32_t forked;
+        uint32_t self;
 
         halt(2);
         forked = n1->self;
@@ -631,14 +861,15 @@ GUARD(stored_put_is_replaced_only_by_an_own_write)
             put(n2, "a");
             carry(n2, n1, MESSAGE_PART);
         }
-        {
-            uint32_t self = n1->self;
-
-            n1->self = forked;
-            prove_fork(n1, n1, 2);
-            n1->self = self;
-        }
+        self = n1->self;
+        n1->self = forked;
+        prove_fork(n1, n1, 2);
+        n1->self = self;
         OK(originals_find_stored(n1));
+
+        /* Even if no other branch can be meant. */
+        n1->reissue.branches[0].first_hash[0] ^= 1;
+        n1->reissue.branches[0].last = 1;
         assert_int_equal(keyed_original_judge(n1, n1->reissue.waiting[0].keyed, &beside),
                          is_own ? GOSSIP_REISSUED_REPLACED : GOSSIP_REISSUED_WHOLE);
     }
@@ -702,15 +933,24 @@ int main(void)
         GUARD_TEST(answers_of_an_earlier_round_do_not_count),
         GUARD_TEST(only_a_fresh_answer_without_more_events_vouches),
         GUARD_TEST(author_learns_of_its_events_that_are_held_back),
+        GUARD_TEST(node_without_events_asks_for_its_first),
         GUARD_TEST(later_boot_in_a_vouching_answer_is_evidence),
         GUARD_TEST(start_doubts_another_boot_of_the_machine),
         GUARD_TEST(one_new_epoch_ends_the_doubt),
         GUARD_TEST(wait_at_the_start),
         GUARD_TEST(node_that_waited_in_vain_asks_once_it_can_save),
+        GUARD_TEST(node_was_away_after_half_the_limit),
         GUARD_TEST(only_deletes_and_leaving_use_the_reserve),
         GUARD_TEST(expiry_deletes_one_value_only),
+        GUARD_TEST(nothing_is_replaced_for_lack_of_room_to_name_it),
+        GUARD_TEST(expiry_spares_other_values_of_the_same_author),
+        GUARD_TEST(only_a_sound_time_on_a_key_expires),
         GUARD_TEST(writer_that_fails_over_replaces_only_what_it_has_seen),
         GUARD_TEST(peer_cannot_make_up_a_branch),
+        GUARD_TEST(branch_cannot_skip_a_seal),
+        GUARD_TEST(branch_is_known_by_its_first_event_and_its_greatest_number),
+        GUARD_TEST(fetch_ends_if_the_peer_has_nothing_or_is_gone),
+        GUARD_TEST(only_own_copies_that_count_stand_for_an_original),
         GUARD_TEST(branch_that_may_have_grown_is_fetched_again),
         GUARD_TEST(peer_that_gives_no_branch_is_asked_again_later),
         GUARD_TEST(copy_waits_for_what_may_have_replaced_it),
