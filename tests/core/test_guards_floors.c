@@ -24,7 +24,9 @@
 #include "gossip/sync/audit.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/gap.h"
+#include "gossip/sync/greet.h"
 #include "gossip/sync/pages.h"
+#include "gossip/sync/serve.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
 
@@ -329,6 +331,25 @@ GUARD(clock_that_is_set_back_makes_nothing_older)
     assert_int_equal(look(&arrivals), 1);
 }
 
+GUARD(marks_have_at_least_the_fields_of_the_first_version)
+{
+    uint8_t bytes[20] = {1};
+
+    halt(1);
+    for (int size = 1; is_case(size, sizeof(bytes)); size++) {
+        struct table_changes changes = {0};
+        struct floor_marks marks;
+
+        OK(blob_put(&changes, (struct blob_key){SPACE_MARKS, (const uint8_t *)"floor", 5},
+                    &(struct writer){.data = bytes, .size = (size_t)size}, 0));
+        OK(n1->floor.table->ops->save(n1->floor.table, changes.entries, changes.count));
+        table_changes_clear(&changes);
+        assert_int_equal(floor_read_marks(n1->floor.table, SPACE_MARKS, &marks) ==
+                             GOSSIP_ERR_DAMAGED,
+                         size < 11);
+    }
+}
+
 GUARD(count_of_kept_values_begins_anew_when_the_floor_moves)
 {
     struct recount recount = {0};
@@ -436,6 +457,7 @@ GUARD(floor_is_taken_only_for_a_reason)
         if (why == TRUSTED || why == NO_ROOM || why == READ_ONLY)
             assert_true(gap_trust(n1, giver));
         assert_false(gap_trust(n1, author));
+        assert_int_equal(author->holdings.flags & RECEIPT_HAS_FLOOR, 0);
         n2->floor.marks.is_forced = why == FORCED;
         n1->was_away = why == NEW_NODE || why == NEW_BUT_KNOWN || why == NEW_TO_AUTHOR;
         n1->amnesia.was_set_back = why == RESTORED_NODE;
@@ -539,7 +561,7 @@ GUARD(floor_of_many_pages_arrives_whole)
     enum { LARGE_VALUES, MANY_LINKS, MANY_AUTHORS, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
-        size_t values = why == LARGE_VALUES ? 9 : why == MANY_LINKS ? 110 : 20;
+        size_t values = why == LARGE_VALUES ? 9 : why == MANY_LINKS ? 140 : 20;
 
         halt(2);
         n2->without = WITHOUT_PUSH;
@@ -629,6 +651,66 @@ GUARD(floor_that_is_needed_no_more_is_dropped)
         assert_false(n1->floor.is_taking || n1->floor.is_turning);
         assert_int_equal(n1->floor.marks.taken, 0);
     }
+}
+
+GUARD(floor_whose_export_has_failed_is_not_saved)
+{
+    halt(2);
+    open_gap(n2);
+    gap_trust(n1, peer_of(n1, n2));
+    assert_true(comes_to_last_commit());
+    gap_postpone(n1);
+    assert_false(gap_has_work(n1));
+    assert_int_equal(gap_state(n1, peer_of(n1, n2)), GOSSIP_GAP_UNSAVED);
+}
+
+GUARD(new_authors_of_a_floor_count_in_their_budget)
+{
+    halt(2);
+    for (size_t i = 0; i < 15; i++) {
+        n2->amnesia.evidence = GOSSIP_EVIDENCE_SIDE;
+        put(n2, NULL);
+    }
+    open_gap(n2);
+    n1->budgets.limits[GOSSIP_BUDGET_EPOCHS] = 1;
+    gap_trust(n1, peer_of(n1, n2));
+    assert_false(comes_to_last_commit());
+    assert_in_range(n1->authors.count, 2 + 1, 2 + 11);
+}
+
+/* Neither node lacks a number that the other has. */
+GUARD(floor_that_hides_an_own_fork_is_taken)
+{
+    struct gossip_effects effects;
+    struct peer *giver;
+
+    halt(2);
+    OK(try_publish(n1, NULL, 2));
+    OK(gossip_node_take(n1, &effects));
+    carry(n1, n2, MESSAGE_PART);
+    prune_all_but(n2, 0);
+    reload(n1);
+    giver = peer_of(n1, n2);
+    peer_set_boot(peer_of(n2, n1), n1->boot_id, 0);
+    OK(greet_proven(n1, 0, &giver->address, n2->boot_id, 0));
+    giver->records_first.sweeps = 0;
+    n1->amnesia.start = START_OVER;
+    n1->amnesia.evidence = 0;
+    n1->was_away = false;
+    put(n1, NULL);
+    lose_mail();
+
+    giver->holdings.flags = RECEIPT_HAS_FLOOR;
+    holdings_note_difference(n1, giver, (struct gossip_dot){n1->self, 2});
+    pass(n1, 30 * n1->period_ms);
+    exchange(n1, n2);
+    pass(n1, 8 * n1->period_ms);
+    assert_false(comes_to_last_commit());
+    assert_int_equal(n1->amnesia.evidence, GOSSIP_EVIDENCE_EVENTS);
+    giver->shown = SHOWN_ALL;
+    commit(n1);
+    assert_int_equal(n1->stats.reissued, 1);
+    finish_floor();
 }
 
 GUARD(only_an_own_fork_below_a_floor_opens_a_gap)
@@ -1458,6 +1540,118 @@ GUARD(floor_waits_until_the_own_branch_is_written_again)
     assert_int_equal(siblings_count_with(n1, "b", (struct gossip_dot){forked, 2}), 0);
 }
 
+/* Once the floor is taken, the copy's context names the values of the other branch. */
+GUARD(copy_that_cannot_spare_the_other_branch_has_no_key)
+{
+    for (int is_over = 0; is_case(is_over, 2); is_over++) {
+        struct gossip_effects effects;
+        struct page_item item;
+        struct reader items;
+        struct writer page;
+        struct beside beside;
+        struct take *take;
+
+        halt(2);
+        put(n2, "a");
+        n1->without = WITHOUT_PUSH;
+
+        /* The copy also names its original. */
+        for (int i = 1; i < GOSSIP_BESIDE_MAX + is_over; i++)
+            OK(try_publish(n1, &(struct publish_terms){.key = "a", .has_context = true}, 1));
+        OK(gossip_node_take(n1, &effects));
+        OK(serve_push(n1, n1->self, 2, SIZE_MAX / 2, &(uint32_t){0}, 1));
+        carry(n1, n2, MESSAGE_PART);
+        prune_all_but(n2, 0);
+        reload(n1)->amnesia.start = START_OVER;
+        for (size_t i = 0; i <= GOSSIP_BESIDE_MAX; i++)
+            OK(try_publish(n1, NULL, 1));
+        put(n1, "a");
+
+        take = read_authors();
+        assert_int_equal(take_accept(n1, take), 1);
+        work(take);
+        for (struct query query = {.kind = QUERY_KEPT}; query.kind != 0; free(page.data)) {
+            page = (struct writer){0};
+            OK(give_page(n2, &query, &page));
+            query.kind = 0;
+            for (items = (struct reader){page.data, page.size, 0, false};
+                 page_next(&items, &item);) {
+                if (item.kind == PAGE_VALUE)
+                    OK(take_kept(n1, take, &item));
+                if (item.kind == PAGE_NEXT)
+                    assert_true(query_read(item.bytes, item.size, &query));
+            }
+        }
+        take_end(n1, take);
+        work(take);
+        OK(originals_find_stored(n1));
+        assert_int_equal(keyed_original_judge(
+                             n1, n1->reissue.waiting[n1->reissue.waiting_count - 1].keyed, &beside),
+                         is_over ? GOSSIP_REISSUED_KEYLESS : GOSSIP_REISSUED_WHOLE);
+        take_destroy(n1, take);
+    }
+}
+
+GUARD(chain_of_the_same_length_is_replaced)
+{
+    struct take *take;
+
+    halt(3);
+    prune_all_but(n2, 0);
+    take = read_authors();
+    shown_of(take, n3)->last.hash = n1->set;
+    assert_int_equal(take_accept(n1, take), 0);
+    take_destroy(n1, take);
+}
+
+GUARD(end_of_an_own_chain_has_one_proof)
+{
+    for (int is_cut_there = 0; is_case(is_cut_there, 2); is_cut_there++) {
+        struct gossip_author_record record;
+        struct floor_commit commit;
+
+        halt(1);
+        put(n1, NULL);
+        put(n1, NULL);
+        prove_fork(n1, n1, is_cut_there ? 2 : 3);
+        record = author_of(n1, n1)->stored;
+        floor_commit_begin(n1, kept_spare(n1), &commit);
+        OK(diverged_cut(n1, author_of(n1, n1), &(struct excerpt){.seq = 1, .hash = n1->set},
+                        &commit, &record));
+        assert_int_equal(record.cut, 2);
+        assert_int_equal(commit.records.record_count, is_cut_there ? 0 : 2);
+        if (!is_cut_there)
+            assert_null(commit.records.records[0].as.signed_record.bytes);
+        floor_commit_clear(&commit);
+    }
+}
+
+GUARD(value_of_an_unknown_author_passes_only_if_authors_were_left_out)
+{
+    for (int has_dropped = 0; is_case(has_dropped, 2); has_dropped++) {
+        struct page_item item;
+        struct writer page;
+        struct take *take;
+
+        halt(2);
+        prune_all_but(n2, 0);
+        take = read_authors();
+        n2->amnesia.evidence = GOSSIP_EVIDENCE_SIDE;
+        put(n2, "a");
+        prune_all_but(n2, 0);
+        OK(take_accept(n1, take));
+        work(take);
+        take->has_dropped = has_dropped;
+        page = open_page(&(struct query){.kind = QUERY_KEPT});
+        item = item_of(&page, 1);
+        assert_int_equal(take_kept(n1, take, &item), has_dropped ? GOSSIP_OK : GOSSIP_ERR_FORGED);
+        assert_int_equal(take->commit.changes.growth, 0);
+        OK(fetch_charge(n1, &(struct fetch){0}, &item));
+        free(page.data);
+        take_destroy(n1, take);
+    }
+}
+
 GUARD(authors_without_a_seal_need_somebody_who_names_them)
 {
     enum { MADE_UP, NAMED, NAMED_BY_EVICTION, CASES };
@@ -1514,6 +1708,7 @@ int main(void)
         GUARD_TEST(nothing_is_old_for_a_while_after_the_clock_has_jumped),
         GUARD_TEST(events_of_earlier_runs_need_no_sample),
         GUARD_TEST(clock_that_is_set_back_makes_nothing_older),
+        GUARD_TEST(marks_have_at_least_the_fields_of_the_first_version),
         GUARD_TEST(count_of_kept_values_begins_anew_when_the_floor_moves),
         GUARD_TEST(floor_is_taken_only_for_a_reason),
         GUARD_TEST(trust_is_for_one_gap_and_one_process),
@@ -1522,6 +1717,9 @@ int main(void)
         GUARD_TEST(floor_that_has_moved_is_taken_anew),
         GUARD_TEST(word_of_pruned_events_is_checked),
         GUARD_TEST(floor_that_is_needed_no_more_is_dropped),
+        GUARD_TEST(floor_whose_export_has_failed_is_not_saved),
+        GUARD_TEST(new_authors_of_a_floor_count_in_their_budget),
+        GUARD_TEST(floor_that_hides_an_own_fork_is_taken),
         GUARD_TEST(only_an_own_fork_below_a_floor_opens_a_gap),
         GUARD_TEST(pages_come_in_their_order_and_only_the_last_is_short),
         GUARD_TEST(page_has_only_items_of_its_kind),
@@ -1542,6 +1740,10 @@ int main(void)
         GUARD_TEST(only_an_own_seal_shows_another_branch),
         GUARD_TEST(own_chain_diverges_at_the_first_event_that_the_floor_cannot_have),
         GUARD_TEST(floor_waits_until_the_own_branch_is_written_again),
+        GUARD_TEST(copy_that_cannot_spare_the_other_branch_has_no_key),
+        GUARD_TEST(chain_of_the_same_length_is_replaced),
+        GUARD_TEST(end_of_an_own_chain_has_one_proof),
+        GUARD_TEST(value_of_an_unknown_author_passes_only_if_authors_were_left_out),
         GUARD_TEST(authors_without_a_seal_need_somebody_who_names_them),
     };
 

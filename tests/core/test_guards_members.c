@@ -133,7 +133,18 @@ GUARD(saved_absence_is_never_longer_than_the_real_one)
         peer->reported.fresh_ms = n1->now_ms + cases[i].is_indirect;
         OK(absence_time(n1));
         assert_int_equal(peer->absence.saved_ms, cases[i].saved * ABSENT_MS / 4);
+        commit(n1);
+        reload(n1);
+        assert_int_equal(absence_ms(n1, n1->peers.items[0]), cases[i].saved * ABSENT_MS / 4);
     }
+}
+
+GUARD(no_absence_is_saved_of_a_member_that_is_alive)
+{
+    halt(2);
+    pass(n1, ABSENT_MS);
+    OK(absence_time(n1));
+    assert_false(is_saving(n1, "away"));
 }
 
 /* ---- Rights. ---- */
@@ -149,6 +160,7 @@ GUARD(small_right_removes_only_guests)
     small = add_member(n1, 1, SMALL_RIGHT);
     guest = add_member(n1, 2, GUEST);
     unknown = make_identity(world_cluster(halted_world), 3, GOSSIP_RIGHT_EVICT);
+    assert_false(members_may_evict(n1, n1->identity->key));
     n1->may_evict = true;
     assert_false(members_may_evict(n1, unknown->key));
     assert_int_equal(give_removal(n1, identity_signer(unknown), guest->key),
@@ -176,6 +188,20 @@ GUARD(small_right_removes_only_guests)
     assert_null(member_of(n1, small)->end);
     assert_true(standing_is_named(n1, unknown->key));
     assert_non_null(n1->end);
+}
+
+/* Versions before 0.3.0 do not know the small right, and have stored what it has signed. */
+GUARD(stored_eviction_by_the_small_right_still_counts)
+{
+    const struct signed_record *record;
+    struct eviction eviction;
+    struct signer signer;
+
+    halt(2);
+    signer = identity_signer(add_member(n1, 1, SMALL_RIGHT));
+    eviction_make(n1->crypto, &signer, n2->identity->key, NULL, 0, &eviction);
+    OK(records_add(&n1->records, n1->crypto, eviction.bytes, eviction.size, &record));
+    assert_true(standing_is_named(n1, n2->identity->key));
 }
 
 GUARD(member_cannot_hand_on_the_right_to_evict)
@@ -620,6 +646,14 @@ GUARD(revocation_is_complete_when_each_member_has_shown_it)
     commit(n1);
     reload(n1);
     assert_true(revocations_lacks(n1, member_of(n1, member)));
+    for (size_t i = 0; i < n1->peers.count; i++)
+        OK(revocations_note_same(n1, n1->peers.items[i]));
+    add_member(n1, 3, 0);
+    assert_int_equal(n1->revocations.complete, 0);
+    commit(n1);
+    reload(n1);
+    assert_true(revocations_lacks(n1, member_of(n1, member)));
+
     renew(n1, world_cluster(halted_world), 1);
     revocations_load(n1, &(struct gossip_meta_record){.name = "revocations complete", .number = 3});
     assert_true(revocations_lacks(n1, peer_of(n1, n3)));
@@ -801,6 +835,7 @@ GUARD(withheld_secret_is_not_saved)
 
     commit(n1);
     assert_false(keyring_find(&reload(n1)->keyring, &cluster->renewal)->has_secret);
+    assert_int_equal(renewals_wanted(n1), 1);
 }
 
 GUARD(new_node_withholds_the_secret_that_it_was_made_with)
@@ -876,6 +911,7 @@ GUARD(lists_end_the_wait_for_records)
         OK(records_first_note_list(n1, peer, &end, 0));
     }
     assert_false(records_first_waits(peer));
+    assert_int_equal(peer->records_first.generation, 0);
 
     /* A peer cannot hold us up with records that it never sends. */
     records_first_begin(peer);
@@ -1018,7 +1054,17 @@ GUARD(only_the_right_hash_confirms_an_own_event)
 
 GUARD(member_is_overtaken_only_by_a_forced_floor)
 {
-    enum { LACKS, NOT_FORCED, HAS_LEFT, IS_OBSERVER, HAS_ALL, LACKS_WHAT_IS_CUT, CASES };
+    enum {
+        LACKS,
+        IS_UNKNOWN,
+        OVERTAKEN,
+        NOT_FORCED = OVERTAKEN,
+        HAS_LEFT,
+        IS_OBSERVER,
+        HAS_ALL,
+        LACKS_WHAT_IS_CUT,
+        CASES
+    };
 
     for (int why = 0; is_case(why, CASES); why++) {
         struct peer *peer;
@@ -1026,7 +1072,7 @@ GUARD(member_is_overtaken_only_by_a_forced_floor)
         halt(2);
         put(n1, NULL);
         prune_all_but(n1, 0);
-        peer = peer_of(n1, n2);
+        peer = why == IS_UNKNOWN ? member_of(n1, add_member(n1, 1, 0)) : peer_of(n1, n2);
         n1->floor.marks.is_forced = why != NOT_FORCED;
         peer->has_left = why == HAS_LEFT;
         if (why == IS_OBSERVER)
@@ -1034,7 +1080,7 @@ GUARD(member_is_overtaken_only_by_a_forced_floor)
         OK(gossip_vclock_set(&peer->holdings.clock, n1->self, why == HAS_ALL ? 2 : 1));
         if (why == LACKS_WHAT_IS_CUT)
             prove_fork(n1, n1, 2);
-        assert_int_equal(holdings_is_overtaken(n1, peer), why == LACKS);
+        assert_int_equal(holdings_is_overtaken(n1, peer), why < OVERTAKEN);
     }
 }
 
@@ -1123,7 +1169,9 @@ int main(void)
         GUARD_TEST(member_is_absent_only_past_its_own_limit),
         GUARD_TEST(only_newer_word_ends_an_absence),
         GUARD_TEST(saved_absence_is_never_longer_than_the_real_one),
+        GUARD_TEST(no_absence_is_saved_of_a_member_that_is_alive),
         GUARD_TEST(small_right_removes_only_guests),
+        GUARD_TEST(stored_eviction_by_the_small_right_still_counts),
         GUARD_TEST(member_cannot_hand_on_the_right_to_evict),
         GUARD_TEST(only_another_key_lifts_an_expiry),
         GUARD_TEST(eviction_needs_room_or_the_reserve),

@@ -8,6 +8,7 @@
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/revocations.h"
+#include "gossip/publish/publish.h"
 #include "gossip/sync/addresses.h"
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/flow.h"
@@ -135,6 +136,7 @@ GUARD(only_a_later_ack_without_the_request_ends_an_answer)
             &(struct ack){.request = why == STILL_OPEN ? REQUEST : 0, .size = ACK_BITS_LEAST / 8});
         assert_int_equal(flow->open, why == GIVEN_UP ? 0 : 100);
         assert_int_equal(flow->rest_count, why != GIVEN_UP);
+        assert_int_equal(flow_answers(flow, REQUEST), why != GIVEN_UP);
         assert_int_equal(flow->waiting.first == NULL, why == GIVEN_UP);
     }
 }
@@ -325,6 +327,35 @@ GUARD(nothing_flows_to_a_peer_that_is_gone)
     }
 }
 
+GUARD(nothing_is_pushed_to_a_peer_that_will_pull_it)
+{
+    struct flow *flow;
+
+    halt(2);
+    flow = begin_answer(0);
+    flow->rest_count = 1;
+    OK(try_publish(n1, NULL, 1));
+    OK(publish_seal(n1));
+    OK(spread_push(n1));
+    assert_int_equal(count_sent(n1, n2, MESSAGE_PART), 0);
+    assert_null(flow->waiting.first);
+}
+
+GUARD(node_that_is_out_asks_for_no_receipts)
+{
+    for (int is_out = 0; is_case(is_out, 2); is_out++) {
+        halt(2);
+        put(n1, NULL);
+        lose_mail();
+        if (is_out)
+            give_removal(n1, by_cluster(), n1->identity->key);
+        receipts_hurry(n1);
+        OK(receipts_follow(n1));
+        OK(receipts_follow(n1));
+        assert_int_equal(count_sent(n1, n2, MESSAGE_RECEIPT_ASK), !is_out);
+    }
+}
+
 /* The peer must hold all that follows a lost part. */
 GUARD(answer_does_not_run_far_ahead_of_a_lost_part)
 {
@@ -392,7 +423,7 @@ GUARD(piece_must_fit_its_message)
         size_t bytes;
     } wrong[] = {
         {9, {0, 1, 6}, 6},  {9, {0, 4, 8}, 2},
-        {9, {2, 2, 6}, 3},  {1, {1, 2, 6}, 3},
+        {9, {2, 2, 6}, 3},  {1, {2, 3, 6}, 2},
         {9, {0, 2, 1}, 0},  {9, {0, 2, GOSSIP_PLAIN_MAX + 1}, GOSSIP_PLAIN_MAX / 2},
         {9, {0, 2, 6}, 4},  {9, {0, 2, 6}, 2},
         {21, {1, 3, 9}, 3}, {21, {1, 2, 6}, 3},
@@ -482,6 +513,7 @@ GUARD(answer_goes_on_only_behind_parts_that_were_taken)
     enum {
         TAKEN,
         KNOWN,
+        UNKNOWN_AUTHOR,
         GOES_ON,
         REFUSED = GOES_ON,
         DROPPED,
@@ -501,6 +533,7 @@ GUARD(answer_goes_on_only_behind_parts_that_were_taken)
                                          : GOSSIP_DATAGRAM_ACCEPTED));
         assert_int_equal(peer->pull.brought, why != REFUSED && why != KNOWN);
         n1->stats.dropped += why == DROPPED;
+        peer->pull.wants[0].author[0] ^= why == UNKNOWN_AUTHOR;
         n1->read_only = why == READ_ONLY;
         if (why == ANOTHER_BRINGS_THEM)
             author_of(n1, n2)->asked_peer = peer_of(n1, n3)->number;
@@ -515,18 +548,20 @@ GUARD(answer_goes_on_only_behind_parts_that_were_taken)
 
 GUARD(peer_cannot_keep_a_pull_open_with_parts_that_prove_nothing)
 {
-    struct wire_part part = begin_pull(2);
-    struct peer *peer = peer_of(n1, n2);
-    uint64_t end_ms = n1->now_ms + 20 * peer_patience(peer) * 2;
+    for (int acks = 0; is_case(acks, 2); acks++) {
+        struct wire_part part = begin_pull(2);
+        struct peer *peer = peer_of(n1, n2);
+        uint64_t end_ms = n1->now_ms + (acks ? 40 : 20) * peer_patience(peer);
 
-    peer->acks = true;
-    part.count = 1000;
-    for (; peer->pull.open && part.index < 200; part.index++) {
-        OK(pull_note_part(n1, peer->number, &part, GOSSIP_DATAGRAM_ACCEPTED));
-        pass(n1, peer_patience(peer));
-        OK(pull_time(n1));
+        peer->acks = acks;
+        part.count = 1000;
+        for (; peer->pull.open && part.index < 200; part.index++) {
+            OK(pull_note_part(n1, peer->number, &part, GOSSIP_DATAGRAM_ACCEPTED));
+            pass(n1, peer_patience(peer) / 2);
+            OK(pull_time(n1));
+        }
+        assert_in_range(n1->now_ms, end_ms, end_ms + peer_patience(peer));
     }
-    assert_int_equal(n1->now_ms, end_ms);
 }
 
 GUARD(only_new_data_prolongs_a_pull)
@@ -623,6 +658,65 @@ GUARD(member_that_has_left_gets_nothing_new)
                                     .request = REQUEST, .wants = {{zeros, 1, 1}}, .want_count = 1},
                                 &(int){0}),
                      GOSSIP_DATAGRAM_ACCEPTED);
+}
+
+static void write_large_events(size_t count, size_t size)
+{
+    halt(2);
+    n1->without = WITHOUT_PUSH;
+    for (size_t i = 0; i < count; i++) {
+        OK(try_publish(n1, NULL, size));
+        commit(n1);
+    }
+    lose_mail();
+}
+
+GUARD(one_pull_brings_all_windows_and_each_event_once)
+{
+    enum { EVENTS = 40, SIZE = 10000 };
+    uint64_t pulls;
+    uint64_t bytes;
+
+    write_large_events(EVENTS, SIZE);
+    pulls = n2->stats.pulls_whole;
+    exchange(n2, n1);
+    bytes = n2->stats.bytes_received;
+    carry(n2, n1, MESSAGE_PULL);
+    for (size_t i = 0; i < 1000 && peer_of(n2, n1)->pull.open; i++) {
+        pass(n1, 1);
+        OK(flows_time(n1));
+        carry(n1, n2, ANY_KIND);
+        OK(flows_time(n2));
+        carry(n2, n1, MESSAGE_ACK);
+    }
+    assert_int_equal(author_have(author_of(n2, n1)), 1 + EVENTS);
+    assert_int_equal(n2->stats.pulls_whole, pulls + 1);
+    assert_int_equal(count_sent(n2, n1, MESSAGE_PULL), 0);
+    assert_in_range(n2->stats.bytes_received - bytes, EVENTS * SIZE, EVENTS * SIZE * 5 / 4);
+}
+
+GUARD(answer_that_goes_at_once_is_one_window_at_most)
+{
+    static const struct {
+        uint32_t size;
+        uint32_t events;
+        size_t most;
+    } cases[] = {
+        {UINT32_MAX, 100, GOSSIP_WINDOW_BYTES}, {100000, 100, 100000}, {UINT32_MAX, 2, 60000}};
+
+    write_large_events(30, 60000);
+    for (int i = 0; is_case(i, 3); i++) {
+        struct wire_pull pull = {.request = REQUEST,
+                                 .size = cases[i].size,
+                                 .events = cases[i].events,
+                                 .wants = {{author_of(n1, n1)->stored.id, 1, 100}},
+                                 .want_count = 1};
+
+        batch_start(&n1->batch, &n1->authors);
+        serve_pull(n1, 0, &pull, &(int){0});
+        assert_in_range(n1->batch.datagram_bytes, cases[i].most / 2,
+                        (cases[i].most + 60000) * 5 / 4);
+    }
 }
 
 GUARD(pulls_wait_for_their_limits)
@@ -744,7 +838,10 @@ GUARD(node_has_caught_up_only_with_all_that_was_listed_after_the_mark)
     carry(n2, n1, MESSAGE_PART);
     assert_true(goals_is_reached(n1, peer, mark));
     assert_true(n1->has_caught_up);
-    assert_false(goals_is_reached(n1, peer, goals_mark(n1)));
+    mark = goals_mark(n1);
+    assert_false(goals_is_reached(n1, peer, mark));
+    exchange(n1, n2);
+    assert_true(goals_is_reached(n1, peer, mark));
 }
 
 GUARD(lists_of_a_goal_must_leave_no_hole)
@@ -1032,6 +1129,8 @@ GUARD(neighbour_reports_only_what_it_knows)
         if (why >= HEARD)
             continue;
         assert_int_equal(member->holdings.is_known, why != NO_CLOCK);
+        assert_int_equal(member->reported.boot, (uint8_t)n3->boot_id);
+        assert_int_equal(member->holdings.version, n3->version);
         assert_int_equal(member->holdings.records == n1->records.count, why != OTHER_RECORDS);
         assert_int_equal(member->holdings.has_receipt, why != NO_RECEIPT);
         assert_int_equal((member->holdings.flags & RECEIPT_KEEPS_EVENTS) != 0,
@@ -1330,6 +1429,45 @@ GUARD(question_for_reports_is_checked)
     }
 }
 
+GUARD(bits_past_the_end_of_a_question_are_not_read)
+{
+    uint8_t question[15] = {[14] = 0xff};
+
+    halt(3);
+    memcpy(question + 4, n1->set, 8);
+    peer_of(n1, n2)->read_bytes = 0;
+    reports_answer(n1, peer_of(n1, n2), (struct reader){question, 14, 0, false}, &(int){0});
+    assert_int_equal(peer_of(n1, n2)->read_bytes, 0);
+}
+
+GUARD(first_report_keeps_what_we_know_only_of_the_same_boot)
+{
+    for (int has_restarted = 0; is_case(has_restarted, 2); has_restarted++) {
+        struct peer *member;
+
+        halt(3);
+        member = peer_of(n1, n3);
+        member->state = GOSSIP_PEER_SILENT;
+        member->reported.boot = (uint8_t)(member->boot_id + 1);
+        pass(n1, STORY_HOUR_MS);
+        ask_about_n3();
+        report(n2, (uint8_t[]){IS_HEARD, 0, (uint8_t)(member->boot_id + has_restarted)}, 3);
+        assert_int_equal(reported_of(n1), !has_restarted);
+    }
+}
+
+GUARD(member_that_misses_exchanges_is_not_reported_as_just_heard)
+{
+    struct peer *member;
+
+    halt(3);
+    member = lose_n3();
+    pass(n2, STORY_MINUTE_MS);
+    peer_of(n2, n3)->missed = 1;
+    hear_report();
+    assert_in_range(absence_ms(n1, member), STORY_MINUTE_MS, 2 * STORY_MINUTE_MS);
+}
+
 GUARD(question_is_passed_on_with_fewer_hops_and_never_back)
 {
     enum { PASSED_ON, LAST_HOP, ASKER_IS_INFORMANT, CASES };
@@ -1568,6 +1706,8 @@ int main(void)
         GUARD_TEST(pull_that_was_lost_gets_an_empty_answer_after_two_acks),
         GUARD_TEST(peer_that_never_acks_costs_a_bounded_amount),
         GUARD_TEST(nothing_flows_to_a_peer_that_is_gone),
+        GUARD_TEST(nothing_is_pushed_to_a_peer_that_will_pull_it),
+        GUARD_TEST(node_that_is_out_asks_for_no_receipts),
         GUARD_TEST(answer_does_not_run_far_ahead_of_a_lost_part),
         GUARD_TEST(only_pulls_and_acks_leave_before_the_save),
         GUARD_TEST(path_is_narrow_after_nine_large_losses_in_a_row),
@@ -1580,6 +1720,8 @@ int main(void)
         GUARD_TEST(one_pull_brings_a_bounded_range_of_records),
         GUARD_TEST(messages_that_take_long_share_one_limit),
         GUARD_TEST(member_that_has_left_gets_nothing_new),
+        GUARD_TEST(one_pull_brings_all_windows_and_each_event_once),
+        GUARD_TEST(answer_that_goes_at_once_is_one_window_at_most),
         GUARD_TEST(pulls_wait_for_their_limits),
         GUARD_TEST(later_windows_wait_for_the_same_limits),
         GUARD_TEST(made_up_authors_of_an_evicted_key_count_in_its_budget),
@@ -1602,6 +1744,9 @@ int main(void)
         GUARD_TEST(survey_needs_a_new_answer_of_each_neighbour),
         GUARD_TEST(guest_is_asked_about_well_before_it_expires),
         GUARD_TEST(question_for_reports_is_checked),
+        GUARD_TEST(bits_past_the_end_of_a_question_are_not_read),
+        GUARD_TEST(first_report_keeps_what_we_know_only_of_the_same_boot),
+        GUARD_TEST(member_that_misses_exchanges_is_not_reported_as_just_heard),
         GUARD_TEST(question_is_passed_on_with_fewer_hops_and_never_back),
         GUARD_TEST(address_is_tried_only_if_it_can_help),
         GUARD_TEST(peer_can_make_us_try_only_so_many_addresses),

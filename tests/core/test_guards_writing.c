@@ -6,6 +6,7 @@
 
 #include "gossip/clocks/hlc.h"
 #include "gossip/floors/diverged.h"
+#include "gossip/floors/floor_store.h"
 #include "gossip/history/branch.h"
 #include "gossip/history/issued.h"
 #include "gossip/members/cuts.h"
@@ -273,6 +274,24 @@ GUARD(start_doubts_another_boot_of_the_machine)
         OK(reboot_start(n1, &config, why == NEW_STORE));
         assert_int_equal(epoch_is_due(n1), why < DOUBTED);
         assert_int_equal(is_saving(n1, "machine"), why == NEW_STORE);
+    }
+}
+
+GUARD(only_a_whole_id_of_the_machine_is_loaded)
+{
+    static const uint8_t id[GOSSIP_BOOT_ID_SIZE] = {1};
+    static const struct gossip_meta_record wrong[] = {
+        {.name = "machine", .bytes = id, .size = sizeof(id) - 1},
+        {.name = "machine", .number = 1},
+        {.name = "other", .bytes = id, .size = sizeof(id)},
+    };
+
+    for (int i = 0; is_case(i, 3); i++) {
+        halt(1);
+        OK(n1->store->ops->save(
+            n1->store, &(struct gossip_record){.kind = GOSSIP_RECORD_META, .as.meta = wrong[i]},
+            1));
+        assert_int_equal(reload(n1)->amnesia.reboot.noted[0], 0);
     }
 }
 
@@ -550,6 +569,7 @@ GUARD(peer_cannot_make_up_a_branch)
         NO_SEAL,
         BYTES_BEHIND,
         CUT_SHORT,
+        NO_EVENT,
         CASES
     };
 
@@ -567,6 +587,8 @@ GUARD(peer_cannot_make_up_a_branch)
         run.seal[0] ^= why == BAD_SEAL;
         run.has_seal = why != NO_SEAL;
         run.size += (why == BYTES_BEHIND) - (why == CUT_SHORT);
+        if (why == NO_EVENT)
+            memset(run.data + 1, 0xff, run.size - 1);
         OK(reissue_take_run(n1, n1->self, &run, &verdict));
         assert_int_equal(verdict, why == SOUND   ? GOSSIP_DATAGRAM_ACCEPTED
                                   : why < FORGED ? GOSSIP_DATAGRAM_DUPLICATE
@@ -622,6 +644,54 @@ GUARD(branch_is_known_by_its_first_event_and_its_greatest_number)
     assert_int_equal(n1->reissue.branch_count, 1);
     assert_int_equal(n1->reissue.branches[0].first_hlc, 5);
     assert_int_equal(n1->reissue.branches[0].last, 3);
+}
+
+GUARD(events_of_all_branches_wait_in_the_order_of_their_stamps)
+{
+    struct chain chain;
+
+    halt(3);
+    OK(branch_chain(n1, n1->self, 1, &chain));
+    put(n1, "a");
+    prove_fork(n1, n1, 2);
+    OK(originals_find_stored(n1));
+    OK(branch_fetches_begin(n1));
+    assert_true(reissue_receive(n1, 0, n1->self, 3));
+    assert_false(reissue_receive(n1, 1, author_of(n1, n2)->stored.number, 3));
+    fetch_put(&chain, 1);
+    fetch_put(&chain, n1->hlc + 1);
+    assert_int_equal(n1->reissue.waiting[0].hlc, 1);
+    assert_int_equal(n1->reissue.waiting[1].hlc, n1->hlc);
+
+    /* Each peer must learn of the cut itself before its branch is complete. */
+    reissue_knows_all(n1, 1, &(struct digest_path){0});
+    assert_int_equal(n1->reissue.fetches[0].known, 0);
+}
+
+GUARD(own_value_behind_a_cut_that_came_with_a_floor_is_written_again)
+{
+    struct kept_event kept = {0};
+    struct floor_commit taken;
+    struct place place;
+
+    halt(2);
+    put(n1, "a");
+    prune_all_but(n1, 0);
+    assert_int_equal(kept_next(kept_of(n1), NULL, &kept), 1);
+    kept.excerpt.seq = 4;
+    place_make("a", kept.excerpt.author, kept.excerpt.seq, &place);
+    floor_commit_begin(n1, kept_of(n1), &taken);
+    assert_true(kept_add(&taken.changes, &place, &kept.excerpt) >= 0);
+    taken.marks.taken = 1;
+    OK(floor_commit_save(n1, &taken));
+    floor_commit_clear(&taken);
+    kept_event_clear(&kept);
+
+    put(n1, NULL);
+    prove_fork(n1, n1, 3);
+    OK(originals_find_stored(n1));
+    assert_int_equal(n1->reissue.waiting_count, 2);
+    assert_true(n1->reissue.has_forgotten_put);
 }
 
 GUARD(fetch_ends_if_the_peer_has_nothing_or_is_gone)
@@ -878,6 +948,9 @@ GUARD(stored_put_is_replaced_only_by_an_own_write)
 GUARD(each_event_behind_an_own_cut_waits_once)
 {
     halt(2);
+    put(n2, "x");
+    put(n2, "y");
+    carry(n2, n1, MESSAGE_PART);
     put(n1, "a");
     OK(try_publish(n1, &(struct publish_terms){.key = "b", .ttl_ms = 5}, 1));
     erase(n1, "c");
@@ -893,6 +966,7 @@ GUARD(each_event_behind_an_own_cut_waits_once)
     }
     assert_int_equal(n1->reissue.waiting[0].ttl_ms, 5);
     assert_true(n1->reissue.waiting[1].is_delete);
+    assert_true(n1->reissue.waiting_bytes > 0);
 
     /* A branch that begins below the floor cannot be verified. */
     OK(branch_fetches_begin(n1));
@@ -914,7 +988,8 @@ GUARD(each_event_behind_an_own_cut_waits_once)
     peer_of(n1, n2)->shown = SHOWN_OWN;
     OK(reissue_time(n1));
     assert_int_equal(n1->stats.reissued, 3);
-    assert_int_not_equal(n1->last_ttl, 4);
+    assert_true(n1->last_ttl > n1->delivery - 3);
+    assert_int_equal(n1->reissue.waiting_bytes, 0);
     OK(originals_find_issued(n1));
     OK(originals_find_stored(n1));
     assert_int_equal(n1->reissue.waiting_count, 0);
@@ -936,6 +1011,7 @@ int main(void)
         GUARD_TEST(node_without_events_asks_for_its_first),
         GUARD_TEST(later_boot_in_a_vouching_answer_is_evidence),
         GUARD_TEST(start_doubts_another_boot_of_the_machine),
+        GUARD_TEST(only_a_whole_id_of_the_machine_is_loaded),
         GUARD_TEST(one_new_epoch_ends_the_doubt),
         GUARD_TEST(wait_at_the_start),
         GUARD_TEST(node_that_waited_in_vain_asks_once_it_can_save),
@@ -949,6 +1025,8 @@ int main(void)
         GUARD_TEST(peer_cannot_make_up_a_branch),
         GUARD_TEST(branch_cannot_skip_a_seal),
         GUARD_TEST(branch_is_known_by_its_first_event_and_its_greatest_number),
+        GUARD_TEST(events_of_all_branches_wait_in_the_order_of_their_stamps),
+        GUARD_TEST(own_value_behind_a_cut_that_came_with_a_floor_is_written_again),
         GUARD_TEST(fetch_ends_if_the_peer_has_nothing_or_is_gone),
         GUARD_TEST(only_own_copies_that_count_stand_for_an_original),
         GUARD_TEST(branch_that_may_have_grown_is_fetched_again),
