@@ -331,6 +331,44 @@ GUARD(clock_that_is_set_back_makes_nothing_older)
     assert_int_equal(look(&arrivals), 1);
 }
 
+static enum gossip_need needs[2]; /* The last two that the table was told. */
+
+static void note_need(struct gossip_table *table, enum gossip_need need)
+{
+    (void)table;
+    needs[0] = needs[1];
+    needs[1] = need;
+}
+
+static int save_nothing(struct gossip_table *table, const struct gossip_entry *entries,
+                        size_t count)
+{
+    (void)table;
+    (void)entries;
+    (void)count;
+    return GOSSIP_ERR_FULL;
+}
+
+GUARD(only_pruning_may_use_the_reserve)
+{
+    static struct gossip_table_ops ops;
+
+    for (int keeps = 0; is_case(keeps, 2); keeps++) {
+        halt(2);
+        ops = *n1->floor.table->ops;
+        ops.need = note_need;
+        ops.save = save_nothing;
+        n1->floor.table->ops = &ops;
+        put(n1, keeps ? "a" : NULL);
+        prune_all_but(n1, 0);
+        assert_int_equal(needs[0], keeps ? GOSSIP_NEED_KEEP : GOSSIP_NEED_PRUNE);
+        assert_int_equal(needs[1], GOSSIP_NEED_WRITE);
+
+        /* A full disk does not keep the node from finding what to prune. */
+        look(&(struct arrivals){0});
+    }
+}
+
 GUARD(marks_have_at_least_the_fields_of_the_first_version)
 {
     uint8_t bytes[20] = {1};
@@ -653,6 +691,15 @@ GUARD(floor_that_is_needed_no_more_is_dropped)
     }
 }
 
+GUARD(observer_needs_no_reason_to_take_a_floor)
+{
+    halt_with(&(struct world_options){.nodes = 2, .store = WORLD_SQLITE, .observers = 1});
+    put(n2, NULL);
+    open_gap(n2);
+    assert_true(peer_of(n1, n2)->absence.was_in_step);
+    assert_true(comes_to_last_commit());
+}
+
 GUARD(floor_whose_export_has_failed_is_not_saved)
 {
     halt(2);
@@ -832,6 +879,17 @@ GUARD(pages_come_in_their_order_and_only_the_last_is_short)
         give(&page);
         assert_int_equal(is_given_up(), i / 3 != follows[i % 3]);
     }
+}
+
+GUARD(giver_of_an_older_version_is_not_asked_for_links)
+{
+    struct query query = reach_page(QUERY_AUTHORS);
+    struct writer page = open_page(&query);
+
+    peer_of(n1, n2)->holdings.flags &= ~(unsigned)RECEIPT_SHARES_LINKS;
+    end_page(&page, QUERY_KEPT);
+    give(&page);
+    assert_int_equal(asked_query().kind, QUERY_KEPT);
 }
 
 GUARD(page_has_only_items_of_its_kind)
@@ -1028,7 +1086,7 @@ GUARD(packed_item_names_only_entries_of_the_roster)
 {
     static const struct {
         uint8_t bytes[12];
-        size_t size;
+        unsigned size;
         int error;
     } cases[] = {
         {{PAGE_AUTHOR, 0, 1, 1, 0, 0, 0}, 7, GOSSIP_OK},
@@ -1111,8 +1169,8 @@ GUARD(value_without_its_links_must_lead_to_the_seal)
     halt(2);
     owner = (struct chain_owner){n2->identity->cluster, n2->identity->key,
                                  author_of(n2, n2)->stored.epoch};
-    for (char key = 'a'; key <= 'c'; key++)
-        OK(try_publish(n2, &(struct publish_terms){.key = {key}}, 1));
+    for (size_t i = 0; i < 3; i++)
+        OK(try_publish(n2, &(struct publish_terms){.key = {"abc"[i]}}, 1));
     put(n2, NULL);
     prune_all_but(n2, 0);
     OK(give_page(n2, &(struct query){.kind = QUERY_LINKS}, &shared));
@@ -1708,6 +1766,7 @@ int main(void)
         GUARD_TEST(nothing_is_old_for_a_while_after_the_clock_has_jumped),
         GUARD_TEST(events_of_earlier_runs_need_no_sample),
         GUARD_TEST(clock_that_is_set_back_makes_nothing_older),
+        GUARD_TEST(only_pruning_may_use_the_reserve),
         GUARD_TEST(marks_have_at_least_the_fields_of_the_first_version),
         GUARD_TEST(count_of_kept_values_begins_anew_when_the_floor_moves),
         GUARD_TEST(floor_is_taken_only_for_a_reason),
@@ -1717,11 +1776,13 @@ int main(void)
         GUARD_TEST(floor_that_has_moved_is_taken_anew),
         GUARD_TEST(word_of_pruned_events_is_checked),
         GUARD_TEST(floor_that_is_needed_no_more_is_dropped),
+        GUARD_TEST(observer_needs_no_reason_to_take_a_floor),
         GUARD_TEST(floor_whose_export_has_failed_is_not_saved),
         GUARD_TEST(new_authors_of_a_floor_count_in_their_budget),
         GUARD_TEST(floor_that_hides_an_own_fork_is_taken),
         GUARD_TEST(only_an_own_fork_below_a_floor_opens_a_gap),
         GUARD_TEST(pages_come_in_their_order_and_only_the_last_is_short),
+        GUARD_TEST(giver_of_an_older_version_is_not_asked_for_links),
         GUARD_TEST(page_has_only_items_of_its_kind),
         GUARD_TEST(value_must_be_what_its_author_wrote),
         GUARD_TEST(giver_pays_for_its_authors),

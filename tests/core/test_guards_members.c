@@ -90,6 +90,19 @@ GUARD(member_is_absent_only_past_its_own_limit)
     }
 }
 
+/* Members keep nothing for a guest that has expired. */
+GUARD(guest_was_long_away_by_its_own_limit)
+{
+    static struct gossip_identity guest;
+
+    halt(2);
+    guest = *n1->identity;
+    guest.certificate.rights = GUEST;
+    n1->identity = &guest;
+    pass(n1, GUEST_MS / 2);
+    assert_true(absence_was_long(n1, peer_of(n1, n2)));
+}
+
 GUARD(only_newer_word_ends_an_absence)
 {
     struct peer *peer;
@@ -519,6 +532,11 @@ GUARD(second_renewal_of_a_key_is_late_while_both_are_current)
             renew(n1, cluster, 2);
         renew(n1, world_cluster(halted_world), 3);
         assert_int_equal(n1->revocations.alarms, is_current);
+
+        /* Once the first renewal is not fresh, the key that it replaced makes no other. */
+        OK(revocations_note_own(n1, cluster->renewal.id));
+        renew(n1, world_cluster(halted_world), 4);
+        assert_int_equal(n1->revocations.alarms, is_current + 1);
     }
 }
 
@@ -1167,6 +1185,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         GUARD_TEST(member_is_absent_only_past_its_own_limit),
+        GUARD_TEST(guest_was_long_away_by_its_own_limit),
         GUARD_TEST(only_newer_word_ends_an_absence),
         GUARD_TEST(saved_absence_is_never_longer_than_the_real_one),
         GUARD_TEST(no_absence_is_saved_of_a_member_that_is_alive),

@@ -566,7 +566,7 @@ GUARD(peer_cannot_keep_a_pull_open_with_parts_that_prove_nothing)
 
 GUARD(only_new_data_prolongs_a_pull)
 {
-    enum { NEW_DATA, EMPTY_PART, KNOWN_PART, CASES };
+    enum { INTRODUCTION, RUN, RECORD, EMPTY_PART, KNOWN_PART, CASES };
 
     for (int i = 0; is_case(i, 2 * CASES); i++) {
         struct wire_part part = begin_pull(2);
@@ -575,12 +575,14 @@ GUARD(only_new_data_prolongs_a_pull)
 
         peer->acks = true;
         part.has_request = i < CASES;
-        part.has_introduction = i % CASES != EMPTY_PART;
+        part.has_introduction = i % CASES == INTRODUCTION || i % CASES == KNOWN_PART;
+        part.run = (struct wire_run_part){.present = i % CASES == RUN, .author = zeros};
+        part.record.present = i % CASES == RECORD;
         pass(n1, 1);
         OK(pull_note_part(n1, peer->number, &part,
                           i % CASES == KNOWN_PART ? GOSSIP_DATAGRAM_DUPLICATE
                                                   : GOSSIP_DATAGRAM_ACCEPTED));
-        assert_int_equal(peer->pull.deadline_ms > deadline_ms, i % CASES == NEW_DATA);
+        assert_int_equal(peer->pull.deadline_ms > deadline_ms, i % CASES < EMPTY_PART);
     }
 }
 
@@ -781,14 +783,16 @@ GUARD(later_windows_wait_for_the_same_limits)
     }
 }
 
-GUARD(made_up_authors_of_an_evicted_key_count_in_its_budget)
+/* n2 sends unsigned runs of 30 new authors of a member. Returns how many n1 adds. */
+static size_t make_up_authors(bool is_evicted)
 {
     static const uint8_t stream[] = {1, 0};
     const struct gossip_identity *member;
 
     halt(2);
     member = add_member(n1, 1, 0);
-    give_eviction(n1, by_cluster(), member->key);
+    if (is_evicted)
+        give_eviction(n1, by_cluster(), member->key);
     n1->budgets.limits[GOSSIP_BUDGET_EPOCHS] = 1;
     for (uint8_t i = 0; i < 30; i++) {
         const uint8_t epoch[GOSSIP_EPOCH_SIZE] = {i};
@@ -812,7 +816,13 @@ GUARD(made_up_authors_of_an_evicted_key_count_in_its_budget)
         receive_part(n1, peer_of(n1, n2)->number, &part, &error);
         OK(error);
     }
-    assert_in_range(n1->authors.count, 2 + 1, 2 + 11);
+    return n1->authors.count - 2;
+}
+
+GUARD(only_an_evicted_key_gets_a_few_authors_without_a_seal)
+{
+    assert_int_equal(make_up_authors(false), 0);
+    assert_in_range(make_up_authors(true), 1, 11);
 }
 
 /* ---- Catching up. ---- */
@@ -842,6 +852,18 @@ GUARD(node_has_caught_up_only_with_all_that_was_listed_after_the_mark)
     assert_false(goals_is_reached(n1, peer, mark));
     exchange(n1, n2);
     assert_true(goals_is_reached(n1, peer, mark));
+}
+
+GUARD(exchange_shows_who_lacks_what)
+{
+    halt(2);
+    put(n2, NULL);
+    n1->amnesia.evidence = GOSSIP_EVIDENCE_SIDE;
+    put(n1, NULL);
+    exchange(n1, n2);
+    assert_int_equal(peer_of(n1, n2)->holdings.ours.seq, 2);
+    assert_int_equal(peer_of(n1, n2)->holdings.theirs.seq, 2);
+    assert_int_equal(count_sent(n1, n2, MESSAGE_DIGEST), 1);
 }
 
 GUARD(lists_of_a_goal_must_leave_no_hole)
@@ -1126,6 +1148,7 @@ GUARD(neighbour_reports_only_what_it_knows)
         assert_int_equal(reported_of(n1), why >= HEARD || why == NO_CLOCK ? 0
                                           : why == LACKS_ONE              ? 2
                                                                           : 3);
+        assert_int_equal(reports_survey(n1), GOSSIP_ERR_NOT_FOUND);
         if (why >= HEARD)
             continue;
         assert_int_equal(member->holdings.is_known, why != NO_CLOCK);
@@ -1549,9 +1572,9 @@ GUARD(peer_can_make_us_try_only_so_many_addresses)
 
     halt(2);
     targets = n1->peers.target_count;
-    for (uint16_t port = 1; port < 2 * GOSSIP_TOLD_MAX; port++)
+    for (int port = 1; port < 2 * GOSSIP_TOLD_MAX; port++)
         name_address(MESSAGE_ADDRESSES, n1->set,
-                     (struct gossip_address){.ip = {0xfd}, .port = port});
+                     (struct gossip_address){.ip = {0xfd}, .port = (uint16_t)port});
     assert_in_range(n1->peers.target_count - targets, GOSSIP_TOLD_MAX - 1, GOSSIP_TOLD_MAX + 1);
 
     /* It says once where others reach it. */
@@ -1669,6 +1692,23 @@ GUARD(own_event_wakes_only_addresses_that_were_proven_or_configured)
     }
 }
 
+GUARD(own_event_wakes_three_addresses_at_most)
+{
+    struct gossip_address address = {.ip = {0xfd}};
+
+    halt(1);
+    for (address.port = 1; address.port <= 5; address.port++) {
+        struct target *target;
+
+        OK(targets_add(&n1->peers, &address, NO_PEER, n1->now_ms + STORY_HOUR_MS, STORY_MINUTE_MS,
+                       &target));
+        target->configured = true;
+    }
+    pass(n1, n1->period_ms);
+    put(n1, NULL);
+    assert_int_equal(count_sent(n1, NULL, SENT_HELLO), 3);
+}
+
 GUARD(only_the_address_of_an_expired_guest_is_forgotten)
 {
     enum { EXPIRED, LASTS, NOT_EXPIRED, NOT_TRIED, CONFIGURED, URGENT, CASES };
@@ -1724,8 +1764,9 @@ int main(void)
         GUARD_TEST(answer_that_goes_at_once_is_one_window_at_most),
         GUARD_TEST(pulls_wait_for_their_limits),
         GUARD_TEST(later_windows_wait_for_the_same_limits),
-        GUARD_TEST(made_up_authors_of_an_evicted_key_count_in_its_budget),
+        GUARD_TEST(only_an_evicted_key_gets_a_few_authors_without_a_seal),
         GUARD_TEST(node_has_caught_up_only_with_all_that_was_listed_after_the_mark),
+        GUARD_TEST(exchange_shows_who_lacks_what),
         GUARD_TEST(lists_of_a_goal_must_leave_no_hole),
         GUARD_TEST(goal_is_reached_over_several_lists),
         GUARD_TEST(broken_list_reaches_no_goal),
@@ -1755,6 +1796,7 @@ int main(void)
         GUARD_TEST(addresses_of_many_members_fit_a_datagram),
         GUARD_TEST(hearsay_is_not_passed_on),
         GUARD_TEST(own_event_wakes_only_addresses_that_were_proven_or_configured),
+        GUARD_TEST(own_event_wakes_three_addresses_at_most),
         GUARD_TEST(only_the_address_of_an_expired_guest_is_forgotten),
     };
 

@@ -716,6 +716,22 @@ GUARD(fetch_ends_if_the_peer_has_nothing_or_is_gone)
     assert_true(n1->reissue.seeks);
 }
 
+/* What it had seen is gone with its context. The context at the floor is a later one. */
+GUARD(copy_of_a_pruned_value_replaces_nothing_of_others)
+{
+    halt(2);
+    put(n1, "a");
+    put(n2, "a");
+    carry(n2, n1, MESSAGE_PART);
+    put(n1, NULL);
+    prune_all_but(n1, 0);
+    prove_fork(n1, n1, 2);
+    peer_of(n1, n2)->shown = SHOWN_ALL;
+    OK(reissue_time(n1));
+    assert_int_equal(n1->stats.reissued, 1);
+    assert_int_equal(count_values(n1, "a"), 2);
+}
+
 /* Else a member could keep an event from being written again, by naming it in one of its own. */
 GUARD(only_own_copies_that_count_stand_for_an_original)
 {
@@ -1028,6 +1044,7 @@ int main(void)
         GUARD_TEST(events_of_all_branches_wait_in_the_order_of_their_stamps),
         GUARD_TEST(own_value_behind_a_cut_that_came_with_a_floor_is_written_again),
         GUARD_TEST(fetch_ends_if_the_peer_has_nothing_or_is_gone),
+        GUARD_TEST(copy_of_a_pruned_value_replaces_nothing_of_others),
         GUARD_TEST(only_own_copies_that_count_stand_for_an_original),
         GUARD_TEST(branch_that_may_have_grown_is_fetched_again),
         GUARD_TEST(peer_that_gives_no_branch_is_asked_again_later),
