@@ -2,6 +2,7 @@
 links = cmd_internal
 programs = {
   'api': {'joined': 'command'},
+  'api_guards': {'with': [support, cmd_internal], 'wrap': ['gossip_system_time']},
   'api_lines': {'joined': 'command'},
   'api_probe': {'joined': 'command'},
   'api_values': {'joined': 'command'},
@@ -14,6 +15,7 @@ programs = {
   'http_reader': {'joined': 'command'},
   'json_writer': {'joined': 'command'},
   'server': {'with': [gossip_server_public, threads]},
+  'server_guards': {'wrap': ['gossip_system_time'], 'suites': ['processes']},
   'live': {'wrap': allocations},
   'log': {},
   'log_filter': {'suites': ['long']},

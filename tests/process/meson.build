@@ -12,6 +12,7 @@ scripts = {
   'cli_files': {'timeout': 600, 'priority': 10},
   'cli_disk': {},
   'cli_finality': {'args': [gossip_command, tree], 'quick': true},
+  'cli_guards': {},
   'cli_invite': {'quick': true},
   'cli_json': {'quick': true},
   'cli_live': {'args': [gossip_command, benchmark_page]},

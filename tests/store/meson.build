@@ -20,6 +20,7 @@ programs = {
   'store': {'with': fast_lab, 'sources': files('store_contract.c')},
   'store_edges': {'with': fast_lab, 'suites': ['processes']},
   'store_file': {'with': fast_lab, 'suites': ['long']},
+  'store_guards': {'with': fast_lab, 'wrap': ['fsync'], 'suites': ['processes']},
   'store_wrapped': {'with': fast_lab, 'sources': files('store_contract.c', '../../examples/store_custom.c'),
     'c_args': '-DCUSTOM_STORE_ALONE', 'suites': ['long'], 'quick': false},
   'store_wrappers': {'joined': 'library'},

@@ -13,6 +13,8 @@ programs = {
   'floors_served': {'timeout': 300},
   'forks': {'suites': ['long']},
   'guards': {'suites': ['long'], 'quick': false},
+  'guards_library': {},
+  'guards_members': {},
   'health': {'suites': ['long']},
   'honest': {'suites': ['long'], 'quick': false, 'less': {'GOSSIP_TEST_SEEDS': '1'}},
   'hostile': {'suites': ['long']},

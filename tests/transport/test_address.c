@@ -152,6 +152,18 @@ static void test_text_both_ways(void **state)
     }
 }
 
+/* Else datagrams would leave by an interface that the user has not named. */
+static void test_zone_that_does_not_fit_is_refused(void **state)
+{
+    static const char *const texts[] = {"[fe80::1%nosuch0]:1", "[fe80::1%0]:1", "[fe80::1%1x]:1",
+                                        "[fe80::1%4294967297]:1", "[2001:db8::1%1]:1"};
+    struct gossip_address address;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+        assert_int_equal(address_from_text(texts[i], &address), GOSSIP_ERR_INVALID);
+}
+
 /* xorshift64*: enough for a test, and the same everywhere. */
 static uint64_t draw(uint64_t *seed)
 {
@@ -242,6 +254,7 @@ int main(void)
         cmocka_unit_test(test_parse),
         cmocka_unit_test(test_longest_name),
         cmocka_unit_test(test_text_both_ways),
+        cmocka_unit_test(test_zone_that_does_not_fit_is_refused),
         cmocka_unit_test(test_all_forms_agree),
         cmocka_unit_test(test_from_text_refuses_what_is_no_address),
         cmocka_unit_test(test_kinds),

@@ -1,0 +1,627 @@
+/*
+ * The guards of a whole node in this process: its sockets, its options, and its invitations. The
+ * test can put the node's clocks forward.
+ */
+#include "cmd/server/server.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+
+#include "gossip/library/service.h"
+#include "gossip/membership.h"
+#include "gossip/renewal.h"
+#include "tests/support/scratch.h"
+#include "transport/address.h"
+
+enum { TURNS_MAX = 6000, TURN_MS = 10, MINUTE_MS = 60000, USER = 54025 };
+
+static char place[64];
+static char why[768];
+static char answered[4096];
+static struct gossip_server *server;
+static uint64_t skipped_ms;
+
+struct gossip_time *__real_gossip_system_time(void);
+struct gossip_time *__wrap_gossip_system_time(void);
+
+static uint64_t later_monotonic_ms(struct gossip_time *time)
+{
+    time = __real_gossip_system_time();
+    return time->ops->monotonic_ms(time) + skipped_ms;
+}
+
+static uint64_t later_wall_ms(struct gossip_time *time)
+{
+    time = __real_gossip_system_time();
+    return time->ops->wall_ms(time) + skipped_ms;
+}
+
+static int real_random(struct gossip_time *time, uint8_t *buffer, size_t size)
+{
+    time = __real_gossip_system_time();
+    return time->ops->random(time, buffer, size);
+}
+
+struct gossip_time *__wrap_gossip_system_time(void)
+{
+    static const struct gossip_time_ops ops = {later_monotonic_ms, later_wall_ms, real_random};
+    static struct gossip_time time = {&ops};
+
+    return &time;
+}
+
+static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *walk)
+{
+    (void)status;
+    (void)kind;
+    (void)walk;
+    return remove(path);
+}
+
+static int create(const char *name)
+{
+    const struct gossip_new_node node = {.size = sizeof(node), .name = name, .founds = true};
+
+    return gossip_directory_create(name, &node, why, sizeof(why));
+}
+
+static int enter(void **state)
+{
+    (void)state;
+    server = NULL;
+    return !scratch_directory("guards", place, sizeof(place)) || chdir(place) < 0 ||
+           create("a") != 1 || mkdir("r", 0700) < 0 || mkdir("w", 0700) < 0;
+}
+
+static int leave(void **state)
+{
+    (void)state;
+    gossip_server_close(server);
+    return chdir("/") < 0 || nftw(place, remove_one, 8, FTW_DEPTH | FTW_PHYS) < 0;
+}
+
+/* Starts the node a anew. The options have blanks between them. */
+static int start(const char *options)
+{
+    char *words[24] = {0};
+    char text[256];
+    char *rest = text;
+
+    gossip_server_close(server);
+    server = NULL;
+    snprintf(text, sizeof(text), "--dir a --listen 127.0.0.1:0 --log-fd none --alone-after 1ms%s%s",
+             *options ? " " : "", options);
+    for (size_t i = 0; rest != NULL; i++)
+        words[i] = strsep(&rest, " ");
+    return gossip_server_open(words, why, sizeof(why), &server);
+}
+
+static void pass(uint64_t ms)
+{
+    skipped_ms += ms;
+    assert_int_equal(gossip_server_run(server, 0), 1);
+}
+
+static int dial(const char *directory)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int client = socket(AF_UNIX, SOCK_STREAM, 0);
+
+    snprintf(address.sun_path, sizeof(address.sun_path), "%s/api.sock", directory);
+    assert_int_equal(connect(client, (struct sockaddr *)&address, sizeof(address)), 0);
+    return client;
+}
+
+static void say(int client, const char *line, const char *headers, const char *body)
+{
+    assert_true(dprintf(client, "%s HTTP/1.0\r\n%sContent-Length: %zu\r\n\r\n%s", line, headers,
+                        strlen(body), body) > 0);
+}
+
+/* Reads the whole answer, and closes the connection. Returns the status. */
+static int hear(int client)
+{
+    size_t size = 0;
+    ssize_t count = -1;
+
+    for (unsigned i = 0; count != 0 && i < TURNS_MAX; i++) {
+        count = recv(client, answered + size, sizeof(answered) - 1 - size, MSG_DONTWAIT);
+        if (count > 0)
+            size += (size_t)count;
+        else if (count < 0 && server != NULL)
+            assert_true(gossip_server_run(server, TURN_MS) >= 0);
+    }
+    answered[size] = '\0';
+    close(client);
+    return size < 12 ? 0 : (int)strtol(answered + 9, NULL, 10);
+}
+
+static int ask_over(int client, const char *line, const char *headers, const char *body)
+{
+    say(client, line, headers, body);
+    return hear(client);
+}
+
+static int ask(const char *directory, const char *line)
+{
+    return ask_over(dial(directory), line, "", "");
+}
+
+/* ---- Sockets and ports. ---- */
+
+static mode_t mode_of(const char *path)
+{
+    struct stat status;
+
+    assert_int_equal(stat(path, &status), 0);
+    return status.st_mode & 0777;
+}
+
+static void test_each_socket_has_its_mode_and_rights(void **state)
+{
+    (void)state;
+    for (mode_t mask = 0; mask <= 077; mask += 077) {
+        mode_t before = umask(mask);
+
+        assert_int_equal(start("--readers r --writers w"), GOSSIP_OK);
+        umask(before);
+        assert_int_equal(mode_of("a/api.sock"), 0600);
+        assert_int_equal(mode_of("r/api.sock"), 0660);
+        assert_int_equal(mode_of("w/api.sock"), 0660);
+    }
+    assert_int_equal(ask("r", "PUT /v1/value?key=k"), 403);
+    assert_int_equal(ask("w", "PUT /v1/value?key=k"), 200);
+    assert_int_equal(ask("r", "GET /v1/value?key=k"), 200);
+    assert_int_equal(ask("w", "POST /v1/invitations"), 403);
+    assert_int_equal(start("--readers r --writers r/../r"), GOSSIP_ERR_INVALID);
+    assert_int_equal(start("--readers a"), GOSSIP_ERR_INVALID);
+}
+
+static void test_readers_cannot_take_all_descriptors(void **state)
+{
+    int clients[160];
+    int late;
+
+    (void)state;
+    assert_int_equal(start("--readers r"), GOSSIP_OK);
+    for (size_t i = 0; i < sizeof(clients) / sizeof(clients[0]); i++) {
+        clients[i] = dial("r");
+        pass(0);
+    }
+    late = dial("r");
+    say(late, "GET /v1/clock", "", "");
+    for (unsigned i = 0; i < 3; i++)
+        assert_int_equal(ask("a", "GET /v1/clock"), 200);
+    assert_int_equal(recv(late, answered, 1, MSG_DONTWAIT), -1);
+    for (size_t i = 0; i < sizeof(clients) / sizeof(clients[0]); i++)
+        close(clients[i]);
+    assert_int_equal(hear(late), 200);
+}
+
+/* The node sees the user of the moment of connect(). */
+static int ask_as(uid_t user, const char *directory)
+{
+    int client;
+
+    assert_int_equal(seteuid(user), 0);
+    client = dial(directory);
+    assert_int_equal(seteuid(0), 0);
+    return ask_over(client, "GET /v1/clock", "", "");
+}
+
+static void test_own_socket_serves_no_other_user(void **state)
+{
+    (void)state;
+    if (geteuid() != 0 || chown("a", USER, USER) < 0)
+        skip(); /* Only root can ask as another user. */
+    assert_int_equal(chown("a/node.key", USER, USER) + chown("a/store.db", USER, USER), 0);
+    assert_int_equal(start("--readers r"), GOSSIP_OK);
+    assert_int_equal(chmod(".", 0755) + chmod("a", 0755) + chmod("r", 0755), 0);
+    assert_int_equal(chmod("a/api.sock", 0666) + chmod("r/api.sock", 0666), 0);
+    assert_int_equal(ask_as(USER, "a"), 200);
+    assert_int_equal(ask_as(USER + 1, "a"), 403);
+    assert_int_equal(ask_as(USER + 1, "r"), 200);
+}
+
+static void test_write_that_is_not_understood_is_refused(void **state)
+{
+    static const char *const headers[] = {"If-Match: x\r\n", "If-None-Match: *\r\n",
+                                          "If-Unmodified-Since: x\r\n", "Content-Range: x\r\n"};
+    const char *answer;
+    int client;
+
+    (void)state;
+    assert_int_equal(start(""), GOSSIP_OK);
+    for (size_t i = 0; i < sizeof(headers) / sizeof(headers[0]); i++) {
+        assert_int_equal(ask_over(dial("a"), "PUT /v1/value?key=k", headers[i], ""), 400);
+        assert_int_equal(ask_over(dial("a"), "GET /v1/clock", headers[i], ""), 200);
+    }
+    assert_int_equal(ask("a", "PUT /v1/value?key%00x=k"), 400);
+    assert_int_equal(ask("a", "PUT /v1/value?key=k&=1"), 400);
+    assert_int_equal(ask_over(dial("a"), "PUT /v1/value?key=k", "Expect: more\r\n", ""), 417);
+    for (unsigned waits = 0; waits < 2; waits++) {
+        client = dial("a");
+        assert_true(dprintf(client, "PUT /v1/value?key=k HTTP/1.0\r\n%sContent-Length: %d\r\n\r\n",
+                            waits ? "Expect: 100-continue\r\n" : "",
+                            (waits ? 1 : 16) * API_BODY_MAX + 1) > 0);
+        assert_int_equal(hear(client), 413);
+    }
+    assert_int_equal(gossip_server_ask(server, "POST /v1/events", false, &answer),
+                     GOSSIP_ERR_INVALID);
+    assert_int_equal(server->gossip->waiting, 0);
+    assert_int_equal(gossip_last_delivery(server->gossip), 0);
+
+    /* An argument past the last one that fits may be check. */
+    assert_int_equal(
+        gossip_server_ask(server, "POST /v1/evict?name=a&force&_&_&_&_&_&_&_&_&_&_&_&_&_&_&check",
+                          false, &answer),
+        GOSSIP_ERR_INVALID);
+}
+
+static void test_body_without_an_end_is_cut_off(void **state)
+{
+    static const char spaces[1 << 16];
+    size_t sent = 0;
+    int client;
+
+    (void)state;
+    assert_int_equal(start(""), GOSSIP_OK);
+    client = dial("a");
+    assert_true(dprintf(client, "PUT /v1/value?key=k HTTP/1.1\r\nHost: a\r\n"
+                                "Transfer-Encoding: chunked\r\n\r\nffffff0\r\n") > 0);
+    while (recv(client, answered, 1, MSG_DONTWAIT | MSG_PEEK) < 0) {
+        ssize_t count = send(client, spaces, sizeof(spaces), MSG_DONTWAIT | MSG_NOSIGNAL);
+
+        sent += count > 0 ? (size_t)count : 0;
+        assert_in_range(sent, 0, 24 * API_BODY_MAX);
+        pass(0);
+    }
+    assert_int_equal(hear(client), 413);
+}
+
+static int ask_port(const struct port *port, const char *line)
+{
+    union socket_address address;
+    socklen_t size = address_to_socket(&port->address, &address);
+    int client = socket(address.any.sa_family, SOCK_STREAM, 0);
+
+    assert_int_equal(connect(client, &address.any, size), 0);
+    return ask_over(client, line, "Host: other.example\r\n", "");
+}
+
+static void test_ports_serve_only_whom_they_should(void **state)
+{
+    (void)state;
+    assert_int_equal(start("--http 127.0.0.1:0 --page 0"), GOSSIP_OK);
+    assert_true(address_is_loopback(&server->page.address));
+    assert_int_equal(ask_port(&server->probes, "GET /healthz"), 403);
+    assert_int_equal(ask_port(&server->page, "GET /v1/live"), 403);
+    assert_int_equal(start("--http 127.0.0.1:0 --http-open --page 0"), GOSSIP_OK);
+    assert_int_equal(ask_port(&server->probes, "GET /healthz"), 200);
+    assert_int_equal(ask_port(&server->probes, "GET /v1/clock"), 404);
+    assert_int_equal(ask_port(&server->probes, "POST /v1/stop"), 404);
+    assert_int_equal(ask_port(&server->page, "GET /v1/live"), 403);
+    assert_int_equal(start("--page 0 --page-host other.example"), GOSSIP_OK);
+    assert_int_equal(ask_port(&server->page, "GET /v1/live"), 200);
+    assert_int_equal(ask("a", "POST /v1/faults"), 403);
+}
+
+/* ---- Options and directories. ---- */
+
+/* They are only read, so nothing listens. */
+static void test_unsafe_options_are_refused(void **state)
+{
+    static const char *const rows[] = {
+        "--http=192.0.2.1:80", "--http=:80",         "--http-open",     "--page=192.0.2.1:80",
+        "--page=a.example:80", "--page-host=a",      "--faults=file",   "--without=push",
+        "--absent-after=0s",   "--unheard-after=0s", "--store-max=1MB", "--budget=events=0",
+        "--budget=eventsx1",   "--restorable=no",    "--rate-max=1",
+    };
+
+    (void)state;
+    for (size_t i = 0; i <= sizeof(rows) / sizeof(rows[0]); i++) {
+        char texts[3][32] = {"--dir=a", "--listen=127.0.0.1:0"};
+        struct node_options options;
+        bool is_read;
+
+        snprintf(texts[2], sizeof(texts[2]), "%s", i == 0 ? "--restorable" : rows[i - 1]);
+        complain_into(why, sizeof(why));
+        is_read = node_options_read_words((char *[]){texts[0], texts[1], texts[2], NULL}, &options);
+        complain_into(NULL, 0);
+        if (is_read != (i == 0))
+            fail_msg("%s", texts[2]);
+    }
+}
+
+static void test_options_reach_the_node(void **state)
+{
+    const struct gossip_options *options;
+    uint8_t boot[GOSSIP_BOOT_ID_SIZE];
+
+    (void)state;
+    assert_int_equal(start(""), GOSSIP_OK);
+    options = &server->gossip->options;
+    assert_int_equal(options->flags, GOSSIP_ASK_VERSIONS);
+    assert_true(options->retention == NULL && options->saver != NULL);
+    assert_int_equal(start("--restorable --keep 1h --store-max 8MB --absent-after 1h"), GOSSIP_OK);
+    options = &server->gossip->options;
+    gossip_system_boot(boot);
+    assert_int_equal(options->flags, GOSSIP_ASK_VERSIONS | GOSSIP_RESTORABLE);
+    assert_memory_equal(options->machine_boot, boot, sizeof(boot));
+    assert_true(options->retention != NULL && options->store_max >= 8000000);
+    assert_int_equal(options->absent_ms, 60 * MINUTE_MS);
+}
+
+static void test_new_node_replaces_no_file(void **state)
+{
+    static const char *const names[] = {"b/node.key", "b/store.db", "b/cluster.key",
+                                        "b/node.key.next"};
+
+    (void)state;
+    assert_int_equal(mkdir("b", 0700), 0);
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        close(creat(names[i], 0600));
+        assert_int_equal(create("b"), GOSSIP_ERR_EXISTS);
+        assert_non_null(strstr(why, i < 3 ? "is not a complete node" : "gossip join"));
+        assert_int_equal(unlink(names[i]), 0);
+    }
+}
+
+static void test_writer_is_answered_at_the_end(void **state)
+{
+    int client;
+
+    (void)state;
+    assert_int_equal(start(""), GOSSIP_OK);
+    client = dial("a");
+    say(client, "PUT /v1/value?key=k&received_by=1&timeout_ms=3600000", "", "v");
+    for (unsigned i = 0; gossip_last_delivery(server->gossip) == 0 && i < TURNS_MAX; i++)
+        pass(1);
+    pass(1);
+    assert_non_null(server->gossip->unconfirmed.first);
+    gossip_server_close(server);
+    server = NULL;
+    assert_int_equal(hear(client), 504);
+}
+
+/* Its memory may be ahead of its store. */
+static void test_node_that_has_failed_shows_nothing(void **state)
+{
+    const char *answer;
+
+    (void)state;
+    assert_int_equal(start(""), GOSSIP_OK);
+    server->gossip->failed = GOSSIP_ERR_IO;
+    assert_int_equal(gossip_server_run(server, 0), GOSSIP_ERR_IO);
+    server->gossip->failed = GOSSIP_OK;
+    assert_int_equal(gossip_server_run(server, 0), GOSSIP_ERR_IO);
+    assert_int_equal(gossip_server_ask(server, "GET /v1/clock", false, &answer), 500);
+}
+
+/* ---- Invitations. ---- */
+
+static struct invite_line invite(const char *terms, const char *key)
+{
+    struct invite_line line;
+    char request[128];
+    const char *body;
+
+    snprintf(request, sizeof(request), "POST /v1/invitations?%s", terms);
+    assert_int_equal(ask_over(dial("a"), request, "Accept: text/plain\r\n", key), 200);
+    body = strstr(answered, "\r\n\r\n") + 4;
+    assert_null(invite_line_read(body, strlen(body), &line));
+    return line;
+}
+
+static struct invitation *last_invitation(void)
+{
+    struct invite_book *book = inviter_book(server->inviter);
+
+    return &book->items[book->count - 1];
+}
+
+static struct grant granted;
+
+/* The keys come from numbers; old is 0 unless the new key replaces that one. */
+static enum invite_outcome join(const struct invite_line *line, uint8_t key, uint8_t old)
+{
+    uint8_t request[INVITE_DATAGRAM_SIZE];
+    struct gossip_datagram datagram = {.data = request, .size = sizeof(request)};
+    struct gossip_identity *keys[2];
+    struct gossip_transport *udp;
+    enum invite_outcome outcome = INVITE_OUTCOMES;
+    char name[8];
+
+    for (size_t i = 0; i < 2; i++)
+        assert_int_equal(identity_begin(gossip_crypto_sodium(),
+                                        (uint8_t[GOSSIP_SEED_SIZE]){i == 0 ? key : old}, &keys[i]),
+                         GOSSIP_OK);
+    memcpy(keys[1]->cluster, server->identity->cluster, GOSSIP_KEY_SIZE);
+    snprintf(name, sizeof(name), "m%u", key);
+    assert_int_equal(invite_write_request(line, keys[0], name, old ? keys[1] : NULL, 0, request),
+                     GOSSIP_OK);
+    assert_int_equal(gossip_udp_open("127.0.0.1:0", NULL, 0, &udp), GOSSIP_OK);
+    server->transport->ops->address(server->transport, &datagram.address);
+    skipped_ms += 100; /* The inviter limits its rate. */
+    udp->ops->send(udp, &datagram, 1);
+    for (unsigned i = 0; outcome == INVITE_OUTCOMES && i < TURNS_MAX; i++) {
+        assert_int_equal(gossip_server_run(server, TURN_MS), 1);
+        if (udp->ops->receive(udp, &datagram, 1) == 1)
+            assert_true(invite_read_answer(&datagram, line, keys[0], &outcome, &granted));
+    }
+    gossip_transport_close(udp);
+    gossip_identity_destroy(keys[0]);
+    gossip_identity_destroy(keys[1]);
+    return outcome;
+}
+
+/* Counts a use for a key, as if the node had then ended before the admission. */
+static void use_for(uint8_t key)
+{
+    struct gossip_identity *identity;
+
+    assert_int_equal(
+        identity_begin(gossip_crypto_sodium(), (uint8_t[GOSSIP_SEED_SIZE]){key}, &identity),
+        GOSSIP_OK);
+    assert_true(book_use(inviter_book(server->inviter), last_invitation(), identity->key));
+    gossip_identity_destroy(identity);
+}
+
+static void test_counted_use_is_for_one_key_and_ends(void **state)
+{
+    struct invite_line line;
+
+    (void)state;
+    assert_int_equal(start(""), GOSSIP_OK);
+    line = invite("", "");
+    use_for(1);
+    assert_int_equal(start(""), GOSSIP_OK);
+    assert_int_equal(join(&line, 2, 0), INVITE_USED_UP);
+    assert_int_equal(join(&line, 1, 0), INVITE_ADMITTED);
+    assert_int_equal(last_invitation()->used, 1);
+
+    line = invite("", "");
+    use_for(2);
+    assert_true(book_revoke(inviter_book(server->inviter), last_invitation()));
+    assert_int_not_equal(join(&line, 2, 0), INVITE_ADMITTED);
+
+    line = invite("", "");
+    use_for(2);
+    pass(60 * (uint64_t)MINUTE_MS);
+    assert_int_not_equal(join(&line, 2, 0), INVITE_ADMITTED);
+
+    /* A clock that is set back opens nothing again. */
+    line = invite("uses=2", "");
+    use_for(2);
+    pass(60 * (uint64_t)MINUTE_MS);
+    last_invitation()->until_ms += 60 * (uint64_t)MINUTE_MS;
+    assert_int_equal(join(&line, 2, 0), INVITE_LATE);
+}
+
+static void test_what_the_book_cannot_save(void **state)
+{
+    struct invite_line line;
+
+    (void)state;
+    assert_int_equal(start(""), GOSSIP_OK);
+    line = invite("", "");
+    assert_int_equal(mkdir("a/invitations.new", 0700), 0);
+    assert_int_equal(join(&line, 1, 0), INVITE_UNABLE);
+    assert_int_equal(gossip_peer_count(server->gossip), 0);
+    assert_false(book_revoke(inviter_book(server->inviter), last_invitation()));
+    pass(1000);
+    assert_in_range(inviter_timeout_ms(server->inviter), 0, 1000);
+    assert_int_equal(rmdir("a/invitations.new"), 0);
+    pass(1000);
+    assert_int_equal(start(""), GOSSIP_OK);
+    assert_int_equal(join(&line, 1, 0), INVITE_REVOKED);
+}
+
+static void test_guest_stays_a_guest(void **state)
+{
+    struct invite_line line;
+
+    (void)state;
+    assert_int_equal(start(""), GOSSIP_OK);
+    assert_int_equal(ask("a", "POST /v1/invitations?rights=all"), 400);
+    assert_int_equal(ask_over(dial("a"), "POST /v1/invitations", "", "no key"), 400);
+    assert_int_equal(inviter_book(server->inviter)->count, 0);
+    line = invite("expire_after_ms=3599001&rights=admit", "");
+    assert_int_equal(join(&line, 1, 0), INVITE_ADMITTED);
+    assert_int_equal(granted.certificate.rights, GOSSIP_EXPIRE_AFTER(3600) | GOSSIP_RIGHT_ADMIT);
+    line = invite("", "");
+    assert_int_equal(join(&line, 2, 1), INVITE_ADMITTED);
+    assert_int_equal(granted.certificate.rights, GOSSIP_EXPIRE_AFTER(3600));
+    line = invite("expire_after_ms=60000", "");
+    assert_int_equal(join(&line, 3, 2), INVITE_ADMITTED);
+    assert_int_equal(granted.certificate.rights, GOSSIP_EXPIRE_AFTER(60));
+}
+
+static void test_given_key_serves_only_its_invitations(void **state)
+{
+    char key[GOSSIP_IDENTITY_TEXT_MAX] = "";
+    int file = open("a/cluster.key", O_RDONLY);
+    struct invite_line without;
+    struct invite_line with;
+
+    (void)state;
+    assert_true(read(file, key, sizeof(key) - 1) > 0);
+    close(file);
+    assert_int_equal(start(""), GOSSIP_OK);
+    without = invite("rights=evict", "");
+    assert_int_equal(unlink("a/cluster.key"), 0);
+    with = invite("rights=evict", key);
+    pass(10 * (uint64_t)MINUTE_MS);
+    assert_int_equal(join(&without, 1, 0), INVITE_UNABLE);
+    assert_int_equal(join(&with, 1, 0), INVITE_ADMITTED);
+
+    /* The node holds the key for a minute more, in case its answer is lost. */
+    pass(MINUTE_MS / 2);
+    assert_int_equal(join(&with, 1, 0), INVITE_ADMITTED);
+    pass(MINUTE_MS / 2);
+    assert_int_equal(join(&with, 1, 0), INVITE_UNABLE);
+
+    /* Nor does the key of another cluster stay. */
+    assert_int_equal(create("b"), 1);
+    file = open("b/cluster.key", O_RDONLY);
+    with = invite("rights=evict", key);
+    memset(key, 0, sizeof(key));
+    assert_true(read(file, key, sizeof(key) - 1) > 0);
+    close(file);
+    assert_int_equal(ask_over(dial("a"), "POST /v1/invitations", "", key), 403);
+    assert_int_equal(join(&with, 2, 0), INVITE_ADMITTED);
+}
+
+static void test_given_key_is_of_no_use_after_a_renewal(void **state)
+{
+    char key[GOSSIP_IDENTITY_TEXT_MAX];
+    struct gossip_cluster *cluster;
+    struct gossip_cluster *next;
+    struct invite_line line;
+
+    (void)state;
+    assert_int_equal(directory_cluster("a/cluster.key", &cluster), EXIT_OK);
+    gossip_cluster_to_text(cluster, key);
+    assert_int_equal(start(""), GOSSIP_OK);
+    line = invite("rights=evict", key);
+    assert_int_equal(gossip_cluster_create_next(cluster, gossip_system_time(), &next), GOSSIP_OK);
+    assert_int_equal(gossip_renew_cluster(server->gossip, next, false), GOSSIP_OK);
+    assert_int_equal(join(&line, 1, 0), INVITE_UNABLE);
+    assert_int_equal(last_invitation()->used, 0);
+    gossip_cluster_destroy(next);
+    gossip_cluster_destroy(cluster);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_each_socket_has_its_mode_and_rights, enter, leave),
+        cmocka_unit_test_setup_teardown(test_readers_cannot_take_all_descriptors, enter, leave),
+        cmocka_unit_test_setup_teardown(test_own_socket_serves_no_other_user, enter, leave),
+        cmocka_unit_test_setup_teardown(test_write_that_is_not_understood_is_refused, enter, leave),
+        cmocka_unit_test_setup_teardown(test_body_without_an_end_is_cut_off, enter, leave),
+        cmocka_unit_test_setup_teardown(test_ports_serve_only_whom_they_should, enter, leave),
+        cmocka_unit_test_setup_teardown(test_unsafe_options_are_refused, enter, leave),
+        cmocka_unit_test_setup_teardown(test_options_reach_the_node, enter, leave),
+        cmocka_unit_test_setup_teardown(test_new_node_replaces_no_file, enter, leave),
+        cmocka_unit_test_setup_teardown(test_writer_is_answered_at_the_end, enter, leave),
+        cmocka_unit_test_setup_teardown(test_node_that_has_failed_shows_nothing, enter, leave),
+        cmocka_unit_test_setup_teardown(test_counted_use_is_for_one_key_and_ends, enter, leave),
+        cmocka_unit_test_setup_teardown(test_what_the_book_cannot_save, enter, leave),
+        cmocka_unit_test_setup_teardown(test_guest_stays_a_guest, enter, leave),
+        cmocka_unit_test_setup_teardown(test_given_key_serves_only_its_invitations, enter, leave),
+        cmocka_unit_test_setup_teardown(test_given_key_is_of_no_use_after_a_renewal, enter, leave),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

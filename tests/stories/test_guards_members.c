@@ -1,0 +1,555 @@
+/*
+ * The library's guards about members, one condition at a time: who may admit, evict and remove,
+ * when a guest is removed, and whose word counts as a receipt.
+ */
+#include "tests/support/by_hand.h"
+
+#include "gossip/format/eviction.h"
+#include "gossip/library/expiry.h"
+#include "gossip/members/members.h"
+#include "gossip/renewal.h"
+
+enum { EXPIRY_S = 100, EXPIRY_MS = 1000 * EXPIRY_S, GUEST = GOSSIP_EXPIRE_AFTER(EXPIRY_S) };
+
+static bool is_out(const struct gossip *gossip, const uint8_t *key)
+{
+    return gossip_standing(gossip, key) != GOSSIP_STANDING_MEMBER;
+}
+
+static struct gossip_cluster *make_foreign(struct gossip *gossip)
+{
+    struct gossip_cluster *foreign;
+
+    assert_int_equal(gossip_cluster_create(gossip->options.time, &foreign), GOSSIP_OK);
+    return foreign;
+}
+
+/* ---- Rights. ---- */
+
+static int allowed_if(bool may)
+{
+    return may ? GOSSIP_OK : GOSSIP_ERR_PERMISSION;
+}
+
+static void each_right_allows_only_its_own(struct story *story)
+{
+    static const struct {
+        uint32_t rights;
+        bool has_issuer;
+        bool admits;
+        bool evicts;
+        bool removes_guests;
+    } rows[] = {
+        {0},
+        {GOSSIP_RIGHT_ADMIT, .admits = true},
+        {GOSSIP_RIGHT_EVICT, .evicts = true, .removes_guests = true},
+        {GOSSIP_RIGHT_REMOVE, .removes_guests = true},
+        {RIGHT_ONLY_EXPIRING},
+        {GOSSIP_RIGHT_ADMIT | GOSSIP_RIGHT_EVICT, .has_issuer = true},
+        {GOSSIP_RIGHT_REMOVE, .has_issuer = true},
+    };
+    struct world *world = begin(story, 2);
+    struct gossip *gossip = pause_all(world);
+    const uint8_t *guest = add_member(world, 1, GUEST)->certificate.key;
+
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        set_rights(world, rows[i].rights, rows[i].has_issuer);
+        assert_int_equal(admit_check(gossip, NULL, 0), allowed_if(rows[i].admits));
+        assert_int_equal(admit_check(gossip, NULL, GUEST), allowed_if(rows[i].admits));
+        for (unsigned right = 1; right <= RIGHTS_MASK; right *= 2)
+            assert_int_equal(admit_check(gossip, NULL, right), GOSSIP_ERR_PERMISSION);
+        assert_int_equal(evict_check(gossip, guest, NULL), allowed_if(rows[i].evicts));
+        assert_int_equal(remove_check(gossip, key_of(world, 1), NULL), allowed_if(rows[i].evicts));
+        assert_int_equal(remove_check(gossip, guest, NULL), allowed_if(rows[i].removes_guests));
+        assert_int_equal(remove_check(gossip, NULL, NULL), allowed_if(rows[i].removes_guests));
+        assert_int_equal(gossip_alarms_dismiss(gossip, NULL), rows[i].evicts);
+    }
+    story_end(story);
+}
+GUARD(each_right_allows_only_its_own, WORLD_MEMORY)
+
+static void require_all_refused(struct world *world, const struct gossip_cluster *cluster,
+                                int error)
+{
+    struct gossip *gossip = world_gossip(world, 0);
+    size_t records = gossip_signed_count(gossip);
+
+    assert_int_equal(gossip_evict(gossip, key_of(world, 1), cluster), error);
+    assert_int_equal(gossip_remove(gossip, key_of(world, 1), 1, cluster), error);
+    assert_int_equal(gossip_admit(gossip, gossip->node->refused.items[0].key, cluster), error);
+    assert_int_equal(gossip_signed_count(gossip), records);
+}
+
+static void refused_calls_sign_nothing(struct story *story)
+{
+    struct world *world = begin(story, 2);
+    struct gossip *gossip = pause_all(world);
+    struct gossip_cluster *foreign = make_foreign(gossip);
+
+    gossip->node->refused = (struct strangers){{{.key = {1}, .name = "s"}}, 1};
+    require_all_refused(world, NULL, GOSSIP_ERR_PERMISSION);
+    set_rights(world, GOSSIP_RIGHT_ADMIT | GOSSIP_RIGHT_EVICT, false);
+    require_all_refused(world, foreign, GOSSIP_ERR_FOREIGN);
+    gossip->node->end = &some_end;
+    require_all_refused(world, NULL, GOSSIP_ERR_EVICTED);
+    gossip->node->end = NULL;
+    gossip->node->has_left = true;
+    require_all_refused(world, NULL, GOSSIP_ERR_LEFT);
+    require_all_refused(world, world_cluster(world), GOSSIP_ERR_LEFT);
+    gossip->node->has_left = false;
+    gossip->read_only = true;
+    require_all_refused(world, NULL, GOSSIP_ERR_FULL);
+    assert_int_equal(gossip_alarms_dismiss(gossip, NULL), GOSSIP_ERR_FULL);
+    gossip->node->has_reserve = true;
+    assert_int_equal(evict_check(gossip, key_of(world, 1), NULL), GOSSIP_OK);
+    gossip->failed = GOSSIP_ERR_IO;
+    require_all_refused(world, NULL, GOSSIP_ERR_IO);
+    gossip_cluster_destroy(foreign);
+    story_end(story);
+}
+GUARD(refused_calls_sign_nothing, WORLD_MEMORY)
+
+/* It has no events, so its eviction would take all of the member's back. */
+static void observer_only_removes(struct story *story)
+{
+    struct world *world = begin_with(story, 2, (struct world_options){.observers = 1});
+    struct gossip *gossip = pause_all(world);
+    struct gossip_reader *reader;
+
+    assert_int_equal(gossip_evict(gossip, key_of(world, 1), world_cluster(world)),
+                     GOSSIP_ERR_OBSERVER);
+    assert_int_equal(gossip_remove(gossip, key_of(world, 1), 1, world_cluster(world)), GOSSIP_OK);
+    assert_int_equal(gossip_reader_open(gossip, NULL, &reader), GOSSIP_ERR_OBSERVER);
+    story_end(story);
+}
+GUARD(observer_only_removes, WORLD_SQLITE)
+
+static void removal_takes_all_or_none(struct story *story)
+{
+    enum { GUESTS = GOSSIP_EVICTION_EPOCHS_MAX + 2 };
+    struct world *world = begin(story, 2);
+    struct gossip *gossip = pause_all(world);
+    uint8_t keys[GUESTS + 1][GOSSIP_KEY_SIZE] = {{0}};
+    size_t records;
+
+    for (unsigned i = 1; i <= GUESTS; i++)
+        memcpy(keys[i], add_member(world, (uint8_t)i, GUEST)->certificate.key, GOSSIP_KEY_SIZE);
+    records = gossip_signed_count(gossip);
+    set_rights(world, GOSSIP_RIGHT_REMOVE, false);
+    assert_int_equal(gossip_remove(gossip, keys[1], 0, NULL), GOSSIP_ERR_INVALID);
+    assert_int_equal(gossip_remove(gossip, keys[0], 2, NULL), GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(gossip_evict(gossip, keys[0], world_cluster(world)), GOSSIP_ERR_NOT_FOUND);
+    memcpy(keys[0], key_of(world, 1), GOSSIP_KEY_SIZE);
+    assert_int_equal(gossip_remove(gossip, keys[0], 2, NULL), GOSSIP_ERR_PERMISSION);
+    memcpy(keys[0], keys[1], GOSSIP_KEY_SIZE);
+    memcpy(keys[1], key_of(world, 1), GOSSIP_KEY_SIZE);
+    assert_int_equal(gossip_remove(gossip, keys[0], 2, NULL), GOSSIP_ERR_PERMISSION);
+    assert_int_equal(gossip_signed_count(gossip), records);
+
+    assert_int_equal(gossip_remove(gossip, keys[2], GUESTS - 1, world_cluster(world)), GOSSIP_OK);
+    assert_true(gossip->room.is_urgent);
+    assert_int_equal(gossip_signed_count(gossip), records + 2);
+    for (size_t i = 0; i <= GUESTS; i++)
+        assert_int_equal(is_out(gossip, keys[i]), i >= 2);
+    assert_int_equal(gossip_remove(gossip, keys[3], 2, NULL), GOSSIP_ERR_EXISTS);
+    assert_int_equal(gossip_signed_count(gossip), records + 2);
+    story_end(story);
+}
+GUARD(removal_takes_all_or_none, WORLD_MEMORY)
+
+static void unsaved_removal_is_an_error(struct story *story)
+{
+    struct world *world = begin(story, 2);
+    struct gossip *gossip = pause_all(world);
+
+    assert_int_equal(gossip_remove(gossip, key_of(world, 1), 1, world_cluster(world)), GOSSIP_OK);
+    world_fail_saves(world, 0, GOSSIP_ERR_FULL);
+    assert_int_equal(service_save(gossip), GOSSIP_ERR_FULL);
+    assert_false(is_out(gossip, key_of(world, 1)));
+    story_end(story);
+}
+GUARD(unsaved_removal_is_an_error, WORLD_SQLITE)
+
+static void only_the_named_stranger_is_admitted(struct story *story)
+{
+    struct world *world = begin(story, 1);
+    struct gossip *gossip = pause_all(world);
+    const struct stranger *refused = gossip->node->refused.items;
+    struct gossip_stranger shown = {.size = sizeof(shown)};
+    uint8_t key[GOSSIP_KEY_SIZE] = {1};
+
+    gossip->node->refused = (struct strangers){
+        {{.key = {1, [31] = 1}, .name = "a"}, {.key = {1, [31] = 2}, .name = "b", .expiry = GUEST}},
+        2};
+    assert_int_equal(gossip_admit(gossip, key, world_cluster(world)), GOSSIP_ERR_NOT_FOUND);
+    key[31] = 2;
+    assert_int_equal(gossip_admit(gossip, key, world_cluster(world)), GOSSIP_OK);
+    assert_int_equal(peer_with(gossip, key)->certificate.rights, GUEST);
+    assert_true(is_out(gossip, refused[0].key));
+    assert_int_equal(gossip_stranger_get(gossip, 1, &shown), GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(gossip_remove(gossip, key, 1, world_cluster(world)), GOSSIP_OK);
+    assert_int_equal(gossip_admit(gossip, key, world_cluster(world)), GOSSIP_ERR_NOT_FOUND);
+    story_end(story);
+}
+GUARD(only_the_named_stranger_is_admitted, WORLD_MEMORY)
+
+static void dismiss_alarms(struct story *story, bool has_key)
+{
+    enum { ALARMS = GOSSIP_EVICTION_EPOCHS_MAX + 2 };
+    struct world *world = begin(story, 1);
+    struct gossip *gossip = pause_all(world);
+    struct gossip_cluster *foreign = make_foreign(gossip);
+    struct gossip_identity *thief = make_key(gossip, 2);
+    struct signer signer = identity_signer(thief);
+    struct eviction removal;
+    struct grant grant;
+    size_t records;
+
+    admit_grant(gossip, world_cluster(world), thief->key, "thief", GOSSIP_RIGHT_EVICT, &grant);
+    assert_int_equal(admit_take(gossip, world_cluster(world), &grant), GOSSIP_OK);
+
+    assert_int_equal(gossip_evict(gossip, thief->key, world_cluster(world)), GOSSIP_OK);
+    assert_int_equal(service_save(gossip), GOSSIP_OK);
+    for (unsigned i = 0; i < ALARMS; i++) {
+        eviction_make_removal(gossip->node->crypto, &signer,
+                              (uint8_t[GOSSIP_KEY_SIZE]){(uint8_t)i, 1}, 1, &removal);
+        assert_int_equal(service_take_record(gossip, removal.bytes, removal.size), GOSSIP_OK);
+    }
+    assert_int_equal(service_save(gossip), GOSSIP_OK);
+    records = gossip_signed_count(gossip);
+    assert_int_equal(gossip_alarms_dismiss(gossip, foreign), GOSSIP_ERR_FOREIGN);
+    assert_int_equal(gossip->node->revocations.alarms, ALARMS);
+    assert_int_equal(gossip_alarms_dismiss(gossip, has_key ? world_cluster(world) : NULL), has_key);
+    assert_int_equal(gossip->node->revocations.alarms, 0);
+    assert_int_equal(gossip_signed_count(gossip), records + (has_key ? 2 : 0));
+    gossip_cluster_destroy(foreign);
+    gossip_identity_destroy(thief);
+    story_end(story);
+}
+
+static void alarms_end_everywhere_only_with_the_right(struct story *story)
+{
+    dismiss_alarms(story, false);
+    dismiss_alarms(story, true);
+}
+GUARD(alarms_end_everywhere_only_with_the_right, WORLD_MEMORY)
+
+/* A member that may admit writes rights into a certificate. They mean nothing there. */
+static void renewal_gives_no_right(struct story *story)
+{
+    struct world *world = begin_with(story, 1, (struct world_options){.crypto = WORLD_SODIUM});
+    struct gossip *gossip = pause_all(world);
+    struct gossip_identity *issuer = make_key(gossip, 1);
+    struct gossip_identity *guest = make_key(gossip, 2);
+    struct signer signer = identity_signer(issuer);
+    struct certificate certificate;
+    struct gossip_cluster *next;
+
+    add_member(world, 1, GOSSIP_RIGHT_ADMIT);
+    certificate_make(gossip->node->crypto, &signer, guest->key, "g",
+                     GUEST | GOSSIP_RIGHT_ADMIT | GOSSIP_RIGHT_EVICT, &certificate);
+    assert_int_equal(service_take_record(gossip, certificate.bytes, certificate.size), GOSSIP_OK);
+    assert_int_equal(gossip_cluster_create_next(world_cluster(world), gossip->options.time, &next),
+                     GOSSIP_OK);
+    assert_int_equal(gossip_renew_cluster(gossip, next, true), GOSSIP_OK);
+    assert_true(members_issuer(gossip->node, guest->key, UINT32_MAX, &certificate));
+    assert_int_equal(certificate.rights, GUEST);
+    assert_int_equal(gossip->node->revocations.alarms, 0);
+    gossip_cluster_destroy(next);
+    gossip_identity_destroy(issuer);
+    gossip_identity_destroy(guest);
+    story_end(story);
+}
+GUARD(renewal_gives_no_right, WORLD_MEMORY)
+
+/* ---- Guests. ---- */
+
+static void set_silent(const struct gossip *gossip, struct peer *peer, uint64_t ms)
+{
+    peer->state = GOSSIP_PEER_SILENT;
+    peer->heard_ms = peer->vouched_ms = peer->reported.fresh_ms = 0;
+    peer->absence.before_ms = ms;
+    peer->absence.since_ms = gossip->node->now_ms;
+}
+
+static size_t count_silent(struct gossip *gossip, uint64_t silent_ms)
+{
+    struct writer keys = {0};
+
+    (void)expiry_find_silent(gossip, silent_ms, &keys);
+    free(keys.data);
+    return keys.size / GOSSIP_KEY_SIZE;
+}
+
+static void who_counts_as_silent(struct story *story)
+{
+    struct world *world = begin(story, 1);
+    struct gossip *gossip = pause_all(world);
+    struct peer *lasting = add_member(world, 1, 0);
+    struct peer *guest = add_member(world, 2, GUEST);
+
+    set_silent(gossip, lasting, 10 * (uint64_t)EXPIRY_MS);
+    set_silent(gossip, guest, EXPIRY_MS - 1);
+    assert_int_equal(count_silent(gossip, 0), 0);
+    assert_int_equal(count_silent(gossip, EXPIRY_MS), 1);
+    set_silent(gossip, guest, EXPIRY_MS);
+    assert_int_equal(count_silent(gossip, 0), 1);
+    assert_int_equal(count_silent(gossip, EXPIRY_MS + 1), 1);
+    guest->has_left = true;
+    assert_int_equal(count_silent(gossip, 0), 0);
+    guest->has_left = false;
+    guest->vouched_ms = gossip->node->now_ms;
+    assert_int_equal(count_silent(gossip, 0), 0);
+    guest->state = GOSSIP_PEER_ALIVE;
+    assert_int_equal(count_silent(gossip, 0), 0);
+    story_end(story);
+}
+GUARD(who_counts_as_silent, WORLD_MEMORY)
+
+static void who_counts_for_a_majority(struct story *story)
+{
+    struct world *world = begin(story, 1);
+    struct gossip *gossip = pause_all(world);
+    struct peer *lasting = add_member(world, 1, 0);
+    struct peer *guest = add_member(world, 2, GUEST);
+
+    set_silent(gossip, lasting, 0);
+    guest->state = GOSSIP_PEER_ALIVE;
+    assert_false(expiry_hears_most(gossip->node));
+    set_silent(gossip, guest, 0);
+    lasting->vouched_ms = gossip->node->now_ms;
+    assert_true(expiry_hears_most(gossip->node));
+    set_silent(gossip, lasting, 0);
+    lasting->has_left = true;
+    assert_true(expiry_hears_most(gossip->node));
+    set_rights(world, GUEST, false);
+    assert_false(expiry_hears_most(gossip->node));
+    story_end(story);
+}
+GUARD(who_counts_for_a_majority, WORLD_MEMORY)
+
+static bool has_expired(struct gossip *gossip, const struct peer *guest)
+{
+    gossip->expiry_ms = 0;
+    assert_int_equal(expiry_work(gossip), GOSSIP_OK);
+    return is_out(gossip, guest->certificate.key);
+}
+
+static struct gossip_cluster *lend_key(void *cluster)
+{
+    char text[GOSSIP_IDENTITY_TEXT_MAX];
+    struct gossip_cluster *copy;
+
+    gossip_cluster_to_text(cluster, text);
+    assert_int_equal(gossip_cluster_from_text(text, strlen(text), &copy, NULL), GOSSIP_OK);
+    return copy;
+}
+
+static void who_removes_guests(struct story *story)
+{
+    struct world *world = begin_with(story, 1, (struct world_options){.crypto = WORLD_SODIUM});
+    struct gossip *gossip = pause_all(world);
+    struct gossip_transport *transport = gossip->options.transport;
+    struct peer *guest = add_member(world, 1, GUEST);
+
+    set_silent(gossip, guest, EXPIRY_MS);
+    assert_false(has_expired(gossip, guest));
+
+    gossip->key_reader.read = lend_key;
+    gossip->key_reader.context = world->cluster;
+    gossip->options.transport = NULL; /* It hears nobody. */
+    assert_false(has_expired(gossip, guest));
+    gossip->options.transport = transport;
+    set_rights(world, GUEST, false); /* It hears no majority. */
+    assert_false(has_expired(gossip, guest));
+    set_rights(world, 0, false);
+    assert_true(has_expired(gossip, guest));
+    assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_EXPIRED), 1);
+    story_end(story);
+}
+GUARD(who_removes_guests, WORLD_MEMORY)
+
+/* n1 has missed all word of a guest that n2 hears. */
+static void neighbours_are_asked_first(struct story *story)
+{
+    struct world *world = begin_with(story, 2, (struct world_options){.expiry_s = EXPIRY_S});
+    struct gossip *gossip = world_gossip(world, 0);
+    struct writer keys = {0};
+
+    assert_int_equal(world_add(world), 2);
+    story_meet(world);
+    story_unlink(world, 0, 2);
+    world_run(world, STORY_MINUTE_MS);
+    pause_all(world);
+    set_silent(gossip, peer_of(world, 2), EXPIRY_MS);
+    assert_int_equal(expiry_find_silent(gossip, EXPIRY_MS, &keys), GOSSIP_ERR_NOT_FOUND);
+    free(keys.data);
+    assert_false(has_expired(gossip, peer_of(world, 2)));
+    peer_of(world, 1)->holdings.version = GOSSIP_VERSION_NUMBER(0, 2, 0); /* It cannot tell. */
+    assert_false(has_expired(gossip, peer_of(world, 2)));
+    peer_of(world, 1)->holdings.version = gossip->node->version;
+    resume_all(world);
+    world_run(world, 2 * (uint64_t)EXPIRY_MS);
+    assert_false(is_out(gossip, key_of(world, 2)));
+    world_stop(world, 2);
+    world_run(world, 4 * (uint64_t)EXPIRY_MS);
+    assert_true(is_out(gossip, key_of(world, 2)));
+    story_end(story);
+}
+GUARD(neighbours_are_asked_first, WORLD_MEMORY)
+
+/* ---- Receipts. ---- */
+
+static void whose_receipt_counts(struct story *story)
+{
+    struct world *world = begin(story, 2);
+    struct gossip *gossip = pause_all(world);
+    struct gossip_dot dot = {gossip_self(gossip), 1};
+    struct peer *peer = peer_of(world, 1);
+
+    put(gossip, "a", 0);
+    assert_int_equal(gossip_received_by(gossip, dot), 0);
+    settle(world);
+    assert_int_equal(gossip_received_directly_by(gossip, dot), 1);
+    peer->holdings.is_reported = true;
+    assert_int_equal(gossip_received_directly_by(gossip, dot), 0);
+    assert_int_equal(gossip_received_by(gossip, dot), 1);
+    peer->has_left = true;
+    assert_int_equal(gossip_received_by(gossip, dot), 0);
+    peer->has_left = false;
+    peer->holdings.flags &= ~(unsigned)RECEIPT_KEEPS_EVENTS;
+    assert_int_equal(gossip_received_by(gossip, dot), 0);
+    story_end(story);
+}
+GUARD(whose_receipt_counts, WORLD_MEMORY)
+
+static int ask_for_receipts(struct gossip *gossip, uint64_t count, uint64_t *ret_ticket)
+{
+    return gossip_publish_with(
+        gossip,
+        &(struct gossip_publication){sizeof(struct gossip_publication), .received_by = count},
+        ret_ticket);
+}
+
+/* The ticket of the one result that is there; 0: there is none. */
+static uint64_t settled(struct gossip *gossip, bool gives_up, int error)
+{
+    struct gossip_result result;
+
+    unconfirmed_settle(gossip, gives_up);
+    if (gossip_result_pop(gossip, &result) == 0)
+        return 0;
+    assert_int_equal(result.error, error);
+    assert_int_equal(gossip_result_pop(gossip, &result), 0);
+    return result.ticket;
+}
+
+static void too_few_receipts_confirm_nothing(struct story *story)
+{
+    struct world *world = begin(story, 2);
+    struct gossip *gossip = settle(world);
+    struct gossip_vclock *has = &peer_of(world, 1)->holdings.clock;
+    uint64_t tickets[4];
+
+    put(gossip, "a", 0);
+    settle(world);
+    for (size_t i = 0; i < COUNT_OF(tickets); i++)
+        assert_int_equal(ask_for_receipts(gossip, i == 0 ? 1 : 2, &tickets[i]), GOSSIP_OK);
+    assert_int_equal(gossip_run(gossip), GOSSIP_OK);
+    assert_int_equal(settled(gossip, false, GOSSIP_OK), 0);
+    assert_int_equal(gossip_vclock_set(has, gossip_self(gossip), 5), GOSSIP_OK);
+    assert_int_equal(settled(gossip, false, GOSSIP_OK), tickets[0]);
+    unconfirmed_abandon(gossip, tickets[2], 1);
+    assert_int_equal(settled(gossip, false, GOSSIP_ERR_UNCONFIRMED), tickets[2]);
+    pass(world, gossip, 9999);
+    gossip->unconfirmed.last->due_ms++;
+    assert_int_equal(settled(gossip, false, GOSSIP_OK), 0);
+    assert_int_equal(unconfirmed_deadline_ms(gossip), gossip->node->now_ms + 1);
+    pass(world, gossip, 1);
+    assert_int_equal(settled(gossip, false, GOSSIP_ERR_UNCONFIRMED), tickets[1]);
+    gossip->failed = GOSSIP_ERR_IO; /* An error is no count. */
+    assert_int_equal(settled(gossip, true, GOSSIP_ERR_UNCONFIRMED), tickets[3]);
+    gossip->failed = GOSSIP_OK;
+
+    assert_int_equal(gossip->unconfirmed.count, 0);
+    gossip->unconfirmed.count = 16383;
+    assert_int_equal(ask_for_receipts(gossip, 1, &tickets[0]), GOSSIP_OK);
+    assert_int_equal(ask_for_receipts(gossip, 1, &tickets[1]), GOSSIP_ERR_LIMIT);
+    assert_int_equal(ask_for_receipts(gossip, 0, &tickets[1]), GOSSIP_OK);
+    gossip->node->is_at_limit = gossip->room.is_full = true;
+    assert_int_equal(gossip_run(gossip), GOSSIP_OK);
+    assert_null(gossip->unconfirmed.first); /* What is refused waits for no receipt. */
+    story_end(story);
+}
+GUARD(too_few_receipts_confirm_nothing, WORLD_MEMORY)
+
+/* ---- Health. ---- */
+
+static struct gossip_health health_at(struct gossip *gossip, size_t index)
+{
+    struct gossip_health health = {.size = sizeof(health)};
+
+    assert_int_equal(gossip_health(gossip, index, &health), GOSSIP_OK);
+    return health;
+}
+
+/* A reader must not take a missing value for a deleted one. */
+static void node_knows_that_it_lacks_values(struct story *story)
+{
+    struct world *world = begin(story, 2);
+    struct gossip *gossip = settle(world);
+    struct gossip_node *node = gossip->node;
+    struct peer *peer = peer_of(world, 1);
+    uint64_t mark = gossip_catch_up(gossip);
+
+    assert_false(gossip_has_answered(gossip, 0, mark) || gossip_has_caught_up(gossip, 0, mark));
+    settle(world);
+    assert_true(gossip_has_answered(gossip, 0, mark) && gossip_has_caught_up(gossip, 0, mark));
+    assert_false(gossip_has_answered(gossip, 1, mark) || gossip_has_caught_up(gossip, 1, mark));
+    assert_int_equal(
+        gossip_health(gossip, 2, &(struct gossip_health){sizeof(struct gossip_health)}),
+        GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(gossip_take_floor(gossip, key_of(world, 0)), GOSSIP_ERR_NOT_FOUND);
+    node->was_away = node->has_caught_up = true;
+    node->peers.targets[0].configured = true;
+    assert_false(health_at(gossip, 1).lacks_values);
+    node->floor.is_taking = true;
+    assert_true(health_at(gossip, 1).lacks_values);
+    node->floor.is_taking = node->has_caught_up = false;
+    peer->goal.reached = 0;
+    assert_true(health_at(gossip, 1).lacks_values);
+    node->was_away = false;
+    assert_false(health_at(gossip, 1).lacks_values);
+    node->was_away = true;
+    set_silent(gossip, peer, 0);
+    assert_false(health_at(gossip, 1).lacks_values);
+    assert_int_equal(health_at(gossip, 0).progress, GOSSIP_PROGRESS_UNHEARD);
+    assert_int_equal(health_at(gossip, 1).progress, GOSSIP_PROGRESS_UNHEARD);
+    peer->vouched_ms = node->now_ms;
+    assert_int_not_equal(health_at(gossip, 0).progress, GOSSIP_PROGRESS_UNHEARD);
+    story_end(story);
+}
+GUARD(node_knows_that_it_lacks_values, WORLD_MEMORY)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(each_right_allows_only_its_own),
+        STORY_TEST(refused_calls_sign_nothing),
+        STORY_TEST(observer_only_removes),
+        STORY_TEST(removal_takes_all_or_none),
+        STORY_TEST(unsaved_removal_is_an_error),
+        STORY_TEST(only_the_named_stranger_is_admitted),
+        STORY_TEST(alarms_end_everywhere_only_with_the_right),
+        STORY_TEST(renewal_gives_no_right),
+        STORY_TEST(who_counts_as_silent),
+        STORY_TEST(who_counts_for_a_majority),
+        STORY_TEST(who_removes_guests),
+        STORY_TEST(neighbours_are_asked_first),
+        STORY_TEST(whose_receipt_counts),
+        STORY_TEST(too_few_receipts_confirm_nothing),
+        STORY_TEST(node_knows_that_it_lacks_values),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
