@@ -15,6 +15,7 @@ static struct gossip *gossip;
 static struct api *api;
 static char cluster_key[GOSSIP_IDENTITY_TEXT_MAX];
 static char answered[4096]; /* The last body or part of a stream. */
+static char noticed[1024];
 
 struct gossip_time *__real_gossip_system_time(void);
 struct gossip_time *__wrap_gossip_system_time(void);
@@ -88,6 +89,7 @@ static int status_of(struct api_response response)
     int status = response.status;
 
     snprintf(answered, sizeof(answered), "%s", response.body.size > 0 ? response.body.data : "");
+    snprintf(noticed, sizeof(noticed), "%s", response.notice.size > 0 ? response.notice.data : "");
     api_response_clear(&response);
     return status;
 }
@@ -579,8 +581,10 @@ static void require_no_record(const char *line, const char *body, int status)
 
 static void nobody_is_put_out_by_mistake(struct story *story)
 {
-    static const char *const changes[] = {"POST /v1/evict?name=n2", "POST /v1/remove?name=n2",
-                                          "POST /v1/admit?key=0100000000000000"};
+    char admit[64] = "POST /v1/admit?key=";
+    const char *const changes[] = {"POST /v1/evict?name=n2", "POST /v1/remove?name=n2", admit};
+    struct stranger stranger = {.name = "s"};
+    struct gossip_identity *identity;
     char foreign_key[GOSSIP_IDENTITY_TEXT_MAX];
     struct gossip_cluster *foreign;
 
@@ -601,19 +605,16 @@ static void nobody_is_put_out_by_mistake(struct story *story)
     gossip_cluster_to_text(foreign, foreign_key);
     gossip_cluster_destroy(foreign);
     require_no_record("POST /v1/dismiss", foreign_key, 403);
-    for (size_t i = 0; i < COUNT_OF(changes); i++) {
-        struct gossip_identity *stranger = make_key(gossip, 1);
-        const char *line = changes[i];
-        char admit[64] = "POST /v1/admit?key=";
 
-        gossip->node->refused = (struct strangers){{{.name = "s"}}, 1};
-        memcpy(gossip->node->refused.items[0].key, stranger->key, GOSSIP_KEY_SIZE);
-        hex_write(stranger->key, 8, admit + strlen(admit));
-        gossip_identity_destroy(stranger);
-        if (i == 2) {
-            require_no_record(line, cluster_key, 404);
-            line = admit;
-        }
+    identity = make_key(gossip, 1);
+    memcpy(stranger.key, identity->key, GOSSIP_KEY_SIZE);
+    gossip_identity_destroy(identity);
+    hex_write(stranger.key, 8, admit + strlen(admit));
+    require_no_record(admit, cluster_key, 404);
+    gossip->node->refused = (struct strangers){{stranger}, 1};
+    for (size_t i = 0; i < COUNT_OF(changes); i++) {
+        const char *line = changes[i];
+
         require_no_record(line, NULL, 403);
         require_no_record(line, "no key", 400);
         /* No answer says that it is done before it is saved. */
@@ -684,21 +685,11 @@ static void eviction_warns_and_waits(struct story *story)
 
     /* An old version ignores a removal, so the member is not out there. */
     peer_of(world, 2)->holdings.version = GOSSIP_VERSION_NUMBER(0, 2, 0);
-    for (unsigned waits = 0; waits < 2; waits++) {
-        response =
-            ask_with(waits ? "GET /v1/wait?for=revocations" : "POST /v1/remove?name=m1", with_key);
-        if (response.wait != NULL) {
-            struct api_response late;
-
-            peer_of(world, 2)->holdings.revocations = SIZE_MAX;
-            assert_true(api_wait_look(api, response.wait, true, &late));
-            api_response_clear(&response);
-            response = late;
-        }
-        assert_true(response.notice.size > 0 &&
-                    strstr(response.notice.data, "n3: a version before"));
-        api_response_clear(&response);
-    }
+    assert_int_equal(ask_late("POST /v1/remove?name=m1", cluster_key), 200);
+    assert_non_null(strstr(noticed, "n3: a version before"));
+    peer_of(world, 2)->holdings.revocations = SIZE_MAX;
+    assert_int_equal(ask_late("GET /v1/wait?for=revocations", NULL), 200);
+    assert_non_null(strstr(noticed, "n3: a version before"));
     close_api(story);
 }
 GUARD(eviction_warns_and_waits, WORLD_MEMORY)

@@ -175,6 +175,12 @@ class SetAnswersTest(CommandFixture):
             self.assertEqual(self.saved(), "c1a")
             os.remove(self.cursor)
 
+    def test_watch_goes_on_where_it_was_overtaken(self):
+        changed = '{"error":"pruned","hint":"values have changed without an event"}\n'
+        result = gossip(*self.command("watch --count 2", answer("c1a one\n" + changed), answer("c1b two\n")))
+        self.assertEqual((result.code, result.out, self.server.asked[1]["after"]), (OK, b"one\ntwo\n", "c1a"))
+        self.assertIn("have changed", result.err)
+
     def test_watch_passes_no_unconfirmed_event(self):
         for text, confirmed, cursor in (('c1a one\n{"passed":"c1b"}\n', b"", None),
                                         ('c1a one\nc1b two\n{"passed":"c1c"}\n', b"\n", "c1a"),
@@ -252,6 +258,11 @@ class RealNodeTest(CommandFixture):
         done = subprocess.run([GOSSIP, "backup", "--dir", self.directory, "-"], stdout=terminal,
                               stderr=subprocess.DEVNULL, env=environment(), timeout=PATIENCE, check=False)
         self.assertEqual(done.returncode, USAGE)
+
+    def test_import_names_a_renewal(self):
+        other = self.init("n2", cluster=os.path.join(self.directory, "cluster.key"))
+        self.check(self.call("renew", "cluster"), OK)
+        self.assertIn("import: taken", gossip("import", "--dir", other, "-", stdin=self.call("export").out).err)
 
     def test_renewed_key_needs_a_file(self):
         with open(os.path.join(self.directory, "cluster.key"), "rb") as file:

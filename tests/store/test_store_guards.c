@@ -19,6 +19,7 @@
 
 #include "gossip/directory.h"
 #include "gossip/library/service.h"
+#include "gossip/values/segment.h"
 #include "store/base/files.h"
 #include "store/base/lock.h"
 #include "store/base/node_files.h"
@@ -198,6 +199,24 @@ static void test_reserve_is_for_making_room(void **state)
     assert_true(fill(GOSSIP_NEED_WRITE, BODY, LIMIT) >= 10);
 }
 
+/* Nobody knows what the failed commit has left in the log. */
+static void test_failed_store_writes_nothing_at_its_close(void **state)
+{
+    uint64_t operations;
+
+    (void)state;
+    open_store("node.db", GOSSIP_SQLITE_CREATE);
+    table->ops->limit(table, 0);
+    assert_int_equal(save_event(BODY), GOSSIP_OK);
+    virtual_disk_fail(disk, VIRTUAL_SYNC, 1, 1);
+    assert_int_equal(save_event(BODY), GOSSIP_ERR_IO);
+    operations = virtual_disk_operations(disk);
+    assert_int_equal(table->ops->shrink(table), GOSSIP_ERR_IO);
+    gossip_store_close(store);
+    store = NULL;
+    assert_int_equal(virtual_disk_operations(disk), operations);
+}
+
 /* ---- Backups. ---- */
 
 static int count_entry(void *context, const struct gossip_entry *entry)
@@ -231,6 +250,8 @@ static int back_up(void)
 static void test_packed_backup_is_whole(void **state)
 {
     enum { SPACES = 5, KEPT = 2 };
+    const struct gossip_record pruned = {.kind = GOSSIP_RECORD_AUTHOR,
+                                         .as.author = {.have = 1 + KEPT, .floor = 1}};
     int result = 0;
 
     (void)state;
@@ -242,6 +263,7 @@ static void test_packed_backup_is_whole(void **state)
     }
     while (saved <= KEPT)
         assert_int_equal(save_event(BODY), GOSSIP_OK);
+    assert_int_equal(store->ops->save(store, &pruned, 1), GOSSIP_OK);
     assert_int_equal(remove_until(GOSSIP_NEED_PRUNE, 1), GOSSIP_OK);
     for (uint64_t at = 1; result != 1; at++) {
         assert_int_equal(virtual_disk_size(disk, "copy.db"), 0);
@@ -264,7 +286,7 @@ static void test_packed_backup_is_whole(void **state)
 
         assert_int_equal(
             table->ops->scan(table, space, (const uint8_t *)"", 0, count_entry, &count), 0);
-        assert_int_equal(count, 1);
+        assert_int_equal(count, space > SPACE_BLOCKS); /* The index is made again. */
     }
 }
 
@@ -518,7 +540,7 @@ static void test_root_follows_only_harmless_links(void **state)
 
     (void)state;
     make_keys();
-    if (geteuid() != 0 || chown(DIRECTORY_KEY, USER, USER) < 0)
+    if (geteuid() != 0 || chown("key", USER, USER) < 0)
         skip(); /* Only root can give files away. */
     assert_int_equal(unlink(DIRECTORY_KEY), 0);
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
@@ -529,9 +551,8 @@ static void test_root_follows_only_harmless_links(void **state)
         assert_int_equal(read_key(names[i], true), GOSSIP_OK);
         assert_int_equal(chown("key", USER + 1, USER), 0);
         assert_int_equal(read_key(names[i], true), GOSSIP_ERR_PERMISSION);
-        make_file("inviter.harmless", "", 0600);
         if (i == 0)
-            assert_int_equal(link("inviter.harmless", "store.db"), 0); /* It hides nothing. */
+            make_file("store.db", "", 0600); /* A harmless file after the link hides nothing. */
         assert_int_equal(node_files_open(".", "", &complaint), GOSSIP_ERR_PERMISSION);
         unlink("store.db");
         unlink(names[i]);
@@ -567,6 +588,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_each_need_gets_more_of_the_limit, enter, leave),
         cmocka_unit_test_setup_teardown(test_large_saves_keep_the_limit, enter, leave),
         cmocka_unit_test_setup_teardown(test_reserve_is_for_making_room, enter, leave),
+        cmocka_unit_test_setup_teardown(test_failed_store_writes_nothing_at_its_close, enter,
+                                        leave),
         cmocka_unit_test_setup_teardown(test_packed_backup_is_whole, enter, leave),
         cmocka_unit_test_setup_teardown(test_child_leaves_the_store_alone, enter, leave),
         cmocka_unit_test_setup_teardown(test_pin_notices_a_reader, enter, leave),

@@ -190,6 +190,32 @@ static void expiry_outlives_a_kill_before_its_delete(struct story *story)
 }
 GUARD(expiry_outlives_a_kill_before_its_delete, WORLD_MEMORY)
 
+static int refuse_entries(struct gossip_table *table, const struct gossip_entry *entries,
+                          size_t count)
+{
+    (void)table;
+    (void)entries;
+    (void)count;
+    return GOSSIP_ERR_FULL;
+}
+
+static void entry_without_room_is_saved_later(struct story *story)
+{
+    struct world *world = begin(story, 1);
+    struct gossip *gossip = pause_all(world);
+    const struct gossip_table_ops *ops = gossip->options.table->ops;
+    struct gossip_table_ops full = *ops;
+
+    full.save = refuse_entries;
+    gossip->options.table->ops = &full;
+    put(gossip, "a", TTL_MS);
+    assert_int_equal(wait_for_delete(world, gossip, NULL), NEVER_MS);
+    gossip->options.table->ops = ops;
+    assert_in_range(wait_for_delete(world, gossip, NULL), 0, 11 * STORY_SECOND_MS);
+    story_end(story);
+}
+GUARD(entry_without_room_is_saved_later, WORLD_MEMORY)
+
 static void damaged_entry_deletes_nothing(struct story *story)
 {
     static const uint8_t key[TTL_KEY_SIZE + 1] = {[7] = 1, [19] = 1};
@@ -517,6 +543,7 @@ static void limit_is_looked_at_after_each_commit(struct story *story)
 {
     struct gossip *gossip = begin_limited(story);
 
+    pass(story->world, gossip, STORY_SECOND_MS);
     use(gossip, 0);
     usage.used = FULL_AT + 1;
     put(gossip, "c", 0);
@@ -568,7 +595,10 @@ static void floor_that_is_being_taken_is_left_alone(struct story *story)
         assert_int_equal(gossip->room.floor_ms, 0);
         room_note_full(gossip);
     }
-    assert_int_equal(gossip->room.floor_ms, gossip->node->now_ms + 2 * STORY_MINUTE_MS);
+    gossip->options.store_max = GOSSIP_STORE_MAX_LEAST;
+    room_brief(gossip);
+    assert_int_equal(floor->room_ms, gossip->node->now_ms + 2 * STORY_MINUTE_MS);
+    assert_int_equal(gossip->node->batch_bytes, GOSSIP_STORE_MAX_LEAST / 32);
     story_end(story);
 }
 GUARD(floor_that_is_being_taken_is_left_alone, WORLD_SQLITE)
@@ -1033,6 +1063,26 @@ static void cursor_of_a_fork_hides_no_loss(struct story *story)
 }
 GUARD(cursor_of_a_fork_hides_no_loss, WORLD_MEMORY)
 
+static void reader_notices_each_kind_of_floor(struct story *story)
+{
+    static const struct floor_marks rows[] = {
+        {.passed = 1}, {.skips = 1}, {.last_gone = 1}, {.taken = 1}};
+
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct gossip *gossip = begin_with_values(story, 1);
+        struct gossip_reader *reader;
+
+        assert_int_equal(gossip_reader_open(gossip, NULL, &reader), GOSSIP_OK);
+        assert_int_equal(reader_check(reader), GOSSIP_OK);
+        author_of(story->world, 0)->stored.floor = 1;
+        gossip->node->floor.marks = rows[i];
+        assert_int_equal(reader_check(reader), GOSSIP_ERR_PRUNED);
+        gossip_reader_close(reader);
+        story_end(story);
+    }
+}
+GUARD(reader_notices_each_kind_of_floor, WORLD_MEMORY)
+
 static void test_cut_covers_only_what_it_takes(void **state)
 {
     static const struct {
@@ -1073,6 +1123,32 @@ static void reader_skips_what_no_longer_counts(struct story *story)
     story_end(story);
 }
 GUARD(reader_skips_what_no_longer_counts, WORLD_MEMORY)
+
+/* n1 has delivered a before b, and the reader has had b at n2. */
+static void reader_shows_only_what_is_new_to_the_program(struct story *story)
+{
+    struct world *world = begin(story, 2);
+    struct gossip *gossip = pause_all(world);
+    struct gossip_reader *reader;
+    struct gossip_event event;
+    char *token;
+
+    put(gossip, "a", 0);
+    put(world_gossip(world, 1), "b", 0);
+    assert_int_equal(gossip_token(world_gossip(world, 1), &token), GOSSIP_OK);
+    resume_all(world);
+    assert_true(world_leave(world, 1));
+    settle(world);
+    assert_int_equal(gossip_last_delivery(gossip), 3);
+    assert_int_equal(gossip_reader_open(gossip, token, &reader), GOSSIP_OK);
+    assert_int_equal(gossip_reader_next(reader, &event), 1);
+    assert_string_equal(gossip_reader_key(reader), "a");
+    assert_int_equal(gossip_reader_next(reader, &event), 0);
+    gossip_reader_close(reader);
+    free(token);
+    story_end(story);
+}
+GUARD(reader_shows_only_what_is_new_to_the_program, WORLD_MEMORY)
 
 /* A program that drops repeated ids must lose no event by that. */
 static void ids_differ_by_writer_and_payload(struct story *story)
@@ -1160,9 +1236,14 @@ static void cursor_fits_only_its_own_copy(struct story *story)
     gossip->node->delivery--;
     assert_true(resets(gossip, "", view_cursor));
     gossip->node->delivery++;
-    author_of(world, 0)->stored.id[0] ^= 2; /* After a restore another event has this number. */
+    /* After a restore another event has this delivery number. */
+    author_of(world, 0)->stored.id[0] ^= 2;
     assert_true(resets(gossip, "", view_cursor));
     author_of(world, 0)->stored.id[0] ^= 2;
+    assert_int_equal(prune_with(gossip, keep_none), 1);
+    assert_false(resets(gossip, "", view_cursor));
+    author_of(world, 0)->stored.head_hash[0] ^= 1;
+    assert_true(resets(gossip, "", view_cursor));
     for (size_t i = 0; i < COUNT_OF(wrong); i++) {
         snprintf(wrong[i], sizeof(wrong[i]), "%s%s", view_cursor, i == 0 ? "0" : "");
         if (i > 0)
@@ -1341,6 +1422,26 @@ static void lost_notices_are_counted(struct story *story)
 }
 GUARD(lost_notices_are_counted, WORLD_MEMORY)
 
+/* Else a restore to the time before a large batch would go unnoticed. */
+static void side_file_is_never_behind_the_store(struct story *story)
+{
+    struct gossip *gossip = begin_with_values(story, 1);
+    struct gossip_store *store = gossip->options.store;
+    struct gossip_side side;
+    uint64_t ticket;
+
+    for (unsigned i = 0; i < GOSSIP_LEASE; i++)
+        assert_int_equal(gossip_publish(gossip, "x", 1, &ticket), GOSSIP_OK);
+    assert_int_equal(gossip_run(gossip), GOSSIP_OK);
+    gossip->saved_have = gossip->side.mark = 0;
+    assert_int_equal(gossip_publish(gossip, "x", 1, &ticket), GOSSIP_OK);
+    assert_int_equal(gossip_run(gossip), GOSSIP_OK);
+    assert_int_equal(store->ops->read_side(store, &side), GOSSIP_OK);
+    assert_int_equal(side.mark, GOSSIP_LEASE + 2);
+    story_end(story);
+}
+GUARD(side_file_is_never_behind_the_store, WORLD_SQLITE)
+
 /* A full disk or a floor must not make a node forget what it knows of its own run. */
 static void node_that_is_made_again_remembers(struct story *story)
 {
@@ -1372,6 +1473,7 @@ int main(void)
         STORY_TEST(replaced_value_gets_no_delete),
         STORY_TEST(search_finds_all_that_expires_and_no_more),
         STORY_TEST(expiry_outlives_a_kill_before_its_delete),
+        STORY_TEST(entry_without_room_is_saved_later),
         STORY_TEST(damaged_entry_deletes_nothing),
         STORY_TEST(wrong_publications_are_refused),
         STORY_TEST(limit_prunes_only_when_it_must),
@@ -1396,14 +1498,17 @@ int main(void)
         STORY_TEST(slowest_reader_holds_pruning),
         STORY_TEST(program_is_told_of_pruned_events),
         STORY_TEST(cursor_of_a_fork_hides_no_loss),
+        STORY_TEST(reader_notices_each_kind_of_floor),
         cmocka_unit_test(test_cut_covers_only_what_it_takes),
         STORY_TEST(reader_skips_what_no_longer_counts),
+        STORY_TEST(reader_shows_only_what_is_new_to_the_program),
         STORY_TEST(ids_differ_by_writer_and_payload),
         STORY_TEST(cursor_fits_only_its_own_copy),
         STORY_TEST(view_holds_pruning_for_a_minute),
         STORY_TEST(listing_skips_only_deleted_keys),
         STORY_TEST(write_replaces_only_what_it_has_seen),
         STORY_TEST(lost_notices_are_counted),
+        STORY_TEST(side_file_is_never_behind_the_store),
         STORY_TEST(node_that_is_made_again_remembers),
     };
 

@@ -148,9 +148,11 @@ static void removal_takes_all_or_none(struct story *story)
 
     assert_int_equal(gossip_remove(gossip, keys[2], GUESTS - 1, world_cluster(world)), GOSSIP_OK);
     assert_true(gossip->room.is_urgent);
+    assert_false(gossip->node->records.evictions[0]->is_fresh);
     assert_int_equal(gossip_signed_count(gossip), records + 2);
     for (size_t i = 0; i <= GUESTS; i++)
-        assert_int_equal(is_out(gossip, keys[i]), i >= 2);
+        assert_int_equal(gossip_standing(gossip, keys[i]),
+                         i >= 2 ? GOSSIP_STANDING_EVICTED : GOSSIP_STANDING_MEMBER);
     assert_int_equal(gossip_remove(gossip, keys[3], 2, NULL), GOSSIP_ERR_EXISTS);
     assert_int_equal(gossip_signed_count(gossip), records + 2);
     story_end(story);
@@ -254,13 +256,57 @@ static void renewal_gives_no_right(struct story *story)
     assert_int_equal(gossip_renew_cluster(gossip, next, true), GOSSIP_OK);
     assert_true(members_issuer(gossip->node, guest->key, UINT32_MAX, &certificate));
     assert_int_equal(certificate.rights, GUEST);
-    assert_int_equal(gossip->node->revocations.alarms, 0);
+    assert_false(records_find(&gossip->node->records, next->renewal.id)->is_fresh);
     gossip_cluster_destroy(next);
     gossip_identity_destroy(issuer);
     gossip_identity_destroy(guest);
     story_end(story);
 }
 GUARD(renewal_gives_no_right, WORLD_MEMORY)
+
+static void eviction_spares_all_whom_the_member_has_admitted(struct story *story)
+{
+    struct world *world = begin_with(story, 1, (struct world_options){.expiry_s = EXPIRY_S});
+    struct gossip *gossip = pause_all(world);
+    struct gossip_identity *issuer = make_key(gossip, 1);
+    struct signer signer = identity_signer(issuer);
+    struct certificate admitted[3];
+
+    add_member(world, 1, GOSSIP_RIGHT_ADMIT);
+    for (size_t i = 0; i < COUNT_OF(admitted); i++) {
+        certificate_make(gossip->node->crypto, &signer, (uint8_t[GOSSIP_KEY_SIZE]){(uint8_t)i, 1},
+                         "g", 0, &admitted[i]);
+        assert_int_equal(service_take_record(gossip, admitted[i].bytes, admitted[i].size),
+                         GOSSIP_OK);
+    }
+    assert_int_equal(gossip_evict(gossip, issuer->key, world_cluster(world)), GOSSIP_OK);
+    for (size_t i = 0; i < COUNT_OF(admitted); i++)
+        assert_false(is_out(gossip, admitted[i].key));
+    assert_int_equal(gossip_evict(gossip, issuer->key, NULL), GOSSIP_ERR_EXISTS);
+    gossip_identity_destroy(issuer);
+    story_end(story);
+}
+GUARD(eviction_spares_all_whom_the_member_has_admitted, WORLD_MEMORY)
+
+static void renewed_key_works_where_it_is_new(struct story *story)
+{
+    for (unsigned evicts = 0; evicts < 2; evicts++) {
+        struct world *world = begin_with(story, 2, (struct world_options){.crypto = WORLD_SODIUM});
+        struct gossip *gossip = pause_all(world);
+        struct gossip_cluster *next;
+
+        assert_int_equal(
+            gossip_cluster_create_next(world_cluster(world), gossip->options.time, &next),
+            GOSSIP_OK);
+        assert_int_equal(evicts ? gossip_evict(gossip, key_of(world, 1), next)
+                                : gossip_remove(gossip, key_of(world, 1), 1, next),
+                         GOSSIP_OK);
+        assert_true(is_out(gossip, key_of(world, 1)));
+        gossip_cluster_destroy(next);
+        story_end(story);
+    }
+}
+GUARD(renewed_key_works_where_it_is_new, WORLD_MEMORY)
 
 /* ---- Guests. ---- */
 
@@ -542,6 +588,8 @@ int main(void)
         STORY_TEST(only_the_named_stranger_is_admitted),
         STORY_TEST(alarms_end_everywhere_only_with_the_right),
         STORY_TEST(renewal_gives_no_right),
+        STORY_TEST(eviction_spares_all_whom_the_member_has_admitted),
+        STORY_TEST(renewed_key_works_where_it_is_new),
         STORY_TEST(who_counts_as_silent),
         STORY_TEST(who_counts_for_a_majority),
         STORY_TEST(who_removes_guests),
