@@ -17,8 +17,10 @@ static char cluster_key[GOSSIP_IDENTITY_TEXT_MAX];
 static char answered[4096]; /* The last body or part of a stream. */
 static char noticed[1024];
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names. */
 struct gossip_time *__real_gossip_system_time(void);
 struct gossip_time *__wrap_gossip_system_time(void);
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 struct gossip_time *__wrap_gossip_system_time(void)
 {

@@ -31,8 +31,10 @@ static char answered[4096];
 static struct gossip_server *server;
 static uint64_t skipped_ms;
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names. */
 struct gossip_time *__real_gossip_system_time(void);
 struct gossip_time *__wrap_gossip_system_time(void);
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 static uint64_t later_monotonic_ms(struct gossip_time *time)
 {

@@ -37,8 +37,10 @@ static struct complaint complaint;
 static struct explanation explanation;
 static int failing_sync; /* Which of the next calls of fsync() fails; 0: none. */
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names. */
 int __real_fsync(int descriptor);
 int __wrap_fsync(int descriptor);
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 int __wrap_fsync(int descriptor)
 {
