@@ -30,6 +30,10 @@ enum {
     ENDS_MAX = 16,
     /* How often the rogue acts while the others come to agree. */
     WRONG_CALM_MS = 250,
+    /* The budget of a run. The largest sound runs, 30 nodes with few links through a night of
+     * hours, use about a quarter of it. */
+    BUDGET_STEPS = 6000000,
+    BUDGET_DATAGRAMS = 5000000,
 };
 
 struct campaign {
@@ -739,6 +743,10 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
     struct world *world;
 
     options.stopped = true;
+    if (options.budget.steps == 0)
+        options.budget.steps = BUDGET_STEPS;
+    if (options.budget.datagrams == 0)
+        options.budget.datagrams = BUDGET_DATAGRAMS;
     world = world_create(&options);
     campaign.world = world;
     campaign.writers = writers_create(plan, world);

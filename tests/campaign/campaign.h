@@ -32,7 +32,8 @@ struct campaign_result {
     struct campaign_coverage coverage;
 };
 
-/* Carries out plan. narrator is as in world.h, and may be NULL. */
+/* Carries out plan, with the usual budget where its options have none. narrator is as in world.h,
+ * and may be NULL. */
 void campaign_run(const struct plan *plan, world_narrator *narrator, void *context,
                   struct campaign_result *ret_result);
 

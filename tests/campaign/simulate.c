@@ -40,6 +40,8 @@ static const char usage[] =
     "                   no rogue, clone or flipped bit\n"
     "  --layouts        the same as --retention, in a star, a line or two sites, over narrow "
     "links\n"
+    "  --budget N       fail after N steps or N datagrams; a low one makes --shrink of a flood "
+    "fast\n"
     "These repeat what --shrink has printed:\n"
     "  --nodes N        so many nodes at first\n"
     "  --until MS       faults end so early\n"
@@ -67,6 +69,7 @@ struct arguments {
     const char *crypto;
     uint64_t nodes;
     uint64_t until_ms;
+    uint64_t budget;
     bool has_until;
 };
 
@@ -294,6 +297,7 @@ static int make_plan(const struct arguments *arguments, uint64_t seed, struct pl
         plan->options.nodes_max = plan->options.nodes + 8;
     if (arguments->has_until)
         plan->wild_ms = arguments->until_ms;
+    plan->options.budget = (struct world_budget){arguments->budget, arguments->budget};
     if (arguments->calm)
         plan->links = (struct virtual_link){.latency_ms = 10};
     if (arguments->alone)
@@ -381,6 +385,10 @@ static int set_option(struct arguments *arguments, const char *name, const char 
                        arguments->nodes <= 1000
                    ? EXIT_OK
                    : refuse("--nodes takes 1 to 1000, not", value);
+    if (strcmp(name, "--budget") == 0)
+        return parse_number(value, &arguments->budget) && arguments->budget > 0
+                   ? EXIT_OK
+                   : refuse("--budget takes a number above 0, not", value);
     if (strcmp(name, "--until") == 0) {
         arguments->has_until = true;
         return parse_number(value, &arguments->until_ms)
@@ -463,8 +471,11 @@ int main(int argc, char **argv)
     struct agreement agreement = {0};
     int code = parse(argc, argv, &arguments);
     char program[4096]; /* As it is printed for replays. */
+    char budget[32] = "";
 
-    snprintf(program, sizeof(program), "%s%s%s%s%s", argv[0],
+    if (arguments.budget > 0)
+        snprintf(budget, sizeof(budget), " --budget %" PRIu64, arguments.budget);
+    snprintf(program, sizeof(program), "%s%s%s%s%s%s", argv[0], budget,
              arguments.retention ? " --retention" : "", arguments.restorable ? " --restorable" : "",
              arguments.small_disks ? " --small-disks" : "", arguments.layouts ? " --layouts" : "");
     for (uint64_t seed = arguments.from; code != EXIT_USAGE && seed <= arguments.to; seed++) {

@@ -179,6 +179,30 @@ static void test_crash_is_a_violation(void **state)
     plan_clear(&plan);
 }
 
+/* A run that is over its budget fails at the same time each time, and can be shrunk. */
+static void test_budget_is_a_violation(void **state)
+{
+    struct violation violation;
+    struct violation again;
+    struct plan plan;
+    size_t before;
+
+    (void)state;
+    plan_draw(&plan, 1, &usual);
+    plan.options.budget.datagrams = 100;
+    before = actions_left(&plan);
+    assert_true(shrink_try(&plan, &violation));
+    assert_int_equal(violation.invariant, INVARIANT_BOUNDS);
+    assert_non_null(strstr(violation.witness, "over its budget of 100 datagrams"));
+    assert_true(shrink_try(&plan, &again));
+    assert_int_equal(again.time_ms, violation.time_ms);
+    shrink_plan(&plan, violation.invariant, 20, NULL, NULL);
+    assert_true(actions_left(&plan) < before);
+    assert_true(shrink_try(&plan, &again));
+    assert_non_null(strstr(again.witness, "over its budget"));
+    plan_clear(&plan);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -187,6 +211,7 @@ int main(void)
         cmocka_unit_test(test_another_invariant_is_no_reason),
         cmocka_unit_test(test_sound_plan),
         cmocka_unit_test(test_crash_is_a_violation),
+        cmocka_unit_test(test_budget_is_a_violation),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

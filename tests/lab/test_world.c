@@ -400,9 +400,42 @@ static void test_times(void **state)
     assert_true(times_within(&sum, 1000) == UINT64_MAX);
 }
 
+/* n2 writes without end. The world stops at either budget, with or without a checker. */
+static void test_budget(void **state)
+{
+    static const struct {
+        struct world_budget budget;
+        const char *witness;
+    } cases[] = {
+        {{.steps = 300}, "over its budget of 300 steps; n2 has the most"},
+        {{.datagrams = 300}, "over its budget of 300 datagrams; n2 has the most"},
+        {{0}, ""},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < 2 * sizeof(cases) / sizeof(cases[0]); i++) {
+        struct world *world = world_create(&(struct world_options){
+            .seed = 1, .nodes = 3, .unchecked = i % 2 == 1, .budget = cases[i / 2].budget});
+        bool is_limited = cases[i / 2].witness[0] != '\0';
+
+        world_run(world, 5000);
+        require_sound(world);
+        for (unsigned j = 0; j < 400; j++) {
+            world_publish(world, 1, "more", 4);
+            world_run(world, 100);
+        }
+        assert_int_equal(world_violation(world)->invariant,
+                         is_limited ? INVARIANT_BOUNDS : INVARIANT_NONE);
+        assert_non_null(strstr(world_violation(world)->witness, cases[i / 2].witness));
+        assert_int_equal(world_now(world) < 45000, is_limited);
+        world_destroy(world);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_budget),
         cmocka_unit_test(test_minute_over_memory),
         cmocka_unit_test(test_minute_over_sqlite),
         cmocka_unit_test(test_minute_with_sodium),

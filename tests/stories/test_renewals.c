@@ -44,6 +44,7 @@ static struct world *begin(struct story *story, unsigned nodes)
     struct world *world = story_begin_with(
         story, nodes,
         &(struct world_options){.unchecked = true,
+                                .budget = STORY_BUDGET,
                                 .nodes_max = nodes + 4,
                                 .crypto = story->seed % 10 == 3 ? WORLD_SODIUM : WORLD_STANDIN});
 

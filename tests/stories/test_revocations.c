@@ -40,7 +40,8 @@ static struct world *begin(struct story *story, unsigned nodes)
 {
     struct world *world = story_begin_with(
         story, nodes,
-        &(struct world_options){.unchecked = true, .nodes_max = nodes + 3, .expiry_s = DAY_S});
+        &(struct world_options){
+            .unchecked = true, .nodes_max = nodes + 3, .expiry_s = DAY_S, .budget = STORY_BUDGET});
 
     lots.state = story->seed;
     story_meet(world);

@@ -67,7 +67,8 @@ static void close_program(struct program *program)
 static struct world *begin(struct story *story, unsigned nodes)
 {
     struct world *world = story_begin_with(
-        story, nodes, &(struct world_options){.unchecked = true, .index_every = 16});
+        story, nodes,
+        &(struct world_options){.unchecked = true, .index_every = 16, .budget = STORY_BUDGET});
 
     lots.state = story->seed;
     put_count = 0;

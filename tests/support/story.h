@@ -19,6 +19,12 @@ enum {
     STORY_HOUR_MS = 3600000,
 };
 
+/* For the stories that scripts/soak tells with fresh seeds. */
+#define STORY_BUDGET                                                                               \
+    {                                                                                              \
+        .steps = 1000000, .datagrams = 1000000                                                     \
+    }
+
 struct story {
     uint64_t seed;
     enum world_store store;

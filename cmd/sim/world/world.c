@@ -143,8 +143,10 @@ struct world_node *world_add_node(struct world *world, struct gossip_identity *i
     if (node->is_observer)
         node->watched.base.ops = &world_watched_observer_ops;
     node->watched.node = node;
-    node->table = (struct watched_table){
-        {world->options.store_max > 0 ? &world_limited_table_ops : &world_watched_table_ops}, node};
+    node->table = (struct watched_table){{&world_watched_table_ops}, node};
+    if (world->options.store == WORLD_SQLITE &&
+        (world->options.store_max > 0 || world->options.has_reserve))
+        node->table.base.ops = &world_limited_table_ops;
     node->lots = splitmix_split(&world->lots);
     node->clock.since_ms = world->now_ms;
     node->clock.passed_ms = world->now_ms; /* So the wall clock of a late node is right too. */
@@ -319,7 +321,7 @@ const struct gossip_identity *world_identity(struct world *world, unsigned node)
 
 const struct violation *world_violation(const struct world *world)
 {
-    return world->checker == NULL ? &world->none : checker_violation(world->checker);
+    return world->checker == NULL ? &world->unchecked : checker_violation(world->checker);
 }
 
 bool world_is_sound(const struct world *world)
@@ -457,6 +459,33 @@ static void check_spin(struct world_node *node)
         checker_report(world->checker, INVARIANT_BOUNDS, "%s", world->obstacle);
 }
 
+static uint64_t share_of(const struct world_node *node, bool of_steps)
+{
+    return of_steps ? node->steps : node->sent;
+}
+
+static void check_budget(struct world *world)
+{
+    const struct world_budget *budget = &world->options.budget;
+    bool of_steps = budget->steps != 0 && world->stats.steps > budget->steps;
+    const struct world_node *busiest = world->nodes;
+    struct violation *violation = &world->unchecked;
+
+    if (!of_steps && (budget->datagrams == 0 || world->stats.sent <= budget->datagrams))
+        return;
+    for (unsigned i = 1; i < world->count; i++) {
+        if (share_of(&world->nodes[i], of_steps) > share_of(busiest, of_steps))
+            busiest = &world->nodes[i];
+    }
+    *violation = (struct violation){.invariant = INVARIANT_BOUNDS, .time_ms = world->now_ms};
+    snprintf(violation->witness, sizeof(violation->witness),
+             "the run is over its budget of %" PRIu64 " %s; n%u has the most, %" PRIu64,
+             of_steps ? budget->steps : budget->datagrams, of_steps ? "steps" : "datagrams",
+             busiest->number + 1, share_of(busiest, of_steps));
+    if (world->checker != NULL)
+        checker_report(world->checker, violation->invariant, "%s", violation->witness);
+}
+
 /* Whether to go through a whole store again, which had *last events the last time. A large one
  * must have grown or shrunk by half, so that the time stays in proportion to the events. */
 static bool is_due(const struct world_node *node, uint64_t *last)
@@ -509,7 +538,9 @@ static void run_node(struct world_node *node)
 
     if (!virtual_network_is_held(world->network, node->number)) {
         world->stats.steps++;
+        node->steps++;
         check_spin(node);
+        check_budget(world);
         world_age_node(node);
         if (world->checker != NULL)
             checker_set_running(world->checker, node->number, world_passed(node) - node->down_ms);

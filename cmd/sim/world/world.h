@@ -23,6 +23,13 @@ enum world_crypto {
     WORLD_SODIUM,
 };
 
+/* What all nodes together may do in a whole run; 0: any amount. More violates INVARIANT_BOUNDS,
+ * also in a world without a checker. */
+struct world_budget {
+    uint64_t steps;
+    uint64_t datagrams;
+};
+
 struct world_options {
     uint64_t seed;
     unsigned nodes;     /* How many nodes there are at the start. */
@@ -52,6 +59,7 @@ struct world_options {
     unsigned keys;        /* Campaigns and the rogue write the first so many of world_key(). */
     uint64_t absent_ms;   /* As in gossip_options. */
     uint64_t store_max;   /* The same; only for WORLD_SQLITE. */
+    bool has_reserve;     /* SQLite holds room back for a full disk, also without store_max. */
     uint64_t rate_max;    /* As in gossip_options. */
     uint32_t expiry_s;    /* If not 0, nodes that are added expire, and the first ones may evict. */
     bool restorable;      /* All nodes have GOSSIP_RESTORABLE. */
@@ -59,6 +67,7 @@ struct world_options {
     bool forgets; /* Nodes start without their clocks and events, and write at once. Needs unchecked
                      and WORLD_SQLITE. */
     bool has_rogue; /* There is a rogue member (rogue.h) beside the nodes. */
+    struct world_budget budget;
 };
 
 /* What the rogue can do wrong. */
@@ -100,6 +109,7 @@ enum world_state {
 /* How often each thing was done to the world. The network and the disks have their own counts. */
 struct world_stats {
     uint64_t steps; /* How often a node has run. */
+    uint64_t sent;  /* Datagrams of nodes; the rogue is none. */
     uint64_t starts;
     uint64_t kills;
     uint64_t stops;

@@ -120,6 +120,8 @@ struct world_node {
     size_t heap_place;
     uint64_t ran_ms; /* When it last ran, and (runs) how often within that millisecond. */
     unsigned runs;
+    uint64_t steps; /* Its share of the same counts of world_stats. */
+    uint64_t sent;
     uint64_t index_backlog; /* key_index_backlog() at its last run. */
     struct publication_asked *asked_first;
     struct publication_asked *asked_last;
@@ -162,7 +164,7 @@ struct world {
     size_t eviction_capacity;
     uint16_t next_port;
     struct world_stats stats;
-    struct violation none;
+    struct violation unchecked;   /* The violation of a world without a checker. */
     char obstacle[NARRATION_MAX]; /* Why time stands still; empty: it does not. */
     unsigned last_apart;          /* The node that world_agrees() last found to differ. */
     unsigned last_behind;         /* The node that world_in_step() last found not to be in step. */
@@ -238,7 +240,7 @@ extern const struct gossip_store_ops world_watched_ops;      /* Over the memory 
 extern const struct gossip_store_ops world_watched_disk_ops; /* over SQLite on a disk, */
 extern const struct gossip_store_ops world_watched_observer_ops;
 extern const struct gossip_table_ops world_watched_table_ops;
-extern const struct gossip_table_ops world_limited_table_ops; /* With world_options.store_max. */
+extern const struct gossip_table_ops world_limited_table_ops; /* With store_max or has_reserve. */
 bool world_overhear(void *context, unsigned from, unsigned to,
                     const struct gossip_datagram *datagram);
 

@@ -387,7 +387,7 @@ static int watched_table_measure(struct gossip_table *table, struct gossip_usage
     struct world_node *node = ((struct watched_table *)table)->node;
     uint64_t limit = node->world->options.store_max;
 
-    if (world_checker_of(node) != NULL && virtual_disk_used(node->disk) > limit)
+    if (world_checker_of(node) != NULL && limit > 0 && virtual_disk_used(node->disk) > limit)
         checker_report(node->world->checker, INVARIANT_BOUNDS,
                        "the files of n%u take %" PRIu64 " bytes, and its limit is %" PRIu64,
                        node->number + 1, virtual_disk_used(node->disk), limit);
@@ -459,6 +459,8 @@ bool world_overhear(void *context, unsigned from, unsigned to,
         to = UINT_MAX; /* The rogue is no node. */
     if (from >= world->count)
         return world->tap != NULL && world->tap(world->tap_context, UINT_MAX, to, datagram);
+    world->stats.sent++;
+    world->nodes[from].sent++;
     if (world->rogue != NULL)
         rogue_record(world->rogue, to, &world->nodes[from].address, datagram);
     if (datagram_kind(datagram->data, datagram->size, &kind) == GOSSIP_DATAGRAM_ACCEPTED &&
