@@ -14,6 +14,7 @@
 #include "gossip/library/expiry.h"
 #include "gossip/library/poison.h"
 #include "gossip/library/reading.h"
+#include "gossip/members/absence.h"
 #include "gossip/state/museum.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/values/key_index.h"
@@ -508,6 +509,7 @@ int service_make_again(struct gossip *gossip)
     gossip->node->was_away = stale->was_away;
     gossip->node->refused = stale->refused;
     keep_run(gossip->node, stale);
+    absence_keep(gossip->node, stale);
     gossip->node->amnesia.was_set_back = stale->amnesia.was_set_back;
     gossip->saved = (struct gossip_stats){0};
     gossip_node_destroy(stale);
@@ -629,6 +631,31 @@ static void ask(struct gossip *gossip, struct gossip_effects *effects)
     effects->datagram_count -= effects->ask_count;
 }
 
+/* Saves on a full disk that a member is back, from the room that is held for pruning. Otherwise the
+ * next start would count on from the member's old absence, and give it up too early. */
+static int save_returns(struct gossip *gossip)
+{
+    struct gossip_store *store = gossip->options.store;
+    struct gossip_node *node = gossip->node;
+    struct gossip_record record;
+    int result;
+
+    if (!gossip->read_only || gossip->is_uncounted || gossip->options.transport == NULL ||
+        gossip->returns_retry_ms > node->now_ms)
+        return GOSSIP_OK;
+    result = absence_record(node, &record);
+    if (result <= 0)
+        return result;
+    floor_need(node, GOSSIP_NEED_PRUNE);
+    result = store->ops->save(store, &record, 1);
+    if (result >= 0)
+        absence_note_saved(node);
+    if (result != GOSSIP_ERR_FULL)
+        return result;
+    gossip->returns_retry_ms = node->now_ms + RETRY_MS;
+    return GOSSIP_OK;
+}
+
 /* Runs one batch: step, save, and only then show. */
 static int run_batch(struct gossip *gossip, bool *ret_more)
 {
@@ -641,6 +668,8 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
         return GOSSIP_OK;
     if (error >= 0)
         error = gossip_node_take(gossip->node, &effects);
+    if (error >= 0)
+        error = save_returns(gossip);
     if (error < 0)
         return error;
     if (MUSEUM(SEND_EARLY))

@@ -83,9 +83,10 @@ struct gossip {
     bool is_uncounted;       /* This start is not saved, for lack of room: nothing is sent. */
     uint64_t counted_boot;   /* The boot of this start, when it is saved; 0: it is not. */
 
-    size_t index_every;      /* As in struct gossip_node_config. */
-    uint64_t index_retry_ms; /* The index of keys had no room: do not save it before then. */
-    uint64_t sweep_retry_ms; /* The same for removing what a taken floor has left. */
+    size_t index_every;        /* As in struct gossip_node_config. */
+    uint64_t index_retry_ms;   /* The index of keys had no room: do not save it before then. */
+    uint64_t sweep_retry_ms;   /* The same for removing what a taken floor has left. */
+    uint64_t returns_retry_ms; /* The same for saving that a member is back. */
 
     uint64_t marks;     /* Of gossip_catch_up(). They outlive the node, which a floor replaces. */
     uint64_t expiry_ms; /* Look for members that have expired no sooner. */

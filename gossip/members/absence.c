@@ -83,36 +83,86 @@ static uint64_t time_to_save(const struct gossip_node *node, const struct peer *
     return ms;
 }
 
-int absence_time(struct gossip_node *node)
+/* On a full disk the times only get shorter, so that the record needs no more room than it has. */
+static uint64_t next_saved_ms(const struct gossip_node *node, const struct peer *peer)
 {
-    size_t count = node->peers.count < ENTRIES_MAX ? node->peers.count : ENTRIES_MAX;
+    uint64_t ms = time_to_save(node, peer);
+
+    return node->read_only ? least(ms, peer->absence.saved_ms) : ms;
+}
+
+int absence_record(struct gossip_node *node, struct gossip_record *ret_record)
+{
+    size_t count = least(node->peers.count, ENTRIES_MAX);
     struct writer writer = {.capacity = count * ENTRY_SIZE};
     bool has_changed = false;
 
-    if (node->absences_ms > node->now_ms || node->read_only || node->floor.table == NULL)
-        return GOSSIP_OK;
-    node->absences_ms = node->now_ms + absence_hour_ms(node);
+    if (node->absences_ms > node->now_ms || node->floor.table == NULL)
+        return 0;
     for (size_t i = 0; i < count && !has_changed; i++)
         has_changed =
-            time_to_save(node, node->peers.items[i]) != node->peers.items[i]->absence.saved_ms;
-    if (!has_changed)
-        return GOSSIP_OK;
+            next_saved_ms(node, node->peers.items[i]) != node->peers.items[i]->absence.saved_ms;
+    if (!has_changed) {
+        absence_note_saved(node);
+        return 0;
+    }
     writer.data = arena_alloc(&node->batch.arena, writer.capacity);
     if (writer.data == NULL)
         return GOSSIP_ERR_NOMEM;
     for (size_t i = 0; i < count; i++) {
-        struct peer *peer = node->peers.items[i];
+        const struct peer *peer = node->peers.items[i];
 
-        peer->absence.saved_ms = time_to_save(node, peer);
-        if (peer->absence.saved_ms == 0)
+        if (next_saved_ms(node, peer) == 0)
             continue;
         write_bytes(&writer, peer->certificate.node, GOSSIP_ID_SIZE);
-        write_fixed(&writer, peer->absence.saved_ms, 8);
+        write_fixed(&writer, next_saved_ms(node, peer), 8);
     }
-    return batch_save(&node->batch,
-                      &(struct gossip_record){
-                          .kind = GOSSIP_RECORD_META,
-                          .as.meta = {.name = name, .bytes = writer.data, .size = writer.size}});
+    *ret_record = (struct gossip_record){
+        .kind = GOSSIP_RECORD_META,
+        .as.meta = {.name = name, .bytes = writer.data, .size = writer.size}};
+    return 1;
+}
+
+void absence_note_saved(struct gossip_node *node)
+{
+    node->absences_ms = node->now_ms + absence_hour_ms(node);
+    for (size_t i = 0; i < least(node->peers.count, ENTRIES_MAX); i++)
+        node->peers.items[i]->absence.saved_ms = next_saved_ms(node, node->peers.items[i]);
+}
+
+int absence_time(struct gossip_node *node)
+{
+    struct gossip_record record;
+    int found = node->read_only ? 0 : absence_record(node, &record);
+
+    if (found <= 0)
+        return found;
+    absence_note_saved(node);
+    return batch_save(&node->batch, &record);
+}
+
+void absence_keep(struct gossip_node *node, const struct gossip_node *stale)
+{
+    node->absences_ms = stale->absences_ms;
+    for (size_t i = 0; i < node->peers.count; i++) {
+        struct absence *absence = &node->peers.items[i]->absence;
+        uint32_t number = peers_find_node(&stale->peers, node->peers.items[i]->certificate.node);
+        const struct peer *known;
+
+        if (number == NO_PEER)
+            continue;
+        known = stale->peers.items[number];
+        absence->was_long = known->absence.was_long;
+        absence->before_ms = 0;
+        /* The new node has yet to greet the members that the old one heard. */
+        if (known->state != GOSSIP_PEER_ALIVE && !absence_is_indirect(stale, known)) {
+            absence->before_ms = known->absence.before_ms;
+            absence->since_ms = known->absence.since_ms;
+            absence->since_wall_ms = known->absence.since_wall_ms;
+        }
+        if (absence->saved_ms > absence_ms(node, node->peers.items[i]))
+            node->absences_ms = 0;
+    }
 }
 
 bool absence_is_in(const struct gossip_meta_record *meta)

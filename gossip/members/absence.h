@@ -32,6 +32,15 @@ uint64_t absence_hour_ms(const struct gossip_node *node);
 /* Saves the times once in that hour, while a member is away and not yet given up. NOMEM. */
 int absence_time(struct gossip_node *node);
 
+/* On a full disk absence_time() saves nothing, because a batch without room is dropped whole. The
+ * caller then saves this record by itself, and notes when that has worked. Returns 1 with a record
+ * that is lent until the next batch, 0 if none is due, or NOMEM. */
+int absence_record(struct gossip_node *node, struct gossip_record *ret_record);
+void absence_note_saved(struct gossip_node *node);
+
+/* node was made again from the store: it takes the times of stale, which are newer. */
+void absence_keep(struct gossip_node *node, const struct gossip_node *stale);
+
 /* At a start: whether a meta record holds the times, and loading it after the peers. */
 bool absence_is_in(const struct gossip_meta_record *meta);
 void absence_load(struct gossip_node *node, const struct gossip_meta_record *meta);

@@ -517,6 +517,101 @@ static void test_eviction_names_other_branch(void **state)
     story_tell_over(eviction_names_other_branch, WORLD_SQLITE, 1);
 }
 
+/* n3 is away for four fifths of the limit, and n1 has saved that. */
+static struct world *begin_without_n3(struct story *story)
+{
+    struct world *world = story_begin_with(
+        story, 3, &(struct world_options){.absent_ms = ABSENT, .has_reserve = true});
+
+    story_meet(world);
+    world_stop(world, 2);
+    world_run(world, ABSENT / 5 * 4);
+    return world;
+}
+
+/* n1 keeps a new event for n3, which it has heard just now, until the whole limit has passed. */
+static void end_waiting_for_n3(struct story *story)
+{
+    struct world *world = story->world;
+
+    story_tells(world, 0, "n3 lacks this");
+    world_run(world, ABSENT / 2);
+    assert_int_equal(prune(world, 0), GOSSIP_KEPT_MEMBER);
+    world_run(world, ABSENT / 2);
+    prunes_all(world, 0);
+    story_end(story);
+}
+
+/* Whenever n1 takes its disk to have room again, a large event shows that it has not. */
+static void write_in_vain(struct world *world, uint64_t ms)
+{
+    static const uint8_t large[60000];
+
+    for (uint64_t end = world_now(world) + ms; world_now(world) < end;) {
+        assert_true(world_publish(world, 0, large, sizeof(large)));
+        world_run(world, STORY_SECOND_MS / 2);
+    }
+    assert_int_equal(world_last_result(world, 0).error, GOSSIP_ERR_FULL);
+}
+
+/* n3 is back for a while when the disk of n1 is full. n1 still knows that at its next start, when
+ * no other node has heard n3 for the whole limit. */
+static void returns_to_full_disk(struct story *story)
+{
+    struct world *world = begin_without_n3(story);
+
+    world_fill_disk(world, 0, 0);
+    write_in_vain(world, 70 * STORY_SECOND_MS); /* Now it looks for room only once a minute. */
+    world_start(world, 2);
+    write_in_vain(world, 10 * STORY_SECOND_MS);
+    world_stop(world, 2);
+    world_kill(world, 0, VIRTUAL_DAMAGE_LOST);
+    world_fill_disk(world, 0, UINT64_MAX);
+    world_run(world, ABSENT);
+    world_start(world, 0);
+    end_waiting_for_n3(story);
+}
+STORY_OF_DISKS(returns_to_full_disk)
+
+/* n1 can save nothing at all while n3 is back, and is then made again from its store, as after each
+ * save that finds no room. n2 is down, and cannot remind it. */
+static void returns_unsaved(struct story *story)
+{
+    struct world *world = begin_without_n3(story);
+
+    world_stop(world, 1);
+    world_fail_saves(world, 0, GOSSIP_ERR_FULL);
+    world_start(world, 2);
+    world_run(world, 20 * STORY_SECOND_MS);
+    world_stop(world, 2);
+    assert_true(story_stats(world, 0).read_only);
+    assert_int_equal(service_make_again(world_gossip(world, 0)), GOSSIP_OK);
+    world_fail_saves(world, 0, GOSSIP_OK);
+    world_run(world, 40 * STORY_SECOND_MS);
+    restart(world, 0);
+    world_start(world, 1);
+    end_waiting_for_n3(story);
+}
+STORY(returns_unsaved)
+
+/* The time goes on although n1 finds its disk full again and again, so that it can prune at last.
+ */
+static void absent_from_full_disk(struct story *story)
+{
+    struct world *world = begin_without_n3(story);
+
+    story_tells(world, 0, "n3 lacks this");
+    for (unsigned i = 0; i < 3; i++) {
+        world_fail_saves(world, 0, GOSSIP_ERR_FULL);
+        write_in_vain(world, ABSENT / 10);
+        assert_int_equal(service_make_again(world_gossip(world, 0)), GOSSIP_OK);
+    }
+    world_fail_saves(world, 0, GOSSIP_OK);
+    prunes_all(world, 0);
+    story_end(story);
+}
+STORY(absent_from_full_disk)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -532,6 +627,9 @@ int main(void)
         STORY_TEST(fork_below_floor),
         STORY_TEST(fork_without_proof),
         STORY_TEST(eviction_names_other_branch),
+        STORY_TEST(returns_to_full_disk),
+        STORY_TEST(returns_unsaved),
+        STORY_TEST(absent_from_full_disk),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
