@@ -1296,6 +1296,51 @@ static void cloned_without_room(struct story *story)
     story_end(story);
 }
 
+/* Only n1 hears a copy that writes, and then the copy is put away. Only the next start of n1 shows
+ * whether the events still exist: its save has failed, or it is restored to before them. All nodes
+ * must get them if they do, and agree without them if not. */
+static void clone_is_put_away(struct story *story)
+{
+    struct world *world = story_begin(story, 3);
+    bool is_restored = story->seed % 3 == 0;
+    enum virtual_operation failing = story->seed % 3 == 1 ? VIRTUAL_WRITE : VIRTUAL_SYNC;
+    bool is_kept;
+    unsigned clone;
+
+    story_tells(world, 2, "before");
+    story_meet(world);
+    world_stop(world, 1);
+    world_stop(world, 2);
+    clone = world_clone(world, 2);
+    world_start(world, clone);
+    world_run(world, STORY_MINUTE_MS);
+    world_stop(world, 0);
+    world_backup(world, 0);
+    world_start(world, 0);
+    world_run(world, STORY_MINUTE_MS);
+    if (!is_restored)
+        world_fail_disk(world, 0, failing, 1, UINT64_MAX);
+    story_tells(world, clone, "copy");
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(world_state(world, 0), is_restored ? WORLD_UP : WORLD_DOWN);
+    world_put_copies_away(world);
+    world_stop(world, 0);
+    world_fail_disk(world, 0, failing, 0, 0);
+    if (is_restored)
+        assert_true(world_restore(world, 0));
+    world_start(world, 0);
+    is_kept = strstr(story_log(world, 0), "copy") != NULL;
+    assert_int_equal(is_kept, !is_restored && failing == VIRTUAL_SYNC);
+    world_stop(world, 0);
+    world_start(world, 1);
+    world_start(world, 2);
+    assert_int_equal(world_agrees(world), !is_kept);
+    world_start(world, 0);
+    story_meet(world);
+    assert_int_equal(strstr(story_log(world, 1), "copy") != NULL, is_kept);
+    story_end(story);
+}
+
 /* D14: a node was moved to another machine by copying its files, and is in use there. The old
  * machine boots: its node has no sign of being old, and yields all the same. */
 static void old_copy_starts(struct story *story)
@@ -1424,6 +1469,7 @@ STORY_OF_DISKS(killed_at_the_mark)
 STORY_OF_DISKS(evidence_outlives_a_crash)
 STORY_OF_DISKS(cloned)
 STORY_OF_DISKS(cloned_without_room)
+STORY_OF_DISKS(clone_is_put_away)
 STORY_OF_DISKS(old_copy_starts)
 STORY_OF_DISKS(cloned_in_a_split)
 STORY_OF_DISKS(marked_as_cloned)
@@ -1471,6 +1517,7 @@ int main(int argc, char **argv)
         STORY_TEST(evidence_outlives_a_crash),
         STORY_TEST(cloned),
         STORY_TEST(cloned_without_room),
+        STORY_TEST(clone_is_put_away),
         STORY_TEST(old_copy_starts),
         STORY_TEST(cloned_in_a_split),
         STORY_TEST(marked_as_cloned),

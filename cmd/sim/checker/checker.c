@@ -838,19 +838,28 @@ void checker_saved(struct checker *checker, unsigned number, const struct gossip
     }
 }
 
-void checker_put_away(struct checker *checker, unsigned number)
+void checker_note_unheld(struct checker *checker)
 {
-    assert(!checker->nodes[number].is_up);
-    checker->nodes[number].is_away = true;
     for (uint32_t i = 0; i < checker->history.author_count; i++) {
         struct history_author *author = &checker->history.authors[i];
         bool is_held = false;
 
-        for (unsigned j = 0; j < checker->node_max; j++)
-            is_held = is_held || (!checker->nodes[j].is_away &&
-                                  counts_get(&checker->nodes[j].have, i) == author->count);
-        author->is_lossy = author->is_lossy || !is_held || author->node == number;
+        for (unsigned j = 0; j < checker->node_max && !is_held; j++)
+            is_held = !checker->nodes[j].is_away &&
+                      counts_get(&checker->nodes[j].have, i) == author->count;
+        author->is_lossy = author->is_lossy || !is_held;
     }
+}
+
+void checker_put_away(struct checker *checker, unsigned number)
+{
+    assert(!checker->nodes[number].is_up);
+    checker->nodes[number].is_away = checker->has_away = true;
+    for (uint32_t i = 0; i < checker->history.author_count; i++) {
+        if (checker->history.authors[i].node == number)
+            checker->history.authors[i].is_lossy = true;
+    }
+    checker_note_unheld(checker);
 }
 
 void checker_allow_epoch(struct checker *checker, unsigned number)

@@ -309,6 +309,9 @@ int checker_started(struct checker *checker, unsigned number, struct gossip_stor
     }
     if (checker->violation.invariant == INVARIANT_NONE) {
         checker_forget_deliveries(checker, number, walk.count, disk != CHECKER_AS_IT_WAS);
+        /* The disk may lack what the node seemed to hold when another was put away. */
+        if (checker->has_away)
+            checker_note_unheld(checker);
         node->known_count = walk.count;
         node->durable_count = walk.count;
         counts_copy(&node->durable, &node->have);

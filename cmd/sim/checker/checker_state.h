@@ -126,6 +126,7 @@ struct checker {
     struct history history;
     struct node_record *nodes;
     unsigned node_max;
+    bool has_away;              /* Some node never starts again. */
     uint64_t delivered_before;  /* For new nodes, as in checker_begin_at(). */
     struct pair *pairs;         /* The keys of boxes: node_max * node_max. */
     struct eviction *evictions; /* All that were issued. */
@@ -285,6 +286,9 @@ void checker_learn_member(struct checker *checker, unsigned number,
 
 /* The store of node was set back, and with it what it knows of members. */
 void checker_forget_members(struct checker *checker, unsigned number);
+
+/* Marks as lossy the authors whose last event is only at nodes that never start again. */
+void checker_note_unheld(struct checker *checker);
 
 /* node is about to lose events that it may have confirmed. */
 void checker_note_losses(const struct checker *checker, struct node_record *node);
