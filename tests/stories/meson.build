@@ -14,7 +14,7 @@ programs = {
   'forks': {'suites': ['long']},
   'guards': {'suites': ['long'], 'quick': false},
   'guards_library': {},
-  'guards_members': {},
+  'guards_rights': {},
   'health': {'suites': ['long']},
   'honest': {'suites': ['long'], 'quick': false, 'less': {'GOSSIP_TEST_SEEDS': '1'}},
   'hostile': {'suites': ['long']},
