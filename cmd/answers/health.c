@@ -5,7 +5,7 @@
 #include "cmd/answers/revocations.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/units.h"
-#include "gossip/library/service.h"
+#include "gossip/library/host.h"
 
 enum { UNHEARD_PERIODS = 10, WARNINGS_SHOWN = 5 };
 
@@ -31,20 +31,14 @@ struct gossip_health health_of_self(const struct view *view)
     return health;
 }
 
-bool health_is_outrunning(const struct view *view)
-{
-    return budget_is_outrun(view->gossip->node) && gossip_peer_count(view->gossip) > 0;
-}
-
 bool health_is_warning(const struct view *view, size_t index, const struct gossip_health *health)
 {
-    const struct gossip_node *node = view->gossip->node;
+    struct gossip_member member;
 
     if (health->progress != GOSSIP_PROGRESS_UNHEARD)
         return health->progress >= GOSSIP_PROGRESS_BEHIND;
-    return view->transport && index < node->peers.count &&
-           health->for_ms >= UNHEARD_PERIODS * (uint64_t)node->period_ms &&
-           rights_expiry_ms(node->peers.items[index]->certificate.rights) == 0;
+    return view->transport && health->for_ms >= UNHEARD_PERIODS * host_period_ms(view->gossip) &&
+           view_member(view, index, &member) && !member.is_self && member.expiry_ms == 0;
 }
 
 static const char *name_of(const struct view *view, size_t index)
@@ -91,7 +85,7 @@ size_t health_add_warnings(const struct view *view, size_t label_width, struct t
     size_t of_keys = revocations_add_warnings(view, label_width, ret_text);
     size_t count = 0;
 
-    if (health_is_outrunning(view)) {
+    if (host_outruns_budget(view->gossip)) {
         colour_add(ret_text, view->colour, COLOUR_UNSURE, "warning", label_width);
         text_add(ret_text,
                  "this node writes more than the budget lets its peers take, so they fall "
@@ -116,5 +110,5 @@ size_t health_add_warnings(const struct view *view, size_t label_width, struct t
         text_print(ret_text, "and %zu more; `gossip peers --json` has the progress of each\n",
                    count - WARNINGS_SHOWN);
     }
-    return of_keys + count + health_is_outrunning(view);
+    return of_keys + count + host_outruns_budget(view->gossip);
 }

@@ -28,7 +28,4 @@ const char *health_explain(const struct view *view, size_t index,
 /* Adds a line for each of the first warnings. Returns how many there are. */
 size_t health_add_warnings(const struct view *view, size_t label_width, struct text *ret_text);
 
-/* Whether this node has written faster than peers with its budgets take events. */
-bool health_is_outrunning(const struct view *view);
-
 #endif

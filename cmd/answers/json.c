@@ -10,8 +10,7 @@
 #include "cmd/base/json_writer.h"
 #include "gossip/base/utf8.h"
 #include "gossip/format/identity.h"
-#include "gossip/library/reading.h"
-#include "gossip/renewal.h"
+#include "gossip/library/host.h"
 
 static void put_address(struct text *text, const char *field, const struct gossip_address *address)
 {
@@ -634,12 +633,12 @@ void json_status(const struct view *view, struct text *ret_text)
     put_held(ret_text, "held", view);
     put_peers(ret_text, "peers", view);
     json_put_string(ret_text, "progress", health_word(health_of_self(view).progress));
-    json_put_flag(ret_text, "outruns_budget", health_is_outrunning(view));
+    json_put_flag(ret_text, "outruns_budget", host_outruns_budget(view->gossip));
     revocations_put_alarms(view, "alarms", ret_text);
     json_put_known(ret_text, "keys", view->keys ? view->keys->keys : UINT64_MAX);
     json_put_known(ret_text, "conflicts", view->keys ? view->keys->conflicts : UINT64_MAX);
     put_strangers(ret_text, "strangers", view);
-    json_put_flag(ret_text, "restorable", view_is_restorable(view));
+    json_put_flag(ret_text, "restorable", host_is_restorable(view->gossip));
     put_verdicts(ret_text, "datagrams", &stats);
     put_counters(ret_text, "counters", &stats);
     put_budgets(ret_text, "budgets", view->gossip);

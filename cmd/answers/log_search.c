@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossip/library/newest.h"
+#include "gossip/library/host.h"
 #include "gossip/values.h"
 
 enum {

@@ -10,7 +10,7 @@
 #include "cmd/answers/plain_retention.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/units.h"
-#include "gossip/renewal.h"
+#include "gossip/library/host.h"
 
 enum {
     TIME_WIDTH = 24, /* 2026-01-02T03:04:05.678Z */
@@ -470,7 +470,7 @@ static void add_epochs(const struct view *view, struct text *ret_text)
         label = "";
         count++;
     }
-    if (count < GOSSIP_RESTORABLE_EPOCHS || !view_is_restorable(view))
+    if (count < GOSSIP_RESTORABLE_EPOCHS || !host_is_restorable(view->gossip))
         return;
     colour_add_label(ret_text, view->colour, "");
     colour_add(ret_text, view->colour, COLOUR_BAD, "--restorable opens no more epochs", 0);

@@ -9,7 +9,7 @@
 #include "cmd/base/json_writer.h"
 #include "gossip/format/eviction.h"
 #include "gossip/format/renewal.h"
-#include "gossip/library/service.h"
+#include "gossip/library/host.h"
 
 enum { KEY_SHOWN = 8, ALARMS_SHOWN = 5, ALARMS_LISTED = 100 };
 
@@ -46,7 +46,7 @@ static void describe_eviction(const struct view *view, const struct eviction *ev
         const uint8_t *named = eviction->last[i].hash;
 
         text_add(text, i > 0 ? ", " : " ");
-        if (!members_name(view, named) && records_find(&view->gossip->node->records, named)) {
+        if (!members_name(view, named) && host_record(view->gossip, named).size > 0) {
             text_add(text, "dismisses an alarm");
             continue;
         }
@@ -58,7 +58,7 @@ static void describe_eviction(const struct view *view, const struct eviction *ev
 void revocations_describe(const struct view *view, const uint8_t *bytes, size_t size,
                           struct text *ret_text)
 {
-    const struct gossip_crypto *crypto = view->gossip->node->crypto;
+    const struct gossip_crypto *crypto = gossip_crypto_sodium();
     struct certificate certificate;
     struct eviction eviction;
     struct wire_arena arena;
@@ -80,11 +80,6 @@ void revocations_describe(const struct view *view, const uint8_t *bytes, size_t 
     }
 }
 
-size_t revocations_count_alarms(const struct view *view)
-{
-    return view->gossip->node->revocations.alarms;
-}
-
 size_t revocations_add_lacking(const struct view *view, struct text *ret_text)
 {
     size_t count = members_add_names(view, members_lacks_revocation, NULL, ret_text);
@@ -99,7 +94,7 @@ size_t revocations_add_lacking(const struct view *view, struct text *ret_text)
 
 size_t revocations_add_warnings(const struct view *view, size_t label_width, struct text *ret_text)
 {
-    size_t alarms = revocations_count_alarms(view);
+    size_t alarms = host_alarm_count(view->gossip);
     struct gossip_signed record;
     size_t count = 0;
     size_t index = 0;

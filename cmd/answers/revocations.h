@@ -15,9 +15,6 @@
 void revocations_describe(const struct view *view, const uint8_t *bytes, size_t size,
                           struct text *ret_text);
 
-/* How many alarms the node has. */
-size_t revocations_count_alarms(const struct view *view);
-
 /* Adds the members that may lack a revocation, and what that means. Returns how many there are. */
 size_t revocations_add_lacking(const struct view *view, struct text *ret_text);
 

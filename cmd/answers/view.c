@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cmd/base/full_disk.h"
-#include "gossip/library/service.h"
+#include "gossip/library/host.h"
 
 bool view_join(const struct view *view, size_t index, struct join_view *ret_join)
 {
@@ -359,13 +359,7 @@ bool view_gap_lasts(enum gossip_gap gap)
 struct sender_view view_sender(const struct gossip *gossip, uint64_t delivery)
 {
     bool is_pulled = false;
-    const struct gossip_address *address =
-        senders_find(&gossip->node->senders, &gossip->node->peers, delivery, &is_pulled);
+    const struct gossip_address *address = host_sender(gossip, delivery, &is_pulled);
 
     return (struct sender_view){address, !address ? NULL : is_pulled ? "exchange" : "push"};
-}
-
-bool view_is_restorable(const struct view *view)
-{
-    return (view->gossip->options.flags & GOSSIP_RESTORABLE) != 0;
 }

@@ -108,9 +108,6 @@ bool view_member(const struct view *view, size_t index, struct gossip_member *re
 enum { VIEW_VERSION_SIZE = 12 };
 bool view_version(const struct view *view, size_t index, char ret_text[VIEW_VERSION_SIZE]);
 
-/* Whether it runs with --restorable. */
-bool view_is_restorable(const struct view *view);
-
 /* Whether this node has left its cluster. */
 bool view_has_left(const struct view *view);
 

@@ -23,7 +23,7 @@
 #include "cmd/client/files.h"
 #include "cmd/server/api/listener.h"
 #include "cmd/server/api/microhttpd.h"
-#include "gossip/library/service.h"
+#include "gossip/library/host.h"
 #include "transport/address.h"
 #include "transport/faults.h"
 
@@ -499,7 +499,7 @@ static void log_notices(struct gossip_server *server)
     struct gossip_notice notice;
     struct names *names;
 
-    while (notices_pop(server->gossip->logged, &notice) == 1) {
+    while (host_notice_pop(server->gossip, &notice) == 1) {
         bool named = notice.dot.seq != 0 && names_of(server->gossip, &names) == GOSSIP_OK;
         const char *name = "?";
 
@@ -508,7 +508,7 @@ static void log_notices(struct gossip_server *server)
             name = names_get(names, notice.dot.author);
         else if (notice.dot.author == gossip_self(server->gossip))
             name = gossip_identity_name(server->identity);
-        log_notice(server->log, &notice, name, notices_text(server->gossip->logged));
+        log_notice(server->log, &notice, name, host_notice_text(server->gossip));
         if (named)
             names_destroy(names);
     }
@@ -536,7 +536,7 @@ static int run_gossip(struct gossip_server *server, bool is_last)
         unconfirmed_settle(server->gossip, true);
     if (error == GOSSIP_OK)
         inviter_run(server->inviter, server->gossip, server->log);
-    while (error == GOSSIP_OK && publication_pop_result(server->gossip, ASKER_SERVER, &result) == 1)
+    while (error == GOSSIP_OK && host_result_pop(server->gossip, &result) == 1)
         for (size_t i = 0; i < API_ASKERS; i++)
             if (server->doors[i].http)
                 http_finish(server->doors[i].http, &result);
@@ -576,11 +576,11 @@ static int run_http(struct gossip_server *server)
 {
     int error = GOSSIP_OK;
 
-    server->gossip->asker = ASKER_SERVER;
+    host_serve(server->gossip, true);
     for (size_t i = 0; i < API_ASKERS && error == GOSSIP_OK; i++)
         if (server->doors[i].http)
             error = http_run(server->doors[i].http);
-    server->gossip->asker = ASKER_PROGRAM;
+    host_serve(server->gossip, false);
     return error == GOSSIP_OK ? http_tcp_run(server->probes.server) : error;
 }
 

@@ -19,8 +19,7 @@
 #include "cmd/client/directory.h"
 #include "cmd/client/files.h"
 #include "gossip/format/archive.h"
-#include "gossip/library/service.h"
-#include "gossip/members/revocations.h"
+#include "gossip/library/host.h"
 
 /* The archive's file. It is read several times. */
 struct source {
@@ -289,11 +288,11 @@ static void tell_of_record(const struct view *view, const char *verb, const uint
  * key has signed. */
 static int find_revocations(struct source *source, const struct view *view)
 {
-    const struct gossip_node *node = view->gossip->node;
+    const struct gossip_crypto *crypto = gossip_crypto_sodium();
     struct gossip_archive archive = {0};
     struct archive_reader reader;
     struct archive_block block;
-    int result = archive_open(&reader, node->crypto, read_source, source, &archive);
+    int result = archive_open(&reader, crypto, read_source, source, &archive);
     int count = 0;
 
     while (result >= 0 && (result = archive_next(&reader, &block)) > 0) {
@@ -303,11 +302,11 @@ static int find_revocations(struct source *source, const struct view *view)
         if (block.kind != ARCHIVE_RECORD ||
             (record->data[0] != GOSSIP_SIGNED_EVICTION && record->data[0] != GOSSIP_SIGNED_RENEWAL))
             continue;
-        record_id(node->crypto, record->data, record->size, id);
-        if (records_find(&node->records, id))
+        record_id(crypto, record->data, record->size, id);
+        if (host_record(view->gossip, id).size > 0)
             continue;
         text_add_bytes(&source->revocations, id, GOSSIP_ID_SIZE);
-        result = revocations_would_be_late(node, record->data, record->size);
+        result = host_record_is_late(view->gossip, record->data, record->size);
         if (result <= 0)
             continue;
         tell_of_record(view, "a key that is out or replaced has signed", record->data,
@@ -340,11 +339,11 @@ static enum exit_code look_at_revocations(struct source *source, const struct vi
 static void tell_of_revocations(const struct source *source, const struct view *view)
 {
     for (size_t i = 0; i < source->revocations.size; i += GOSSIP_ID_SIZE) {
-        const struct signed_record *record = records_find(
-            &view->gossip->node->records, (const uint8_t *)source->revocations.data + i);
+        struct gossip_signed record =
+            host_record(view->gossip, (const uint8_t *)source->revocations.data + i);
 
-        if (record)
-            tell_of_record(view, "taken", record->bytes, record->size);
+        if (record.size > 0)
+            tell_of_record(view, "taken", record.bytes, record.size);
     }
 }
 

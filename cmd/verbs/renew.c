@@ -14,8 +14,7 @@
 #include "cmd/client/files.h"
 #include "cmd/server/invite/guest.h"
 #include "cmd/verbs/ask.h"
-#include "gossip/library/renew.h"
-#include "gossip/library/service.h"
+#include "gossip/library/host.h"
 
 enum { EXPLANATION_SIZE = 1024 };
 

@@ -1,4 +1,5 @@
-#include "gossip/library/ancestor.h"
+/* The common ancestor of a key's values. */
+#include "gossip/library/host.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -29,9 +29,6 @@ void notice_push(struct gossip *gossip, const struct gossip_notice *notice);
 void notice_push_text(struct gossip *gossip, const struct gossip_notice *notice, const char *text);
 void notices_push_all(struct gossip *gossip, const struct gossip_effects *effects);
 
-/* Makes gossip.logged, with the notices that wait. NOMEM. */
-int notices_copy_from_now(struct gossip *gossip);
-
 /* Like gossip_notice_pop() and gossip_notice_text(). */
 int notices_pop(struct notices *notices, struct gossip_notice *ret_notice);
 const char *notices_text(const struct notices *notices);

@@ -7,7 +7,7 @@
 #ifndef GOSSIP_PROGRESS_H
 #define GOSSIP_PROGRESS_H
 
-#include "gossip/format/token.h"
+#include "gossip/library/host.h"
 
 /* All zero: the reader has passed nothing. */
 struct progress {
@@ -28,16 +28,6 @@ void progress_pass(struct progress *progress, const struct gossip_event *event);
 
 /* Passes all events up to a delivery number. */
 int progress_pass_until(struct progress *progress, struct gossip *gossip, uint64_t delivery);
-
-/* Where a reader's place does not fit the events that are stored here. */
-enum misfit {
-    MISFIT_LOST,    /* The reader has passed dot, which this node does not have. */
-    MISFIT_OTHER,   /* The reader has passed another event with this dot. */
-    MISFIT_UNKNOWN, /* It has passed events of dot.seq authors that this node does not know. */
-    MISFIT_PRUNED,  /* It has not passed the events up to dot, which are no longer held. */
-};
-
-typedef void progress_report(void *context, enum misfit misfit, struct gossip_dot dot);
 
 /* Passes the events of a cursor. If an author's entry does not fit, reports it and passes none of
  * that author's events: better twice than never. */

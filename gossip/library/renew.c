@@ -1,7 +1,7 @@
 /*
  * Renews the cluster's key, and the node's own.
  */
-#include "gossip/library/renew.h"
+#include "gossip/renewal.h"
 
 #include <string.h>
 

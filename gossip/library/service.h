@@ -5,6 +5,7 @@
 #define GOSSIP_SERVICE_H
 
 #include "gossip/floors/arrivals.h"
+#include "gossip/library/host.h"
 #include "gossip/library/notices.h"
 #include "gossip/library/progress.h"
 #include "gossip/library/room.h"
@@ -133,9 +134,6 @@ struct gossip {
 int service_create(const struct gossip_options *options, size_t index_every,
                    struct gossip **ret_gossip);
 
-/* For experiments. without has bits of enum without. */
-void service_switch_off(struct gossip *gossip, unsigned without);
-
 /* The monotonic clock. */
 uint64_t service_now_ms(const struct gossip *gossip);
 
@@ -182,10 +180,6 @@ int publication_expire(struct gossip *gossip, const char *key, struct gossip_dot
 /* Frees all publications and results. */
 void publications_clear(struct gossip *gossip);
 
-/* Whether the node's data may be shown. Returns an error after a failed commit, whose outcome is
- * unknown, and while the node must be made again. */
-int check_readable(const struct gossip *gossip);
-
 /* Whether the node can take records in. FULL, and the errors of check_readable(). */
 int check_writable(const struct gossip *gossip);
 
@@ -203,22 +197,6 @@ int service_note_revocation(struct gossip *gossip, const uint8_t id[GOSSIP_ID_SI
 
 /* Ends an alarm at this node. The next run saves that. NOMEM. */
 int service_dismiss(struct gossip *gossip, const struct signed_record *record);
-
-/* Runs the node. Returns OK only if all that it was given is saved; else FULL, NOMEM, or an error
- * of gossip_run(). */
-int service_save(struct gossip *gossip);
-
-/* Whether gossip_evict() could evict this key now. If not, returns its error; but EXISTS only the
- * eviction itself finds out. */
-int evict_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
-                const struct gossip_cluster *cluster);
-
-/* The same for gossip_remove(). If key is NULL: for any member that expires. */
-int remove_check(const struct gossip *gossip, const uint8_t *key,
-                 const struct gossip_cluster *cluster);
-
-/* Whether the eviction of key takes several records, which versions before 0.3.0 cannot read. */
-bool evict_has_spans(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
 
 /* Copies the record of an event. NOMEM. */
 int event_copy_take(struct event_copy *copy, const struct gossip_event_record *record);
@@ -250,9 +228,5 @@ int import_block(struct gossip *gossip, const struct archive_block *block, uint6
 
 /* Commits what the node has made of the blocks so far. */
 int import_commit(struct gossip *gossip);
-
-/* Lets a listing with deletes leave out the keys that an earlier one has found deleted. */
-struct gossip_values;
-void values_skip_deleted(struct gossip_values *values);
 
 #endif

@@ -19,15 +19,6 @@ struct unconfirmed {
 /* Takes over a publication that has its result. */
 void unconfirmed_add(struct gossip *gossip, struct publication *publication);
 
-/* Whether no further publication may wait for members. */
-bool unconfirmed_is_full(const struct gossip *gossip);
-
-/* Ends the time of so many tickets, also if they are not saved yet: nobody waits for them. */
-void unconfirmed_abandon(struct gossip *gossip, uint64_t ticket, size_t count);
-
-/* Hands out the results that have their receipts or whose time is over; with gives_up, all. */
-void unconfirmed_settle(struct gossip *gossip, bool gives_up);
-
 /* When to settle them at the latest; UINT64_MAX: there are none. */
 uint64_t unconfirmed_deadline_ms(const struct gossip *gossip);
 

@@ -24,6 +24,7 @@ scripts = {
 # The checks of structure.py, and what they look at beside the tree.
 rules = {
   'arrows': [],
+  'border': [],
   'core_symbols': [gossip_static],
   'rooms': [meson.project_build_root()],
   'documented': [],

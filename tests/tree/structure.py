@@ -31,6 +31,9 @@ PUBLIC_HEADERS = ["directory.h", "gossip.h", "limits.h", "mailbox.h", "store.h",
 
 LINES_MAX = 900
 
+NODE_STATE = "gossip/state/state.h"
+HOST = "gossip/library/host.h"
+
 # The rooms of each folder, from the lowest to the highest: nothing calls or includes what is in a
 # higher room. "" is what stands in the folder itself; a room has the folders below it.
 ROOMS = {
@@ -148,6 +151,24 @@ def arrows(root):
             first = found[0][2] if found else "nothing"
             if first != (own.name if directory == "examples" else own.as_posix()):
                 yield f"{path}: includes {first} first, not its own header"
+
+
+def border(root):
+    """Outside cmd/sim/, cmd/ includes only host.h of gossip/library/, and reaches no state of a node."""
+    included = {path.as_posix(): [name for _, quote, name in includes(text) if quote == '"']
+                for path, text in sources(root, ("gossip", "transport", "store", "cmd"))}
+    ways = {NODE_STATE: NODE_STATE}
+    while more := {path: f"{path} -> {ways[name]}" for path, names in included.items()
+                   for name in names if name in ways and path not in ways}:
+        ways.update(more)
+    for path, names in included.items():
+        if not path.startswith("cmd/") or path.startswith("cmd/sim/"):
+            continue
+        if path in ways:
+            yield f"{ways[path]}: ask through {HOST} instead"
+        for name in names:
+            if name.startswith("gossip/library/") and name != HOST:
+                yield f"{path}: includes {name}; {HOST} declares what cmd/ may call there"
 
 
 def owners(root):
@@ -560,7 +581,7 @@ def tests(root):
 
 
 CHECKS = {check.__name__: check
-          for check in (arrows, rooms, mapped, links, lengths, owners, core_symbols, museum, limits, said, printed_json,
+          for check in (arrows, border, rooms, mapped, links, lengths, owners, core_symbols, museum, limits, said, printed_json,
                         symbols, server_symbols, sim_symbols, documented, headers, cplusplus, layout, tests)}
 
 

@@ -5,7 +5,7 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/server/api/state.h"
-#include "gossip/library/service.h"
+#include "gossip/library/host.h"
 
 /* Values and deletes to look at in one turn, a few milliseconds' work. */
 enum { LOOK_AT_ONCE = 256 };

@@ -12,8 +12,7 @@
 #include "cmd/base/full_disk.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/server/api/wait.h"
-#include "gossip/library/expiry.h"
-#include "gossip/library/service.h"
+#include "gossip/library/host.h"
 
 static void answer_refusal(struct api_response *response, int error)
 {
@@ -275,7 +274,7 @@ static bool find_silent(const struct view *view, const struct api_request *reque
                          "runs, add --force");
     else if (error < 0 && error != GOSSIP_ERR_OLD)
         answer_refusal(response, error);
-    else if (keys.size > 0 && !force && !expiry_hears_most(view->gossip->node))
+    else if (keys.size > 0 && !force && !host_hears_most(view->gossip))
         api_answer_error(response, 409, EXIT_NO,
                          "half of the members or more are silent, so this node may be cut off; "
                          "nothing was changed",
@@ -349,7 +348,7 @@ void api_handle_admit(struct api *api, const struct view *view, const struct api
 void api_handle_dismiss(struct api *api, const struct view *view, const struct api_request *request,
                         struct api_response *response)
 {
-    size_t count = revocations_count_alarms(view);
+    size_t count = host_alarm_count(view->gossip);
     struct text *body = &response->body;
     struct gossip_cluster *cluster;
     struct gossip_signed record;

@@ -13,6 +13,7 @@
 #include "cmd/server/api/problems.h"
 #include "cmd/server/node/process.h"
 #include "gossip/base/hex.h"
+#include "gossip/library/host.h"
 
 #define LABEL(name, value) ((const struct exposition_label[]){{name, value}, {NULL, NULL}})
 
@@ -297,7 +298,7 @@ static void add_progress(const struct view *view, struct text *text)
         exposition_add(text, "gossip_members", LABEL("state", health_word(i)), counts[i]);
     add_gauge(text, "gossip_members_lacking_revocation", lacking,
               "Members that have not confirmed every eviction, removal and renewal.");
-    add_gauge(text, "gossip_outruns_budget", health_is_outrunning(view),
+    add_gauge(text, "gossip_outruns_budget", host_outruns_budget(view->gossip),
               "1 while this node writes more than the budget lets its peers take.");
     add_lags(view, text);
     if (view->keys) {

@@ -5,8 +5,8 @@
 #include "cmd/answers/health.h"
 #include "cmd/answers/json.h"
 #include "cmd/answers/plain.h"
-#include "cmd/answers/revocations.h"
 #include "cmd/base/full_disk.h"
+#include "gossip/library/host.h"
 
 struct judged {
     struct gossip_stats stats;
@@ -54,7 +54,7 @@ static void judge(const struct view *view, struct judged *ret_judged)
     }
     for (size_t i = 0; view_join(view, i, &join); i++)
         judged.unanswered += join.trouble != NULL;
-    judged.alarms = revocations_count_alarms(view);
+    judged.alarms = host_alarm_count(view->gossip);
     judged.health = health_of_self(view);
     judged.ahead_ms = gossip_stamps_ahead_ms(view->gossip);
     judged.is_evicted = view_is_out(view, gossip_identity_key(view->identity));

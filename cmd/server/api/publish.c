@@ -8,7 +8,7 @@
 #include "cmd/answers/names.h"
 #include "cmd/args/token.h"
 #include "gossip/base/least.h"
-#include "gossip/library/unconfirmed.h"
+#include "gossip/library/host.h"
 
 static const struct api_fault stopping = {503, EXIT_NO_NODE,
                                           "the node is stopping; the event was not written",

@@ -5,9 +5,7 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/server/api/state.h"
-#include "gossip/history/departure.h"
-#include "gossip/library/service.h"
-#include "gossip/sync/receipts.h"
+#include "gossip/library/host.h"
 
 enum { NAMED_MAX = 3 };
 
@@ -110,7 +108,7 @@ bool api_await_received(const struct view *view, const struct api_request *reque
     wait->condition = &received;
     gossip_members_ask(view->gossip);
     if (!is_received(view, wait))
-        receipts_hurry(view->gossip->node);
+        host_hurry_receipts(view->gossip);
     return true;
 }
 
@@ -180,24 +178,22 @@ bool api_await_left(const struct view *view, struct api_wait *wait, struct api_r
         .explain = explain_received,
         .hint = "the node has left, but runs on to pass that event on: repeat `gossip leave` when "
                 "another member is up"};
-    uint32_t author = departure_find(view->gossip->node, gossip_identity_key(view->identity));
 
+    wait->dot = host_departure(view->gossip);
     if (!view->transport) {
         api_answer_error(response, 503, EXIT_NO_NODE,
-                         author == NO_AUTHOR
-                             ? "no node is running, and only a running one can leave"
-                             : "this node has left already, and is not running",
-                         author == NO_AUTHOR
+                         wait->dot.seq == 0 ? "no node is running, and only a running one can leave"
+                                            : "this node has left already, and is not running",
+                         wait->dot.seq == 0
                              ? "start it with `gossip node`, or run `gossip remove` at another node"
                              : "if `gossip members` at another node does not show that, start "
                                "this one and repeat the command");
         return false;
     }
-    if (author == NO_AUTHOR) {
+    if (wait->dot.seq == 0) {
         api_answer_error(response, 409, EXIT_NO, "this node has not left", "POST /v1/leave first");
         return false;
     }
-    wait->dot = (struct gossip_dot){author, gossip_vclock_get(gossip_clock(view->gossip), author)};
     wait->by = 1;
     wait->is_direct = true;
     wait->condition = &left;

@@ -7,8 +7,7 @@
 #include "cmd/answers/members.h"
 #include "cmd/base/full_disk.h"
 #include "cmd/server/api/wait.h"
-#include "gossip/library/renew.h"
-#include "gossip/library/service.h"
+#include "gossip/library/host.h"
 #include "gossip/membership.h"
 
 enum { NAMED_MAX = 8 };

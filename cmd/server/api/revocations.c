@@ -8,7 +8,7 @@
 #include "cmd/base/json_writer.h"
 #include "cmd/server/api/state.h"
 #include "cmd/server/api/wait.h"
-#include "gossip/library/service.h"
+#include "gossip/library/host.h"
 
 /* How long an answer waits for the members that somebody hears. */
 enum { SPREADING_MS = 3000 };
@@ -119,7 +119,7 @@ static void answer_complete(const struct view *view, const struct api_wait *wait
         text_add(&response->notice,
                  ": a version before 0.3.0 still talks to members that are removed or have left, "
                  "and 0.1.0 also to evicted ones; upgrade it");
-    if (revocations_count_alarms(view) > 0) {
+    if (host_alarm_count(view->gossip) > 0) {
         begin_notice(response);
         text_add(&response->notice, "a revoked key has signed meanwhile; see `gossip status`");
     }

@@ -16,7 +16,7 @@
 #include "cmd/server/api/view.h"
 #include "cmd/server/api/watch.h"
 #include "gossip/format/archive.h"
-#include "gossip/library/reading.h"
+#include "gossip/library/host.h"
 
 /* A stream of another user holds pruning back for so long after it was last read. */
 enum { STALLED_MS = 60000 };
@@ -82,11 +82,8 @@ static uint64_t unread_of(const struct api_stream *stream)
 
 uint64_t api_first_unread(const struct api *api)
 {
-    const struct gossip *gossip = api->options.gossip;
-    uint64_t first = readers_first_needed(gossip);
+    uint64_t first = host_first_unread(api->options.gossip);
 
-    if (gossip->has_popped && gossip->after < first)
-        first = gossip->after + 1;
     for (const struct api_stream *stream = api->streams; stream; stream = stream->next) {
         if (!stream->ended && !stream->view && unread_of(stream) < first &&
             (stream->asker == API_OPERATOR || now_ms() - stream->read_ms < STALLED_MS))

@@ -4,8 +4,7 @@
 #include <string.h>
 
 #include "cmd/answers/json.h"
-#include "gossip/library/ancestor.h"
-#include "gossip/library/reading.h"
+#include "gossip/library/host.h"
 
 struct gossip_values *api_open_values(struct api *api, const struct gossip_query *query,
                                       struct api_response *response)

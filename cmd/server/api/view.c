@@ -8,8 +8,7 @@
 #include "cmd/base/json_writer.h"
 #include "cmd/base/now.h"
 #include "cmd/server/api/state.h"
-#include "gossip/library/reading.h"
-#include "gossip/values/key_index.h"
+#include "gossip/library/host.h"
 #include "gossip/view.h"
 
 /* Without keys before it, "current" comes at most and at least so often. */
@@ -161,7 +160,7 @@ int api_view_next(struct api_view *view, struct text *ret_line)
     if (found == 0) {
         view->delivery = gossip_last_delivery(gossip);
         view->revision = values_revision(gossip);
-        view->is_indexing = key_index_backlog(gossip->node) > 0;
+        view->is_indexing = host_is_indexing(gossip);
         return api_view_due_ms(view) <= now_ms() ? add_current(view, ret_line) : API_STREAM_WAITS;
     }
     if (change.kind == GOSSIP_CHANGE_BUSY)
@@ -186,7 +185,7 @@ bool api_view_is_ready(const struct api_view *view)
     const struct gossip *gossip = view->api->options.gossip;
 
     return view->api->ends || view->api->failed < 0 ||
-           (view->is_indexing && key_index_backlog(gossip->node) == 0) ||
+           (view->is_indexing && !host_is_indexing(gossip)) ||
            view->delivery != gossip_last_delivery(gossip) ||
            view->revision != values_revision(gossip) || api_view_due_ms(view) <= now_ms();
 }

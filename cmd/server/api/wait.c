@@ -10,7 +10,7 @@
 #include "cmd/answers/plain.h"
 #include "cmd/args/token.h"
 #include "cmd/server/api/state.h"
-#include "gossip/library/reading.h"
+#include "gossip/library/host.h"
 
 enum {
     DEFAULT_MS = 60000,
@@ -135,7 +135,6 @@ static const struct api_condition step_reached = {
 /* A node that has just started gives its members a moment to answer. The only member has all. */
 static bool is_caught_up(const struct view *view, const struct api_wait *wait)
 {
-    const struct gossip_node *node = view->gossip->node;
     struct gossip_health health;
     struct join_view join;
     bool has_others = false;
@@ -145,7 +144,7 @@ static bool is_caught_up(const struct view *view, const struct api_wait *wait)
             continue;
         has_others = true;
         if (health.progress == GOSSIP_PROGRESS_UNHEARD &&
-            node->now_ms - node->start_ms < STARTING_PERIODS * (uint64_t)node->period_ms)
+            host_running_ms(view->gossip) < STARTING_PERIODS * host_period_ms(view->gossip))
             return false;
     }
     if (!has_others)

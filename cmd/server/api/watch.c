@@ -11,7 +11,7 @@
 #include "cmd/args/token.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/server/api/state.h"
-#include "gossip/library/reading.h"
+#include "gossip/library/host.h"
 
 /* Events to look at in one turn, a few milliseconds' work. Then other requests are served. */
 enum { LOOK_AT_ONCE = 256 };
@@ -108,8 +108,7 @@ static int apply_dot(struct api_watch *watch, const struct view *view, struct go
     struct gossip_event event;
     int error = gossip_event_get(view->gossip, dot, &event);
 
-    return error < 0 ? error
-                     : progress_pass_until(&watch->reader->progress, view->gossip, event.delivery);
+    return error < 0 ? error : host_reader_pass_until(watch->reader, event.delivery);
 }
 
 /* Starts the watch after the event or cursor in `after`. Returns false if it has
@@ -123,8 +122,7 @@ static bool place(struct api_watch *watch, const struct view *view, const char *
     int error;
 
     if (strcmp(after, "now") == 0) {
-        error = progress_pass_until(&watch->reader->progress, view->gossip,
-                                    gossip_last_delivery(view->gossip));
+        error = host_reader_pass_until(watch->reader, gossip_last_delivery(view->gossip));
     } else if (!token_is(after)) {
         if (!api_read_dot(view, after, &dot, response))
             return false;
@@ -165,8 +163,8 @@ static int find_start(struct api_watch *watch, const struct view *view, struct t
     if (error >= 0)
         error = reader_check(watch->reader);
     if (error == GOSSIP_ERR_PRUNED)
-        error = progress_pass_floor(&watch->reader->progress, view->gossip, tell_misfit,
-                                    &(struct notice){view->names, ret_notice}) < 0
+        error = host_reader_pass_floor(watch->reader, tell_misfit,
+                                       &(struct notice){view->names, ret_notice}) < 0
                     ? GOSSIP_ERR_NOMEM
                 : watch->is_strict ? GOSSIP_ERR_PRUNED
                                    : GOSSIP_OK;
@@ -237,7 +235,7 @@ static int add_line(struct api_watch *watch, const struct gossip_event *event, c
     if (error < 0)
         return error;
     if (!watch->plain || watch->cursors) {
-        cursor = progress_cursor(&watch->reader->progress, watch->api->options.gossip);
+        cursor = host_reader_cursor(watch->reader);
         if (!cursor)
             return GOSSIP_ERR_NOMEM;
     }
@@ -251,7 +249,8 @@ static int add_line(struct api_watch *watch, const struct gossip_event *event, c
                                       : (struct sender_view){0};
 
         reader_identify(watch->reader);
-        json_watched(watch->names.names, event, &watch->reader->notes, cursor, from, ret_line);
+        json_watched(watch->names.names, event, host_reader_notes(watch->reader), cursor, from,
+                     ret_line);
         text_add(ret_line, "\n");
     }
     free(cursor);
@@ -261,7 +260,7 @@ static int add_line(struct api_watch *watch, const struct gossip_event *event, c
 /* Else the reader would take events that are pruned, and never were for it, for a loss. */
 static int add_passed(struct api_watch *watch, struct text *ret_line)
 {
-    char *cursor = progress_cursor(&watch->reader->progress, watch->api->options.gossip);
+    char *cursor = host_reader_cursor(watch->reader);
 
     if (!cursor)
         return GOSSIP_ERR_NOMEM;
@@ -276,7 +275,7 @@ static int add_passed(struct api_watch *watch, struct text *ret_line)
 
 uint64_t api_watch_unread(const struct api_watch *watch)
 {
-    return watch->reader->after + 1;
+    return host_reader_unread(watch->reader);
 }
 
 bool api_watch_has_missed_change(const struct api_watch *watch)
@@ -304,7 +303,7 @@ int api_watch_overtake(struct api_watch *watch, struct text *ret_line)
 bool api_watch_is_ready(const struct api_watch *watch)
 {
     return watch->left == 0 || watch->has_passed || watch->api->ends || watch->api->failed < 0 ||
-           watch->reader->after < gossip_last_delivery(watch->api->options.gossip);
+           host_reader_unread(watch->reader) <= gossip_last_delivery(watch->api->options.gossip);
 }
 
 int api_watch_next(struct api_watch *watch, struct text *ret_line)
@@ -314,7 +313,7 @@ int api_watch_next(struct api_watch *watch, struct text *ret_line)
     if (watch->left == 0 || watch->api->ends)
         return 0;
     for (; watch->looked < LOOK_AT_ONCE; watch->looked++) {
-        const char *key = watch->reader->notes.key;
+        const char *key = host_reader_notes(watch->reader)->key;
         int found = reader_step(watch->reader, &event);
 
         if (found == GOSSIP_ERR_PRUNED)

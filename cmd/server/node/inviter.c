@@ -6,9 +6,7 @@
 
 #include "cmd/base/now.h"
 #include "gossip/base/bucket.h"
-#include "gossip/library/renew.h"
-#include "gossip/library/service.h"
-#include "gossip/members/members.h"
+#include "gossip/library/host.h"
 #include "gossip/membership.h"
 
 enum { WAITING_MAX = 16, REQUESTS_PER_SECOND = 50, LOOK_MS = 60000, SAVE_AGAIN_MS = 250 };
@@ -166,8 +164,7 @@ static struct gossip_cluster *read_cluster(void *inviter)
 
 void inviter_lend_key(struct inviter *inviter, struct gossip *gossip)
 {
-    gossip->key_reader.read = read_cluster;
-    gossip->key_reader.context = inviter;
+    host_lend_key(gossip, read_cluster, inviter);
 }
 
 bool inviter_may_remove(struct inviter *inviter, const struct gossip *gossip)
@@ -287,13 +284,11 @@ static enum invite_outcome admit(struct inviter *inviter, struct admission *admi
 static unsigned rights_for(const struct admission *admission)
 {
     unsigned rights = admission->invitation->rights;
-    const struct certificate *old =
-        admission->request.has_old_key
-            ? members_certificate(admission->gossip->node, admission->request.old_key)
-            : NULL;
 
-    return old && rights_expiry_ms(rights) == 0 ? rights | (old->rights & ~(unsigned)RIGHTS_MASK)
-                                                : rights;
+    if (admission->request.has_old_key && rights_expiry_ms(rights) == 0)
+        rights |=
+            host_rights_of(admission->gossip, admission->request.old_key) & ~(unsigned)RIGHTS_MASK;
+    return rights;
 }
 
 static enum invite_outcome judge(struct inviter *inviter, struct admission *admission)

@@ -7,6 +7,7 @@
 #include "cmd/answers/names.h"
 #include "cmd/answers/revocations.h"
 #include "cmd/base/now.h"
+#include "gossip/library/host.h"
 
 enum { LOOK_MS = 1000, ALARMS_SHOWN = 3 };
 
@@ -66,7 +67,7 @@ static void look(struct troubles *troubles, const struct view *view, size_t inde
 /* Alarms have no order, so a new one makes the log show the first few again. */
 static void look_at_alarms(struct troubles *troubles, const struct view *view, struct log *log)
 {
-    size_t count = revocations_count_alarms(view);
+    size_t count = host_alarm_count(view->gossip);
     bool has_new = count > troubles->alarms;
     struct gossip_signed record;
     struct text reason = {0};

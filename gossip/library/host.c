@@ -1,0 +1,143 @@
+#include "gossip/library/host.h"
+
+#include "gossip/history/departure.h"
+#include "gossip/library/expiry.h"
+#include "gossip/library/reading.h"
+#include "gossip/members/members.h"
+#include "gossip/members/revocations.h"
+#include "gossip/sync/receipts.h"
+#include "gossip/values/key_index.h"
+
+int host_notice_pop(struct gossip *gossip, struct gossip_notice *ret_notice)
+{
+    return notices_pop(gossip->logged, ret_notice);
+}
+
+const char *host_notice_text(const struct gossip *gossip)
+{
+    return notices_text(gossip->logged);
+}
+
+void host_serve(struct gossip *gossip, bool is_serving)
+{
+    gossip->asker = is_serving ? ASKER_SERVER : ASKER_PROGRAM;
+}
+
+int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result)
+{
+    return publication_pop_result(gossip, ASKER_SERVER, ret_result);
+}
+
+void host_hurry_receipts(struct gossip *gossip)
+{
+    receipts_hurry(gossip->node);
+}
+
+bool host_is_restorable(const struct gossip *gossip)
+{
+    return (gossip->options.flags & GOSSIP_RESTORABLE) != 0;
+}
+
+uint64_t host_period_ms(const struct gossip *gossip)
+{
+    return gossip->node->period_ms;
+}
+
+uint64_t host_running_ms(const struct gossip *gossip)
+{
+    return gossip->node->now_ms - gossip->node->start_ms;
+}
+
+bool host_outruns_budget(struct gossip *gossip)
+{
+    return budget_is_outrun(gossip->node) && gossip_peer_count(gossip) > 0;
+}
+
+const struct gossip_address *host_sender(const struct gossip *gossip, uint64_t delivery,
+                                         bool *ret_is_pulled)
+{
+    return senders_find(&gossip->node->senders, &gossip->node->peers, delivery, ret_is_pulled);
+}
+
+bool host_hears_most(const struct gossip *gossip)
+{
+    return expiry_hears_most(gossip->node);
+}
+
+void host_lend_key(struct gossip *gossip, struct gossip_cluster *(*read)(void *context),
+                   void *context)
+{
+    gossip->key_reader.read = read;
+    gossip->key_reader.context = context;
+}
+
+uint32_t host_rights_of(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    const struct certificate *certificate = members_certificate(gossip->node, key);
+
+    return certificate != NULL ? certificate->rights : 0;
+}
+
+struct gossip_dot host_departure(const struct gossip *gossip)
+{
+    uint32_t author = departure_find(gossip->node, gossip->node->identity->key);
+
+    return (struct gossip_dot){
+        author, author == NO_AUTHOR ? 0 : gossip_vclock_get(gossip_clock(gossip), author)};
+}
+
+struct gossip_signed host_record(const struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE])
+{
+    const struct signed_record *record = records_find(&gossip->node->records, id);
+
+    if (record == NULL)
+        return (struct gossip_signed){0};
+    return (struct gossip_signed){record->type, record->id, record->bytes, record->size};
+}
+
+int host_record_is_late(const struct gossip *gossip, const uint8_t *bytes, size_t size)
+{
+    return revocations_would_be_late(gossip->node, bytes, size);
+}
+
+size_t host_alarm_count(const struct gossip *gossip)
+{
+    return gossip->node->revocations.alarms;
+}
+
+bool host_is_indexing(const struct gossip *gossip)
+{
+    return key_index_backlog(gossip->node) > 0;
+}
+
+const struct event_notes *host_reader_notes(const struct gossip_reader *reader)
+{
+    return &reader->notes;
+}
+
+int host_reader_pass_until(struct gossip_reader *reader, uint64_t delivery)
+{
+    return progress_pass_until(&reader->progress, reader->gossip, delivery);
+}
+
+int host_reader_pass_floor(struct gossip_reader *reader, progress_report *report, void *context)
+{
+    return progress_pass_floor(&reader->progress, reader->gossip, report, context);
+}
+
+char *host_reader_cursor(const struct gossip_reader *reader)
+{
+    return progress_cursor(&reader->progress, reader->gossip);
+}
+
+uint64_t host_reader_unread(const struct gossip_reader *reader)
+{
+    return reader->after + 1;
+}
+
+uint64_t host_first_unread(const struct gossip *gossip)
+{
+    uint64_t first = readers_first_needed(gossip);
+
+    return gossip->has_popped && gossip->after < first ? gossip->after + 1 : first;
+}

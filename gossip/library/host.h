@@ -1,0 +1,217 @@
+/*
+ * What the server and the verbs need of a gossip beyond the public headers. It is the only header
+ * of this folder that they include. It shows nothing of what a node holds, and is not installed.
+ *
+ * host.c defines the calls that begin with host_. The others belong to the module of their prefix.
+ */
+#ifndef GOSSIP_HOST_H
+#define GOSSIP_HOST_H
+
+#include "gossip/base/bytes.h"
+#include "gossip/format/token.h"
+#include "gossip/library/admit.h"
+#include "gossip/library/newest.h"
+#include "gossip/reader.h"
+#include "gossip/renewal.h"
+#include "gossip/values.h"
+
+/* ---- Running a node. ---- */
+
+/* For experiments. without has bits of enum without. */
+void service_switch_off(struct gossip *gossip, unsigned without);
+
+/* Whether the node's data may be shown. Returns an error after a failed commit, whose outcome is
+ * unknown, and while the node must be made again. */
+int check_readable(const struct gossip *gossip);
+
+/* Runs the node. Returns OK only if all that it was given is saved; else FULL, NOMEM, or an error
+ * of gossip_run(). */
+int service_save(struct gossip *gossip);
+
+/* Gives the server its own queue of notices, which begins with those that wait. NOMEM. */
+int notices_copy_from_now(struct gossip *gossip);
+
+/* Like gossip_notice_pop() and gossip_notice_text(), for that queue. */
+int host_notice_pop(struct gossip *gossip, struct gossip_notice *ret_notice);
+const char *host_notice_text(const struct gossip *gossip);
+
+/* While is_serving, publications are the server's: only host_result_pop() has their results. */
+void host_serve(struct gossip *gossip, bool is_serving);
+int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result);
+
+/* Whether no further publication may wait for members. */
+bool unconfirmed_is_full(const struct gossip *gossip);
+
+/* Ends the time of so many tickets, also if they are not saved yet: nobody waits for them. */
+void unconfirmed_abandon(struct gossip *gossip, uint64_t ticket, size_t count);
+
+/* Hands out the results that have their receipts or whose time is over; with gives_up, all. */
+void unconfirmed_settle(struct gossip *gossip, bool gives_up);
+
+/* Asks members for their receipts without the usual pause. */
+void host_hurry_receipts(struct gossip *gossip);
+
+/* Whether the options have GOSSIP_RESTORABLE. */
+bool host_is_restorable(const struct gossip *gossip);
+
+/* The time between two exchanges, and how long the node has run. */
+uint64_t host_period_ms(const struct gossip *gossip);
+uint64_t host_running_ms(const struct gossip *gossip);
+
+/* Whether this node has written faster than peers with its budgets take events. */
+bool host_outruns_budget(struct gossip *gossip);
+
+/* The address of the peer that has brought a recent delivery, or NULL. */
+const struct gossip_address *host_sender(const struct gossip *gossip, uint64_t delivery,
+                                         bool *ret_is_pulled);
+
+/* ---- Members and their records. ---- */
+
+/* Whether gossip_evict() could evict this key now. If not, returns its error; but EXISTS only the
+ * eviction itself finds out. */
+int evict_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+                const struct gossip_cluster *cluster);
+
+/* The same for gossip_remove(). If key is NULL: for any member that expires. */
+int remove_check(const struct gossip *gossip, const uint8_t *key,
+                 const struct gossip_cluster *cluster);
+
+/* Whether the eviction of key takes several records, which versions before 0.3.0 cannot read. */
+bool evict_has_spans(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
+
+/* Adds the keys of the members that take part, and that no node has heard for silent_ms, which is
+ * not 0. The node first asks all neighbours: until they have answered the result is NOT_FOUND, and
+ * the caller runs the node and calls again. OLD (a neighbour cannot report), NOMEM.
+ */
+int expiry_find_silent(struct gossip *gossip, uint64_t silent_ms, struct writer *keys);
+
+/* Whether the node hears, also through others, more than half of the members that do not expire,
+ * itself included. Else it may be the one that is cut off. */
+bool host_hears_most(const struct gossip *gossip);
+
+/* For a node without the right to remove expired members: read returns the cluster's key, or NULL.
+ */
+void host_lend_key(struct gossip *gossip, struct gossip_cluster *(*read)(void *context),
+                   void *context);
+
+/* The error that gossip_renew_cluster() would return; for a member, by the number of gossip_peer(),
+ * the one that it causes. */
+int renew_check_cluster(const struct gossip *gossip, const struct gossip_cluster *next,
+                        bool trusts_silent);
+int renew_check_member(const struct gossip *gossip, size_t index, bool trusts_silent);
+
+/* Whether this node can give up its key without losing events. Errors as of
+ * gossip_renew_identity(). */
+int renew_check_node(const struct gossip *gossip);
+
+/* How many events of key count here, in all epochs, and how many certificates it has issued. */
+uint64_t renew_count_signed(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
+
+/* Like gossip_evict(), for a key that gets a successor. Does nothing if it is evicted already. */
+int renew_retire(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+                 const struct gossip_cluster *cluster);
+
+/* The rights in the key's certificate, with its expiry; 0 if none is known. */
+uint32_t host_rights_of(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
+
+/* The event by which this node has left the cluster; seq 0: it has not. */
+struct gossip_dot host_departure(const struct gossip *gossip);
+
+/* The signed record whose id begins with these bytes; its size is 0 if the node has none. */
+struct gossip_signed host_record(const struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE]);
+
+/* Whether a revoked key has signed a record that is new here: 1 or 0. NOMEM. */
+int host_record_is_late(const struct gossip *gossip, const uint8_t *bytes, size_t size);
+
+/* How many records gossip_alarm_get() shows. */
+size_t host_alarm_count(const struct gossip *gossip);
+
+/* ---- Values. ---- */
+
+/* Changes when values change without an event: by a cut, a floor, or values that a peer brings. */
+uint64_t values_revision(const struct gossip *gossip);
+
+/* Whether a delete stands of the key that values shows. */
+bool values_have_delete(const struct gossip_values *values);
+
+/* Lets a listing with deletes leave out the keys that an earlier one has found deleted. */
+void values_skip_deleted(struct gossip_values *values);
+
+/* Whether the index of keys has yet to read delivered events. */
+bool host_is_indexing(const struct gossip *gossip);
+
+/* The common ancestor of a key's values, for a three-way merge: the newest put or delete that all
+ * of them replace. Call this right after gossip_values_open() has succeeded. Shows the ancestor as
+ * gossip_event_get() does; below the floor, without clock and delivery number. Returns 1, or 0 if
+ * there is none. PRUNED (there may have been one), IO, DAMAGED, NOMEM. */
+int ancestor_find(struct gossip *gossip, const char *key, struct gossip_event *ret_event);
+
+/* ---- Events, and the steps of a reader. ---- */
+
+/* What the body of an event says beyond struct gossip_event. */
+struct event_notes {
+    char key[GOSSIP_VALUE_KEY_MAX + 1]; /* Empty: it has none. */
+    char id[2 * GOSSIP_ID_SIZE + 1];    /* As of gossip_reader_id(). */
+    uint64_t ttl_ms;                    /* Of a put; or of the put that this delete has expired. */
+};
+
+/* Reads the notes of a stored event. Errors as of gossip_event_key(). */
+int event_notes_read(struct gossip *gossip, struct gossip_dot dot, struct event_notes *ret_notes);
+
+/* Whether an author has the events up to seq, or all of them that count. */
+bool author_covers(const struct gossip_author *author, uint64_t seq);
+
+/* Like gossip_has(). */
+bool token_is_covered(const struct gossip *gossip, const struct token *token);
+
+/* Where a reader's place does not fit the events that are stored here. */
+enum misfit {
+    MISFIT_LOST,    /* The reader has passed dot, which this node does not have. */
+    MISFIT_OTHER,   /* The reader has passed another event with this dot. */
+    MISFIT_UNKNOWN, /* It has passed events of dot.seq authors that this node does not know. */
+    MISFIT_PRUNED,  /* It has not passed the events up to dot, which are no longer held. */
+};
+
+typedef void progress_report(void *context, enum misfit misfit, struct gossip_dot dot);
+
+/* Makes a reader that has passed nothing, and holds no pruning back. OBSERVER, NOMEM, and the
+ * errors of check_readable(). */
+int reader_create(struct gossip *gossip, struct gossip_reader **ret_reader);
+
+/* Passes the events of a cursor, and takes the token over. If an author's entry does not fit,
+ * reports it and passes none of that author's events. */
+int reader_resume(struct gossip_reader *reader, struct token *cursor, progress_report *report,
+                  void *context);
+
+/* Finds the first event that the reader has not passed. Call it when it has passed the others. */
+int reader_find_start(struct gossip_reader *reader);
+
+/* PRUNED if events are gone that the reader has not passed. NOMEM. */
+int reader_check(struct gossip_reader *reader);
+
+/* Passes the next event, of any kind, and fills notes but for the id. Returns as
+ * gossip_reader_next(), or READER_PASSED for one that was passed before or no longer counts. */
+enum { READER_PASSED = 2 };
+int reader_step(struct gossip_reader *reader, struct gossip_event *ret_event);
+
+/* Fills notes.id for the event of the last step. */
+void reader_identify(struct gossip_reader *reader);
+
+/* The notes of that event; lent. */
+const struct event_notes *host_reader_notes(const struct gossip_reader *reader);
+
+/* Pass all events up to a delivery number; or those below the floor, with a report for each author
+ * of which the reader has missed some. IO, DAMAGED, NOMEM. */
+int host_reader_pass_until(struct gossip_reader *reader, uint64_t delivery);
+int host_reader_pass_floor(struct gossip_reader *reader, progress_report *report, void *context);
+
+/* Returns the cursor, the caller's to free; NULL without memory. */
+char *host_reader_cursor(const struct gossip_reader *reader);
+
+/* The delivery number of the next event that the reader will look at. */
+uint64_t host_reader_unread(const struct gossip_reader *reader);
+
+/* The first one that the program needs, for a reader or gossip_event_pop(); UINT64_MAX: none. */
+uint64_t host_first_unread(const struct gossip *gossip);
+
+#endif
