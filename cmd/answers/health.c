@@ -17,41 +17,43 @@ const char *health_word(enum gossip_progress progress)
     return words[progress];
 }
 
-bool health_of(const struct view *view, size_t index, struct gossip_health *ret_health)
+bool health_of(const struct subject *subject, size_t index, struct gossip_health *ret_health)
 {
     *ret_health = (struct gossip_health){.size = sizeof(*ret_health)};
-    return gossip_health(view->gossip, index, ret_health) == GOSSIP_OK;
+    return gossip_health(subject->gossip, index, ret_health) == GOSSIP_OK;
 }
 
-struct gossip_health health_of_self(const struct view *view)
+struct gossip_health health_of_self(const struct subject *subject)
 {
     struct gossip_health health;
 
-    (void)health_of(view, gossip_peer_count(view->gossip), &health);
+    (void)health_of(subject, gossip_peer_count(subject->gossip), &health);
     return health;
 }
 
-bool health_is_warning(const struct view *view, size_t index, const struct gossip_health *health)
+bool health_is_warning(const struct subject *subject, size_t index,
+                       const struct gossip_health *health)
 {
     struct gossip_member member;
 
     if (health->progress != GOSSIP_PROGRESS_UNHEARD)
         return health->progress >= GOSSIP_PROGRESS_BEHIND;
-    return view->transport && health->for_ms >= UNHEARD_PERIODS * host_period_ms(view->gossip) &&
-           view_member(view, index, &member) && !member.is_self && member.expiry_ms == 0;
+    return subject->transport &&
+           health->for_ms >= UNHEARD_PERIODS * host_period_ms(subject->gossip) &&
+           view_member(subject, index, &member) && !member.is_self && member.expiry_ms == 0;
 }
 
-static const char *name_of(const struct view *view, size_t index)
+static const char *name_of(const struct subject *subject, size_t index)
 {
     struct gossip_peer peer;
 
-    return gossip_peer(view->gossip, index, &peer) == GOSSIP_OK ? peer.name : "this node";
+    return gossip_peer(subject->gossip, index, &peer) == GOSSIP_OK ? peer.name : "this node";
 }
 
-const char *health_explain(const struct view *view, size_t index,
+const char *health_explain(const struct subject *subject, size_t index,
                            const struct gossip_health *health, struct text *ret_text)
 {
-    bool is_self = index == gossip_peer_count(view->gossip);
+    bool is_self = index == gossip_peer_count(subject->gossip);
 
     if (health->progress == GOSSIP_PROGRESS_UNHEARD) {
         text_print(ret_text, "no node has heard it for %s",
@@ -59,9 +61,9 @@ const char *health_explain(const struct view *view, size_t index,
         return "start it or mend the network; if it is gone, use `gossip remove`";
     }
     text_add(ret_text, "it lacks ");
-    view_add_author(view, health->author, ret_text);
+    subject_add_author(subject, health->author, ret_text);
     text_print(ret_text, ":%" PRIu64 ", which %s has, and ", health->seq,
-               name_of(view, health->holder));
+               name_of(subject, health->holder));
     switch (health->progress) {
     case GOSSIP_PROGRESS_STUCK:
         text_print(ret_text, "has not advanced for %s", units_write_roughly(health->for_ms).text);
@@ -80,35 +82,35 @@ const char *health_explain(const struct view *view, size_t index,
     }
 }
 
-size_t health_add_warnings(const struct view *view, size_t label_width, struct text *ret_text)
+size_t health_add_warnings(const struct subject *subject, size_t label_width, struct text *ret_text)
 {
-    size_t of_keys = revocations_add_warnings(view, label_width, ret_text);
+    size_t of_keys = revocations_add_warnings(subject, label_width, ret_text);
     size_t count = 0;
 
-    if (host_outruns_budget(view->gossip)) {
-        colour_add(ret_text, view->colour, COLOUR_UNSURE, "warning", label_width);
+    if (host_outruns_budget(subject->gossip)) {
+        colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
         text_add(ret_text,
                  "this node writes more than the budget lets its peers take, so they fall "
                  "behind; write less, or raise --budget at all nodes\n");
     }
-    for (size_t index = gossip_member_count(view->gossip); index-- > 0;) {
+    for (size_t index = gossip_member_count(subject->gossip); index-- > 0;) {
         struct gossip_health health;
         const char *next;
 
-        if (!health_of(view, index, &health) || !health_is_warning(view, index, &health) ||
+        if (!health_of(subject, index, &health) || !health_is_warning(subject, index, &health) ||
             ++count > WARNINGS_SHOWN)
             continue;
-        colour_add(ret_text, view->colour, COLOUR_UNSURE, "warning", label_width);
-        text_print(ret_text, "%s is %s: ", name_of(view, index),
+        colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
+        text_print(ret_text, "%s is %s: ", name_of(subject, index),
                    health.progress == GOSSIP_PROGRESS_BUDGET ? "held by a budget"
                                                              : health_word(health.progress));
-        next = health_explain(view, index, &health, ret_text);
+        next = health_explain(subject, index, &health, ret_text);
         text_print(ret_text, "; %s\n", next);
     }
     if (count > WARNINGS_SHOWN) {
-        colour_add(ret_text, view->colour, COLOUR_UNSURE, "warning", label_width);
+        colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
         text_print(ret_text, "and %zu more; `gossip peers --json` has the progress of each\n",
                    count - WARNINGS_SHOWN);
     }
-    return of_keys + count + host_outruns_budget(view->gossip);
+    return of_keys + count + host_outruns_budget(subject->gossip);
 }

@@ -4,7 +4,7 @@
 #ifndef CMD_ANSWERS_HEALTH_H
 #define CMD_ANSWERS_HEALTH_H
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 #include "cmd/base/text.h"
 #include "gossip/membership.h"
 
@@ -14,18 +14,20 @@ enum { PROGRESSES = GOSSIP_PROGRESS_UNHEARD + 1 };
 const char *health_word(enum gossip_progress progress);
 
 /* False if the member takes no part. health_of_self() leaves all zero after a failure. */
-bool health_of(const struct view *view, size_t index, struct gossip_health *ret_health);
-struct gossip_health health_of_self(const struct view *view);
+bool health_of(const struct subject *subject, size_t index, struct gossip_health *ret_health);
+struct gossip_health health_of_self(const struct subject *subject);
 
 /* Whether somebody should know of it. A member that has only just fallen silent may be restarting,
  * and one that expires goes by itself. */
-bool health_is_warning(const struct view *view, size_t index, const struct gossip_health *health);
+bool health_is_warning(const struct subject *subject, size_t index,
+                       const struct gossip_health *health);
 
 /* Add the cause, as a sentence without its subject; and return what to do. */
-const char *health_explain(const struct view *view, size_t index,
+const char *health_explain(const struct subject *subject, size_t index,
                            const struct gossip_health *health, struct text *ret_text);
 
 /* Adds a line for each of the first warnings. Returns how many there are. */
-size_t health_add_warnings(const struct view *view, size_t label_width, struct text *ret_text);
+size_t health_add_warnings(const struct subject *subject, size_t label_width,
+                           struct text *ret_text);
 
 #endif

@@ -91,7 +91,7 @@ static void open_event(struct text *text, const struct names *names,
                        const struct gossip_event *event, const struct event_notes *notes)
 {
     const char *key = *notes->key ? notes->key : NULL;
-    const char *kind = view_event_kind(event->kind);
+    const char *kind = event_kind_word(event->kind);
 
     json_open(text, NULL);
     put_dot(text, "dot", names, event->dot);
@@ -194,41 +194,41 @@ void json_watched(const struct names *names, const struct gossip_event *event,
     json_close(ret_text);
 }
 
-void json_clock(const struct view *view, const char *token, struct text *ret_text)
+void json_clock(const struct subject *subject, const char *token, struct text *ret_text)
 {
     json_open(ret_text, NULL);
-    json_put_string(ret_text, "node", names_get(view->names, gossip_self(view->gossip)));
-    put_clock(ret_text, "clock", view->names, gossip_clock(view->gossip));
+    json_put_string(ret_text, "node", names_get(subject->names, gossip_self(subject->gossip)));
+    put_clock(ret_text, "clock", subject->names, gossip_clock(subject->gossip));
     if (token)
         json_put_string(ret_text, "token", token);
     json_close(ret_text);
 }
 
-void json_relation(const struct view *view, const struct relation_view *relation,
+void json_relation(const struct subject *subject, const struct shown_relation *relation,
                    struct text *ret_text)
 {
     json_open(ret_text, NULL);
-    put_dot(ret_text, "a", view->names, relation->a);
-    put_dot(ret_text, "b", view->names, relation->b);
+    put_dot(ret_text, "a", subject->names, relation->a);
+    put_dot(ret_text, "b", subject->names, relation->b);
     json_put_string(ret_text, "relation", gossip_relation_name(relation->relation));
     json_close(ret_text);
 }
 
-int json_peer(const struct view *view, size_t index, const struct gossip_peer *peer,
+int json_peer(const struct subject *subject, size_t index, const struct gossip_peer *peer,
               struct text *ret_text)
 {
-    const char *author = view_author_of(view, peer->key);
-    char version[VIEW_VERSION_SIZE];
-    struct lack_view lack = {0};
+    const char *author = subject_author_of(subject, peer->key);
+    char version[VERSION_TEXT_SIZE];
+    struct shown_lack lack = {0};
     struct gossip_health health;
-    int error = view_lack(view, index, &lack);
+    int error = subject_lack(subject, index, &lack);
 
     json_open(ret_text, NULL);
     json_put_string(ret_text, "name", peer->name);
     json_put_hex(ret_text, "key", peer->key, GOSSIP_KEY_SIZE);
     put_address(ret_text, "address", &peer->address);
-    json_put_string(ret_text, "state", view_state_name(view_peer_state(view, index, peer)));
-    json_put_string(ret_text, "standing", view_standing(view, peer->key));
+    json_put_string(ret_text, "state", reach_word(subject_reach(subject, index, peer)));
+    json_put_string(ret_text, "standing", subject_standing(subject, peer->key));
     json_put_flag(ret_text, "in_step", peer->in_step);
     json_put_known(ret_text, "heard_ms", peer->heard_ms);
     json_put_number(ret_text, "exchanges", peer->exchanges);
@@ -239,15 +239,16 @@ int json_peer(const struct view *view, size_t index, const struct gossip_peer *p
         json_put_time(ret_text, "lacks_since", lack.since_ms);
     else
         json_put_null(ret_text, "lacks_since");
-    json_put_string(ret_text, "version", view_version(view, index, version) ? version : NULL);
+    json_put_string(ret_text, "version", subject_version(subject, index, version) ? version : NULL);
     json_put_string(ret_text, "progress",
-                    health_of(view, index, &health) ? health_word(health.progress) : NULL);
-    json_put_flag(ret_text, "lacks_revocation", members_lacks_revocation(view, index));
+                    health_of(subject, index, &health) ? health_word(health.progress) : NULL);
+    json_put_flag(ret_text, "lacks_revocation", members_lacks_revocation(subject, index));
     json_close(ret_text);
     return error;
 }
 
-void json_member(const struct view *view, const struct gossip_member *member, struct text *ret_text)
+void json_member(const struct subject *subject, const struct gossip_member *member,
+                 struct text *ret_text)
 {
     json_open(ret_text, NULL);
     json_put_string(ret_text, "name", member->name);
@@ -255,7 +256,7 @@ void json_member(const struct view *view, const struct gossip_member *member, st
     json_put_string(ret_text, "state", view_member_state(member->state));
     json_put_flag(ret_text, "self", member->is_self);
     /* The limit of absence is an option of the running node. */
-    if (view->transport)
+    if (subject->transport)
         json_put_flag(ret_text, "absent", member->is_absent);
     else
         json_put_null(ret_text, "absent");
@@ -273,31 +274,31 @@ void json_received(const struct names *names, struct gossip_dot dot, uint64_t co
 }
 
 /* The members that hold pruning back. */
-static void put_holders(struct text *text, const char *field, const struct view *view)
+static void put_holders(struct text *text, const char *field, const struct subject *subject)
 {
     struct gossip_member member;
 
     json_open_list(text, field);
-    for (size_t i = 0; view_member(view, i, &member); i++) {
+    for (size_t i = 0; view_member(subject, i, &member); i++) {
         if (member.hold == GOSSIP_HOLD_NONE)
             continue;
         json_open(text, NULL);
         json_put_string(text, "name", member.name);
         json_put_hex(text, "key", member.key, GOSSIP_KEY_SIZE);
-        json_put_string(text, "why", view_hold(member.hold));
+        json_put_string(text, "why", hold_word(member.hold));
         json_put_known(text, "lacks", member.has ? member.lacks : UINT64_MAX);
-        json_put_number(text, "bytes", view_kept_for(view, &member));
+        json_put_number(text, "bytes", subject_kept_for(subject, &member));
         json_close(text);
     }
     json_close_list(text);
 }
 
-static void put_disk(struct text *text, const char *field, const struct view *view)
+static void put_disk(struct text *text, const char *field, const struct subject *subject)
 {
     struct gossip_member member;
     struct gossip_room room;
 
-    if (!view_room(view, &room)) {
+    if (!subject_room(subject, &room)) {
         json_put_null(text, field);
         return;
     }
@@ -310,39 +311,39 @@ static void put_disk(struct text *text, const char *field, const struct view *vi
     json_put_number(text, "prunes_at", room.prunes_at);
     json_put_number(text, "pruned", room.pruned);
     json_open_list(text, "overtaken");
-    for (size_t i = 0; view_member(view, i, &member); i++)
+    for (size_t i = 0; view_member(subject, i, &member); i++)
         if (member.is_overtaken)
             json_put_string(text, NULL, member.name);
     json_close_list(text);
     json_close(text);
 }
 
-static void put_floor(struct text *text, const char *field, const struct view *view)
+static void put_floor(struct text *text, const char *field, const struct subject *subject)
 {
     struct gossip_floor floor = {.size = sizeof(floor)};
-    int error = gossip_floor(view->gossip, &floor);
+    int error = gossip_floor(subject->gossip, &floor);
     struct gossip_member member;
-    bool has_gap = floor.gap != GOSSIP_GAP_NONE && view_member(view, floor.member, &member);
+    bool has_gap = floor.gap != GOSSIP_GAP_NONE && view_member(subject, floor.member, &member);
     struct gossip_author author;
 
     text->failed |= error < 0;
     json_open(text, field);
     json_put_number(text, "events", floor.events);
     json_open(text, "clock");
-    for (uint32_t i = 0; i < names_count(view->names); i++)
-        if (gossip_author(view->gossip, i, &author) == GOSSIP_OK && author.floor > 0)
-            json_put_number(text, names_get(view->names, i), author.floor);
+    for (uint32_t i = 0; i < names_count(subject->names); i++)
+        if (gossip_author(subject->gossip, i, &author) == GOSSIP_OK && author.floor > 0)
+            json_put_number(text, names_get(subject->names, i), author.floor);
     json_close(text);
     json_put_number(text, "kept", floor.kept);
     json_put_number(text, "taken", floor.taken);
-    json_put_string(text, "gap", view_gap(floor.gap));
+    json_put_string(text, "gap", gap_word(floor.gap));
     json_put_string(text, "gap_peer", has_gap ? member.name : NULL);
     json_close(text);
 }
 
-static void put_pruning(struct text *text, const char *field, const struct view *view)
+static void put_pruning(struct text *text, const char *field, const struct subject *subject)
 {
-    const struct pruning_view *pruning = view->pruning;
+    const struct shown_pruning *pruning = subject->pruning;
 
     json_open(text, field);
     if (pruning) {
@@ -351,35 +352,36 @@ static void put_pruning(struct text *text, const char *field, const struct view 
         json_put_number(text, "keep_events", pruning->rules.keep_events);
         json_put_string(text, "why", pruning->error < 0 ? "failed" : view_kept(pruning->kept));
     }
-    put_holders(text, "waits_for", view);
+    put_holders(text, "waits_for", subject);
     json_close(text);
 }
 
-void json_pruned(const struct view *view, const struct pruning_view *pruning, struct text *ret_text)
+void json_pruned(const struct subject *subject, const struct shown_pruning *pruning,
+                 struct text *ret_text)
 {
     json_open(ret_text, NULL);
     json_put_number(ret_text, "pruned", pruning->events);
     json_put_number(ret_text, "bytes", pruning->bytes);
-    json_put_number(ret_text, "kept", view_events_kept(view));
+    json_put_number(ret_text, "kept", subject_events_kept(subject));
     json_put_string(ret_text, "why", view_kept(pruning->kept));
-    put_holders(ret_text, "waits_for", view);
-    put_floor(ret_text, "floor", view);
+    put_holders(ret_text, "waits_for", subject);
+    put_floor(ret_text, "floor", subject);
     json_close(ret_text);
 }
 
-static void put_held(struct text *text, const char *field, const struct view *view)
+static void put_held(struct text *text, const char *field, const struct subject *subject)
 {
-    struct gossip_held held[VIEW_HELD_MAX];
-    size_t count = gossip_held(view->gossip, held, VIEW_HELD_MAX);
+    struct gossip_held held[HELD_SHOWN_MAX];
+    size_t count = gossip_held(subject->gossip, held, HELD_SHOWN_MAX);
 
     json_open_list(text, field);
-    for (size_t i = 0; i < count && i < VIEW_HELD_MAX; i++) {
+    for (size_t i = 0; i < count && i < HELD_SHOWN_MAX; i++) {
         struct text waits = {0};
 
         json_open(text, NULL);
-        view_add_author(view, held[i].waits_id, &waits);
+        subject_add_author(subject, held[i].waits_id, &waits);
         text_print(&waits, ":%" PRIu64, held[i].waits_seq);
-        put_dot(text, "dot", view->names, held[i].dot);
+        put_dot(text, "dot", subject->names, held[i].dot);
         json_put_text(text, "waits_for", &waits);
         json_close(text);
     }
@@ -387,18 +389,18 @@ static void put_held(struct text *text, const char *field, const struct view *vi
 }
 
 /* The cuts of authors, and their causes. */
-static void put_cuts(struct text *text, const char *field, const struct view *view)
+static void put_cuts(struct text *text, const char *field, const struct subject *subject)
 {
     struct gossip_author author;
 
     json_open_list(text, field);
-    for (uint32_t i = 0; i < names_count(view->names); i++) {
-        if (gossip_author(view->gossip, i, &author) < 0 || author.cut == 0)
+    for (uint32_t i = 0; i < names_count(subject->names); i++) {
+        if (gossip_author(subject->gossip, i, &author) < 0 || author.cut == 0)
             continue;
         json_open(text, NULL);
-        json_put_string(text, "author", names_get(view->names, i));
+        json_put_string(text, "author", names_get(subject->names, i));
         json_put_number(text, "from", author.cut);
-        json_put_string(text, "by", view_cut_cause(&author));
+        json_put_string(text, "by", cut_word(&author));
         json_put_number(text, "contested", author.contested);
         json_close(text);
     }
@@ -406,16 +408,16 @@ static void put_cuts(struct text *text, const char *field, const struct view *vi
 }
 
 /* All known epochs of this node's key. */
-static void put_epochs(struct text *text, const char *field, const struct view *view)
+static void put_epochs(struct text *text, const char *field, const struct subject *subject)
 {
     struct gossip_author author;
 
     json_open_list(text, field);
-    for (uint32_t i = 0; i < names_count(view->names); i++) {
-        if (gossip_author(view->gossip, i, &author) < 0 || !author.is_own)
+    for (uint32_t i = 0; i < names_count(subject->names); i++) {
+        if (gossip_author(subject->gossip, i, &author) < 0 || !author.is_own)
             continue;
         json_open(text, NULL);
-        json_put_string(text, "author", names_get(view->names, i));
+        json_put_string(text, "author", names_get(subject->names, i));
         json_put_hex(text, "epoch", author.epoch, GOSSIP_EPOCH_SIZE);
         json_put_number(text, "have", author.have);
         json_put_flag(text, "open", author.is_self);
@@ -427,11 +429,11 @@ static void put_epochs(struct text *text, const char *field, const struct view *
 static void put_start(struct text *text, const char *field, const struct gossip_start *start)
 {
     json_open(text, field);
-    json_put_string(text, "state", view_start_state(start->state));
+    json_put_string(text, "state", start_word(start->state));
     json_open_list(text, "evidence");
-    for (size_t i = 0; view_evidence(i); i++)
+    for (size_t i = 0; evidence_word(i); i++)
         if ((start->evidence & 1U << i) != 0)
-            json_put_string(text, NULL, view_evidence(i));
+            json_put_string(text, NULL, evidence_word(i));
     json_close_list(text);
     json_put_number(text, "asked", start->asked);
     json_put_number(text, "answered", start->answered);
@@ -444,18 +446,18 @@ void json_start(const struct gossip_start *start, struct text *ret_text)
     put_start(ret_text, NULL, start);
 }
 
-static void put_peers(struct text *text, const char *field, const struct view *view)
+static void put_peers(struct text *text, const char *field, const struct subject *subject)
 {
     uint64_t alive = 0;
     uint64_t in_step = 0;
     size_t count = 0;
 
     json_open(text, field);
-    for (size_t i = 0; i < gossip_peer_count(view->gossip); i++) {
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++) {
         struct gossip_peer peer;
 
-        if (gossip_peer(view->gossip, i, &peer) < 0 || view_is_out(view, peer.key) ||
-            view_peer_state(view, i, &peer) == VIEW_LEFT)
+        if (gossip_peer(subject->gossip, i, &peer) < 0 || subject_is_out(subject, peer.key) ||
+            subject_reach(subject, i, &peer) == REACH_LEFT)
             continue;
         count++;
         alive += peer.state == GOSSIP_PEER_ALIVE;
@@ -532,12 +534,12 @@ static void put_budgets(struct text *text, const char *field, const struct gossi
     json_close(text);
 }
 
-static void put_joins(struct text *text, const char *field, const struct view *view)
+static void put_joins(struct text *text, const char *field, const struct subject *subject)
 {
-    struct join_view join;
+    struct shown_join join;
 
     json_open_list(text, field);
-    for (size_t i = 0; view_join(view, i, &join); i++) {
+    for (size_t i = 0; subject_join(subject, i, &join); i++) {
         json_open(text, NULL);
         json_put_string(text, "join", join.text);
         json_put_string(text, "trouble", join.trouble);
@@ -546,12 +548,12 @@ static void put_joins(struct text *text, const char *field, const struct view *v
     json_close_list(text);
 }
 
-static void put_strangers(struct text *text, const char *field, const struct view *view)
+static void put_strangers(struct text *text, const char *field, const struct subject *subject)
 {
     struct gossip_stranger stranger;
 
     json_open_list(text, field);
-    for (size_t i = 0; members_stranger(view, i, &stranger); i++) {
+    for (size_t i = 0; members_stranger(subject, i, &stranger); i++) {
         json_open(text, NULL);
         json_put_string(text, "name", stranger.name);
         json_put_hex(text, "key", stranger.key, GOSSIP_KEY_SIZE);
@@ -562,26 +564,26 @@ static void put_strangers(struct text *text, const char *field, const struct vie
     json_close_list(text);
 }
 
-static void put_members(struct text *text, const char *field, const struct view *view,
+static void put_members(struct text *text, const char *field, const struct subject *subject,
                         members_test *test, const uint8_t *except)
 {
     size_t index = 0;
 
     json_open_list(text, field);
-    for (const char *name; (name = members_next(view, test, except, &index));)
+    for (const char *name; (name = members_next(subject, test, except, &index));)
         json_put_string(text, NULL, name);
     json_close_list(text);
 }
 
-void json_removed(const struct view *view, const uint8_t *keys, size_t count, bool repeated,
+void json_removed(const struct subject *subject, const uint8_t *keys, size_t count, bool repeated,
                   struct text *ret_text)
 {
     json_open(ret_text, NULL);
     json_open_list(ret_text, "removed");
     for (const uint8_t *key = keys; key < keys + count * GOSSIP_KEY_SIZE; key += GOSSIP_KEY_SIZE)
-        json_named("name", members_name(view, key), key, ret_text);
+        json_named("name", members_name(subject, key), key, ret_text);
     json_close_list(ret_text);
-    put_members(ret_text, "too_old", view, members_is_before_0_3, NULL);
+    put_members(ret_text, "too_old", subject, members_is_before_0_3, NULL);
     json_put_flag(ret_text, "repeated", repeated);
     json_close(ret_text);
 }
@@ -595,108 +597,109 @@ void json_named(const char *field, const char *name, const uint8_t key[GOSSIP_KE
     json_close(ret_text);
 }
 
-void json_status(const struct view *view, struct text *ret_text)
+void json_status(const struct subject *subject, struct text *ret_text)
 {
     struct gossip_author self;
     struct gossip_stats stats;
     struct gossip_start start;
 
     json_open(ret_text, NULL);
-    gossip_stats(view->gossip, &stats);
-    gossip_start_state(view->gossip, &start);
-    if (gossip_author(view->gossip, gossip_self(view->gossip), &self) < 0) {
+    gossip_stats(subject->gossip, &stats);
+    gossip_start_state(subject->gossip, &start);
+    if (gossip_author(subject->gossip, gossip_self(subject->gossip), &self) < 0) {
         ret_text->failed = true;
         return;
     }
-    json_put_string(ret_text, "node", gossip_identity_name(view->identity));
+    json_put_string(ret_text, "node", gossip_identity_name(subject->identity));
     json_put_string(ret_text, "version", gossip_version());
-    json_put_hex(ret_text, "cluster", gossip_identity_cluster(view->identity), GOSSIP_KEY_SIZE);
+    json_put_hex(ret_text, "cluster", gossip_identity_cluster(subject->identity), GOSSIP_KEY_SIZE);
     json_put_hex(ret_text, "key", self.key, GOSSIP_KEY_SIZE);
-    json_put_string(ret_text, "author", names_get(view->names, self.number));
+    json_put_string(ret_text, "author", names_get(subject->names, self.number));
     json_put_hex(ret_text, "author_id", self.id, GOSSIP_ID_SIZE);
     json_put_hex(ret_text, "epoch", self.epoch, GOSSIP_EPOCH_SIZE);
-    if (view->transport) {
+    if (subject->transport) {
         struct gossip_address address;
 
-        view->transport->ops->address(view->transport, &address);
+        subject->transport->ops->address(subject->transport, &address);
         put_address(ret_text, "address", &address);
     } else {
         json_put_null(ret_text, "address");
     }
     json_put_number(ret_text, "boot", stats.boot);
-    put_clock(ret_text, "clock", view->names, gossip_clock(view->gossip));
+    put_clock(ret_text, "clock", subject->names, gossip_clock(subject->gossip));
     json_put_flag(ret_text, "read_only", stats.read_only);
     put_start(ret_text, "start", &start);
-    json_put_string(ret_text, "standing", view_standing(view, self.key));
-    put_epochs(ret_text, "epochs", view);
-    put_cuts(ret_text, "cuts", view);
-    put_held(ret_text, "held", view);
-    put_peers(ret_text, "peers", view);
-    json_put_string(ret_text, "progress", health_word(health_of_self(view).progress));
-    json_put_flag(ret_text, "outruns_budget", host_outruns_budget(view->gossip));
-    revocations_put_alarms(view, "alarms", ret_text);
-    json_put_known(ret_text, "keys", view->keys ? view->keys->keys : UINT64_MAX);
-    json_put_known(ret_text, "conflicts", view->keys ? view->keys->conflicts : UINT64_MAX);
-    put_strangers(ret_text, "strangers", view);
-    json_put_flag(ret_text, "restorable", host_is_restorable(view->gossip));
+    json_put_string(ret_text, "standing", subject_standing(subject, self.key));
+    put_epochs(ret_text, "epochs", subject);
+    put_cuts(ret_text, "cuts", subject);
+    put_held(ret_text, "held", subject);
+    put_peers(ret_text, "peers", subject);
+    json_put_string(ret_text, "progress", health_word(health_of_self(subject).progress));
+    json_put_flag(ret_text, "outruns_budget", host_outruns_budget(subject->gossip));
+    revocations_put_alarms(subject, "alarms", ret_text);
+    json_put_known(ret_text, "keys", subject->keys ? subject->keys->keys : UINT64_MAX);
+    json_put_known(ret_text, "conflicts", subject->keys ? subject->keys->conflicts : UINT64_MAX);
+    put_strangers(ret_text, "strangers", subject);
+    json_put_flag(ret_text, "restorable", host_is_restorable(subject->gossip));
     put_verdicts(ret_text, "datagrams", &stats);
     put_counters(ret_text, "counters", &stats);
-    put_budgets(ret_text, "budgets", view->gossip);
-    put_disk(ret_text, "disk", view);
-    put_floor(ret_text, "floor", view);
-    put_pruning(ret_text, "pruning", view);
-    json_put_number(ret_text, "renewals", gossip_generation(view->gossip));
-    if (view->transport)
-        put_transport(ret_text, "transport", view->transport);
-    if (view->joins)
-        put_joins(ret_text, "joins", view);
+    put_budgets(ret_text, "budgets", subject->gossip);
+    put_disk(ret_text, "disk", subject);
+    put_floor(ret_text, "floor", subject);
+    put_pruning(ret_text, "pruning", subject);
+    json_put_number(ret_text, "renewals", gossip_generation(subject->gossip));
+    if (subject->transport)
+        put_transport(ret_text, "transport", subject->transport);
+    if (subject->joins)
+        put_joins(ret_text, "joins", subject);
     json_close(ret_text);
 }
 
 /* The key's events from these on do not count. */
-static void put_ends(struct text *text, const char *field, const struct view *view,
+static void put_ends(struct text *text, const char *field, const struct subject *subject,
                      const uint8_t *key)
 {
     struct gossip_author author;
 
     json_open_list(text, field);
-    for (uint32_t i = 0; i < names_count(view->names); i++)
-        if (gossip_author(view->gossip, i, &author) == GOSSIP_OK && author.cut != 0 &&
+    for (uint32_t i = 0; i < names_count(subject->names); i++)
+        if (gossip_author(subject->gossip, i, &author) == GOSSIP_OK && author.cut != 0 &&
             memcmp(author.key, key, GOSSIP_KEY_SIZE) == 0)
-            put_dot(text, NULL, view->names, (struct gossip_dot){i, author.cut});
+            put_dot(text, NULL, subject->names, (struct gossip_dot){i, author.cut});
     json_close_list(text);
 }
 
-void json_evicted(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE], bool repeated,
+void json_evicted(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE], bool repeated,
                   struct text *ret_text)
 {
     char name[GOSSIP_NAME_MAX + 1];
     size_t index = 0;
 
     json_open(ret_text, NULL);
-    json_put_string(ret_text, "evicted", members_name(view, key));
+    json_put_string(ret_text, "evicted", members_name(subject, key));
     json_put_hex(ret_text, "key", key, GOSSIP_KEY_SIZE);
-    put_ends(ret_text, "from", view, key);
+    put_ends(ret_text, "from", subject, key);
     json_open_list(ret_text, "admitted");
-    while (members_next_admitted(view, key, &index, name))
+    while (members_next_admitted(subject, key, &index, name))
         json_put_string(ret_text, NULL, name);
     json_close_list(ret_text);
-    put_members(ret_text, "unheard", view, members_is_unheard, key);
+    put_members(ret_text, "unheard", subject, members_is_unheard, key);
     json_put_flag(ret_text, "repeated", repeated);
     json_close(ret_text);
 }
 
-void json_proof(const struct view *view, const struct proof_view *shown, struct text *ret_text)
+void json_proof(const struct subject *subject, const struct shown_proof *shown,
+                struct text *ret_text)
 {
     static const char *const branches[] = {"a", "b"};
     const struct gossip_proof *proof = &shown->proof;
 
     json_open(ret_text, NULL);
     json_put_hex(ret_text, "proof", shown->record.id, GOSSIP_HASH_SIZE);
-    if (view) {
+    if (subject) {
         struct text dot = {0};
 
-        view_add_author(view, proof->author, &dot);
+        subject_add_author(subject, proof->author, &dot);
         text_print(&dot, ":%" PRIu64, proof->seq);
         json_put_text(ret_text, "dot", &dot);
     }
@@ -707,7 +710,7 @@ void json_proof(const struct view *view, const struct proof_view *shown, struct 
     json_put_number(ret_text, "cut", proof->cut);
     json_put_hex(ret_text, "a", proof->hashes[0], GOSSIP_HASH_SIZE);
     json_put_hex(ret_text, "b", proof->hashes[1], GOSSIP_HASH_SIZE);
-    if (view) {
+    if (subject) {
         json_put_string(ret_text, "held", shown->held < 0 ? NULL : branches[shown->held]);
         json_put_number(ret_text, "contested", shown->contested);
     }

@@ -6,7 +6,7 @@
 #ifndef CMD_JSON_H
 #define CMD_JSON_H
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 #include "gossip/retention.h"
 #include "gossip/values.h"
 #include "transport/faults.h"
@@ -110,33 +110,34 @@ void json_read_member(const char *data, size_t size, const char *name, char *ret
                       size_t capacity, uint64_t *ret_heard_ms);
 
 /* token may be NULL. */
-void json_clock(const struct view *view, const char *token, struct text *ret_text);
-void json_relation(const struct view *view, const struct relation_view *relation,
+void json_clock(const struct subject *subject, const char *token, struct text *ret_text);
+void json_relation(const struct subject *subject, const struct shown_relation *relation,
                    struct text *ret_text);
-/* Errors as view_lack(). */
-int json_peer(const struct view *view, size_t index, const struct gossip_peer *peer,
+/* Errors as subject_lack(). */
+int json_peer(const struct subject *subject, size_t index, const struct gossip_peer *peer,
               struct text *ret_text);
-void json_member(const struct view *view, const struct gossip_member *member,
+void json_member(const struct subject *subject, const struct gossip_member *member,
                  struct text *ret_text);
 /* An event, and how many other members have it. */
 void json_received(const struct names *names, struct gossip_dot dot, uint64_t count,
                    uint64_t indirect, struct text *ret_text);
 /* What a request to prune has removed, and why the rest stays. */
-void json_pruned(const struct view *view, const struct pruning_view *pruning,
+void json_pruned(const struct subject *subject, const struct shown_pruning *pruning,
                  struct text *ret_text);
 void json_start(const struct gossip_start *start, struct text *ret_text);
-void json_status(const struct view *view, struct text *ret_text);
+void json_status(const struct subject *subject, struct text *ret_text);
 /* The result of an eviction. repeated: the member was evicted before. */
-void json_evicted(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE], bool repeated,
+void json_evicted(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE], bool repeated,
                   struct text *ret_text);
-void json_removed(const struct view *view, const uint8_t *keys, size_t count, bool repeated,
+void json_removed(const struct subject *subject, const uint8_t *keys, size_t count, bool repeated,
                   struct text *ret_text);
 
 /* {"FIELD":"n2","key":"..."} */
 void json_named(const char *field, const char *name, const uint8_t key[GOSSIP_KEY_SIZE],
                 struct text *ret_text);
-/* view is NULL if the proof comes from a file and there is no node. */
-void json_proof(const struct view *view, const struct proof_view *proof, struct text *ret_text);
+/* subject is NULL if the proof comes from a file and there is no node. */
+void json_proof(const struct subject *subject, const struct shown_proof *proof,
+                struct text *ret_text);
 
 /* An event that a request has written. */
 struct json_written {

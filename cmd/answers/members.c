@@ -20,23 +20,23 @@ struct member {
 };
 
 /* Index 0 is this node. */
-static bool get_member(const struct view *view, size_t index, struct member *ret_member)
+static bool get_member(const struct subject *subject, size_t index, struct member *ret_member)
 {
     struct gossip_peer peer;
 
     if (index == 0) {
-        ret_member->name = gossip_identity_name(view->identity);
-        memcpy(ret_member->key, gossip_identity_key(view->identity), GOSSIP_KEY_SIZE);
+        ret_member->name = gossip_identity_name(subject->identity);
+        memcpy(ret_member->key, gossip_identity_key(subject->identity), GOSSIP_KEY_SIZE);
         ret_member->state = "this node";
-        ret_member->is_out = view_is_out(view, ret_member->key);
+        ret_member->is_out = subject_is_out(subject, ret_member->key);
         return true;
     }
-    if (gossip_peer(view->gossip, index - 1, &peer) < 0)
+    if (gossip_peer(subject->gossip, index - 1, &peer) < 0)
         return false;
     ret_member->name = peer.name;
     memcpy(ret_member->key, peer.key, GOSSIP_KEY_SIZE);
-    ret_member->state = view_state_name(view_peer_state(view, index - 1, &peer));
-    ret_member->is_out = view_is_out(view, ret_member->key);
+    ret_member->state = reach_word(subject_reach(subject, index - 1, &peer));
+    ret_member->is_out = subject_is_out(subject, ret_member->key);
     return true;
 }
 
@@ -71,14 +71,14 @@ static bool has_name_or_digits(const struct member *member, const char *text)
 
 typedef bool member_test(const struct member *member, const char *text);
 
-static void explain_several(const struct view *view, const char *text, member_test *fits,
+static void explain_several(const struct subject *subject, const char *text, member_test *fits,
                             size_t shown, struct text *ret_explanation)
 {
     const char *separator = "";
     struct member member;
 
     text_print(ret_explanation, "%s may be more than one member: ", text);
-    for (size_t i = 0; get_member(view, i, &member); i++) {
+    for (size_t i = 0; get_member(subject, i, &member); i++) {
         if (!fits(&member, text))
             continue;
         text_add(ret_explanation, separator);
@@ -89,13 +89,13 @@ static void explain_several(const struct view *view, const char *text, member_te
 }
 
 /* Counts the members that fit. ret_key is the key of the last one. */
-static size_t count_members(const struct view *view, const char *text, member_test *fits,
+static size_t count_members(const struct subject *subject, const char *text, member_test *fits,
                             uint8_t ret_key[GOSSIP_KEY_SIZE])
 {
     struct member member;
     size_t count = 0;
 
-    for (size_t i = 0; get_member(view, i, &member); i++) {
+    for (size_t i = 0; get_member(subject, i, &member); i++) {
         if (!fits(&member, text))
             continue;
         memcpy(ret_key, member.key, GOSSIP_KEY_SIZE);
@@ -104,41 +104,41 @@ static size_t count_members(const struct view *view, const char *text, member_te
     return count;
 }
 
-static int find_author(const struct view *view, const char *text, uint8_t ret_key[GOSSIP_KEY_SIZE],
-                       struct text *ret_explanation)
+static int find_author(const struct subject *subject, const char *text,
+                       uint8_t ret_key[GOSSIP_KEY_SIZE], struct text *ret_explanation)
 {
     struct gossip_author author;
     uint32_t number;
-    int error = names_find(view->names, text, strlen(text), &number, ret_explanation);
+    int error = names_find(subject->names, text, strlen(text), &number, ret_explanation);
 
     if (error >= 0)
-        error = gossip_author(view->gossip, number, &author);
+        error = gossip_author(subject->gossip, number, &author);
     if (error >= 0)
         memcpy(ret_key, author.key, GOSSIP_KEY_SIZE);
     return error;
 }
 
-int members_find(const struct view *view, const char *text, uint8_t ret_key[GOSSIP_KEY_SIZE],
+int members_find(const struct subject *subject, const char *text, uint8_t ret_key[GOSSIP_KEY_SIZE],
                  struct text *ret_explanation)
 {
     static member_test *const tests[] = {is_present_as, has_name, has_digits};
 
     if (strpbrk(text, "#?"))
-        return find_author(view, text, ret_key, ret_explanation);
+        return find_author(subject, text, ret_key, ret_explanation);
     /* A member can choose the digits of another as its name. No name is as long as a whole key. */
-    if (count_members(view, text, has_name, ret_key) > 0 &&
-        count_members(view, text, has_digits, ret_key) > 0 &&
-        count_members(view, text, has_name_or_digits, ret_key) > 1) {
-        explain_several(view, text, has_name_or_digits, GOSSIP_KEY_SIZE, ret_explanation);
+    if (count_members(subject, text, has_name, ret_key) > 0 &&
+        count_members(subject, text, has_digits, ret_key) > 0 &&
+        count_members(subject, text, has_name_or_digits, ret_key) > 1) {
+        explain_several(subject, text, has_name_or_digits, GOSSIP_KEY_SIZE, ret_explanation);
         return GOSSIP_ERR_INVALID;
     }
     for (size_t i = 0; i < sizeof(tests) / sizeof(tests[0]); i++) {
-        size_t count = count_members(view, text, tests[i], ret_key);
+        size_t count = count_members(subject, text, tests[i], ret_key);
 
         if (count == 1)
             return GOSSIP_OK;
         if (count > 1) {
-            explain_several(view, text, tests[i], SHOWN, ret_explanation);
+            explain_several(subject, text, tests[i], SHOWN, ret_explanation);
             return GOSSIP_ERR_INVALID;
         }
     }
@@ -147,29 +147,29 @@ int members_find(const struct view *view, const char *text, uint8_t ret_key[GOSS
     return GOSSIP_ERR_NOT_FOUND;
 }
 
-const char *members_name(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE])
+const char *members_name(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE])
 {
     struct member member;
 
-    for (size_t i = 0; get_member(view, i, &member); i++)
+    for (size_t i = 0; get_member(subject, i, &member); i++)
         if (memcmp(member.key, key, GOSSIP_KEY_SIZE) == 0)
             return member.name;
     return NULL;
 }
 
-bool members_next_admitted(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE],
+bool members_next_admitted(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE],
                            size_t *index, char ret_name[GOSSIP_NAME_MAX + 1])
 {
     struct gossip_signed record;
 
-    while (gossip_signed(view->gossip, (*index)++, &record) == GOSSIP_OK) {
+    while (gossip_signed(subject->gossip, (*index)++, &record) == GOSSIP_OK) {
         struct wire_arena arena;
         struct certificate certificate;
 
         if (!certificate_read(gossip_crypto_sodium(), &arena, record.bytes, record.size,
                               &certificate) ||
             !certificate.has_issuer || memcmp(certificate.issuer, key, GOSSIP_KEY_SIZE) != 0 ||
-            gossip_standing(view->gossip, certificate.key) != GOSSIP_STANDING_MEMBER)
+            gossip_standing(subject->gossip, certificate.key) != GOSSIP_STANDING_MEMBER)
             continue;
         memcpy(ret_name, certificate.name, sizeof(certificate.name));
         return true;
@@ -177,59 +177,62 @@ bool members_next_admitted(const struct view *view, const uint8_t key[GOSSIP_KEY
     return false;
 }
 
-static bool takes_part(const struct view *view, size_t index, struct gossip_member *ret_member)
+static bool takes_part(const struct subject *subject, size_t index,
+                       struct gossip_member *ret_member)
 {
-    return view_member(view, index, ret_member) && ret_member->state == GOSSIP_MEMBER_ACTIVE;
+    return view_member(subject, index, ret_member) && ret_member->state == GOSSIP_MEMBER_ACTIVE;
 }
 
-bool members_is_unheard(const struct view *view, size_t index)
+bool members_is_unheard(const struct subject *subject, size_t index)
 {
     struct gossip_member member;
     struct gossip_peer peer;
 
-    return takes_part(view, index, &member) &&
-           gossip_peer(view->gossip, index, &peer) == GOSSIP_OK && peer.state != GOSSIP_PEER_ALIVE;
+    return takes_part(subject, index, &member) &&
+           gossip_peer(subject->gossip, index, &peer) == GOSSIP_OK &&
+           peer.state != GOSSIP_PEER_ALIVE;
 }
 
-bool members_is_out_of_reach(const struct view *view, size_t index)
+bool members_is_out_of_reach(const struct subject *subject, size_t index)
 {
-    return members_is_unheard(view, index) && !gossip_peer_is_indirect(view->gossip, index);
+    return members_is_unheard(subject, index) && !gossip_peer_is_indirect(subject->gossip, index);
 }
 
-bool members_lacks_revocation(const struct view *view, size_t index)
-{
-    struct gossip_member member;
-
-    return view_member(view, index, &member) && member.lacks_revocation;
-}
-
-bool members_is_before_0_3(const struct view *view, size_t index)
+bool members_lacks_revocation(const struct subject *subject, size_t index)
 {
     struct gossip_member member;
 
-    return takes_part(view, index, &member) && member.version != 0 &&
+    return view_member(subject, index, &member) && member.lacks_revocation;
+}
+
+bool members_is_before_0_3(const struct subject *subject, size_t index)
+{
+    struct gossip_member member;
+
+    return takes_part(subject, index, &member) && member.version != 0 &&
            member.version < GOSSIP_VERSION_NUMBER(0, 3, 0);
 }
 
-const char *members_next(const struct view *view, members_test *test, const uint8_t *except,
+const char *members_next(const struct subject *subject, members_test *test, const uint8_t *except,
                          size_t *index)
 {
     struct gossip_peer peer;
 
-    while (gossip_peer(view->gossip, (*index)++, &peer) == GOSSIP_OK) {
-        if ((!except || memcmp(peer.key, except, GOSSIP_KEY_SIZE) != 0) && test(view, *index - 1))
+    while (gossip_peer(subject->gossip, (*index)++, &peer) == GOSSIP_OK) {
+        if ((!except || memcmp(peer.key, except, GOSSIP_KEY_SIZE) != 0) &&
+            test(subject, *index - 1))
             return peer.name;
     }
     return NULL;
 }
 
-size_t members_add_names(const struct view *view, members_test *test, const uint8_t *except,
+size_t members_add_names(const struct subject *subject, members_test *test, const uint8_t *except,
                          struct text *text)
 {
     size_t count = 0;
     size_t index = 0;
 
-    for (const char *name; (name = members_next(view, test, except, &index)); count++) {
+    for (const char *name; (name = members_next(subject, test, except, &index)); count++) {
         if (count < NAMED_MAX)
             text_print(text, "%s%s", count > 0 ? ", " : "", name);
     }
@@ -238,19 +241,20 @@ size_t members_add_names(const struct view *view, members_test *test, const uint
     return count;
 }
 
-bool members_stranger(const struct view *view, size_t index, struct gossip_stranger *ret_stranger)
+bool members_stranger(const struct subject *subject, size_t index,
+                      struct gossip_stranger *ret_stranger)
 {
     ret_stranger->size = sizeof(*ret_stranger);
-    return gossip_stranger_get(view->gossip, index, ret_stranger) == GOSSIP_OK;
+    return gossip_stranger_get(subject->gossip, index, ret_stranger) == GOSSIP_OK;
 }
 
-int members_find_stranger(const struct view *view, const char *text,
+int members_find_stranger(const struct subject *subject, const char *text,
                           struct gossip_stranger *ret_stranger)
 {
     struct gossip_stranger stranger;
     size_t count = 0;
 
-    for (size_t i = 0; members_stranger(view, i, &stranger); i++) {
+    for (size_t i = 0; members_stranger(subject, i, &stranger); i++) {
         struct member member;
 
         memcpy(member.key, stranger.key, GOSSIP_KEY_SIZE);

@@ -39,21 +39,21 @@ void plain_clock(const struct names *names, const struct gossip_vclock *clock,
     free(text);
 }
 
-void plain_columns(const struct view *view, struct plain_columns *ret_columns)
+void plain_columns(const struct subject *subject, struct plain_columns *ret_columns)
 {
-    const struct gossip_vclock *clock = gossip_clock(view->gossip);
+    const struct gossip_vclock *clock = gossip_clock(subject->gossip);
     struct text text = {0};
     size_t widest = 0;
 
-    ret_columns->colour = view->colour;
+    ret_columns->colour = subject->colour;
     for (size_t i = 0; i < clock->count; i++) {
         text.size = 0;
-        add_dot(view->names, (struct gossip_dot){clock->authors[i], clock->counters[i]}, &text);
+        add_dot(subject->names, (struct gossip_dot){clock->authors[i], clock->counters[i]}, &text);
         widest = text.size > widest ? text.size : widest;
     }
     ret_columns->clock = TIME_WIDTH + 2 + widest + 2;
     text.size = 0;
-    plain_clock(view->names, clock, &text);
+    plain_clock(subject->names, clock, &text);
     ret_columns->data =
         ret_columns->clock + (text.size < CLOCK_WIDTH_MAX ? text.size : CLOCK_WIDTH_MAX) + 2;
     text_clear(&text);
@@ -63,7 +63,7 @@ void plain_event(const struct names *names, const struct gossip_event *event, co
                  const struct plain_columns *columns, struct text *ret_text)
 {
     size_t start = ret_text->size;
-    const char *kind = view_event_kind(event->kind);
+    const char *kind = event_kind_word(event->kind);
 
     text_add_time(ret_text, event->time_ms);
     text_add(ret_text, "  ");
@@ -105,19 +105,19 @@ static enum colour relation_colour(enum gossip_relation relation)
     }
 }
 
-void plain_relation(const struct view *view, const struct relation_view *relation,
+void plain_relation(const struct subject *subject, const struct shown_relation *relation,
                     struct text *ret_text)
 {
     struct text a = {0};
     struct text b = {0};
 
-    add_dot(view->names, relation->a, &a);
-    add_dot(view->names, relation->b, &b);
+    add_dot(subject->names, relation->a, &a);
+    add_dot(subject->names, relation->b, &b);
     if (a.failed || b.failed) {
         ret_text->failed = true;
     } else {
         text_print(ret_text, "%s ", a.data);
-        colour_add(ret_text, view->colour, relation_colour(relation->relation),
+        colour_add(ret_text, subject->colour, relation_colour(relation->relation),
                    gossip_relation_name(relation->relation), 0);
         text_print(ret_text, " %s: ", b.data);
         switch (relation->relation) {
@@ -137,7 +137,7 @@ void plain_relation(const struct view *view, const struct relation_view *relatio
             }
             text_print(ret_text, "when %s was written, its author had seen ",
                        before ? b.data : a.data);
-            add_dot(view->names, seen, ret_text);
+            add_dot(subject->names, seen, ret_text);
             break;
         }
         case GOSSIP_CONCURRENT:
@@ -189,11 +189,12 @@ static void add_row(const struct cell cells[PEER_COLUMNS], struct widths of, boo
     }
 }
 
-static enum colour state_colour(enum view_state state)
+static enum colour state_colour(enum reach state)
 {
-    static const enum colour colours[VIEW_STATES] = {
-        [VIEW_UNREACHED] = COLOUR_NONE,  [VIEW_ALIVE] = COLOUR_GOOD, [VIEW_SILENT] = COLOUR_UNSURE,
-        [VIEW_INDIRECT] = COLOUR_UNSURE, [VIEW_LEFT] = COLOUR_NONE,
+    static const enum colour colours[REACHES] = {
+        [REACH_UNREACHED] = COLOUR_NONE, [REACH_ALIVE] = COLOUR_GOOD,
+        [REACH_SILENT] = COLOUR_UNSURE,  [REACH_INDIRECT] = COLOUR_UNSURE,
+        [REACH_LEFT] = COLOUR_NONE,
     };
 
     return colours[state];
@@ -201,49 +202,49 @@ static enum colour state_colour(enum view_state state)
 
 /* The author's name, as in clocks, because several nodes may share the name
  * in their certificates. */
-static const char *peer_name(const struct view *view, const struct gossip_peer *peer)
+static const char *peer_name(const struct subject *subject, const struct gossip_peer *peer)
 {
-    const char *author = view_author_of(view, peer->key);
+    const char *author = subject_author_of(subject, peer->key);
 
     if (author)
         return author;
     return peer->name ? peer->name : "?";
 }
 
-static int add_peer(const struct view *view, size_t index, const struct gossip_peer *peer,
+static int add_peer(const struct subject *subject, size_t index, const struct gossip_peer *peer,
                     struct widths widths, struct text *ret_text)
 {
-    enum view_state state = view_peer_state(view, index, peer);
-    const char *standing = view_standing(view, peer->key);
+    enum reach state = subject_reach(subject, index, peer);
+    const char *standing = subject_standing(subject, peer->key);
     char address[GOSSIP_ADDRESS_TEXT_MAX] = "unknown";
-    char version[VIEW_VERSION_SIZE] = "unknown";
+    char version[VERSION_TEXT_SIZE] = "unknown";
     struct text key = {0};
     struct text heard = {0};
     struct text answered = {0};
     struct text lack = {0};
-    bool is_sound = state == VIEW_LEFT || strcmp(standing, "member") == 0;
-    int error = plain_lack(view, index, &lack);
+    bool is_sound = state == REACH_LEFT || strcmp(standing, "member") == 0;
+    int error = plain_lack(subject, index, &lack);
 
     if (peer->address.port != 0)
         gossip_address_to_text(&peer->address, address);
-    view_version(view, index, version);
+    subject_version(subject, index, version);
     text_add_hex(&key, peer->key, KEY_DIGITS);
     add_duration(&heard, peer->heard_ms);
     text_print(&answered, "%" PRIu64 " of %" PRIu64, peer->answered, peer->exchanges);
     if (error < 0 || key.failed || heard.failed || answered.failed || lack.failed)
         ret_text->failed = true;
     else
-        add_row((struct cell[]){{peer_name(view, peer), COLOUR_NONE},
+        add_row((struct cell[]){{peer_name(subject, peer), COLOUR_NONE},
                                 {key.data, COLOUR_NONE},
                                 {address, COLOUR_NONE},
-                                {view_state_name(state), state_colour(state)},
+                                {reach_word(state), state_colour(state)},
                                 {standing, is_sound ? COLOUR_NONE : COLOUR_BAD},
                                 {peer->in_step ? "yes" : "no", COLOUR_NONE},
                                 {heard.data, COLOUR_NONE},
                                 {answered.data, COLOUR_NONE},
                                 {lack.data, COLOUR_NONE},
                                 {version, COLOUR_NONE}},
-                widths, view->colour, ret_text);
+                widths, subject->colour, ret_text);
     text_clear(&key);
     text_clear(&heard);
     text_clear(&answered);
@@ -252,28 +253,28 @@ static int add_peer(const struct view *view, size_t index, const struct gossip_p
 }
 
 /* Addresses to join where no node has answered. */
-static void add_joins(const struct view *view, struct text *ret_text)
+static void add_joins(const struct subject *subject, struct text *ret_text)
 {
-    struct join_view join;
+    struct shown_join join;
 
-    for (size_t i = 0; view_join(view, i, &join); i++) {
+    for (size_t i = 0; subject_join(subject, i, &join); i++) {
         if (!join.trouble)
             continue;
         text_print(ret_text, "--join %s: ", join.text);
-        colour_add(ret_text, view->colour, COLOUR_UNSURE, join.trouble, 0);
+        colour_add(ret_text, subject->colour, COLOUR_UNSURE, join.trouble, 0);
         text_add(ret_text, "\n");
     }
 }
 
-static void add_strangers(const struct view *view, struct text *ret_text)
+static void add_strangers(const struct subject *subject, struct text *ret_text)
 {
     char address[GOSSIP_ADDRESS_TEXT_MAX];
     struct gossip_stranger stranger;
     size_t count = 0;
 
-    for (; members_stranger(view, count, &stranger); count++) {
+    for (; members_stranger(subject, count, &stranger); count++) {
         gossip_address_to_text(&stranger.address, address);
-        colour_add(ret_text, view->colour, COLOUR_UNSURE, "refused", 0);
+        colour_add(ret_text, subject->colour, COLOUR_UNSURE, "refused", 0);
         text_add(ret_text, ": ");
         text_add_hex(ret_text, stranger.key, 8);
         text_print(ret_text, " at %s, which calls itself %s, ", address, stranger.name);
@@ -286,12 +287,12 @@ static void add_strangers(const struct view *view, struct text *ret_text)
                  "a machine of yours shows this key, let it in with `gossip admit KEY`\n");
 }
 
-static bool is_former(const struct view *view, size_t index, const struct gossip_peer *peer)
+static bool is_former(const struct subject *subject, size_t index, const struct gossip_peer *peer)
 {
-    return view_is_out(view, peer->key) || view_peer_state(view, index, peer) == VIEW_LEFT;
+    return subject_is_out(subject, peer->key) || subject_reach(subject, index, peer) == REACH_LEFT;
 }
 
-int plain_peers(const struct view *view, struct text *ret_text)
+int plain_peers(const struct subject *subject, struct text *ret_text)
 {
     enum { FORMER_SHOWN = 10 };
     static const struct cell headings[PEER_COLUMNS] = {
@@ -300,7 +301,7 @@ int plain_peers(const struct view *view, struct text *ret_text)
         {"HEARD", COLOUR_HEADING},   {"ANSWERED", COLOUR_HEADING}, {"LACKS", COLOUR_HEADING},
         {"VERSION", COLOUR_HEADING},
     };
-    size_t count = gossip_peer_count(view->gossip);
+    size_t count = gossip_peer_count(subject->gossip);
     struct widths widths = {strlen("NAME"), strlen("unknown")};
     struct gossip_member member;
     struct gossip_peer peer;
@@ -309,32 +310,32 @@ int plain_peers(const struct view *view, struct text *ret_text)
 
     if (count == 0) {
         text_add(ret_text, "no peers are known\n");
-        add_joins(view, ret_text);
-        add_strangers(view, ret_text);
+        add_joins(subject, ret_text);
+        add_strangers(subject, ret_text);
         return GOSSIP_OK;
     }
-    for (size_t i = 0; gossip_peer(view->gossip, i, &peer) == GOSSIP_OK; i++)
-        former += is_former(view, i, &peer);
+    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
+        former += is_former(subject, i, &peer);
     if (former <= FORMER_SHOWN)
         former = 0;
-    for (size_t i = 0; gossip_peer(view->gossip, i, &peer) == GOSSIP_OK; i++) {
-        if (former > 0 && is_former(view, i, &peer))
+    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
+        if (former > 0 && is_former(subject, i, &peer))
             continue;
-        if (strlen(peer_name(view, &peer)) > widths.name)
-            widths.name = strlen(peer_name(view, &peer));
-        if (view_member(view, i, &member) && member.hold == GOSSIP_HOLD_LACKS)
+        if (strlen(peer_name(subject, &peer)) > widths.name)
+            widths.name = strlen(peer_name(subject, &peer));
+        if (view_member(subject, i, &member) && member.hold == GOSSIP_HOLD_LACKS)
             widths.lacks = strlen("1000 since 2026-01-02T03:04:05.678Z");
     }
-    add_row(headings, widths, view->colour, ret_text);
+    add_row(headings, widths, subject->colour, ret_text);
     for (size_t i = 0; i < count && error >= 0; i++)
-        if (gossip_peer(view->gossip, i, &peer) == GOSSIP_OK &&
-            (former == 0 || !is_former(view, i, &peer)))
-            error = add_peer(view, i, &peer, widths, ret_text);
+        if (gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK &&
+            (former == 0 || !is_former(subject, i, &peer)))
+            error = add_peer(subject, i, &peer, widths, ret_text);
     if (former > 0)
         text_print(ret_text, "and %zu that are out or have left; --json lists them\n", former);
-    health_add_warnings(view, strlen("warning  "), ret_text);
-    add_joins(view, ret_text);
-    add_strangers(view, ret_text);
+    health_add_warnings(subject, strlen("warning  "), ret_text);
+    add_joins(subject, ret_text);
+    add_strangers(subject, ret_text);
     return error;
 }
 
@@ -355,14 +356,15 @@ static void add_count(struct text *text, bool on, enum colour colour, uint64_t c
     colour_add(text, on, count > 0 ? colour : COLOUR_NONE, number, 0);
 }
 
-void plain_proof(const struct view *view, const struct proof_view *shown, struct text *ret_text)
+void plain_proof(const struct subject *subject, const struct shown_proof *shown,
+                 struct text *ret_text)
 {
     const struct gossip_proof *proof = &shown->proof;
-    bool colour = view && view->colour;
+    bool colour = subject && subject->colour;
     struct text author = {0};
 
-    if (view)
-        view_add_author(view, proof->author, &author);
+    if (subject)
+        subject_add_author(subject, proof->author, &author);
     else
         text_add_hex(&author, proof->author, GOSSIP_ID_SIZE);
     if (author.failed) {
@@ -377,11 +379,11 @@ void plain_proof(const struct view *view, const struct proof_view *shown, struct
     add_line(ret_text, colour, "in epoch", proof->epoch, GOSSIP_EPOCH_SIZE, "");
     for (int i = 0; i < 2; i++)
         add_line(ret_text, colour, i == 0 ? "once as" : "and as", proof->hashes[i],
-                 GOSSIP_HASH_SIZE, view && shown->held == i ? ", held here" : "");
+                 GOSSIP_HASH_SIZE, subject && shown->held == i ? ", held here" : "");
     colour_add_label(ret_text, colour, "so");
     text_print(ret_text, "from %s:%" PRIu64 " on its events do not count\n", author.data,
                proof->cut);
-    if (view) {
+    if (subject) {
         colour_add_label(ret_text, colour, "contested");
         add_count(ret_text, colour, COLOUR_BAD, shown->contested);
         text_add(ret_text,
@@ -390,29 +392,29 @@ void plain_proof(const struct view *view, const struct proof_view *shown, struct
     text_clear(&author);
 }
 
-static void add_held(const struct view *view, const struct gossip_stats *stats,
+static void add_held(const struct subject *subject, const struct gossip_stats *stats,
                      struct text *ret_text)
 {
-    struct gossip_held held[VIEW_HELD_MAX];
+    struct gossip_held held[HELD_SHOWN_MAX];
     size_t count;
 
-    colour_add_label(ret_text, view->colour, "held back");
-    add_count(ret_text, view->colour, COLOUR_UNSURE, stats->held_events);
+    colour_add_label(ret_text, subject->colour, "held back");
+    add_count(ret_text, subject->colour, COLOUR_UNSURE, stats->held_events);
     text_print(ret_text, " events, %" PRIu64 " bytes\n", stats->held_bytes);
-    count = gossip_held(view->gossip, held, VIEW_HELD_MAX);
-    for (size_t i = 0; i < count && i < VIEW_HELD_MAX; i++) {
+    count = gossip_held(subject->gossip, held, HELD_SHOWN_MAX);
+    for (size_t i = 0; i < count && i < HELD_SHOWN_MAX; i++) {
         text_add(ret_text, "             ");
-        add_dot(view->names, held[i].dot, ret_text);
+        add_dot(subject->names, held[i].dot, ret_text);
         text_add(ret_text, " waits for ");
-        view_add_author(view, held[i].waits_id, ret_text);
+        subject_add_author(subject, held[i].waits_id, ret_text);
         text_print(ret_text, ":%" PRIu64 "\n", held[i].waits_seq);
     }
-    if (count > VIEW_HELD_MAX)
+    if (count > HELD_SHOWN_MAX)
         text_print(ret_text, "             and the next of %zu other authors\n",
-                   count - VIEW_HELD_MAX);
+                   count - HELD_SHOWN_MAX);
 }
 
-void plain_evicted(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE],
+void plain_evicted(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE],
                    struct text *ret_text)
 {
     const char *separator = "; nothing that it writes counts from ";
@@ -420,83 +422,83 @@ void plain_evicted(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE],
     struct gossip_author author;
     size_t index = 0;
 
-    text_print(ret_text, "%s is out of the cluster", members_name(view, key));
-    for (uint32_t i = 0; i < names_count(view->names); i++) {
-        if (gossip_author(view->gossip, i, &author) < 0 || author.cut == 0 ||
+    text_print(ret_text, "%s is out of the cluster", members_name(subject, key));
+    for (uint32_t i = 0; i < names_count(subject->names); i++) {
+        if (gossip_author(subject->gossip, i, &author) < 0 || author.cut == 0 ||
             memcmp(author.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
-        text_print(ret_text, "%s%s:%" PRIu64, separator, names_get(view->names, i), author.cut);
+        text_print(ret_text, "%s%s:%" PRIu64, separator, names_get(subject->names, i), author.cut);
         separator = ", ";
     }
     text_add(ret_text, *separator == ',' ? " on\n" : "\n");
-    while (members_next_admitted(view, key, &index, name))
+    while (members_next_admitted(subject, key, &index, name))
         text_print(ret_text,
                    "%s, which it had admitted, stays; evict it too if you do not trust it\n", name);
 }
 
 /* Adds a line for each author that is cut; usually there is none. */
-static void add_cuts(const struct view *view, struct text *ret_text)
+static void add_cuts(const struct subject *subject, struct text *ret_text)
 {
     const char *label = "cuts";
     struct gossip_author author;
 
-    for (uint32_t i = 0; i < names_count(view->names); i++) {
-        if (gossip_author(view->gossip, i, &author) < 0 || author.cut == 0)
+    for (uint32_t i = 0; i < names_count(subject->names); i++) {
+        if (gossip_author(subject->gossip, i, &author) < 0 || author.cut == 0)
             continue;
-        colour_add_label(ret_text, view->colour, label);
+        colour_add_label(ret_text, subject->colour, label);
         text_print(ret_text, "%s: nothing counts from %" PRIu64 " on, by %s; ",
-                   names_get(view->names, i), author.cut,
+                   names_get(subject->names, i), author.cut,
                    author.is_forked ? "a fork" : "an eviction");
-        add_count(ret_text, view->colour, COLOUR_BAD, author.contested);
+        add_count(ret_text, subject->colour, COLOUR_BAD, author.contested);
         text_add(ret_text, " of its events here are contested\n");
         label = "";
     }
 }
 
 /* Adds the earlier epochs of this node's key. */
-static void add_epochs(const struct view *view, struct text *ret_text)
+static void add_epochs(const struct subject *subject, struct text *ret_text)
 {
     const char *label = "before";
     size_t count = 1;
     struct gossip_author author;
 
-    for (uint32_t i = 0; i < names_count(view->names); i++) {
-        if (gossip_author(view->gossip, i, &author) < 0 || !author.is_own || author.is_self)
+    for (uint32_t i = 0; i < names_count(subject->names); i++) {
+        if (gossip_author(subject->gossip, i, &author) < 0 || !author.is_own || author.is_self)
             continue;
-        colour_add_label(ret_text, view->colour, label);
-        text_print(ret_text, "%s, epoch ", names_get(view->names, i));
+        colour_add_label(ret_text, subject->colour, label);
+        text_print(ret_text, "%s, epoch ", names_get(subject->names, i));
         text_add_hex(ret_text, author.epoch, GOSSIP_EPOCH_SIZE);
         text_print(ret_text, ", %" PRIu64 " events\n", author.have);
         label = "";
         count++;
     }
-    if (count < GOSSIP_RESTORABLE_EPOCHS || !host_is_restorable(view->gossip))
+    if (count < GOSSIP_RESTORABLE_EPOCHS || !host_is_restorable(subject->gossip))
         return;
-    colour_add_label(ret_text, view->colour, "");
-    colour_add(ret_text, view->colour, COLOUR_BAD, "--restorable opens no more epochs", 0);
+    colour_add_label(ret_text, subject->colour, "");
+    colour_add(ret_text, subject->colour, COLOUR_BAD, "--restorable opens no more epochs", 0);
     text_add(ret_text, ", so a restore can fork: stop the node and run `gossip renew node`\n");
 }
 
-static void add_peers(const struct view *view, struct text *ret_text)
+static void add_peers(const struct subject *subject, struct text *ret_text)
 {
     size_t count = 0;
     size_t alive = 0;
     size_t in_step = 0;
     size_t indirect = 0;
 
-    for (size_t i = 0; i < gossip_peer_count(view->gossip); i++) {
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++) {
         struct gossip_peer peer;
 
-        if (gossip_peer(view->gossip, i, &peer) < 0 || is_former(view, i, &peer))
+        if (gossip_peer(subject->gossip, i, &peer) < 0 || is_former(subject, i, &peer))
             continue;
         count++;
-        indirect += view_peer_state(view, i, &peer) == VIEW_INDIRECT;
+        indirect += subject_reach(subject, i, &peer) == REACH_INDIRECT;
         alive += peer.state == GOSSIP_PEER_ALIVE;
         in_step += peer.in_step;
     }
-    colour_add_label(ret_text, view->colour, "peers");
+    colour_add_label(ret_text, subject->colour, "peers");
     text_print(ret_text, "%zu known, %zu ", count, alive);
-    colour_add(ret_text, view->colour,
+    colour_add(ret_text, subject->colour,
                alive > 0   ? COLOUR_GOOD
                : count > 0 ? COLOUR_UNSURE
                            : COLOUR_NONE,
@@ -507,35 +509,35 @@ static void add_peers(const struct view *view, struct text *ret_text)
     text_add(ret_text, "\n");
 }
 
-static void add_progress(const struct view *view, struct text *ret_text)
+static void add_progress(const struct subject *subject, struct text *ret_text)
 {
     struct text label = {0};
 
     colour_add_label(&label, false, "warning");
-    if (view->transport) {
-        colour_add_label(ret_text, view->colour, "progress");
-        text_print(ret_text, "%s\n", health_word(health_of_self(view).progress));
+    if (subject->transport) {
+        colour_add_label(ret_text, subject->colour, "progress");
+        text_print(ret_text, "%s\n", health_word(health_of_self(subject).progress));
     }
-    health_add_warnings(view, label.size, ret_text);
+    health_add_warnings(subject, label.size, ret_text);
     text_clear(&label);
-    if (view->keys && view->keys->keys > 0) {
-        colour_add_label(ret_text, view->colour, "keys");
-        text_print(ret_text, "%" PRIu64 ", %" PRIu64 " in conflict\n", view->keys->keys,
-                   view->keys->conflicts);
+    if (subject->keys && subject->keys->keys > 0) {
+        colour_add_label(ret_text, subject->colour, "keys");
+        text_print(ret_text, "%" PRIu64 ", %" PRIu64 " in conflict\n", subject->keys->keys,
+                   subject->keys->conflicts);
     }
 }
 
-static void add_datagrams(const struct view *view, const struct gossip_stats *stats,
+static void add_datagrams(const struct subject *subject, const struct gossip_stats *stats,
                           struct text *ret_text)
 {
     uint64_t received = 0;
 
     for (unsigned i = 0; i < GOSSIP_DATAGRAM_VERDICTS; i++)
         received += stats->datagrams[i];
-    colour_add_label(ret_text, view->colour, "sent");
+    colour_add_label(ret_text, subject->colour, "sent");
     text_print(ret_text, "%" PRIu64 " datagrams, %" PRIu64 " bytes\n", stats->datagrams_sent,
                stats->bytes_sent);
-    colour_add_label(ret_text, view->colour, "received");
+    colour_add_label(ret_text, subject->colour, "received");
     text_print(ret_text, "%" PRIu64 " datagrams, %" PRIu64 " bytes\n", received,
                stats->bytes_received);
     for (unsigned i = 0; i < GOSSIP_DATAGRAM_VERDICTS; i++)
@@ -545,19 +547,19 @@ static void add_datagrams(const struct view *view, const struct gossip_stats *st
 }
 
 /* Adds the budgets that any member has used up since the start. */
-static void add_budgets(const struct view *view, struct text *ret_text)
+static void add_budgets(const struct subject *subject, struct text *ret_text)
 {
     struct gossip_budget_use use;
 
-    for (int i = 0; gossip_budget_use(view->gossip, (enum gossip_budget)i, &use) == GOSSIP_OK;
+    for (int i = 0; gossip_budget_use(subject->gossip, (enum gossip_budget)i, &use) == GOSSIP_OK;
          i++) {
         if (use.above == 0)
             continue;
-        colour_add_label(ret_text, view->colour, "budget");
+        colour_add_label(ret_text, subject->colour, "budget");
         text_print(ret_text,
                    "%s, %" PRIu64 " for each member: ", gossip_budget_name((enum gossip_budget)i),
                    use.limit);
-        add_count(ret_text, view->colour, COLOUR_UNSURE, use.above);
+        add_count(ret_text, subject->colour, COLOUR_UNSURE, use.above);
         text_print(ret_text, " times above it, %" PRIu64 " members now\n", use.members);
     }
 }
@@ -566,7 +568,7 @@ void plain_start(const struct gossip_start *start, struct text *ret_text)
 {
     uint64_t seconds = (start->left_ms + 999) / 1000;
 
-    text_add(ret_text, view_start_state(start->state));
+    text_add(ret_text, start_word(start->state));
     switch (start->state) {
     case GOSSIP_START_READY:
         break;
@@ -595,7 +597,7 @@ void plain_start(const struct gossip_start *start, struct text *ret_text)
 }
 
 /* Adds the signs that the store was set back, if there are any. */
-static void add_evidence(const struct view *view, const struct gossip_start *start,
+static void add_evidence(const struct subject *subject, const struct gossip_start *start,
                          struct text *ret_text)
 {
     static const char *const texts[] = {"it is a copy made by a backup",
@@ -607,8 +609,8 @@ static void add_evidence(const struct view *view, const struct gossip_start *sta
 
     if (start->evidence == 0)
         return;
-    colour_add_label(ret_text, view->colour, "evidence");
-    colour_add(ret_text, view->colour, COLOUR_UNSURE, "the store was set back", 0);
+    colour_add_label(ret_text, subject->colour, "evidence");
+    colour_add(ret_text, subject->colour, COLOUR_UNSURE, "the store was set back", 0);
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         if ((start->evidence & 1U << i) == 0)
             continue;
@@ -623,108 +625,108 @@ static void add_evidence(const struct view *view, const struct gossip_start *sta
 }
 
 /* Adds whether this node can write, and if not, the reason. */
-static void add_writing(const struct view *view, const struct gossip_author *self,
+static void add_writing(const struct subject *subject, const struct gossip_author *self,
                         const struct gossip_stats *stats, struct text *ret_text)
 {
     struct gossip_start start;
 
-    gossip_start_state(view->gossip, &start);
-    colour_add_label(ret_text, view->colour, "writing");
-    if (view_is_out(view, self->key)) {
-        colour_add(ret_text, view->colour, COLOUR_BAD, "no", 0);
+    gossip_start_state(subject->gossip, &start);
+    colour_add_label(ret_text, subject->colour, "writing");
+    if (subject_is_out(subject, self->key)) {
+        colour_add(ret_text, subject->colour, COLOUR_BAD, "no", 0);
         text_print(ret_text, ": the cluster has evicted %s",
-                   strcmp(view_standing(view, self->key), "evicted") == 0
+                   strcmp(subject_standing(subject, self->key), "evicted") == 0
                        ? "this node's key"
                        : "whoever had admitted this node");
-    } else if (view_has_left(view)) {
-        colour_add(ret_text, view->colour, COLOUR_BAD, "no", 0);
+    } else if (subject_has_left(subject)) {
+        colour_add(ret_text, subject->colour, COLOUR_BAD, "no", 0);
         text_add(ret_text, ": this node has left the cluster");
     } else if (stats->read_only) {
-        colour_add(ret_text, view->colour, COLOUR_BAD, "no", 0);
-        text_print(ret_text, ": %s; %s", view_full(view).cause, view_full(view).remedy);
+        colour_add(ret_text, subject->colour, COLOUR_BAD, "no", 0);
+        text_print(ret_text, ": %s; %s", subject_full(subject).cause, subject_full(subject).remedy);
     } else if (start.state != GOSSIP_START_READY) {
-        colour_add(ret_text, view->colour, COLOUR_UNSURE, "not yet", 0);
+        colour_add(ret_text, subject->colour, COLOUR_UNSURE, "not yet", 0);
         text_add(ret_text, "; ");
         plain_start(&start, ret_text);
     } else {
-        colour_add(ret_text, view->colour, COLOUR_GOOD, "yes", 0);
+        colour_add(ret_text, subject->colour, COLOUR_GOOD, "yes", 0);
     }
     text_add(ret_text, "\n");
-    add_evidence(view, &start, ret_text);
+    add_evidence(subject, &start, ret_text);
 }
 
-static void add_stamps(const struct view *view, struct text *ret_text)
+static void add_stamps(const struct subject *subject, struct text *ret_text)
 {
-    uint64_t ahead_ms = gossip_stamps_ahead_ms(view->gossip);
+    uint64_t ahead_ms = gossip_stamps_ahead_ms(subject->gossip);
 
     if (ahead_ms < GOSSIP_AHEAD_TOLD_MS)
         return;
-    colour_add_label(ret_text, view->colour, "stamps");
+    colour_add_label(ret_text, subject->colour, "stamps");
     text_print(ret_text, "%" PRIu64 " s", ahead_ms / 1000);
-    colour_add(ret_text, view->colour, COLOUR_UNSURE, " ahead of the clock", 0);
+    colour_add(ret_text, subject->colour, COLOUR_UNSURE, " ahead of the clock", 0);
     text_add(ret_text,
              ", which was set back: the time of events is right, but they come last in the log\n"
              "             `gossip recover --force` ends that, with a new epoch\n");
 }
 
-void plain_status(const struct view *view, struct text *ret_text)
+void plain_status(const struct subject *subject, struct text *ret_text)
 {
     char address[GOSSIP_ADDRESS_TEXT_MAX] = "none: not running";
     struct gossip_author self;
     struct gossip_stats stats;
 
-    gossip_stats(view->gossip, &stats);
-    if (gossip_author(view->gossip, gossip_self(view->gossip), &self) < 0) {
+    gossip_stats(subject->gossip, &stats);
+    if (gossip_author(subject->gossip, gossip_self(subject->gossip), &self) < 0) {
         ret_text->failed = true;
         return;
     }
-    if (view->transport) {
+    if (subject->transport) {
         struct gossip_address bound;
 
-        view->transport->ops->address(view->transport, &bound);
+        subject->transport->ops->address(subject->transport, &bound);
         gossip_address_to_text(&bound, address);
     }
-    colour_add_label(ret_text, view->colour, "node");
-    text_print(ret_text, "%s\n", gossip_identity_name(view->identity));
-    colour_add_label(ret_text, view->colour, "cluster");
-    text_add_hex(ret_text, gossip_identity_cluster(view->identity), GOSSIP_KEY_SIZE);
-    if (gossip_generation(view->gossip) > 0)
-        text_print(ret_text, ", renewal %" PRIu32, gossip_generation(view->gossip));
+    colour_add_label(ret_text, subject->colour, "node");
+    text_print(ret_text, "%s\n", gossip_identity_name(subject->identity));
+    colour_add_label(ret_text, subject->colour, "cluster");
+    text_add_hex(ret_text, gossip_identity_cluster(subject->identity), GOSSIP_KEY_SIZE);
+    if (gossip_generation(subject->gossip) > 0)
+        text_print(ret_text, ", renewal %" PRIu32, gossip_generation(subject->gossip));
     text_add(ret_text, "\n");
-    colour_add_label(ret_text, view->colour, "author");
-    text_print(ret_text, "%s, epoch ", names_get(view->names, self.number));
+    colour_add_label(ret_text, subject->colour, "author");
+    text_print(ret_text, "%s, epoch ", names_get(subject->names, self.number));
     text_add_hex(ret_text, self.epoch, GOSSIP_EPOCH_SIZE);
     text_add(ret_text, ", id ");
     text_add_hex(ret_text, self.id, GOSSIP_ID_SIZE);
     text_add(ret_text, "\n");
-    add_epochs(view, ret_text);
-    colour_add_label(ret_text, view->colour, "address");
+    add_epochs(subject, ret_text);
+    colour_add_label(ret_text, subject->colour, "address");
     text_print(ret_text, "%s\n", address);
-    colour_add_label(ret_text, view->colour, "boot");
+    colour_add_label(ret_text, subject->colour, "boot");
     text_print(ret_text, "%" PRIu64 "\n", stats.boot);
-    colour_add_label(ret_text, view->colour, "clock");
-    plain_clock(view->names, gossip_clock(view->gossip), ret_text);
+    colour_add_label(ret_text, subject->colour, "clock");
+    plain_clock(subject->names, gossip_clock(subject->gossip), ret_text);
     text_add(ret_text, "\n");
-    add_writing(view, &self, &stats, ret_text);
-    add_stamps(view, ret_text);
+    add_writing(subject, &self, &stats, ret_text);
+    add_stamps(subject, ret_text);
     if (stats.poisonous > 0) {
-        colour_add_label(ret_text, view->colour, "poisonous");
-        add_count(ret_text, view->colour, COLOUR_BAD, stats.poisonous);
+        colour_add_label(ret_text, subject->colour, "poisonous");
+        add_count(ret_text, subject->colour, COLOUR_BAD, stats.poisonous);
         text_add(ret_text, " events that have ended the process, skipped\n");
     }
     if (stats.reissued > 0) {
-        colour_add_label(ret_text, view->colour, "re-issued");
+        colour_add_label(ret_text, subject->colour, "re-issued");
         text_print(ret_text, "%" PRIu64 " events of a fork, under the present epoch\n",
                    stats.reissued);
     }
-    add_cuts(view, ret_text);
-    add_held(view, &stats, ret_text);
-    add_peers(view, ret_text);
-    add_progress(view, ret_text);
-    plain_retention(view, ret_text);
-    add_datagrams(view, &stats, ret_text);
-    add_budgets(view, ret_text);
-    colour_add_label(ret_text, view->colour, "counters");
+    add_cuts(subject, ret_text);
+    add_held(subject, &stats, ret_text);
+    add_peers(subject, ret_text);
+    add_progress(subject, ret_text);
+    plain_retention(subject, ret_text);
+    add_datagrams(subject, &stats, ret_text);
+    add_budgets(subject, ret_text);
+    colour_add_label(ret_text, subject->colour, "counters");
     text_print(ret_text,
                "%" PRIu64 " published, %" PRIu64 " delivered, %" PRIu64 " commits, %" PRIu64
                " exchanges (%" PRIu64 " in step), %" PRIu64 " pulls (%" PRIu64 " whole), %" PRIu64

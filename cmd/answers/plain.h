@@ -1,13 +1,13 @@
 /*
  * Answers for people, as lines of text; json.h has the same for programs. Text from other nodes is
- * escaped, so that it cannot control a terminal. With view->colour, answers have colours.
+ * escaped, so that it cannot control a terminal. With subject->colour, answers have colours.
  *
  * Functions add to ret_text, which is marked as failed when memory runs out.
  */
 #ifndef CMD_PLAIN_H
 #define CMD_PLAIN_H
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 
 /* The columns where the parts of a log line start, and whether it has colours. */
 struct plain_columns {
@@ -17,23 +17,24 @@ struct plain_columns {
 };
 
 /* Makes the columns wide enough for what the node has now, up to a limit. */
-void plain_columns(const struct view *view, struct plain_columns *ret_columns);
+void plain_columns(const struct subject *subject, struct plain_columns *ret_columns);
 
 void plain_event(const struct names *names, const struct gossip_event *event, const char *key,
                  const struct plain_columns *columns, struct text *ret_text);
 void plain_clock(const struct names *names, const struct gossip_vclock *clock,
                  struct text *ret_text);
-void plain_relation(const struct view *view, const struct relation_view *relation,
+void plain_relation(const struct subject *subject, const struct shown_relation *relation,
                     struct text *ret_text);
-/* Errors as view_lack(). */
-int plain_peers(const struct view *view, struct text *ret_text);
+/* Errors as subject_lack(). */
+int plain_peers(const struct subject *subject, struct text *ret_text);
 /* The result of an eviction. */
-void plain_evicted(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE],
+void plain_evicted(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE],
                    struct text *ret_text);
-/* view is NULL if the proof comes from a file and there is no node. */
-void plain_proof(const struct view *view, const struct proof_view *proof, struct text *ret_text);
+/* subject is NULL if the proof comes from a file and there is no node. */
+void plain_proof(const struct subject *subject, const struct shown_proof *proof,
+                 struct text *ret_text);
 /* Why the node does not write yet, or "ready"; without a newline. */
 void plain_start(const struct gossip_start *start, struct text *ret_text);
-void plain_status(const struct view *view, struct text *ret_text);
+void plain_status(const struct subject *subject, struct text *ret_text);
 
 #endif

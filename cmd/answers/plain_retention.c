@@ -14,37 +14,37 @@ static void add_events(struct text *text, uint64_t count)
     text_print(text, "%" PRIu64 " event%s", count, count == 1 ? "" : "s");
 }
 
-void plain_members(const struct view *view, struct text *ret_text)
+void plain_members(const struct subject *subject, struct text *ret_text)
 {
     size_t width = strlen("NAME");
     struct gossip_member member;
 
-    for (size_t i = 0; view_member(view, i, &member); i++)
+    for (size_t i = 0; view_member(subject, i, &member); i++)
         if (strlen(member.name) > width)
             width = strlen(member.name);
-    colour_add(ret_text, view->colour, COLOUR_HEADING, "NAME", width + 2);
-    colour_add(ret_text, view->colour, COLOUR_HEADING, "KEY", 2 * KEY_BYTES + 2);
-    colour_add(ret_text, view->colour, COLOUR_HEADING, "STATE", 0);
+    colour_add(ret_text, subject->colour, COLOUR_HEADING, "NAME", width + 2);
+    colour_add(ret_text, subject->colour, COLOUR_HEADING, "KEY", 2 * KEY_BYTES + 2);
+    colour_add(ret_text, subject->colour, COLOUR_HEADING, "STATE", 0);
     text_add(ret_text, "\n");
-    for (size_t i = 0; view_member(view, i, &member); i++) {
+    for (size_t i = 0; view_member(subject, i, &member); i++) {
         text_print(ret_text, "%-*s  ", (int)width, member.name);
         text_add_hex(ret_text, member.key, KEY_BYTES);
         text_add(ret_text, "  ");
-        colour_add(ret_text, view->colour,
+        colour_add(ret_text, subject->colour,
                    member.state == GOSSIP_MEMBER_EVICTED ? COLOUR_BAD : COLOUR_NONE,
                    view_member_state(member.state), 0);
         if (member.is_self)
             text_add(ret_text, " (this node)");
-        else if (member.is_absent && view->transport)
+        else if (member.is_absent && subject->transport)
             text_add(ret_text, " (absent: no events are kept for it)");
         text_add(ret_text, "\n");
     }
 }
 
-int plain_lack(const struct view *view, size_t index, struct text *ret_text)
+int plain_lack(const struct subject *subject, size_t index, struct text *ret_text)
 {
-    struct lack_view lack;
-    int error = view_lack(view, index, &lack);
+    struct shown_lack lack;
+    int error = subject_lack(subject, index, &lack);
 
     if (error < 0)
         return error;
@@ -82,26 +82,26 @@ static void add_hold(const struct gossip_member *member, struct text *text)
 }
 
 /* Adds a line for each member that holds pruning back. Those that stop it altogether come first. */
-static void add_holders(const struct view *view, struct text *text)
+static void add_holders(const struct subject *subject, struct text *text)
 {
     struct gossip_member member;
     size_t count = 0;
 
     for (enum gossip_hold hold = GOSSIP_HOLD_OLD; hold != GOSSIP_HOLD_NONE; hold--) {
-        for (size_t i = 0; view_member(view, i, &member); i++) {
+        for (size_t i = 0; view_member(subject, i, &member); i++) {
             if (member.hold != hold || count++ >= HOLDERS_MAX)
                 continue;
-            colour_add_label(text, view->colour, count == 1 ? "waits for" : "");
+            colour_add_label(text, subject->colour, count == 1 ? "waits for" : "");
             add_hold(&member, text);
-            if (view_kept_for(view, &member) >= 100000)
+            if (subject_kept_for(subject, &member) >= 100000)
                 text_print(text, " (about %s)",
-                           units_write_size(view_kept_for(view, &member)).text);
+                           units_write_size(subject_kept_for(subject, &member)).text);
             text_add(text, "\n");
         }
     }
     if (count <= HOLDERS_MAX)
         return;
-    colour_add_label(text, view->colour, "");
+    colour_add_label(text, subject->colour, "");
     text_print(text, "and %zu more: see `gossip peers`\n", count - HOLDERS_MAX);
 }
 
@@ -155,16 +155,16 @@ static const char *gap_sentence(enum gossip_gap gap)
     return "";
 }
 
-static void add_floor(const struct view *view, struct text *text)
+static void add_floor(const struct subject *subject, struct text *text)
 {
     struct gossip_floor floor = {.size = sizeof(floor)};
     struct gossip_member member;
 
-    if (gossip_floor(view->gossip, &floor) < 0) {
+    if (gossip_floor(subject->gossip, &floor) < 0) {
         text->failed = true;
         return;
     }
-    colour_add_label(text, view->colour, "floor");
+    colour_add_label(text, subject->colour, "floor");
     add_events(text, floor.events);
     text_add(text, " pruned in all");
     if (floor.kept > 0)
@@ -172,26 +172,26 @@ static void add_floor(const struct view *view, struct text *text)
     if (floor.taken > 0)
         text_print(text, "; floors taken from peers: %" PRIu64, floor.taken);
     text_add(text, "\n");
-    if (floor.gap == GOSSIP_GAP_NONE || !view_member(view, floor.member, &member))
+    if (floor.gap == GOSSIP_GAP_NONE || !view_member(subject, floor.member, &member))
         return;
-    colour_add_label(text, view->colour, "gap");
-    colour_add(text, view->colour, view_gap_lasts(floor.gap) ? COLOUR_BAD : COLOUR_UNSURE,
-               view_gap(floor.gap), 0);
+    colour_add_label(text, subject->colour, "gap");
+    colour_add(text, subject->colour, gap_lasts(floor.gap) ? COLOUR_BAD : COLOUR_UNSURE,
+               gap_word(floor.gap), 0);
     text_print(text, ": %s has %s\n", member.name,
                floor.gap == GOSSIP_GAP_FORKED ? "other events under the same names"
                                               : "pruned events that this node lacks");
-    colour_add_label(text, view->colour, "");
+    colour_add_label(text, subject->colour, "");
     text_print(text, "%s\n", gap_sentence(floor.gap));
 }
 
-static void add_overtaken(const struct view *view, struct text *text)
+static void add_overtaken(const struct subject *subject, struct text *text)
 {
     struct gossip_member member;
 
-    for (size_t i = 0; view_member(view, i, &member); i++) {
+    for (size_t i = 0; view_member(subject, i, &member); i++) {
         if (!member.is_overtaken)
             continue;
-        colour_add_label(text, view->colour, "overtaken");
+        colour_add_label(text, subject->colour, "overtaken");
         text_print(text, "%s lacks events that the limit has pruned; %s\n", member.name,
                    member.version >= GOSSIP_VERSION_NUMBER(0, 3, 0)
                        ? "it takes the floor when it is back"
@@ -201,33 +201,33 @@ static void add_overtaken(const struct view *view, struct text *text)
     }
 }
 
-static void add_disk(const struct view *view, struct text *text)
+static void add_disk(const struct subject *subject, struct text *text)
 {
     struct gossip_room room;
 
-    if (!view_room(view, &room))
+    if (!subject_room(subject, &room))
         return;
-    colour_add_label(text, view->colour, "disk");
+    colour_add_label(text, subject->colour, "disk");
     text_print(text, "%s in files: %s used, %s free, %s in reserve\n",
                units_write_size(room.files).text, units_write_size(room.used).text,
                units_write_size(room.free).text, units_write_size(room.reserve).text);
     if (room.limit == 0)
         return;
-    colour_add_label(text, view->colour, "limit");
+    colour_add_label(text, subject->colour, "limit");
     text_print(text, "%s: prunes above %s used; ", units_write(MEASURE_SIZE, room.limit).text,
                units_write_size(room.prunes_at).text);
     add_events(text, room.pruned);
     text_add(text, " since the start\n");
-    add_overtaken(view, text);
+    add_overtaken(subject, text);
 }
 
-void plain_retention(const struct view *view, struct text *ret_text)
+void plain_retention(const struct subject *subject, struct text *ret_text)
 {
-    const struct pruning_view *pruning = view->pruning;
+    const struct shown_pruning *pruning = subject->pruning;
 
-    add_disk(view, ret_text);
-    add_floor(view, ret_text);
-    colour_add_label(ret_text, view->colour, "pruning");
+    add_disk(subject, ret_text);
+    add_floor(subject, ret_text);
+    colour_add_label(ret_text, subject->colour, "pruning");
     if (pruning) {
         text_add(ret_text, "keeps ");
         amount_add_rules(ret_text, &pruning->rules);
@@ -239,19 +239,19 @@ void plain_retention(const struct view *view, struct text *ret_text)
         text_add(ret_text, "only by `gossip prune`: the node runs without --keep");
     }
     text_add(ret_text, "\n");
-    add_holders(view, ret_text);
+    add_holders(subject, ret_text);
 }
 
-void plain_pruned(const struct view *view, const struct pruning_view *pruning,
+void plain_pruned(const struct subject *subject, const struct shown_pruning *pruning,
                   struct text *ret_text)
 {
-    colour_add_label(ret_text, view->colour, "pruned");
+    colour_add_label(ret_text, subject->colour, "pruned");
     add_events(ret_text, pruning->events);
     if (pruning->events > 0)
         text_print(ret_text, ", about %" PRIu64 " kB", (pruning->bytes + 999) / 1000);
     text_add(ret_text, "\n");
-    colour_add_label(ret_text, view->colour, "kept");
-    add_events(ret_text, view_events_kept(view));
+    colour_add_label(ret_text, subject->colour, "kept");
+    add_events(ret_text, subject_events_kept(subject));
     if (obstacle(pruning->kept)) {
         text_print(ret_text, ": %s", obstacle(pruning->kept));
     } else if (pruning->kept == GOSSIP_KEPT_RETAINED && amount_has_rule(&pruning->rules)) {
@@ -262,6 +262,6 @@ void plain_pruned(const struct view *view, const struct pruning_view *pruning,
     }
     text_add(ret_text, "\n");
     if (pruning->kept == GOSSIP_KEPT_MEMBER)
-        add_holders(view, ret_text);
-    add_floor(view, ret_text);
+        add_holders(subject, ret_text);
+    add_floor(subject, ret_text);
 }

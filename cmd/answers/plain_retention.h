@@ -4,18 +4,18 @@
 #ifndef CMD_PLAIN_RETENTION_H
 #define CMD_PLAIN_RETENTION_H
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 
-void plain_members(const struct view *view, struct text *ret_text);
+void plain_members(const struct subject *subject, struct text *ret_text);
 
-/* The column LACKS of a peer. Errors as view_lack(). */
-int plain_lack(const struct view *view, size_t index, struct text *ret_text);
+/* The column LACKS of a peer. Errors as subject_lack(). */
+int plain_lack(const struct subject *subject, size_t index, struct text *ret_text);
 
 /* The lines of `status` about the floor, a gap, and pruning. */
-void plain_retention(const struct view *view, struct text *ret_text);
+void plain_retention(const struct subject *subject, struct text *ret_text);
 
 /* What a request to prune has removed, and why the rest stays. */
-void plain_pruned(const struct view *view, const struct pruning_view *pruning,
+void plain_pruned(const struct subject *subject, const struct shown_pruning *pruning,
                   struct text *ret_text);
 
 #endif

@@ -20,42 +20,42 @@ static void add_key(const char *name, const uint8_t *key, struct text *text)
     text_add(text, ")");
 }
 
-static void add_signer(const struct view *view, const uint8_t *issuer, uint32_t generation,
+static void add_signer(const struct subject *subject, const uint8_t *issuer, uint32_t generation,
                        struct text *text)
 {
     if (issuer)
-        add_key(members_name(view, issuer), issuer, text);
+        add_key(members_name(subject, issuer), issuer, text);
     else if (generation == 0)
         text_add(text, "the cluster's first key");
     else
         text_print(text, "the cluster's key of renewal %" PRIu32, generation);
 }
 
-static void describe_eviction(const struct view *view, const struct eviction *eviction,
+static void describe_eviction(const struct subject *subject, const struct eviction *eviction,
                               struct text *text)
 {
     bool is_removal =
-        memcmp(eviction->key, gossip_identity_cluster(view->identity), GOSSIP_KEY_SIZE) == 0;
+        memcmp(eviction->key, gossip_identity_cluster(subject->identity), GOSSIP_KEY_SIZE) == 0;
 
-    add_signer(view, eviction->has_issuer ? eviction->issuer : NULL, eviction->generation, text);
+    add_signer(subject, eviction->has_issuer ? eviction->issuer : NULL, eviction->generation, text);
     if (!is_removal) {
         text_add(text, " evicts ");
-        add_key(members_name(view, eviction->key), eviction->key, text);
+        add_key(members_name(subject, eviction->key), eviction->key, text);
     }
     for (size_t i = 0; is_removal && i < eviction->last_count; i++) {
         const uint8_t *named = eviction->last[i].hash;
 
         text_add(text, i > 0 ? ", " : " ");
-        if (!members_name(view, named) && host_record(view->gossip, named).size > 0) {
+        if (!members_name(subject, named) && host_record(subject->gossip, named).size > 0) {
             text_add(text, "dismisses an alarm");
             continue;
         }
         text_add(text, "removes ");
-        add_key(members_name(view, named), named, text);
+        add_key(members_name(subject, named), named, text);
     }
 }
 
-void revocations_describe(const struct view *view, const uint8_t *bytes, size_t size,
+void revocations_describe(const struct subject *subject, const uint8_t *bytes, size_t size,
                           struct text *ret_text)
 {
     const struct gossip_crypto *crypto = gossip_crypto_sodium();
@@ -65,14 +65,14 @@ void revocations_describe(const struct view *view, const uint8_t *bytes, size_t 
     struct renewal renewal;
 
     if (eviction_read(crypto, &arena, bytes, size, &eviction)) {
-        describe_eviction(view, &eviction, ret_text);
+        describe_eviction(subject, &eviction, ret_text);
     } else if (renewal_read(crypto, bytes, size, &renewal)) {
-        add_signer(view, NULL, renewal.generation - 1, ret_text);
+        add_signer(subject, NULL, renewal.generation - 1, ret_text);
         text_add(ret_text, " renews itself to the key ");
         text_add_hex(ret_text, renewal.key, KEY_SHOWN);
     } else if (certificate_read(crypto, &arena, bytes, size, &certificate)) {
-        add_signer(view, certificate.has_issuer ? certificate.issuer : NULL, certificate.generation,
-                   ret_text);
+        add_signer(subject, certificate.has_issuer ? certificate.issuer : NULL,
+                   certificate.generation, ret_text);
         text_add(ret_text, " admits ");
         add_key(certificate.name, certificate.key, ret_text);
         if (!certificate.has_issuer && (certificate.rights & RIGHTS_MASK) != 0)
@@ -80,9 +80,9 @@ void revocations_describe(const struct view *view, const uint8_t *bytes, size_t 
     }
 }
 
-size_t revocations_add_lacking(const struct view *view, struct text *ret_text)
+size_t revocations_add_lacking(const struct subject *subject, struct text *ret_text)
 {
-    size_t count = members_add_names(view, members_lacks_revocation, NULL, ret_text);
+    size_t count = members_add_names(subject, members_lacks_revocation, NULL, ret_text);
 
     if (count > 0)
         text_print(ret_text,
@@ -92,41 +92,42 @@ size_t revocations_add_lacking(const struct view *view, struct text *ret_text)
     return count;
 }
 
-size_t revocations_add_warnings(const struct view *view, size_t label_width, struct text *ret_text)
+size_t revocations_add_warnings(const struct subject *subject, size_t label_width,
+                                struct text *ret_text)
 {
-    size_t alarms = host_alarm_count(view->gossip);
+    size_t alarms = host_alarm_count(subject->gossip);
     struct gossip_signed record;
     size_t count = 0;
     size_t index = 0;
 
-    for (; count < ALARMS_SHOWN && gossip_alarm_get(view->gossip, count, &record) == GOSSIP_OK;
+    for (; count < ALARMS_SHOWN && gossip_alarm_get(subject->gossip, count, &record) == GOSSIP_OK;
          count++) {
-        colour_add(ret_text, view->colour, COLOUR_BAD, "alarm ", label_width);
+        colour_add(ret_text, subject->colour, COLOUR_BAD, "alarm ", label_width);
         text_add(ret_text, "a revoked key has signed: ");
-        revocations_describe(view, record.bytes, record.size, ret_text);
+        revocations_describe(subject, record.bytes, record.size, ret_text);
         if (count + 1 == ALARMS_SHOWN && alarms > ALARMS_SHOWN)
             text_print(ret_text, ", and %zu more records", alarms - ALARMS_SHOWN);
         text_add(ret_text,
                  count + 1 == alarms || count + 1 == ALARMS_SHOWN ? "; " ALARM_ADVICE "\n" : "\n");
     }
-    if (!members_next(view, members_lacks_revocation, NULL, &index))
+    if (!members_next(subject, members_lacks_revocation, NULL, &index))
         return count;
-    colour_add(ret_text, view->colour, COLOUR_UNSURE, "warning", label_width);
-    revocations_add_lacking(view, ret_text);
+    colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
+    revocations_add_lacking(subject, ret_text);
     text_add(ret_text, "; start or remove such members, and run `gossip wait revocations`\n");
     return count + 1;
 }
 
-void revocations_put_alarms(const struct view *view, const char *key, struct text *ret_text)
+void revocations_put_alarms(const struct subject *subject, const char *key, struct text *ret_text)
 {
     struct gossip_signed record;
 
     json_open_list(ret_text, key);
-    for (size_t i = 0; i < ALARMS_LISTED && gossip_alarm_get(view->gossip, i, &record) == GOSSIP_OK;
-         i++) {
+    for (size_t i = 0;
+         i < ALARMS_LISTED && gossip_alarm_get(subject->gossip, i, &record) == GOSSIP_OK; i++) {
         struct text sentence = {0};
 
-        revocations_describe(view, record.bytes, record.size, &sentence);
+        revocations_describe(subject, record.bytes, record.size, &sentence);
         json_put_text(ret_text, NULL, &sentence);
     }
     json_close_list(ret_text);

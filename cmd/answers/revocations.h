@@ -4,7 +4,7 @@
 #ifndef CMD_ANSWERS_REVOCATIONS_H
 #define CMD_ANSWERS_REVOCATIONS_H
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 
 /* Both readings of an alarm, and what to do. */
 #define ALARM_ADVICE                                                                               \
@@ -12,16 +12,17 @@
     "do not know and give members that were put out new keys, then run `gossip dismiss`"
 
 /* Adds who has signed a record and what it does, such as "lost (5df6e0e2761359d3) evicts n1". */
-void revocations_describe(const struct view *view, const uint8_t *bytes, size_t size,
+void revocations_describe(const struct subject *subject, const uint8_t *bytes, size_t size,
                           struct text *ret_text);
 
 /* Adds the members that may lack a revocation, and what that means. Returns how many there are. */
-size_t revocations_add_lacking(const struct view *view, struct text *ret_text);
+size_t revocations_add_lacking(const struct subject *subject, struct text *ret_text);
 
 /* Adds lines for those members and for the first alarms. Returns how many lines there are. */
-size_t revocations_add_warnings(const struct view *view, size_t label_width, struct text *ret_text);
+size_t revocations_add_warnings(const struct subject *subject, size_t label_width,
+                                struct text *ret_text);
 
 /* Adds the first alarms to JSON, as a list of sentences. */
-void revocations_put_alarms(const struct view *view, const char *key, struct text *ret_text);
+void revocations_put_alarms(const struct subject *subject, const char *key, struct text *ret_text);
 
 #endif

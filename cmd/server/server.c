@@ -548,9 +548,9 @@ static int run_gossip(struct gossip_server *server, bool is_last)
             http_wake(server->doors[i].http);
     if (error == GOSSIP_OK)
         troubles_run(&server->troubles,
-                     (struct view){.gossip = server->gossip,
-                                   .identity = server->identity,
-                                   .transport = server->transport},
+                     (struct subject){.gossip = server->gossip,
+                                      .identity = server->identity,
+                                      .transport = server->transport},
                      server->log);
     return error;
 }

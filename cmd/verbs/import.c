@@ -12,7 +12,7 @@
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
 #include "cmd/answers/revocations.h"
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 #include "cmd/base/input.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
@@ -146,7 +146,8 @@ static enum exit_code complain_of_waiting(const struct source *source, struct go
     if (gossip_held(gossip, &held, 1) > 0 && names_of(gossip, &names) == GOSSIP_OK) {
         text_print(&first, ", the first (%s:%" PRIu64 ") for ", names_get(names, held.dot.author),
                    held.dot.seq);
-        view_add_author(&(struct view){.gossip = gossip, .names = names}, held.waits_id, &first);
+        subject_add_author(&(struct subject){.gossip = gossip, .names = names}, held.waits_id,
+                           &first);
         text_print(&first, ":%" PRIu64, held.waits_seq);
         names_destroy(names);
     }
@@ -274,19 +275,19 @@ static void tell_of_losses(struct gossip *gossip)
     }
 }
 
-static void tell_of_record(const struct view *view, const char *verb, const uint8_t *bytes,
+static void tell_of_record(const struct subject *subject, const char *verb, const uint8_t *bytes,
                            size_t size)
 {
     struct text text = {0};
 
-    revocations_describe(view, bytes, size, &text);
+    revocations_describe(subject, bytes, size, &text);
     complain("import: %s: %s", verb, text.failed ? "a record" : text.data);
     text_clear(&text);
 }
 
 /* Notes the evictions, removals and renewals that are new here. Returns how many of them a revoked
  * key has signed. */
-static int find_revocations(struct source *source, const struct view *view)
+static int find_revocations(struct source *source, const struct subject *subject)
 {
     const struct gossip_crypto *crypto = gossip_crypto_sodium();
     struct gossip_archive archive = {0};
@@ -303,13 +304,13 @@ static int find_revocations(struct source *source, const struct view *view)
             (record->data[0] != GOSSIP_SIGNED_EVICTION && record->data[0] != GOSSIP_SIGNED_RENEWAL))
             continue;
         record_id(crypto, record->data, record->size, id);
-        if (host_record(view->gossip, id).size > 0)
+        if (host_record(subject->gossip, id).size > 0)
             continue;
         text_add_bytes(&source->revocations, id, GOSSIP_ID_SIZE);
-        result = host_record_is_late(view->gossip, record->data, record->size);
+        result = host_record_is_late(subject->gossip, record->data, record->size);
         if (result <= 0)
             continue;
-        tell_of_record(view, "a key that is out or replaced has signed", record->data,
+        tell_of_record(subject, "a key that is out or replaced has signed", record->data,
                        record->size);
         count++;
     }
@@ -321,10 +322,10 @@ static int find_revocations(struct source *source, const struct view *view)
     return result < 0 ? result : count;
 }
 
-static enum exit_code look_at_revocations(struct source *source, const struct view *view,
+static enum exit_code look_at_revocations(struct source *source, const struct subject *subject,
                                           const struct gossip_archive *archive)
 {
-    int count = find_revocations(source, view);
+    int count = find_revocations(source, subject);
 
     if (count < 0)
         return complain_of_archive(source, archive,
@@ -336,14 +337,14 @@ static enum exit_code look_at_revocations(struct source *source, const struct vi
                : EXIT_NO;
 }
 
-static void tell_of_revocations(const struct source *source, const struct view *view)
+static void tell_of_revocations(const struct source *source, const struct subject *subject)
 {
     for (size_t i = 0; i < source->revocations.size; i += GOSSIP_ID_SIZE) {
         struct gossip_signed record =
-            host_record(view->gossip, (const uint8_t *)source->revocations.data + i);
+            host_record(subject->gossip, (const uint8_t *)source->revocations.data + i);
 
         if (record.size > 0)
-            tell_of_record(view, "taken", record.bytes, record.size);
+            tell_of_record(subject, "taken", record.bytes, record.size);
     }
 }
 
@@ -351,19 +352,19 @@ static enum exit_code import(struct source *source, struct files *files, bool js
 {
     struct gossip_archive archive;
     struct gossip_imported imported;
-    struct view view = {.gossip = files->gossip, .identity = files->identity};
+    struct subject subject = {.gossip = files->gossip, .identity = files->identity};
     enum exit_code code = check(source, &archive);
     int error;
 
     if (code == EXIT_OK)
         code = compare_cluster(source, &archive, gossip_identity_cluster(files->identity));
     if (code == EXIT_OK)
-        code = look_at_revocations(source, &view, &archive);
+        code = look_at_revocations(source, &subject, &archive);
     if (code != EXIT_OK)
         return code;
     error = take_in(source, files->gossip, &archive, &imported);
     if (check_readable(files->gossip) >= 0)
-        tell_of_revocations(source, &view);
+        tell_of_revocations(source, &subject);
     tell_of_losses(files->gossip);
     if (error == GOSSIP_ERR_DAMAGED || source->error != 0)
         return complain_of_archive(source, &archive, error);

@@ -86,7 +86,7 @@ static enum exit_code read_record(const char *path, uint8_t *record, size_t *ret
     return code;
 }
 
-static enum exit_code tell(const struct command_line *line, const struct proof_view *shown)
+static enum exit_code tell(const struct command_line *line, const struct shown_proof *shown)
 {
     struct text text = {0};
 
@@ -105,7 +105,7 @@ static enum exit_code run_check(struct command_line *line, const char *path,
     uint8_t record[GOSSIP_RECORD_MAX + 1];
     uint8_t cluster[GOSSIP_KEY_SIZE];
     uint8_t id[GOSSIP_HASH_SIZE];
-    struct proof_view shown = {.held = -1};
+    struct shown_proof shown = {.held = -1};
     enum exit_code code = find_cluster(line, options->cluster, cluster);
     int error;
 

@@ -11,7 +11,7 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 #include "cmd/args/command.h"
 #include "cmd/base/child.h"
 #include "cmd/base/colour.h"
@@ -162,7 +162,7 @@ static void note_fork(struct report *report, const struct names *names, struct g
 {
     struct text note = {0};
 
-    view_add_author(&(struct view){.gossip = gossip, .names = names}, proof->author, &note);
+    subject_add_author(&(struct subject){.gossip = gossip, .names = names}, proof->author, &note);
     text_print(&note,
                ": its author has forked at %" PRIu64 "; what it wrote from %" PRIu64
                " on does not count (`gossip proof list` tells more)",

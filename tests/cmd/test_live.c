@@ -66,7 +66,7 @@ static struct row look(struct world *world, size_t index, const char *name)
     struct names *names;
 
     assert_int_equal(names_of(node->gossip, &names), GOSSIP_OK);
-    assert_int_equal(lags_update(&lags, &(struct view){.gossip = node->gossip, .names = names},
+    assert_int_equal(lags_update(&lags, &(struct subject){.gossip = node->gossip, .names = names},
                                  node->store, PERIOD_MS, wall_ms(&world->time.base)),
                      GOSSIP_OK);
     for (const struct lag *lag = lags.items; lag < lags.items + lags.count; lag++) {

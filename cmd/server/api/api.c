@@ -220,8 +220,8 @@ void api_refuse_host(const char *hint, struct api_response *ret_response)
     *ret_response = response;
 }
 
-static void handle_view(struct api *api, api_view_handler *handle,
-                        const struct api_request *request, struct api_response *response)
+static void handle_subject(struct api *api, api_handler *handle, const struct api_request *request,
+                           struct api_response *response)
 {
     struct names *names;
     int error = names_of(api->options.gossip, &names);
@@ -233,14 +233,14 @@ static void handle_view(struct api *api, api_view_handler *handle,
     if (api_is_set(request, "full"))
         names_show_all(names);
     handle(api,
-           &(struct view){.gossip = api->options.gossip,
-                          .joins = api->options.joins,
-                          .unheard_ms = api->options.unheard_ms,
-                          .identity = api->options.identity,
-                          .transport = api->options.transport,
-                          .names = names,
-                          .pruning = api_keeping(api),
-                          .colour = request->plain && api_is_set(request, "colour")},
+           &(struct subject){.gossip = api->options.gossip,
+                             .joins = api->options.joins,
+                             .unheard_ms = api->options.unheard_ms,
+                             .identity = api->options.identity,
+                             .transport = api->options.transport,
+                             .names = names,
+                             .pruning = api_keeping(api),
+                             .colour = request->plain && api_is_set(request, "colour")},
            request, response);
     names_destroy(names);
 }
@@ -272,7 +272,7 @@ void api_handle(struct api *api, const struct api_request *request,
         *ret_response = checked;
         return;
     } else if (routed.route->handle) {
-        handle_view(api, routed.route->handle, &routed, ret_response);
+        handle_subject(api, routed.route->handle, &routed, ret_response);
     } else {
         api_handle_publish(api, &routed, ret_response);
     }

@@ -47,13 +47,13 @@ static void begin_backup(struct api *api, const char *path, struct api_response 
     api_answer(response, false);
 }
 
-void api_handle_backup_begin(struct api *api, const struct view *view,
+void api_handle_backup_begin(struct api *api, const struct subject *subject,
                              const struct api_request *request, struct api_response *response)
 {
     const struct gossip_store *store = api->options.store;
     const char *path = api_argument(request, "file");
 
-    (void)view;
+    (void)subject;
     if (*path != '/')
         api_answer_error(response, 400, EXIT_USAGE, "file must be an absolute path",
                          "ask as /v1/backup?file=/path/to/file");
@@ -67,12 +67,12 @@ void api_handle_backup_begin(struct api *api, const struct view *view,
         begin_backup(api, path, response);
 }
 
-void api_handle_backup(struct api *api, const struct view *view, const struct api_request *request,
-                       struct api_response *response)
+void api_handle_backup(struct api *api, const struct subject *subject,
+                       const struct api_request *request, struct api_response *response)
 {
     const struct backup *backup = &api->backup;
 
-    (void)view;
+    (void)subject;
     (void)request;
     if (!backup->path) {
         api_answer_error(response, 404, EXIT_NO, "no backup was made since the node has started",

@@ -5,7 +5,7 @@
 #ifndef CMD_API_CENSUS_H
 #define CMD_API_CENSUS_H
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 
 /* All zero: nothing is counted yet. */
 struct census {

@@ -28,12 +28,12 @@ static void set_faults(struct api *api, const struct api_request *request, struc
     api_answer(response, request->plain);
 }
 
-void api_handle_faults(struct api *api, const struct view *view, const struct api_request *request,
-                       struct api_response *response)
+void api_handle_faults(struct api *api, const struct subject *subject,
+                       const struct api_request *request, struct api_response *response)
 {
     struct fault *faults;
 
-    (void)view;
+    (void)subject;
     if (!api->options.faults) {
         api_answer_error(response, 403, EXIT_PERMISSION,
                          "this node takes no faults: it was not started with --allow-faults",

@@ -16,10 +16,10 @@ static void add_authors(struct log_filter *filter, const uint32_t *authors, size
 }
 
 /* Reads names separated by commas. No name contains a comma. */
-static bool read_authors(const struct view *view, const char *names, struct log_filter *filter,
-                         struct api_response *response)
+static bool read_authors(const struct subject *subject, const char *names,
+                         struct log_filter *filter, struct api_response *response)
 {
-    size_t all = names_count(view->names);
+    size_t all = names_count(subject->names);
     uint32_t *authors = malloc((all + 1) * sizeof(*authors));
     bool good = true;
 
@@ -32,7 +32,7 @@ static bool read_authors(const struct view *view, const char *names, struct log_
         size_t size = strcspn(name, ",");
         size_t count = 0;
 
-        good = api_read_node(view, name, size, authors, &count, response);
+        good = api_read_node(subject, name, size, authors, &count, response);
         add_authors(filter, authors, count);
         name = name[size] ? name + size + 1 : NULL;
     }
@@ -54,17 +54,17 @@ static bool read_since(const char *since, struct log_filter *filter, struct api_
 }
 
 /* Reads the event for before, after or concurrent-with. */
-static bool read_anchor(const struct view *view, const char *text, struct log_anchor *anchor,
+static bool read_anchor(const struct subject *subject, const char *text, struct log_anchor *anchor,
                         struct api_response *response)
 {
     struct gossip_dot dot;
     int error;
 
-    if (!api_read_dot(view, text, &dot, response))
+    if (!api_read_dot(subject, text, &dot, response))
         return false;
-    error = log_anchor_set(view->gossip, dot, anchor);
+    error = log_anchor_set(subject->gossip, dot, anchor);
     if (error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_PRUNED)
-        api_answer_absent(view, dot, response);
+        api_answer_absent(subject, dot, response);
     else if (error == GOSSIP_ERR_INVALID)
         api_answer_error(response, 409, EXIT_NO,
                          "the event no longer counts, so it has no relation to others",
@@ -74,7 +74,7 @@ static bool read_anchor(const struct view *view, const char *text, struct log_an
     return error >= 0;
 }
 
-static bool read_anchors(const struct view *view, const struct api_request *request,
+static bool read_anchors(const struct subject *subject, const struct api_request *request,
                          struct log_filter *filter, struct api_response *response)
 {
     const struct {
@@ -93,13 +93,13 @@ static bool read_anchors(const struct view *view, const struct api_request *requ
                              "leave out contested, or before, after and concurrent-with");
             return false;
         }
-        if (text && !read_anchor(view, text, anchors[i].anchor, response))
+        if (text && !read_anchor(subject, text, anchors[i].anchor, response))
             return false;
     }
     return true;
 }
 
-bool api_read_filter(const struct view *view, const struct api_request *request,
+bool api_read_filter(const struct subject *subject, const struct api_request *request,
                      struct log_filter *ret_filter, size_t *ret_limit,
                      struct api_response *response)
 {
@@ -115,8 +115,8 @@ bool api_read_filter(const struct view *view, const struct api_request *request,
         memcpy(filter.prefix, prefix, strlen(prefix) + 1);
     *ret_limit = (size_t)api_number(request, "limit", 0);
     if ((since && !read_since(since, &filter, response)) ||
-        (authors && !read_authors(view, authors, &filter, response)) ||
-        !read_anchors(view, request, &filter, response)) {
+        (authors && !read_authors(subject, authors, &filter, response)) ||
+        !read_anchors(subject, request, &filter, response)) {
         log_filter_clear(&filter);
         return false;
     }

@@ -9,7 +9,7 @@
 
 /* Reads the request's arguments. Returns false if it has answered with an error. The caller clears
  * *ret_filter. *ret_limit: show only so many of the newest events; 0: show all. */
-bool api_read_filter(const struct view *view, const struct api_request *request,
+bool api_read_filter(const struct subject *subject, const struct api_request *request,
                      struct log_filter *ret_filter, size_t *ret_limit,
                      struct api_response *response);
 

@@ -30,19 +30,20 @@ void api_handle_healthz(struct api *api, struct api_response *response)
  * started; PROBLEMS: there is none. */
 static enum problem_kind find_obstacle(const struct api *api)
 {
-    const struct view view = {.gossip = api->options.gossip, .identity = api->options.identity};
+    const struct subject subject = {.gossip = api->options.gossip,
+                                    .identity = api->options.identity};
     struct gossip_stats stats;
     struct gossip_start start;
 
-    gossip_stats(view.gossip, &stats);
-    if (view_has_left(&view))
+    gossip_stats(subject.gossip, &stats);
+    if (subject_has_left(&subject))
         return PROBLEM_LEFT;
     if (stats.read_only)
         return PROBLEM_READ_ONLY;
-    if (view_is_out(&view, gossip_identity_key(view.identity)))
+    if (subject_is_out(&subject, gossip_identity_key(subject.identity)))
         return PROBLEM_EVICTED;
-    gossip_start_state(view.gossip, &start);
-    return start.state == GOSSIP_START_READY && health_of_self(&view).lacks_values
+    gossip_start_state(subject.gossip, &start);
+    return start.state == GOSSIP_START_READY && health_of_self(&subject).lacks_values
                ? PROBLEM_NO_VALUES
                : PROBLEMS;
 }

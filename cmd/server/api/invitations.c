@@ -116,12 +116,12 @@ static void answer_list(const struct invitation *invitations, size_t count, bool
         response->type = "application/x-ndjson";
 }
 
-void api_handle_invitations(struct api *api, const struct view *view,
+void api_handle_invitations(struct api *api, const struct subject *subject,
                             const struct api_request *request, struct api_response *response)
 {
     struct invite_book *book = book_of(api, response);
 
-    (void)view;
+    (void)subject;
     if (book && !book_catch_up(book))
         text_print(&response->notice,
                    "an invitation was taken back, but that is not saved: %s; the node tries again, "
@@ -131,15 +131,15 @@ void api_handle_invitations(struct api *api, const struct view *view,
         answer_list(book->items, book->count, request->plain, response);
 }
 
-void api_handle_revoke(struct api *api, const struct view *view, const struct api_request *request,
-                       struct api_response *response)
+void api_handle_revoke(struct api *api, const struct subject *subject,
+                       const struct api_request *request, struct api_response *response)
 {
     struct invite_book *book = book_of(api, response);
     const char *digits = api_argument(request, "id");
     struct invitation *invitation = NULL;
     uint8_t id[INVITE_ID_SIZE];
 
-    (void)view;
+    (void)subject;
     if (!book)
         return;
     if (strlen(digits) == 2 * sizeof(id) && hex_read(digits, sizeof(id), id))
@@ -231,8 +231,8 @@ static void answer_line(const struct invite_line *line, const struct invitation 
     api_answer(response, plain);
 }
 
-void api_handle_invite(struct api *api, const struct view *view, const struct api_request *request,
-                       struct api_response *response)
+void api_handle_invite(struct api *api, const struct subject *subject,
+                       const struct api_request *request, struct api_response *response)
 {
     struct gossip_time *time = gossip_system_time();
     struct invite_book *book = book_of(api, response);
@@ -246,7 +246,7 @@ void api_handle_invite(struct api *api, const struct view *view, const struct ap
         !api_read_cluster(request, &cluster, response))
         return;
     invitation.has_given_key = cluster != NULL;
-    error = inviter_prepare(api->options.inviter, view->gossip, &invitation, cluster);
+    error = inviter_prepare(api->options.inviter, subject->gossip, &invitation, cluster);
     if (error >= 0)
         error = time->ops->random(time, invitation.secret, sizeof(invitation.secret));
     if (error < 0) {
@@ -258,16 +258,16 @@ void api_handle_invite(struct api *api, const struct view *view, const struct ap
         answer_unsaved(response);
         return;
     }
-    memcpy(line.cluster, gossip_identity_cluster(view->identity), sizeof(line.cluster));
-    memcpy(line.inviter, gossip_identity_key(view->identity), sizeof(line.inviter));
+    memcpy(line.cluster, gossip_identity_cluster(subject->identity), sizeof(line.cluster));
+    memcpy(line.inviter, gossip_identity_key(subject->identity), sizeof(line.inviter));
     memcpy(line.secret, invitation.secret, sizeof(line.secret));
     if (addresses || api->options.advertise)
         snprintf(line.addresses, sizeof(line.addresses), "%s",
                  addresses ? addresses : api->options.advertise);
     else
-        find_addresses(view->transport, &line, &response->notice);
+        find_addresses(subject->transport, &line, &response->notice);
     if (rights_expiry_ms(invitation.rights) != 0 &&
-        !inviter_may_remove(api->options.inviter, view->gossip))
+        !inviter_may_remove(api->options.inviter, subject->gossip))
         text_print(
             &response->notice,
             "%sthis node cannot remove members that have expired: some node needs the right to "

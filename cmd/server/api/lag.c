@@ -24,7 +24,7 @@ enum {
 
 /* What one update works with. */
 struct survey {
-    const struct view *view;
+    const struct subject *subject;
     struct gossip_store *store;
     uint64_t wall_ms;
     uint64_t grace_ms; /* A sound peer confirms an event within this time. */
@@ -35,7 +35,7 @@ struct survey {
 
 static int list_authors(struct lags *lags, struct survey *survey)
 {
-    uint32_t count = (uint32_t)gossip_author_count(survey->view->gossip);
+    uint32_t count = (uint32_t)gossip_author_count(survey->subject->gossip);
     int error = GOSSIP_OK;
 
     if (count > lags->newest_count) {
@@ -52,7 +52,7 @@ static int list_authors(struct lags *lags, struct survey *survey)
         return GOSSIP_ERR_NOMEM;
     survey->author_count = count;
     for (uint32_t i = 0; i < count && error == GOSSIP_OK; i++)
-        error = gossip_author(survey->view->gossip, i, &survey->authors[i]);
+        error = gossip_author(survey->subject->gossip, i, &survey->authors[i]);
     return error;
 }
 
@@ -70,7 +70,7 @@ static int read_newest(struct lags *lags, const struct survey *survey)
             gossip_vclock_get(&lags->newest[number], number) == author->have)
             continue;
         reads++;
-        error = gossip_event_get(survey->view->gossip, (struct gossip_dot){number, author->have},
+        error = gossip_event_get(survey->subject->gossip, (struct gossip_dot){number, author->have},
                                  &event);
         if (error == GOSSIP_OK)
             error = gossip_vclock_copy(&lags->newest[number], event.clock);
@@ -126,7 +126,7 @@ static uint64_t age_of(const struct survey *survey, uint64_t time_ms)
 
 static int measure(const struct survey *survey, struct lag *lag)
 {
-    bool reads_all = gossip_peer_count(survey->view->gossip) * survey->author_count <= AGES_MAX;
+    bool reads_all = gossip_peer_count(survey->subject->gossip) * survey->author_count <= AGES_MAX;
     uint64_t oldest_ms = UINT64_MAX;
     uint64_t most = 0;
     uint32_t most_author = 0;
@@ -155,7 +155,7 @@ static int measure(const struct survey *survey, struct lag *lag)
  * are the newest ones. */
 static int measure_by_count(const struct survey *survey, uint64_t lacks, struct lag *lag)
 {
-    uint64_t last = gossip_last_delivery(survey->view->gossip);
+    uint64_t last = gossip_last_delivery(survey->subject->gossip);
     uint64_t oldest_ms = UINT64_MAX;
     int error = GOSSIP_OK;
 
@@ -164,7 +164,7 @@ static int measure_by_count(const struct survey *survey, uint64_t lacks, struct 
                                            note_oldest, &oldest_ms);
     lag->is_known = true;
     lag->lacks = lacks;
-    lag->lacks_pruned = lag->lacks_pruned && lacks > view_events_kept(survey->view);
+    lag->lacks_pruned = lag->lacks_pruned && lacks > subject_events_kept(survey->subject);
     lag->behind_ms = age_of(survey, oldest_ms);
     return error < 0 ? error : GOSSIP_OK;
 }
@@ -177,11 +177,11 @@ static void say(struct lag *lag, enum lag_level level, const char *state, const 
 }
 
 /* Returns false if the library's judgement is no worse than "behind". */
-static bool say_trouble(const struct view *view, size_t index, struct lag *lag)
+static bool say_trouble(const struct subject *subject, size_t index, struct lag *lag)
 {
     struct gossip_health health;
 
-    if (!health_of(view, index, &health) || health.progress == GOSSIP_PROGRESS_UNHEARD ||
+    if (!health_of(subject, index, &health) || health.progress == GOSSIP_PROGRESS_UNHEARD ||
         health.progress < (lag->is_self ? GOSSIP_PROGRESS_BEHIND : GOSSIP_PROGRESS_STUCK))
         return false;
     say(lag,
@@ -189,7 +189,7 @@ static bool say_trouble(const struct view *view, size_t index, struct lag *lag)
             ? LAG_UNSURE
             : LAG_BAD,
         health_word(health.progress), "");
-    (void)health_explain(view, index, &health, &lag->why);
+    (void)health_explain(subject, index, &health, &lag->why);
     return true;
 }
 
@@ -229,21 +229,21 @@ static void explain_peer(const struct survey *survey, size_t index,
                          const struct gossip_member *member, const struct gossip_peer *peer,
                          struct lag *lag)
 {
-    enum view_state state = view_peer_state(survey->view, index, peer);
+    enum reach state = subject_reach(survey->subject, index, peer);
 
-    if (say_trouble(survey->view, index, lag)) {
+    if (say_trouble(survey->subject, index, lag)) {
         if (is_lossy(peer))
             add_losses(peer, lag);
         return;
     }
-    if (state == VIEW_ALIVE)
+    if (state == REACH_ALIVE)
         explain_alive(survey, peer, lag);
-    else if (state == VIEW_INDIRECT)
+    else if (state == REACH_INDIRECT)
         say(lag, member->is_reported ? LAG_GOOD : LAG_UNSURE, "indirect",
             "does not answer; others heard it lately");
     else if (member->is_absent)
         say(lag, LAG_BAD, "absent", "is long away; nothing is kept for it");
-    else if (state == VIEW_SILENT)
+    else if (state == REACH_SILENT)
         say(lag, LAG_BAD, "silent", "does not answer: it is down or cut off");
     else
         say(lag, LAG_BAD, "unreached", "was not heard since this node started");
@@ -253,7 +253,7 @@ static int judge_peer(const struct lags *lags, struct survey *survey, size_t ind
                       const struct gossip_member *member, struct lag *lag)
 {
     struct gossip_peer peer;
-    int error = gossip_peer(survey->view->gossip, index, &peer);
+    int error = gossip_peer(survey->subject->gossip, index, &peer);
 
     if (error == GOSSIP_OK)
         error = gather(lags, survey, member);
@@ -272,29 +272,29 @@ static int judge_peer(const struct lags *lags, struct survey *survey, size_t ind
     return GOSSIP_OK;
 }
 
-static void judge_self(const struct view *view, struct lag *lag)
+static void judge_self(const struct subject *subject, struct lag *lag)
 {
     struct gossip_floor floor = {.size = sizeof(floor)};
     struct gossip_stats stats;
     struct gossip_held held;
 
-    gossip_stats(view->gossip, &stats);
-    if (view->transport)
-        view->transport->ops->address(view->transport, &lag->address);
+    gossip_stats(subject->gossip, &stats);
+    if (subject->transport)
+        subject->transport->ops->address(subject->transport, &lag->address);
     lag->is_known = true;
     lag->lacks = stats.held_events;
     if (stats.read_only) {
         say(lag, LAG_BAD, "read-only",
             "takes no events: its disk is full, or its store at the limit");
-    } else if (gossip_floor(view->gossip, &floor) == GOSSIP_OK && floor.gap != GOSSIP_GAP_NONE) {
-        say(lag, view_gap_lasts(floor.gap) ? LAG_BAD : LAG_UNSURE, "gap",
+    } else if (gossip_floor(subject->gossip, &floor) == GOSSIP_OK && floor.gap != GOSSIP_GAP_NONE) {
+        say(lag, gap_lasts(floor.gap) ? LAG_BAD : LAG_UNSURE, "gap",
             floor.gap == GOSSIP_GAP_FORKED ? "differs from a peer: a fork below a floor"
                                            : "lacks events that a peer has pruned");
-    } else if (gossip_held(view->gossip, &held, 1) > 0) {
+    } else if (gossip_held(subject->gossip, &held, 1) > 0) {
         say(lag, LAG_UNSURE, "waiting", "holds events back until it gets ");
-        view_add_author(view, held.waits_id, &lag->why);
+        subject_add_author(subject, held.waits_id, &lag->why);
         text_print(&lag->why, ":%" PRIu64, held.waits_seq);
-    } else if (!say_trouble(view, gossip_peer_count(view->gossip), lag)) {
+    } else if (!say_trouble(subject, gossip_peer_count(subject->gossip), lag)) {
         say(lag, LAG_GOOD, "self", "is this node");
     }
 }
@@ -302,7 +302,7 @@ static void judge_self(const struct view *view, struct lag *lag)
 static int judge(const struct lags *lags, struct survey *survey, size_t index, struct lag *lag)
 {
     struct gossip_member member = {.size = sizeof(member)};
-    int error = gossip_member_get(survey->view->gossip, index, &member);
+    int error = gossip_member_get(survey->subject->gossip, index, &member);
 
     if (error < 0)
         return error;
@@ -314,7 +314,7 @@ static int judge(const struct lags *lags, struct survey *survey, size_t index, s
     else if (member.state == GOSSIP_MEMBER_EVICTED)
         say(lag, LAG_GONE, "evicted", "is out of the cluster");
     else if (member.is_self)
-        judge_self(survey->view, lag);
+        judge_self(survey->subject, lag);
     else
         error = judge_peer(lags, survey, index, &member, lag);
     return lag->why.failed ? GOSSIP_ERR_NOMEM : error;
@@ -343,11 +343,11 @@ static void clear_items(struct lags *lags)
     lags->count = 0;
 }
 
-int lags_update(struct lags *lags, const struct view *view, struct gossip_store *store,
+int lags_update(struct lags *lags, const struct subject *subject, struct gossip_store *store,
                 uint32_t period_ms, uint64_t wall_ms)
 {
-    size_t count = gossip_member_count(view->gossip);
-    struct survey survey = {.view = view,
+    size_t count = gossip_member_count(subject->gossip);
+    struct survey survey = {.subject = subject,
                             .store = store,
                             .wall_ms = wall_ms,
                             .grace_ms = GRACE_LEAST_MS + GRACE_ROUNDS * count * period_ms};

@@ -5,7 +5,7 @@
 #ifndef CMD_API_LAG_H
 #define CMD_API_LAG_H
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 
 /* How much a member needs attention; the worst comes first. */
 enum lag_level { LAG_BAD, LAG_UNSURE, LAG_GOOD, LAG_GONE };
@@ -37,7 +37,7 @@ struct lags {
 
 /* Judges all members anew. store must keep events, or be NULL; then no behind_ms is known. After an
  * error the items are of no use. DAMAGED, IO, NOMEM. */
-int lags_update(struct lags *lags, const struct view *view, struct gossip_store *store,
+int lags_update(struct lags *lags, const struct subject *subject, struct gossip_store *store,
                 uint32_t period_ms, uint64_t wall_ms);
 void lags_clear(struct lags *lags);
 

@@ -84,7 +84,7 @@ static void update_rates(struct live *live, const struct gossip *gossip)
     }
 }
 
-static int look(struct api *api, const struct view *view)
+static int look(struct api *api, const struct subject *subject)
 {
     struct gossip_time *time = gossip_system_time();
     struct live *live = api->live;
@@ -93,20 +93,20 @@ static int look(struct api *api, const struct view *view)
 
     live->looked_ms = now_ms();
     live->wall_ms = time->ops->wall_ms(time);
-    update_rates(live, view->gossip);
+    update_rates(live, subject->gossip);
     /* In this order the node works out each author's clocks in one pass. */
-    error = recent_update(&live->recent, view->gossip, goes_on);
+    error = recent_update(&live->recent, subject->gossip, goes_on);
     if (error == GOSSIP_OK)
-        error = lags_update(&live->lags, view, api->options.store, api->options.period_ms,
+        error = lags_update(&live->lags, subject, api->options.store, api->options.period_ms,
                             live->wall_ms);
     if (error < 0)
         return error;
     text_clear(&live->json);
-    live_json_begin(live, view, api->start_ms, &live->json);
+    live_json_begin(live, subject, api->start_ms, &live->json);
     return live->json.failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
 
-static int look_if_due(struct api *api, const struct view *view)
+static int look_if_due(struct api *api, const struct subject *subject)
 {
     uint64_t before_ms;
     uint64_t serves_ms;
@@ -115,7 +115,7 @@ static int look_if_due(struct api *api, const struct view *view)
     if (now_ms() < api->live->due_ms)
         return GOSSIP_OK;
     before_ms = processor_ms();
-    error = look(api, view);
+    error = look(api, subject);
     if (error < 0)
         return error;
     serves_ms = SERVES_LEAST_MS + SERVES_FACTOR * (processor_ms() - before_ms);
@@ -123,8 +123,8 @@ static int look_if_due(struct api *api, const struct view *view)
     return GOSSIP_OK;
 }
 
-void api_handle_live(struct api *api, const struct view *view, const struct api_request *request,
-                     struct api_response *response)
+void api_handle_live(struct api *api, const struct subject *subject,
+                     const struct api_request *request, struct api_response *response)
 {
     /* Before a restart the node may have had another store, with other numbers. */
     bool goes_on = api_number(request, "started_ms", 0) == api->start_ms;
@@ -138,16 +138,16 @@ void api_handle_live(struct api *api, const struct view *view, const struct api_
         return;
     }
     limit = limit < RECENT_KEPT ? limit : RECENT_KEPT;
-    error = look_if_due(api, view);
+    error = look_if_due(api, subject);
     if (error < 0) {
         api_answer_failure(response, error);
         return;
     }
     if (request->plain) {
-        live_plain(api->live, view, limit, api_is_set(request, "narrow"), &response->body);
+        live_plain(api->live, subject, limit, api_is_set(request, "narrow"), &response->body);
     } else {
         text_add_bytes(&response->body, api->live->json.data, api->live->json.size);
-        live_json_end(api->live, view, after, limit, &response->body);
+        live_json_end(api->live, subject, after, limit, &response->body);
     }
     api_answer(response, request->plain);
 }

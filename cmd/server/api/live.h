@@ -43,13 +43,13 @@ void live_destroy(struct live *live); /* NULL is allowed. */
 
 /* Adds the fields that all readers get alike; and the events past a delivery number, which end the
  * object. */
-void live_json_begin(const struct live *live, const struct view *view, uint64_t start_ms,
+void live_json_begin(const struct live *live, const struct subject *subject, uint64_t start_ms,
                      struct text *ret_text);
-void live_json_end(const struct live *live, const struct view *view, uint64_t after, size_t limit,
-                   struct text *ret_text);
+void live_json_end(const struct live *live, const struct subject *subject, uint64_t after,
+                   size_t limit, struct text *ret_text);
 
 /* Adds three paragraphs: the node, a table of members, a table of events. */
-void live_plain(const struct live *live, const struct view *view, size_t limit, bool is_narrow,
-                struct text *ret_text);
+void live_plain(const struct live *live, const struct subject *subject, size_t limit,
+                bool is_narrow, struct text *ret_text);
 
 #endif

@@ -4,11 +4,11 @@
 #include "cmd/base/json_writer.h"
 #include "cmd/server/api/problems.h"
 
-static void add_problems(const struct view *view, struct text *text)
+static void add_problems(const struct subject *subject, struct text *text)
 {
     struct problem problems[PROBLEMS];
 
-    problems_look(view, problems);
+    problems_look(subject, problems);
     json_open_list(text, "problems");
     for (enum problem_kind i = 0; i < PROBLEMS; i++) {
         struct text sentence = {0};
@@ -60,14 +60,14 @@ static void add_member(const struct lag *lag, struct text *text)
     json_close(text);
 }
 
-static void add_authors(const struct view *view, struct text *text)
+static void add_authors(const struct subject *subject, struct text *text)
 {
     struct gossip_author author;
 
     json_open_list(text, "authors");
-    for (uint32_t i = 0; gossip_author(view->gossip, i, &author) == GOSSIP_OK; i++) {
+    for (uint32_t i = 0; gossip_author(subject->gossip, i, &author) == GOSSIP_OK; i++) {
         json_open(text, NULL);
-        json_put_string(text, "name", names_get(view->names, i));
+        json_put_string(text, "name", names_get(subject->names, i));
         json_put_hex(text, "id", author.id, GOSSIP_ID_SIZE);
         json_put_hex(text, "key", author.key, GOSSIP_ID_SIZE);
         json_close(text);
@@ -75,34 +75,34 @@ static void add_authors(const struct view *view, struct text *text)
     json_close_list(text);
 }
 
-void live_json_begin(const struct live *live, const struct view *view, uint64_t start_ms,
+void live_json_begin(const struct live *live, const struct subject *subject, uint64_t start_ms,
                      struct text *ret_text)
 {
     struct text summary = {0};
 
     json_open(ret_text, NULL);
-    json_put_string(ret_text, "node", gossip_identity_name(view->identity));
+    json_put_string(ret_text, "node", gossip_identity_name(subject->identity));
     json_put_string(ret_text, "version", gossip_version());
     json_put_number(ret_text, "started_ms", start_ms);
     json_put_number(ret_text, "time_ms", live->wall_ms);
     lags_add_summary(&live->lags, &summary);
     json_put_text(ret_text, "summary", &summary);
-    add_problems(view, ret_text);
-    json_put_number(ret_text, "kept", view_events_kept(view));
+    add_problems(subject, ret_text);
+    json_put_number(ret_text, "kept", subject_events_kept(subject));
     add_rates(live, ret_text);
     json_open_list(ret_text, "members");
     for (size_t i = 0; i < live->lags.count; i++)
         add_member(&live->lags.items[i], ret_text);
     json_close_list(ret_text);
-    add_authors(view, ret_text);
+    add_authors(subject, ret_text);
     json_put_number(ret_text, "next", live->recent.delivery + 1);
 }
 
-void live_json_end(const struct live *live, const struct view *view, uint64_t after, size_t limit,
-                   struct text *ret_text)
+void live_json_end(const struct live *live, const struct subject *subject, uint64_t after,
+                   size_t limit, struct text *ret_text)
 {
     const struct recent_event *events[RECENT_KEPT];
-    size_t count = recent_find(&live->recent, view->gossip, after, events, limit);
+    size_t count = recent_find(&live->recent, subject->gossip, after, events, limit);
     bool is_sample =
         count > 0 && live->recent.skipped > (after ? after : events[count - 1]->delivery);
 

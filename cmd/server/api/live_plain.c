@@ -52,47 +52,47 @@ static void add_rate(struct text *text, double rate, const char *words)
     text_print(text, "%.*f%s", rate > 0 && rate < 10, rate, words);
 }
 
-static void add_health(const struct view *view, struct text *text)
+static void add_health(const struct subject *subject, struct text *text)
 {
     struct problem problems[PROBLEMS];
     struct text warnings = {0};
     size_t size = text->size;
     size_t count;
 
-    problems_look(view, problems);
+    problems_look(subject, problems);
     for (enum problem_kind i = 0; i < PROBLEMS; i++) {
         if (!problems[i].is_there)
             continue;
-        colour_add(text, view->colour, COLOUR_BAD, "problem", 9);
+        colour_add(text, subject->colour, COLOUR_BAD, "problem", 9);
         problem_text(i, text);
         text_add(text, "\n");
     }
     if (text->size > size)
         return;
     /* The rows of the members tell which. */
-    count = health_add_warnings(view, 0, &warnings);
+    count = health_add_warnings(subject, 0, &warnings);
     text_clear(&warnings);
-    colour_add(text, view->colour, COLOUR_HEADING, "health", 9);
-    colour_add(text, view->colour, count > 0 ? COLOUR_UNSURE : COLOUR_GOOD,
+    colour_add(text, subject->colour, COLOUR_HEADING, "health", 9);
+    colour_add(text, subject->colour, count > 0 ? COLOUR_UNSURE : COLOUR_GOOD,
                count > 0 ? "warning: look at `gossip status`" : "ok", 0);
     text_add(text, "\n");
 }
 
-static void add_node(const struct live *live, const struct view *view, struct text *text)
+static void add_node(const struct live *live, const struct subject *subject, struct text *text)
 {
-    colour_add(text, view->colour, COLOUR_HEADING, gossip_identity_name(view->identity), 0);
+    colour_add(text, subject->colour, COLOUR_HEADING, gossip_identity_name(subject->identity), 0);
     text_add(text, " at ");
     add_time_of_day(text, live->wall_ms);
     text_add(text, ": ");
     lags_add_summary(&live->lags, text);
     text_add(text, "\n");
-    add_health(view, text);
-    colour_add(text, view->colour, COLOUR_HEADING, "events", 9);
+    add_health(subject, text);
+    colour_add(text, subject->colour, COLOUR_HEADING, "events", 9);
     add_rate(text, live->rates[RATE_PUBLISHED], "/s written, ");
     add_rate(text, live->rates[RATE_DELIVERED], "/s received, in ");
     add_rate(text, live->rates[RATE_COMMITS], " commits/s; ");
-    text_print(text, "%" PRIu64 " kept\n", view_events_kept(view));
-    colour_add(text, view->colour, COLOUR_HEADING, "network", 9);
+    text_print(text, "%" PRIu64 " kept\n", subject_events_kept(subject));
+    colour_add(text, subject->colour, COLOUR_HEADING, "network", 9);
     add_rate(text, live->rates[RATE_BYTES_RECEIVED] / 1000, " kB/s in, ");
     add_rate(text, live->rates[RATE_BYTES_SENT] / 1000, " kB/s out; ");
     add_rate(text, live->rates[RATE_DATAGRAMS_RECEIVED], " and ");
@@ -131,45 +131,45 @@ static void add_members(const struct lags *lags, bool colour, bool is_narrow, st
         add_member(&lags->items[i], colour, width, is_narrow, text);
 }
 
-static int write_dot(const struct view *view, struct gossip_dot dot, char ret_text[CELL_SIZE])
+static int write_dot(const struct subject *subject, struct gossip_dot dot, char ret_text[CELL_SIZE])
 {
-    return snprintf(ret_text, CELL_SIZE, "%s:%" PRIu64, names_get(view->names, dot.author),
+    return snprintf(ret_text, CELL_SIZE, "%s:%" PRIu64, names_get(subject->names, dot.author),
                     dot.seq);
 }
 
-static void add_events(const struct recent *recent, const struct view *view, size_t limit,
+static void add_events(const struct recent *recent, const struct subject *subject, size_t limit,
                        struct text *text)
 {
     const struct recent_event *events[RECENT_KEPT];
-    size_t count = recent_find(recent, view->gossip, 0, events, limit);
+    size_t count = recent_find(recent, subject->gossip, 0, events, limit);
     int width = (int)strlen("EVENT");
     char cell[CELL_SIZE];
 
     for (size_t i = 0; i < count; i++) {
-        int size = write_dot(view, events[i]->dot, cell);
+        int size = write_dot(subject, events[i]->dot, cell);
 
         width = size > width ? size : width;
     }
-    colour_add(text, view->colour, COLOUR_HEADING, "WRITTEN", 11);
-    colour_add(text, view->colour, COLOUR_HEADING, "EVENT", (size_t)width + 2);
-    colour_add(text, view->colour, COLOUR_HEADING, "DATA", 0);
+    colour_add(text, subject->colour, COLOUR_HEADING, "WRITTEN", 11);
+    colour_add(text, subject->colour, COLOUR_HEADING, "EVENT", (size_t)width + 2);
+    colour_add(text, subject->colour, COLOUR_HEADING, "DATA", 0);
     if (count > 0 && recent->skipped > events[count - 1]->delivery)
         text_add(text, " (a sample of the events)");
     text_add(text, "\n");
     for (size_t i = 0; i < count; i++) {
         add_time_of_day(text, events[i]->time_ms);
-        write_dot(view, events[i]->dot, cell);
+        write_dot(subject, events[i]->dot, cell);
         text_print(text, "  %-*s  %s\n", width, cell,
                    events[i]->text.data ? events[i]->text.data : "");
     }
 }
 
-void live_plain(const struct live *live, const struct view *view, size_t limit, bool is_narrow,
-                struct text *ret_text)
+void live_plain(const struct live *live, const struct subject *subject, size_t limit,
+                bool is_narrow, struct text *ret_text)
 {
-    add_node(live, view, ret_text);
+    add_node(live, subject, ret_text);
     text_add(ret_text, "\n");
-    add_members(&live->lags, view->colour, is_narrow, ret_text);
+    add_members(&live->lags, subject->colour, is_narrow, ret_text);
     text_add(ret_text, "\n");
-    add_events(&live->recent, view, limit, ret_text);
+    add_events(&live->recent, subject, limit, ret_text);
 }

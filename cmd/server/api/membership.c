@@ -51,13 +51,13 @@ static void answer_refusal(struct api_response *response, int error)
     }
 }
 
-bool api_read_member(const struct view *view, const char *name, uint8_t ret_key[GOSSIP_KEY_SIZE],
-                     struct api_response *response)
+bool api_read_member(const struct subject *subject, const char *name,
+                     uint8_t ret_key[GOSSIP_KEY_SIZE], struct api_response *response)
 {
     struct text explanation = {0};
     int error;
 
-    error = members_find(view, name, ret_key, &explanation);
+    error = members_find(subject, name, ret_key, &explanation);
     if (explanation.failed)
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
     else if (error == GOSSIP_ERR_NOT_FOUND)
@@ -71,13 +71,13 @@ bool api_read_member(const struct view *view, const char *name, uint8_t ret_key[
 }
 
 /* The same for a member that is to be put out. */
-static bool read_victim(const struct view *view, const struct api_request *request,
+static bool read_victim(const struct subject *subject, const struct api_request *request,
                         const char *name, uint8_t ret_key[GOSSIP_KEY_SIZE],
                         struct api_response *response)
 {
-    if (!api_read_member(view, name, ret_key, response))
+    if (!api_read_member(subject, name, ret_key, response))
         return false;
-    if (memcmp(ret_key, gossip_identity_key(view->identity), GOSSIP_KEY_SIZE) != 0 ||
+    if (memcmp(ret_key, gossip_identity_key(subject->identity), GOSSIP_KEY_SIZE) != 0 ||
         api_is_set(request, "force"))
         return true;
     api_answer_error(response, 409, EXIT_NO, "that is this node itself; nothing was changed",
@@ -103,33 +103,34 @@ bool api_read_cluster(const struct api_request *request, struct gossip_cluster *
 
 /* Evicts the member and saves the eviction before anybody hears of it. EXISTS: the
  * member was evicted before. */
-static int evict(const struct view *view, const uint8_t *key, const struct gossip_cluster *cluster)
+static int evict(const struct subject *subject, const uint8_t *key,
+                 const struct gossip_cluster *cluster)
 {
-    int error = gossip_evict(view->gossip, key, cluster);
+    int error = gossip_evict(subject->gossip, key, cluster);
 
-    return error < 0 ? error : service_save(view->gossip);
+    return error < 0 ? error : service_save(subject->gossip);
 }
 
 /* Says what an eviction may take back, if a member that does not answer may have more. */
-static void add_warning(const struct view *view, const uint8_t *key, struct text *text)
+static void add_warning(const struct subject *subject, const uint8_t *key, struct text *text)
 {
-    const char *name = members_name(view, key);
+    const char *name = members_name(subject, key);
     const char *separator = "after ";
     struct gossip_author author;
     size_t index = 0;
 
-    if (!members_next(view, members_is_unheard, key, &index))
+    if (!members_next(subject, members_is_unheard, key, &index))
         return;
     text_add(text, "no answer from ");
-    members_add_names(view, members_is_unheard, key, text);
+    members_add_names(subject, members_is_unheard, key, text);
     text_print(text,
                ", which may have more of %s. At every node, the eviction takes back all that %s "
                "has written ",
                name, name);
-    for (uint32_t i = 0; gossip_author(view->gossip, i, &author) == GOSSIP_OK; i++) {
+    for (uint32_t i = 0; gossip_author(subject->gossip, i, &author) == GOSSIP_OK; i++) {
         if (author.have == 0 || memcmp(author.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
-        text_print(text, "%s%s:%" PRIu64, separator, names_get(view->names, i), author.have);
+        text_print(text, "%s%s:%" PRIu64, separator, names_get(subject->names, i), author.have);
         separator = ", ";
     }
     text_print(text, "%s. If %s is only gone, and its key is not stolen, use `gossip remove`\n",
@@ -137,18 +138,18 @@ static void add_warning(const struct view *view, const uint8_t *key, struct text
 }
 
 /* Answers a request that only checks: with the number of peers that are alive. */
-static void answer_checked(const struct view *view, const uint8_t *key, bool plain,
+static void answer_checked(const struct subject *subject, const uint8_t *key, bool plain,
                            struct api_response *response)
 {
     struct gossip_peer peer;
     size_t alive = 0;
 
-    for (size_t i = 0; i < gossip_peer_count(view->gossip); i++)
-        alive += gossip_peer(view->gossip, i, &peer) == GOSSIP_OK &&
-                 view_peer_state(view, i, &peer) == VIEW_ALIVE;
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++)
+        alive += gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK &&
+                 subject_reach(subject, i, &peer) == REACH_ALIVE;
     if (plain) {
         text_print(&response->body, "%zu\n", alive);
-        add_warning(view, key, &response->body);
+        add_warning(subject, key, &response->body);
     } else {
         json_count("alive", alive, &response->body);
     }
@@ -156,44 +157,45 @@ static void answer_checked(const struct view *view, const uint8_t *key, bool pla
 }
 
 /* Tells of members whose version ignores the record. */
-static void notice_old(const struct view *view, const char *what, struct api_response *response)
+static void notice_old(const struct subject *subject, const char *what,
+                       struct api_response *response)
 {
-    if (members_add_names(view, members_is_before_0_3, NULL, &response->notice) > 0)
+    if (members_add_names(subject, members_is_before_0_3, NULL, &response->notice) > 0)
         text_print(&response->notice, ": a version before 0.3.0 ignores %s; upgrade it", what);
 }
 
-void api_handle_evict(struct api *api, const struct view *view, const struct api_request *request,
-                      struct api_response *response)
+void api_handle_evict(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
 {
     uint8_t key[GOSSIP_KEY_SIZE];
     struct gossip_cluster *cluster;
     bool is_check = api_is_set(request, "check");
     int error;
 
-    if (!read_victim(view, request, api_argument(request, "name"), key, response) ||
+    if (!read_victim(subject, request, api_argument(request, "name"), key, response) ||
         !api_read_cluster(request, &cluster, response))
         return;
-    error = is_check ? evict_check(view->gossip, key, cluster) : evict(view, key, cluster);
+    error = is_check ? evict_check(subject->gossip, key, cluster) : evict(subject, key, cluster);
     gossip_cluster_destroy(cluster);
     if (error < 0 && error != GOSSIP_ERR_EXISTS) {
         answer_refusal(response, error);
         return;
     }
     if (is_check) {
-        answer_checked(view, key, request->plain, response);
+        answer_checked(subject, key, request->plain, response);
         return;
     }
-    if (evict_has_spans(view->gossip, key))
-        notice_old(view, "the eviction of a key with more than 64 epochs and guests", response);
+    if (evict_has_spans(subject->gossip, key))
+        notice_old(subject, "the eviction of a key with more than 64 epochs and guests", response);
     if (request->plain)
-        plain_evicted(view, key, &response->body);
+        plain_evicted(subject, key, &response->body);
     else
-        json_evicted(view, key, error == GOSSIP_ERR_EXISTS, &response->body);
-    api_answer_revoked(api, view, request, response);
+        json_evicted(subject, key, error == GOSSIP_ERR_EXISTS, &response->body);
+    api_answer_revoked(api, subject, request, response);
 }
 
 /* Reads names with commas between them. Returns false if it has answered with an error. */
-static bool read_victims(const struct view *view, const struct api_request *request,
+static bool read_victims(const struct subject *subject, const struct api_request *request,
                          struct text *ret_keys, struct api_response *response)
 {
     const char *rest = api_argument(request, "name");
@@ -206,7 +208,8 @@ static bool read_victims(const struct view *view, const struct api_request *requ
 
         name.size = 0;
         text_print(&name, "%.*s", (int)size, rest ? rest : "");
-        is_good = name.failed || read_victim(view, request, rest ? name.data : NULL, key, response);
+        is_good =
+            name.failed || read_victim(subject, request, rest ? name.data : NULL, key, response);
         if (is_good && !name.failed)
             text_add_bytes(ret_keys, key, sizeof(key));
         rest = rest && rest[size] == ',' ? rest + size + 1 : NULL;
@@ -219,47 +222,47 @@ static bool read_victims(const struct view *view, const struct api_request *requ
     return is_good;
 }
 
-static void remove_members(struct api *api, const struct view *view,
+static void remove_members(struct api *api, const struct subject *subject,
                            const struct api_request *request, const struct text *victims,
                            const struct gossip_cluster *cluster, struct api_response *response)
 {
     const uint8_t *keys = (const uint8_t *)victims->data;
     size_t count = victims->size / GOSSIP_KEY_SIZE;
     bool plain = request->plain;
-    int error = count == 0 ? GOSSIP_OK : gossip_remove(view->gossip, keys, count, cluster);
+    int error = count == 0 ? GOSSIP_OK : gossip_remove(subject->gossip, keys, count, cluster);
 
     if (error >= 0)
-        error = service_save(view->gossip);
+        error = service_save(subject->gossip);
     if (error < 0 && error != GOSSIP_ERR_EXISTS) {
         answer_refusal(response, error);
         return;
     }
     for (size_t i = 0; plain && i < count; i++)
         text_print(&response->body, "%s is out of the cluster; what members have of it stays\n",
-                   members_name(view, keys + i * GOSSIP_KEY_SIZE));
+                   members_name(subject, keys + i * GOSSIP_KEY_SIZE));
     if (plain && count == 0)
         text_add(&response->body, "no member has been silent for so long\n");
     if (!plain)
-        json_removed(view, keys, count, error == GOSSIP_ERR_EXISTS, &response->body);
-    notice_old(view, "removals, and keeps events for a removed member", response);
-    api_answer_revoked(api, view, request, response);
+        json_removed(subject, keys, count, error == GOSSIP_ERR_EXISTS, &response->body);
+    notice_old(subject, "removals, and keeps events for a removed member", response);
+    api_answer_revoked(api, subject, request, response);
 }
 
 /* Returns false if it has answered with an error. */
-static bool find_silent(const struct view *view, const struct api_request *request,
+static bool find_silent(const struct subject *subject, const struct api_request *request,
                         const struct gossip_cluster *cluster, struct text *ret_keys,
                         struct api_response *response)
 {
     bool force = api_is_set(request, "force");
     struct writer keys = {0};
-    int error = remove_check(view->gossip, NULL, cluster);
+    int error = remove_check(subject->gossip, NULL, cluster);
 
     if (error >= 0)
-        error = expiry_find_silent(view->gossip, api_number(request, "silent_for_ms", 0), &keys);
+        error = expiry_find_silent(subject->gossip, api_number(request, "silent_for_ms", 0), &keys);
     if (api_argument(request, "name"))
         api_answer_error(response, 400, EXIT_USAGE, "names and a time of silence are both given",
                          "give one of them");
-    else if (!view->transport)
+    else if (!subject->transport)
         api_answer_error(response, 503, EXIT_NO_NODE,
                          "no node is running, and only a running one knows who is silent",
                          "start it with `gossip node`, or name the members");
@@ -274,7 +277,7 @@ static bool find_silent(const struct view *view, const struct api_request *reque
                          "runs, add --force");
     else if (error < 0 && error != GOSSIP_ERR_OLD)
         answer_refusal(response, error);
-    else if (keys.size > 0 && !force && !host_hears_most(view->gossip))
+    else if (keys.size > 0 && !force && !host_hears_most(subject->gossip))
         api_answer_error(response, 409, EXIT_NO,
                          "half of the members or more are silent, so this node may be cut off; "
                          "nothing was changed",
@@ -287,8 +290,8 @@ static bool find_silent(const struct view *view, const struct api_request *reque
     return response->status == 0;
 }
 
-void api_handle_remove(struct api *api, const struct view *view, const struct api_request *request,
-                       struct api_response *response)
+void api_handle_remove(struct api *api, const struct subject *subject,
+                       const struct api_request *request, struct api_response *response)
 {
     bool is_by_time = api_argument(request, "silent_for_ms") != NULL;
     struct gossip_cluster *cluster = NULL;
@@ -297,16 +300,16 @@ void api_handle_remove(struct api *api, const struct view *view, const struct ap
     if (!is_by_time && !api_argument(request, "name"))
         api_answer_error(response, 400, EXIT_USAGE, "the argument name is missing",
                          "ask as /v1/remove?name=n2,n3 or /v1/remove?silent_for_ms=86400000");
-    else if ((is_by_time || read_victims(view, request, &keys, response)) &&
+    else if ((is_by_time || read_victims(subject, request, &keys, response)) &&
              api_read_cluster(request, &cluster, response) &&
-             (!is_by_time || find_silent(view, request, cluster, &keys, response)))
-        remove_members(api, view, request, &keys, cluster, response);
+             (!is_by_time || find_silent(subject, request, cluster, &keys, response)))
+        remove_members(api, subject, request, &keys, cluster, response);
     gossip_cluster_destroy(cluster);
     text_clear(&keys);
 }
 
-void api_handle_admit(struct api *api, const struct view *view, const struct api_request *request,
-                      struct api_response *response)
+void api_handle_admit(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
 {
     const char *digits = api_argument(request, "key");
     struct gossip_stranger stranger;
@@ -314,7 +317,7 @@ void api_handle_admit(struct api *api, const struct view *view, const struct api
     int error;
 
     (void)api;
-    if (members_find_stranger(view, digits ? digits : "", &stranger) < 0) {
+    if (members_find_stranger(subject, digits ? digits : "", &stranger) < 0) {
         api_answer_error(response, 404, EXIT_NO,
                          "these are not the digits of exactly one key that this node has refused",
                          "`gossip peers` lists those keys; start the node so that it asks here");
@@ -322,10 +325,10 @@ void api_handle_admit(struct api *api, const struct view *view, const struct api
     }
     if (!api_read_cluster(request, &cluster, response))
         return;
-    error = gossip_admit(view->gossip, stranger.key, cluster);
+    error = gossip_admit(subject->gossip, stranger.key, cluster);
     gossip_cluster_destroy(cluster);
     if (error >= 0)
-        error = service_save(view->gossip);
+        error = service_save(subject->gossip);
     if (error == GOSSIP_ERR_PERMISSION) {
         api_answer_error(response, 403, EXIT_PERMISSION,
                          "this node may not admit, and no cluster key came with the request",
@@ -339,16 +342,16 @@ void api_handle_admit(struct api *api, const struct view *view, const struct api
     if (request->plain)
         text_print(&response->body,
                    "%s is a member; it gets the cluster's new secret when it asks next\n",
-                   members_name(view, stranger.key));
+                   members_name(subject, stranger.key));
     else
-        json_named("admitted", members_name(view, stranger.key), stranger.key, &response->body);
+        json_named("admitted", members_name(subject, stranger.key), stranger.key, &response->body);
     api_answer(response, request->plain);
 }
 
-void api_handle_dismiss(struct api *api, const struct view *view, const struct api_request *request,
-                        struct api_response *response)
+void api_handle_dismiss(struct api *api, const struct subject *subject,
+                        const struct api_request *request, struct api_response *response)
 {
-    size_t count = host_alarm_count(view->gossip);
+    size_t count = host_alarm_count(subject->gossip);
     struct text *body = &response->body;
     struct gossip_cluster *cluster;
     struct gossip_signed record;
@@ -358,18 +361,18 @@ void api_handle_dismiss(struct api *api, const struct view *view, const struct a
     (void)api;
     if (!api_read_cluster(request, &cluster, response))
         return;
-    for (size_t i = 0; request->plain && gossip_alarm_get(view->gossip, i, &record) == GOSSIP_OK;
+    for (size_t i = 0; request->plain && gossip_alarm_get(subject->gossip, i, &record) == GOSSIP_OK;
          i++) {
-        revocations_describe(view, record.bytes, record.size, body);
+        revocations_describe(subject, record.bytes, record.size, body);
         text_add(body, "\n");
     }
     if (!request->plain) {
         json_open(body, NULL);
-        revocations_put_alarms(view, "dismissed", body);
+        revocations_put_alarms(subject, "dismissed", body);
     }
-    is_told = gossip_alarms_dismiss(view->gossip, cluster);
+    is_told = gossip_alarms_dismiss(subject->gossip, cluster);
     gossip_cluster_destroy(cluster);
-    error = is_told < 0 ? is_told : service_save(view->gossip);
+    error = is_told < 0 ? is_told : service_save(subject->gossip);
     if (error < 0) {
         text_clear(body);
         answer_refusal(response, error);

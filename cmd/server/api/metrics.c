@@ -88,7 +88,7 @@ static void add_counter(struct text *text, const char *name, uint64_t number, co
 
 /* ---- The node. ---- */
 
-static void add_identity(const struct view *view, struct text *text)
+static void add_identity(const struct subject *subject, struct text *text)
 {
     struct gossip_author self;
     struct text key = {0};
@@ -97,12 +97,12 @@ static void add_identity(const struct view *view, struct text *text)
 
     exposition_begin(text, "gossip_build_info", EXPOSITION_GAUGE, "The version that runs.");
     exposition_add(text, "gossip_build_info", LABEL("version", gossip_version()), 1);
-    if (gossip_author(view->gossip, gossip_self(view->gossip), &self) < 0) {
+    if (gossip_author(subject->gossip, gossip_self(subject->gossip), &self) < 0) {
         text->failed = true;
         return;
     }
     text_add_hex(&key, self.key, GOSSIP_KEY_SIZE);
-    text_add_hex(&cluster, gossip_identity_cluster(view->identity), GOSSIP_KEY_SIZE);
+    text_add_hex(&cluster, gossip_identity_cluster(subject->identity), GOSSIP_KEY_SIZE);
     text_add_hex(&epoch, self.epoch, GOSSIP_EPOCH_SIZE);
     if (key.failed || cluster.failed || epoch.failed) {
         text->failed = true;
@@ -111,7 +111,7 @@ static void add_identity(const struct view *view, struct text *text)
                          "Who the node is, and under which epoch it writes.");
         exposition_add(text, "gossip_node_info",
                        (const struct exposition_label[]){
-                           {"node", gossip_identity_name(view->identity)},
+                           {"node", gossip_identity_name(subject->identity)},
                            {"key", key.data},
                            {"epoch", epoch.data},
                            {"cluster", cluster.data},
@@ -124,7 +124,7 @@ static void add_identity(const struct view *view, struct text *text)
     text_clear(&epoch);
 }
 
-static void add_condition(const struct api *api, const struct view *view, struct text *text)
+static void add_condition(const struct api *api, const struct subject *subject, struct text *text)
 {
     struct problem problems[PROBLEMS];
     struct gossip_start start;
@@ -134,14 +134,14 @@ static void add_condition(const struct api *api, const struct view *view, struct
     exposition_begin(text, "gossip_stamps_ahead_seconds", EXPOSITION_GAUGE,
                      "How far the stamps of this node's events are ahead of its wall clock.");
     exposition_add_seconds(text, "gossip_stamps_ahead_seconds", NULL,
-                           gossip_stamps_ahead_ms(view->gossip) * 1000);
-    gossip_start_state(view->gossip, &start);
+                           gossip_stamps_ahead_ms(subject->gossip) * 1000);
+    gossip_start_state(subject->gossip, &start);
     exposition_begin(text, "gossip_start_state", EXPOSITION_GAUGE, "1 for the state of the start.");
     for (int i = GOSSIP_START_READY; i <= GOSSIP_START_FETCHING; i++)
         exposition_add(text, "gossip_start_state",
-                       LABEL("state", view_start_state((enum gossip_start_state)i)),
+                       LABEL("state", start_word((enum gossip_start_state)i)),
                        (int)start.state == i);
-    problems_look(view, problems);
+    problems_look(subject, problems);
     exposition_begin(text, "gossip_problem", EXPOSITION_GAUGE,
                      "1 for each problem that gossip status --exit-code reports.");
     for (size_t i = 0; i < PROBLEMS; i++)
@@ -205,55 +205,54 @@ static void add_transport(struct gossip_transport *transport, struct text *text)
                 "Datagrams that the kernel dropped before the node could read them.");
 }
 
-static void add_clock(const struct view *view, struct text *text)
+static void add_clock(const struct subject *subject, struct text *text)
 {
-    const struct gossip_vclock *clock = gossip_clock(view->gossip);
+    const struct gossip_vclock *clock = gossip_clock(subject->gossip);
     uint64_t events = 0;
 
     for (size_t i = 0; i < clock->count; i++)
         events += clock->counters[i];
     add_gauge(text, "gossip_clock_authors", clock->count, "Authors with events here.");
     add_gauge(text, "gossip_clock_events", events, "Events here, of all authors.");
-    add_gauge(text, "gossip_signed_records", gossip_signed_count(view->gossip),
+    add_gauge(text, "gossip_signed_records", gossip_signed_count(subject->gossip),
               "Certificates, evictions and proofs here.");
 }
 
-static void add_peers(const struct view *view, struct text *text)
+static void add_peers(const struct subject *subject, struct text *text)
 {
-    uint64_t counts[VIEW_STATES] = {0};
+    uint64_t counts[REACHES] = {0};
     uint64_t in_step = 0;
     uint64_t out = 0;
     struct gossip_peer peer;
 
-    for (size_t i = 0; i < gossip_peer_count(view->gossip); i++) {
-        if (gossip_peer(view->gossip, i, &peer) < 0)
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++) {
+        if (gossip_peer(subject->gossip, i, &peer) < 0)
             continue;
-        if (view_is_out(view, peer.key)) {
+        if (subject_is_out(subject, peer.key)) {
             out++;
             continue;
         }
-        counts[view_peer_state(view, i, &peer)]++;
-        in_step += view_peer_state(view, i, &peer) == VIEW_ALIVE && peer.still_in_step;
+        counts[subject_reach(subject, i, &peer)]++;
+        in_step += subject_reach(subject, i, &peer) == REACH_ALIVE && peer.still_in_step;
     }
     exposition_begin(text, "gossip_peers", EXPOSITION_GAUGE,
                      "Other members known, by their state.");
-    for (int i = 0; i < VIEW_STATES; i++)
-        exposition_add(text, "gossip_peers", LABEL("state", view_state_name((enum view_state)i)),
-                       counts[i]);
+    for (int i = 0; i < REACHES; i++)
+        exposition_add(text, "gossip_peers", LABEL("state", reach_word((enum reach)i)), counts[i]);
     add_gauge(text, "gossip_peers_in_step", in_step,
               "Alive nodes that have the same events as this one.");
     add_gauge(text, "gossip_peers_out", out, "Other nodes that are out of the cluster.");
 }
 
 /* Of the members that lack most, so that a large cluster has no more series. */
-static void add_lags(const struct view *view, struct text *text)
+static void add_lags(const struct subject *subject, struct text *text)
 {
     enum { SHOWN = 10 };
     struct gossip_member worst[SHOWN + 1];
     struct gossip_member member;
     size_t count = 0;
 
-    for (size_t i = 0; view_member(view, i, &member); i++) {
+    for (size_t i = 0; view_member(subject, i, &member); i++) {
         size_t place = count;
 
         if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE)
@@ -276,17 +275,17 @@ static void add_lags(const struct view *view, struct text *text)
     }
 }
 
-static void add_progress(const struct view *view, struct text *text)
+static void add_progress(const struct subject *subject, struct text *text)
 {
-    enum gossip_progress own = health_of_self(view).progress;
+    enum gossip_progress own = health_of_self(subject).progress;
     uint64_t counts[PROGRESSES] = {0};
     uint64_t lacking = 0;
     struct gossip_health health;
 
-    for (size_t i = 0; i < gossip_peer_count(view->gossip); i++) {
-        if (health_of(view, i, &health))
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++) {
+        if (health_of(subject, i, &health))
             counts[health.progress]++;
-        lacking += members_lacks_revocation(view, i);
+        lacking += members_lacks_revocation(subject, i);
     }
     exposition_begin(text, "gossip_progress", EXPOSITION_GAUGE,
                      "1 for how this node stands to its peers.");
@@ -298,23 +297,23 @@ static void add_progress(const struct view *view, struct text *text)
         exposition_add(text, "gossip_members", LABEL("state", health_word(i)), counts[i]);
     add_gauge(text, "gossip_members_lacking_revocation", lacking,
               "Members that have not confirmed every eviction, removal and renewal.");
-    add_gauge(text, "gossip_outruns_budget", host_outruns_budget(view->gossip),
+    add_gauge(text, "gossip_outruns_budget", host_outruns_budget(subject->gossip),
               "1 while this node writes more than the budget lets its peers take.");
-    add_lags(view, text);
-    if (view->keys) {
-        add_gauge(text, "gossip_keys", view->keys->keys, "Keys that have a value.");
-        add_gauge(text, "gossip_conflicts", view->keys->conflicts,
+    add_lags(subject, text);
+    if (subject->keys) {
+        add_gauge(text, "gossip_keys", subject->keys->keys, "Keys that have a value.");
+        add_gauge(text, "gossip_conflicts", subject->keys->conflicts,
                   "Keys that have several values.");
     }
 }
 
 /* ---- Pruning. ---- */
 
-static void add_floor(const struct view *view, struct text *text)
+static void add_floor(const struct subject *subject, struct text *text)
 {
     struct gossip_floor floor = {.size = sizeof(floor)};
 
-    if (gossip_floor(view->gossip, &floor) < 0)
+    if (gossip_floor(subject->gossip, &floor) < 0)
         text->failed = true;
     add_gauge(text, "gossip_floor_events", floor.events, "Events that are pruned here.");
     add_gauge(text, "gossip_floor_kept_events", floor.kept,
@@ -324,18 +323,18 @@ static void add_floor(const struct view *view, struct text *text)
     exposition_begin(text, "gossip_gap", EXPOSITION_GAUGE,
                      "1 for what the node does about events that it lacks and a peer has pruned.");
     for (enum gossip_gap gap = GOSSIP_GAP_NONE; gap <= GOSSIP_GAP_UNSAVED; gap++)
-        exposition_add(text, "gossip_gap", LABEL("state", view_gap(gap)), floor.gap == gap);
+        exposition_add(text, "gossip_gap", LABEL("state", gap_word(gap)), floor.gap == gap);
 }
 
 /* Names only the member that holds back most, so that a large cluster has no more series. */
-static void add_holders(const struct view *view, struct text *text)
+static void add_holders(const struct subject *subject, struct text *text)
 {
     uint64_t counts[GOSSIP_HOLD_OLD + 1] = {0};
     struct gossip_member worst = {.name = ""};
     struct gossip_member member;
     uint64_t absent = 0;
 
-    for (size_t i = 0; view_member(view, i, &member); i++) {
+    for (size_t i = 0; view_member(subject, i, &member); i++) {
         counts[member.hold]++;
         absent += member.is_absent;
         if (member.hold > worst.hold || (member.hold != GOSSIP_HOLD_NONE &&
@@ -347,17 +346,17 @@ static void add_holders(const struct view *view, struct text *text)
     exposition_begin(text, "gossip_pruning_holders", EXPOSITION_GAUGE,
                      "Members that hold pruning back, by reason.");
     for (enum gossip_hold hold = GOSSIP_HOLD_LACKS; hold <= GOSSIP_HOLD_OLD; hold++)
-        exposition_add(text, "gossip_pruning_holders", LABEL("why", view_hold(hold)), counts[hold]);
+        exposition_add(text, "gossip_pruning_holders", LABEL("why", hold_word(hold)), counts[hold]);
     exposition_begin(
         text, "gossip_pruning_holder_lacks_events", EXPOSITION_GAUGE,
         "The member that holds pruning back most, and the events that it has not confirmed.");
     exposition_add(text, "gossip_pruning_holder_lacks_events",
                    (const struct exposition_label[]){
-                       {"member", worst.name}, {"why", view_hold(worst.hold)}, {NULL, NULL}},
+                       {"member", worst.name}, {"why", hold_word(worst.hold)}, {NULL, NULL}},
                    worst.lacks);
 }
 
-static void add_keeping(const struct pruning_view *keeping, struct text *text)
+static void add_keeping(const struct shown_pruning *keeping, struct text *text)
 {
     exposition_begin(text, "gossip_pruning_state", EXPOSITION_GAUGE,
                      "With --keep, 1 for the reason why the oldest event stays.");
@@ -428,17 +427,17 @@ static void add_files(const struct directory *directory, struct text *text)
                   "Room left for the node on the disk of the store.");
 }
 
-static void add_room(const struct view *view, struct text *text)
+static void add_room(const struct subject *subject, struct text *text)
 {
     struct gossip_member member;
     struct gossip_room room;
     uint64_t overtaken = 0;
     uint64_t kept = 0;
 
-    if (!view_room(view, &room))
+    if (!subject_room(subject, &room))
         return;
-    for (size_t i = 0; view_member(view, i, &member); i++) {
-        uint64_t bytes = view_kept_for(view, &member);
+    for (size_t i = 0; view_member(subject, i, &member); i++) {
+        uint64_t bytes = subject_kept_for(subject, &member);
 
         overtaken += member.is_overtaken;
         kept = bytes > kept ? bytes : kept;
@@ -481,11 +480,11 @@ static void add_process(const struct api *api, struct text *text)
 
 void api_handle_metrics(struct api *api, struct api_response *response)
 {
-    struct view view = {.gossip = api->options.gossip,
-                        .joins = api->options.joins,
-                        .unheard_ms = api->options.unheard_ms,
-                        .identity = api->options.identity,
-                        .transport = api->options.transport};
+    struct subject subject = {.gossip = api->options.gossip,
+                              .joins = api->options.joins,
+                              .unheard_ms = api->options.unheard_ms,
+                              .identity = api->options.identity,
+                              .transport = api->options.transport};
     struct text *text = &response->body;
     struct gossip_stats stats;
 
@@ -493,25 +492,25 @@ void api_handle_metrics(struct api *api, struct api_response *response)
         api_answer_failure(response, api->failed);
         return;
     }
-    gossip_stats(view.gossip, &stats);
-    add_identity(&view, text);
-    add_condition(api, &view, text);
+    gossip_stats(subject.gossip, &stats);
+    add_identity(&subject, text);
+    add_condition(api, &subject, text);
     add_stats(&stats, text);
-    add_budgets(view.gossip, text);
-    if (view.transport)
-        add_transport(view.transport, text);
-    add_clock(&view, text);
-    add_peers(&view, text);
-    view.keys = census_go_on(&api->census, view.gossip);
-    add_progress(&view, text);
-    add_floor(&view, text);
-    add_holders(&view, text);
+    add_budgets(subject.gossip, text);
+    if (subject.transport)
+        add_transport(subject.transport, text);
+    add_clock(&subject, text);
+    add_peers(&subject, text);
+    subject.keys = census_go_on(&api->census, subject.gossip);
+    add_progress(&subject, text);
+    add_floor(&subject, text);
+    add_holders(&subject, text);
     add_keeping(api_keeping(api), text);
     if (api->options.counted)
         add_calls(api->options.counted, text);
     if (api->options.directory)
         add_files(api->options.directory, text);
-    add_room(&view, text);
+    add_room(&subject, text);
     add_gauge(text, "gossip_api_watchers",
               api->watchers[API_OPERATOR] + api->watchers[API_WRITER] + api->watchers[API_READER],
               "Open requests that watch or wait, at most 128.");

@@ -229,11 +229,11 @@ void api_describe(struct text *ret_text)
     json_close_line(ret_text);
 }
 
-void api_handle_openapi(struct api *api, const struct view *view, const struct api_request *request,
-                        struct api_response *response)
+void api_handle_openapi(struct api *api, const struct subject *subject,
+                        const struct api_request *request, struct api_response *response)
 {
     (void)api;
-    (void)view;
+    (void)subject;
     (void)request;
     api_describe(&response->body);
     api_answer(response, true);

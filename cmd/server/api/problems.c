@@ -26,40 +26,40 @@ struct judged {
     size_t left; /* Peers that have left. */
 };
 
-static void judge(const struct view *view, struct judged *ret_judged)
+static void judge(const struct subject *subject, struct judged *ret_judged)
 {
     struct judged judged = {0};
     struct gossip_health health;
     struct gossip_peer peer;
-    struct join_view join;
+    struct shown_join join;
     struct gossip_floor floor = {.size = sizeof(floor)};
 
-    gossip_stats(view->gossip, &judged.stats);
-    gossip_start_state(view->gossip, &judged.start);
-    for (size_t i = 0; i < gossip_peer_count(view->gossip); i++) {
-        if (gossip_peer(view->gossip, i, &peer) < 0 || view_is_out(view, peer.key))
+    gossip_stats(subject->gossip, &judged.stats);
+    gossip_start_state(subject->gossip, &judged.start);
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++) {
+        if (gossip_peer(subject->gossip, i, &peer) < 0 || subject_is_out(subject, peer.key))
             continue;
-        if (view_peer_state(view, i, &peer) == VIEW_LEFT) {
+        if (subject_reach(subject, i, &peer) == REACH_LEFT) {
             judged.left++;
             continue;
         }
-        if (health_of(view, i, &health) && health_is_warning(view, i, &health)) {
+        if (health_of(subject, i, &health) && health_is_warning(subject, i, &health)) {
             judged.has_too_old |= health.progress == GOSSIP_PROGRESS_TOO_OLD;
             judged.has_unheard |= health.progress == GOSSIP_PROGRESS_UNHEARD &&
-                                  view->unheard_ms != 0 && health.for_ms >= view->unheard_ms;
+                                  subject->unheard_ms != 0 && health.for_ms >= subject->unheard_ms;
         }
         judged.peers++;
         judged.alive += peer.state == GOSSIP_PEER_ALIVE;
         judged.in_step += peer.state == GOSSIP_PEER_ALIVE && peer.in_step;
     }
-    for (size_t i = 0; view_join(view, i, &join); i++)
+    for (size_t i = 0; subject_join(subject, i, &join); i++)
         judged.unanswered += join.trouble != NULL;
-    judged.alarms = host_alarm_count(view->gossip);
-    judged.health = health_of_self(view);
-    judged.ahead_ms = gossip_stamps_ahead_ms(view->gossip);
-    judged.is_evicted = view_is_out(view, gossip_identity_key(view->identity));
-    judged.has_left = view_has_left(view);
-    judged.has_gap = gossip_floor(view->gossip, &floor) == GOSSIP_OK && view_gap_lasts(floor.gap);
+    judged.alarms = host_alarm_count(subject->gossip);
+    judged.health = health_of_self(subject);
+    judged.ahead_ms = gossip_stamps_ahead_ms(subject->gossip);
+    judged.is_evicted = subject_is_out(subject, gossip_identity_key(subject->identity));
+    judged.has_left = subject_has_left(subject);
+    judged.has_gap = gossip_floor(subject->gossip, &floor) == GOSSIP_OK && gap_lasts(floor.gap);
     *ret_judged = judged;
 }
 
@@ -210,11 +210,11 @@ void problem_text(enum problem_kind kind, struct text *ret_text)
     text_print(ret_text, "%s: %s", problems[kind].word, problems[kind].sentence);
 }
 
-void problems_plain(const struct view *view, struct text *ret_text)
+void problems_plain(const struct subject *subject, struct text *ret_text)
 {
     struct judged judged;
 
-    judge(view, &judged);
+    judge(subject, &judged);
     for (enum problem_kind i = 0; i < PROBLEMS; i++) {
         if (!problems[i].is_there(&judged))
             continue;
@@ -223,24 +223,24 @@ void problems_plain(const struct view *view, struct text *ret_text)
     }
 }
 
-void problems_json(const struct view *view, struct text *ret_text)
+void problems_json(const struct subject *subject, struct text *ret_text)
 {
     const char *words[PROBLEMS];
     struct judged judged;
     size_t count = 0;
 
-    judge(view, &judged);
+    judge(subject, &judged);
     for (size_t i = 0; i < PROBLEMS; i++)
         if (problems[i].is_there(&judged))
             words[count++] = problems[i].word;
     json_problems(words, count, ret_text);
 }
 
-void problems_look(const struct view *view, struct problem ret_problems[PROBLEMS])
+void problems_look(const struct subject *subject, struct problem ret_problems[PROBLEMS])
 {
     struct judged judged;
 
-    judge(view, &judged);
+    judge(subject, &judged);
     for (size_t i = 0; i < PROBLEMS; i++)
         ret_problems[i] = (struct problem){problems[i].word, problems[i].is_there(&judged)};
 }

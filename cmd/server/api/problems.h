@@ -4,13 +4,13 @@
 #ifndef CMD_PROBLEMS_H
 #define CMD_PROBLEMS_H
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 #include "cmd/base/text.h"
 
 /* Add all current problems: problems_plain() one line each (word, colon, sentence), problems_json()
  * one JSON object. Without problems: no line, or an empty list. */
-void problems_plain(const struct view *view, struct text *ret_text);
-void problems_json(const struct view *view, struct text *ret_text);
+void problems_plain(const struct subject *subject, struct text *ret_text);
+void problems_json(const struct subject *subject, struct text *ret_text);
 
 enum problem_kind {
     PROBLEM_READ_ONLY,
@@ -40,6 +40,6 @@ struct problem {
 };
 
 /* Tells for every possible problem whether the node has it. */
-void problems_look(const struct view *view, struct problem ret_problems[PROBLEMS]);
+void problems_look(const struct subject *subject, struct problem ret_problems[PROBLEMS]);
 
 #endif

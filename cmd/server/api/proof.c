@@ -4,7 +4,7 @@
 #include "cmd/answers/json.h"
 #include "cmd/answers/plain.h"
 
-typedef void proof_visit(const struct view *view, const struct proof_view *proof,
+typedef void proof_visit(const struct subject *subject, const struct shown_proof *proof,
                          const struct api_request *request, struct text *text);
 
 static bool id_begins(const uint8_t id[GOSSIP_HASH_SIZE], const char *digits)
@@ -20,44 +20,44 @@ static bool id_begins(const uint8_t id[GOSSIP_HASH_SIZE], const char *digits)
 
 /* Visits each proof whose id begins with the digits in id; all if id is NULL. Returns their
  * number, or an error. */
-static int visit_proofs(const struct view *view, const struct api_request *request, const char *id,
-                        proof_visit *visit, struct text *text)
+static int visit_proofs(const struct subject *subject, const struct api_request *request,
+                        const char *id, proof_visit *visit, struct text *text)
 {
     struct gossip_signed record;
     int count = 0;
 
-    for (size_t i = 0; gossip_signed(view->gossip, i, &record) == GOSSIP_OK; i++) {
-        struct proof_view proof;
+    for (size_t i = 0; gossip_signed(subject->gossip, i, &record) == GOSSIP_OK; i++) {
+        struct shown_proof proof;
         int error;
 
         if (record.type != GOSSIP_SIGNED_PROOF || (id && !id_begins(record.id, id)))
             continue;
-        error = view_proof(view, &record, &proof);
+        error = subject_proof(subject, &record, &proof);
         if (error < 0)
             return error;
-        visit(view, &proof, request, text);
+        visit(subject, &proof, request, text);
         count++;
     }
     return count;
 }
 
-static void show_proof(const struct view *view, const struct proof_view *proof,
+static void show_proof(const struct subject *subject, const struct shown_proof *proof,
                        const struct api_request *request, struct text *text)
 {
     if (request->plain && text->size > 0)
         text_add(text, "\n");
     if (request->plain) {
-        plain_proof(view, proof, text);
+        plain_proof(subject, proof, text);
     } else {
-        json_proof(view, proof, text);
+        json_proof(subject, proof, text);
         text_add(text, "\n");
     }
 }
 
-void api_handle_proofs(struct api *api, const struct view *view, const struct api_request *request,
-                       struct api_response *response)
+void api_handle_proofs(struct api *api, const struct subject *subject,
+                       const struct api_request *request, struct api_response *response)
 {
-    int count = visit_proofs(view, request, NULL, show_proof, &response->body);
+    int count = visit_proofs(subject, request, NULL, show_proof, &response->body);
 
     (void)api;
     if (count < 0) {
@@ -71,21 +71,21 @@ void api_handle_proofs(struct api *api, const struct view *view, const struct ap
         response->type = "application/x-ndjson";
 }
 
-static void take_record(const struct view *view, const struct proof_view *proof,
+static void take_record(const struct subject *subject, const struct shown_proof *proof,
                         const struct api_request *request, struct text *text)
 {
-    (void)view;
+    (void)subject;
     (void)request;
     text_add_bytes(text, proof->record.bytes, proof->record.size);
 }
 
 /* Visits the one proof that the argument id names. Returns false if it has
  * answered with an error. */
-static bool find_proof(const struct view *view, const struct api_request *request,
+static bool find_proof(const struct subject *subject, const struct api_request *request,
                        proof_visit *visit, struct api_response *response)
 {
     const char *id = api_argument(request, "id");
-    int count = *id ? visit_proofs(view, request, id, visit, &response->body) : 0;
+    int count = *id ? visit_proofs(subject, request, id, visit, &response->body) : 0;
 
     if (count == 1)
         return true;
@@ -103,20 +103,20 @@ static bool find_proof(const struct view *view, const struct api_request *reques
     return false;
 }
 
-void api_handle_proof(struct api *api, const struct view *view, const struct api_request *request,
-                      struct api_response *response)
+void api_handle_proof(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
 {
     (void)api;
-    if (find_proof(view, request, show_proof, response))
+    if (find_proof(subject, request, show_proof, response))
         api_answer(response, true);
 }
 
 /* Answers with the signed record itself, so that others can check it. */
-void api_handle_proof_record(struct api *api, const struct view *view,
+void api_handle_proof_record(struct api *api, const struct subject *subject,
                              const struct api_request *request, struct api_response *response)
 {
     (void)api;
-    if (!find_proof(view, request, take_record, response))
+    if (!find_proof(subject, request, take_record, response))
         return;
     api_answer(response, true);
     if (response->status == 200)

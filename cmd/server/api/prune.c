@@ -23,7 +23,7 @@ enum {
 };
 
 /* Prunes one slice of the events before the delivery number end. Returns whether it got on. */
-static bool prune_some(struct api *api, struct pruning_view *pruning, uint64_t end)
+static bool prune_some(struct api *api, struct shown_pruning *pruning, uint64_t end)
 {
     struct gossip_retention rules = pruning->rules;
     struct gossip_pruned pruned = {.size = sizeof(pruned)};
@@ -63,7 +63,7 @@ static uint64_t pause_ms(const struct api *api)
 
 static void serve_request(struct api *api, struct prune_request *request)
 {
-    const struct pruning_view *pruning = &request->pruning;
+    const struct shown_pruning *pruning = &request->pruning;
 
     if (prune_some(api, &request->pruning, request->end))
         request->moved_ms = now_ms();
@@ -75,7 +75,7 @@ static void serve_request(struct api *api, struct prune_request *request)
     api->prune_due_ms = now_ms() + (pruning->kept == GOSSIP_KEPT_FOR_NOW ? pause_ms(api) : LOOK_MS);
 }
 
-const struct pruning_view *api_keeping(const struct api *api)
+const struct shown_pruning *api_keeping(const struct api *api)
 {
     return amount_has_rule(&api->keeping.rules) ? &api->keeping : NULL;
 }
@@ -103,16 +103,16 @@ void api_prune(struct api *api)
         api->prune_due_ms = now_ms() + pause_ms(api);
 }
 
-static bool is_pruned(const struct view *view, const struct api_wait *wait)
+static bool is_pruned(const struct subject *subject, const struct api_wait *wait)
 {
-    (void)view;
+    (void)subject;
     return !wait->api->prune.is_running;
 }
 
-static void answer_pruned(const struct view *view, const struct api_wait *wait,
+static void answer_pruned(const struct subject *subject, const struct api_wait *wait,
                           struct api_response *response)
 {
-    const struct pruning_view *pruning = &wait->api->prune.pruning;
+    const struct shown_pruning *pruning = &wait->api->prune.pruning;
 
     if (pruning->error == GOSSIP_ERR_FULL) {
         api_answer_error(response, 507, EXIT_NO,
@@ -121,15 +121,15 @@ static void answer_pruned(const struct view *view, const struct api_wait *wait,
     } else if (pruning->error < 0) {
         api_answer_failure(response, pruning->error);
     } else {
-        (wait->plain ? plain_pruned : json_pruned)(view, pruning, &response->body);
+        (wait->plain ? plain_pruned : json_pruned)(subject, pruning, &response->body);
         api_answer(response, wait->plain);
     }
 }
 
-static void explain_pruned(const struct view *view, const struct api_wait *wait,
+static void explain_pruned(const struct subject *subject, const struct api_wait *wait,
                            struct text *ret_text)
 {
-    (void)view;
+    (void)subject;
     (void)wait;
     text_add(ret_text, "pruning has not finished within a day");
 }
@@ -159,12 +159,12 @@ static bool read_rules(const struct api_request *request, struct gossip_retentio
     return false;
 }
 
-void api_handle_prune(struct api *api, const struct view *view, const struct api_request *request,
-                      struct api_response *response)
+void api_handle_prune(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
 {
     struct prune_request asked = {.is_open = true,
                                   .is_running = true,
-                                  .end = gossip_last_delivery(view->gossip) + 1,
+                                  .end = gossip_last_delivery(subject->gossip) + 1,
                                   .moved_ms = now_ms(),
                                   .patience_ms =
                                       (uint32_t)api_number(request, "timeout_ms", PATIENCE_MS)};
@@ -183,20 +183,20 @@ void api_handle_prune(struct api *api, const struct view *view, const struct api
     wait->condition = &pruned;
     api->prune = asked;
     api->prune_due_ms = 0;
-    gossip_members_ask(view->gossip);
-    api_wait_begin(wait, view, API_WAIT_LAST_MS, response);
+    gossip_members_ask(subject->gossip);
+    api_wait_begin(wait, subject, API_WAIT_LAST_MS, response);
 }
 
-void api_handle_take_floor(struct api *api, const struct view *view,
+void api_handle_take_floor(struct api *api, const struct subject *subject,
                            const struct api_request *request, struct api_response *response)
 {
     uint8_t key[GOSSIP_KEY_SIZE];
     int error;
 
     (void)api;
-    if (!api_read_member(view, api_argument(request, "name"), key, response))
+    if (!api_read_member(subject, api_argument(request, "name"), key, response))
         return;
-    error = gossip_take_floor(view->gossip, key);
+    error = gossip_take_floor(subject->gossip, key);
     if (error == GOSSIP_ERR_NOT_FOUND) {
         api_answer_error(response, 409, EXIT_NO,
                          "this node ignores no floor of that member; nothing was changed",
@@ -210,8 +210,8 @@ void api_handle_take_floor(struct api *api, const struct view *view,
     if (request->plain)
         text_print(&response->body,
                    "this node takes the floor of %s; `gossip status` shows the gap until it has\n",
-                   members_name(view, key));
+                   members_name(subject, key));
     else
-        json_named("taking", members_name(view, key), key, &response->body);
+        json_named("taking", members_name(subject, key), key, &response->body);
     api_answer(response, request->plain);
 }

@@ -34,7 +34,7 @@ struct api_fault api_queue_fault(const struct api *api, uint64_t received_by)
 
 static struct api_fault full_fault(const struct api *api)
 {
-    struct full_view full = view_full(&(struct view){.gossip = api->options.gossip});
+    struct shown_full full = subject_full(&(struct subject){.gossip = api->options.gossip});
 
     return (struct api_fault){507, EXIT_NO, full.refusal, full.remedy};
 }
@@ -255,8 +255,8 @@ static void publish(struct api *api, const struct api_request *request,
     await_result(api, request, error, ticket, response);
 }
 
-void api_handle_leave(struct api *api, const struct view *view, const struct api_request *request,
-                      struct api_response *response)
+void api_handle_leave(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
 {
     uint64_t ticket = 0;
     int error;
@@ -265,7 +265,7 @@ void api_handle_leave(struct api *api, const struct view *view, const struct api
         answer_fault(response, stopping);
         return;
     }
-    error = gossip_leave(view->gossip, &ticket);
+    error = gossip_leave(subject->gossip, &ticket);
     await_result(api, request, error, ticket, response);
 }
 

@@ -22,11 +22,11 @@ static void answer_name(int error, const struct text *explanation, const char *h
         api_answer_error(response, 400, EXIT_USAGE, explanation->data, hint);
 }
 
-bool api_read_node(const struct view *view, const char *text, size_t size, uint32_t *ret_authors,
-                   size_t *ret_count, struct api_response *response)
+bool api_read_node(const struct subject *subject, const char *text, size_t size,
+                   uint32_t *ret_authors, size_t *ret_count, struct api_response *response)
 {
     struct text explanation = {0};
-    int error = names_find_node(view->names, text, size, ret_authors, ret_count, &explanation);
+    int error = names_find_node(subject->names, text, size, ret_authors, ret_count, &explanation);
 
     if (error < 0)
         answer_name(error, &explanation, "`gossip clock` shows the authors that are known",
@@ -35,11 +35,11 @@ bool api_read_node(const struct view *view, const char *text, size_t size, uint3
     return error >= 0;
 }
 
-bool api_read_dot(const struct view *view, const char *text, struct gossip_dot *ret_dot,
+bool api_read_dot(const struct subject *subject, const char *text, struct gossip_dot *ret_dot,
                   struct api_response *response)
 {
     struct text explanation = {0};
-    int error = names_read_dot(view->names, text, ret_dot, &explanation);
+    int error = names_read_dot(subject->names, text, ret_dot, &explanation);
 
     if (error < 0)
         answer_name(error, &explanation, "`gossip log` shows the names of events", response);
@@ -47,14 +47,15 @@ bool api_read_dot(const struct view *view, const char *text, struct gossip_dot *
     return error >= 0;
 }
 
-void api_answer_absent(const struct view *view, struct gossip_dot dot,
+void api_answer_absent(const struct subject *subject, struct gossip_dot dot,
                        struct api_response *response)
 {
-    const char *name = names_get(view->names, dot.author);
+    const char *name = names_get(subject->names, dot.author);
     struct gossip_author author;
     char message[256];
 
-    if (gossip_author(view->gossip, dot.author, &author) == GOSSIP_OK && dot.seq <= author.floor) {
+    if (gossip_author(subject->gossip, dot.author, &author) == GOSSIP_OK &&
+        dot.seq <= author.floor) {
         snprintf(message, sizeof(message),
                  "%s:%" PRIu64 " is pruned: the events of %s up to %" PRIu64
                  " are no longer held here",
@@ -63,7 +64,7 @@ void api_answer_absent(const struct view *view, struct gossip_dot dot,
         return;
     }
     snprintf(message, sizeof(message), "%s:%" PRIu64 " is not here: of %s this node has %" PRIu64,
-             name, dot.seq, name, gossip_vclock_get(gossip_clock(view->gossip), dot.author));
+             name, dot.seq, name, gossip_vclock_get(gossip_clock(subject->gossip), dot.author));
     api_answer_error(response, 404, EXIT_NO, message, "ask again when it has arrived");
 }
 

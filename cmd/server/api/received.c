@@ -10,70 +10,72 @@
 enum { NAMED_MAX = 3 };
 
 /* The members among the receipts of which only a neighbour has told. */
-static uint64_t count_indirect(const struct view *view, const struct api_wait *wait)
+static uint64_t count_indirect(const struct subject *subject, const struct api_wait *wait)
 {
-    int count = gossip_received_by(view->gossip, wait->dot);
+    int count = gossip_received_by(subject->gossip, wait->dot);
 
-    return count < 0 ? 0 : (uint64_t)(count - gossip_received_directly_by(view->gossip, wait->dot));
+    return count < 0 ? 0
+                     : (uint64_t)(count - gossip_received_directly_by(subject->gossip, wait->dot));
 }
 
 /* An event that has not arrived here, or no longer counts, has no receipts. */
-static uint64_t count_receipts(const struct view *view, const struct api_wait *wait)
+static uint64_t count_receipts(const struct subject *subject, const struct api_wait *wait)
 {
-    int count = (wait->is_direct ? gossip_received_directly_by : gossip_received_by)(view->gossip,
-                                                                                     wait->dot);
+    int count = (wait->is_direct ? gossip_received_directly_by
+                                 : gossip_received_by)(subject->gossip, wait->dot);
 
     return count < 0 ? 0 : (uint64_t)count;
 }
 
-static size_t count_others(const struct view *view)
+static size_t count_others(const struct subject *subject)
 {
     struct gossip_member member;
     size_t count = 0;
 
-    for (size_t i = 0; view_member(view, i, &member); i++)
+    for (size_t i = 0; view_member(subject, i, &member); i++)
         count += !member.is_self && member.state == GOSSIP_MEMBER_ACTIVE;
     return count;
 }
 
-static void add_receipts(const struct view *view, const struct api_wait *wait, struct text *text)
+static void add_receipts(const struct subject *subject, const struct api_wait *wait,
+                         struct text *text)
 {
-    uint64_t count = count_receipts(view, wait);
+    uint64_t count = count_receipts(subject, wait);
 
     text_print(text, "%s:%" PRIu64 " was received by %" PRIu64 " other member%s",
-               names_get(view->names, wait->dot.author), wait->dot.seq, count,
+               names_get(subject->names, wait->dot.author), wait->dot.seq, count,
                count == 1 ? "" : "s");
 }
 
-static bool is_received(const struct view *view, const struct api_wait *wait)
+static bool is_received(const struct subject *subject, const struct api_wait *wait)
 {
-    return count_receipts(view, wait) >= wait->by;
+    return count_receipts(subject, wait) >= wait->by;
 }
 
-static void answer_received(const struct view *view, const struct api_wait *wait,
+static void answer_received(const struct subject *subject, const struct api_wait *wait,
                             struct api_response *response)
 {
     if (wait->plain) {
-        add_receipts(view, wait, &response->body);
+        add_receipts(subject, wait, &response->body);
         text_add(&response->body, "\n");
     } else {
-        json_received(view->names, wait->dot, count_receipts(view, wait),
-                      wait->is_direct ? 0 : count_indirect(view, wait), &response->body);
+        json_received(subject->names, wait->dot, count_receipts(subject, wait),
+                      wait->is_direct ? 0 : count_indirect(subject, wait), &response->body);
     }
     api_answer(response, wait->plain);
 }
 
-static void explain_received(const struct view *view, const struct api_wait *wait,
+static void explain_received(const struct subject *subject, const struct api_wait *wait,
                              struct text *ret_text)
 {
     struct gossip_member member;
     size_t named = 0;
 
-    add_receipts(view, wait, ret_text);
+    add_receipts(subject, wait, ret_text);
     text_print(ret_text, ", not %" PRIu64, wait->by);
-    if (count_others(view) < wait->by)
-        text_print(ret_text, " (this node knows of only %zu)", count_others(view));
-    for (size_t i = 0; view_member(view, i, &member); i++) {
+    if (count_others(subject) < wait->by)
+        text_print(ret_text, " (this node knows of only %zu)", count_others(subject));
+    for (size_t i = 0; view_member(subject, i, &member); i++) {
         if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE ||
             (member.has && !(wait->is_direct && member.is_reported) &&
              gossip_vclock_covers_dot(member.has, wait->dot.author, wait->dot.seq)))
@@ -85,7 +87,7 @@ static void explain_received(const struct view *view, const struct api_wait *wai
         text_print(ret_text, " and %zu more", named - NAMED_MAX);
 }
 
-bool api_await_received(const struct view *view, const struct api_request *request,
+bool api_await_received(const struct subject *subject, const struct api_request *request,
                         struct api_wait *wait, struct api_response *response)
 {
     static const struct api_condition received = {
@@ -97,18 +99,18 @@ bool api_await_received(const struct view *view, const struct api_request *reque
                          "ask as /v1/wait?for=received&dot=n1:7&by=2");
         return false;
     }
-    if (!api_read_dot(view, dot, &wait->dot, response))
+    if (!api_read_dot(subject, dot, &wait->dot, response))
         return false;
-    if (gossip_received_by(view->gossip, wait->dot) < 0) {
-        api_answer_absent(view, wait->dot, response);
+    if (gossip_received_by(subject->gossip, wait->dot) < 0) {
+        api_answer_absent(subject, wait->dot, response);
         return false;
     }
     wait->by = api_number(request, "by", 1);
     wait->is_direct = api_is_set(request, "direct");
     wait->condition = &received;
-    gossip_members_ask(view->gossip);
-    if (!is_received(view, wait))
-        host_hurry_receipts(view->gossip);
+    gossip_members_ask(subject->gossip);
+    if (!is_received(subject, wait))
+        host_hurry_receipts(subject->gossip);
     return true;
 }
 
@@ -116,22 +118,22 @@ void api_add_written(const struct api *api, const struct names *names,
                      const struct gossip_result *result, uint64_t received_by, size_t line,
                      bool plain, struct api_response *response)
 {
-    const struct view view = {.gossip = api->options.gossip,
-                              .identity = api->options.identity,
-                              .transport = api->options.transport,
-                              .names = names};
+    const struct subject subject = {.gossip = api->options.gossip,
+                                    .identity = api->options.identity,
+                                    .transport = api->options.transport,
+                                    .names = names};
     const struct api_wait wait = {.dot = result->dot, .by = received_by};
     struct json_written written = {.dot = result->dot,
                                    .repeated = result->repeated,
                                    .has_waited = received_by > 0,
                                    .received_by =
-                                       received_by > 0 ? count_receipts(&view, &wait) : 0,
+                                       received_by > 0 ? count_receipts(&subject, &wait) : 0,
                                    .line = line};
     struct text error = {0};
 
     if (result->error == GOSSIP_ERR_UNCONFIRMED) {
         text_add(&error, "the event is written, but ");
-        explain_received(&view, &wait, &error);
+        explain_received(&subject, &wait, &error);
         written.error = error.failed ? gossip_strerror(result->error) : error.data;
         written.hint =
             "it still spreads, so do not write it again; `gossip wait received` waits on";
@@ -151,26 +153,27 @@ void api_add_written(const struct api *api, const struct names *names,
 }
 
 /* The last member has nobody to tell. A node that has not met its cluster yet is not the last. */
-static bool has_left(const struct view *view, const struct api_wait *wait)
+static bool has_left(const struct subject *subject, const struct api_wait *wait)
 {
-    struct join_view join;
+    struct shown_join join;
 
-    return is_received(view, wait) ||
-           (count_others(view) == 0 &&
-            (gossip_peer_count(view->gossip) > 0 || !view_join(view, 0, &join)));
+    return is_received(subject, wait) ||
+           (count_others(subject) == 0 &&
+            (gossip_peer_count(subject->gossip) > 0 || !subject_join(subject, 0, &join)));
 }
 
-static void answer_left(const struct view *view, const struct api_wait *wait,
+static void answer_left(const struct subject *subject, const struct api_wait *wait,
                         struct api_response *response)
 {
     if (wait->plain)
         text_print(&response->body,
-                   "%s has left the cluster%s: ", gossip_identity_name(view->identity),
-                   is_received(view, wait) ? "" : ", as the last member that it knows");
-    answer_received(view, wait, response);
+                   "%s has left the cluster%s: ", gossip_identity_name(subject->identity),
+                   is_received(subject, wait) ? "" : ", as the last member that it knows");
+    answer_received(subject, wait, response);
 }
 
-bool api_await_left(const struct view *view, struct api_wait *wait, struct api_response *response)
+bool api_await_left(const struct subject *subject, struct api_wait *wait,
+                    struct api_response *response)
 {
     static const struct api_condition left = {
         .is_met = has_left,
@@ -179,8 +182,8 @@ bool api_await_left(const struct view *view, struct api_wait *wait, struct api_r
         .hint = "the node has left, but runs on to pass that event on: repeat `gossip leave` when "
                 "another member is up"};
 
-    wait->dot = host_departure(view->gossip);
-    if (!view->transport) {
+    wait->dot = host_departure(subject->gossip);
+    if (!subject->transport) {
         api_answer_error(response, 503, EXIT_NO_NODE,
                          wait->dot.seq == 0 ? "no node is running, and only a running one can leave"
                                             : "this node has left already, and is not running",
@@ -197,6 +200,6 @@ bool api_await_left(const struct view *view, struct api_wait *wait, struct api_r
     wait->by = 1;
     wait->is_direct = true;
     wait->condition = &left;
-    gossip_members_ask(view->gossip);
+    gossip_members_ask(subject->gossip);
     return true;
 }

@@ -56,7 +56,7 @@ static void add_payload(struct text *text, const struct gossip_event *event)
 
 static int describe(struct gossip *gossip, const struct gossip_event *event, struct text *text)
 {
-    const char *kind = view_event_kind(event->kind);
+    const char *kind = event_kind_word(event->kind);
     char key[GOSSIP_VALUE_KEY_MAX + 1];
     int has_key = gossip_event_key(gossip, event->dot, key);
 

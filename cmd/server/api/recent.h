@@ -5,7 +5,7 @@
 #ifndef CMD_API_RECENT_H
 #define CMD_API_RECENT_H
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 
 enum {
     RECENT_READ_MAX = 100, /* Events that one update reads. */

@@ -13,7 +13,7 @@
 enum { NAMED_MAX = 8 };
 
 /* Answers with the names of the members that cause error. */
-static void answer_members(const struct view *view, int error, bool force,
+static void answer_members(const struct subject *subject, int error, bool force,
                            struct api_response *response)
 {
     bool is_old = error == GOSSIP_ERR_OLD;
@@ -23,8 +23,8 @@ static void answer_members(const struct view *view, int error, bool force,
 
     text_add(&message, is_old ? "nodes of 0.1.0 cannot follow a renewal, and these take part:"
                               : "these members have not told their version:");
-    for (size_t i = 0; gossip_peer(view->gossip, i, &peer) == GOSSIP_OK; i++) {
-        if (renew_check_member(view->gossip, i, force) == error && count++ <= NAMED_MAX)
+    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
+        if (renew_check_member(subject->gossip, i, force) == error && count++ <= NAMED_MAX)
             text_print(&message, " %s", count > NAMED_MAX ? "..." : peer.name);
     }
     if (message.failed)
@@ -79,25 +79,25 @@ static int renew(struct gossip *gossip, const struct api_request *request, bool 
     return error;
 }
 
-void api_handle_renew(struct api *api, const struct view *view, const struct api_request *request,
-                      struct api_response *response)
+void api_handle_renew(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
 {
     bool force = api_is_set(request, "force");
-    int error = renew(view->gossip, request, force);
+    int error = renew(subject->gossip, request, force);
 
     if (error == GOSSIP_ERR_OLD || error == GOSSIP_ERR_NOT_FOUND) {
-        gossip_members_ask(view->gossip);
-        answer_members(view, error, force, response);
+        gossip_members_ask(subject->gossip);
+        answer_members(subject, error, force, response);
     } else if (error < 0) {
         answer_refusal(response, error);
     } else {
         if (request->plain)
-            text_print(&response->body, "%" PRIu32 "\n", gossip_generation(view->gossip));
+            text_print(&response->body, "%" PRIu32 "\n", gossip_generation(subject->gossip));
         else
-            json_count("renewals", gossip_generation(view->gossip), &response->body);
+            json_count("renewals", gossip_generation(subject->gossip), &response->body);
         if (api_is_set(request, "check"))
             api_answer(response, request->plain);
         else
-            api_answer_revoked(api, view, request, response);
+            api_answer_revoked(api, subject, request, response);
     }
 }

@@ -13,11 +13,11 @@
 /* How long an answer waits for the members that somebody hears. */
 enum { SPREADING_MS = 3000 };
 
-static bool has_none(const struct view *view, members_test *test)
+static bool has_none(const struct subject *subject, members_test *test)
 {
     size_t index = 0;
 
-    return !members_next(view, test, NULL, &index);
+    return !members_next(subject, test, NULL, &index);
 }
 
 static void begin_notice(struct api_response *response)
@@ -27,18 +27,18 @@ static void begin_notice(struct api_response *response)
 
 /* ---- The answer to a request that revokes. ---- */
 
-static bool is_getting_it(const struct view *view, size_t index)
+static bool is_getting_it(const struct subject *subject, size_t index)
 {
-    return members_lacks_revocation(view, index) && !members_is_out_of_reach(view, index);
+    return members_lacks_revocation(subject, index) && !members_is_out_of_reach(subject, index);
 }
 
-static bool has_spread(const struct view *view, const struct api_wait *wait)
+static bool has_spread(const struct subject *subject, const struct api_wait *wait)
 {
     (void)wait;
-    return has_none(view, is_getting_it);
+    return has_none(subject, is_getting_it);
 }
 
-static void answer_revoked(const struct view *view, const struct api_wait *wait,
+static void answer_revoked(const struct subject *subject, const struct api_wait *wait,
                            struct api_response *response)
 {
     const char *name;
@@ -50,21 +50,21 @@ static void answer_revoked(const struct view *view, const struct api_wait *wait,
     if (!wait->plain && !response->body.failed) {
         response->body.size = (size_t)(strrchr(response->body.data, '}') - response->body.data);
         json_open_list(&response->body, "lacking");
-        while ((name = members_next(view, members_lacks_revocation, NULL, &index)))
+        while ((name = members_next(subject, members_lacks_revocation, NULL, &index)))
             json_put_string(&response->body, NULL, name);
         json_close_list(&response->body);
         json_close(&response->body);
     }
-    if (!has_none(view, members_lacks_revocation)) {
+    if (!has_none(subject, members_lacks_revocation)) {
         begin_notice(response);
-        revocations_add_lacking(view, &response->notice);
+        revocations_add_lacking(subject, &response->notice);
         text_add(&response->notice, "; `gossip wait revocations` waits for the end of that");
     }
     api_answer(response, wait->plain);
 }
 
-void api_answer_revoked(struct api *api, const struct view *view, const struct api_request *request,
-                        struct api_response *response)
+void api_answer_revoked(struct api *api, const struct subject *subject,
+                        const struct api_request *request, struct api_response *response)
 {
     static const struct api_condition spread = {.is_met = has_spread, .answer = answer_revoked};
     struct api_wait done = {
@@ -77,12 +77,12 @@ void api_answer_revoked(struct api *api, const struct view *view, const struct a
         return;
     }
     response->body = response->notice = (struct text){0};
-    gossip_members_ask(view->gossip);
+    gossip_members_ask(subject->gossip);
     /* The change is made. So if the request cannot wait, it is answered at once. */
     wait = api->ends ? NULL : api_wait_open(api, request, &refusal);
     api_response_clear(&refusal);
     if (!wait) {
-        answer_revoked(view, &done, response);
+        answer_revoked(subject, &done, response);
         text_clear(&done.body);
         text_clear(&done.notice);
         return;
@@ -90,24 +90,24 @@ void api_answer_revoked(struct api *api, const struct view *view, const struct a
     wait->condition = &spread;
     wait->body = done.body;
     wait->notice = done.notice;
-    api_wait_begin(wait, view, SPREADING_MS, response);
+    api_wait_begin(wait, subject, SPREADING_MS, response);
 }
 
 /* ---- for=revocations ---- */
 
-static bool is_complete(const struct view *view, const struct api_wait *wait)
+static bool is_complete(const struct subject *subject, const struct api_wait *wait)
 {
     (void)wait;
-    return has_none(view, members_lacks_revocation);
+    return has_none(subject, members_lacks_revocation);
 }
 
-static void answer_complete(const struct view *view, const struct api_wait *wait,
+static void answer_complete(const struct subject *subject, const struct api_wait *wait,
                             struct api_response *response)
 {
     struct gossip_member member;
     size_t count = 0;
 
-    for (size_t i = 0; view_member(view, i, &member); i++)
+    for (size_t i = 0; view_member(subject, i, &member); i++)
         count += !member.is_self && member.state == GOSSIP_MEMBER_ACTIVE;
     if (wait->plain)
         text_print(&response->body,
@@ -115,25 +115,25 @@ static void answer_complete(const struct view *view, const struct api_wait *wait
                    count, count == 1 ? "" : "s");
     else
         json_count("confirmed_by", count, &response->body);
-    if (members_add_names(view, members_is_before_0_3, NULL, &response->notice) > 0)
+    if (members_add_names(subject, members_is_before_0_3, NULL, &response->notice) > 0)
         text_add(&response->notice,
                  ": a version before 0.3.0 still talks to members that are removed or have left, "
                  "and 0.1.0 also to evicted ones; upgrade it");
-    if (host_alarm_count(view->gossip) > 0) {
+    if (host_alarm_count(subject->gossip) > 0) {
         begin_notice(response);
         text_add(&response->notice, "a revoked key has signed meanwhile; see `gossip status`");
     }
     api_answer(response, wait->plain);
 }
 
-static void explain_incomplete(const struct view *view, const struct api_wait *wait,
+static void explain_incomplete(const struct subject *subject, const struct api_wait *wait,
                                struct text *ret_text)
 {
     (void)wait;
-    revocations_add_lacking(view, ret_text);
+    revocations_add_lacking(subject, ret_text);
 }
 
-void api_await_revocations(const struct view *view, struct api_wait *wait)
+void api_await_revocations(const struct subject *subject, struct api_wait *wait)
 {
     static const struct api_condition complete = {
         .is_met = is_complete,
@@ -142,5 +142,5 @@ void api_await_revocations(const struct view *view, struct api_wait *wait)
         .hint = "start such members, or `gossip remove` those that are gone, and wait again"};
 
     wait->condition = &complete;
-    gossip_members_ask(view->gossip);
+    gossip_members_ask(subject->gossip);
 }

@@ -39,7 +39,7 @@ struct route {
     bool is_slow;         /* It streams, waits, or needs its body. */
     const char *answer;   /* The shape of the JSON, or of each line: see openapi.c. */
     /* Without either, the request is a publication. */
-    api_view_handler *handle;
+    api_handler *handle;
     api_probe_handler *probe;
 };
 

@@ -11,8 +11,8 @@
 #include "cmd/server/api/problems.h"
 #include "gossip/reader.h"
 
-void api_handle_clock(struct api *api, const struct view *view, const struct api_request *request,
-                      struct api_response *response)
+void api_handle_clock(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
 {
     char *token = NULL;
     int error =
@@ -26,41 +26,42 @@ void api_handle_clock(struct api *api, const struct view *view, const struct api
         text_add(&response->body, token);
         text_add(&response->body, "\n");
     } else if (request->plain) {
-        plain_clock(view->names, gossip_clock(api->options.gossip), &response->body);
+        plain_clock(subject->names, gossip_clock(api->options.gossip), &response->body);
         text_add(&response->body, "\n");
     } else {
-        json_clock(view, token, &response->body);
+        json_clock(subject, token, &response->body);
     }
     free(token);
     api_answer(response, request->plain);
 }
 
 /* Answers which of the two events this node does not have. */
-static void answer_either_absent(const struct view *view, const struct relation_view *relation,
+static void answer_either_absent(const struct subject *subject,
+                                 const struct shown_relation *relation,
                                  struct api_response *response)
 {
-    const struct gossip_vclock *clock = gossip_clock(view->gossip);
+    const struct gossip_vclock *clock = gossip_clock(subject->gossip);
     struct gossip_dot dot = gossip_vclock_covers_dot(clock, relation->a.author, relation->a.seq)
                                 ? relation->b
                                 : relation->a;
 
-    api_answer_absent(view, dot, response);
+    api_answer_absent(subject, dot, response);
 }
 
-void api_handle_relation(struct api *api, const struct view *view,
+void api_handle_relation(struct api *api, const struct subject *subject,
                          const struct api_request *request, struct api_response *response)
 {
     struct gossip *gossip = api->options.gossip;
-    struct relation_view relation = {0};
+    struct shown_relation relation = {0};
     struct gossip_event event;
     int error;
 
-    if (!api_read_dot(view, api_argument(request, "a"), &relation.a, response) ||
-        !api_read_dot(view, api_argument(request, "b"), &relation.b, response))
+    if (!api_read_dot(subject, api_argument(request, "a"), &relation.a, response) ||
+        !api_read_dot(subject, api_argument(request, "b"), &relation.b, response))
         return;
     error = gossip_relation(gossip, relation.a, relation.b, &relation.relation);
     if (error == GOSSIP_ERR_NOT_FOUND) {
-        answer_either_absent(view, &relation, response);
+        answer_either_absent(subject, &relation, response);
         return;
     }
     if (error == GOSSIP_OK && request->plain &&
@@ -81,9 +82,9 @@ void api_handle_relation(struct api *api, const struct view *view,
         return;
     }
     if (request->plain)
-        plain_relation(view, &relation, &response->body);
+        plain_relation(subject, &relation, &response->body);
     else
-        json_relation(view, &relation, &response->body);
+        json_relation(subject, &relation, &response->body);
     api_answer(response, request->plain);
 }
 
@@ -95,16 +96,16 @@ static void answer_lines(struct api_response *response, bool plain)
         response->type = "application/x-ndjson";
 }
 
-void api_handle_peers(struct api *api, const struct view *view, const struct api_request *request,
-                      struct api_response *response)
+void api_handle_peers(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
 {
     struct gossip_peer peer;
-    int error = request->plain ? plain_peers(view, &response->body) : GOSSIP_OK;
+    int error = request->plain ? plain_peers(subject, &response->body) : GOSSIP_OK;
 
     for (size_t i = 0;
          !request->plain && error >= 0 && gossip_peer(api->options.gossip, i, &peer) == GOSSIP_OK;
          i++) {
-        error = json_peer(view, i, &peer, &response->body);
+        error = json_peer(subject, i, &peer, &response->body);
         text_add(&response->body, "\n");
     }
     if (error < 0)
@@ -113,27 +114,27 @@ void api_handle_peers(struct api *api, const struct view *view, const struct api
         answer_lines(response, request->plain);
 }
 
-void api_handle_members(struct api *api, const struct view *view, const struct api_request *request,
-                        struct api_response *response)
+void api_handle_members(struct api *api, const struct subject *subject,
+                        const struct api_request *request, struct api_response *response)
 {
     struct gossip_member member;
 
     (void)api;
     if (request->plain)
-        plain_members(view, &response->body);
-    for (size_t i = 0; !request->plain && view_member(view, i, &member); i++) {
-        json_member(view, &member, &response->body);
+        plain_members(subject, &response->body);
+    for (size_t i = 0; !request->plain && view_member(subject, i, &member); i++) {
+        json_member(subject, &member, &response->body);
         text_add(&response->body, "\n");
     }
     answer_lines(response, request->plain);
 }
 
-void api_handle_status(struct api *api, const struct view *view, const struct api_request *request,
-                       struct api_response *response)
+void api_handle_status(struct api *api, const struct subject *subject,
+                       const struct api_request *request, struct api_response *response)
 {
-    struct view counted = *view;
+    struct subject counted = *subject;
 
-    counted.keys = census_go_on(&api->census, view->gossip);
+    counted.keys = census_go_on(&api->census, subject->gossip);
     if (request->plain)
         plain_status(&counted, &response->body);
     else
@@ -141,24 +142,24 @@ void api_handle_status(struct api *api, const struct view *view, const struct ap
     api_answer(response, request->plain);
 }
 
-void api_handle_problems(struct api *api, const struct view *view,
+void api_handle_problems(struct api *api, const struct subject *subject,
                          const struct api_request *request, struct api_response *response)
 {
     (void)api;
     if (request->plain)
-        problems_plain(view, &response->body);
+        problems_plain(subject, &response->body);
     else
-        problems_json(view, &response->body);
+        problems_json(subject, &response->body);
     api_answer(response, request->plain);
 }
 
 /* Tells why the node does not write events yet. `gossip publish` shows it while it waits. */
-void api_handle_start(struct api *api, const struct view *view, const struct api_request *request,
-                      struct api_response *response)
+void api_handle_start(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
 {
     struct gossip_start start;
 
-    (void)view;
+    (void)subject;
     gossip_start_state(api->options.gossip, &start);
     if (request->plain) {
         plain_start(&start, &response->body);
@@ -169,10 +170,10 @@ void api_handle_start(struct api *api, const struct view *view, const struct api
     api_answer(response, request->plain);
 }
 
-void api_handle_stop(struct api *api, const struct view *view, const struct api_request *request,
-                     struct api_response *response)
+void api_handle_stop(struct api *api, const struct subject *subject,
+                     const struct api_request *request, struct api_response *response)
 {
-    (void)view;
+    (void)subject;
     if (request->plain)
         text_add(&response->body, "stopping\n");
     else

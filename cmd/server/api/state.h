@@ -6,7 +6,7 @@
 #define CMD_API_STATE_H
 
 #include "cmd/answers/plain.h"
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 #include "cmd/server/api/api.h"
 #include "cmd/server/api/census.h"
 #include "gossip/values.h"
@@ -23,7 +23,7 @@ struct backup {
 struct prune_request {
     bool is_open;    /* Its client waits for the answer. */
     bool is_running; /* More slices follow. */
-    struct pruning_view pruning;
+    struct shown_pruning pruning;
     uint64_t end;         /* Events from this delivery number on came later, and stay. */
     uint64_t moved_ms;    /* When it last got on. */
     uint32_t patience_ms; /* It ends if it is held back for so long. */
@@ -35,7 +35,7 @@ struct api {
     struct api_options options;
     struct backup backup;
     struct prune_request prune;
-    struct pruning_view keeping; /* By --keep. */
+    struct shown_pruning keeping; /* By --keep. */
     uint64_t prune_due_ms;
     uint64_t prune_busy_ms;     /* Until then, slices are small. */
     uint64_t prune_seen;        /* The last delivery at the last slice, */
@@ -54,7 +54,7 @@ struct api {
 };
 
 /* What --keep does; NULL without it. */
-const struct pruning_view *api_keeping(const struct api *api);
+const struct shown_pruning *api_keeping(const struct api *api);
 
 /* The first delivery number that an open stream needs; UINT64_MAX: none. */
 uint64_t api_first_unread(const struct api *api);
@@ -96,15 +96,15 @@ uint64_t api_number(const struct api_request *request, const char *name, uint64_
 
 /* Reads text[size], the name of a node (all its epochs) or of one author. ret_authors must have
  * room for names_count() authors. Returns false if it has answered with an error. */
-bool api_read_node(const struct view *view, const char *text, size_t size, uint32_t *ret_authors,
-                   size_t *ret_count, struct api_response *response);
+bool api_read_node(const struct subject *subject, const char *text, size_t size,
+                   uint32_t *ret_authors, size_t *ret_count, struct api_response *response);
 
 /* Finds the key of a member. Returns false if it has answered with an error. */
-bool api_read_member(const struct view *view, const char *name, uint8_t ret_key[GOSSIP_KEY_SIZE],
-                     struct api_response *response);
+bool api_read_member(const struct subject *subject, const char *name,
+                     uint8_t ret_key[GOSSIP_KEY_SIZE], struct api_response *response);
 
 /* Reads the name of an event. Returns false if it has answered with an error. */
-bool api_read_dot(const struct view *view, const char *text, struct gossip_dot *ret_dot,
+bool api_read_dot(const struct subject *subject, const char *text, struct gossip_dot *ret_dot,
                   struct api_response *response);
 
 /* Whether text names events, as n1:3 or {n1:3 n2:1}, and is no token. */
@@ -128,7 +128,7 @@ struct gossip_values *api_open_values(struct api *api, const struct gossip_query
                                       struct api_response *response);
 
 /* Answers that this node does not have the event. */
-void api_answer_absent(const struct view *view, struct gossip_dot dot,
+void api_answer_absent(const struct subject *subject, struct gossip_dot dot,
                        struct api_response *response);
 
 /* Whether there is room for one more watch or wait. Returns false if it has
@@ -137,43 +137,43 @@ bool api_has_room(const struct api *api, struct api_response *response);
 
 /* ---- Handlers. ---- */
 
-typedef void api_view_handler(struct api *api, const struct view *view,
-                              const struct api_request *request, struct api_response *response);
+typedef void api_handler(struct api *api, const struct subject *subject,
+                         const struct api_request *request, struct api_response *response);
 
-api_view_handler api_handle_clock;
-api_view_handler api_handle_relation;
-api_view_handler api_handle_peers;
-api_view_handler api_handle_proofs;
-api_view_handler api_handle_proof;
-api_view_handler api_handle_proof_record;
-api_view_handler api_handle_status;
-api_view_handler api_handle_live;
-api_view_handler api_handle_start;
-api_view_handler api_handle_problems;
-api_view_handler api_handle_evict;
-api_view_handler api_handle_remove;
-api_view_handler api_handle_admit;
-api_view_handler api_handle_dismiss;
-api_view_handler api_handle_take_floor;
-api_view_handler api_handle_invite;
-api_view_handler api_handle_invitations;
-api_view_handler api_handle_revoke;
-api_view_handler api_handle_renew;
-api_view_handler api_handle_leave;
-api_view_handler api_handle_members;
-api_view_handler api_handle_prune;
-api_view_handler api_handle_stop;
-api_view_handler api_handle_faults;
-api_view_handler api_handle_backup_begin;
-api_view_handler api_handle_backup;
-api_view_handler api_handle_log;
-api_view_handler api_handle_export;
-api_view_handler api_handle_watch;
-api_view_handler api_handle_view;
-api_view_handler api_handle_wait;
-api_view_handler api_handle_value;
-api_view_handler api_handle_keys;
-api_view_handler api_handle_openapi;
+api_handler api_handle_clock;
+api_handler api_handle_relation;
+api_handler api_handle_peers;
+api_handler api_handle_proofs;
+api_handler api_handle_proof;
+api_handler api_handle_proof_record;
+api_handler api_handle_status;
+api_handler api_handle_live;
+api_handler api_handle_start;
+api_handler api_handle_problems;
+api_handler api_handle_evict;
+api_handler api_handle_remove;
+api_handler api_handle_admit;
+api_handler api_handle_dismiss;
+api_handler api_handle_take_floor;
+api_handler api_handle_invite;
+api_handler api_handle_invitations;
+api_handler api_handle_revoke;
+api_handler api_handle_renew;
+api_handler api_handle_leave;
+api_handler api_handle_members;
+api_handler api_handle_prune;
+api_handler api_handle_stop;
+api_handler api_handle_faults;
+api_handler api_handle_backup_begin;
+api_handler api_handle_backup;
+api_handler api_handle_log;
+api_handler api_handle_export;
+api_handler api_handle_watch;
+api_handler api_handle_view;
+api_handler api_handle_wait;
+api_handler api_handle_value;
+api_handler api_handle_keys;
+api_handler api_handle_openapi;
 
 /* Probes are answered even after the node has failed. */
 typedef void api_probe_handler(struct api *api, struct api_response *response);
@@ -186,7 +186,7 @@ api_probe_handler api_handle_metrics;
  * has room on its disk and is a member. */
 bool api_is_ready(const struct api *api);
 
-/* Writes an event (POST), a value (PUT) or a delete (DELETE). This needs no view. */
+/* Writes an event (POST), a value (PUT) or a delete (DELETE). This needs no subject. */
 void api_handle_publish(struct api *api, const struct api_request *request,
                         struct api_response *response);
 

@@ -106,17 +106,17 @@ static bool is_overtaken(const struct api_stream *stream)
 }
 
 /* Says that events are pruned, unless the request asks only for newer ones. */
-static int note_floor(const struct api *api, const struct view *view,
+static int note_floor(const struct api *api, const struct subject *subject,
                       const struct log_filter *filter, size_t limit, struct text *ret_notice)
 {
     uint64_t pruned = floor_of(api).events;
     struct gossip_event oldest;
 
     if (pruned == 0 || filter->after.dot.seq != 0 ||
-        (limit > 0 && !log_filter_is_narrow(filter) && limit <= view_events_kept(view)))
+        (limit > 0 && !log_filter_is_narrow(filter) && limit <= subject_events_kept(subject)))
         return GOSSIP_OK;
     if (filter->since_ms > 0) {
-        int found = gossip_event_after(view->gossip, 0, &oldest);
+        int found = gossip_event_after(subject->gossip, 0, &oldest);
 
         if (found < 0)
             return found;
@@ -128,8 +128,9 @@ static int note_floor(const struct api *api, const struct view *view,
     return ret_notice->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
 
-static int open_log(struct api *api, const struct view *view, const struct api_request *request,
-                    struct log_filter *filter, size_t limit, struct api_stream **ret_stream)
+static int open_log(struct api *api, const struct subject *subject,
+                    const struct api_request *request, struct log_filter *filter, size_t limit,
+                    struct api_stream **ret_stream)
 {
     bool contested = api_is_set(request, "contested");
     struct api_stream *stream = malloc(sizeof(*stream));
@@ -138,7 +139,7 @@ static int open_log(struct api *api, const struct view *view, const struct api_r
     if (!stream)
         return error;
     *stream = (struct api_stream){.api = api, .plain = request->plain};
-    plain_columns(view, &stream->columns);
+    plain_columns(subject, &stream->columns);
     error = names_of(api->options.gossip, &stream->names);
     if (error == GOSSIP_OK && api_is_set(request, "full"))
         names_show_all(stream->names);
@@ -156,20 +157,20 @@ static int open_log(struct api *api, const struct view *view, const struct api_r
     return GOSSIP_OK;
 }
 
-void api_handle_log(struct api *api, const struct view *view, const struct api_request *request,
-                    struct api_response *response)
+void api_handle_log(struct api *api, const struct subject *subject,
+                    const struct api_request *request, struct api_response *response)
 {
     struct log_filter filter;
     size_t limit;
     int error;
 
-    if (!api_read_filter(view, request, &filter, &limit, response))
+    if (!api_read_filter(subject, request, &filter, &limit, response))
         return;
     error = api_is_set(request, "contested")
                 ? GOSSIP_OK
-                : note_floor(api, view, &filter, limit, &response->notice);
+                : note_floor(api, subject, &filter, limit, &response->notice);
     if (error == GOSSIP_OK)
-        error = open_log(api, view, request, &filter, limit, &response->stream);
+        error = open_log(api, subject, request, &filter, limit, &response->stream);
     if (error < 0) {
         log_filter_clear(&filter);
         api_answer_failure(response, error);
@@ -314,17 +315,17 @@ static void note_export(const struct api *api, bool is_whole, struct text *ret_n
         text_add(ret_notice, "an archive of one author has no values from below the floor");
 }
 
-void api_handle_export(struct api *api, const struct view *view, const struct api_request *request,
-                       struct api_response *response)
+void api_handle_export(struct api *api, const struct subject *subject,
+                       const struct api_request *request, struct api_response *response)
 {
     const char *name = api_argument(request, "author");
-    uint32_t *authors = malloc((names_count(view->names) + 1) * sizeof(*authors));
+    uint32_t *authors = malloc((names_count(subject->names) + 1) * sizeof(*authors));
     struct api_stream *stream = malloc(sizeof(*stream));
     size_t count = 0;
     int error = GOSSIP_ERR_NOMEM;
 
     if (authors && stream) {
-        if (name && !api_read_node(view, name, strlen(name), authors, &count, response)) {
+        if (name && !api_read_node(subject, name, strlen(name), authors, &count, response)) {
             free(authors);
             free(stream);
             return;
@@ -376,12 +377,13 @@ static void answer_lines(struct api_stream parts, const struct api_request *requ
                                                          : "application/x-ndjson";
 }
 
-void api_handle_watch(struct api *api, const struct view *view, const struct api_request *request,
-                      struct api_response *response)
+void api_handle_watch(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
 {
     struct text notice = {0};
-    struct api_watch *watch =
-        api_has_room(api, response) ? api_watch_open(api, view, request, response, &notice) : NULL;
+    struct api_watch *watch = api_has_room(api, response)
+                                  ? api_watch_open(api, subject, request, response, &notice)
+                                  : NULL;
 
     if (!watch) {
         text_clear(&notice);
@@ -391,22 +393,22 @@ void api_handle_watch(struct api *api, const struct view *view, const struct api
     answer_lines((struct api_stream){.api = api, .watch = watch}, request, response);
 }
 
-void api_handle_keys(struct api *api, const struct view *view, const struct api_request *request,
-                     struct api_response *response)
+void api_handle_keys(struct api *api, const struct subject *subject,
+                     const struct api_request *request, struct api_response *response)
 {
     struct api_stream parts = {.api = api, .keys = api_keys_open(api, request, response)};
 
-    (void)view;
+    (void)subject;
     if (parts.keys)
         answer_lines(parts, request, response);
 }
 
-void api_handle_view(struct api *api, const struct view *view, const struct api_request *request,
-                     struct api_response *response)
+void api_handle_view(struct api *api, const struct subject *subject,
+                     const struct api_request *request, struct api_response *response)
 {
     struct api_stream parts = {.api = api, .view = api_view_open(api, request, response)};
 
-    (void)view;
+    (void)subject;
     if (parts.view)
         answer_lines(parts, request, response);
 }

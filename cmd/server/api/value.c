@@ -54,16 +54,18 @@ static void answer_bytes(struct gossip_values *values, bool only_newest,
     }
 }
 
-static void answer_json(const struct view *view, const char *key, struct gossip_values *values,
-                        const struct api_request *request, struct api_response *response)
+static void answer_json(const struct subject *subject, const char *key,
+                        struct gossip_values *values, const struct api_request *request,
+                        struct api_response *response)
 {
     bool only_newest = api_is_set(request, "newest");
     struct gossip_event base = {0};
     size_t count = 0;
-    int error = api_is_set(request, "base") ? ancestor_find(view->gossip, key, &base) : GOSSIP_OK;
+    int error =
+        api_is_set(request, "base") ? ancestor_find(subject->gossip, key, &base) : GOSSIP_OK;
 
     if (error >= 0 || error == GOSSIP_ERR_PRUNED)
-        error = json_values(view->names, key, values, only_newest, base.data ? &base : NULL,
+        error = json_values(subject->names, key, values, only_newest, base.data ? &base : NULL,
                             error == GOSSIP_ERR_PRUNED, values_have_delete(values), &count,
                             &response->body);
     if (error < 0) {
@@ -77,8 +79,8 @@ static void answer_json(const struct view *view, const char *key, struct gossip_
         response->exit_code = EXIT_CONFLICT;
 }
 
-void api_handle_value(struct api *api, const struct view *view, const struct api_request *request,
-                      struct api_response *response)
+void api_handle_value(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
 {
     struct gossip_query query = {.size = sizeof(query)};
     struct gossip_values *values;
@@ -91,6 +93,6 @@ void api_handle_value(struct api *api, const struct view *view, const struct api
     if (request->plain)
         answer_bytes(values, api_is_set(request, "newest"), response);
     else
-        answer_json(view, query.key, values, request, response);
+        answer_json(subject, query.key, values, request, response);
     gossip_values_close(values);
 }

@@ -50,39 +50,39 @@ void api_wait_close(struct api_wait *wait)
 
 static const struct api_condition caught_up;
 
-static bool is_done(const struct view *view, const struct api_wait *wait, size_t index,
+static bool is_done(const struct subject *subject, const struct api_wait *wait, size_t index,
                     const struct gossip_peer *peer)
 {
     if (wait->condition == &caught_up)
-        return gossip_has_caught_up(view->gossip, index, wait->mark);
-    return gossip_has_answered(view->gossip, index, wait->mark) && peer->still_in_step;
+        return gossip_has_caught_up(subject->gossip, index, wait->mark);
+    return gossip_has_answered(subject->gossip, index, wait->mark) && peer->still_in_step;
 }
 
-static void count_peers(const struct view *view, const struct api_wait *wait, size_t *ret_alive,
-                        size_t *ret_in_step)
+static void count_peers(const struct subject *subject, const struct api_wait *wait,
+                        size_t *ret_alive, size_t *ret_in_step)
 {
-    const struct gossip *gossip = view->gossip;
+    const struct gossip *gossip = subject->gossip;
     struct gossip_peer peer;
 
     *ret_alive = *ret_in_step = 0;
     for (size_t i = 0; i < gossip_peer_count(gossip); i++) {
-        if (gossip_peer(gossip, i, &peer) < 0 || view_peer_state(view, i, &peer) != VIEW_ALIVE)
+        if (gossip_peer(gossip, i, &peer) < 0 || subject_reach(subject, i, &peer) != REACH_ALIVE)
             continue;
         (*ret_alive)++;
-        *ret_in_step += is_done(view, wait, i, &peer);
+        *ret_in_step += is_done(subject, wait, i, &peer);
     }
 }
 
-static void explain_step(const struct view *view, const struct api_wait *wait,
+static void explain_step(const struct subject *subject, const struct api_wait *wait,
                          struct text *ret_text)
 {
-    const struct gossip *gossip = view->gossip;
+    const struct gossip *gossip = subject->gossip;
     struct gossip_peer peer;
     size_t alive;
     size_t in_step;
     size_t named = 0;
 
-    count_peers(view, wait, &alive, &in_step);
+    count_peers(subject, wait, &alive, &in_step);
     if (alive == 0) {
         text_print(ret_text, "not %s: no other node answers",
                    wait->condition == &caught_up ? "caught up" : "in step");
@@ -96,8 +96,8 @@ static void explain_step(const struct view *view, const struct api_wait *wait,
                    alive, alive == 1 ? "" : "s", alive == 1 ? "s" : "", alive - in_step,
                    alive - in_step == 1 ? "is" : "are");
     for (size_t i = 0; i < gossip_peer_count(gossip) && named < NAMED_MAX; i++) {
-        if (gossip_peer(gossip, i, &peer) < 0 || view_peer_state(view, i, &peer) != VIEW_ALIVE ||
-            is_done(view, wait, i, &peer))
+        if (gossip_peer(gossip, i, &peer) < 0 || subject_reach(subject, i, &peer) != REACH_ALIVE ||
+            is_done(subject, wait, i, &peer))
             continue;
         text_print(ret_text, "%s %s", named > 0 ? "," : "", peer.name ? peer.name : "?");
         named++;
@@ -106,22 +106,22 @@ static void explain_step(const struct view *view, const struct api_wait *wait,
         text_add(ret_text, " ...");
 }
 
-static bool is_in_step(const struct view *view, const struct api_wait *wait)
+static bool is_in_step(const struct subject *subject, const struct api_wait *wait)
 {
     size_t alive;
     size_t in_step;
 
-    count_peers(view, wait, &alive, &in_step);
+    count_peers(subject, wait, &alive, &in_step);
     return alive > 0 && in_step == alive;
 }
 
-static void answer_step(const struct view *view, const struct api_wait *wait,
+static void answer_step(const struct subject *subject, const struct api_wait *wait,
                         struct api_response *response)
 {
     size_t alive;
     size_t in_step;
 
-    count_peers(view, wait, &alive, &in_step);
+    count_peers(subject, wait, &alive, &in_step);
     if (wait->plain)
         text_print(&response->body, "in step with %zu node%s\n", alive, alive == 1 ? "" : "s");
     else
@@ -133,32 +133,32 @@ static const struct api_condition step_reached = {
     .is_met = is_in_step, .answer = answer_step, .explain = explain_step};
 
 /* A node that has just started gives its members a moment to answer. The only member has all. */
-static bool is_caught_up(const struct view *view, const struct api_wait *wait)
+static bool is_caught_up(const struct subject *subject, const struct api_wait *wait)
 {
     struct gossip_health health;
-    struct join_view join;
+    struct shown_join join;
     bool has_others = false;
 
-    for (size_t i = 0; i < gossip_peer_count(view->gossip); i++) {
-        if (!health_of(view, i, &health))
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++) {
+        if (!health_of(subject, i, &health))
             continue;
         has_others = true;
         if (health.progress == GOSSIP_PROGRESS_UNHEARD &&
-            host_running_ms(view->gossip) < STARTING_PERIODS * host_period_ms(view->gossip))
+            host_running_ms(subject->gossip) < STARTING_PERIODS * host_period_ms(subject->gossip))
             return false;
     }
     if (!has_others)
-        return gossip_peer_count(view->gossip) > 0 || !view_join(view, 0, &join);
-    return is_in_step(view, wait) && !health_of_self(view).lacks_values;
+        return gossip_peer_count(subject->gossip) > 0 || !subject_join(subject, 0, &join);
+    return is_in_step(subject, wait) && !health_of_self(subject).lacks_values;
 }
 
-static void answer_caught_up(const struct view *view, const struct api_wait *wait,
+static void answer_caught_up(const struct subject *subject, const struct api_wait *wait,
                              struct api_response *response)
 {
     size_t alive;
     size_t done;
 
-    count_peers(view, wait, &alive, &done);
+    count_peers(subject, wait, &alive, &done);
     if (wait->plain)
         text_print(&response->body, "caught up with %zu node%s\n", alive, alive == 1 ? "" : "s");
     else
@@ -174,11 +174,11 @@ static const struct api_condition caught_up = {
 
 /* ---- The clock. ---- */
 
-static void explain_clock(const struct view *view, const struct api_wait *wait,
+static void explain_clock(const struct subject *subject, const struct api_wait *wait,
                           struct text *ret_text)
 {
-    const struct gossip *gossip = view->gossip;
-    const struct names *names = view->names;
+    const struct gossip *gossip = subject->gossip;
+    const struct names *names = subject->names;
     const struct token *token = &wait->token;
     struct gossip_author author;
     size_t known = 0;
@@ -202,19 +202,19 @@ static void explain_clock(const struct view *view, const struct api_wait *wait,
                    token->count - known, token->count - known == 1 ? "" : "s");
 }
 
-static bool has_clock(const struct view *view, const struct api_wait *wait)
+static bool has_clock(const struct subject *subject, const struct api_wait *wait)
 {
-    return token_is_covered(view->gossip, &wait->token);
+    return token_is_covered(subject->gossip, &wait->token);
 }
 
-static void answer_clock(const struct view *view, const struct api_wait *wait,
+static void answer_clock(const struct subject *subject, const struct api_wait *wait,
                          struct api_response *response)
 {
     if (wait->plain) {
-        plain_clock(view->names, gossip_clock(view->gossip), &response->body);
+        plain_clock(subject->names, gossip_clock(subject->gossip), &response->body);
         text_add(&response->body, "\n");
     } else {
-        json_clock(view, NULL, &response->body);
+        json_clock(subject, NULL, &response->body);
     }
     api_answer(response, wait->plain);
 }
@@ -222,24 +222,24 @@ static void answer_clock(const struct view *view, const struct api_wait *wait,
 static const struct api_condition clock_reached = {
     .is_met = has_clock, .answer = answer_clock, .explain = explain_clock};
 
-static bool has_named(const struct view *view, const struct api_wait *wait)
+static bool has_named(const struct subject *subject, const struct api_wait *wait)
 {
     struct api_named *named = wait->named;
 
-    if (!named->is_read && named->authors != gossip_author_count(view->gossip)) {
-        named->authors = gossip_author_count(view->gossip);
+    if (!named->is_read && named->authors != gossip_author_count(subject->gossip)) {
+        named->authors = gossip_author_count(subject->gossip);
         text_clear(&named->explanation);
-        named->is_read = api_read_events(view->gossip, wait->body.data, &named->known.token,
+        named->is_read = api_read_events(subject->gossip, wait->body.data, &named->known.token,
                                          &named->explanation) >= 0;
     }
-    return named->is_read && has_clock(view, &named->known);
+    return named->is_read && has_clock(subject, &named->known);
 }
 
-static void explain_named(const struct view *view, const struct api_wait *wait,
+static void explain_named(const struct subject *subject, const struct api_wait *wait,
                           struct text *ret_text)
 {
     if (wait->named->is_read)
-        explain_clock(view, &wait->named->known, ret_text);
+        explain_clock(subject, &wait->named->known, ret_text);
     else
         text_add(ret_text, wait->named->explanation.size > 0 ? wait->named->explanation.data
                                                              : "an author is not known");
@@ -250,13 +250,13 @@ static const struct api_condition named_reached = {
 
 /* ---- Requests. ---- */
 
-static void answer_late(const struct view *view, const struct api_wait *wait,
+static void answer_late(const struct subject *subject, const struct api_wait *wait,
                         struct api_response *response)
 {
     const char *hint = wait->condition->hint;
     struct text explanation = {0};
 
-    wait->condition->explain(view, wait, &explanation);
+    wait->condition->explain(subject, wait, &explanation);
     if (explanation.failed)
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
     else
@@ -272,13 +272,13 @@ bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
                    struct api_response *ret_response)
 {
     struct api_response response = {0};
-    struct view view = {.gossip = api->options.gossip,
-                        .joins = api->options.joins,
-                        .unheard_ms = api->options.unheard_ms,
-                        .identity = api->options.identity,
-                        .transport = api->options.transport};
+    struct subject subject = {.gossip = api->options.gossip,
+                              .joins = api->options.joins,
+                              .unheard_ms = api->options.unheard_ms,
+                              .identity = api->options.identity,
+                              .transport = api->options.transport};
     struct names *names;
-    bool done = api->failed == GOSSIP_OK && wait->condition->is_met(&view, wait);
+    bool done = api->failed == GOSSIP_OK && wait->condition->is_met(&subject, wait);
     int error = api->failed;
 
     if (!done && !is_late && error == GOSSIP_OK)
@@ -288,11 +288,11 @@ bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
     if (error < 0) {
         api_answer_failure(&response, error);
     } else {
-        view.names = names;
+        subject.names = names;
         if (done || !wait->condition->explain)
-            wait->condition->answer(&view, wait, &response);
+            wait->condition->answer(&subject, wait, &response);
         else
-            answer_late(&view, wait, &response);
+            answer_late(&subject, wait, &response);
         names_destroy(names);
     }
     *ret_response = response;
@@ -307,7 +307,7 @@ void api_wait_give_up(struct api_response *ret_response)
 }
 
 /* Reads what to wait for. Returns false if it has answered with an error. */
-static bool read_condition(const struct view *view, const struct api_request *request,
+static bool read_condition(const struct subject *subject, const struct api_request *request,
                            struct api_wait *wait, struct api_response *response)
 {
     const char *step = api_argument(request, "for");
@@ -317,18 +317,18 @@ static bool read_condition(const struct view *view, const struct api_request *re
 
     if (step && !api_argument(request, "clock")) {
         if (strcmp(step, "received") == 0)
-            return api_await_received(view, request, wait, response);
+            return api_await_received(subject, request, wait, response);
         if (strcmp(step, "left") == 0)
-            return api_await_left(view, wait, response);
+            return api_await_left(subject, wait, response);
         if (strcmp(step, "revocations") == 0) {
-            api_await_revocations(view, wait);
+            api_await_revocations(subject, wait);
             return true;
         }
         wait->condition = strcmp(step, "caught-up") == 0 ? &caught_up : &step_reached;
         if (wait->condition == &caught_up || strcmp(step, "in-step") == 0) {
             /* A request that only looks cannot wait for an exchange. */
             if (api_number(request, "timeout_ms", DEFAULT_MS) > 0)
-                wait->mark = gossip_catch_up(view->gossip);
+                wait->mark = gossip_catch_up(subject->gossip);
             else
                 wait->mark = wait->condition == &caught_up;
             return true;
@@ -348,9 +348,9 @@ static bool read_condition(const struct view *view, const struct api_request *re
     wait->condition = &clock_reached;
     wait->body = clock;
     if (clock.size > 0 && api_names_events(clock.data))
-        error = api_read_events(view->gossip, clock.data, &wait->token, &explanation);
+        error = api_read_events(subject->gossip, clock.data, &wait->token, &explanation);
     else
-        error = token_read(gossip_identity_cluster(view->identity),
+        error = token_read(gossip_identity_cluster(subject->identity),
                            clock.size > 0 ? clock.data : "", &wait->token, &explanation);
     if (error == GOSSIP_ERR_NOT_FOUND) {
         wait->condition = &named_reached;
@@ -385,11 +385,11 @@ struct api_wait *api_wait_open(struct api *api, const struct api_request *reques
     return wait;
 }
 
-void api_wait_begin(struct api_wait *wait, const struct view *view, uint32_t timeout_ms,
+void api_wait_begin(struct api_wait *wait, const struct subject *subject, uint32_t timeout_ms,
                     struct api_response *response)
 {
-    if (wait->condition->is_met(view, wait)) {
-        wait->condition->answer(view, wait, response);
+    if (wait->condition->is_met(subject, wait)) {
+        wait->condition->answer(subject, wait, response);
         api_wait_close(wait);
     } else if (wait->api->ends) {
         api_wait_give_up(response);
@@ -401,14 +401,14 @@ void api_wait_begin(struct api_wait *wait, const struct view *view, uint32_t tim
     }
 }
 
-void api_handle_wait(struct api *api, const struct view *view, const struct api_request *request,
-                     struct api_response *response)
+void api_handle_wait(struct api *api, const struct subject *subject,
+                     const struct api_request *request, struct api_response *response)
 {
     struct api_wait *wait = api_wait_open(api, request, response);
     uint32_t timeout_ms = (uint32_t)api_number(request, "timeout_ms", DEFAULT_MS);
 
-    if (wait && read_condition(view, request, wait, response))
-        api_wait_begin(wait, view, timeout_ms, response);
+    if (wait && read_condition(subject, request, wait, response))
+        api_wait_begin(wait, subject, timeout_ms, response);
     else
         api_wait_close(wait);
 }

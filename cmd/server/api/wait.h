@@ -5,19 +5,20 @@
 #ifndef CMD_API_WAIT_H
 #define CMD_API_WAIT_H
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 #include "cmd/args/token.h"
 #include "cmd/server/api/api.h"
 
 enum { API_WAIT_LAST_MS = 24 * 3600 * 1000 };
 
 struct api_condition {
-    /* Runs in every turn of the node, with a view that has no names. */
-    bool (*is_met)(const struct view *view, const struct api_wait *wait);
-    void (*answer)(const struct view *view, const struct api_wait *wait,
+    /* Runs in every turn of the node, with a subject that has no names. */
+    bool (*is_met)(const struct subject *subject, const struct api_wait *wait);
+    void (*answer)(const struct subject *subject, const struct api_wait *wait,
                    struct api_response *response);
     /* Says what is missing when the time is over. NULL: it is answered then too. */
-    void (*explain)(const struct view *view, const struct api_wait *wait, struct text *ret_text);
+    void (*explain)(const struct subject *subject, const struct api_wait *wait,
+                    struct text *ret_text);
     const char *hint;             /* What to do then; NULL: look at the peers, and wait again. */
     void (*end)(struct api *api); /* Runs when the request ends, in whatever way; or NULL. */
 };
@@ -42,23 +43,24 @@ struct api_wait *api_wait_open(struct api *api, const struct api_request *reques
                                struct api_response *response);
 
 /* Takes over a wait that has its condition: answers at once, or lets the response wait. */
-void api_wait_begin(struct api_wait *wait, const struct view *view, uint32_t timeout_ms,
+void api_wait_begin(struct api_wait *wait, const struct subject *subject, uint32_t timeout_ms,
                     struct api_response *response);
 
 /* NULL is allowed. */
 void api_wait_close(struct api_wait *wait);
 
 /* These set the conditions for=received and for=left. False: they have answered with an error. */
-bool api_await_received(const struct view *view, const struct api_request *request,
+bool api_await_received(const struct subject *subject, const struct api_request *request,
                         struct api_wait *wait, struct api_response *response);
-bool api_await_left(const struct view *view, struct api_wait *wait, struct api_response *response);
+bool api_await_left(const struct subject *subject, struct api_wait *wait,
+                    struct api_response *response);
 
 /* Sets the condition for=revocations. */
-void api_await_revocations(const struct view *view, struct api_wait *wait);
+void api_await_revocations(const struct subject *subject, struct api_wait *wait);
 
 /* Like api_answer(), after an eviction, a removal or a renewal. Gives the members a moment to get
  * it, and then adds the names of those that have not. */
-void api_answer_revoked(struct api *api, const struct view *view, const struct api_request *request,
-                        struct api_response *response);
+void api_answer_revoked(struct api *api, const struct subject *subject,
+                        const struct api_request *request, struct api_response *response);
 
 #endif

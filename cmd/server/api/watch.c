@@ -103,17 +103,17 @@ static void tell_misfit(void *context, enum misfit misfit, struct gossip_dot dot
 }
 
 /* Marks all events that were delivered up to dot, and dot itself, as passed. */
-static int apply_dot(struct api_watch *watch, const struct view *view, struct gossip_dot dot)
+static int apply_dot(struct api_watch *watch, const struct subject *subject, struct gossip_dot dot)
 {
     struct gossip_event event;
-    int error = gossip_event_get(view->gossip, dot, &event);
+    int error = gossip_event_get(subject->gossip, dot, &event);
 
     return error < 0 ? error : host_reader_pass_until(watch->reader, event.delivery);
 }
 
 /* Starts the watch after the event or cursor in `after`. Returns false if it has
  * answered with an error. */
-static bool place(struct api_watch *watch, const struct view *view, const char *after,
+static bool place(struct api_watch *watch, const struct subject *subject, const char *after,
                   struct api_response *response, struct text *ret_notice)
 {
     struct text explanation = {0};
@@ -122,17 +122,17 @@ static bool place(struct api_watch *watch, const struct view *view, const char *
     int error;
 
     if (strcmp(after, "now") == 0) {
-        error = host_reader_pass_until(watch->reader, gossip_last_delivery(view->gossip));
+        error = host_reader_pass_until(watch->reader, gossip_last_delivery(subject->gossip));
     } else if (!token_is(after)) {
-        if (!api_read_dot(view, after, &dot, response))
+        if (!api_read_dot(subject, after, &dot, response))
             return false;
-        error = apply_dot(watch, view, dot);
+        error = apply_dot(watch, subject, dot);
         if (error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_PRUNED) {
-            api_answer_absent(view, dot, response);
+            api_answer_absent(subject, dot, response);
             return false;
         }
     } else {
-        error = token_read(gossip_identity_cluster(view->identity), after, &token, &explanation);
+        error = token_read(gossip_identity_cluster(subject->identity), after, &token, &explanation);
         if (error == GOSSIP_ERR_INVALID || error == GOSSIP_ERR_FOREIGN) {
             if (explanation.failed)
                 api_answer_failure(response, GOSSIP_ERR_NOMEM);
@@ -146,7 +146,7 @@ static bool place(struct api_watch *watch, const struct view *view, const char *
         }
         if (error == GOSSIP_OK)
             error = reader_resume(watch->reader, &token, tell_misfit,
-                                  &(struct notice){view->names, ret_notice});
+                                  &(struct notice){subject->names, ret_notice});
         token_clear(&token);
     }
     if (error < 0)
@@ -156,7 +156,8 @@ static bool place(struct api_watch *watch, const struct view *view, const char *
 
 /* Passes the events that are pruned, and names them. For a strict watch that is an error: PRUNED.
  */
-static int find_start(struct api_watch *watch, const struct view *view, struct text *ret_notice)
+static int find_start(struct api_watch *watch, const struct subject *subject,
+                      struct text *ret_notice)
 {
     int error = reader_find_start(watch->reader);
 
@@ -164,14 +165,14 @@ static int find_start(struct api_watch *watch, const struct view *view, struct t
         error = reader_check(watch->reader);
     if (error == GOSSIP_ERR_PRUNED)
         error = host_reader_pass_floor(watch->reader, tell_misfit,
-                                       &(struct notice){view->names, ret_notice}) < 0
+                                       &(struct notice){subject->names, ret_notice}) < 0
                     ? GOSSIP_ERR_NOMEM
                 : watch->is_strict ? GOSSIP_ERR_PRUNED
                                    : GOSSIP_OK;
     return ret_notice->failed ? GOSSIP_ERR_NOMEM : error;
 }
 
-struct api_watch *api_watch_open(struct api *api, const struct view *view,
+struct api_watch *api_watch_open(struct api *api, const struct subject *subject,
                                  const struct api_request *request, struct api_response *response,
                                  struct text *ret_notice)
 {
@@ -194,7 +195,7 @@ struct api_watch *api_watch_open(struct api *api, const struct view *view,
     }
     *watch = (struct api_watch){.api = api,
                                 .asker = api->asker,
-                                .revision = values_revision(view->gossip),
+                                .revision = values_revision(subject->gossip),
                                 .left = api_number(request, "count", UINT64_MAX),
                                 .only_keyed = prefix != NULL,
                                 .plain = request->plain,
@@ -204,15 +205,15 @@ struct api_watch *api_watch_open(struct api *api, const struct view *view,
                                 .senders = api_is_set(request, "senders"),
                                 .cursors = api_is_set(request, "cursors")};
     api->watchers[watch->asker]++;
-    plain_columns(view, &watch->columns);
+    plain_columns(subject, &watch->columns);
     if (prefix)
         memcpy(watch->prefix, prefix, strlen(prefix) + 1);
-    error = reader_create(view->gossip, &watch->reader);
+    error = reader_create(subject->gossip, &watch->reader);
     if (error >= 0 && after.size > 0)
-        is_placed = place(watch, view, after.data, response, ret_notice);
+        is_placed = place(watch, subject, after.data, response, ret_notice);
     text_clear(&after);
     if (error >= 0 && is_placed)
-        error = find_start(watch, view, ret_notice);
+        error = find_start(watch, subject, ret_notice);
     if (error == GOSSIP_ERR_PRUNED)
         api_answer_error(response, 410, EXIT_MISSED, ret_notice->data,
                          "rebuild what depends on them, and go on once without --strict");

@@ -6,14 +6,14 @@
 #ifndef CMD_API_WATCH_H
 #define CMD_API_WATCH_H
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 #include "cmd/server/api/api.h"
 
 struct api_watch;
 
 /* Opens a watch for the request. Returns NULL if it has answered with an error. If the cursor does
  * not fit the stored events, adds an explanation for the reader to ret_notice. */
-struct api_watch *api_watch_open(struct api *api, const struct view *view,
+struct api_watch *api_watch_open(struct api *api, const struct subject *subject,
                                  const struct api_request *request, struct api_response *response,
                                  struct text *ret_notice);
 void api_watch_close(struct api_watch *watch); /* NULL is allowed. */

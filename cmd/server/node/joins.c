@@ -403,7 +403,7 @@ static int watch(struct joins *joins, int descriptor)
 }
 
 static bool get_join(const struct join_list *list, const struct gossip *gossip, size_t index,
-                     struct join_view *ret_join)
+                     struct shown_join *ret_join)
 {
     const struct joins *joins = (const struct joins *)list;
     const struct join *join;
@@ -411,7 +411,7 @@ static bool get_join(const struct join_list *list, const struct gossip *gossip, 
     if (index >= joins->count)
         return false;
     join = &joins->items[index];
-    *ret_join = (struct join_view){.text = join->text};
+    *ret_join = (struct shown_join){.text = join->text};
     if (join->count == 0)
         ret_join->trouble = "the name has no address yet";
     else if (!answers_now(join, gossip))

@@ -6,7 +6,7 @@
 #ifndef CMD_JOINS_H
 #define CMD_JOINS_H
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 #include "cmd/base/exit.h"
 #include "cmd/server/node/log.h"
 #include "gossip/gossip.h"
@@ -40,7 +40,7 @@ int joins_timeout_ms(const struct joins *joins);
 int joins_run(struct joins *joins, bool is_ready, struct gossip *gossip,
               struct gossip_transport *transport, struct log *log);
 
-/* The joins, for a view. What it shows is valid until joins_run(). */
+/* The joins, for a subject. What it shows is valid until joins_run(). */
 const struct join_list *joins_list(const struct joins *joins);
 
 #endif

@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 #include "cmd/base/full_disk.h"
 #include "cmd/base/journal.h"
 #include "cmd/base/json_writer.h"
@@ -391,9 +391,9 @@ static void add_evidence(struct log *log, uint64_t evidence)
 {
     struct text names = {0};
 
-    for (size_t i = 0; view_evidence(i); i++)
+    for (size_t i = 0; evidence_word(i); i++)
         if ((evidence & (uint64_t)1 << i) != 0)
-            text_print(&names, "%s%s", names.size > 0 ? "," : "", view_evidence(i));
+            text_print(&names, "%s%s", names.size > 0 ? "," : "", evidence_word(i));
     log_add(log, FIELD_EVIDENCE, names.data && !names.failed ? names.data : "");
     text_clear(&names);
 }

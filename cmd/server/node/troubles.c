@@ -11,17 +11,17 @@
 
 enum { LOOK_MS = 1000, ALARMS_SHOWN = 3 };
 
-static void tell(struct view view, size_t index, const struct gossip_health *health,
+static void tell(struct subject subject, size_t index, const struct gossip_health *health,
                  bool is_trouble, struct log *log)
 {
-    struct gossip_peer peer = {.name = gossip_identity_name(view.identity)};
+    struct gossip_peer peer = {.name = gossip_identity_name(subject.identity)};
     struct names *names = NULL;
     struct text reason = {0};
 
-    (void)gossip_peer(view.gossip, index, &peer); /* Else it is this node. */
-    if (is_trouble && names_of(view.gossip, &names) < 0)
+    (void)gossip_peer(subject.gossip, index, &peer); /* Else it is this node. */
+    if (is_trouble && names_of(subject.gossip, &names) < 0)
         return;
-    view.names = names;
+    subject.names = names;
     if (is_trouble)
         log_begin(log, MESSAGE_TROUBLE);
     else
@@ -29,7 +29,7 @@ static void tell(struct view view, size_t index, const struct gossip_health *hea
     log_add(log, FIELD_NODE, peer.name);
     log_add(log, FIELD_KIND, health_word(health->progress));
     if (is_trouble) {
-        const char *next = health_explain(&view, index, health, &reason);
+        const char *next = health_explain(&subject, index, health, &reason);
 
         log_add(log, FIELD_REASON, reason.failed ? "" : reason.data);
         log_add(log, FIELD_NEXT, next);
@@ -40,18 +40,18 @@ static void tell(struct view view, size_t index, const struct gossip_health *hea
 }
 
 /* To be behind is no trouble: every new node is. */
-static void look(struct troubles *troubles, const struct view *view, size_t index, uint8_t *told,
-                 struct log *log)
+static void look(struct troubles *troubles, const struct subject *subject, size_t index,
+                 uint8_t *told, struct log *log)
 {
     struct gossip_health health;
     bool is_trouble;
 
-    if (!health_of(view, index, &health)) {
+    if (!health_of(subject, index, &health)) {
         *told = 0;
         return;
     }
     is_trouble =
-        health.progress > GOSSIP_PROGRESS_BEHIND && health_is_warning(view, index, &health);
+        health.progress > GOSSIP_PROGRESS_BEHIND && health_is_warning(subject, index, &health);
     if (!is_trouble && health.progress == GOSSIP_PROGRESS_UNHEARD) {
         troubles->is_pending = true;
         return;
@@ -61,13 +61,14 @@ static void look(struct troubles *troubles, const struct view *view, size_t inde
         (*told == GOSSIP_PROGRESS_BUDGET && health.progress == GOSSIP_PROGRESS_BEHIND))
         return;
     *told = is_trouble ? (uint8_t)health.progress : 0;
-    tell(*view, index, &health, is_trouble, log);
+    tell(*subject, index, &health, is_trouble, log);
 }
 
 /* Alarms have no order, so a new one makes the log show the first few again. */
-static void look_at_alarms(struct troubles *troubles, const struct view *view, struct log *log)
+static void look_at_alarms(struct troubles *troubles, const struct subject *subject,
+                           struct log *log)
 {
-    size_t count = host_alarm_count(view->gossip);
+    size_t count = host_alarm_count(subject->gossip);
     bool has_new = count > troubles->alarms;
     struct gossip_signed record;
     struct text reason = {0};
@@ -75,10 +76,10 @@ static void look_at_alarms(struct troubles *troubles, const struct view *view, s
     troubles->alarms = count;
     if (!has_new)
         return;
-    for (size_t i = 0; i < ALARMS_SHOWN && gossip_alarm_get(view->gossip, i, &record) == GOSSIP_OK;
-         i++) {
+    for (size_t i = 0;
+         i < ALARMS_SHOWN && gossip_alarm_get(subject->gossip, i, &record) == GOSSIP_OK; i++) {
         text_add(&reason, i > 0 ? "; " : "");
-        revocations_describe(view, record.bytes, record.size, &reason);
+        revocations_describe(subject, record.bytes, record.size, &reason);
     }
     log_begin(log, MESSAGE_REVOKED_KEY);
     log_add_number(log, FIELD_COUNT, count);
@@ -88,11 +89,11 @@ static void look_at_alarms(struct troubles *troubles, const struct view *view, s
     text_clear(&reason);
 }
 
-void troubles_run(struct troubles *troubles, struct view view, struct log *log)
+void troubles_run(struct troubles *troubles, struct subject subject, struct log *log)
 {
-    size_t count = gossip_peer_count(view.gossip);
+    size_t count = gossip_peer_count(subject.gossip);
 
-    look_at_alarms(troubles, &view, log);
+    look_at_alarms(troubles, &subject, log);
     if (now_ms() < troubles->due_ms)
         return;
     troubles->due_ms = now_ms() + LOOK_MS;
@@ -105,10 +106,10 @@ void troubles_run(struct troubles *troubles, struct view view, struct log *log)
         troubles->told = told;
         troubles->capacity = count + 1;
     }
-    look(troubles, &view, count, troubles->told, log);
+    look(troubles, &subject, count, troubles->told, log);
     troubles->is_pending = false;
     for (size_t i = 0; i < count; i++)
-        look(troubles, &view, i, troubles->told + 1 + i, log);
+        look(troubles, &subject, i, troubles->told + 1 + i, log);
 }
 
 int troubles_timeout_ms(const struct troubles *troubles)

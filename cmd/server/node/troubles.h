@@ -4,7 +4,7 @@
 #ifndef CMD_TROUBLES_H
 #define CMD_TROUBLES_H
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 #include "cmd/server/node/log.h"
 
 /* All zero at first. */
@@ -19,7 +19,7 @@ struct troubles {
 
 /* Call this in each turn of the loop, and after troubles_timeout_ms() at the latest; -1: no limit.
  */
-void troubles_run(struct troubles *troubles, struct view view, struct log *log);
+void troubles_run(struct troubles *troubles, struct subject subject, struct log *log);
 int troubles_timeout_ms(const struct troubles *troubles);
 void troubles_clear(struct troubles *troubles);
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 #include "cmd/base/allocate.h"
 #include "cmd/base/exit.h"
 #include "gossip/format/datagram.h"

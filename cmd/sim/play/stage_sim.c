@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 #include "cmd/base/allocate.h"
 #include "cmd/base/exit.h"
 #include "cmd/sim/script/topology.h"
@@ -355,12 +355,12 @@ static bool sim_leave(struct stage *stage, unsigned node)
 static void read_states(struct sim *sim, unsigned by,
                         enum script_member ret_states[SCRIPT_NODES_MAX])
 {
-    const struct view view = {.gossip = world_gossip(sim->world, sim->numbers[by])};
+    const struct subject subject = {.gossip = world_gossip(sim->world, sim->numbers[by])};
     struct gossip_member member;
 
     for (unsigned i = 0; i < sim->node_count; i++)
         ret_states[i] = MEMBER_UNKNOWN;
-    for (size_t i = 0; view_member(&view, i, &member); i++)
+    for (size_t i = 0; view_member(&subject, i, &member); i++)
         for (unsigned j = 0; j < world_nodes(sim->world); j++)
             if (memcmp(member.key, gossip_identity_key(world_identity(sim->world, j)),
                        GOSSIP_KEY_SIZE) == 0)

@@ -1,4 +1,4 @@
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -6,87 +6,87 @@
 #include "cmd/base/full_disk.h"
 #include "gossip/library/host.h"
 
-bool view_join(const struct view *view, size_t index, struct join_view *ret_join)
+bool subject_join(const struct subject *subject, size_t index, struct shown_join *ret_join)
 {
-    return view->joins && view->joins->get(view->joins, view->gossip, index, ret_join);
+    return subject->joins && subject->joins->get(subject->joins, subject->gossip, index, ret_join);
 }
 
-bool view_member(const struct view *view, size_t index, struct gossip_member *ret_member)
+bool view_member(const struct subject *subject, size_t index, struct gossip_member *ret_member)
 {
     ret_member->size = sizeof(*ret_member);
-    return gossip_member_get(view->gossip, index, ret_member) == GOSSIP_OK;
+    return gossip_member_get(subject->gossip, index, ret_member) == GOSSIP_OK;
 }
 
-static bool has_left(const struct view *view, size_t index)
+static bool has_left(const struct subject *subject, size_t index)
 {
     struct gossip_member member;
 
-    return view_member(view, index, &member) && member.state == GOSSIP_MEMBER_LEFT;
+    return view_member(subject, index, &member) && member.state == GOSSIP_MEMBER_LEFT;
 }
 
-bool view_version(const struct view *view, size_t index, char ret_text[VIEW_VERSION_SIZE])
+bool subject_version(const struct subject *subject, size_t index, char ret_text[VERSION_TEXT_SIZE])
 {
     struct gossip_member member;
 
-    if (!view_member(view, index, &member) || member.version == 0)
+    if (!view_member(subject, index, &member) || member.version == 0)
         return false;
-    snprintf(ret_text, VIEW_VERSION_SIZE, "%u.%u.%u", (uint8_t)(member.version >> 16),
+    snprintf(ret_text, VERSION_TEXT_SIZE, "%u.%u.%u", (uint8_t)(member.version >> 16),
              (uint8_t)(member.version >> 8), (uint8_t)member.version);
     return true;
 }
 
-bool view_has_left(const struct view *view)
+bool subject_has_left(const struct subject *subject)
 {
-    return has_left(view, gossip_member_count(view->gossip) - 1);
+    return has_left(subject, gossip_member_count(subject->gossip) - 1);
 }
 
-static bool has_key_left(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE])
+static bool has_key_left(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE])
 {
     struct gossip_peer peer;
 
-    for (size_t i = 0; gossip_peer(view->gossip, i, &peer) == GOSSIP_OK; i++)
+    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
         if (memcmp(peer.key, key, GOSSIP_KEY_SIZE) == 0)
-            return has_left(view, i);
-    return view_has_left(view) &&
-           memcmp(gossip_identity_key(view->identity), key, GOSSIP_KEY_SIZE) == 0;
+            return has_left(subject, i);
+    return subject_has_left(subject) &&
+           memcmp(gossip_identity_key(subject->identity), key, GOSSIP_KEY_SIZE) == 0;
 }
 
-enum view_state view_peer_state(const struct view *view, size_t index,
-                                const struct gossip_peer *peer)
+enum reach subject_reach(const struct subject *subject, size_t index,
+                         const struct gossip_peer *peer)
 {
-    if (has_left(view, index))
-        return VIEW_LEFT;
+    if (has_left(subject, index))
+        return REACH_LEFT;
     switch (peer->state) {
     case GOSSIP_PEER_UNREACHED:
         break;
     case GOSSIP_PEER_ALIVE:
-        return VIEW_ALIVE;
+        return REACH_ALIVE;
     case GOSSIP_PEER_SILENT:
-        return gossip_peer_is_indirect(view->gossip, index) ? VIEW_INDIRECT : VIEW_SILENT;
+        return gossip_peer_is_indirect(subject->gossip, index) ? REACH_INDIRECT : REACH_SILENT;
     }
-    return gossip_peer_is_indirect(view->gossip, index) ? VIEW_INDIRECT : VIEW_UNREACHED;
+    return gossip_peer_is_indirect(subject->gossip, index) ? REACH_INDIRECT : REACH_UNREACHED;
 }
 
-const char *view_state_name(enum view_state state)
+const char *reach_word(enum reach state)
 {
-    static const char *const names[VIEW_STATES] = {
-        [VIEW_UNREACHED] = "unreached", [VIEW_ALIVE] = "alive", [VIEW_SILENT] = "silent",
-        [VIEW_INDIRECT] = "indirect",   [VIEW_LEFT] = "left",
+    static const char *const names[REACHES] = {
+        [REACH_UNREACHED] = "unreached", [REACH_ALIVE] = "alive", [REACH_SILENT] = "silent",
+        [REACH_INDIRECT] = "indirect",   [REACH_LEFT] = "left",
     };
 
     return names[state];
 }
 
-const char *view_cut_cause(const struct gossip_author *author)
+const char *cut_word(const struct gossip_author *author)
 {
     return author->is_forked ? "fork" : "eviction";
 }
 
-const char *view_standing(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE])
+const char *subject_standing(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE])
 {
     struct gossip_author author;
 
-    switch (gossip_standing(view->gossip, key)) {
+    switch (gossip_standing(subject->gossip, key)) {
     case GOSSIP_STANDING_EVICTED:
         return "evicted";
     case GOSSIP_STANDING_ORPHANED:
@@ -95,58 +95,58 @@ const char *view_standing(const struct view *view, const uint8_t key[GOSSIP_KEY_
     case GOSSIP_STANDING_MEMBER:
         break;
     }
-    if (has_key_left(view, key))
+    if (has_key_left(subject, key))
         return "left";
-    for (uint32_t i = 0; gossip_author(view->gossip, i, &author) == GOSSIP_OK; i++) {
+    for (uint32_t i = 0; gossip_author(subject->gossip, i, &author) == GOSSIP_OK; i++) {
         if (author.cut != 0 && memcmp(author.key, key, GOSSIP_KEY_SIZE) == 0)
             return "forked";
     }
     return "member";
 }
 
-bool view_is_out(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE])
+bool subject_is_out(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE])
 {
-    enum gossip_standing standing = gossip_standing(view->gossip, key);
+    enum gossip_standing standing = gossip_standing(subject->gossip, key);
 
     return standing == GOSSIP_STANDING_EVICTED || standing == GOSSIP_STANDING_ORPHANED;
 }
 
 /* When the last event of an author was written; 0 if none is stored. */
-static uint64_t last_hlc(const struct view *view, uint32_t number,
+static uint64_t last_hlc(const struct subject *subject, uint32_t number,
                          const struct gossip_author *author)
 {
     struct gossip_event event;
 
     return author->have > 0 &&
-                   gossip_event_get(view->gossip, (struct gossip_dot){number, author->have},
+                   gossip_event_get(subject->gossip, (struct gossip_dot){number, author->have},
                                     &event) == GOSSIP_OK
                ? event.hlc
                : 0;
 }
 
-const char *view_author_of(const struct view *view, const uint8_t key[GOSSIP_KEY_SIZE])
+const char *subject_author_of(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE])
 {
     const char *name = NULL;
     uint64_t newest = 0;
     struct gossip_author author;
 
     /* A node writes in one epoch after the other, but they may become known here in any order. */
-    for (uint32_t i = 0; i < names_count(view->names); i++) {
+    for (uint32_t i = 0; i < names_count(subject->names); i++) {
         uint64_t hlc;
 
-        if (gossip_author(view->gossip, i, &author) != GOSSIP_OK ||
+        if (gossip_author(subject->gossip, i, &author) != GOSSIP_OK ||
             memcmp(author.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
-        hlc = last_hlc(view, i, &author);
+        hlc = last_hlc(subject, i, &author);
         if (name && hlc < newest)
             continue;
-        name = names_get(view->names, i);
+        name = names_get(subject->names, i);
         newest = hlc;
     }
     return name;
 }
 
-const char *view_event_kind(uint64_t kind)
+const char *event_kind_word(uint64_t kind)
 {
     switch (kind) {
     case GOSSIP_EVENT_APPLICATION:
@@ -163,30 +163,30 @@ const char *view_event_kind(uint64_t kind)
 }
 
 /* Finds the author with this id. Returns false if it is not known. */
-static bool find_author(const struct view *view, const uint8_t id[GOSSIP_ID_SIZE],
+static bool find_author(const struct subject *subject, const uint8_t id[GOSSIP_ID_SIZE],
                         struct gossip_author *ret_author)
 {
-    for (uint32_t i = 0; gossip_author(view->gossip, i, ret_author) == GOSSIP_OK; i++)
+    for (uint32_t i = 0; gossip_author(subject->gossip, i, ret_author) == GOSSIP_OK; i++)
         if (memcmp(ret_author->id, id, GOSSIP_ID_SIZE) == 0)
             return true;
     return false;
 }
 
-int view_proof(const struct view *view, const struct gossip_signed *record,
-               struct proof_view *ret_proof)
+int subject_proof(const struct subject *subject, const struct gossip_signed *record,
+                  struct shown_proof *ret_proof)
 {
-    struct proof_view shown = {.record = *record, .held = -1};
+    struct shown_proof shown = {.record = *record, .held = -1};
     struct gossip_author author;
     struct gossip_event event;
-    int error = gossip_proof_check(gossip_identity_cluster(view->identity), record->bytes,
+    int error = gossip_proof_check(gossip_identity_cluster(subject->identity), record->bytes,
                                    record->size, &shown.proof);
 
     if (error < 0)
         return error;
-    if (find_author(view, shown.proof.author, &author)) {
+    if (find_author(subject, shown.proof.author, &author)) {
         shown.contested = author.contested;
-        error = gossip_event_get(view->gossip, (struct gossip_dot){author.number, shown.proof.seq},
-                                 &event);
+        error = gossip_event_get(subject->gossip,
+                                 (struct gossip_dot){author.number, shown.proof.seq}, &event);
         for (int i = 0; i < 2 && error == GOSSIP_OK; i++)
             if (memcmp(event.hash, shown.proof.hashes[i], GOSSIP_HASH_SIZE) == 0)
                 shown.held = i;
@@ -197,22 +197,23 @@ int view_proof(const struct view *view, const struct gossip_signed *record,
     return GOSSIP_OK;
 }
 
-void view_add_author(const struct view *view, const uint8_t id[GOSSIP_ID_SIZE], struct text *text)
+void subject_add_author(const struct subject *subject, const uint8_t id[GOSSIP_ID_SIZE],
+                        struct text *text)
 {
     struct gossip_author author;
 
-    for (uint32_t i = 0; i < names_count(view->names); i++) {
-        if (gossip_author(view->gossip, i, &author) < 0 ||
+    for (uint32_t i = 0; i < names_count(subject->names); i++) {
+        if (gossip_author(subject->gossip, i, &author) < 0 ||
             memcmp(author.id, id, GOSSIP_ID_SIZE) != 0)
             continue;
-        text_add(text, names_get(view->names, i));
+        text_add(text, names_get(subject->names, i));
         return;
     }
     text_add(text, "?");
     text_add_hex(text, id, 4);
 }
 
-const char *view_start_state(enum gossip_start_state state)
+const char *start_word(enum gossip_start_state state)
 {
     switch (state) {
     case GOSSIP_START_READY:
@@ -225,21 +226,21 @@ const char *view_start_state(enum gossip_start_state state)
     return "unknown";
 }
 
-const char *view_evidence(size_t index)
+const char *evidence_word(size_t index)
 {
     static const char *const names[] = {"backup", "moved", "side", "events", "boot"};
 
     return index < sizeof(names) / sizeof(names[0]) ? names[index] : NULL;
 }
 
-int view_lack(const struct view *view, size_t index, struct lack_view *ret_lack)
+int subject_lack(const struct subject *subject, size_t index, struct shown_lack *ret_lack)
 {
-    struct lack_view lack = {.member.size = sizeof(lack.member)};
-    int result = gossip_member_get(view->gossip, index, &lack.member);
+    struct shown_lack lack = {.member.size = sizeof(lack.member)};
+    int result = gossip_member_get(subject->gossip, index, &lack.member);
 
     lack.is_known = lack.member.state == GOSSIP_MEMBER_ACTIVE && lack.member.has;
     if (lack.is_known && lack.member.lacks > 0)
-        result = gossip_member_lacks_since(view->gossip, index, &lack.since_ms);
+        result = gossip_member_lacks_since(subject->gossip, index, &lack.since_ms);
     if (result < 0)
         return result;
     lack.has_since = result > 0;
@@ -247,18 +248,18 @@ int view_lack(const struct view *view, size_t index, struct lack_view *ret_lack)
     return GOSSIP_OK;
 }
 
-bool view_room(const struct view *view, struct gossip_room *ret_room)
+bool subject_room(const struct subject *subject, struct gossip_room *ret_room)
 {
     *ret_room = (struct gossip_room){.size = sizeof(*ret_room)};
-    return gossip_room(view->gossip, ret_room) == GOSSIP_OK;
+    return gossip_room(subject->gossip, ret_room) == GOSSIP_OK;
 }
 
 /* A few of the newest events stand for all: to add them up would read them all. */
-uint64_t view_kept_for(const struct view *view, const struct gossip_member *member)
+uint64_t subject_kept_for(const struct subject *subject, const struct gossip_member *member)
 {
     enum { SAMPLES = 4, ROW_BYTES = 100 };
-    uint64_t events = member->hold == GOSSIP_HOLD_NONE ? 0 : view_events_kept(view);
-    uint64_t last = gossip_last_delivery(view->gossip);
+    uint64_t events = member->hold == GOSSIP_HOLD_NONE ? 0 : subject_events_kept(subject);
+    uint64_t last = gossip_last_delivery(subject->gossip);
     uint64_t bytes = 0;
 
     if (member->hold == GOSSIP_HOLD_LACKS && member->lacks < events)
@@ -266,38 +267,38 @@ uint64_t view_kept_for(const struct view *view, const struct gossip_member *memb
     for (uint64_t i = 0; i < SAMPLES && events > 0 && events <= last; i++) {
         struct gossip_event event;
 
-        if (gossip_event_after(view->gossip, last - events + events / SAMPLES * i, &event) > 0)
+        if (gossip_event_after(subject->gossip, last - events + events / SAMPLES * i, &event) > 0)
             bytes += event.size + ROW_BYTES;
     }
     return bytes / SAMPLES * events;
 }
 
-#define FULL_VIEW(cause, remedy)                                                                   \
-    ((struct full_view){cause, cause "; the event was not written", remedy})
+#define SHOWN_FULL(cause, remedy)                                                                  \
+    ((struct shown_full){cause, cause "; the event was not written", remedy})
 
-struct full_view view_full(const struct view *view)
+struct shown_full subject_full(const struct subject *subject)
 {
     struct gossip_room room;
 
-    if (!view_room(view, &room) || !room.is_full)
-        return FULL_VIEW(FULL_DISK, FULL_DISK_REMEDY);
+    if (!subject_room(subject, &room) || !room.is_full)
+        return SHOWN_FULL(FULL_DISK, FULL_DISK_REMEDY);
     if (room.kept == GOSSIP_KEPT_ONLY_COPY)
-        return FULL_VIEW("the store is at --store-max, and no other member has its oldest event",
-                         "bring another member back, or raise the limit");
+        return SHOWN_FULL("the store is at --store-max, and no other member has its oldest event",
+                          "bring another member back, or raise the limit");
     if (room.kept == GOSSIP_KEPT_BUSY || room.kept == GOSSIP_KEPT_UNSEALED)
-        return FULL_VIEW("the store is at --store-max, and cannot be pruned right now",
-                         "try again in a moment");
-    return FULL_VIEW("the store is at --store-max, and values fill it",
-                     "delete values, or raise the limit");
+        return SHOWN_FULL("the store is at --store-max, and cannot be pruned right now",
+                          "try again in a moment");
+    return SHOWN_FULL("the store is at --store-max, and values fill it",
+                      "delete values, or raise the limit");
 }
 
-uint64_t view_events_kept(const struct view *view)
+uint64_t subject_events_kept(const struct subject *subject)
 {
     struct gossip_author author;
     uint64_t count = 0;
 
-    for (uint32_t i = 0; gossip_author(view->gossip, i, &author) == GOSSIP_OK; i++) {
-        uint64_t have = gossip_vclock_get(gossip_clock(view->gossip), i);
+    for (uint32_t i = 0; gossip_author(subject->gossip, i, &author) == GOSSIP_OK; i++) {
+        uint64_t have = gossip_vclock_get(gossip_clock(subject->gossip), i);
 
         count += have > author.floor ? have - author.floor : 0;
     }
@@ -315,7 +316,7 @@ const char *view_member_state(enum gossip_member_state state)
     return names[state];
 }
 
-const char *view_hold(enum gossip_hold hold)
+const char *hold_word(enum gossip_hold hold)
 {
     static const char *const names[] = {
         [GOSSIP_HOLD_NONE] = "none",
@@ -339,7 +340,7 @@ const char *view_kept(enum gossip_kept kept)
     return names[kept];
 }
 
-const char *view_gap(enum gossip_gap gap)
+const char *gap_word(enum gossip_gap gap)
 {
     static const char *const names[] = {
         [GOSSIP_GAP_NONE] = "none",       [GOSSIP_GAP_WAITING] = "waiting",
@@ -351,7 +352,7 @@ const char *view_gap(enum gossip_gap gap)
     return names[gap];
 }
 
-bool view_gap_lasts(enum gossip_gap gap)
+bool gap_lasts(enum gossip_gap gap)
 {
     return gap >= GOSSIP_GAP_IGNORED;
 }
