@@ -298,6 +298,8 @@ static enum exit_code ask_node(const struct ask *ask, struct client *client,
     error = client_head(client, &head);
     if (error < 0)
         return complain_of_silence(ask, client, directory->path, error, false, tries);
+    if (ask->status)
+        *ask->status = head.status;
     tries->goes_on = tries_again(ask, client, &head, tries);
     if (tries->goes_on)
         return EXIT_TIMED_OUT;
@@ -465,20 +467,24 @@ enum exit_code ask(const struct ask *ask, const char *path)
     return code;
 }
 
-enum exit_code ask_check_option(const char *path, const char *option, const char *argument)
+/* Since 0.3.0 this path exists, so another method than GET gets 405, and not 404. */
+enum exit_code ask_check_option(const char *path, const char *option)
 {
     struct text answer = {0};
-    enum exit_code code = ask(
-        &(struct ask){
-            .method = "GET", .path = "/v1/openapi.json", .whole = true, .answer = &answer},
-        path);
+    int status = 0;
+    enum exit_code code = ask(&(struct ask){.method = "OPTIONS",
+                                            .path = "/v1/openapi.json",
+                                            .whole = true,
+                                            .answer = &answer,
+                                            .status = &status},
+                              path);
 
-    if (answer.size > 0 && !strstr(answer.data, argument)) {
+    if (status == 404)
         complain("the node on %s is too old for %s; nothing was written; start it with this "
                  "version",
                  path, option);
-        code = EXIT_NO;
-    }
+    else if (status != 405 && answer.size > 0)
+        complain_of_answer(answer.data, answer.size, status);
     text_clear(&answer);
-    return code;
+    return status == 405 ? EXIT_OK : status == 404 || code == EXIT_OK ? EXIT_NO : code;
 }

@@ -34,6 +34,7 @@ struct ask {
     /* Or pass it to take, block by block, until take returns false. */
     bool (*take)(void *taker, const char *data, size_t size);
     void *taker;
+    int *status; /* Gets the HTTP status of a running node's answer; may be NULL. */
     /* For requests that change something: what to print if there is no answer. */
     const char *unsure;
     int patience_ms; /* Timeout for the answer; 0: a minute. */
@@ -56,7 +57,7 @@ struct ask {
 
 /* A node before 0.3.0 ignores arguments that it does not know. This refuses such a node before an
  * option is lost on it. */
-enum exit_code ask_check_option(const char *path, const char *option, const char *argument);
+enum exit_code ask_check_option(const char *path, const char *option);
 
 /* Adds an argument, unless value is NULL. */
 void ask_add(struct ask *ask, const char *name, const char *value);

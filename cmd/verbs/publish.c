@@ -71,7 +71,7 @@ static enum exit_code run_publish(const struct command *command, int argc, char 
     code = input_read_token(seen, &cursor);
     question.seen = cursor.data;
     if (code == EXIT_OK && question.received_by > 0)
-        code = ask_check_option(line.directory, "--received-by", "received_by");
+        code = ask_check_option(line.directory, "--received-by");
     if (code == EXIT_OK && lines)
         code = publish_lines(line.directory, &question);
     else if (code == EXIT_OK)

@@ -101,8 +101,8 @@ static enum exit_code write_key(const struct writing *writing, const char *key)
 static enum exit_code check_node(const struct writing *writing)
 {
     if (writing->question.received_by > 0)
-        return ask_check_option(writing->line.directory, "--received-by", "received_by");
-    return *writing->ttl ? ask_check_option(writing->line.directory, "--ttl", "ttl_ms") : EXIT_OK;
+        return ask_check_option(writing->line.directory, "--received-by");
+    return *writing->ttl ? ask_check_option(writing->line.directory, "--ttl") : EXIT_OK;
 }
 
 static enum exit_code run_put(const struct command *command, int argc, char **argv)

@@ -18,8 +18,8 @@ from urllib.parse import urlencode
 from ._clock import Clock
 from ._data import Batch, Event, Value
 from ._driver import DESCRIBE, Request, Write
-from ._errors import (Error, Indexing, Io, Limit, NoMemory, NotFound, Old, Permission, Stopped,
-                      TimedOut, of_answer, unconfirmed)
+from ._errors import (Error, Indexing, Io, Limit, NoMemory, Old, Permission, Stopped, TimedOut,
+                      of_answer, unconfirmed)
 from ._handover import Copy, Feed, Receiver, Reply
 from ._http import Link, Steps, Wait, never
 from ._server import Path, encode_path
@@ -107,7 +107,7 @@ class Remote(Threaded):
         self._ready: dict[int, int] = {}
         self._placing = 0  # Readers that ask what "now" is. Later writes wait for them.
         self._description: Any = None
-        self._known: set[str] = set()  # Arguments that the node takes.
+        self._checks_arguments = False  # The node refuses a write that it does not understand.
 
     # Jobs.
 
@@ -233,14 +233,18 @@ class Remote(Threaded):
         return str((yield from self._fetch(doing, "GET", "/v1/clock?token=1"))["token"])
 
     def _require(self, doing: str, argument: str) -> Steps[None]:
-        """An older node would ignore the argument, and write all the same."""
-        if argument not in self._known:
-            with contextlib.suppress(NotFound):
-                if argument in json.dumps((yield from self._fetch(doing, *DESCRIBE))):
-                    self._known.add(argument)
-        if argument not in self._known:
+        """A node before 0.3.0 would ignore the argument, and write all the same. It lacks the path
+        of the description: a later one answers 405 to another method than GET, and not 404."""
+        if self._checks_arguments:
+            return
+        link = yield from self._begin(doing, "OPTIONS", DESCRIBE.target)
+        body = yield from self._finish(doing, link)
+        if link.status == 404:
             raise Old(f"cannot {doing}: the node is too old for {argument}, and nothing was "
                       "written; start it with this version")
+        if link.status != 405:
+            raise of_answer(doing, link.status, body, 0, int(link.headers.get("gossip-exit", 0)))
+        self._checks_arguments = True
 
     # Calls.
 
