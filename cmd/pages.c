@@ -109,7 +109,7 @@ static void put_verb(const struct command *command)
     for (; option && option->name; option++)
         put_option(option->name, option->value, option->text);
     if (command->json)
-        put_option("json", NULL, command->json);
+        put_option("json", NULL, command_json_text(command));
     if (command->notes) {
         put_paragraphs(command->notes);
         putchar('\n');
@@ -291,7 +291,7 @@ static void put_markdown_verb(const struct command *command)
     for (const struct command_option *option = command->options; option && option->name; option++)
         put_markdown_option(option->name, option->value, option->text);
     if (command->json)
-        put_markdown_option("json", NULL, command->json);
+        put_markdown_option("json", NULL, command_json_text(command));
     if (command->options || command->json)
         putchar('\n');
     if (command->notes)

@@ -9,14 +9,6 @@
 
 enum { UNHEARD_PERIODS = 10, WARNINGS_SHOWN = 5 };
 
-const char *health_word(enum gossip_progress progress)
-{
-    static const char *const words[PROGRESSES] = {"caught-up", "following", "behind", "stuck",
-                                                  "budget",    "too-old",   "unheard"};
-
-    return words[progress];
-}
-
 bool health_of(const struct subject *subject, size_t index, struct gossip_health *ret_health)
 {
     *ret_health = (struct gossip_health){.size = sizeof(*ret_health)};
@@ -103,7 +95,7 @@ size_t health_add_warnings(const struct subject *subject, size_t label_width, st
         colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
         text_print(ret_text, "%s is %s: ", name_of(subject, index),
                    health.progress == GOSSIP_PROGRESS_BUDGET ? "held by a budget"
-                                                             : health_word(health.progress));
+                                                             : progress_words[health.progress]);
         next = health_explain(subject, index, &health, ret_text);
         text_print(ret_text, "; %s\n", next);
     }

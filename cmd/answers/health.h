@@ -10,9 +10,6 @@
 
 enum { PROGRESSES = GOSSIP_PROGRESS_UNHEARD + 1 };
 
-/* "caught-up", "following", "behind", "stuck", "budget", "too-old" or "unheard". */
-const char *health_word(enum gossip_progress progress);
-
 /* False if the member takes no part. health_of_self() leaves all zero after a failure. */
 bool health_of(const struct subject *subject, size_t index, struct gossip_health *ret_health);
 struct gossip_health health_of_self(const struct subject *subject);

@@ -4,21 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/answers/fields.h"
 #include "cmd/answers/health.h"
-#include "cmd/answers/members.h"
 #include "cmd/answers/revocations.h"
 #include "cmd/base/json_writer.h"
 #include "gossip/base/utf8.h"
 #include "gossip/format/identity.h"
 #include "gossip/library/host.h"
-
-static void put_address(struct text *text, const char *field, const struct gossip_address *address)
-{
-    char written[GOSSIP_ADDRESS_TEXT_MAX];
-
-    gossip_address_to_text(address, written);
-    json_put_string(text, field, address->port != 0 ? written : NULL);
-}
 
 /* Names need no escapes. */
 static void put_dot(struct text *text, const char *field, const struct names *names,
@@ -26,9 +18,7 @@ static void put_dot(struct text *text, const char *field, const struct names *na
 {
     json_put_key(text, field);
     text_add_char(text, '"');
-    text_add(text, names_get(names, dot.author));
-    text_add_char(text, ':');
-    text_add_number(text, dot.seq);
+    names_add_dot(names, dot, text);
     text_add_char(text, '"');
 }
 
@@ -188,7 +178,7 @@ void json_watched(const struct names *names, const struct gossip_event *event,
     json_put_number(ret_text, "delivery", event->delivery);
     json_put_string(ret_text, "cursor", cursor);
     if (sender.address) {
-        put_address(ret_text, "from", sender.address);
+        json_put_address(ret_text, "from", sender.address);
         json_put_string(ret_text, "via", sender.via);
     }
     json_close(ret_text);
@@ -214,53 +204,14 @@ void json_relation(const struct subject *subject, const struct shown_relation *r
     json_close(ret_text);
 }
 
-int json_peer(const struct subject *subject, size_t index, const struct gossip_peer *peer,
-              struct text *ret_text)
-{
-    const char *author = subject_author_of(subject, peer->key);
-    char version[VERSION_TEXT_SIZE];
-    struct shown_lack lack = {0};
-    struct gossip_health health;
-    int error = subject_lack(subject, index, &lack);
-
-    json_open(ret_text, NULL);
-    json_put_string(ret_text, "name", peer->name);
-    json_put_hex(ret_text, "key", peer->key, GOSSIP_KEY_SIZE);
-    put_address(ret_text, "address", &peer->address);
-    json_put_string(ret_text, "state", reach_word(subject_reach(subject, index, peer)));
-    json_put_string(ret_text, "standing", subject_standing(subject, peer->key));
-    json_put_flag(ret_text, "in_step", peer->in_step);
-    json_put_known(ret_text, "heard_ms", peer->heard_ms);
-    json_put_number(ret_text, "exchanges", peer->exchanges);
-    json_put_number(ret_text, "answered", peer->answered);
-    json_put_string(ret_text, "author", author);
-    json_put_known(ret_text, "lacks", lack.is_known ? lack.member.lacks : UINT64_MAX);
-    if (lack.has_since)
-        json_put_time(ret_text, "lacks_since", lack.since_ms);
-    else
-        json_put_null(ret_text, "lacks_since");
-    json_put_string(ret_text, "version", subject_version(subject, index, version) ? version : NULL);
-    json_put_string(ret_text, "progress",
-                    health_of(subject, index, &health) ? health_word(health.progress) : NULL);
-    json_put_flag(ret_text, "lacks_revocation", members_lacks_revocation(subject, index));
-    json_close(ret_text);
-    return error;
-}
-
 void json_member(const struct subject *subject, const struct gossip_member *member,
                  struct text *ret_text)
 {
-    json_open(ret_text, NULL);
-    json_put_string(ret_text, "name", member->name);
-    json_put_hex(ret_text, "key", member->key, GOSSIP_KEY_SIZE);
-    json_put_string(ret_text, "state", view_member_state(member->state));
-    json_put_flag(ret_text, "self", member->is_self);
-    /* The limit of absence is an option of the running node. */
-    if (subject->transport)
-        json_put_flag(ret_text, "absent", member->is_absent);
-    else
-        json_put_null(ret_text, "absent");
-    json_close(ret_text);
+    json_put_row(
+        ret_text, NULL, member_fields,
+        &(struct shown_member){.member = *member,
+                               .state = view_member_state(member->state),
+                               .is_absent = subject->transport ? &member->is_absent : NULL});
 }
 
 void json_received(const struct names *names, struct gossip_dot dot, uint64_t count,
@@ -279,17 +230,12 @@ static void put_holders(struct text *text, const char *field, const struct subje
     struct gossip_member member;
 
     json_open_list(text, field);
-    for (size_t i = 0; view_member(subject, i, &member); i++) {
-        if (member.hold == GOSSIP_HOLD_NONE)
-            continue;
-        json_open(text, NULL);
-        json_put_string(text, "name", member.name);
-        json_put_hex(text, "key", member.key, GOSSIP_KEY_SIZE);
-        json_put_string(text, "why", hold_word(member.hold));
-        json_put_known(text, "lacks", member.has ? member.lacks : UINT64_MAX);
-        json_put_number(text, "bytes", subject_kept_for(subject, &member));
-        json_close(text);
-    }
+    for (size_t i = 0; view_member(subject, i, &member); i++)
+        if (member.hold != GOSSIP_HOLD_NONE)
+            json_put_row(text, NULL, holder_fields,
+                         &(struct shown_member){.member = member,
+                                                .lacks = member.has ? member.lacks : UINT64_MAX,
+                                                .kept_bytes = subject_kept_for(subject, &member)});
     json_close_list(text);
 }
 
@@ -303,13 +249,7 @@ static void put_disk(struct text *text, const char *field, const struct subject 
         return;
     }
     json_open(text, field);
-    json_put_number(text, "files", room.files);
-    json_put_number(text, "used", room.used);
-    json_put_number(text, "free", room.free);
-    json_put_number(text, "reserve", room.reserve);
-    json_put_number(text, "limit", room.limit);
-    json_put_number(text, "prunes_at", room.prunes_at);
-    json_put_number(text, "pruned", room.pruned);
+    json_put_fields(text, room_fields, &room);
     json_open_list(text, "overtaken");
     for (size_t i = 0; view_member(subject, i, &member); i++)
         if (member.is_overtaken)
@@ -330,13 +270,13 @@ static void put_floor(struct text *text, const char *field, const struct subject
     json_open(text, field);
     json_put_number(text, "events", floor.events);
     json_open(text, "clock");
-    for (uint32_t i = 0; i < names_count(subject->names); i++)
-        if (gossip_author(subject->gossip, i, &author) == GOSSIP_OK && author.floor > 0)
-            json_put_number(text, names_get(subject->names, i), author.floor);
+    for (uint32_t i = 0; subject_author(subject, i, &author); i++)
+        if (author.floor > 0)
+            json_put_number(text, author.name, author.floor);
     json_close(text);
     json_put_number(text, "kept", floor.kept);
     json_put_number(text, "taken", floor.taken);
-    json_put_string(text, "gap", gap_word(floor.gap));
+    json_put_string(text, "gap", gap_words[floor.gap]);
     json_put_string(text, "gap_peer", has_gap ? member.name : NULL);
     json_close(text);
 }
@@ -388,84 +328,35 @@ static void put_held(struct text *text, const char *field, const struct subject 
     json_close_list(text);
 }
 
-/* The cuts of authors, and their causes. */
-static void put_cuts(struct text *text, const char *field, const struct subject *subject)
+/* All known epochs of this node's key, and the cuts of all authors. */
+static void put_authors(struct text *text, const struct subject *subject)
 {
     struct gossip_author author;
 
-    json_open_list(text, field);
-    for (uint32_t i = 0; i < names_count(subject->names); i++) {
-        if (gossip_author(subject->gossip, i, &author) < 0 || author.cut == 0)
-            continue;
-        json_open(text, NULL);
-        json_put_string(text, "author", names_get(subject->names, i));
-        json_put_number(text, "from", author.cut);
-        json_put_string(text, "by", cut_word(&author));
-        json_put_number(text, "contested", author.contested);
-        json_close(text);
-    }
+    json_open_list(text, "epochs");
+    for (uint32_t i = 0; subject_author(subject, i, &author); i++)
+        if (author.is_own)
+            json_put_row(text, NULL, epoch_fields, &author);
+    json_close_list(text);
+    json_open_list(text, "cuts");
+    for (uint32_t i = 0; subject_author(subject, i, &author); i++)
+        if (author.cut != 0)
+            json_put_row(text, NULL, cut_fields, &author);
     json_close_list(text);
 }
 
-/* All known epochs of this node's key. */
-static void put_epochs(struct text *text, const char *field, const struct subject *subject)
-{
-    struct gossip_author author;
-
-    json_open_list(text, field);
-    for (uint32_t i = 0; i < names_count(subject->names); i++) {
-        if (gossip_author(subject->gossip, i, &author) < 0 || !author.is_own)
-            continue;
-        json_open(text, NULL);
-        json_put_string(text, "author", names_get(subject->names, i));
-        json_put_hex(text, "epoch", author.epoch, GOSSIP_EPOCH_SIZE);
-        json_put_number(text, "have", author.have);
-        json_put_flag(text, "open", author.is_self);
-        json_close(text);
-    }
-    json_close_list(text);
-}
-
-static void put_start(struct text *text, const char *field, const struct gossip_start *start)
+void json_put_start(struct text *text, const char *field, const struct gossip_start *start)
 {
     json_open(text, field);
-    json_put_string(text, "state", start_word(start->state));
+    json_put_string(text, "state", start_words[start->state]);
     json_open_list(text, "evidence");
-    for (size_t i = 0; evidence_word(i); i++)
+    for (size_t i = 0; evidence_words[i]; i++)
         if ((start->evidence & 1U << i) != 0)
-            json_put_string(text, NULL, evidence_word(i));
+            json_put_string(text, NULL, evidence_words[i]);
     json_close_list(text);
     json_put_number(text, "asked", start->asked);
     json_put_number(text, "answered", start->answered);
     json_put_number(text, "left_ms", start->left_ms);
-    json_close(text);
-}
-
-void json_start(const struct gossip_start *start, struct text *ret_text)
-{
-    put_start(ret_text, NULL, start);
-}
-
-static void put_peers(struct text *text, const char *field, const struct subject *subject)
-{
-    uint64_t alive = 0;
-    uint64_t in_step = 0;
-    size_t count = 0;
-
-    json_open(text, field);
-    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++) {
-        struct gossip_peer peer;
-
-        if (gossip_peer(subject->gossip, i, &peer) < 0 || subject_is_out(subject, peer.key) ||
-            subject_reach(subject, i, &peer) == REACH_LEFT)
-            continue;
-        count++;
-        alive += peer.state == GOSSIP_PEER_ALIVE;
-        in_step += peer.in_step;
-    }
-    json_put_number(text, "known", count);
-    json_put_number(text, "alive", alive);
-    json_put_number(text, "in_step", in_step);
     json_close(text);
 }
 
@@ -477,60 +368,13 @@ static void put_verdicts(struct text *text, const char *field, const struct goss
     json_close(text);
 }
 
-static void put_transport(struct text *text, const char *field, struct gossip_transport *transport)
-{
-    struct gossip_transport_stats stats;
-
-    json_open(text, field);
-    transport->ops->stats(transport, &stats);
-    json_put_number(text, "sent", stats.sent);
-    json_put_number(text, "sent_bytes", stats.sent_bytes);
-    json_put_number(text, "send_failed", stats.send_failed);
-    json_put_number(text, "received", stats.received);
-    json_put_number(text, "received_bytes", stats.received_bytes);
-    json_put_number(text, "receive_failed", stats.receive_failed);
-    json_put_number(text, "overrun", stats.overrun);
-    json_close(text);
-}
-
-static void put_counters(struct text *text, const char *field, const struct gossip_stats *stats)
-{
-    json_open(text, field);
-    json_put_number(text, "published", stats->published);
-    json_put_number(text, "delivered", stats->delivered);
-    json_put_number(text, "commits", stats->commits);
-    json_put_number(text, "exchanges", stats->exchanges);
-    json_put_number(text, "in_step", stats->in_step);
-    json_put_number(text, "pulls", stats->pulls);
-    json_put_number(text, "pulls_whole", stats->pulls_whole);
-    json_put_number(text, "datagrams_sent", stats->datagrams_sent);
-    json_put_number(text, "bytes_sent", stats->bytes_sent);
-    json_put_number(text, "bytes_received", stats->bytes_received);
-    json_put_number(text, "held_events", stats->held_events);
-    json_put_number(text, "held_bytes", stats->held_bytes);
-    json_put_number(text, "runs_held", stats->runs_held);
-    json_put_number(text, "runs_bytes", stats->runs_bytes);
-    json_put_number(text, "dropped", stats->dropped);
-    json_put_number(text, "ahead_stamps", stats->ahead_stamps);
-    json_put_number(text, "contested", stats->contested);
-    json_put_number(text, "forks_proven", stats->forks_proven);
-    json_put_number(text, "poisonous", stats->poisonous);
-    json_put_number(text, "reissued", stats->reissued);
-    json_close(text);
-}
-
 static void put_budgets(struct text *text, const char *field, const struct gossip *gossip)
 {
     struct gossip_budget_use use;
 
     json_open(text, field);
-    for (int i = 0; gossip_budget_use(gossip, (enum gossip_budget)i, &use) == GOSSIP_OK; i++) {
-        json_open(text, gossip_budget_name((enum gossip_budget)i));
-        json_put_number(text, "limit", use.limit);
-        json_put_number(text, "above", use.above);
-        json_put_number(text, "members", use.members);
-        json_close(text);
-    }
+    for (int i = 0; gossip_budget_use(gossip, (enum gossip_budget)i, &use) == GOSSIP_OK; i++)
+        json_put_row(text, gossip_budget_name((enum gossip_budget)i), budget_fields, &use);
     json_close(text);
 }
 
@@ -539,12 +383,8 @@ static void put_joins(struct text *text, const char *field, const struct subject
     struct shown_join join;
 
     json_open_list(text, field);
-    for (size_t i = 0; subject_join(subject, i, &join); i++) {
-        json_open(text, NULL);
-        json_put_string(text, "join", join.text);
-        json_put_string(text, "trouble", join.trouble);
-        json_close(text);
-    }
+    for (size_t i = 0; subject_join(subject, i, &join); i++)
+        json_put_row(text, NULL, join_fields, &join);
     json_close_list(text);
 }
 
@@ -553,19 +393,13 @@ static void put_strangers(struct text *text, const char *field, const struct sub
     struct gossip_stranger stranger;
 
     json_open_list(text, field);
-    for (size_t i = 0; members_stranger(subject, i, &stranger); i++) {
-        json_open(text, NULL);
-        json_put_string(text, "name", stranger.name);
-        json_put_hex(text, "key", stranger.key, GOSSIP_KEY_SIZE);
-        put_address(text, "address", &stranger.address);
-        json_put_number(text, "heard_ms", stranger.heard_ms);
-        json_close(text);
-    }
+    for (size_t i = 0; members_stranger(subject, i, &stranger); i++)
+        json_put_row(text, NULL, stranger_fields, &stranger);
     json_close_list(text);
 }
 
-static void put_members(struct text *text, const char *field, const struct subject *subject,
-                        members_test *test, const uint8_t *except)
+void json_put_members(struct text *text, const char *field, const struct subject *subject,
+                      members_test *test, const uint8_t *except)
 {
     size_t index = 0;
 
@@ -583,7 +417,7 @@ void json_removed(const struct subject *subject, const uint8_t *keys, size_t cou
     for (const uint8_t *key = keys; key < keys + count * GOSSIP_KEY_SIZE; key += GOSSIP_KEY_SIZE)
         json_named("name", members_name(subject, key), key, ret_text);
     json_close_list(ret_text);
-    put_members(ret_text, "too_old", subject, members_is_before_0_3, NULL);
+    json_put_members(ret_text, "too_old", subject, members_is_before_0_3, NULL);
     json_put_flag(ret_text, "repeated", repeated);
     json_close(ret_text);
 }
@@ -599,6 +433,9 @@ void json_named(const char *field, const char *name, const uint8_t key[GOSSIP_KE
 
 void json_status(const struct subject *subject, struct text *ret_text)
 {
+    struct peer_counts peers = subject_count_peers(subject);
+    struct gossip_address address = subject_address(subject);
+    struct gossip_transport_stats carried;
     struct gossip_author self;
     struct gossip_stats stats;
     struct gossip_start start;
@@ -617,24 +454,16 @@ void json_status(const struct subject *subject, struct text *ret_text)
     json_put_string(ret_text, "author", names_get(subject->names, self.number));
     json_put_hex(ret_text, "author_id", self.id, GOSSIP_ID_SIZE);
     json_put_hex(ret_text, "epoch", self.epoch, GOSSIP_EPOCH_SIZE);
-    if (subject->transport) {
-        struct gossip_address address;
-
-        subject->transport->ops->address(subject->transport, &address);
-        put_address(ret_text, "address", &address);
-    } else {
-        json_put_null(ret_text, "address");
-    }
+    json_put_address(ret_text, "address", &address);
     json_put_number(ret_text, "boot", stats.boot);
     put_clock(ret_text, "clock", subject->names, gossip_clock(subject->gossip));
     json_put_flag(ret_text, "read_only", stats.read_only);
-    put_start(ret_text, "start", &start);
+    json_put_start(ret_text, "start", &start);
     json_put_string(ret_text, "standing", subject_standing(subject, self.key));
-    put_epochs(ret_text, "epochs", subject);
-    put_cuts(ret_text, "cuts", subject);
+    put_authors(ret_text, subject);
     put_held(ret_text, "held", subject);
-    put_peers(ret_text, "peers", subject);
-    json_put_string(ret_text, "progress", health_word(health_of_self(subject).progress));
+    json_put_row(ret_text, "peers", peer_count_fields, &peers);
+    json_put_string(ret_text, "progress", progress_words[health_of_self(subject).progress]);
     json_put_flag(ret_text, "outruns_budget", host_outruns_budget(subject->gossip));
     revocations_put_alarms(subject, "alarms", ret_text);
     json_put_known(ret_text, "keys", subject->keys ? subject->keys->keys : UINT64_MAX);
@@ -642,14 +471,16 @@ void json_status(const struct subject *subject, struct text *ret_text)
     put_strangers(ret_text, "strangers", subject);
     json_put_flag(ret_text, "restorable", host_is_restorable(subject->gossip));
     put_verdicts(ret_text, "datagrams", &stats);
-    put_counters(ret_text, "counters", &stats);
+    json_put_row(ret_text, "counters", counter_fields, &stats);
     put_budgets(ret_text, "budgets", subject->gossip);
     put_disk(ret_text, "disk", subject);
     put_floor(ret_text, "floor", subject);
     put_pruning(ret_text, "pruning", subject);
     json_put_number(ret_text, "renewals", gossip_generation(subject->gossip));
-    if (subject->transport)
-        put_transport(ret_text, "transport", subject->transport);
+    if (subject->transport) {
+        subject->transport->ops->stats(subject->transport, &carried);
+        json_put_row(ret_text, "transport", transport_fields, &carried);
+    }
     if (subject->joins)
         put_joins(ret_text, "joins", subject);
     json_close(ret_text);
@@ -662,9 +493,8 @@ static void put_ends(struct text *text, const char *field, const struct subject 
     struct gossip_author author;
 
     json_open_list(text, field);
-    for (uint32_t i = 0; i < names_count(subject->names); i++)
-        if (gossip_author(subject->gossip, i, &author) == GOSSIP_OK && author.cut != 0 &&
-            memcmp(author.key, key, GOSSIP_KEY_SIZE) == 0)
+    for (uint32_t i = 0; subject_author(subject, i, &author); i++)
+        if (author.cut != 0 && memcmp(author.key, key, GOSSIP_KEY_SIZE) == 0)
             put_dot(text, NULL, subject->names, (struct gossip_dot){i, author.cut});
     json_close_list(text);
 }
@@ -683,7 +513,7 @@ void json_evicted(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SI
     while (members_next_admitted(subject, key, &index, name))
         json_put_string(ret_text, NULL, name);
     json_close_list(ret_text);
-    put_members(ret_text, "unheard", subject, members_is_unheard, key);
+    json_put_members(ret_text, "unheard", subject, members_is_unheard, key);
     json_put_flag(ret_text, "repeated", repeated);
     json_close(ret_text);
 }

@@ -6,7 +6,7 @@
 #ifndef CMD_JSON_H
 #define CMD_JSON_H
 
-#include "cmd/answers/subject.h"
+#include "cmd/answers/members.h"
 #include "gossip/retention.h"
 #include "gossip/values.h"
 #include "transport/faults.h"
@@ -113,9 +113,6 @@ void json_read_member(const char *data, size_t size, const char *name, char *ret
 void json_clock(const struct subject *subject, const char *token, struct text *ret_text);
 void json_relation(const struct subject *subject, const struct shown_relation *relation,
                    struct text *ret_text);
-/* Errors as subject_lack(). */
-int json_peer(const struct subject *subject, size_t index, const struct gossip_peer *peer,
-              struct text *ret_text);
 void json_member(const struct subject *subject, const struct gossip_member *member,
                  struct text *ret_text);
 /* An event, and how many other members have it. */
@@ -124,13 +121,17 @@ void json_received(const struct names *names, struct gossip_dot dot, uint64_t co
 /* What a request to prune has removed, and why the rest stays. */
 void json_pruned(const struct subject *subject, const struct shown_pruning *pruning,
                  struct text *ret_text);
-void json_start(const struct gossip_start *start, struct text *ret_text);
 void json_status(const struct subject *subject, struct text *ret_text);
 /* The result of an eviction. repeated: the member was evicted before. */
 void json_evicted(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE], bool repeated,
                   struct text *ret_text);
 void json_removed(const struct subject *subject, const uint8_t *keys, size_t count, bool repeated,
                   struct text *ret_text);
+
+/* As in json_writer.h: the state of a start; the names of the peers that members_next() finds. */
+void json_put_start(struct text *text, const char *field, const struct gossip_start *start);
+void json_put_members(struct text *text, const char *field, const struct subject *subject,
+                      members_test *test, const uint8_t *except);
 
 /* {"FIELD":"n2","key":"..."} */
 void json_named(const char *field, const char *name, const uint8_t key[GOSSIP_KEY_SIZE],
@@ -185,14 +186,10 @@ void json_made(const struct gossip_identity *identity, const char *directory,
 void json_verified(uint64_t events, uint64_t faults, uint64_t forks, struct text *ret_text);
 void json_compacted(uint64_t before, uint64_t after, struct text *ret_text);
 
-/* hint may be NULL. */
-void json_error(const char *error, const char *hint, struct text *ret_text);
-/* The list of the node's problems; words as in problems.h. */
-void json_problems(const char *const *words, size_t count, struct text *ret_text);
+/* hint may be NULL. line counts in a request with many; else it is 0. */
+void json_error(const char *error, const char *hint, size_t line, struct text *ret_text);
 /* The public part of an identity. */
 void json_identity(const struct gossip_identity *identity, struct text *ret_text);
-/* The error of one line in a request with many. */
-void json_line_error(const char *error, const char *hint, size_t line, struct text *ret_text);
 
 /* Reads an error of json_error() as "error; hint" in printable ASCII. Returns false if
  * data[size] is not one. */

@@ -104,22 +104,14 @@ void json_made(const struct gossip_identity *identity, const char *directory,
     json_close(ret_text);
 }
 
-void json_error(const char *error, const char *hint, struct text *ret_text)
+void json_error(const char *error, const char *hint, size_t line, struct text *ret_text)
 {
     json_open(ret_text, NULL);
     json_put_string(ret_text, "error", error);
     if (hint)
         json_put_string(ret_text, "hint", hint);
-    json_close(ret_text);
-}
-
-void json_problems(const char *const *words, size_t count, struct text *ret_text)
-{
-    json_open(ret_text, NULL);
-    json_open_list(ret_text, "problems");
-    for (size_t i = 0; i < count; i++)
-        json_put_string(ret_text, NULL, words[i]);
-    json_close_list(ret_text);
+    if (line > 0)
+        json_put_number(ret_text, "line", line);
     json_close(ret_text);
 }
 
@@ -142,15 +134,6 @@ void json_identity(const struct gossip_identity *identity, struct text *ret_text
     else
         json_put_null(ret_text, "issuer");
     json_put_hex(ret_text, "certificate", certificate->bytes, certificate->size);
-    json_close(ret_text);
-}
-
-void json_line_error(const char *error, const char *hint, size_t line, struct text *ret_text)
-{
-    json_open(ret_text, NULL);
-    json_put_string(ret_text, "error", error);
-    json_put_string(ret_text, "hint", hint);
-    json_put_number(ret_text, "line", line);
     json_close(ret_text);
 }
 

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "cmd/answers/names.h"
+#include "gossip/base/hex.h"
 #include "gossip/format/certificate.h"
 
 enum {
@@ -35,7 +35,7 @@ static bool get_member(const struct subject *subject, size_t index, struct membe
         return false;
     ret_member->name = peer.name;
     memcpy(ret_member->key, peer.key, GOSSIP_KEY_SIZE);
-    ret_member->state = reach_word(subject_reach(subject, index - 1, &peer));
+    ret_member->state = reach_words[subject_reach(subject, index - 1, &peer)];
     ret_member->is_out = subject_is_out(subject, ret_member->key);
     return true;
 }
@@ -53,15 +53,10 @@ static bool is_present_as(const struct member *member, const char *text)
 
 static bool has_digits(const struct member *member, const char *text)
 {
-    struct text digits = {0};
-    size_t size = strlen(text);
-    bool fits;
+    char digits[2 * GOSSIP_KEY_SIZE + 1];
 
-    text_add_hex(&digits, member->key, GOSSIP_KEY_SIZE);
-    fits = size >= DIGITS_LEAST && !digits.failed && size <= digits.size &&
-           memcmp(digits.data, text, size) == 0;
-    text_clear(&digits);
-    return fits;
+    hex_write(member->key, GOSSIP_KEY_SIZE, digits);
+    return strlen(text) >= DIGITS_LEAST && strncmp(digits, text, strlen(text)) == 0;
 }
 
 static bool has_name_or_digits(const struct member *member, const char *text)

@@ -217,6 +217,13 @@ const char *names_get(const struct names *names, uint32_t author)
     return names->entries[author].shown;
 }
 
+void names_add_dot(const struct names *names, struct gossip_dot dot, struct text *ret_text)
+{
+    text_add(ret_text, names_get(names, dot.author));
+    text_add_char(ret_text, ':');
+    text_add_number(ret_text, dot.seq);
+}
+
 size_t names_rank(const struct names *names, uint32_t author)
 {
     assert(author < names->count);
@@ -245,7 +252,8 @@ struct wanted {
     size_t digits_size; /* 0: only the base. */
 };
 
-static bool read_name(const char *text, size_t size, struct wanted *ret_wanted)
+static bool read_name(const char *text, size_t size, struct wanted *ret_wanted,
+                      struct text *ret_explanation)
 {
     const char *mark = memchr(text, '#', size);
     struct wanted wanted = {.base = text, .base_size = size, .digits = text};
@@ -260,8 +268,11 @@ static bool read_name(const char *text, size_t size, struct wanted *ret_wanted)
         wanted.digits_size = size - wanted.base_size - 1;
     }
     *ret_wanted = wanted;
-    return size > 0 && (wanted.base_size > 0 || wanted.digits_size > 0) &&
-           (!mark || wanted.digits_size > 0);
+    if (size > 0 && (wanted.base_size > 0 || wanted.digits_size > 0) &&
+        (!mark || wanted.digits_size > 0))
+        return true;
+    text_add(ret_explanation, "a name is missing");
+    return false;
 }
 
 static bool fits(const struct name *name, const struct wanted *wanted)
@@ -305,10 +316,8 @@ int names_find_node(const struct names *names, const char *text, size_t size, ui
     struct wanted wanted;
     size_t count = 0;
 
-    if (!read_name(text, size, &wanted)) {
-        text_add(ret_explanation, "a name is missing");
+    if (!read_name(text, size, &wanted, ret_explanation))
         return GOSSIP_ERR_INVALID;
-    }
     for (size_t i = 0; i < names->count; i++) {
         const struct name *name = &names->entries[i];
 
@@ -332,10 +341,8 @@ int names_find(const struct names *names, const char *text, size_t size, uint32_
     struct wanted wanted;
     size_t count = 0;
 
-    if (!read_name(text, size, &wanted)) {
-        text_add(ret_explanation, "a name is missing");
+    if (!read_name(text, size, &wanted, ret_explanation))
         return GOSSIP_ERR_INVALID;
-    }
     for (size_t i = 0; i < names->count; i++) {
         const struct name *name = &names->entries[i];
 

@@ -54,6 +54,9 @@ size_t names_count(const struct names *names);
 /* The name of author, lent. */
 const char *names_get(const struct names *names, uint32_t author);
 
+/* Adds the name of an event, such as n1:3. */
+void names_add_dot(const struct names *names, struct gossip_dot dot, struct text *ret_text);
+
 /* The place of author among all names, sorted bytewise. */
 size_t names_rank(const struct names *names, uint32_t author);
 

@@ -10,6 +10,7 @@
 #include "cmd/answers/plain_retention.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/units.h"
+#include "gossip/base/hex.h"
 #include "gossip/library/host.h"
 
 enum {
@@ -19,11 +20,6 @@ enum {
     /* Bytes to show of a key. */
     KEY_DIGITS = 8,
 };
-
-static void add_dot(const struct names *names, struct gossip_dot dot, struct text *ret_text)
-{
-    text_print(ret_text, "%s:%" PRIu64, names_get(names, dot.author), dot.seq);
-}
 
 void plain_clock(const struct names *names, const struct gossip_vclock *clock,
                  struct text *ret_text)
@@ -48,7 +44,8 @@ void plain_columns(const struct subject *subject, struct plain_columns *ret_colu
     ret_columns->colour = subject->colour;
     for (size_t i = 0; i < clock->count; i++) {
         text.size = 0;
-        add_dot(subject->names, (struct gossip_dot){clock->authors[i], clock->counters[i]}, &text);
+        names_add_dot(subject->names, (struct gossip_dot){clock->authors[i], clock->counters[i]},
+                      &text);
         widest = text.size > widest ? text.size : widest;
     }
     ret_columns->clock = TIME_WIDTH + 2 + widest + 2;
@@ -67,7 +64,7 @@ void plain_event(const struct names *names, const struct gossip_event *event, co
 
     text_add_time(ret_text, event->time_ms);
     text_add(ret_text, "  ");
-    add_dot(names, event->dot, ret_text);
+    names_add_dot(names, event->dot, ret_text);
     text_pad(ret_text, start + columns->clock);
     plain_clock(names, event->clock, ret_text);
     text_pad(ret_text, start + columns->data);
@@ -111,8 +108,8 @@ void plain_relation(const struct subject *subject, const struct shown_relation *
     struct text a = {0};
     struct text b = {0};
 
-    add_dot(subject->names, relation->a, &a);
-    add_dot(subject->names, relation->b, &b);
+    names_add_dot(subject->names, relation->a, &a);
+    names_add_dot(subject->names, relation->b, &b);
     if (a.failed || b.failed) {
         ret_text->failed = true;
     } else {
@@ -137,7 +134,7 @@ void plain_relation(const struct subject *subject, const struct shown_relation *
             }
             text_print(ret_text, "when %s was written, its author had seen ",
                        before ? b.data : a.data);
-            add_dot(subject->names, seen, ret_text);
+            names_add_dot(subject->names, seen, ret_text);
             break;
         }
         case GOSSIP_CONCURRENT:
@@ -211,45 +208,53 @@ static const char *peer_name(const struct subject *subject, const struct gossip_
     return peer->name ? peer->name : "?";
 }
 
-static int add_peer(const struct subject *subject, size_t index, const struct gossip_peer *peer,
-                    struct widths widths, struct text *ret_text)
+static int add_peer(const struct subject *subject, size_t index, struct widths widths,
+                    struct text *ret_text)
 {
-    enum reach state = subject_reach(subject, index, peer);
-    const char *standing = subject_standing(subject, peer->key);
     char address[GOSSIP_ADDRESS_TEXT_MAX] = "unknown";
-    char version[VERSION_TEXT_SIZE] = "unknown";
-    struct text key = {0};
+    char key[2 * KEY_DIGITS + 1];
     struct text heard = {0};
     struct text answered = {0};
     struct text lack = {0};
-    bool is_sound = state == REACH_LEFT || strcmp(standing, "member") == 0;
-    int error = plain_lack(subject, index, &lack);
+    struct shown_peer shown;
+    const struct gossip_peer *peer = &shown.peer;
+    int error = subject_peer(subject, index, &shown);
+    bool is_sound;
 
+    if (error < 0)
+        return error;
+    is_sound = shown.reach == REACH_LEFT || strcmp(shown.standing, "member") == 0;
     if (peer->address.port != 0)
         gossip_address_to_text(&peer->address, address);
-    subject_version(subject, index, version);
-    text_add_hex(&key, peer->key, KEY_DIGITS);
+    hex_write(peer->key, KEY_DIGITS, key);
     add_duration(&heard, peer->heard_ms);
     text_print(&answered, "%" PRIu64 " of %" PRIu64, peer->answered, peer->exchanges);
-    if (error < 0 || key.failed || heard.failed || answered.failed || lack.failed)
+    if (shown.lacks == UINT64_MAX)
+        text_add(&lack, shown.member.state == GOSSIP_MEMBER_ACTIVE ? "unknown" : "-");
+    else
+        text_add_number(&lack, shown.lacks);
+    if (shown.lacks_since_ms != UINT64_MAX) {
+        text_add(&lack, " since ");
+        text_add_time(&lack, shown.lacks_since_ms);
+    }
+    if (heard.failed || answered.failed || lack.failed)
         ret_text->failed = true;
     else
         add_row((struct cell[]){{peer_name(subject, peer), COLOUR_NONE},
-                                {key.data, COLOUR_NONE},
+                                {key, COLOUR_NONE},
                                 {address, COLOUR_NONE},
-                                {reach_word(state), state_colour(state)},
-                                {standing, is_sound ? COLOUR_NONE : COLOUR_BAD},
+                                {reach_words[shown.reach], state_colour(shown.reach)},
+                                {shown.standing, is_sound ? COLOUR_NONE : COLOUR_BAD},
                                 {peer->in_step ? "yes" : "no", COLOUR_NONE},
                                 {heard.data, COLOUR_NONE},
                                 {answered.data, COLOUR_NONE},
                                 {lack.data, COLOUR_NONE},
-                                {version, COLOUR_NONE}},
+                                {*shown.version ? shown.version : "unknown", COLOUR_NONE}},
                 widths, subject->colour, ret_text);
-    text_clear(&key);
     text_clear(&heard);
     text_clear(&answered);
     text_clear(&lack);
-    return error;
+    return GOSSIP_OK;
 }
 
 /* Addresses to join where no node has answered. */
@@ -287,11 +292,6 @@ static void add_strangers(const struct subject *subject, struct text *ret_text)
                  "a machine of yours shows this key, let it in with `gossip admit KEY`\n");
 }
 
-static bool is_former(const struct subject *subject, size_t index, const struct gossip_peer *peer)
-{
-    return subject_is_out(subject, peer->key) || subject_reach(subject, index, peer) == REACH_LEFT;
-}
-
 int plain_peers(const struct subject *subject, struct text *ret_text)
 {
     enum { FORMER_SHOWN = 10 };
@@ -305,7 +305,7 @@ int plain_peers(const struct subject *subject, struct text *ret_text)
     struct widths widths = {strlen("NAME"), strlen("unknown")};
     struct gossip_member member;
     struct gossip_peer peer;
-    size_t former = 0;
+    size_t former = count - subject_count_peers(subject).known;
     int error = GOSSIP_OK;
 
     if (count == 0) {
@@ -314,12 +314,10 @@ int plain_peers(const struct subject *subject, struct text *ret_text)
         add_strangers(subject, ret_text);
         return GOSSIP_OK;
     }
-    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
-        former += is_former(subject, i, &peer);
     if (former <= FORMER_SHOWN)
         former = 0;
     for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
-        if (former > 0 && is_former(subject, i, &peer))
+        if (former > 0 && subject_is_former(subject, i, &peer))
             continue;
         if (strlen(peer_name(subject, &peer)) > widths.name)
             widths.name = strlen(peer_name(subject, &peer));
@@ -329,8 +327,8 @@ int plain_peers(const struct subject *subject, struct text *ret_text)
     add_row(headings, widths, subject->colour, ret_text);
     for (size_t i = 0; i < count && error >= 0; i++)
         if (gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK &&
-            (former == 0 || !is_former(subject, i, &peer)))
-            error = add_peer(subject, i, &peer, widths, ret_text);
+            (former == 0 || !subject_is_former(subject, i, &peer)))
+            error = add_peer(subject, i, widths, ret_text);
     if (former > 0)
         text_print(ret_text, "and %zu that are out or have left; --json lists them\n", former);
     health_add_warnings(subject, strlen("warning  "), ret_text);
@@ -404,7 +402,7 @@ static void add_held(const struct subject *subject, const struct gossip_stats *s
     count = gossip_held(subject->gossip, held, HELD_SHOWN_MAX);
     for (size_t i = 0; i < count && i < HELD_SHOWN_MAX; i++) {
         text_add(ret_text, "             ");
-        add_dot(subject->names, held[i].dot, ret_text);
+        names_add_dot(subject->names, held[i].dot, ret_text);
         text_add(ret_text, " waits for ");
         subject_add_author(subject, held[i].waits_id, ret_text);
         text_print(ret_text, ":%" PRIu64 "\n", held[i].waits_seq);
@@ -423,11 +421,10 @@ void plain_evicted(const struct subject *subject, const uint8_t key[GOSSIP_KEY_S
     size_t index = 0;
 
     text_print(ret_text, "%s is out of the cluster", members_name(subject, key));
-    for (uint32_t i = 0; i < names_count(subject->names); i++) {
-        if (gossip_author(subject->gossip, i, &author) < 0 || author.cut == 0 ||
-            memcmp(author.key, key, GOSSIP_KEY_SIZE) != 0)
+    for (uint32_t i = 0; subject_author(subject, i, &author); i++) {
+        if (author.cut == 0 || memcmp(author.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
-        text_print(ret_text, "%s%s:%" PRIu64, separator, names_get(subject->names, i), author.cut);
+        text_print(ret_text, "%s%s:%" PRIu64, separator, author.name, author.cut);
         separator = ", ";
     }
     text_add(ret_text, *separator == ',' ? " on\n" : "\n");
@@ -442,13 +439,12 @@ static void add_cuts(const struct subject *subject, struct text *ret_text)
     const char *label = "cuts";
     struct gossip_author author;
 
-    for (uint32_t i = 0; i < names_count(subject->names); i++) {
-        if (gossip_author(subject->gossip, i, &author) < 0 || author.cut == 0)
+    for (uint32_t i = 0; subject_author(subject, i, &author); i++) {
+        if (author.cut == 0)
             continue;
         colour_add_label(ret_text, subject->colour, label);
-        text_print(ret_text, "%s: nothing counts from %" PRIu64 " on, by %s; ",
-                   names_get(subject->names, i), author.cut,
-                   author.is_forked ? "a fork" : "an eviction");
+        text_print(ret_text, "%s: nothing counts from %" PRIu64 " on, by %s; ", author.name,
+                   author.cut, author.is_forked ? "a fork" : "an eviction");
         add_count(ret_text, subject->colour, COLOUR_BAD, author.contested);
         text_add(ret_text, " of its events here are contested\n");
         label = "";
@@ -462,11 +458,11 @@ static void add_epochs(const struct subject *subject, struct text *ret_text)
     size_t count = 1;
     struct gossip_author author;
 
-    for (uint32_t i = 0; i < names_count(subject->names); i++) {
-        if (gossip_author(subject->gossip, i, &author) < 0 || !author.is_own || author.is_self)
+    for (uint32_t i = 0; subject_author(subject, i, &author); i++) {
+        if (!author.is_own || author.is_self)
             continue;
         colour_add_label(ret_text, subject->colour, label);
-        text_print(ret_text, "%s, epoch ", names_get(subject->names, i));
+        text_print(ret_text, "%s, epoch ", author.name);
         text_add_hex(ret_text, author.epoch, GOSSIP_EPOCH_SIZE);
         text_print(ret_text, ", %" PRIu64 " events\n", author.have);
         label = "";
@@ -481,31 +477,20 @@ static void add_epochs(const struct subject *subject, struct text *ret_text)
 
 static void add_peers(const struct subject *subject, struct text *ret_text)
 {
-    size_t count = 0;
-    size_t alive = 0;
-    size_t in_step = 0;
-    size_t indirect = 0;
+    struct peer_counts peers = subject_count_peers(subject);
+    uint64_t alive = peers.by_reach[REACH_ALIVE];
+    uint64_t indirect = peers.by_reach[REACH_INDIRECT];
 
-    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++) {
-        struct gossip_peer peer;
-
-        if (gossip_peer(subject->gossip, i, &peer) < 0 || is_former(subject, i, &peer))
-            continue;
-        count++;
-        indirect += subject_reach(subject, i, &peer) == REACH_INDIRECT;
-        alive += peer.state == GOSSIP_PEER_ALIVE;
-        in_step += peer.in_step;
-    }
     colour_add_label(ret_text, subject->colour, "peers");
-    text_print(ret_text, "%zu known, %zu ", count, alive);
+    text_print(ret_text, "%" PRIu64 " known, %" PRIu64 " ", peers.known, alive);
     colour_add(ret_text, subject->colour,
-               alive > 0   ? COLOUR_GOOD
-               : count > 0 ? COLOUR_UNSURE
-                           : COLOUR_NONE,
+               alive > 0         ? COLOUR_GOOD
+               : peers.known > 0 ? COLOUR_UNSURE
+                                 : COLOUR_NONE,
                "alive", 0);
-    text_print(ret_text, ", %zu in step", in_step);
+    text_print(ret_text, ", %" PRIu64 " in step", peers.in_step);
     if (indirect > 0)
-        text_print(ret_text, ", %zu heard through others", indirect);
+        text_print(ret_text, ", %" PRIu64 " heard through others", indirect);
     text_add(ret_text, "\n");
 }
 
@@ -516,7 +501,7 @@ static void add_progress(const struct subject *subject, struct text *ret_text)
     colour_add_label(&label, false, "warning");
     if (subject->transport) {
         colour_add_label(ret_text, subject->colour, "progress");
-        text_print(ret_text, "%s\n", health_word(health_of_self(subject).progress));
+        text_print(ret_text, "%s\n", progress_words[health_of_self(subject).progress]);
     }
     health_add_warnings(subject, label.size, ret_text);
     text_clear(&label);
@@ -568,7 +553,7 @@ void plain_start(const struct gossip_start *start, struct text *ret_text)
 {
     uint64_t seconds = (start->left_ms + 999) / 1000;
 
-    text_add(ret_text, start_word(start->state));
+    text_add(ret_text, start_words[start->state]);
     switch (start->state) {
     case GOSSIP_START_READY:
         break;
@@ -672,6 +657,7 @@ static void add_stamps(const struct subject *subject, struct text *ret_text)
 void plain_status(const struct subject *subject, struct text *ret_text)
 {
     char address[GOSSIP_ADDRESS_TEXT_MAX] = "none: not running";
+    struct gossip_address bound = subject_address(subject);
     struct gossip_author self;
     struct gossip_stats stats;
 
@@ -680,12 +666,8 @@ void plain_status(const struct subject *subject, struct text *ret_text)
         ret_text->failed = true;
         return;
     }
-    if (subject->transport) {
-        struct gossip_address bound;
-
-        subject->transport->ops->address(subject->transport, &bound);
+    if (subject->transport)
         gossip_address_to_text(&bound, address);
-    }
     colour_add_label(ret_text, subject->colour, "node");
     text_print(ret_text, "%s\n", gossip_identity_name(subject->identity));
     colour_add_label(ret_text, subject->colour, "cluster");

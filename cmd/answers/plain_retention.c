@@ -41,26 +41,6 @@ void plain_members(const struct subject *subject, struct text *ret_text)
     }
 }
 
-int plain_lack(const struct subject *subject, size_t index, struct text *ret_text)
-{
-    struct shown_lack lack;
-    int error = subject_lack(subject, index, &lack);
-
-    if (error < 0)
-        return error;
-    if (lack.member.state != GOSSIP_MEMBER_ACTIVE)
-        text_add(ret_text, "-");
-    else if (!lack.is_known)
-        text_add(ret_text, "unknown");
-    else
-        text_print(ret_text, "%" PRIu64, lack.member.lacks);
-    if (lack.has_since) {
-        text_add(ret_text, " since ");
-        text_add_time(ret_text, lack.since_ms);
-    }
-    return GOSSIP_OK;
-}
-
 static void add_hold(const struct gossip_member *member, struct text *text)
 {
     text_add(text, member->name);
@@ -176,7 +156,7 @@ static void add_floor(const struct subject *subject, struct text *text)
         return;
     colour_add_label(text, subject->colour, "gap");
     colour_add(text, subject->colour, gap_lasts(floor.gap) ? COLOUR_BAD : COLOUR_UNSURE,
-               gap_word(floor.gap), 0);
+               gap_words[floor.gap], 0);
     text_print(text, ": %s has %s\n", member.name,
                floor.gap == GOSSIP_GAP_FORKED ? "other events under the same names"
                                               : "pruned events that this node lacks");

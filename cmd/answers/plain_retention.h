@@ -8,9 +8,6 @@
 
 void plain_members(const struct subject *subject, struct text *ret_text);
 
-/* The column LACKS of a peer. Errors as subject_lack(). */
-int plain_lack(const struct subject *subject, size_t index, struct text *ret_text);
-
 /* The lines of `status` about the floor, a gap, and pruning. */
 void plain_retention(const struct subject *subject, struct text *ret_text);
 

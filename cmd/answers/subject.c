@@ -3,12 +3,55 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cmd/answers/health.h"
 #include "cmd/base/full_disk.h"
 #include "gossip/library/host.h"
+
+const char *const reach_words[] = {
+    [REACH_UNREACHED] = "unreached", [REACH_ALIVE] = "alive", [REACH_SILENT] = "silent",
+    [REACH_INDIRECT] = "indirect",   [REACH_LEFT] = "left",   NULL,
+};
+const char *const hold_words[] = {
+    [GOSSIP_HOLD_NONE] = "none",
+    [GOSSIP_HOLD_LACKS] = "lacks",
+    [GOSSIP_HOLD_UNKNOWN] = "unknown",
+    [GOSSIP_HOLD_OLD] = "old",
+    NULL,
+};
+const char *const gap_words[] = {
+    [GOSSIP_GAP_NONE] = "none",       [GOSSIP_GAP_WAITING] = "waiting",
+    [GOSSIP_GAP_TAKING] = "taking",   [GOSSIP_GAP_IGNORED] = "ignored",
+    [GOSSIP_GAP_FORKED] = "forked",   [GOSSIP_GAP_UNABLE] = "unable",
+    [GOSSIP_GAP_UNSAVED] = "unsaved", NULL,
+};
+const char *const start_words[] = {[GOSSIP_START_READY] = "ready",
+                                   [GOSSIP_START_ASKING] = "asking",
+                                   [GOSSIP_START_FETCHING] = "fetching",
+                                   NULL};
+const char *const progress_words[] = {"caught-up", "following", "behind",  "stuck",
+                                      "budget",    "too-old",   "unheard", NULL};
+const char *const evidence_words[] = {"backup", "moved", "side", "events", "boot", NULL};
+const char *const cut_words[] = {"eviction", "fork", NULL};
+
+bool subject_author(const struct subject *subject, uint32_t number,
+                    struct gossip_author *ret_author)
+{
+    if (number >= names_count(subject->names) ||
+        gossip_author(subject->gossip, number, ret_author) < 0)
+        return false;
+    ret_author->name = names_get(subject->names, number);
+    return true;
+}
 
 bool subject_join(const struct subject *subject, size_t index, struct shown_join *ret_join)
 {
     return subject->joins && subject->joins->get(subject->joins, subject->gossip, index, ret_join);
+}
+
+bool subject_seeks_cluster(const struct subject *subject)
+{
+    return gossip_peer_count(subject->gossip) == 0 &&
+           subject_join(subject, 0, &(struct shown_join){0});
 }
 
 bool view_member(const struct subject *subject, size_t index, struct gossip_member *ret_member)
@@ -24,15 +67,13 @@ static bool has_left(const struct subject *subject, size_t index)
     return view_member(subject, index, &member) && member.state == GOSSIP_MEMBER_LEFT;
 }
 
-bool subject_version(const struct subject *subject, size_t index, char ret_text[VERSION_TEXT_SIZE])
+struct gossip_address subject_address(const struct subject *subject)
 {
-    struct gossip_member member;
+    struct gossip_address address = {0};
 
-    if (!view_member(subject, index, &member) || member.version == 0)
-        return false;
-    snprintf(ret_text, VERSION_TEXT_SIZE, "%u.%u.%u", (uint8_t)(member.version >> 16),
-             (uint8_t)(member.version >> 8), (uint8_t)member.version);
-    return true;
+    if (subject->transport)
+        subject->transport->ops->address(subject->transport, &address);
+    return address;
 }
 
 bool subject_has_left(const struct subject *subject)
@@ -56,30 +97,47 @@ enum reach subject_reach(const struct subject *subject, size_t index,
 {
     if (has_left(subject, index))
         return REACH_LEFT;
-    switch (peer->state) {
-    case GOSSIP_PEER_UNREACHED:
-        break;
-    case GOSSIP_PEER_ALIVE:
+    if (peer->state == GOSSIP_PEER_ALIVE)
         return REACH_ALIVE;
-    case GOSSIP_PEER_SILENT:
-        return gossip_peer_is_indirect(subject->gossip, index) ? REACH_INDIRECT : REACH_SILENT;
+    if (gossip_peer_is_indirect(subject->gossip, index))
+        return REACH_INDIRECT;
+    return peer->state == GOSSIP_PEER_SILENT ? REACH_SILENT : REACH_UNREACHED;
+}
+
+bool subject_is_former(const struct subject *subject, size_t index, const struct gossip_peer *peer)
+{
+    return subject_is_out(subject, peer->key) || has_left(subject, index);
+}
+
+struct peer_counts subject_count_peers(const struct subject *subject)
+{
+    struct peer_counts counts = {0};
+    struct gossip_peer peer;
+
+    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
+        enum reach reach = subject_reach(subject, i, &peer);
+
+        if (subject_is_out(subject, peer.key)) {
+            counts.out++;
+            continue;
+        }
+        counts.by_reach[reach]++;
+        counts.known += reach != REACH_LEFT;
+        counts.in_step += reach != REACH_LEFT && peer.in_step;
+        counts.alive_in_step += reach == REACH_ALIVE && peer.in_step;
+        counts.still_in_step += reach == REACH_ALIVE && peer.still_in_step;
     }
-    return gossip_peer_is_indirect(subject->gossip, index) ? REACH_INDIRECT : REACH_UNREACHED;
+    return counts;
 }
 
-const char *reach_word(enum reach state)
+size_t subject_count_others(const struct subject *subject)
 {
-    static const char *const names[REACHES] = {
-        [REACH_UNREACHED] = "unreached", [REACH_ALIVE] = "alive", [REACH_SILENT] = "silent",
-        [REACH_INDIRECT] = "indirect",   [REACH_LEFT] = "left",
-    };
+    struct gossip_member member;
+    size_t count = 0;
 
-    return names[state];
-}
-
-const char *cut_word(const struct gossip_author *author)
-{
-    return author->is_forked ? "fork" : "eviction";
+    for (size_t i = 0; view_member(subject, i, &member); i++)
+        count += !member.is_self && member.state == GOSSIP_MEMBER_ACTIVE;
+    return count;
 }
 
 const char *subject_standing(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE])
@@ -131,16 +189,15 @@ const char *subject_author_of(const struct subject *subject, const uint8_t key[G
     struct gossip_author author;
 
     /* A node writes in one epoch after the other, but they may become known here in any order. */
-    for (uint32_t i = 0; i < names_count(subject->names); i++) {
+    for (uint32_t i = 0; subject_author(subject, i, &author); i++) {
         uint64_t hlc;
 
-        if (gossip_author(subject->gossip, i, &author) != GOSSIP_OK ||
-            memcmp(author.key, key, GOSSIP_KEY_SIZE) != 0)
+        if (memcmp(author.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
         hlc = last_hlc(subject, i, &author);
         if (name && hlc < newest)
             continue;
-        name = names_get(subject->names, i);
+        name = author.name;
         newest = hlc;
     }
     return name;
@@ -202,49 +259,40 @@ void subject_add_author(const struct subject *subject, const uint8_t id[GOSSIP_I
 {
     struct gossip_author author;
 
-    for (uint32_t i = 0; i < names_count(subject->names); i++) {
-        if (gossip_author(subject->gossip, i, &author) < 0 ||
-            memcmp(author.id, id, GOSSIP_ID_SIZE) != 0)
-            continue;
-        text_add(text, names_get(subject->names, i));
+    if (find_author(subject, id, &author) && subject_author(subject, author.number, &author)) {
+        text_add(text, author.name);
         return;
     }
     text_add(text, "?");
     text_add_hex(text, id, 4);
 }
 
-const char *start_word(enum gossip_start_state state)
+int subject_peer(const struct subject *subject, size_t index, struct shown_peer *ret_peer)
 {
-    switch (state) {
-    case GOSSIP_START_READY:
-        return "ready";
-    case GOSSIP_START_ASKING:
-        return "asking";
-    case GOSSIP_START_FETCHING:
-        return "fetching";
+    struct shown_peer shown = {.member.size = sizeof(shown.member), .lacks = UINT64_MAX};
+    const struct gossip_member *member = &shown.member;
+    struct gossip_health health;
+    int result = gossip_peer(subject->gossip, index, &shown.peer);
+
+    if (result >= 0)
+        result = gossip_member_get(subject->gossip, index, &shown.member);
+    if (result >= 0 && member->state == GOSSIP_MEMBER_ACTIVE && member->has) {
+        shown.lacks = member->lacks;
+        if (member->lacks > 0)
+            result = gossip_member_lacks_since(subject->gossip, index, &shown.lacks_since_ms);
     }
-    return "unknown";
-}
-
-const char *evidence_word(size_t index)
-{
-    static const char *const names[] = {"backup", "moved", "side", "events", "boot"};
-
-    return index < sizeof(names) / sizeof(names[0]) ? names[index] : NULL;
-}
-
-int subject_lack(const struct subject *subject, size_t index, struct shown_lack *ret_lack)
-{
-    struct shown_lack lack = {.member.size = sizeof(lack.member)};
-    int result = gossip_member_get(subject->gossip, index, &lack.member);
-
-    lack.is_known = lack.member.state == GOSSIP_MEMBER_ACTIVE && lack.member.has;
-    if (lack.is_known && lack.member.lacks > 0)
-        result = gossip_member_lacks_since(subject->gossip, index, &lack.since_ms);
     if (result < 0)
         return result;
-    lack.has_since = result > 0;
-    *ret_lack = lack;
+    if (result == 0)
+        shown.lacks_since_ms = UINT64_MAX;
+    if (member->version != 0)
+        snprintf(shown.version, sizeof(shown.version), "%u.%u.%u", (uint8_t)(member->version >> 16),
+                 (uint8_t)(member->version >> 8), (uint8_t)member->version);
+    shown.reach = subject_reach(subject, index, &shown.peer);
+    shown.standing = subject_standing(subject, member->key);
+    shown.author = subject_author_of(subject, member->key);
+    shown.progress = health_of(subject, index, &health) ? progress_words[health.progress] : NULL;
+    *ret_peer = shown;
     return GOSSIP_OK;
 }
 
@@ -316,18 +364,6 @@ const char *view_member_state(enum gossip_member_state state)
     return names[state];
 }
 
-const char *hold_word(enum gossip_hold hold)
-{
-    static const char *const names[] = {
-        [GOSSIP_HOLD_NONE] = "none",
-        [GOSSIP_HOLD_LACKS] = "lacks",
-        [GOSSIP_HOLD_UNKNOWN] = "unknown",
-        [GOSSIP_HOLD_OLD] = "old",
-    };
-
-    return names[hold];
-}
-
 const char *view_kept(enum gossip_kept kept)
 {
     static const char *const names[] = {
@@ -338,18 +374,6 @@ const char *view_kept(enum gossip_kept kept)
     };
 
     return names[kept];
-}
-
-const char *gap_word(enum gossip_gap gap)
-{
-    static const char *const names[] = {
-        [GOSSIP_GAP_NONE] = "none",       [GOSSIP_GAP_WAITING] = "waiting",
-        [GOSSIP_GAP_TAKING] = "taking",   [GOSSIP_GAP_IGNORED] = "ignored",
-        [GOSSIP_GAP_FORKED] = "forked",   [GOSSIP_GAP_UNABLE] = "unable",
-        [GOSSIP_GAP_UNSAVED] = "unsaved",
-    };
-
-    return names[gap];
 }
 
 bool gap_lasts(enum gossip_gap gap)

@@ -85,8 +85,24 @@ enum reach {
 enum reach subject_reach(const struct subject *subject, size_t index,
                          const struct gossip_peer *peer);
 
-/* "unreached", "alive", "silent", "indirect" or "left". */
-const char *reach_word(enum reach state);
+/* Whether the peer is out of the cluster, or has left it. */
+bool subject_is_former(const struct subject *subject, size_t index, const struct gossip_peer *peer);
+
+/* The peers in numbers. Those that are out count only in out, and those that have left only in
+ * by_reach. */
+struct peer_counts {
+    uint64_t known;
+    uint64_t by_reach[REACHES];
+    uint64_t out;
+    uint64_t in_step;       /* At the last exchange: what status shows. */
+    uint64_t alive_in_step; /* Of those, the alive ones. */
+    uint64_t still_in_step; /* Alive, and nothing was delivered since: the metric. */
+};
+
+struct peer_counts subject_count_peers(const struct subject *subject);
+
+/* How many other members take part. */
+size_t subject_count_others(const struct subject *subject);
 
 /* The standing of a key in the cluster: "member", "forked" (in one of its epochs), "left",
  * "evicted", or "orphaned" (the member that admitted it was evicted). */
@@ -95,42 +111,69 @@ const char *subject_standing(const struct subject *subject, const uint8_t key[GO
 /* Whether the key is out of the cluster: evicted or orphaned. */
 bool subject_is_out(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE]);
 
-/* The name, as in clocks, of the author as which the key writes now; NULL if none is known. A key
- * has one author for each epoch. */
-const char *subject_author_of(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE]);
+/* Shows an author by its number, with its name as in clocks. Returns false past the last one. */
+bool subject_author(const struct subject *subject, uint32_t number,
+                    struct gossip_author *ret_author);
 
 /* Shows a --join by its number. Returns false past the last one. */
 bool subject_join(const struct subject *subject, size_t index, struct shown_join *ret_join);
 
+/* Whether the node has a --join, and has not met a member yet. */
+bool subject_seeks_cluster(const struct subject *subject);
+
+/* The name of the author as which the key writes now; NULL if none is known. A key has one author
+ * for each epoch. */
+const char *subject_author_of(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE]);
+
 /* Shows a member by its number. Returns false past the last one. */
 bool view_member(const struct subject *subject, size_t index, struct gossip_member *ret_member);
 
-/* Writes a member's version, such as "0.2.0". Returns false if it is not known. */
-enum { VERSION_TEXT_SIZE = 12 };
-bool subject_version(const struct subject *subject, size_t index, char ret_text[VERSION_TEXT_SIZE]);
+/* Where the node listens; all zero if it is not running. */
+struct gossip_address subject_address(const struct subject *subject);
 
 /* Whether this node has left its cluster. */
 bool subject_has_left(const struct subject *subject);
 
-/* What a member has not confirmed. */
-struct shown_lack {
+/* All that `gossip peers` shows of a peer. */
+struct shown_peer {
+    struct gossip_peer peer;
     struct gossip_member member;
-    bool is_known; /* It takes part, and has told what it has. */
-    bool has_since;
-    uint64_t since_ms; /* When the oldest such event was written. */
+    enum reach reach;
+    const char *standing;
+    const char *author;      /* As which it writes now; NULL: none is known. */
+    uint64_t lacks;          /* UINT64_MAX: it takes no part, or has not told what it has. */
+    uint64_t lacks_since_ms; /* When the oldest such event was written; UINT64_MAX: none. */
+    char version[12];        /* Such as "0.2.0"; empty: it is not known. */
+    const char *progress;    /* NULL: it takes no part. */
 };
 
 /* Reads the store. NOT_FOUND, DAMAGED, IO, NOMEM. */
-int subject_lack(const struct subject *subject, size_t index, struct shown_lack *ret_lack);
+int subject_peer(const struct subject *subject, size_t index, struct shown_peer *ret_peer);
+
+/* A member, for the list of members or of those that hold pruning back. */
+struct shown_member {
+    struct gossip_member member;
+    const char *state;
+    const bool *is_absent; /* NULL: only a running node has a limit of absence. */
+    uint64_t lacks;        /* UINT64_MAX: it has not told what it has. */
+    uint64_t kept_bytes;   /* As of subject_kept_for(). */
+};
 
 /* How many events that count are above the floor. */
 uint64_t subject_events_kept(const struct subject *subject);
 
 /* The words of JSON and metrics: docs/how-to/disk.md. */
 const char *view_member_state(enum gossip_member_state state);
-const char *hold_word(enum gossip_hold hold);
 const char *view_kept(enum gossip_kept kept);
-const char *gap_word(enum gossip_gap gap);
+
+/* The words for the values of enums. NULL ends each list. */
+extern const char *const reach_words[];
+extern const char *const hold_words[];
+extern const char *const gap_words[];
+extern const char *const start_words[];
+extern const char *const progress_words[];
+extern const char *const evidence_words[]; /* By the number of the bit. */
+extern const char *const cut_words[];      /* By gossip_author.is_forked. */
 
 /* Returns false if the store cannot measure its room. */
 bool subject_room(const struct subject *subject, struct gossip_room *ret_room);
@@ -150,17 +193,8 @@ struct shown_full subject_full(const struct subject *subject);
 /* Whether somebody must act to close the gap. */
 bool gap_lasts(enum gossip_gap gap);
 
-/* What has cut an author: "fork" or "eviction". */
-const char *cut_word(const struct gossip_author *author);
-
 /* "application", "context", "epoch-open" or "leave"; NULL for a kind of a later version. */
 const char *event_kind_word(uint64_t kind);
-
-/* "ready", "asking" or "fetching". */
-const char *start_word(enum gossip_start_state state);
-
-/* The name of bit number index of enum gossip_evidence; NULL past the last one. */
-const char *evidence_word(size_t index);
 
 /* Adds the name of the author with this id; if it is not known, ? and the
  * first digits of the id. */

@@ -47,11 +47,24 @@ static void print_option(const struct command_option *option, int width)
     print_wrapped(option->text, width + 6);
 }
 
+const char *command_json_text(const struct command *command)
+{
+    static char text[512];
+
+    if (!command->fields)
+        return command->json;
+    snprintf(text, sizeof(text), "%s", command->json);
+    for (const struct json_field *field = command->fields; field->name; field++)
+        snprintf(text + strlen(text), sizeof(text) - strlen(text), "%s %s",
+                 field == command->fields ? ":" : ",", field->name);
+    return text;
+}
+
 void command_help(const struct command *command)
 {
     const struct command_option directory = {
         .name = "dir", .value = "D", .text = "the node's directory (else GOSSIP_DIR)"};
-    const struct command_option json = {.name = "json", .text = command->json};
+    const struct command_option json = {.name = "json", .text = command_json_text(command)};
     int width = option_width(&directory);
 
     for (size_t i = 0; command->options && command->options[i].name; i++)

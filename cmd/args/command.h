@@ -5,6 +5,7 @@
 #define CMD_COMMAND_H
 
 #include "cmd/base/exit.h"
+#include "cmd/base/json_fields.h"
 #include "cmd/base/units.h"
 #include "gossip/limits.h"
 
@@ -62,11 +63,15 @@ struct command {
     bool nowhere;                         /* It does not take --dir. */
     bool takes_text;                      /* An argument may begin with a dash. */
     bool is_long;                         /* It shows its progress on a terminal. */
-    const char *json;     /* What --json prints, in one line; NULL: it does not take --json. */
-    const char *notes;    /* More text after the options, in paragraphs; NULL: none. */
-    const char *examples; /* Example command lines. */
+    const char *json; /* What --json prints, in one line; NULL: it does not take --json. */
+    const struct json_field *fields; /* Help lists their names after json; NULL: none. */
+    const char *notes;               /* More text after the options, in paragraphs; NULL: none. */
+    const char *examples;            /* Example command lines. */
     enum exit_code (*run)(const struct command *command, int argc, char **argv);
 };
+
+/* What help says of --json; lent until the next call. */
+const char *command_json_text(const struct command *command);
 
 enum { COMMAND_OPTIONS_MAX = 28, COMMAND_ABBREVIATIONS_MAX = 16 };
 

@@ -1,5 +1,5 @@
 /*
- * The system's monotonic clock, for deadlines.
+ * The system's clocks: the monotonic one for deadlines, and the wall clock.
  */
 #ifndef CMD_NOW_H
 #define CMD_NOW_H
@@ -13,6 +13,13 @@ static inline uint64_t now_ms(void)
     struct gossip_time *time = gossip_system_time();
 
     return time->ops->monotonic_ms(time);
+}
+
+static inline uint64_t now_wall_ms(void)
+{
+    struct gossip_time *time = gossip_system_time();
+
+    return time->ops->wall_ms(time);
 }
 
 /* A timeout for poll() that ends at due_ms; UINT64_MAX: never. */

@@ -296,11 +296,11 @@ static enum exit_code open_api(struct gossip_server *server, const struct node_o
     if (error == GOSSIP_OK && server->directory.owner.is_known)
         http_admit(server->doors[API_OPERATOR].http, server->directory.owner.user);
     if (error == GOSSIP_OK && options->has_http)
-        error = (options->is_http_open ? http_tcp_open_to_all : http_tcp_open)(
-            server->probes.listener, server->api, &server->probes.server);
+        error = http_tcp_open(server->probes.listener, server->api, NULL, options->is_http_open,
+                              &server->probes.server);
     if (error == GOSSIP_OK && options->has_page)
-        error = http_tcp_open_page(server->page.listener, server->api, options->page_hosts,
-                                   &server->page.server);
+        error = http_tcp_open(server->page.listener, server->api, options->page_hosts, false,
+                              &server->page.server);
     if (error < 0)
         complain("cannot serve requests on %s/%s: %s; close something and try again",
                  server->directory.path, DIRECTORY_SOCKET, gossip_strerror(error));

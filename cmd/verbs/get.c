@@ -129,8 +129,8 @@ const struct command command_get = {
         "that. Without a value it exits with 1.\n"
         "\n"
         "To change a value, take the context from --json and give it to `gossip put`.\n",
-    .json = "one object: key, count, values (each with dot, time, hlc, and data or data_base64) "
-            "and context; also if there is no value",
+    .json = "one object: key, count, values (each with dot, time, hlc, perhaps ttl_ms, and data or "
+            "data_base64), perhaps concurrent_delete, and context; also if there is no value",
     .options = get_options,
     .examples = "  gossip get --dir n1 cart/ann\n"
                 "  gossip get --dir n1 --newest photo > photo.jpg\n"

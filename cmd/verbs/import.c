@@ -482,7 +482,9 @@ const struct command command_import = {
              "first if a key that is out or replaced has signed one.\n",
     .json =
         "{\"cluster\":...,\"authors\":2,\"events\":12,\"records\":3,\"signer\":\"n1\",\"new\":12, "
-        "\"waiting\":0,\"refused\":0}, the last three not of --check",
+        "\"waiting\":0,\"refused\":0}, the last three not of --check; with a signer also "
+        "signer_key and all_authors; with a floor also pruned, values, skipped, removed and "
+        "dropped",
     .options = import_options,
     .examples = "  gossip import --dir n3 all.events\n"
                 "  gossip import --check all.events\n",

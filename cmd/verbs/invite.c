@@ -168,7 +168,8 @@ const struct command command_invite = {
         "or its time run out, so pass it on like a password. The node must run, and needs\n"
         "the cluster's key or the right to admit. The cluster's key does not travel.\n",
     .json = "{\"invitation\":\"gossip1_...\",\"address\":\"n1:7001\",\"id\":\"16 hex digits\","
-            "\"state\":\"open\",\"uses\":1,\"used\":0,\"rights\":\"none\",\"until\":\"...\"}",
+            "\"state\":\"open\",\"uses\":1,\"used\":0,\"rights\":\"none\",\"until\":\"...\"}; with "
+            "--expire-after also expire_after_ms",
     .options = options,
     .examples = "  gossip invite --dir n1\n"
                 "  gossip invite --dir n1 --uses 5 --for 2d --address n1.example.org:7001\n"

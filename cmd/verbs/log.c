@@ -198,8 +198,10 @@ const struct command command_log = {
         "Shows all events, each after everything that could have caused it. Nodes with the same\n"
         "events show the same order. Events must fit all options. Works on a running and on a\n"
         "stopped node.\n",
-    .json = "one object a line: dot, author, seq, clock, time, hlc, hash, and data, or data_base64 "
-            "if it is not UTF-8; key for a put, key and deleted for a delete",
+    .json =
+        "one object a line: dot, author, seq, clock, time, hlc, hash, id, and data, or data_base64 "
+        "if it is not UTF-8; key for a put, key and deleted for a delete; where they apply, "
+        "ttl_ms, expired, kind, contested and supersedes",
     .options = log_options,
     .examples = "  gossip log --dir n1\n"
                 "  gossip log --dir n1 --since 10m --author n2\n"

@@ -1,5 +1,6 @@
 #include "cmd/args/command.h"
 
+#include "cmd/answers/fields.h"
 #include "cmd/verbs/ask.h"
 
 static enum exit_code run(const struct command *command, int argc, char **argv)
@@ -22,7 +23,8 @@ const struct command command_members = {
     .usage = "[--dir D] [--json]",
     .text = "Shows every member that this node knows, and the node itself: active, left or\n"
             "evicted. Works on a running and on a stopped node.\n",
-    .json = "one object a line: name, key, state, self, absent",
+    .json = "one object a line",
+    .fields = member_fields,
     .examples = "  gossip members --dir n1\n"
                 "  gossip members --dir n1 --json | jq -r 'select(.absent).name'\n",
     .run = run,

@@ -1,5 +1,6 @@
 #include "cmd/args/command.h"
 
+#include "cmd/answers/fields.h"
 #include "cmd/verbs/ask.h"
 
 static enum exit_code run_peers(const struct command *command, int argc, char **argv)
@@ -22,8 +23,8 @@ const struct command command_peers = {
     .text = "Shows each known node: its address, whether it answers, and whether it had the same\n"
             "events at the last exchange. LACKS counts the events that it has not confirmed, and\n"
             "tells when the oldest of them was written. Needs a running node.\n",
-    .json = "one object a line: name, key, address, state, standing, in_step, "
-            "heard_ms, exchanges, answered, author, lacks, lacks_since, version",
+    .json = "one object a line",
+    .fields = peer_fields,
     .examples = "  gossip peers --dir n1\n"
                 "  gossip peers --dir n1 --json | jq -r 'select(.state==\"silent\").name'\n",
     .run = run_peers,

@@ -862,7 +862,8 @@ const struct command command_recover = {
         "changes nothing and exits with 1.\n",
     .json = "{\"recovered\":\"n1\",\"found\":12,\"events\":12,\"unreadable\":0, "
             "\"kept\":\"20260102T030405Z\", \"cloned\":false, "
-            "\"waiting\":0,\"archive\":null}",
+            "\"waiting\":0,\"archive\":null}; with a floor also pruned, values, lost_values and "
+            "lost_authors",
     .options = recover_options,
     .examples = "  gossip recover --dir n1\n"
                 "  gossip recover --dir n1-copy --new-key --name n7 --cluster n1/cluster.key\n",

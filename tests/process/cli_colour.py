@@ -164,6 +164,13 @@ class ColourTest(CommandFixture):
                       self.shown("status", "--dir", first))
         self.assertIn(BOLD + b"contested" + END + b"    " + RED + b"1" + END,
                       self.shown("proof", "list", "--dir", first))
+        connection = fixture.Connection(first)
+        self.addCleanup(connection.close)
+        proof = json.loads(gossip("proof", "list", "--dir", first, "--json").out.splitlines()[0])["proof"]
+        connection.request("GET", "/v1/proof?colour=1&id=" + proof)
+        answer = connection.getresponse()
+        self.assertEqual(answer.headers["Content-Type"], "application/json")
+        self.assertEqual(json.load(answer)["proof"], proof)  # Programs get no colours.
 
 
 if __name__ == "__main__":

@@ -28,6 +28,24 @@ ODD = 'q"b\\n\nü€'
 NEEDED = {"/v1/value": "key=k", "/v1/relation": "a=n1:1&b=n1:2", "/v1/watch": "count=1", "/v1/view": "dump=1",
           "/v1/wait": "for=in-step", "/v1/proof": "id=ab", "/v1/proof/record": "id=ab"}
 
+# The route of each verb whose help lists the fields of --json, and the fields that only the route has.
+ANSWERS = {"publish": ("post", "events"), "put": ("put", "value"), "delete": ("delete", "value"),
+           "get": ("get", "value", "base", "base_pruned"), "invite": ("post", "invitations"),
+           "log": ("get", "log", "delivery", "cursor", "from", "via"), "evict": ("post", "evict", "alive"),
+           "wait": ("get", "wait", "node", "token"),
+           **{verb: ("get", verb) for verb in ("keys", "clock", "relation", "peers", "members", "proof", "backup")},
+           **{verb: ("post", verb) for verb in ("remove", "admit", "dismiss", "take-floor", "prune", "stop")}}
+
+
+def closed(schema):
+    """The schema, without the room that it leaves for the fields of later versions."""
+    if isinstance(schema, list):
+        return [closed(part) for part in schema]
+    if not isinstance(schema, dict):
+        return schema
+    return {**{key: closed(part) for key, part in schema.items()},
+            **({"additionalProperties": False} if "required" in schema else {})}
+
 
 class TablesTest(CommandFixture):
     def setUp(self):
@@ -156,8 +174,8 @@ class TablesTest(CommandFixture):
             content = self.resolved(responses.get(str(got)) or responses["default"])["content"][kind]
             lines = [json.loads(line) for line in answer.splitlines()] if "json" in kind else []
             for line in lines:
-                jsonschema.validate(line, {**content["schema"],
-                                           "components": self.description["components"]})
+                jsonschema.validate(line, closed({**content["schema"],
+                                                  "components": self.description["components"]}))
             tried.add((method, path))
             return lines
 
@@ -182,6 +200,15 @@ class TablesTest(CommandFixture):
         hold("POST", "/v1/leave")
         hold("POST", "/v1/stop")
         self.assertEqual(tried, {route[:2] for route in self.routes()})
+
+    def test_help_names_all_fields(self):
+        for verb, (method, path, *others) in ANSWERS.items():
+            (content,) = self.description["paths"]["/v1/" + path][method]["responses"]["200"]["content"].values()
+            schema = self.resolved(content["schema"])
+            fields = {name for choice in schema.get("anyOf", [schema])
+                      for name in self.resolved(choice)["properties"]}
+            text = re.search(r"(?ms)^  --json (.*?)^$", gossip(verb, "--help").out.decode())[1]
+            self.assertEqual(fields - set(re.findall(r"\w+", text)), set(others), verb)
 
     def test_requests(self):
         session = requests_unixsocket.Session()

@@ -429,7 +429,7 @@ def kills(cluster, events=1000, times=10, publishers=4):
 
 
 def restart(cluster):
-    """S15: a node at {A:100 B:50} is killed; it starts as {A:100 B:50} and goes on at A:101."""
+    """A node at {A:100 B:50} is killed; it starts as {A:100 B:50} and goes on at A:101."""
     a, b = cluster.add("A", "B")
     a.start()
     b.start(a)
@@ -452,7 +452,7 @@ def restart(cluster):
 
 
 def restart_with_events(cluster):
-    """S16: one event, an end, a start: the event is there and served, the next is A:2."""
+    """One event, an end, a start: the event is there and served, the next is A:2."""
     (a,) = cluster.add("A")
     a.start()
     expect(a.publish("one") == "A:1", "A's first event is not A:1")
@@ -525,7 +525,7 @@ def check_recovered(cluster, a, b, lost=()):
 
 
 def restored_backup(cluster):
-    """S27: restored from its backup with B in reach, A gets 101 to 150 back under the old epoch
+    """Restored from its backup with B in reach, A gets 101 to 150 back under the old epoch
     before it writes; its next event opens a new one. An ordinary restart then opens none."""
     a, b, copy = backed_up(cluster)
     a.kill()
@@ -545,7 +545,7 @@ def restored_backup(cluster):
 
 
 def restored_alone(cluster):
-    """S27 with nobody in reach: the new epoch has seen 100 of the old one, and 101 to 150 come back
+    """Restored from its backup with nobody in reach: the new epoch has seen 100 of the old one, and 101 to 150 come back
     when B does."""
     a, b, copy = backed_up(cluster)
     a.kill()
@@ -584,7 +584,7 @@ def restored_in_place(cluster):
 
 
 def clone(cluster):
-    """S28: somebody starts a copy of A's directory beside A, before it or after it, joined to it or
+    """Somebody starts a copy of A's directory beside A, before it or after it, joined to it or
     to another node. A goes on as the author that it was; the copy stops, says where A is, and says
     the same when it is started again. Nobody loses an event, and no dot gets two contents."""
     a, b, c = cluster.add("A", "B", "C")

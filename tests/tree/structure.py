@@ -361,7 +361,11 @@ def said(root):
     for path, text in sources(root, ["cmd"]):
         used.update(re.findall(r"\blog_begin\(\S+ (MESSAGE_\w+)\)", text))
         if path.name == "messages.c":
-            used.update(re.findall(r"return (MESSAGE_\w+);", text))
+            # A notice of the library is logged as the message of its name.
+            notices = re.findall(r'case GOSSIP_NOTICE_\w+:\s+return "(.*)";',
+                                 (root / "gossip/base/error.c").read_text(encoding="utf-8"))
+            used.update(name for name, word in re.findall(r'\[(MESSAGE_\w+)\] =\s+\{"(.*?)"', text)
+                        if word in notices)
         if path.name == "log.c":
             used.update(re.findall(r"add_head\(.*?message_row\((MESSAGE_\w+)\)\)", text))
     for name in sorted(set(names) - used):

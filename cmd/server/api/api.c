@@ -3,24 +3,23 @@
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
+#include "cmd/base/now.h"
 #include "cmd/server/api/live.h"
 #include "cmd/server/api/routes.h"
 #include "cmd/server/api/wait.h"
 
 int api_create(const struct api_options *options, struct api **ret_api)
 {
-    struct gossip_time *time = gossip_system_time();
     struct api *api = malloc(sizeof(*api));
 
     if (!api)
         return GOSSIP_ERR_NOMEM;
     *api = (struct api){.options = *options,
                         .keeping = {.rules = options->keep, .kept = GOSSIP_KEPT_FOR_NOW},
-                        .start_ms = time->ops->wall_ms(time),
+                        .start_ms = now_wall_ms(),
                         .live = live_create()};
     api->keeping.rules.alone_ms = GOSSIP_ALONE_MS;
     api->keeping.rules.flags = GOSSIP_KEEP_AFTER_ARRIVAL;
@@ -78,7 +77,7 @@ void api_response_clear(struct api_response *response)
     text_clear(&response->body);
     text_clear(&response->notice);
     api_stream_close(response->stream);
-    api_lines_destroy(response->lines);
+    free(response->lines);
     api_wait_close(response->wait);
     *response = (struct api_response){0};
 }
@@ -91,11 +90,21 @@ void api_answer_error(struct api_response *response, int status, enum exit_code 
     api_response_clear(response);
     response->status = status;
     response->exit_code = exit_code;
-    response->type = "application/json";
-    json_error(error, hint, &response->body);
+    response->type = API_JSON;
+    json_error(error, hint, 0, &response->body);
     text_add(&response->body, "\n");
     if (response->body.failed)
         text_clear(&response->body);
+}
+
+void api_answer_explained(struct api_response *response, int status, enum exit_code exit_code,
+                          struct text *explanation, const char *hint)
+{
+    if (explanation->failed)
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+    else
+        api_answer_error(response, status, exit_code, explanation->data, hint);
+    text_clear(explanation);
 }
 
 void api_answer_failure(struct api_response *response, int error)
@@ -132,17 +141,27 @@ void api_answer_failure(struct api_response *response, int error)
     }
 }
 
-void api_answer(struct api_response *response, bool plain)
+void api_answer_as(struct api_response *response, const char *type)
 {
-    if (!plain)
-        text_add(&response->body, "\n");
     if (response->body.failed) {
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
         return;
     }
     response->status = 200;
     response->exit_code = EXIT_OK;
-    response->type = plain ? "text/plain; charset=utf-8" : "application/json";
+    response->type = type;
+}
+
+void api_answer(struct api_response *response, bool plain)
+{
+    if (!plain)
+        text_add(&response->body, "\n");
+    api_answer_as(response, plain ? API_TEXT : API_JSON);
+}
+
+void api_answer_lines(struct api_response *response, bool plain)
+{
+    api_answer_as(response, plain ? API_TEXT : API_LINES);
 }
 
 bool api_read_token(const struct api_request *request, const char *name, struct text *ret_text,
@@ -188,41 +207,20 @@ void api_handle_probe(struct api *api, const struct api_request *request,
         route->probe(api, ret_response);
 }
 
-void api_refuse_body(struct api_response *ret_response)
+struct subject api_subject(const struct api *api)
 {
-    *ret_response = (struct api_response){0};
-    api_answer_error(ret_response, 413, EXIT_NO,
-                     "the body is larger than 1048576 bytes; nothing was done",
-                     "send less at once");
-}
-
-void api_refuse_user(struct api_response *ret_response)
-{
-    *ret_response = (struct api_response){0};
-    api_answer_error(ret_response, 403, EXIT_PERMISSION,
-                     "this socket serves only the node's user and root",
-                     "ask its operator to start the node with --readers or --writers");
-}
-
-void api_refuse_expectation(struct api_response *ret_response)
-{
-    *ret_response = (struct api_response){0};
-    api_answer_error(ret_response, 417, EXIT_USAGE, "the header Expect is not 100-continue",
-                     "leave it out");
-}
-
-void api_refuse_host(const char *hint, struct api_response *ret_response)
-{
-    struct api_response response = {0};
-
-    api_answer_error(&response, 403, EXIT_USAGE,
-                     "the request is for another host than this machine", hint);
-    *ret_response = response;
+    return (struct subject){.gossip = api->options.gossip,
+                            .identity = api->options.identity,
+                            .transport = api->options.transport,
+                            .joins = api->options.joins,
+                            .pruning = api_keeping(api),
+                            .unheard_ms = api->options.unheard_ms};
 }
 
 static void handle_subject(struct api *api, api_handler *handle, const struct api_request *request,
                            struct api_response *response)
 {
+    struct subject subject = api_subject(api);
     struct names *names;
     int error = names_of(api->options.gossip, &names);
 
@@ -232,16 +230,9 @@ static void handle_subject(struct api *api, api_handler *handle, const struct ap
     }
     if (api_is_set(request, "full"))
         names_show_all(names);
-    handle(api,
-           &(struct subject){.gossip = api->options.gossip,
-                             .joins = api->options.joins,
-                             .unheard_ms = api->options.unheard_ms,
-                             .identity = api->options.identity,
-                             .transport = api->options.transport,
-                             .names = names,
-                             .pruning = api_keeping(api),
-                             .colour = request->plain && api_is_set(request, "colour")},
-           request, response);
+    subject.names = names;
+    subject.colour = request->plain && api_is_set(request, "colour");
+    handle(api, &subject, request, response);
     names_destroy(names);
 }
 

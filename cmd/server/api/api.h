@@ -116,20 +116,12 @@ void api_handle_probe(struct api *api, const struct api_request *request,
 void api_handle_page(struct api *api, const struct api_request *request,
                      struct api_response *ret_response);
 
-/* Answers a request whose body is too large, before it is read. */
-void api_refuse_body(struct api_response *ret_response);
-
-/* Answers a user who may not use the socket. */
-void api_refuse_user(struct api_response *ret_response);
-
-/* Answers a request that expects something other than 100-continue. */
-void api_refuse_expectation(struct api_response *ret_response);
+/* Replaces the response by an error. Without memory for the text, it has only the status. */
+void api_answer_error(struct api_response *response, int status, enum exit_code exit_code,
+                      const char *error, const char *hint);
 
 /* Adds the OpenAPI description of all requests. */
 void api_describe(struct text *ret_text);
-
-/* Answers a request whose Host header names another machine. */
-void api_refuse_host(const char *hint, struct api_response *ret_response);
 
 /* Adds a result from gossip_result_pop() to a pending publication. Returns true if
  * the answer is complete. */

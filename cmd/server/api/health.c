@@ -4,77 +4,64 @@
 #include "cmd/answers/health.h"
 #include "cmd/server/api/problems.h"
 
-static void answer(struct api_response *response, int status)
+/* Unless it is well, the body has the reason. */
+static void answer(struct api_response *response, bool is_well, const char *word)
 {
-    text_add(&response->body, "\n");
+    text_print(&response->body, "%s\n", is_well ? word : "");
     if (response->body.failed) /* Without memory, send only the status. */
         text_clear(&response->body);
-    response->status = status;
-    response->exit_code = status == 200 ? EXIT_OK : EXIT_NO;
-    response->type = "text/plain; charset=utf-8";
+    response->status = is_well ? 200 : 503;
+    response->exit_code = is_well ? EXIT_OK : EXIT_NO;
+    response->type = API_TEXT;
+}
+
+static bool has_failed(const struct api *api, struct text *ret_reason)
+{
+    if (api->failed < 0)
+        text_print(ret_reason, "failed: %s; the node's log tells more",
+                   gossip_strerror(api->failed));
+    return api->failed < 0;
 }
 
 void api_handle_healthz(struct api *api, struct api_response *response)
 {
-    if (api->failed < 0) {
-        text_print(&response->body, "failed: %s; the node's log tells more",
-                   gossip_strerror(api->failed));
-        answer(response, 503);
-        return;
-    }
-    text_add(&response->body, "ok");
-    answer(response, 200);
+    answer(response, !has_failed(api, &response->body), "ok");
 }
 
-/* The problem for which the node writes no event that counts or lacks its values, although it has
- * started; PROBLEMS: there is none. */
-static enum problem_kind find_obstacle(const struct api *api)
+/* If the node is not ready, adds the first reason. */
+static bool is_ready(const struct api *api, struct text *ret_reason)
 {
-    const struct subject subject = {.gossip = api->options.gossip,
-                                    .identity = api->options.identity};
+    const struct subject subject = api_subject(api);
     struct gossip_stats stats;
     struct gossip_start start;
 
+    if (has_failed(api, ret_reason))
+        return false;
     gossip_stats(subject.gossip, &stats);
-    if (subject_has_left(&subject))
-        return PROBLEM_LEFT;
-    if (stats.read_only)
-        return PROBLEM_READ_ONLY;
-    if (subject_is_out(&subject, gossip_identity_key(subject.identity)))
-        return PROBLEM_EVICTED;
     gossip_start_state(subject.gossip, &start);
-    return start.state == GOSSIP_START_READY && health_of_self(&subject).lacks_values
-               ? PROBLEM_NO_VALUES
-               : PROBLEMS;
+    if (api->stop_asked || api->refuses_publications)
+        text_add(ret_reason, "stopping: the node ends");
+    else if (subject_has_left(&subject))
+        problem_text(PROBLEM_LEFT, ret_reason);
+    else if (stats.read_only)
+        problem_text(PROBLEM_READ_ONLY, ret_reason);
+    else if (subject_is_out(&subject, gossip_identity_key(subject.identity)))
+        problem_text(PROBLEM_EVICTED, ret_reason);
+    else if (start.state != GOSSIP_START_READY)
+        plain_start(&start, ret_reason);
+    else if (health_of_self(&subject).lacks_values)
+        problem_text(PROBLEM_NO_VALUES, ret_reason);
+    else
+        return true;
+    return false;
 }
 
 bool api_is_ready(const struct api *api)
 {
-    struct gossip_start start;
-
-    gossip_start_state(api->options.gossip, &start);
-    return api->failed == GOSSIP_OK && !api->stop_asked && !api->refuses_publications &&
-           find_obstacle(api) == PROBLEMS && start.state == GOSSIP_START_READY;
+    return is_ready(api, &(struct text){.failed = true}); /* Such a text takes nothing. */
 }
 
 void api_handle_readyz(struct api *api, struct api_response *response)
 {
-    struct gossip_start start;
-
-    if (api_is_ready(api)) {
-        text_add(&response->body, "ready");
-        answer(response, 200);
-        return;
-    }
-    gossip_start_state(api->options.gossip, &start);
-    if (api->failed < 0)
-        text_print(&response->body, "failed: %s; the node's log tells more",
-                   gossip_strerror(api->failed));
-    else if (api->stop_asked || api->refuses_publications)
-        text_add(&response->body, "stopping: the node ends");
-    else if (find_obstacle(api) != PROBLEMS)
-        problem_text(find_obstacle(api), &response->body);
-    else
-        plain_start(&start, &response->body);
-    answer(response, 503);
+    answer(response, is_ready(api, &response->body), "ready");
 }

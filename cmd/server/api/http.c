@@ -316,6 +316,13 @@ static enum MHD_Result send_response(struct exchange *exchange)
     return result;
 }
 
+static void refuse_body(struct api_response *response)
+{
+    api_answer_error(response, 413, EXIT_NO,
+                     "the body is larger than 1048576 bytes; nothing was done",
+                     "send less at once");
+}
+
 /* Answers by the headers alone, if they say that the body is of no use. */
 static enum MHD_Result judge_headers(struct exchange *exchange)
 {
@@ -324,9 +331,10 @@ static enum MHD_Result judge_headers(struct exchange *exchange)
     bool waits = expect && *expect;
 
     if (waits && strcasecmp(expect, "100-continue") != 0)
-        api_refuse_expectation(&exchange->response);
+        api_answer_error(&exchange->response, 417, EXIT_USAGE,
+                         "the header Expect is not 100-continue", "leave it out");
     else if (length && strtoull(length, NULL, 10) > (waits ? API_BODY_MAX : DRAINED_MAX))
-        api_refuse_body(&exchange->response);
+        refuse_body(&exchange->response);
     else
         return MHD_YES;
     return send_response(exchange);
@@ -338,7 +346,7 @@ static enum MHD_Result cut_body(struct exchange *exchange)
     struct api_response *response = &exchange->response;
     struct text text = {0};
 
-    api_refuse_body(response);
+    refuse_body(response);
     text_print(&text,
                "HTTP/1.1 413 Content Too Large\r\nConnection: close\r\nContent-Type: %s\r\n"
                "Gossip-Exit: %d\r\nContent-Length: %zu\r\n\r\n",
@@ -381,17 +389,12 @@ static bool answer(struct exchange *exchange, const char *method, const char *pa
 static void take_body(struct exchange *exchange, const char *data, size_t size)
 {
     size_t total = exchange->size + size;
-    uint8_t *body;
+    bool is_kept = total <= API_BODY_MAX && !exchange->failed;
+    uint8_t *body = is_kept ? realloc(exchange->body, total) : NULL;
 
     exchange->size = total;
-    if (total > API_BODY_MAX || exchange->failed) {
-        free(exchange->body);
-        exchange->body = NULL;
-        return;
-    }
-    body = realloc(exchange->body, total);
     if (!body) {
-        exchange->failed = true;
+        exchange->failed |= is_kept;
         free(exchange->body);
         exchange->body = NULL;
         return;
@@ -474,7 +477,9 @@ static enum MHD_Result receive(void *context, struct MHD_Connection *connection,
         log_begin(http->log, MESSAGE_API_REFUSED);
         log_add(http->log, FIELD_REASON, "another user");
         log_end(http->log);
-        api_refuse_user(&exchange->response);
+        api_answer_error(&exchange->response, 403, EXIT_PERMISSION,
+                         "this socket serves only the node's user and root",
+                         "ask its operator to start the node with --readers or --writers");
         return send_response(exchange);
     }
     if (*size > 0) {

@@ -11,6 +11,7 @@
 #include "cmd/base/loopback.h"
 #include "cmd/base/now.h"
 #include "cmd/server/api/http.h"
+#include "gossip/base/least.h"
 #include "gossip/transport.h"
 
 enum {
@@ -131,9 +132,10 @@ static enum MHD_Result receive(void *context, struct MHD_Connection *connection,
     if (!arguments)
         return MHD_NO;
     if (!is_for_us(http, connection, version))
-        api_refuse_host(http->page_hosts ? "ask for localhost, or allow the name with --page-host"
-                                         : "ask for localhost, or for the address of --http",
-                        &response);
+        api_answer_error(&response, 403, EXIT_USAGE,
+                         "the request is for another host than this machine",
+                         http->page_hosts ? "ask for localhost, or allow the name with --page-host"
+                                          : "ask for localhost, or for the address of --http");
     else if (http->page_hosts)
         api_handle_page(http->api, &request, &response);
     else
@@ -190,8 +192,8 @@ static void notice_guest(void *context, struct MHD_Connection *connection, void 
         end_guest(context, *guest);
 }
 
-static int open_server(int listener, struct api *api, const char *const *page_hosts,
-                       struct http_tcp **ret_http)
+int http_tcp_open(int listener, struct api *api, const char *const *page_hosts, bool is_open,
+                  struct http_tcp **ret_http)
 {
     size_t memory = page_hosts ? PAGE_GUEST_MEMORY : GUEST_MEMORY;
     struct http_tcp *http = calloc(1, sizeof(*http));
@@ -200,6 +202,7 @@ static int open_server(int listener, struct api *api, const char *const *page_ho
         return GOSSIP_ERR_NOMEM;
     http->api = api;
     http->page_hosts = page_hosts;
+    http->is_open = is_open;
     http->daemon = MHD_start_daemon(
         MHD_USE_EPOLL, 0, NULL, NULL, receive, http, MHD_OPTION_LISTEN_SOCKET, listener,
         MHD_OPTION_NOTIFY_CONNECTION, notice_guest, http, MHD_OPTION_CONNECTION_LIMIT,
@@ -210,26 +213,6 @@ static int open_server(int listener, struct api *api, const char *const *page_ho
     }
     *ret_http = http;
     return GOSSIP_OK;
-}
-
-int http_tcp_open(int listener, struct api *api, struct http_tcp **ret_http)
-{
-    return open_server(listener, api, NULL, ret_http);
-}
-
-int http_tcp_open_to_all(int listener, struct api *api, struct http_tcp **ret_http)
-{
-    int error = open_server(listener, api, NULL, ret_http);
-
-    if (error == GOSSIP_OK)
-        (*ret_http)->is_open = true;
-    return error;
-}
-
-int http_tcp_open_page(int listener, struct api *api, const char *const *hosts,
-                       struct http_tcp **ret_http)
-{
-    return open_server(listener, api, hosts, ret_http);
 }
 
 void http_tcp_close(struct http_tcp *http)
@@ -256,26 +239,18 @@ int http_tcp_poll_fd(struct http_tcp *http)
 int http_tcp_timeout_ms(struct http_tcp *http)
 {
     MHD_UNSIGNED_LONG_LONG timeout;
-    uint64_t least = UINT64_MAX;
-    uint64_t now;
+    uint64_t due_ms = UINT64_MAX;
 
     if (!http)
         return -1;
     if (http->has_room)
         return 0;
     if (MHD_get_timeout(http->daemon, &timeout) == MHD_YES)
-        least = timeout;
-    now = now_ms();
-    for (const struct guest *guest = http->guests; guest; guest = guest->next) {
-        uint64_t deadline = guest_deadline(http, guest);
-        uint64_t left = deadline > now ? deadline - now : 0;
-
-        if (!guest->is_over && left < least)
-            least = left;
-    }
-    if (least == UINT64_MAX)
-        return -1;
-    return least < INT_MAX ? (int)least : INT_MAX;
+        due_ms = now_ms() + least(timeout, INT_MAX);
+    for (const struct guest *guest = http->guests; guest; guest = guest->next)
+        if (!guest->is_over)
+            due_ms = least(due_ms, guest_deadline(http, guest));
+    return timeout_until(due_ms);
 }
 
 int http_tcp_run(struct http_tcp *http)

@@ -11,17 +11,12 @@
 
 struct http_tcp;
 
-/* Serves on listener, a listening socket. The caller closes listener. Both must live as long as the
- * http_tcp. NOMEM, IO. */
-int http_tcp_open(int listener, struct api *api, struct http_tcp **ret_http);
-
-/* The same for requests with any Host header. */
-int http_tcp_open_to_all(int listener, struct api *api, struct http_tcp **ret_http);
-
-/* The same for the live page. hosts are the names that a Host header may have besides those of
- * loopback; NULL ends the list, which must live as long as the http_tcp. */
-int http_tcp_open_page(int listener, struct api *api, const char *const *hosts,
-                       struct http_tcp **ret_http);
+/* Serves on listener, a listening socket, which the caller closes. With page_hosts it serves the
+ * live page: they are the names that a Host header may have besides those of loopback, and NULL
+ * ends their list. With is_open a request may have any Host header. All arguments must live as long
+ * as the http_tcp. NOMEM, IO. */
+int http_tcp_open(int listener, struct api *api, const char *const *page_hosts, bool is_open,
+                  struct http_tcp **ret_http);
 
 /* Closes all connections. NULL is allowed. */
 void http_tcp_close(struct http_tcp *http);

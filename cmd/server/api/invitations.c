@@ -9,6 +9,7 @@
 #include "cmd/args/rights.h"
 #include "cmd/base/full_disk.h"
 #include "cmd/base/json_writer.h"
+#include "cmd/base/now.h"
 #include "cmd/server/node/inviter.h"
 #include "cmd/server/node/own_addresses.h"
 #include "gossip/base/hex.h"
@@ -17,13 +18,6 @@
 #include "transport/address.h"
 
 enum { FOR_MS = 3600 * 1000, OWN_ADDRESSES_MAX = 64, NAMED_ADDRESSES_MAX = 10, NOTICE_SIZE = 400 };
-
-static uint64_t wall_ms(void)
-{
-    struct gossip_time *time = gossip_system_time();
-
-    return time->ops->wall_ms(time);
-}
 
 /* Returns NULL if it has answered with an error. */
 static struct invite_book *book_of(const struct api *api, struct api_response *response)
@@ -76,7 +70,7 @@ static void answer_unable(struct api_response *response, int error)
 /* Adds the fields of JSON without their braces, or a line of text. */
 static void add_invitation(const struct invitation *invitation, bool plain, struct text *text)
 {
-    const char *state = invite_outcome_name(book_state(invitation, wall_ms()));
+    const char *state = invite_outcome_name(book_state(invitation, now_wall_ms()));
     const char *rights = rights_text(invitation->rights);
     uint64_t expiry_ms = rights_expiry_ms(invitation->rights);
     char id[2 * INVITE_ID_SIZE + 1];
@@ -111,9 +105,7 @@ static void answer_list(const struct invitation *invitations, size_t count, bool
         add_invitation(&invitations[i], plain, &response->body);
         text_add(&response->body, plain ? "" : "}\n");
     }
-    api_answer(response, true);
-    if (!plain && response->status == 200)
-        response->type = "application/x-ndjson";
+    api_answer_lines(response, plain);
 }
 
 void api_handle_invitations(struct api *api, const struct subject *subject,
@@ -205,7 +197,7 @@ static bool read_terms(const struct api_request *request, struct invitation *inv
     invitation->rights |=
         GOSSIP_EXPIRE_AFTER((api_number(request, "expire_after_ms", 0) + 999) / 1000);
     invitation->uses = (uint32_t)api_number(request, "uses", 1);
-    invitation->made_ms = wall_ms();
+    invitation->made_ms = now_wall_ms();
     invitation->until_ms = invitation->made_ms + api_number(request, "for_ms", FOR_MS);
     return response->status == 0;
 }

@@ -1,63 +1,23 @@
-#include "cmd/server/api/keys.h"
+/* GET /v1/keys: the keys that have a value, a few in each turn of the node. */
+#include "cmd/server/api/stream.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/answers/json.h"
-#include "cmd/server/api/state.h"
 #include "gossip/library/host.h"
 
-/* Values and deletes to look at in one turn, a few milliseconds' work. */
-enum { LOOK_AT_ONCE = 256 };
-
-struct api_keys {
+struct keys {
+    struct api_stream stream;
     struct gossip_values *values;
     uint64_t left; /* Keys still to show. */
     size_t least;  /* Show keys that have at least so many values. */
-    size_t looked; /* In this turn. */
-    bool plain;
+    size_t looked; /* Values and deletes, in this turn. */
 };
 
-struct api_keys *api_keys_open(struct api *api, const struct api_request *request,
-                               struct api_response *response)
+static int next_key(struct api_stream *stream, struct text *ret_line)
 {
-    /* Without the deletes, one call of the library could pass over a million deleted keys. */
-    struct gossip_query query = {
-        .size = sizeof(query), .match = GOSSIP_MATCH_PREFIX, .with_deletes = true};
-    struct api_keys *keys;
+    struct keys *keys = (struct keys *)stream;
 
-    if (!api_read_prefix(request, "prefix", &query.key, response) ||
-        !api_read_prefix(request, "after", &query.after, response))
-        return NULL;
-    if (!query.key)
-        query.key = "";
-    keys = malloc(sizeof(*keys));
-    if (!keys) {
-        api_answer_failure(response, GOSSIP_ERR_NOMEM);
-        return NULL;
-    }
-    *keys = (struct api_keys){.values = api_open_values(api, &query, response),
-                              .left = api_number(request, "limit", UINT64_MAX),
-                              .least = api_is_set(request, "conflicts") ? 2 : 1,
-                              .plain = request->plain};
-    if (!keys->values) {
-        free(keys);
-        return NULL;
-    }
-    values_skip_deleted(keys->values);
-    return keys;
-}
-
-void api_keys_close(struct api_keys *keys)
-{
-    if (!keys)
-        return;
-    gossip_values_close(keys->values);
-    free(keys);
-}
-
-int api_keys_next(struct api_keys *keys, struct text *ret_line)
-{
     if (keys->left == 0)
         return 0;
     while (keys->looked++ < LOOK_AT_ONCE) {
@@ -70,14 +30,44 @@ int api_keys_next(struct api_keys *keys, struct text *ret_line)
             return found;
         if (value.index > 0 || value.count < keys->least)
             continue;
-        if (keys->plain)
+        if (stream->plain)
             text_add_escaped(ret_line, value.key, strlen(value.key), TEXT_ESCAPE_TERMINAL);
         else
             json_key(value.key, value.count, ret_line);
         text_add(ret_line, "\n");
         keys->left--;
-        return ret_line->failed ? GOSSIP_ERR_NOMEM : 1;
+        return 1;
     }
     keys->looked = 0;
     return API_STREAM_AGAIN;
+}
+
+static void clear(struct api_stream *stream)
+{
+    gossip_values_close(((struct keys *)stream)->values);
+}
+
+void api_handle_keys(struct api *api, const struct subject *subject,
+                     const struct api_request *request, struct api_response *response)
+{
+    static const struct api_stream_kind kind = {sizeof(struct keys), .next = next_key,
+                                                .clear = clear};
+    /* Without the deletes, one call of the library could pass over a million deleted keys. */
+    struct gossip_query query = {
+        .size = sizeof(query), .match = GOSSIP_MATCH_PREFIX, .with_deletes = true};
+    struct keys *keys;
+
+    if (!api_read_prefix(request, "prefix", &query.key, response) ||
+        !api_read_prefix(request, "after", &query.after, response) ||
+        !(keys = api_stream_open(api, request, &kind, response)))
+        return;
+    query.key = query.key ? query.key : "";
+    keys->left = api_number(request, "limit", UINT64_MAX);
+    keys->least = api_is_set(request, "conflicts") ? 2 : 1;
+    keys->values = api_open_values(api, &query, response);
+    if (keys->values)
+        values_skip_deleted(keys->values);
+    /* Keys are shown as of now, and pruning keeps the values as of the floor. */
+    keys->stream.needs_from = gossip_last_delivery(subject->gossip) + 1;
+    api_answer_stream(&keys->stream, GOSSIP_OK, request->plain ? API_TEXT : API_LINES, response);
 }

@@ -188,7 +188,7 @@ static bool say_trouble(const struct subject *subject, size_t index, struct lag 
         health.progress == GOSSIP_PROGRESS_BEHIND || health.progress == GOSSIP_PROGRESS_BUDGET
             ? LAG_UNSURE
             : LAG_BAD,
-        health_word(health.progress), "");
+        progress_words[health.progress], "");
     (void)health_explain(subject, index, &health, &lag->why);
     return true;
 }
@@ -279,8 +279,7 @@ static void judge_self(const struct subject *subject, struct lag *lag)
     struct gossip_held held;
 
     gossip_stats(subject->gossip, &stats);
-    if (subject->transport)
-        subject->transport->ops->address(subject->transport, &lag->address);
+    lag->address = subject_address(subject);
     lag->is_known = true;
     lag->lacks = stats.held_events;
     if (stats.read_only) {

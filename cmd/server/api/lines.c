@@ -23,11 +23,6 @@ struct api_lines {
     struct gossip_result results[]; /* Ticket 0: it has not come. */
 };
 
-void api_lines_destroy(struct api_lines *lines)
-{
-    free(lines);
-}
-
 /* A last line without a newline counts too. */
 static size_t count_lines(const char *data, size_t size)
 {
@@ -40,7 +35,7 @@ static size_t count_lines(const char *data, size_t size)
 
 static void add_fault(struct api_response *response, const struct api_fault *fault, size_t line)
 {
-    json_line_error(fault->error, fault->hint, line, &response->body);
+    json_error(fault->error, fault->hint, line, &response->body);
     text_add(&response->body, "\n");
     if (response->status != 200)
         return;
@@ -48,18 +43,13 @@ static void add_fault(struct api_response *response, const struct api_fault *fau
     response->exit_code = fault->exit_code;
 }
 
-static const struct api_fault unknown = {
-    500, EXIT_INPUT_OUTPUT, "the node ended before it could tell whether the event was written",
-    "start it again and look with `gossip log`"};
-
-/* Answers with all results so far. */
-static void answer_lines(struct api_response *response, bool plain)
+void api_lines_answer(struct api_response *response, bool plain)
 {
     struct api_lines *lines = response->lines;
     struct names *names;
 
     *response = (struct api_response){.status = 200, .exit_code = EXIT_OK};
-    response->type = plain ? "text/plain; charset=utf-8" : "application/x-ndjson";
+    response->type = plain ? API_TEXT : API_LINES;
     if (names_of(lines->api->options.gossip, &names) < 0)
         response->body.failed = true;
     else if (lines->full)
@@ -67,7 +57,7 @@ static void answer_lines(struct api_response *response, bool plain)
     for (size_t i = 0; i < lines->count && !response->body.failed; i++) {
         const struct gossip_result *result = &lines->results[i];
         struct api_fault fault =
-            result->ticket != 0 ? api_publish_fault(lines->api, result->error) : unknown;
+            result->ticket != 0 ? api_publish_fault(lines->api, result->error) : api_unknown_fault;
 
         if (result->ticket == 0 || (result->error < 0 && result->error != GOSSIP_ERR_UNCONFIRMED))
             add_fault(response, &fault, i + 1);
@@ -81,7 +71,7 @@ static void answer_lines(struct api_response *response, bool plain)
                          "there is no memory to tell which events were written",
                          "find them with `gossip log`");
     names_destroy(names);
-    api_lines_destroy(lines);
+    free(lines);
 }
 
 bool api_lines_result(const struct gossip_result *result, bool plain, struct api_response *response)
@@ -92,13 +82,8 @@ bool api_lines_result(const struct gossip_result *result, bool plain, struct api
     lines->results[result->ticket - response->ticket] = *result;
     if (++lines->done < lines->count)
         return false;
-    answer_lines(response, plain);
+    api_lines_answer(response, plain);
     return true;
-}
-
-void api_lines_give_up(struct api_response *response, bool plain)
-{
-    answer_lines(response, plain);
 }
 
 /* Publishes one line. Returns false, and sets lines->refused, if it cannot. */
@@ -166,5 +151,5 @@ void api_handle_lines(struct api *api, const struct api_request *request,
     response->pending = lines->count > 0;
     response->ticket_count = lines->count;
     if (lines->count == 0)
-        answer_lines(response, request->plain);
+        api_lines_answer(response, request->plain);
 }

@@ -86,13 +86,12 @@ static void update_rates(struct live *live, const struct gossip *gossip)
 
 static int look(struct api *api, const struct subject *subject)
 {
-    struct gossip_time *time = gossip_system_time();
     struct live *live = api->live;
     bool goes_on = live->looked_ms != 0 && now_ms() - live->looked_ms < FOLLOWED_MS;
     int error;
 
     live->looked_ms = now_ms();
-    live->wall_ms = time->ops->wall_ms(time);
+    live->wall_ms = now_wall_ms();
     update_rates(live, subject->gossip);
     /* In this order the node works out each author's clocks in one pass. */
     error = recent_update(&live->recent, subject->gossip, goes_on);

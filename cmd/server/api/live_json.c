@@ -1,19 +1,20 @@
 /* GET /v1/live for programs. */
 #include "cmd/server/api/live.h"
 
+#include "cmd/base/json_fields.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/server/api/problems.h"
 
 static void add_problems(const struct subject *subject, struct text *text)
 {
-    struct problem problems[PROBLEMS];
+    bool has[PROBLEMS];
 
-    problems_look(subject, problems);
+    problems_look(subject, has);
     json_open_list(text, "problems");
     for (enum problem_kind i = 0; i < PROBLEMS; i++) {
         struct text sentence = {0};
 
-        if (!problems[i].is_there)
+        if (!has[i])
             continue;
         problem_text(i, &sentence);
         json_put_text(text, NULL, &sentence);
@@ -43,14 +44,12 @@ static void add_member(const struct lag *lag, struct text *text)
 {
     static const char *const levels[] = {
         [LAG_BAD] = "bad", [LAG_UNSURE] = "unsure", [LAG_GOOD] = "good", [LAG_GONE] = "gone"};
-    char address[GOSSIP_ADDRESS_TEXT_MAX];
 
     json_open(text, NULL);
     json_put_string(text, "name", lag->name);
     json_put_hex(text, "key", lag->key, GOSSIP_ID_SIZE);
     json_put_flag(text, "self", lag->is_self);
-    gossip_address_to_text(&lag->address, address);
-    json_put_string(text, "address", lag->address.port != 0 ? address : NULL);
+    json_put_address(text, "address", &lag->address);
     json_put_string(text, "state", lag->state);
     json_put_string(text, "level", levels[lag->level]);
     json_put_string(text, "why", lag->why.data);

@@ -54,14 +54,14 @@ static void add_rate(struct text *text, double rate, const char *words)
 
 static void add_health(const struct subject *subject, struct text *text)
 {
-    struct problem problems[PROBLEMS];
+    bool has[PROBLEMS];
     struct text warnings = {0};
     size_t size = text->size;
     size_t count;
 
-    problems_look(subject, problems);
+    problems_look(subject, has);
     for (enum problem_kind i = 0; i < PROBLEMS; i++) {
-        if (!problems[i].is_there)
+        if (!has[i])
             continue;
         colour_add(text, subject->colour, COLOUR_BAD, "problem", 9);
         problem_text(i, text);

@@ -6,8 +6,6 @@
 #include <string.h>
 
 #include "cmd/answers/json.h"
-#include "cmd/answers/members.h"
-#include "cmd/answers/plain.h"
 #include "cmd/answers/revocations.h"
 #include "cmd/base/full_disk.h"
 #include "cmd/base/json_writer.h"
@@ -55,18 +53,14 @@ bool api_read_member(const struct subject *subject, const char *name,
                      uint8_t ret_key[GOSSIP_KEY_SIZE], struct api_response *response)
 {
     struct text explanation = {0};
-    int error;
+    int error = members_find(subject, name, ret_key, &explanation);
 
-    error = members_find(subject, name, ret_key, &explanation);
-    if (explanation.failed)
-        api_answer_failure(response, GOSSIP_ERR_NOMEM);
-    else if (error == GOSSIP_ERR_NOT_FOUND)
-        api_answer_error(response, 404, EXIT_NO, explanation.data,
-                         "`gossip peers` shows all that are known here");
+    if (error == GOSSIP_ERR_NOT_FOUND)
+        api_answer_explained(response, 404, EXIT_NO, &explanation,
+                             "`gossip peers` shows all that are known here");
     else if (error < 0)
-        api_answer_error(response, 409, EXIT_NO, explanation.data,
-                         "name it by the digits of its key");
-    text_clear(&explanation);
+        api_answer_explained(response, 409, EXIT_NO, &explanation,
+                             "name it by the digits of its key");
     return error >= 0;
 }
 
@@ -127,10 +121,10 @@ static void add_warning(const struct subject *subject, const uint8_t *key, struc
                ", which may have more of %s. At every node, the eviction takes back all that %s "
                "has written ",
                name, name);
-    for (uint32_t i = 0; gossip_author(subject->gossip, i, &author) == GOSSIP_OK; i++) {
+    for (uint32_t i = 0; subject_author(subject, i, &author); i++) {
         if (author.have == 0 || memcmp(author.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
-        text_print(text, "%s%s:%" PRIu64, separator, names_get(subject->names, i), author.have);
+        text_print(text, "%s%s:%" PRIu64, separator, author.name, author.have);
         separator = ", ";
     }
     text_print(text, "%s. If %s is only gone, and its key is not stolen, use `gossip remove`\n",

@@ -1,14 +1,17 @@
 /*
  * Describes the routes in OpenAPI 3.1. A shape is a short form of a JSON schema: a type such as
  * string, the Name of a shape below, [shape] for a list, <shape> for an object with any keys,
- * {key:shape,optional?:shape}, or several of these with | between them.
+ * {key:shape,optional?:shape}, or several of these with | between them. Among the keys,
+ * @name stands for the fields of a table below.
  */
 #include "cmd/server/api/routes.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "cmd/answers/fields.h"
 #include "cmd/base/json_writer.h"
 
 #define DATA "data?:string|null,data_base64?:string"
@@ -26,30 +29,22 @@ static const struct {
               "deleted?:boolean,ttl_ms?:integer,expired?:boolean,id:string," DATA
               ",delivery?:integer,cursor?:string,from?:string|null,via?:string}"},
     {"Value", "{dot:string,time:string,hlc:string,ttl_ms?:integer," DATA "}"},
-    {"Peer", "{name:string|null,key:string,address:string|null,state:string,standing:string,"
-             "in_step:boolean,heard_ms:integer|null,exchanges:integer,answered:integer,"
-             "author:string|null,lacks:integer|null,lacks_since:string|null,version:string|null,"
-             "progress:string|null,lacks_revocation:boolean}"},
+    {"Peer", "{@peer}"},
     {"Start", "{state:string,evidence:[string],asked:integer,answered:integer,left_ms:integer}"},
-    {"Holder", "{name:string,key:string,why:string,lacks:integer|null,bytes:integer}"},
-    {"Disk", "{files:integer,used:integer,free:integer,reserve:integer,limit:integer,prunes_at:"
-             "integer,pruned:integer,overtaken:[string]}"},
+    {"Holder", "{@holder}"},
+    {"Disk", "{@room,overtaken:[string]}"},
     {"Floor", "{events:integer,clock:Clock,kept:integer,taken:integer,gap:string,"
               "gap_peer:string|null}"},
     {"Status",
      "{node:string,version:string,cluster:string,key:string,author:string,author_id:string,"
      "epoch:string,address:string|null,boot:integer,clock:Clock,read_only:boolean,start:Start,"
-     "standing:string,epochs:[{author:string,epoch:string,have:integer,open:boolean}],"
-     "cuts:[{author:string,from:integer,by:string,contested:integer}],"
+     "standing:string,epochs:[{@epoch}],cuts:[{@cut}],"
      "held:[{dot:string,waits_for:string}],peers:<integer>,progress:string,outruns_budget:boolean,"
-     "alarms:[string],"
-     "keys:integer|null,conflicts:integer|null,"
-     "strangers:[{name:string,key:string,address:string|null,heard_ms:integer}],"
+     "alarms:[string],keys:integer|null,conflicts:integer|null,strangers:[{@stranger}],"
      "restorable:boolean,datagrams:<integer>,counters:<integer>,budgets:<<integer>>,"
      "disk:Disk|null,floor:Floor,"
      "pruning:{keep_ms?:integer,keep_bytes?:integer,keep_events?:integer,why?:string,"
-     "waits_for:[Holder]},renewals:integer,transport?:<integer>,"
-     "joins?:[{join:string,trouble:string|null}]}"},
+     "waits_for:[Holder]},renewals:integer,transport?:<integer>,joins?:[{@join}]}"},
     {"Live",
      "{node:string,version:string,started_ms:integer,time_ms:integer,summary:string,"
      "problems:[string],kept:integer,rates:<number>,members:[{name:string,key:string,self:boolean,"
@@ -62,6 +57,27 @@ static const struct {
     {"Invitation", "{invitation?:string,address?:string,id:string,state:string,uses:integer,"
                    "used:integer,rights:string,until:string,expire_after_ms?:integer}"},
 };
+
+static const struct {
+    const char *name;
+    const struct json_field *fields;
+} tables[] = {
+    {"@peer", peer_fields},         {"@member", member_fields}, {"@holder", holder_fields},
+    {"@room", room_fields},         {"@epoch", epoch_fields},   {"@cut", cut_fields},
+    {"@stranger", stranger_fields}, {"@join", join_fields},
+};
+
+/* The fields that key stands for; none if it is an ordinary key. */
+static const struct json_field *fields_at(const char *key)
+{
+    static const struct json_field none = {0};
+
+    for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++)
+        if (strncmp(key, tables[i].name, strcspn(key, ",}")) == 0)
+            return tables[i].fields;
+    assert(*key != '@');
+    return &none;
+}
 
 /* The first of marks that is not within brackets, or the end of the shape. */
 static const char *find_mark(const char *at, const char *marks)
@@ -81,13 +97,19 @@ static void put_fields(struct text *text, const char *shape)
     json_open(text, "properties");
     for (const char *at = shape; *at != '}'; at = find_mark(at + 1, ",")) {
         snprintf(key, sizeof(key), "%.*s", (int)strcspn(at + 1, "?:"), at + 1);
-        put_shape(text, key, strchr(at, ':') + 1);
+        if (at[1] != '@')
+            put_shape(text, key, strchr(at, ':') + 1);
+        for (const struct json_field *field = fields_at(at + 1); field->name; field++)
+            put_shape(text, field->name, json_field_shape(field));
     }
     json_close(text);
     json_open_list(text, "required");
-    for (const char *at = shape; *at != '}'; at = find_mark(at + 1, ","))
-        if (strchr(at, ':')[-1] != '?')
+    for (const char *at = shape; *at != '}'; at = find_mark(at + 1, ",")) {
+        if (at[1] != '@' && strchr(at, ':')[-1] != '?')
             json_put_bytes(text, NULL, at + 1, strcspn(at + 1, ":"));
+        for (const struct json_field *field = fields_at(at + 1); field->name; field++)
+            json_put_string(text, NULL, field->name);
+    }
     json_close_list(text);
 }
 
@@ -173,9 +195,9 @@ static void put_content(struct text *text, const char *key, const char *descript
 
 static void put_route(struct text *text, const struct route *route)
 {
-    static const char *const types[] = {[ROUTE_JSON] = "application/json",
-                                        [ROUTE_LINES] = "application/x-ndjson",
-                                        [ROUTE_BYTES] = "application/octet-stream",
+    static const char *const types[] = {[ROUTE_JSON] = API_JSON,
+                                        [ROUTE_LINES] = API_LINES,
+                                        [ROUTE_BYTES] = API_BYTES,
                                         [ROUTE_TEXT] = "text/plain"};
     char method[8] = "";
 
@@ -236,7 +258,5 @@ void api_handle_openapi(struct api *api, const struct subject *subject,
     (void)subject;
     (void)request;
     api_describe(&response->body);
-    api_answer(response, true);
-    if (response->status == 200)
-        response->type = "application/json";
+    api_answer_as(response, API_JSON);
 }

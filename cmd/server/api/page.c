@@ -26,9 +26,7 @@ static void answer_file(const char *path, struct api_response *response)
         if (strcmp(files[i].path, path) != 0)
             continue;
         text_add(&response->body, files[i].content);
-        api_answer(response, true);
-        if (response->status == 200)
-            response->type = files[i].type;
+        api_answer_as(response, files[i].type);
         return;
     }
     api_answer_error(response, 404, EXIT_USAGE, "there is nothing at this path",

@@ -7,11 +7,6 @@
 #include "cmd/answers/subject.h"
 #include "cmd/base/text.h"
 
-/* Add all current problems: problems_plain() one line each (word, colon, sentence), problems_json()
- * one JSON object. Without problems: no line, or an empty list. */
-void problems_plain(const struct subject *subject, struct text *ret_text);
-void problems_json(const struct subject *subject, struct text *ret_text);
-
 enum problem_kind {
     PROBLEM_READ_ONLY,
     PROBLEM_WAITING,
@@ -34,12 +29,9 @@ enum problem_kind {
 /* Adds the word, a colon and the sentence of a problem. */
 void problem_text(enum problem_kind kind, struct text *ret_text);
 
-struct problem {
-    const char *word;
-    bool is_there;
-};
+const char *problem_word(enum problem_kind kind);
 
 /* Tells for every possible problem whether the node has it. */
-void problems_look(const struct subject *subject, struct problem ret_problems[PROBLEMS]);
+void problems_look(const struct subject *subject, bool ret_has[PROBLEMS]);
 
 #endif

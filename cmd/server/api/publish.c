@@ -14,6 +14,10 @@ static const struct api_fault stopping = {503, EXIT_NO_NODE,
                                           "the node is stopping; the event was not written",
                                           "start it again and publish then"};
 
+const struct api_fault api_unknown_fault = {
+    500, EXIT_INPUT_OUTPUT, "the node ended before it could tell whether the event was written",
+    "start it again and look with `gossip log`"};
+
 struct api_fault api_size_fault(const struct api *api, char message[96])
 {
     snprintf(message, 96, "the payload is larger than %" PRIu32 " bytes", api->options.payload_max);
@@ -353,7 +357,7 @@ bool api_result(struct api *api, const struct gossip_result *result, bool plain,
     if (response->body.failed)
         answer_nameless(response);
     else if (!plain || response->status != 200)
-        response->type = "application/json";
+        response->type = API_JSON;
     names_destroy(names);
     return true;
 }
@@ -367,11 +371,9 @@ void api_abandon(struct api *api, const struct api_response *response)
 void api_give_up(struct api_response *response, bool plain)
 {
     if (response->lines) {
-        api_lines_give_up(response, plain);
+        api_lines_answer(response, plain);
         return;
     }
     *response = (struct api_response){0};
-    api_answer_error(response, 500, EXIT_INPUT_OUTPUT,
-                     "the node ended before it could tell whether the event was written",
-                     "start it again and look with `gossip log`");
+    answer_fault(response, api_unknown_fault);
 }

@@ -3,23 +3,22 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/answers/names.h"
 #include "gossip/format/frame.h"
 
-/* Answers why a name could not be read. */
-static void answer_name(int error, const struct text *explanation, const char *hint,
-                        struct api_response *response)
+#define KNOWN_AUTHORS "`gossip clock` shows the authors that are known"
+
+/* Answers why a name could not be read, if error says so. Returns whether it was read. */
+static bool judge_name(int error, struct text *explanation, const char *hint,
+                       struct api_response *response)
 {
-    if (explanation->failed)
-        api_answer_failure(response, GOSSIP_ERR_NOMEM);
-    else if (error == GOSSIP_ERR_NOT_FOUND)
-        api_answer_error(response, 404, EXIT_NO, explanation->data,
-                         "`gossip clock` shows the authors that are known");
-    else
-        api_answer_error(response, 400, EXIT_USAGE, explanation->data, hint);
+    if (error == GOSSIP_ERR_NOT_FOUND)
+        api_answer_explained(response, 404, EXIT_NO, explanation, KNOWN_AUTHORS);
+    else if (error < 0)
+        api_answer_explained(response, 400, EXIT_USAGE, explanation, hint);
+    return error >= 0;
 }
 
 bool api_read_node(const struct subject *subject, const char *text, size_t size,
@@ -28,11 +27,7 @@ bool api_read_node(const struct subject *subject, const char *text, size_t size,
     struct text explanation = {0};
     int error = names_find_node(subject->names, text, size, ret_authors, ret_count, &explanation);
 
-    if (error < 0)
-        answer_name(error, &explanation, "`gossip clock` shows the authors that are known",
-                    response);
-    text_clear(&explanation);
-    return error >= 0;
+    return judge_name(error, &explanation, KNOWN_AUTHORS, response);
 }
 
 bool api_read_dot(const struct subject *subject, const char *text, struct gossip_dot *ret_dot,
@@ -41,10 +36,7 @@ bool api_read_dot(const struct subject *subject, const char *text, struct gossip
     struct text explanation = {0};
     int error = names_read_dot(subject->names, text, ret_dot, &explanation);
 
-    if (error < 0)
-        answer_name(error, &explanation, "`gossip log` shows the names of events", response);
-    text_clear(&explanation);
-    return error >= 0;
+    return judge_name(error, &explanation, "`gossip log` shows the names of events", response);
 }
 
 void api_answer_absent(const struct subject *subject, struct gossip_dot dot,

@@ -27,16 +27,6 @@ static uint64_t count_receipts(const struct subject *subject, const struct api_w
     return count < 0 ? 0 : (uint64_t)count;
 }
 
-static size_t count_others(const struct subject *subject)
-{
-    struct gossip_member member;
-    size_t count = 0;
-
-    for (size_t i = 0; view_member(subject, i, &member); i++)
-        count += !member.is_self && member.state == GOSSIP_MEMBER_ACTIVE;
-    return count;
-}
-
 static void add_receipts(const struct subject *subject, const struct api_wait *wait,
                          struct text *text)
 {
@@ -73,8 +63,8 @@ static void explain_received(const struct subject *subject, const struct api_wai
 
     add_receipts(subject, wait, ret_text);
     text_print(ret_text, ", not %" PRIu64, wait->by);
-    if (count_others(subject) < wait->by)
-        text_print(ret_text, " (this node knows of only %zu)", count_others(subject));
+    if (subject_count_others(subject) < wait->by)
+        text_print(ret_text, " (this node knows of only %zu)", subject_count_others(subject));
     for (size_t i = 0; view_member(subject, i, &member); i++) {
         if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE ||
             (member.has && !(wait->is_direct && member.is_reported) &&
@@ -118,10 +108,7 @@ void api_add_written(const struct api *api, const struct names *names,
                      const struct gossip_result *result, uint64_t received_by, size_t line,
                      bool plain, struct api_response *response)
 {
-    const struct subject subject = {.gossip = api->options.gossip,
-                                    .identity = api->options.identity,
-                                    .transport = api->options.transport,
-                                    .names = names};
+    struct subject subject = api_subject(api);
     const struct api_wait wait = {.dot = result->dot, .by = received_by};
     struct json_written written = {.dot = result->dot,
                                    .repeated = result->repeated,
@@ -131,6 +118,7 @@ void api_add_written(const struct api *api, const struct names *names,
                                    .line = line};
     struct text error = {0};
 
+    subject.names = names;
     if (result->error == GOSSIP_ERR_UNCONFIRMED) {
         text_add(&error, "the event is written, but ");
         explain_received(&subject, &wait, &error);
@@ -144,8 +132,7 @@ void api_add_written(const struct api *api, const struct names *names,
         response->error = result->error;
     }
     if (plain && !written.error)
-        text_print(&response->body, "%s:%" PRIu64, names_get(names, result->dot.author),
-                   result->dot.seq);
+        names_add_dot(names, result->dot, &response->body);
     else
         json_written(names, &written, &response->body);
     text_add(&response->body, "\n");
@@ -155,11 +142,8 @@ void api_add_written(const struct api *api, const struct names *names,
 /* The last member has nobody to tell. A node that has not met its cluster yet is not the last. */
 static bool has_left(const struct subject *subject, const struct api_wait *wait)
 {
-    struct shown_join join;
-
     return is_received(subject, wait) ||
-           (count_others(subject) == 0 &&
-            (gossip_peer_count(subject->gossip) > 0 || !subject_join(subject, 0, &join)));
+           (subject_count_others(subject) == 0 && !subject_seeks_cluster(subject));
 }
 
 static void answer_left(const struct subject *subject, const struct api_wait *wait,

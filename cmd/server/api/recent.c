@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cmd/base/json_writer.h"
+#include "cmd/base/now.h"
 #include "gossip/base/splitmix.h"
 #include "gossip/values.h"
 
@@ -16,12 +17,11 @@ static const struct arrival *arrival_at(const struct recent *recent, uint64_t in
 
 void recent_note_arrival(struct recent *recent, uint64_t delivery)
 {
-    struct gossip_time *time = gossip_system_time();
     uint64_t count = recent->arrival_count;
 
     if (count == 0 || arrival_at(recent, count - 1)->delivery < delivery)
         recent->arrivals[recent->arrival_count++ % RECENT_ARRIVALS] =
-            (struct arrival){delivery, time->ops->wall_ms(time)};
+            (struct arrival){delivery, now_wall_ms()};
 }
 
 /* The commit that brought a delivery, or NULL. The oldest entry of the ring is never the answer:

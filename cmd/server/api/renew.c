@@ -27,17 +27,14 @@ static void answer_members(const struct subject *subject, int error, bool force,
         if (renew_check_member(subject->gossip, i, force) == error && count++ <= NAMED_MAX)
             text_print(&message, " %s", count > NAMED_MAX ? "..." : peer.name);
     }
-    if (message.failed)
-        api_answer_failure(response, GOSSIP_ERR_NOMEM);
-    else if (is_old)
-        api_answer_error(
-            response, 409, EXIT_NO, message.data,
+    if (is_old)
+        api_answer_explained(
+            response, 409, EXIT_NO, &message,
             "upgrade or remove them first; if they are newer, try again in five minutes");
     else
-        api_answer_error(response, 503, EXIT_TIMED_OUT, message.data,
-                         "start or remove them; if you know that no silent member runs 0.1.0, add "
-                         "--force");
-    text_clear(&message);
+        api_answer_explained(
+            response, 503, EXIT_TIMED_OUT, &message,
+            "start or remove them; if you know that no silent member runs 0.1.0, add --force");
 }
 
 static void answer_refusal(struct api_response *response, int error)

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "cmd/answers/json.h"
-#include "cmd/answers/members.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/server/api/state.h"
 #include "cmd/server/api/wait.h"
@@ -41,18 +40,12 @@ static bool has_spread(const struct subject *subject, const struct api_wait *wai
 static void answer_revoked(const struct subject *subject, const struct api_wait *wait,
                            struct api_response *response)
 {
-    const char *name;
-    size_t index = 0;
-
     text_add_bytes(&response->body, wait->body.data, wait->body.size);
     if (wait->notice.size > 0)
         text_add(&response->notice, wait->notice.data);
     if (!wait->plain && !response->body.failed) {
         response->body.size = (size_t)(strrchr(response->body.data, '}') - response->body.data);
-        json_open_list(&response->body, "lacking");
-        while ((name = members_next(subject, members_lacks_revocation, NULL, &index)))
-            json_put_string(&response->body, NULL, name);
-        json_close_list(&response->body);
+        json_put_members(&response->body, "lacking", subject, members_lacks_revocation, NULL);
         json_close(&response->body);
     }
     if (!has_none(subject, members_lacks_revocation)) {
@@ -104,11 +97,8 @@ static bool is_complete(const struct subject *subject, const struct api_wait *wa
 static void answer_complete(const struct subject *subject, const struct api_wait *wait,
                             struct api_response *response)
 {
-    struct gossip_member member;
-    size_t count = 0;
+    size_t count = subject_count_others(subject);
 
-    for (size_t i = 0; view_member(subject, i, &member); i++)
-        count += !member.is_self && member.state == GOSSIP_MEMBER_ACTIVE;
     if (wait->plain)
         text_print(&response->body,
                    "no member lacks an eviction, removal or renewal of this node (%zu other%s)\n",

@@ -1,15 +1,25 @@
-/* Requests with one short answer: clock, relation, peers, members, status, problems, start and
- * stop. */
+/* Requests with one short answer: clock, relation, peers, members, status, start and stop. */
 #include "cmd/server/api/state.h"
 
 #include <stdlib.h>
 
+#include "cmd/answers/fields.h"
 #include "cmd/answers/json.h"
-#include "cmd/answers/names.h"
-#include "cmd/answers/plain.h"
 #include "cmd/answers/plain_retention.h"
-#include "cmd/server/api/problems.h"
 #include "gossip/reader.h"
+
+void api_answer_clock(const struct subject *subject, const char *token, bool plain,
+                      struct api_response *response)
+{
+    if (!plain)
+        json_clock(subject, token, &response->body);
+    else if (token)
+        text_add(&response->body, token);
+    else
+        plain_clock(subject->names, gossip_clock(subject->gossip), &response->body);
+    text_add(&response->body, plain ? "\n" : "");
+    api_answer(response, plain);
+}
 
 void api_handle_clock(struct api *api, const struct subject *subject,
                       const struct api_request *request, struct api_response *response)
@@ -18,34 +28,11 @@ void api_handle_clock(struct api *api, const struct subject *subject,
     int error =
         api_is_set(request, "token") ? gossip_token(api->options.gossip, &token) : GOSSIP_OK;
 
-    if (error < 0) {
+    if (error < 0)
         api_answer_failure(response, error);
-        return;
-    }
-    if (request->plain && token) {
-        text_add(&response->body, token);
-        text_add(&response->body, "\n");
-    } else if (request->plain) {
-        plain_clock(subject->names, gossip_clock(api->options.gossip), &response->body);
-        text_add(&response->body, "\n");
-    } else {
-        json_clock(subject, token, &response->body);
-    }
+    else
+        api_answer_clock(subject, token, request->plain, response);
     free(token);
-    api_answer(response, request->plain);
-}
-
-/* Answers which of the two events this node does not have. */
-static void answer_either_absent(const struct subject *subject,
-                                 const struct shown_relation *relation,
-                                 struct api_response *response)
-{
-    const struct gossip_vclock *clock = gossip_clock(subject->gossip);
-    struct gossip_dot dot = gossip_vclock_covers_dot(clock, relation->a.author, relation->a.seq)
-                                ? relation->b
-                                : relation->a;
-
-    api_answer_absent(subject, dot, response);
 }
 
 void api_handle_relation(struct api *api, const struct subject *subject,
@@ -61,7 +48,10 @@ void api_handle_relation(struct api *api, const struct subject *subject,
         return;
     error = gossip_relation(gossip, relation.a, relation.b, &relation.relation);
     if (error == GOSSIP_ERR_NOT_FOUND) {
-        answer_either_absent(subject, &relation, response);
+        bool has_a =
+            gossip_vclock_covers_dot(gossip_clock(gossip), relation.a.author, relation.a.seq);
+
+        api_answer_absent(subject, has_a ? relation.b : relation.a, response);
         return;
     }
     if (error == GOSSIP_OK && request->plain &&
@@ -88,30 +78,21 @@ void api_handle_relation(struct api *api, const struct subject *subject,
     api_answer(response, request->plain);
 }
 
-/* Completes an answer in which each line has its newline already. */
-static void answer_lines(struct api_response *response, bool plain)
-{
-    api_answer(response, true);
-    if (!plain && response->status == 200)
-        response->type = "application/x-ndjson";
-}
-
 void api_handle_peers(struct api *api, const struct subject *subject,
                       const struct api_request *request, struct api_response *response)
 {
-    struct gossip_peer peer;
+    size_t count = request->plain ? 0 : gossip_peer_count(api->options.gossip);
     int error = request->plain ? plain_peers(subject, &response->body) : GOSSIP_OK;
+    struct shown_peer peer;
 
-    for (size_t i = 0;
-         !request->plain && error >= 0 && gossip_peer(api->options.gossip, i, &peer) == GOSSIP_OK;
-         i++) {
-        error = json_peer(subject, i, &peer, &response->body);
+    for (size_t i = 0; i < count && (error = subject_peer(subject, i, &peer)) >= 0; i++) {
+        json_put_row(&response->body, NULL, peer_fields, &peer);
         text_add(&response->body, "\n");
     }
     if (error < 0)
         api_answer_failure(response, error);
     else
-        answer_lines(response, request->plain);
+        api_answer_lines(response, request->plain);
 }
 
 void api_handle_members(struct api *api, const struct subject *subject,
@@ -126,7 +107,7 @@ void api_handle_members(struct api *api, const struct subject *subject,
         json_member(subject, &member, &response->body);
         text_add(&response->body, "\n");
     }
-    answer_lines(response, request->plain);
+    api_answer_lines(response, request->plain);
 }
 
 void api_handle_status(struct api *api, const struct subject *subject,
@@ -142,17 +123,6 @@ void api_handle_status(struct api *api, const struct subject *subject,
     api_answer(response, request->plain);
 }
 
-void api_handle_problems(struct api *api, const struct subject *subject,
-                         const struct api_request *request, struct api_response *response)
-{
-    (void)api;
-    if (request->plain)
-        problems_plain(subject, &response->body);
-    else
-        problems_json(subject, &response->body);
-    api_answer(response, request->plain);
-}
-
 /* Tells why the node does not write events yet. `gossip publish` shows it while it waits. */
 void api_handle_start(struct api *api, const struct subject *subject,
                       const struct api_request *request, struct api_response *response)
@@ -165,7 +135,7 @@ void api_handle_start(struct api *api, const struct subject *subject,
         plain_start(&start, &response->body);
         text_add(&response->body, "\n");
     } else {
-        json_start(&start, &response->body);
+        json_put_start(&response->body, NULL, &start);
     }
     api_answer(response, request->plain);
 }

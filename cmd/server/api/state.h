@@ -1,6 +1,6 @@
 /*
- * What the files of cmd/api share: the API's state, functions for answers, and the handlers. Only
- * for cmd/api.
+ * What the files of this folder share: the API's state, functions for answers, and the handlers.
+ * Other folders use api.h.
  */
 #ifndef CMD_API_STATE_H
 #define CMD_API_STATE_H
@@ -53,6 +53,9 @@ struct api {
     struct census census;
 };
 
+/* The node, without names and colours. */
+struct subject api_subject(const struct api *api);
+
 /* What --keep does; NULL without it. */
 const struct shown_pruning *api_keeping(const struct api *api);
 
@@ -61,9 +64,9 @@ uint64_t api_first_unread(const struct api *api);
 
 /* ---- Answers. ---- */
 
-/* Answers with an error. Without memory for the text, the answer has only the status. */
-void api_answer_error(struct api_response *response, int status, enum exit_code exit_code,
-                      const char *error, const char *hint);
+/* Like api_answer_error(), with the error in a text, which is cleared. */
+void api_answer_explained(struct api_response *response, int status, enum exit_code exit_code,
+                          struct text *explanation, const char *hint);
 
 /* Answers with an error of the library (enum gossip_error). */
 void api_answer_failure(struct api_response *response, int error);
@@ -71,9 +74,20 @@ void api_answer_failure(struct api_response *response, int error);
 /* Answers that the path takes only the methods in allow. */
 void api_refuse_method(const char *allow, struct api_response *response);
 
-/* Completes an answer with status 200. In JSON, adds the last newline; pass plain = true if the
- * body has it already. */
+#define API_JSON  "application/json"
+#define API_LINES "application/x-ndjson"
+#define API_TEXT  "text/plain; charset=utf-8"
+#define API_BYTES "application/octet-stream"
+
+/* Complete an answer with status 200: one of any type; text, or one object of JSON that still
+ * lacks its newline; text, or whole lines of JSON. */
+void api_answer_as(struct api_response *response, const char *type);
 void api_answer(struct api_response *response, bool plain);
+void api_answer_lines(struct api_response *response, bool plain);
+
+/* Answers with the node's clock. token may be NULL. */
+void api_answer_clock(const struct subject *subject, const char *token, bool plain,
+                      struct api_response *response);
 
 /* Returns the query argument name as text; NULL if there is none. */
 const char *api_argument(const struct api_request *request, const char *name);
@@ -198,6 +212,9 @@ struct api_fault {
     const char *hint;
 };
 
+/* The fault of an event whose result has not come when the node ends. */
+extern const struct api_fault api_unknown_fault;
+
 /* How to answer an error of gossip_publish() or of its result. */
 struct api_fault api_publish_fault(const struct api *api, int error);
 
@@ -218,8 +235,9 @@ void api_handle_lines(struct api *api, const struct api_request *request,
                       const struct gossip_publication *all, struct api_response *response);
 bool api_lines_result(const struct gossip_result *result, bool plain,
                       struct api_response *response);
-void api_lines_give_up(struct api_response *response, bool plain);
-void api_lines_destroy(struct api_lines *lines); /* NULL is allowed. */
+
+/* Answers with all results so far. */
+void api_lines_answer(struct api_response *response, bool plain);
 
 void api_forget_backup(struct backup *backup);
 

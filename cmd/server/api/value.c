@@ -48,9 +48,7 @@ static void answer_bytes(struct gossip_values *values, bool only_newest,
         api_answer_error(response, 409, EXIT_CONFLICT, "the key has several values",
                          "ask for JSON to get them all, or add newest=1");
     } else {
-        api_answer(response, true);
-        if (response->status == 200)
-            response->type = "application/octet-stream";
+        api_answer_as(response, API_BYTES);
     }
 }
 

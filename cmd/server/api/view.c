@@ -1,13 +1,11 @@
-#include "cmd/server/api/view.h"
+/* GET /v1/view: the changes of a view (gossip/view.h) as lines, or as server-sent events. */
+#include "cmd/server/api/stream.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/answers/json.h"
-#include "cmd/answers/names.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/now.h"
-#include "cmd/server/api/state.h"
 #include "gossip/library/host.h"
 #include "gossip/view.h"
 
@@ -15,11 +13,8 @@
 enum { QUIET_MS = 1000, HEARTBEAT_MS = 15000 };
 
 struct api_view {
-    struct api *api;
-    enum api_asker asker;
+    struct api_stream stream; /* Its due_ms says when to show the cursor. */
     struct gossip_view *view;
-    struct names_cache names;
-    bool plain;
     bool as_events;
     bool is_dump;
     bool has_ended;
@@ -27,61 +22,9 @@ struct api_view {
     bool is_indexing;   /* The node could not read values at the last look. */
     struct text cursor; /* Of the copy; empty in the middle of a round. */
     uint64_t told_ms;
-    uint64_t due_ms;   /* When to show that cursor. */
     uint64_t delivery; /* The node's state at the last look. */
     uint64_t revision;
 };
-
-struct api_view *api_view_open(struct api *api, const struct api_request *request,
-                               struct api_response *response)
-{
-    const char *after = request->last_id ? request->last_id : api_argument(request, "after");
-    struct gossip_query query = {.size = sizeof(query), .match = GOSSIP_MATCH_PREFIX};
-    struct gossip_values *values;
-    struct api_view *view;
-    int error;
-
-    if (!api_read_prefix(request, "prefix", &query.key, response) || !api_has_room(api, response))
-        return NULL;
-    query.key = query.key ? query.key : "";
-    /* So that the answer says why, if there are no values to show yet. */
-    values = api_open_values(api, &query, response);
-    if (!values)
-        return NULL;
-    gossip_values_close(values);
-    view = calloc(1, sizeof(*view));
-    error = view ? gossip_view_open(api->options.gossip, query.key, after && *after ? after : NULL,
-                                    &view->view)
-                 : GOSSIP_ERR_NOMEM;
-    if (error == GOSSIP_ERR_INVALID)
-        api_answer_error(response, 400, EXIT_USAGE, "this is no cursor of a view",
-                         "copy it whole from a line `current`, or start without one");
-    else if (error < 0)
-        api_answer_failure(response, error);
-    if (error < 0) {
-        free(view);
-        return NULL;
-    }
-    view->api = api;
-    view->asker = api->asker;
-    view->as_events = request->wants_events;
-    view->plain = request->plain && !view->as_events;
-    view->is_dump = api_is_set(request, "dump");
-    view->names.shows_all = api_is_set(request, "full");
-    api->watchers[view->asker]++;
-    return view;
-}
-
-void api_view_close(struct api_view *view)
-{
-    if (!view)
-        return;
-    view->api->watchers[view->asker]--;
-    gossip_view_close(view->view);
-    names_destroy(view->names.names);
-    text_clear(&view->cursor);
-    free(view);
-}
 
 static int add_plain_key(const struct gossip_change *change, struct text *line)
 {
@@ -123,36 +66,37 @@ static int add_change(struct api_view *view, const struct gossip_change *change,
     if (view->as_events)
         text_add(line, "data: ");
     if (change->kind != GOSSIP_CHANGE_KEY)
-        add_mark(view->plain, change->cursor, line);
-    else if (view->plain)
+        add_mark(view->stream.plain, change->cursor, line);
+    else if (view->stream.plain)
         error = add_plain_key(change, line);
-    else if ((error = names_refresh(&view->names, view->api->options.gossip)) >= 0)
-        error = json_values(view->names.names, change->key, change->values, false, NULL, false,
-                            values_have_delete(change->values), &count, line);
+    else if ((error = names_refresh(&view->stream.names, view->stream.api->options.gossip)) >= 0)
+        error = json_values(view->stream.names.names, change->key, change->values, false, NULL,
+                            false, values_have_delete(change->values), &count, line);
     text_add(line, view->as_events ? "\n\n" : "\n");
     view->has_news = change->kind != GOSSIP_CHANGE_CURRENT;
-    return error < 0 ? error : line->failed ? GOSSIP_ERR_NOMEM : 1;
+    return error < 0 ? error : 1;
 }
 
 static int add_current(struct api_view *view, struct text *line)
 {
     view->told_ms = now_ms();
-    view->due_ms = view->told_ms + HEARTBEAT_MS;
+    view->stream.due_ms = view->told_ms + HEARTBEAT_MS;
     view->has_ended = view->is_dump;
     return add_change(
         view, &(struct gossip_change){.kind = GOSSIP_CHANGE_CURRENT, .cursor = view->cursor.data},
         line);
 }
 
-int api_view_next(struct api_view *view, struct text *ret_line)
+static int next_change(struct api_stream *stream, struct text *ret_line)
 {
-    const struct gossip *gossip = view->api->options.gossip;
+    struct api_view *view = (struct api_view *)stream;
+    const struct gossip *gossip = stream->api->options.gossip;
     struct gossip_change change = {.size = sizeof(change)};
     int found;
 
     if (view->has_ended)
         return 0;
-    if (view->api->ends)
+    if (stream->api->ends)
         return view->is_dump ? GOSSIP_ERR_STOPPED : 0;
     found = gossip_view_next(view->view, &change);
     if (found < 0)
@@ -161,31 +105,71 @@ int api_view_next(struct api_view *view, struct text *ret_line)
         view->delivery = gossip_last_delivery(gossip);
         view->revision = values_revision(gossip);
         view->is_indexing = host_is_indexing(gossip);
-        return api_view_due_ms(view) <= now_ms() ? add_current(view, ret_line) : API_STREAM_WAITS;
+        return stream->due_ms <= now_ms() ? add_current(view, ret_line) : API_STREAM_WAITS;
     }
     if (change.kind == GOSSIP_CHANGE_BUSY)
         return API_STREAM_AGAIN;
     view->cursor.size = 0;
+    stream->due_ms = UINT64_MAX;
     if (change.kind != GOSSIP_CHANGE_CURRENT)
         return add_change(view, &change, ret_line);
     text_add(&view->cursor, change.cursor);
-    view->due_ms = view->has_news || view->told_ms == 0 ? 0 : view->told_ms + QUIET_MS;
+    stream->due_ms = view->has_news || view->told_ms == 0 ? 0 : view->told_ms + QUIET_MS;
     if (view->cursor.failed)
         return GOSSIP_ERR_NOMEM;
-    return view->due_ms <= now_ms() ? add_current(view, ret_line) : API_STREAM_AGAIN;
+    return stream->due_ms <= now_ms() ? add_current(view, ret_line) : API_STREAM_AGAIN;
 }
 
-uint64_t api_view_due_ms(const struct api_view *view)
+static bool is_ready(const struct api_stream *stream)
 {
-    return view->cursor.size > 0 ? view->due_ms : UINT64_MAX;
-}
+    const struct api_view *view = (const struct api_view *)stream;
+    const struct gossip *gossip = stream->api->options.gossip;
 
-bool api_view_is_ready(const struct api_view *view)
-{
-    const struct gossip *gossip = view->api->options.gossip;
-
-    return view->api->ends || view->api->failed < 0 ||
-           (view->is_indexing && !host_is_indexing(gossip)) ||
+    return (view->is_indexing && !host_is_indexing(gossip)) ||
            view->delivery != gossip_last_delivery(gossip) ||
-           view->revision != values_revision(gossip) || api_view_due_ms(view) <= now_ms();
+           view->revision != values_revision(gossip) || stream->due_ms <= now_ms();
+}
+
+static void clear(struct api_stream *stream)
+{
+    gossip_view_close(((struct api_view *)stream)->view);
+    text_clear(&((struct api_view *)stream)->cursor);
+}
+
+void api_handle_view(struct api *api, const struct subject *subject,
+                     const struct api_request *request, struct api_response *response)
+{
+    static const struct api_stream_kind kind = {sizeof(struct api_view), .next = next_change,
+                                                .clear = clear, .is_ready = is_ready};
+    const char *after = request->last_id ? request->last_id : api_argument(request, "after");
+    struct gossip_query query = {.size = sizeof(query), .match = GOSSIP_MATCH_PREFIX};
+    struct gossip_values *values;
+    struct api_view *view;
+    int error;
+
+    if (!api_read_prefix(request, "prefix", &query.key, response) || !api_has_room(api, response))
+        return;
+    query.key = query.key ? query.key : "";
+    /* So that the answer says why, if there are no values to show yet. */
+    values = api_open_values(api, &query, response);
+    if (!values)
+        return;
+    gossip_values_close(values);
+    view = api_stream_open(api, request, &kind, response);
+    if (!view)
+        return;
+    view->stream.needs_from = UINT64_MAX;
+    view->stream.plain = request->plain && !request->wants_events;
+    view->as_events = request->wants_events;
+    view->is_dump = api_is_set(request, "dump");
+    error =
+        gossip_view_open(subject->gossip, query.key, after && *after ? after : NULL, &view->view);
+    if (error == GOSSIP_ERR_INVALID)
+        api_answer_error(response, 400, EXIT_USAGE, "this is no cursor of a view",
+                         "copy it whole from a line `current`, or start without one");
+    api_answer_stream(&view->stream, error,
+                      view->as_events  ? "text/event-stream"
+                      : request->plain ? API_TEXT
+                                       : API_LINES,
+                      response);
 }

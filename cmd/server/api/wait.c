@@ -6,9 +6,6 @@
 
 #include "cmd/answers/health.h"
 #include "cmd/answers/json.h"
-#include "cmd/answers/names.h"
-#include "cmd/answers/plain.h"
-#include "cmd/args/token.h"
 #include "cmd/server/api/state.h"
 #include "gossip/library/host.h"
 
@@ -58,31 +55,34 @@ static bool is_done(const struct subject *subject, const struct api_wait *wait, 
     return gossip_has_answered(subject->gossip, index, wait->mark) && peer->still_in_step;
 }
 
-static void count_peers(const struct subject *subject, const struct api_wait *wait,
-                        size_t *ret_alive, size_t *ret_in_step)
+struct steps {
+    size_t alive;
+    size_t done;
+};
+
+static struct steps count_steps(const struct subject *subject, const struct api_wait *wait)
 {
-    const struct gossip *gossip = subject->gossip;
+    struct steps steps = {0};
     struct gossip_peer peer;
 
-    *ret_alive = *ret_in_step = 0;
-    for (size_t i = 0; i < gossip_peer_count(gossip); i++) {
-        if (gossip_peer(gossip, i, &peer) < 0 || subject_reach(subject, i, &peer) != REACH_ALIVE)
+    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
+        if (subject_reach(subject, i, &peer) != REACH_ALIVE)
             continue;
-        (*ret_alive)++;
-        *ret_in_step += is_done(subject, wait, i, &peer);
+        steps.alive++;
+        steps.done += is_done(subject, wait, i, &peer);
     }
+    return steps;
 }
 
 static void explain_step(const struct subject *subject, const struct api_wait *wait,
                          struct text *ret_text)
 {
-    const struct gossip *gossip = subject->gossip;
+    struct steps steps = count_steps(subject, wait);
+    size_t alive = steps.alive;
+    size_t missing = steps.alive - steps.done;
     struct gossip_peer peer;
-    size_t alive;
-    size_t in_step;
     size_t named = 0;
 
-    count_peers(subject, wait, &alive, &in_step);
     if (alive == 0) {
         text_print(ret_text, "not %s: no other node answers",
                    wait->condition == &caught_up ? "caught up" : "in step");
@@ -91,41 +91,39 @@ static void explain_step(const struct subject *subject, const struct api_wait *w
     if (wait->condition == &caught_up)
         text_add(ret_text, "not caught up: this node is not known to have all events of");
     else
-        text_print(ret_text,
-                   "not in step: of %zu node%s that answer%s, %zu %s not known to hold the same:",
-                   alive, alive == 1 ? "" : "s", alive == 1 ? "s" : "", alive - in_step,
-                   alive - in_step == 1 ? "is" : "are");
-    for (size_t i = 0; i < gossip_peer_count(gossip) && named < NAMED_MAX; i++) {
-        if (gossip_peer(gossip, i, &peer) < 0 || subject_reach(subject, i, &peer) != REACH_ALIVE ||
-            is_done(subject, wait, i, &peer))
+        text_print(
+            ret_text,
+            "not in step: of %zu node%s that answer%s, %zu %s not known to hold the same:", alive,
+            alive == 1 ? "" : "s", alive == 1 ? "s" : "", missing, missing == 1 ? "is" : "are");
+    for (size_t i = 0; named < NAMED_MAX && gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK;
+         i++) {
+        if (subject_reach(subject, i, &peer) != REACH_ALIVE || is_done(subject, wait, i, &peer))
             continue;
         text_print(ret_text, "%s %s", named > 0 ? "," : "", peer.name ? peer.name : "?");
         named++;
     }
-    if (named < alive - in_step)
+    if (named < missing)
         text_add(ret_text, " ...");
 }
 
 static bool is_in_step(const struct subject *subject, const struct api_wait *wait)
 {
-    size_t alive;
-    size_t in_step;
+    struct steps steps = count_steps(subject, wait);
 
-    count_peers(subject, wait, &alive, &in_step);
-    return alive > 0 && in_step == alive;
+    return steps.alive > 0 && steps.done == steps.alive;
 }
 
 static void answer_step(const struct subject *subject, const struct api_wait *wait,
                         struct api_response *response)
 {
-    size_t alive;
-    size_t in_step;
+    size_t alive = count_steps(subject, wait).alive;
 
-    count_peers(subject, wait, &alive, &in_step);
     if (wait->plain)
-        text_print(&response->body, "in step with %zu node%s\n", alive, alive == 1 ? "" : "s");
+        text_print(&response->body, "%s with %zu node%s\n",
+                   wait->condition == &caught_up ? "caught up" : "in step", alive,
+                   alive == 1 ? "" : "s");
     else
-        json_count("in_step", alive, &response->body);
+        json_count(wait->condition == &caught_up ? "caught_up" : "in_step", alive, &response->body);
     api_answer(response, wait->plain);
 }
 
@@ -136,7 +134,6 @@ static const struct api_condition step_reached = {
 static bool is_caught_up(const struct subject *subject, const struct api_wait *wait)
 {
     struct gossip_health health;
-    struct shown_join join;
     bool has_others = false;
 
     for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++) {
@@ -148,27 +145,13 @@ static bool is_caught_up(const struct subject *subject, const struct api_wait *w
             return false;
     }
     if (!has_others)
-        return gossip_peer_count(subject->gossip) > 0 || !subject_join(subject, 0, &join);
+        return !subject_seeks_cluster(subject);
     return is_in_step(subject, wait) && !health_of_self(subject).lacks_values;
-}
-
-static void answer_caught_up(const struct subject *subject, const struct api_wait *wait,
-                             struct api_response *response)
-{
-    size_t alive;
-    size_t done;
-
-    count_peers(subject, wait, &alive, &done);
-    if (wait->plain)
-        text_print(&response->body, "caught up with %zu node%s\n", alive, alive == 1 ? "" : "s");
-    else
-        json_count("caught_up", alive, &response->body);
-    api_answer(response, wait->plain);
 }
 
 static const struct api_condition caught_up = {
     .is_met = is_caught_up,
-    .answer = answer_caught_up,
+    .answer = answer_step,
     .explain = explain_step,
     .hint = "`gossip status` says whether it advances; wait again, or with a longer --timeout"};
 
@@ -177,23 +160,20 @@ static const struct api_condition caught_up = {
 static void explain_clock(const struct subject *subject, const struct api_wait *wait,
                           struct text *ret_text)
 {
-    const struct gossip *gossip = subject->gossip;
-    const struct names *names = subject->names;
     const struct token *token = &wait->token;
     struct gossip_author author;
     size_t known = 0;
     size_t named = 0;
 
     text_add(ret_text, "the clock does not cover the token:");
-    for (uint32_t i = 0; i < names_count(names) && gossip_author(gossip, i, &author) == GOSSIP_OK;
-         i++) {
+    for (uint32_t i = 0; subject_author(subject, i, &author); i++) {
         const struct token_entry *entry = token_find(token, author.id);
 
         known += entry != NULL;
         if (!entry || author_covers(&author, entry->seq) || named++ >= NAMED_MAX)
             continue;
         text_print(ret_text, "%s it has %" PRIu64 " events of %s and needs %" PRIu64,
-                   named > 1 ? "," : "", author.have, names_get(names, i), entry->seq);
+                   named > 1 ? "," : "", author.have, author.name, entry->seq);
     }
     if (named > NAMED_MAX)
         text_print(ret_text, ", and %zu more", named - NAMED_MAX);
@@ -210,13 +190,7 @@ static bool has_clock(const struct subject *subject, const struct api_wait *wait
 static void answer_clock(const struct subject *subject, const struct api_wait *wait,
                          struct api_response *response)
 {
-    if (wait->plain) {
-        plain_clock(subject->names, gossip_clock(subject->gossip), &response->body);
-        text_add(&response->body, "\n");
-    } else {
-        json_clock(subject, NULL, &response->body);
-    }
-    api_answer(response, wait->plain);
+    api_answer_clock(subject, NULL, wait->plain, response);
 }
 
 static const struct api_condition clock_reached = {
@@ -257,26 +231,17 @@ static void answer_late(const struct subject *subject, const struct api_wait *wa
     struct text explanation = {0};
 
     wait->condition->explain(subject, wait, &explanation);
-    if (explanation.failed)
-        api_answer_failure(response, GOSSIP_ERR_NOMEM);
-    else
-        api_answer_error(
-            response, 504, EXIT_TIMED_OUT, explanation.data,
-            hint ? hint
-                 : "`gossip peers` shows which nodes answer; wait again, or with a longer "
-                   "--timeout");
-    text_clear(&explanation);
+    api_answer_explained(
+        response, 504, EXIT_TIMED_OUT, &explanation,
+        hint ? hint
+             : "`gossip peers` shows which nodes answer; wait again, or with a longer --timeout");
 }
 
 bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
                    struct api_response *ret_response)
 {
     struct api_response response = {0};
-    struct subject subject = {.gossip = api->options.gossip,
-                              .joins = api->options.joins,
-                              .unheard_ms = api->options.unheard_ms,
-                              .identity = api->options.identity,
-                              .transport = api->options.transport};
+    struct subject subject = api_subject(api);
     struct names *names;
     bool done = api->failed == GOSSIP_OK && wait->condition->is_met(&subject, wait);
     int error = api->failed;

@@ -1,6 +1,6 @@
 /*
  * Requests that wait for a condition: they are answered when it becomes true or when their time is
- * over. The caller watches the time. Only for cmd/api; api.h declares the rest.
+ * over. The caller watches the time. api.h declares what other folders need.
  */
 #ifndef CMD_API_WAIT_H
 #define CMD_API_WAIT_H

@@ -1,4 +1,9 @@
-#include "cmd/server/api/watch.h"
+/*
+ * GET /v1/watch: shows events in the order of their delivery, as they arrive. A reader can continue
+ * after a cursor. A cursor is a token (token.h) that names all events that the reader has passed.
+ * So it works after the store was restored or rebuilt, and on another node.
+ */
+#include "cmd/server/api/stream.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -6,27 +11,18 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/answers/log_filter.h"
-#include "cmd/answers/names.h"
-#include "cmd/answers/plain.h"
 #include "cmd/args/token.h"
-#include "cmd/base/json_writer.h"
-#include "cmd/server/api/state.h"
 #include "gossip/library/host.h"
-
-/* Events to look at in one turn, a few milliseconds' work. Then other requests are served. */
-enum { LOOK_AT_ONCE = 256 };
 
 /* A notice is an HTTP header, so it must be short. Past this size it only
  * says that there is more. */
 enum { NOTICE_MAX = 400 };
 
 struct api_watch {
-    struct api *api;
-    enum api_asker asker;
+    struct api_stream stream;
     struct gossip_reader *reader;
     uint64_t revision; /* Of the values, at the opening. */
     uint64_t left;     /* Events still to show. */
-    bool plain;
     bool is_strict;
     bool has_passed; /* Events that it does not show, since the last cursor that it has. */
     bool all;        /* Also show events that nodes write for themselves. */
@@ -35,19 +31,8 @@ struct api_watch {
     bool only_keyed; /* Show only puts and deletes whose key begins with prefix. */
     char prefix[GOSSIP_VALUE_KEY_MAX + 1];
     size_t looked; /* Events that were looked at and not shown in this turn. */
-    struct names_cache names;
     struct plain_columns columns;
 };
-
-void api_watch_close(struct api_watch *watch)
-{
-    if (!watch)
-        return;
-    watch->api->watchers[watch->asker]--;
-    names_destroy(watch->names.names);
-    gossip_reader_close(watch->reader);
-    free(watch);
-}
 
 /* ---- Where to begin. ---- */
 
@@ -134,14 +119,10 @@ static bool place(struct api_watch *watch, const struct subject *subject, const 
     } else {
         error = token_read(gossip_identity_cluster(subject->identity), after, &token, &explanation);
         if (error == GOSSIP_ERR_INVALID || error == GOSSIP_ERR_FOREIGN) {
-            if (explanation.failed)
-                api_answer_failure(response, GOSSIP_ERR_NOMEM);
-            else
-                api_answer_error(
-                    response, 400, EXIT_USAGE, explanation.data,
-                    "a cursor is copied whole, from a line of `gossip watch --json` or "
-                    "from `gossip clock --token`");
-            text_clear(&explanation);
+            api_answer_explained(
+                response, 400, EXIT_USAGE, &explanation,
+                "a cursor is copied whole, from a line of `gossip watch --json` or "
+                "from `gossip clock --token`");
             return false;
         }
         if (error == GOSSIP_OK)
@@ -169,60 +150,8 @@ static int find_start(struct api_watch *watch, const struct subject *subject,
                     ? GOSSIP_ERR_NOMEM
                 : watch->is_strict ? GOSSIP_ERR_PRUNED
                                    : GOSSIP_OK;
+    watch->stream.needs_from = host_reader_unread(watch->reader);
     return ret_notice->failed ? GOSSIP_ERR_NOMEM : error;
-}
-
-struct api_watch *api_watch_open(struct api *api, const struct subject *subject,
-                                 const struct api_request *request, struct api_response *response,
-                                 struct text *ret_notice)
-{
-    struct text after = {0};
-    struct api_watch *watch;
-    bool is_placed = true;
-    const char *prefix;
-    int error;
-
-    if (!api_read_prefix(request, "key", &prefix, response) ||
-        !api_read_token(request, "after", &after, response)) {
-        text_clear(&after);
-        return NULL;
-    }
-    watch = malloc(sizeof(*watch));
-    if (!watch) {
-        text_clear(&after);
-        api_answer_failure(response, GOSSIP_ERR_NOMEM);
-        return NULL;
-    }
-    *watch = (struct api_watch){.api = api,
-                                .asker = api->asker,
-                                .revision = values_revision(subject->gossip),
-                                .left = api_number(request, "count", UINT64_MAX),
-                                .only_keyed = prefix != NULL,
-                                .plain = request->plain,
-                                .is_strict = api_is_set(request, "strict"),
-                                .all = api_is_set(request, "all"),
-                                .names.shows_all = api_is_set(request, "full"),
-                                .senders = api_is_set(request, "senders"),
-                                .cursors = api_is_set(request, "cursors")};
-    api->watchers[watch->asker]++;
-    plain_columns(subject, &watch->columns);
-    if (prefix)
-        memcpy(watch->prefix, prefix, strlen(prefix) + 1);
-    error = reader_create(subject->gossip, &watch->reader);
-    if (error >= 0 && after.size > 0)
-        is_placed = place(watch, subject, after.data, response, ret_notice);
-    text_clear(&after);
-    if (error >= 0 && is_placed)
-        error = find_start(watch, subject, ret_notice);
-    if (error == GOSSIP_ERR_PRUNED)
-        api_answer_error(response, 410, EXIT_MISSED, ret_notice->data,
-                         "rebuild what depends on them, and go on once without --strict");
-    else if (error < 0)
-        api_answer_failure(response, error);
-    if (error >= 0 && is_placed)
-        return watch;
-    api_watch_close(watch);
-    return NULL;
 }
 
 /* ---- The next event. ---- */
@@ -231,31 +160,31 @@ static int add_line(struct api_watch *watch, const struct gossip_event *event, c
                     struct text *ret_line)
 {
     char *cursor = NULL;
-    int error = names_refresh(&watch->names, watch->api->options.gossip);
+    int error = names_refresh(&watch->stream.names, watch->stream.api->options.gossip);
 
     if (error < 0)
         return error;
-    if (!watch->plain || watch->cursors) {
+    if (!watch->stream.plain || watch->cursors) {
         cursor = host_reader_cursor(watch->reader);
         if (!cursor)
             return GOSSIP_ERR_NOMEM;
     }
-    if (watch->plain) {
+    if (watch->stream.plain) {
         if (cursor)
             text_print(ret_line, "%s ", cursor);
-        plain_event(watch->names.names, event, key, &watch->columns, ret_line);
+        plain_event(watch->stream.names.names, event, key, &watch->columns, ret_line);
     } else {
-        struct sender_view from = watch->senders
-                                      ? view_sender(watch->api->options.gossip, event->delivery)
-                                      : (struct sender_view){0};
+        struct sender_view from =
+            watch->senders ? view_sender(watch->stream.api->options.gossip, event->delivery)
+                           : (struct sender_view){0};
 
         reader_identify(watch->reader);
-        json_watched(watch->names.names, event, host_reader_notes(watch->reader), cursor, from,
-                     ret_line);
+        json_watched(watch->stream.names.names, event, host_reader_notes(watch->reader), cursor,
+                     from, ret_line);
         text_add(ret_line, "\n");
     }
     free(cursor);
-    return ret_line->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+    return 1;
 }
 
 /* Else the reader would take events that are pruned, and never were for it, for a loss. */
@@ -265,60 +194,63 @@ static int add_passed(struct api_watch *watch, struct text *ret_line)
 
     if (!cursor)
         return GOSSIP_ERR_NOMEM;
-    json_open(ret_line, NULL);
-    json_put_string(ret_line, "passed", cursor);
-    json_close(ret_line);
+    json_word("passed", cursor, ret_line);
     text_add(ret_line, "\n");
     free(cursor);
     watch->has_passed = false;
-    return ret_line->failed ? GOSSIP_ERR_NOMEM : 1;
+    return 1;
 }
 
-uint64_t api_watch_unread(const struct api_watch *watch)
+/* Whether it watches keys, and values have changed without an event. */
+static bool has_missed_change(const struct api_stream *stream)
 {
-    return host_reader_unread(watch->reader);
+    const struct api_watch *watch = (const struct api_watch *)stream;
+
+    return watch->only_keyed && watch->revision != values_revision(stream->api->options.gossip);
 }
 
-bool api_watch_has_missed_change(const struct api_watch *watch)
+/* Ends a watch that has missed something, with a last line that says so. */
+static int overtake(struct api_stream *stream, struct text *ret_line)
 {
-    return watch->only_keyed && watch->revision != values_revision(watch->api->options.gossip);
-}
+    struct api_watch *watch = (struct api_watch *)stream;
 
-int api_watch_overtake(struct api_watch *watch, struct text *ret_line)
-{
     if (watch->left == 0)
         return 0;
     watch->left = 0;
     json_error(
         "pruned",
-        api_watch_has_missed_change(watch) && reader_check(watch->reader) >= 0
+        has_missed_change(stream) && reader_check(watch->reader) >= 0
             ? API_CHANGED ", by a cut or a floor; read them again, or use `gossip view`"
             : "events were pruned before this watch had them, by peers or by --store-max; read "
               "your values again, "
               "and watch again from your cursor",
-        ret_line);
+        0, ret_line);
     text_add(ret_line, "\n");
-    return ret_line->failed ? GOSSIP_ERR_NOMEM : 1;
+    return 1;
 }
 
-bool api_watch_is_ready(const struct api_watch *watch)
+static bool is_ready(const struct api_stream *stream)
 {
-    return watch->left == 0 || watch->has_passed || watch->api->ends || watch->api->failed < 0 ||
-           host_reader_unread(watch->reader) <= gossip_last_delivery(watch->api->options.gossip);
+    const struct api_watch *watch = (const struct api_watch *)stream;
+
+    return watch->left == 0 || watch->has_passed ||
+           stream->needs_from <= gossip_last_delivery(stream->api->options.gossip);
 }
 
-int api_watch_next(struct api_watch *watch, struct text *ret_line)
+static int next_event(struct api_stream *stream, struct text *ret_line)
 {
+    struct api_watch *watch = (struct api_watch *)stream;
     struct gossip_event event;
 
-    if (watch->left == 0 || watch->api->ends)
+    if (watch->left == 0 || stream->api->ends)
         return 0;
     for (; watch->looked < LOOK_AT_ONCE; watch->looked++) {
         const char *key = host_reader_notes(watch->reader)->key;
         int found = reader_step(watch->reader, &event);
 
+        stream->needs_from = host_reader_unread(watch->reader);
         if (found == GOSSIP_ERR_PRUNED)
-            return api_watch_overtake(watch, ret_line);
+            return overtake(stream, ret_line);
         if (found == 0 && watch->has_passed)
             return add_passed(watch, ret_line);
         if (found <= 0)
@@ -331,8 +263,54 @@ int api_watch_next(struct api_watch *watch, struct text *ret_line)
         found = add_line(watch, &event, *key ? key : NULL, ret_line);
         watch->has_passed = false;
         watch->left--;
-        return found < 0 ? found : 1;
+        return found;
     }
     watch->looked = 0;
     return API_STREAM_AGAIN;
+}
+
+static void clear(struct api_stream *stream)
+{
+    gossip_reader_close(((struct api_watch *)stream)->reader);
+}
+
+void api_handle_watch(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
+{
+    static const struct api_stream_kind kind = {
+        sizeof(struct api_watch), next_event, clear, is_ready, has_missed_change, overtake};
+    struct text notice = {0};
+    struct text after = {0};
+    struct api_watch *watch;
+    const char *prefix;
+    int error;
+
+    if (!api_has_room(api, response) || !api_read_prefix(request, "key", &prefix, response) ||
+        !api_read_token(request, "after", &after, response) ||
+        !(watch = api_stream_open(api, request, &kind, response))) {
+        text_clear(&after);
+        return;
+    }
+    watch->revision = values_revision(subject->gossip);
+    watch->left = api_number(request, "count", UINT64_MAX);
+    watch->only_keyed = prefix != NULL;
+    watch->is_strict = api_is_set(request, "strict");
+    watch->all = api_is_set(request, "all");
+    watch->senders = api_is_set(request, "senders");
+    watch->cursors = api_is_set(request, "cursors");
+    plain_columns(subject, &watch->columns);
+    if (prefix)
+        memcpy(watch->prefix, prefix, strlen(prefix) + 1);
+    error = reader_create(subject->gossip, &watch->reader);
+    if (error >= 0 && (after.size == 0 || place(watch, subject, after.data, response, &notice)))
+        error = find_start(watch, subject, &notice);
+    if (error == GOSSIP_ERR_PRUNED)
+        api_answer_explained(response, 410, EXIT_MISSED, &notice,
+                             "rebuild what depends on them, and go on once without --strict");
+    api_answer_stream(&watch->stream, error, request->plain ? API_TEXT : API_LINES, response);
+    if (response->stream)
+        response->notice = notice;
+    else
+        text_clear(&notice);
+    text_clear(&after);
 }

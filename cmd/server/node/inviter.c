@@ -29,13 +29,6 @@ struct inviter {
     uint64_t save_ms;             /* Try to save the book again no sooner. */
 };
 
-static uint64_t wall_ms(void)
-{
-    struct gossip_time *time = gossip_system_time();
-
-    return time->ops->wall_ms(time);
-}
-
 /* ---- The transport. ---- */
 
 static struct gossip_transport *inner_of(struct gossip_transport *transport)
@@ -198,7 +191,7 @@ static void forget_given(struct inviter *inviter)
     for (size_t i = 0; i < inviter->book.count; i++) {
         if (inviter->book.items[i].has_given_key &&
             inviter->book.items[i].state == INVITE_ADMITTED &&
-            book_state(&inviter->book.items[i], wall_ms()) == INVITE_ADMITTED)
+            book_state(&inviter->book.items[i], now_wall_ms()) == INVITE_ADMITTED)
             inviter->given_ms = now_ms();
     }
     if (now_ms() - inviter->given_ms < LOOK_MS)
@@ -267,7 +260,7 @@ static enum invite_outcome admit(struct inviter *inviter, struct admission *admi
     const struct invite_request *request = &admission->request;
     int error;
 
-    if (!book_is_used_for(admission->invitation, request->key, wall_ms()) &&
+    if (!book_is_used_for(admission->invitation, request->key, now_wall_ms()) &&
         !book_use(&inviter->book, admission->invitation, request->key))
         return unable(admission, strerror(errno));
     error = request->has_old_key
@@ -295,9 +288,9 @@ static enum invite_outcome judge(struct inviter *inviter, struct admission *admi
 {
     const struct invite_request *request = &admission->request;
     const struct invitation *invitation = admission->invitation;
-    enum invite_outcome outcome = book_is_used_for(invitation, request->key, wall_ms())
+    enum invite_outcome outcome = book_is_used_for(invitation, request->key, now_wall_ms())
                                       ? INVITE_ADMITTED
-                                      : book_state(invitation, wall_ms());
+                                      : book_state(invitation, now_wall_ms());
     bool is_given = invitation->has_given_key && inviter->given &&
                     admit_check(admission->gossip, inviter->given, invitation->rights) >= 0;
     int error =
@@ -358,7 +351,7 @@ static void answer(struct inviter *inviter, const struct waiting *waiting, struc
 void inviter_run(struct inviter *inviter, struct gossip *gossip, struct log *log)
 {
     /* If this is not saved, the next start ends the same invitations by their time. */
-    (void)book_expire(&inviter->book, wall_ms());
+    (void)book_expire(&inviter->book, now_wall_ms());
     if (inviter->save_ms <= now_ms() && !book_catch_up(&inviter->book))
         inviter->save_ms = now_ms() + SAVE_AGAIN_MS;
     if (inviter->given)
@@ -372,7 +365,7 @@ void inviter_run(struct inviter *inviter, struct gossip *gossip, struct log *log
 int inviter_timeout_ms(const struct inviter *inviter)
 {
     uint64_t end_ms = book_next_end_ms(&inviter->book);
-    uint64_t now = wall_ms();
+    uint64_t now = now_wall_ms();
 
     if (inviter->book.is_unsaved)
         return SAVE_AGAIN_MS;

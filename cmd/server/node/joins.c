@@ -10,6 +10,7 @@
 #include "cmd/base/now.h"
 #include "cmd/server/node/own_addresses.h"
 #include "cmd/base/resolver.h"
+#include "gossip/format/datagram.h"
 #include "transport/address.h"
 
 enum {
@@ -67,15 +68,10 @@ struct joins {
     bool is_unchecked; /* joins_run() was called since the last check. */
 };
 
-static bool is_same(const struct gossip_address *a, const struct gossip_address *b)
-{
-    return a->port == b->port && memcmp(a->ip, b->ip, sizeof(a->ip)) == 0;
-}
-
 static bool has_address(const struct join *join, const struct gossip_address *address)
 {
     for (size_t i = 0; i < join->count; i++)
-        if (is_same(&join->addresses[i], address))
+        if (address_equal(&join->addresses[i], address))
             return true;
     return false;
 }
@@ -315,7 +311,6 @@ int joins_run(struct joins *joins, bool is_ready, struct gossip *gossip,
 
 int joins_timeout_ms(const struct joins *joins)
 {
-    uint64_t now = now_ms();
     uint64_t due = UINT64_MAX;
 
     for (size_t i = 0; i < joins->count; i++) {
@@ -330,9 +325,7 @@ int joins_timeout_ms(const struct joins *joins)
         return joins->is_changed ? CHECK_MS : -1;
     if (joins->is_unchecked || (due != UINT64_MAX && due < joins->check_ms))
         due = joins->check_ms;
-    if (due == UINT64_MAX)
-        return -1;
-    return due <= now ? 0 : (int)(due - now);
+    return timeout_until(due);
 }
 
 /* ---- Opening. ---- */

@@ -391,9 +391,9 @@ static void add_evidence(struct log *log, uint64_t evidence)
 {
     struct text names = {0};
 
-    for (size_t i = 0; evidence_word(i); i++)
+    for (size_t i = 0; evidence_words[i]; i++)
         if ((evidence & (uint64_t)1 << i) != 0)
-            text_print(&names, "%s%s", names.size > 0 ? "," : "", evidence_word(i));
+            text_print(&names, "%s%s", names.size > 0 ? "," : "", evidence_words[i]);
     log_add(log, FIELD_EVIDENCE, names.data && !names.failed ? names.data : "");
     text_clear(&names);
 }
@@ -487,7 +487,7 @@ void log_notice(struct log *log, const struct gossip_notice *notice, const char 
             log_add(log, field, key);
             break;
         case FIELD_BY:
-            log_add(log, field, notice->number != 0 ? "fork" : "eviction");
+            log_add(log, field, cut_words[notice->number != 0]);
             break;
         case FIELD_EVIDENCE:
             add_evidence(log, notice->number);

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* The node's own state, and what needs somebody at once. These messages are rare. */
 static const struct message_budget all = {0};
@@ -128,79 +129,8 @@ const struct level_row *level_row(enum message_level level)
 
 enum message message_of_notice(enum gossip_notice_kind kind)
 {
-    switch (kind) { /* No default: -Wswitch finds gaps. */
-    case GOSSIP_NOTICE_PEER_ALIVE:
-        return MESSAGE_PEER_ALIVE;
-    case GOSSIP_NOTICE_PEER_SILENT:
-        return MESSAGE_PEER_SILENT;
-    case GOSSIP_NOTICE_MEMBER:
-        return MESSAGE_MEMBER;
-    case GOSSIP_NOTICE_REFUSED:
-        return MESSAGE_REFUSED;
-    case GOSSIP_NOTICE_DISAGREES:
-        return MESSAGE_DISAGREES;
-    case GOSSIP_NOTICE_DROPPED:
-        return MESSAGE_DROPPED;
-    case GOSSIP_NOTICE_FUTURE:
-        return MESSAGE_FUTURE_STAMP;
-    case GOSSIP_NOTICE_DISK_FULL:
-        return MESSAGE_DISK_FULL;
-    case GOSSIP_NOTICE_DISK_FREED:
-        return MESSAGE_DISK_FREED;
-    case GOSSIP_NOTICE_LIMIT_NEAR:
-        return MESSAGE_LIMIT_NEAR;
-    case GOSSIP_NOTICE_LIMIT_PRUNES:
-        return MESSAGE_LIMIT_PRUNES;
-    case GOSSIP_NOTICE_LIMIT_REACHED:
-        return MESSAGE_LIMIT_REACHED;
-    case GOSSIP_NOTICE_CLOCK_JUMPED:
-        return MESSAGE_CLOCK_JUMPED;
-    case GOSSIP_NOTICE_EXPIRED:
-        return MESSAGE_EXPIRED;
-    case GOSSIP_NOTICE_NO_MEMORY:
-        return MESSAGE_NO_MEMORY;
-    case GOSSIP_NOTICE_LOST:
-        return MESSAGE_NOTICES_LOST;
-    case GOSSIP_NOTICE_CUT:
-        return MESSAGE_CUT;
-    case GOSSIP_NOTICE_EVIDENCE:
-        return MESSAGE_STORE_SET_BACK;
-    case GOSSIP_NOTICE_EPOCH:
-        return MESSAGE_NEW_EPOCH;
-    case GOSSIP_NOTICE_REISSUED:
-        return MESSAGE_REISSUED;
-    case GOSSIP_NOTICE_CLONED:
-        return MESSAGE_CLONED;
-    case GOSSIP_NOTICE_POISON:
-        return MESSAGE_POISON;
-    case GOSSIP_NOTICE_AHEAD:
-        return MESSAGE_STAMPS_AHEAD;
-    case GOSSIP_NOTICE_NAMESAKE:
-        return MESSAGE_NAMESAKE;
-    case GOSSIP_NOTICE_EVICTED:
-        return MESSAGE_EVICTED;
-    case GOSSIP_NOTICE_LEFT:
-        return MESSAGE_LEFT;
-    case GOSSIP_NOTICE_FLOOR:
-        return MESSAGE_FLOOR_TAKEN;
-    case GOSSIP_NOTICE_VALUES:
-        return MESSAGE_VALUES_FOUND;
-    case GOSSIP_NOTICE_RENEWED:
-        return MESSAGE_RENEWED;
-    case GOSSIP_NOTICE_TAKEN_BACK:
-        return MESSAGE_TAKEN_BACK;
-    case GOSSIP_NOTICE_VALUE_DROPPED:
-        return MESSAGE_VALUE_DROPPED;
-    case GOSSIP_NOTICE_EXPORTED:
-        return MESSAGE_EXPORTED;
-    case GOSSIP_NOTICE_STRANGER:
-        return MESSAGE_STRANGER;
-    case GOSSIP_NOTICE_REVIVED:
-        return MESSAGE_REVIVED;
-    case GOSSIP_NOTICE_PRUNED:
-        return MESSAGE_EVENTS_SKIPPED;
-    case GOSSIP_NOTICE_BUDGET:
-        return MESSAGE_BUDGET;
-    }
+    for (enum message message = 0; message < MESSAGES; message++)
+        if (strcmp(messages[message].name, gossip_notice_name(kind)) == 0)
+            return message;
     abort();
 }

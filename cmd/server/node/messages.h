@@ -132,7 +132,7 @@ const struct message_row *message_row(enum message message);
 const struct field_row *field_row(enum field field);
 const struct level_row *level_row(enum message_level level);
 
-/* The message for a notice of the library. */
+/* The message for a notice of the library: the one of the same name. */
 enum message message_of_notice(enum gossip_notice_kind kind);
 
 #endif

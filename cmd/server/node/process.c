@@ -2,22 +2,22 @@
 
 #include <dirent.h>
 #include <inttypes.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
-bool process_cpu_us(uint64_t *ret_us)
+uint64_t process_cpu_us(void)
 {
     struct rusage usage;
 
     if (getrusage(RUSAGE_SELF, &usage) < 0)
-        return false;
-    *ret_us = (uint64_t)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) * 1000000 +
-              (uint64_t)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec);
-    return true;
+        return UINT64_MAX;
+    return (uint64_t)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) * 1000000 +
+           (uint64_t)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec);
 }
 
-bool process_resident_bytes(uint64_t *ret_bytes)
+uint64_t process_resident_bytes(void)
 {
     FILE *file = fopen("/proc/self/statm", "re");
     long page = sysconf(_SC_PAGESIZE);
@@ -25,34 +25,28 @@ bool process_resident_bytes(uint64_t *ret_bytes)
     bool is_read;
 
     if (!file)
-        return false;
+        return UINT64_MAX;
     is_read = page > 0 && fscanf(file, "%*s %" SCNu64, &pages) == 1;
     fclose(file);
-    if (is_read)
-        *ret_bytes = pages * (uint64_t)page;
-    return is_read;
+    return is_read ? pages * (uint64_t)page : UINT64_MAX;
 }
 
-bool process_descriptors(uint64_t *ret_count)
+uint64_t process_descriptors(void)
 {
     DIR *directory = opendir("/proc/self/fd");
     uint64_t count = 0;
 
     if (!directory)
-        return false;
+        return UINT64_MAX;
     for (const struct dirent *entry; (entry = readdir(directory)) != NULL;)
         count += entry->d_name[0] != '.';
     closedir(directory);
-    *ret_count = count - 1; /* Without the descriptor of this directory. */
-    return count > 0;
+    return count - 1; /* Without the descriptor of this directory. */
 }
 
-bool process_descriptors_max(uint64_t *ret_count)
+uint64_t process_descriptors_max(void)
 {
     struct rlimit limit;
 
-    if (getrlimit(RLIMIT_NOFILE, &limit) < 0)
-        return false;
-    *ret_count = limit.rlim_cur;
-    return true;
+    return getrlimit(RLIMIT_NOFILE, &limit) < 0 ? UINT64_MAX : limit.rlim_cur;
 }

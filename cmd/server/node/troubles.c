@@ -27,7 +27,7 @@ static void tell(struct subject subject, size_t index, const struct gossip_healt
     else
         log_begin(log, MESSAGE_TROUBLE_OVER);
     log_add(log, FIELD_NODE, peer.name);
-    log_add(log, FIELD_KIND, health_word(health->progress));
+    log_add(log, FIELD_KIND, progress_words[health->progress]);
     if (is_trouble) {
         const char *next = health_explain(&subject, index, health, &reason);
 
