@@ -6,6 +6,7 @@
 
 #include "cmd/args/option.h"
 #include "cmd/base/exit.h"
+#include "cmd/base/json_fields.h"
 #include "gossip/limits.h"
 
 /* Groups of verbs, in the order of help. Each has a page in the manual. */
@@ -44,9 +45,10 @@ struct command {
     bool nowhere;                         /* It does not take --dir. */
     bool takes_text;                      /* An argument may begin with a dash. */
     bool is_long;                         /* It shows its progress on a terminal. */
-    const char *json;     /* What --json prints, in one line; NULL: it does not take --json. */
-    const char *notes;    /* More text after the options, in paragraphs; NULL: none. */
-    const char *examples; /* Example command lines. */
+    const char *json; /* What --json prints, in one line; NULL: it does not take --json. */
+    const struct json_field *fields; /* Help lists their names after json; NULL: none. */
+    const char *notes;               /* More text after the options, in paragraphs; NULL: none. */
+    const char *examples;            /* Example command lines. */
     enum exit_code (*run)(struct command_line *line); /* NULL: it makes the request. */
     struct command_request request;
 };
@@ -134,6 +136,9 @@ enum exit_code command_refuse_verb(const char *name);
 
 /* Prints the help of a verb. */
 void command_help(const struct command *command);
+
+/* What help says of --json; lent until the next call. */
+const char *command_json_text(const struct command *command);
 
 /* Adds the usage without "gossip" and the verb. */
 void command_add_usage(const struct command *command, struct text *text);

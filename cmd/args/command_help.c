@@ -62,10 +62,23 @@ void command_add_usage(const struct command *command, struct text *text)
     }
 }
 
+const char *command_json_text(const struct command *command)
+{
+    static char text[512];
+
+    if (!command->fields)
+        return command->json;
+    snprintf(text, sizeof(text), "%s", command->json);
+    for (const struct json_field *field = command->fields; field->name; field++)
+        snprintf(text + strlen(text), sizeof(text) - strlen(text), "%s %s",
+                 field == command->fields ? ":" : ",", field->name);
+    return text;
+}
+
 void command_help(const struct command *command)
 {
     struct text usage = {0};
-    const struct command_option json = {.name = "json", .text = command->json};
+    const struct command_option json = {.name = "json", .text = command_json_text(command)};
     int width = option_width(&command_option_dir);
 
     for (size_t i = 0; command->options && command->options[i].name; i++)

@@ -21,7 +21,7 @@
 #include "cmd/server/api/listener.h"
 #include "cmd/server/api/microhttpd.h"
 #include "gossip/base/typed.h"
-#include "gossip/library/service.h"
+#include "gossip/library/host.h"
 #include "transport/address.h"
 #include "transport/faults.h"
 
@@ -303,11 +303,11 @@ static int open_api(struct gossip_server *server, const struct node_options *opt
     if (error == GOSSIP_OK && server->directory.owner.is_known)
         http_admit(server->doors[API_OPERATOR].http, server->directory.owner.user);
     if (error == GOSSIP_OK && options->has_http)
-        error = (options->is_http_open ? http_tcp_open_to_all : http_tcp_open)(
-            server->probes.listener, server->api, &server->probes.server);
+        error = http_tcp_open(server->probes.listener, server->api, NULL, options->is_http_open,
+                              &server->probes.server);
     if (error == GOSSIP_OK && options->has_page)
-        error = http_tcp_open_page(server->page.listener, server->api, options->page_hosts,
-                                   &server->page.server);
+        error = http_tcp_open(server->page.listener, server->api, options->page_hosts, false,
+                              &server->page.server);
     if (error < 0)
         complain("cannot serve requests on %s/%s: %s; close something and try again",
                  server->directory.path, DIRECTORY_SOCKET, gossip_strerror(error));
@@ -537,7 +537,7 @@ static void log_notices(struct gossip_server *server)
     struct gossip_notice notice;
     struct names *names;
 
-    while (notices_pop(server->gossip->logged, &notice) == 1) {
+    while (host_notice_pop(server->gossip, &notice) == 1) {
         bool named = notice.dot.seq != 0 && names_of(server->gossip, &names) == GOSSIP_OK;
         const char *name = "?";
 
@@ -546,7 +546,7 @@ static void log_notices(struct gossip_server *server)
             name = names_get(names, notice.dot.author);
         else if (notice.dot.author == gossip_self(server->gossip))
             name = gossip_identity_name(server->identity);
-        log_notice(server->log, &notice, name, notices_text(server->gossip->logged));
+        log_notice(server->log, &notice, name, host_notice_text(server->gossip));
         if (named)
             names_destroy(names);
     }
@@ -574,7 +574,7 @@ static int run_gossip(struct gossip_server *server, bool is_last)
         unconfirmed_settle(server->gossip, true);
     if (error == GOSSIP_OK)
         inviter_run(server->inviter, server->gossip, server->log);
-    while (error == GOSSIP_OK && publication_pop_result(server->gossip, ASKER_SERVER, &result) == 1)
+    while (error == GOSSIP_OK && host_result_pop(server->gossip, &result) == 1)
         for (size_t i = 0; i < API_ASKERS; i++)
             if (server->doors[i].http)
                 http_finish(server->doors[i].http, &result);
@@ -586,9 +586,9 @@ static int run_gossip(struct gossip_server *server, bool is_last)
             http_wake(server->doors[i].http);
     if (error == GOSSIP_OK)
         troubles_run(&server->troubles,
-                     (struct view){.gossip = server->gossip,
-                                   .identity = server->identity,
-                                   .transport = server->transport},
+                     (struct subject){.gossip = server->gossip,
+                                      .identity = server->identity,
+                                      .transport = server->transport},
                      server->log);
     return error;
 }
@@ -614,11 +614,11 @@ static int run_http(struct gossip_server *server)
 {
     int error = GOSSIP_OK;
 
-    server->gossip->asker = ASKER_SERVER;
+    host_serve(server->gossip, true);
     for (size_t i = 0; i < API_ASKERS && error == GOSSIP_OK; i++)
         if (server->doors[i].http)
             error = http_run(server->doors[i].http);
-    server->gossip->asker = ASKER_PROGRAM;
+    host_serve(server->gossip, false);
     return error == GOSSIP_OK ? http_tcp_run(server->probes.server) : error;
 }
 

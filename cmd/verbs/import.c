@@ -12,15 +12,14 @@
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
 #include "cmd/answers/revocations.h"
-#include "cmd/answers/view.h"
+#include "cmd/answers/subject.h"
 #include "cmd/base/input.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "cmd/client/directory.h"
 #include "cmd/client/files.h"
 #include "gossip/format/archive.h"
-#include "gossip/library/service.h"
-#include "gossip/members/revocations.h"
+#include "gossip/library/host.h"
 
 /* The archive's file. It is read several times. */
 struct source {
@@ -148,7 +147,8 @@ static enum exit_code complain_of_waiting(const struct source *source, struct go
     if (gossip_held(gossip, &held, 1) > 0 && names_of(gossip, &names) == GOSSIP_OK) {
         text_print(&first, ", the first (%s:%" PRIu64 ") for ", names_get(names, held.dot.author),
                    held.dot.seq);
-        view_add_author(&(struct view){.gossip = gossip, .names = names}, held.waits_id, &first);
+        subject_add_author(&(struct subject){.gossip = gossip, .names = names}, held.waits_id,
+                           &first);
         text_print(&first, ":%" PRIu64, held.waits_seq);
         names_destroy(names);
     }
@@ -276,25 +276,25 @@ static void tell_of_losses(struct gossip *gossip)
     }
 }
 
-static void tell_of_record(const struct view *view, const char *verb, const uint8_t *bytes,
+static void tell_of_record(const struct subject *subject, const char *verb, const uint8_t *bytes,
                            size_t size)
 {
     struct text text = {0};
 
-    revocations_describe(view, bytes, size, &text);
+    revocations_describe(subject, bytes, size, &text);
     complain("import: %s: %s", verb, text.failed ? "a record" : text.data);
     text_clear(&text);
 }
 
 /* Notes the evictions, removals and renewals that are new here. Returns how many of them a revoked
  * key has signed. */
-static int find_revocations(struct source *source, const struct view *view)
+static int find_revocations(struct source *source, const struct subject *subject)
 {
-    const struct gossip_node *node = view->gossip->node;
+    const struct gossip_crypto *crypto = gossip_crypto_sodium();
     struct gossip_archive archive = {0};
     struct archive_reader reader;
     struct archive_block block;
-    int result = archive_open(&reader, node->crypto, read_source, source, &archive);
+    int result = archive_open(&reader, crypto, read_source, source, &archive);
     int count = 0;
 
     while (result >= 0 && (result = archive_next(&reader, &block)) > 0) {
@@ -304,14 +304,14 @@ static int find_revocations(struct source *source, const struct view *view)
         if (block.kind != ARCHIVE_RECORD ||
             (record->data[0] != GOSSIP_SIGNED_EVICTION && record->data[0] != GOSSIP_SIGNED_RENEWAL))
             continue;
-        record_id(node->crypto, record->data, record->size, id);
-        if (records_find(&node->records, id))
+        record_id(crypto, record->data, record->size, id);
+        if (host_record(subject->gossip, id).size > 0)
             continue;
         text_add_bytes(&source->revocations, id, GOSSIP_ID_SIZE);
-        result = revocations_would_be_late(node, record->data, record->size);
+        result = host_record_is_late(subject->gossip, record->data, record->size);
         if (result <= 0)
             continue;
-        tell_of_record(view, "a key that is out or replaced has signed", record->data,
+        tell_of_record(subject, "a key that is out or replaced has signed", record->data,
                        record->size);
         count++;
     }
@@ -323,10 +323,10 @@ static int find_revocations(struct source *source, const struct view *view)
     return result < 0 ? result : count;
 }
 
-static enum exit_code look_at_revocations(struct source *source, const struct view *view,
+static enum exit_code look_at_revocations(struct source *source, const struct subject *subject,
                                           const struct gossip_archive *archive)
 {
-    int count = find_revocations(source, view);
+    int count = find_revocations(source, subject);
 
     if (count < 0)
         return complain_of_archive(source, archive,
@@ -338,14 +338,14 @@ static enum exit_code look_at_revocations(struct source *source, const struct vi
                : EXIT_NO;
 }
 
-static void tell_of_revocations(const struct source *source, const struct view *view)
+static void tell_of_revocations(const struct source *source, const struct subject *subject)
 {
     for (size_t i = 0; i < source->revocations.size; i += GOSSIP_ID_SIZE) {
-        const struct signed_record *record = records_find(
-            &view->gossip->node->records, (const uint8_t *)source->revocations.data + i);
+        struct gossip_signed record =
+            host_record(subject->gossip, (const uint8_t *)source->revocations.data + i);
 
-        if (record)
-            tell_of_record(view, "taken", record->bytes, record->size);
+        if (record.size > 0)
+            tell_of_record(subject, "taken", record.bytes, record.size);
     }
 }
 
@@ -353,19 +353,19 @@ static enum exit_code import(struct source *source, struct files *files, bool js
 {
     struct gossip_archive archive;
     struct gossip_imported imported;
-    struct view view = {.gossip = files->gossip, .identity = files->identity};
+    struct subject subject = {.gossip = files->gossip, .identity = files->identity};
     enum exit_code code = check(source, &archive);
     int error;
 
     if (code == EXIT_OK)
         code = compare_cluster(source, &archive, gossip_identity_cluster(files->identity));
     if (code == EXIT_OK)
-        code = look_at_revocations(source, &view, &archive);
+        code = look_at_revocations(source, &subject, &archive);
     if (code != EXIT_OK)
         return code;
     error = take_in(source, files->gossip, &archive, &imported);
     if (check_readable(files->gossip) >= 0)
-        tell_of_revocations(source, &view);
+        tell_of_revocations(source, &subject);
     tell_of_losses(files->gossip);
     if (error == GOSSIP_ERR_DAMAGED || source->error != 0)
         return complain_of_archive(source, &archive, error);
@@ -467,7 +467,9 @@ const struct command command_import = {
              "first if a key that is out or replaced has signed one.\n",
     .json =
         "{\"cluster\":...,\"authors\":2,\"events\":12,\"records\":3,\"signer\":\"n1\",\"new\":12, "
-        "\"waiting\":0,\"refused\":0}, the last three not of --check",
+        "\"waiting\":0,\"refused\":0}, the last three not of --check; with a signer also "
+        "signer_key and all_authors; with a floor also pruned, values, skipped, removed and "
+        "dropped",
     .options = import_options,
     .examples = "  gossip import --dir n3 all.events\n"
                 "  gossip import --check all.events\n",

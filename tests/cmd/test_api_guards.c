@@ -503,11 +503,11 @@ static void neighbour_cannot_confirm_a_leave(struct story *story)
 GUARD(neighbour_cannot_confirm_a_leave, WORLD_MEMORY)
 
 static bool get_join(const struct join_list *list, const struct gossip *node, size_t index,
-                     struct join_view *ret_join)
+                     struct shown_join *ret_join)
 {
     (void)list;
     (void)node;
-    *ret_join = (struct join_view){.text = "somewhere"};
+    *ret_join = (struct shown_join){.text = "somewhere"};
     return index == 0;
 }
 

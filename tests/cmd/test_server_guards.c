@@ -327,18 +327,22 @@ static void test_unsafe_options_are_refused(void **state)
         "--http=192.0.2.1:80", "--http=:80",         "--http-open",     "--page=192.0.2.1:80",
         "--page=a.example:80", "--page-host=a",      "--faults=file",   "--without=push",
         "--absent-after=0s",   "--unheard-after=0s", "--store-max=1MB", "--budget=events=0",
-        "--budget=eventsx1",   "--restorable=no",    "--rate-max=1",
+        "--budget=eventsx1",   "--restorable=2",     "--rate-max=1",
     };
 
     (void)state;
     for (size_t i = 0; i <= sizeof(rows) / sizeof(rows[0]); i++) {
         char texts[3][32] = {"--dir=a", "--listen=127.0.0.1:0"};
+        struct command_line line = {
+            .command = &(struct command){.name = "node", .options = node_option_table},
+            .words = (char *[]){texts[0], texts[1], texts[2], NULL}};
         struct node_options options;
         bool is_read;
 
         snprintf(texts[2], sizeof(texts[2]), "%s", i == 0 ? "--restorable" : rows[i - 1]);
         complain_into(why, sizeof(why));
-        is_read = node_options_read_words((char *[]){texts[0], texts[1], texts[2], NULL}, &options);
+        is_read = node_options_read(&line, &options) == GOSSIP_OK;
+        settings_clear(&options.settings);
         complain_into(NULL, 0);
         if (is_read != (i == 0))
             fail_msg("%s", texts[2]);

@@ -8,11 +8,15 @@
 #include "cmd/answers/names.h"
 #include "cmd/args/token.h"
 #include "gossip/base/least.h"
-#include "gossip/library/unconfirmed.h"
+#include "gossip/library/host.h"
 
 static const struct api_fault stopping = {503, EXIT_NO_NODE,
                                           "the node is stopping; the event was not written",
                                           "start it again and publish then"};
+
+const struct api_fault api_unknown_fault = {
+    500, EXIT_INPUT_OUTPUT, "the node ended before it could tell whether the event was written",
+    "start it again and look with `gossip log`"};
 
 struct api_fault api_size_fault(const struct api *api, char message[96])
 {
@@ -34,7 +38,7 @@ struct api_fault api_queue_fault(const struct api *api, uint64_t received_by)
 
 static struct api_fault full_fault(const struct api *api)
 {
-    struct full_view full = view_full(&(struct view){.gossip = api->options.gossip});
+    struct shown_full full = subject_full(&(struct subject){.gossip = api->options.gossip});
 
     return (struct api_fault){507, EXIT_NO, full.refusal, full.remedy};
 }
@@ -255,8 +259,8 @@ static void publish(struct api *api, const struct api_request *request,
     await_result(api, request, error, ticket, response);
 }
 
-void api_handle_leave(struct api *api, const struct view *view, const struct api_request *request,
-                      struct api_response *response)
+void api_handle_leave(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
 {
     uint64_t ticket = 0;
     int error;
@@ -265,7 +269,7 @@ void api_handle_leave(struct api *api, const struct view *view, const struct api
         answer_fault(response, stopping);
         return;
     }
-    error = gossip_leave(view->gossip, &ticket);
+    error = gossip_leave(subject->gossip, &ticket);
     await_result(api, request, error, ticket, response);
 }
 
@@ -353,7 +357,7 @@ bool api_result(struct api *api, const struct gossip_result *result, bool plain,
     if (response->body.failed)
         answer_nameless(response);
     else if (!plain || response->status != 200)
-        response->type = "application/json";
+        response->type = API_JSON;
     names_destroy(names);
     return true;
 }
@@ -367,11 +371,9 @@ void api_abandon(struct api *api, const struct api_response *response)
 void api_give_up(struct api_response *response, bool plain)
 {
     if (response->lines) {
-        api_lines_give_up(response, plain);
+        api_lines_answer(response, plain);
         return;
     }
     *response = (struct api_response){0};
-    api_answer_error(response, 500, EXIT_INPUT_OUTPUT,
-                     "the node ended before it could tell whether the event was written",
-                     "start it again and look with `gossip log`");
+    answer_fault(response, api_unknown_fault);
 }

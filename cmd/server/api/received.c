@@ -5,77 +5,67 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/server/api/state.h"
-#include "gossip/history/departure.h"
-#include "gossip/library/service.h"
-#include "gossip/sync/receipts.h"
+#include "gossip/library/host.h"
 
 enum { NAMED_MAX = 3 };
 
 /* The members among the receipts of which only a neighbour has told. */
-static uint64_t count_indirect(const struct view *view, const struct api_wait *wait)
+static uint64_t count_indirect(const struct subject *subject, const struct api_wait *wait)
 {
-    int count = gossip_received_by(view->gossip, wait->dot);
+    int count = gossip_received_by(subject->gossip, wait->dot);
 
-    return count < 0 ? 0 : (uint64_t)(count - gossip_received_directly_by(view->gossip, wait->dot));
+    return count < 0 ? 0
+                     : (uint64_t)(count - gossip_received_directly_by(subject->gossip, wait->dot));
 }
 
 /* An event that has not arrived here, or no longer counts, has no receipts. */
-static uint64_t count_receipts(const struct view *view, const struct api_wait *wait)
+static uint64_t count_receipts(const struct subject *subject, const struct api_wait *wait)
 {
-    int count = (wait->is_direct ? gossip_received_directly_by : gossip_received_by)(view->gossip,
-                                                                                     wait->dot);
+    int count = (wait->is_direct ? gossip_received_directly_by
+                                 : gossip_received_by)(subject->gossip, wait->dot);
 
     return count < 0 ? 0 : (uint64_t)count;
 }
 
-static size_t count_others(const struct view *view)
+static void add_receipts(const struct subject *subject, const struct api_wait *wait,
+                         struct text *text)
 {
-    struct gossip_member member;
-    size_t count = 0;
-
-    for (size_t i = 0; view_member(view, i, &member); i++)
-        count += !member.is_self && member.state == GOSSIP_MEMBER_ACTIVE;
-    return count;
-}
-
-static void add_receipts(const struct view *view, const struct api_wait *wait, struct text *text)
-{
-    uint64_t count = count_receipts(view, wait);
+    uint64_t count = count_receipts(subject, wait);
 
     text_print(text, "%s:%" PRIu64 " was received by %" PRIu64 " other member%s",
-               names_get(view->names, wait->dot.author), wait->dot.seq, count,
+               names_get(subject->names, wait->dot.author), wait->dot.seq, count,
                count == 1 ? "" : "s");
 }
 
-static bool is_received(const struct view *view, const struct api_wait *wait)
+static bool is_received(const struct subject *subject, const struct api_wait *wait)
 {
-    return count_receipts(view, wait) >= wait->by;
+    return count_receipts(subject, wait) >= wait->by;
 }
 
-static void answer_received(const struct view *view, const struct api_wait *wait,
+static void answer_received(const struct subject *subject, const struct api_wait *wait,
                             struct api_response *response)
 {
     if (wait->plain) {
-        add_receipts(view, wait, &response->body);
+        add_receipts(subject, wait, &response->body);
         text_add(&response->body, "\n");
     } else {
-        json_received(view->names, wait->dot, count_receipts(view, wait),
-                      wait->is_direct ? 0 : count_indirect(view, wait), &response->body);
+        json_received(subject->names, wait->dot, count_receipts(subject, wait),
+                      wait->is_direct ? 0 : count_indirect(subject, wait), &response->body);
     }
     api_answer(response, wait->plain);
 }
 
-static void explain_received(const struct view *view, const struct api_wait *wait,
+static void explain_received(const struct subject *subject, const struct api_wait *wait,
                              struct text *ret_text)
 {
     struct gossip_member member;
     size_t named = 0;
 
-    add_receipts(view, wait, ret_text);
+    add_receipts(subject, wait, ret_text);
     text_print(ret_text, ", not %" PRIu64, wait->by);
-    if (count_others(view) < wait->by)
-        text_print(ret_text, " (this node knows of only %zu)", count_others(view));
-    for (size_t i = 0; view_member(view, i, &member); i++) {
+    if (subject_count_others(subject) < wait->by)
+        text_print(ret_text, " (this node knows of only %zu)", subject_count_others(subject));
+    for (size_t i = 0; view_member(subject, i, &member); i++) {
         if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE ||
             (member.has && !(wait->is_direct && member.is_reported) &&
              gossip_vclock_covers_dot(member.has, wait->dot.author, wait->dot.seq)))
@@ -87,7 +77,7 @@ static void explain_received(const struct view *view, const struct api_wait *wai
         text_print(ret_text, " and %zu more", named - NAMED_MAX);
 }
 
-bool api_await_received(const struct view *view, const struct api_request *request,
+bool api_await_received(const struct subject *subject, const struct api_request *request,
                         struct api_wait *wait, struct api_response *response)
 {
     static const struct api_condition received = {
@@ -99,18 +89,18 @@ bool api_await_received(const struct view *view, const struct api_request *reque
                          "ask as /v1/wait?for=received&dot=n1:7&by=2");
         return false;
     }
-    if (!api_read_dot(view, dot, &wait->dot, response))
+    if (!api_read_dot(subject, dot, &wait->dot, response))
         return false;
-    if (gossip_received_by(view->gossip, wait->dot) < 0) {
-        api_answer_absent(view, wait->dot, response);
+    if (gossip_received_by(subject->gossip, wait->dot) < 0) {
+        api_answer_absent(subject, wait->dot, response);
         return false;
     }
     wait->by = api_number(request, "by", 1);
     wait->is_direct = api_is_set(request, "direct");
     wait->condition = &received;
-    gossip_members_ask(view->gossip);
-    if (!is_received(view, wait))
-        receipts_hurry(view->gossip->node);
+    gossip_members_ask(subject->gossip);
+    if (!is_received(subject, wait))
+        host_hurry_receipts(subject->gossip);
     return true;
 }
 
@@ -118,22 +108,20 @@ void api_add_written(const struct api *api, const struct names *names,
                      const struct gossip_result *result, uint64_t received_by, size_t line,
                      bool plain, struct api_response *response)
 {
-    const struct view view = {.gossip = api->options.gossip,
-                              .identity = api->options.identity,
-                              .transport = api->options.transport,
-                              .names = names};
+    struct subject subject = api_subject(api);
     const struct api_wait wait = {.dot = result->dot, .by = received_by};
     struct json_written written = {.dot = result->dot,
                                    .repeated = result->repeated,
                                    .has_waited = received_by > 0,
                                    .received_by =
-                                       received_by > 0 ? count_receipts(&view, &wait) : 0,
+                                       received_by > 0 ? count_receipts(&subject, &wait) : 0,
                                    .line = line};
     struct text error = {0};
 
+    subject.names = names;
     if (result->error == GOSSIP_ERR_UNCONFIRMED) {
         text_add(&error, "the event is written, but ");
-        explain_received(&view, &wait, &error);
+        explain_received(&subject, &wait, &error);
         written.error = error.failed ? gossip_strerror(result->error) : error.data;
         written.hint =
             "it still spreads, so do not write it again; `gossip wait received` waits on";
@@ -144,8 +132,7 @@ void api_add_written(const struct api *api, const struct names *names,
         response->error = result->error;
     }
     if (plain && !written.error)
-        text_print(&response->body, "%s:%" PRIu64, names_get(names, result->dot.author),
-                   result->dot.seq);
+        names_add_dot(names, result->dot, &response->body);
     else
         json_written(names, &written, &response->body);
     text_add(&response->body, "\n");
@@ -153,26 +140,24 @@ void api_add_written(const struct api *api, const struct names *names,
 }
 
 /* The last member has nobody to tell. A node that has not met its cluster yet is not the last. */
-static bool has_left(const struct view *view, const struct api_wait *wait)
+static bool has_left(const struct subject *subject, const struct api_wait *wait)
 {
-    struct join_view join;
-
-    return is_received(view, wait) ||
-           (count_others(view) == 0 &&
-            (gossip_peer_count(view->gossip) > 0 || !view_join(view, 0, &join)));
+    return is_received(subject, wait) ||
+           (subject_count_others(subject) == 0 && !subject_seeks_cluster(subject));
 }
 
-static void answer_left(const struct view *view, const struct api_wait *wait,
+static void answer_left(const struct subject *subject, const struct api_wait *wait,
                         struct api_response *response)
 {
     if (wait->plain)
         text_print(&response->body,
-                   "%s has left the cluster%s: ", gossip_identity_name(view->identity),
-                   is_received(view, wait) ? "" : ", as the last member that it knows");
-    answer_received(view, wait, response);
+                   "%s has left the cluster%s: ", gossip_identity_name(subject->identity),
+                   is_received(subject, wait) ? "" : ", as the last member that it knows");
+    answer_received(subject, wait, response);
 }
 
-bool api_await_left(const struct view *view, struct api_wait *wait, struct api_response *response)
+bool api_await_left(const struct subject *subject, struct api_wait *wait,
+                    struct api_response *response)
 {
     static const struct api_condition left = {
         .is_met = has_left,
@@ -180,27 +165,25 @@ bool api_await_left(const struct view *view, struct api_wait *wait, struct api_r
         .explain = explain_received,
         .hint = "the node has left, but runs on to pass that event on: repeat `gossip leave` when "
                 "another member is up"};
-    uint32_t author = departure_find(view->gossip->node, gossip_identity_key(view->identity));
 
-    if (!view->transport) {
+    wait->dot = host_departure(subject->gossip);
+    if (!subject->transport) {
         api_answer_error(response, 503, EXIT_NO_NODE,
-                         author == NO_AUTHOR
-                             ? "no node is running, and only a running one can leave"
-                             : "this node has left already, and is not running",
-                         author == NO_AUTHOR
+                         wait->dot.seq == 0 ? "no node is running, and only a running one can leave"
+                                            : "this node has left already, and is not running",
+                         wait->dot.seq == 0
                              ? "start it with `gossip node`, or run `gossip remove` at another node"
                              : "if `gossip members` at another node does not show that, start "
                                "this one and repeat the command");
         return false;
     }
-    if (author == NO_AUTHOR) {
+    if (wait->dot.seq == 0) {
         api_answer_error(response, 409, EXIT_NO, "this node has not left", "POST /v1/leave first");
         return false;
     }
-    wait->dot = (struct gossip_dot){author, gossip_vclock_get(gossip_clock(view->gossip), author)};
     wait->by = 1;
     wait->is_direct = true;
     wait->condition = &left;
-    gossip_members_ask(view->gossip);
+    gossip_members_ask(subject->gossip);
     return true;
 }

@@ -7,14 +7,13 @@
 #include "cmd/answers/members.h"
 #include "cmd/base/full_disk.h"
 #include "cmd/server/api/wait.h"
-#include "gossip/library/renew.h"
-#include "gossip/library/service.h"
+#include "gossip/library/host.h"
 #include "gossip/membership.h"
 
 enum { NAMED_MAX = 8 };
 
 /* Answers with the names of the members that cause error. */
-static void answer_members(const struct view *view, int error, bool force,
+static void answer_members(const struct subject *subject, int error, bool force,
                            struct api_response *response)
 {
     bool is_old = error == GOSSIP_ERR_OLD;
@@ -24,21 +23,18 @@ static void answer_members(const struct view *view, int error, bool force,
 
     text_add(&message, is_old ? "nodes of 0.1.0 cannot follow a renewal, and these take part:"
                               : "these members have not told their version:");
-    for (size_t i = 0; gossip_peer(view->gossip, i, &peer) == GOSSIP_OK; i++) {
-        if (renew_check_member(view->gossip, i, force) == error && count++ <= NAMED_MAX)
+    for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
+        if (renew_check_member(subject->gossip, i, force) == error && count++ <= NAMED_MAX)
             text_print(&message, " %s", count > NAMED_MAX ? "..." : peer.name);
     }
-    if (message.failed)
-        api_answer_failure(response, GOSSIP_ERR_NOMEM);
-    else if (is_old)
-        api_answer_error(
-            response, 409, EXIT_NO, message.data,
+    if (is_old)
+        api_answer_explained(
+            response, 409, EXIT_NO, &message,
             "upgrade or remove them first; if they are newer, try again in five minutes");
     else
-        api_answer_error(response, 503, EXIT_TIMED_OUT, message.data,
-                         "start or remove them; if you know that no silent member runs 0.1.0, add "
-                         "--force");
-    text_clear(&message);
+        api_answer_explained(
+            response, 503, EXIT_TIMED_OUT, &message,
+            "start or remove them; if you know that no silent member runs 0.1.0, add --force");
 }
 
 static void answer_refusal(struct api_response *response, int error)
@@ -80,25 +76,25 @@ static int renew(struct gossip *gossip, const struct api_request *request, bool 
     return error;
 }
 
-void api_handle_renew(struct api *api, const struct view *view, const struct api_request *request,
-                      struct api_response *response)
+void api_handle_renew(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
 {
     bool force = api_is_set(request, "force");
-    int error = renew(view->gossip, request, force);
+    int error = renew(subject->gossip, request, force);
 
     if (error == GOSSIP_ERR_OLD || error == GOSSIP_ERR_NOT_FOUND) {
-        gossip_members_ask(view->gossip);
-        answer_members(view, error, force, response);
+        gossip_members_ask(subject->gossip);
+        answer_members(subject, error, force, response);
     } else if (error < 0) {
         answer_refusal(response, error);
     } else {
         if (request->plain)
-            text_print(&response->body, "%" PRIu32 "\n", gossip_generation(view->gossip));
+            text_print(&response->body, "%" PRIu32 "\n", gossip_generation(subject->gossip));
         else
-            json_count("renewals", gossip_generation(view->gossip), &response->body);
+            json_count("renewals", gossip_generation(subject->gossip), &response->body);
         if (api_is_set(request, "check"))
             api_answer(response, request->plain);
         else
-            api_answer_revoked(api, view, request, response);
+            api_answer_revoked(api, subject, request, response);
     }
 }

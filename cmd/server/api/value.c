@@ -4,8 +4,7 @@
 #include <string.h>
 
 #include "cmd/answers/json.h"
-#include "gossip/library/ancestor.h"
-#include "gossip/library/reading.h"
+#include "gossip/library/host.h"
 
 struct gossip_values *api_open_values(struct api *api, const struct gossip_query *query,
                                       struct api_response *response)
@@ -49,22 +48,22 @@ static void answer_bytes(struct gossip_values *values, bool only_newest,
         api_answer_error(response, 409, EXIT_CONFLICT, "the key has several values",
                          "ask for JSON to get them all, or add newest=1");
     } else {
-        api_answer(response, true);
-        if (response->status == 200)
-            response->type = "application/octet-stream";
+        api_answer_as(response, API_BYTES);
     }
 }
 
-static void answer_json(const struct view *view, const char *key, struct gossip_values *values,
-                        const struct api_request *request, struct api_response *response)
+static void answer_json(const struct subject *subject, const char *key,
+                        struct gossip_values *values, const struct api_request *request,
+                        struct api_response *response)
 {
     bool only_newest = api_is_set(request, "newest");
     struct gossip_event base = {0};
     size_t count = 0;
-    int error = api_is_set(request, "base") ? ancestor_find(view->gossip, key, &base) : GOSSIP_OK;
+    int error =
+        api_is_set(request, "base") ? ancestor_find(subject->gossip, key, &base) : GOSSIP_OK;
 
     if (error >= 0 || error == GOSSIP_ERR_PRUNED)
-        error = json_values(view->names, key, values, only_newest, base.data ? &base : NULL,
+        error = json_values(subject->names, key, values, only_newest, base.data ? &base : NULL,
                             error == GOSSIP_ERR_PRUNED, values_have_delete(values), &count,
                             &response->body);
     if (error < 0) {
@@ -78,8 +77,8 @@ static void answer_json(const struct view *view, const char *key, struct gossip_
         response->exit_code = EXIT_CONFLICT;
 }
 
-void api_handle_value(struct api *api, const struct view *view, const struct api_request *request,
-                      struct api_response *response)
+void api_handle_value(struct api *api, const struct subject *subject,
+                      const struct api_request *request, struct api_response *response)
 {
     struct gossip_query query = {.size = sizeof(query)};
     struct gossip_values *values;
@@ -92,6 +91,6 @@ void api_handle_value(struct api *api, const struct view *view, const struct api
     if (request->plain)
         answer_bytes(values, api_is_set(request, "newest"), response);
     else
-        answer_json(view, query.key, values, request, response);
+        answer_json(subject, query.key, values, request, response);
     gossip_values_close(values);
 }
