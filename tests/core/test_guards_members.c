@@ -148,7 +148,7 @@ GUARD(saved_absence_is_never_longer_than_the_real_one)
         assert_int_equal(peer->absence.saved_ms, cases[i].saved * ABSENT_MS / 4);
         commit(n1);
         reload(n1);
-        assert_int_equal(absence_ms(n1, n1->peers.items[0]), cases[i].saved * ABSENT_MS / 4);
+        assert_int_equal(n1->peers.items[0]->absence.saved_ms, cases[i].saved * ABSENT_MS / 4);
     }
 }
 

@@ -44,7 +44,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         with contextlib.suppress(OSError):
             self.wfile.write((text or "").encode())
 
-    do_GET = do_PUT = do_POST = do_DELETE = serve
+    do_GET = do_PUT = do_POST = do_DELETE = do_OPTIONS = serve
 
 
 class SetAnswersTest(CommandFixture):
@@ -94,14 +94,14 @@ class SetAnswersTest(CommandFixture):
             self.assertEqual(self.asked(line + " --cluster " + self.path("none"), CONFIGURATION), [])
 
     def test_risky_arguments_are_sent_only_when_given(self):
-        new = answer("received_by ttl_ms")
+        new = answer()
         for line, name, value in (
-                ("remove n2", "force", "0"), ("remove --force n2", "force", "1"),
+                ("remove n2", "force", None), ("remove --force n2", "force", "1"),
                 ("remove --silent-for 1d", "silent_for_ms", "86400000"), ("evict n2", "force", "0"),
                 ("put k v", "failover", None), ("put k v", "ttl_ms", None),
                 ("put --failover k v", "failover", "1"), ("put --ttl 1h k v", "ttl_ms", "3600000"),
                 ("put --received-by 2 k v", "received_by", "2"), ("export", "unsigned", None),
-                ("wait received n1:1", "direct", "0"),
+                ("wait received n1:1", "direct", None),
                 ("wait received n1:1 --direct", "direct", "1"), ("wait received n1:1 --by 2", "by", "2"),
                 ("invite --expire-after 1h", "expire_after_ms", "3600000")):
             self.assertEqual(self.asked(line, OK, new)[-1].get(name), value, line)
@@ -119,7 +119,7 @@ class SetAnswersTest(CommandFixture):
 
     def test_prefix_deletes_only_what_was_listed(self):
         listed = "".join('{"key":"%s","count":1,"values":[],"context":"c%s"}\n' % (key, key) for key in "ab")
-        asked = self.asked("delete --all --received-by 1", OK, answer("received_by"), answer(listed))[2:]
+        asked = self.asked("delete --all --received-by 1", OK, refusal(405, USAGE), answer(listed))[2:]
         self.assertEqual([(each["key"], each["context"], each.get("received_by")) for each in asked],
                          [("a", "ca", None), ("b", "cb", "1")])
         self.assertEqual(len(self.asked("delete --all", NO, answer(listed), refusal(507, NO))), 2)
