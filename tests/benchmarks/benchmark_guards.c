@@ -15,6 +15,7 @@
 #include "cmd/sim/world/world.h"
 #include "gossip/base/crypto.h"
 #include "gossip/library/service.h"
+#include "tests/campaign/rogue.h"
 
 enum { NODES = 10, SECONDS = 60, EVENTS = 60, EVENT_SIZE = 60000, MEETING_MS = 60000 };
 
@@ -47,9 +48,8 @@ static void write_history(struct world *world)
 static double live(const struct world_wrongs *wrongs, uint64_t *ret_deeds)
 {
     const struct world_options options = {
-        .seed = 7, .nodes = NODES, .has_rogue = true, .unchecked = true, .crypto = WORLD_SODIUM};
+        .seed = 7, .nodes = NODES, .rogue = &rogue_ops, .unchecked = true, .crypto = WORLD_SODIUM};
     struct world *world = world_create(&options);
-    struct world_stats stats;
     double began;
     double took;
 
@@ -67,10 +67,9 @@ static double live(const struct world_wrongs *wrongs, uint64_t *ret_deeds)
         world_run(world, 200);
     }
     took = processor_time() - began;
-    world_stats(world, &stats);
     *ret_deeds = 0;
     for (enum world_wrong i = 0; i < WRONGS; i++)
-        *ret_deeds += stats.wrongs[i];
+        *ret_deeds += rogue_stats(world).wrongs[i];
     world_destroy(world);
     return took;
 }

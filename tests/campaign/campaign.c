@@ -703,6 +703,7 @@ static void sum_up(struct campaign *campaign)
     coverage->simulated_ms = world_now(world);
     coverage->nodes = world_nodes(world);
     world_stats(world, &coverage->world);
+    coverage->rogue = rogue_stats(world);
     virtual_network_stats(world_network(world), &coverage->network);
     checker_stats(world_checker(world), &coverage->checker);
     for (enum checker_excuse i = 0; i < EXCUSES; i++) {
@@ -867,7 +868,7 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(checker.floors_unknown, "retention: unknown outcomes");
     COUNT(checker.floors_returned, "of those, had raised a floor");
     COUNT(checker.left, "retention: members left");
-    COUNT(world.rogue_pages, "retention: the rogue's pages");
+    COUNT(rogue.pages, "retention: the rogue's pages");
     COUNT(checker.values_found, "values found below floors");
     for (enum checker_excuse i = 0; i < EXCUSES; i++) {
         snprintf(name, sizeof(name), "excused: %s", checker_excuse_name(i));
@@ -898,7 +899,7 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
                  : i < WRONG_ACKS   ? "retention:"
                                     : "layouts:",
                  world_wrong_name(i));
-        COUNT(world.wrongs[i], name);
+        COUNT(rogue.wrongs[i], name);
     }
     for (enum gossip_budget i = 0; i < GOSSIP_BUDGETS; i++) {
         snprintf(name, sizeof(name), "above a budget: %s", gossip_budget_name(i));

@@ -18,6 +18,7 @@ struct campaign_coverage {
     uint64_t above[GOSSIP_BUDGETS]; /* How often something was above a budget. Counts only nodes
                                        that were up at the end, since their last start. */
     struct world_stats world;
+    struct rogue_stats rogue;
     struct virtual_network_stats network;
     struct virtual_disk_stats disk;
     struct checker_stats checker;

@@ -16,7 +16,7 @@ static int progress_of(struct world *world, unsigned node, unsigned other)
     struct gossip_health health = {.size = sizeof(health)};
     struct gossip *gossip = world_gossip(world, node);
 
-    if (!world_takes_part(world, node) || world->options.has_rogue || world->stats.clones > 0)
+    if (!world_takes_part(world, node) || world->rogue != NULL || world->stats.clones > 0)
         return -1;
     for (size_t i = 0; gossip_member_get(gossip, i, &member) == GOSSIP_OK; i++) {
         if (memcmp(member.key, gossip_identity_key(world_identity(world, other)),

@@ -735,7 +735,7 @@ static void draw_wrongs(struct plan *plan, uint64_t seed, uint64_t honest)
 
     if (!one_in(&drawing, 5))
         return;
-    plan->options.has_rogue = true;
+    plan->options.rogue = &rogue_ops;
     wrongs.events_max = skewed(&drawing, DELIVERIES_MAX / plan->options.nodes);
     wrongs.epochs_max = skewed(&drawing, WRONG_EPOCHS_MAX);
     wrongs.size = (uint32_t)skewed(&drawing, 1000);

@@ -6,7 +6,7 @@
 #ifndef GOSSIP_LAB_PLAN_H
 #define GOSSIP_LAB_PLAN_H
 
-#include "cmd/sim/world/world.h"
+#include "tests/campaign/rogue.h"
 
 enum action_kind {
     ACTION_PUBLISH,          /* node writes number events of size bytes each. */

@@ -64,7 +64,7 @@ static uint64_t trace_plan(const struct plan *plan)
         options->examine_every, options->counted,
         plan->action_count,     plan->wild_ms,
         plan->quiet_ms,         plan->late_joiner,
-        options->has_rogue,     options->budgets[GOSSIP_BUDGET_EVENTS],
+        options->rogue != NULL, options->budgets[GOSSIP_BUDGET_EVENTS],
     };
     struct trace trace = {0};
 
@@ -308,14 +308,14 @@ static void test_members_that_go_wrong(void **state)
         struct plan plan;
 
         plan_draw(&plan, seed, &every);
-        rogues += plan.options.has_rogue;
+        rogues += plan.options.rogue != NULL;
         limited += plan.options.budgets[GOSSIP_BUDGET_EVENTS] > 0;
         for (size_t i = 0; i < plan.action_count; i++) {
             const struct action *action = &plan.actions[i];
 
             if (action->kind != ACTION_WRONG)
                 continue;
-            assert_true(plan.options.has_rogue && action->wrongs.every_ms > 0);
+            assert_true(plan.options.rogue && action->wrongs.every_ms > 0);
             for (enum world_wrong j = 0; j < WRONGS; j++)
                 kinds[j] += action->wrongs.kinds >> j & 1;
         }

@@ -14,6 +14,7 @@
 
 #include "gossip/format/datagram.h"
 #include "gossip/library/service.h"
+#include "tests/campaign/rogue.h"
 #include "tests/support/story.h"
 
 enum {
@@ -160,11 +161,8 @@ static int compare(const void *a, const void *b)
 
 static void sum_up(void)
 {
-    struct world_stats done;
-
-    world_stats(world, &done);
     for (enum world_wrong i = 0; i < WRONGS; i++)
-        cost->deeds += done.wrongs[i];
+        cost->deeds += rogue_stats(world).wrongs[i];
     for (unsigned i = 0; i < NODES; i++) {
         struct gossip_stats stats = story_stats(world, i);
 
@@ -183,7 +181,7 @@ static void live(uint32_t kinds, struct cost *ret_cost)
     static const struct world_options options = {
         .seed = 7,
         .nodes = NODES,
-        .has_rogue = true,
+        .rogue = &rogue_ops,
         .budgets = {[GOSSIP_BUDGET_EVENTS] = EVENTS_A_MINUTE,
                     [GOSSIP_BUDGET_EPOCHS] = EPOCHS_A_DAY,
                     [GOSSIP_BUDGET_HELD_BYTES] = HELD_BYTES,

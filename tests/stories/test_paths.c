@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "gossip/library/service.h"
+#include "tests/campaign/rogue.h"
 
 static uint8_t payload[60000];
 
@@ -135,7 +136,7 @@ static void large_datagrams_are_lost(struct story *story)
 static void false_acks(struct story *story)
 {
     struct world *world =
-        begin(story, (struct world_options){.has_rogue = true, .unchecked = true});
+        begin(story, (struct world_options){.rogue = &rogue_ops, .unchecked = true});
     const struct gossip_node *node = world_gossip(world, 0)->node;
     size_t most = 0;
 

@@ -199,7 +199,7 @@ struct world *world_create(const struct world_options *options)
         abort();
     world->nodes = room_new(world->options.nodes_max * sizeof(*world->nodes));
     world->heap = room_new(world->options.nodes_max * sizeof(*world->heap));
-    hosts = world->options.nodes_max + options->has_rogue;
+    hosts = world->options.nodes_max + (options->rogue != NULL);
     world->network = virtual_network_create(splitmix_next(&world->lots), hosts);
     if (world->network == NULL)
         abort();
@@ -212,8 +212,8 @@ struct world *world_create(const struct world_options *options)
         checker_begin_at(world->checker, options->counted);
         checker_set_absence(world->checker, options->absent_ms);
     }
-    if (options->has_rogue)
-        world->rogue = rogue_create(world, world->options.nodes_max);
+    if (options->rogue != NULL)
+        world->rogue = options->rogue->create(world, world->options.nodes_max);
     for (unsigned i = 0; i < options->nodes; i++)
         world_add_node(world, NULL);
     for (unsigned i = 0; i < options->nodes && !options->stopped; i++)
@@ -236,7 +236,8 @@ void world_destroy(struct world *world)
         if (node->owns_identity)
             gossip_identity_destroy(node->identity);
     }
-    rogue_destroy(world->rogue);
+    if (world->rogue != NULL)
+        world->options.rogue->destroy(world->rogue);
     checker_destroy(world->checker);
     virtual_network_destroy(world->network);
     gossip_cluster_destroy(world->cluster);
@@ -340,15 +341,6 @@ uint64_t world_trace(const struct world *world)
 void world_stats(const struct world *world, struct world_stats *ret_stats)
 {
     *ret_stats = world->stats;
-    if (world->rogue != NULL)
-        memcpy(ret_stats->wrongs, rogue_done(world->rogue), sizeof(ret_stats->wrongs));
-}
-
-void world_go_wrong(struct world *world, const struct world_wrongs *wrongs)
-{
-    rogue_set(world->rogue, wrongs);
-    world_narrate(world, "a member goes wrong: %x, every %" PRIu32 " ms", wrongs->kinds,
-                  wrongs->every_ms);
 }
 
 /* ---- Running. ---- */
@@ -579,12 +571,13 @@ static void run_due(struct world *world)
     unsigned host;
 
     virtual_network_advance(world->network, world->now_ms);
-    rogue_run(world->rogue);
+    if (world->rogue != NULL)
+        world->options.rogue->run(world->rogue);
     while (virtual_network_take_woken(world->network, &host)) {
         if (host < world->count)
             world_wake(world, &world->nodes[host]);
-        else
-            rogue_hear(world->rogue);
+        else if (world->rogue != NULL)
+            world->options.rogue->hear(world->rogue);
     }
     while (!world_stands_still(world) && world->heap_count > 0 &&
            world->nodes[world->heap[0]].wake_ms <= world->now_ms)
@@ -598,8 +591,8 @@ static uint64_t next_due(const struct world *world)
 
     if (world->heap_count > 0 && world->nodes[world->heap[0]].wake_ms < due)
         due = world->nodes[world->heap[0]].wake_ms;
-    if (rogue_due(world->rogue) < due)
-        due = rogue_due(world->rogue);
+    if (world->rogue != NULL && world->options.rogue->due(world->rogue) < due)
+        due = world->options.rogue->due(world->rogue);
     return due;
 }
 

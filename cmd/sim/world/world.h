@@ -23,6 +23,23 @@ enum world_crypto {
     WORLD_SODIUM,
 };
 
+struct world;
+struct rogue;
+
+/* A member that is no node of the world, and may lie. It has a host of its own on the network and
+ * with the checker. The product has none: tests bring it (tests/campaign/rogue.h). */
+struct rogue_ops {
+    struct rogue *(*create)(struct world *world, unsigned host);
+    void (*destroy)(struct rogue *rogue);
+    uint64_t (*due)(const struct rogue *rogue); /* When it acts next; UINT64_MAX: it is silent. */
+    void (*run)(struct rogue *rogue);           /* Acts, if it is time. */
+    void (*hear)(struct rogue *rogue);          /* Takes what has come for it. */
+
+    /* Some node has sent this datagram, which may be sent again one day. */
+    void (*record)(struct rogue *rogue, unsigned to, const struct gossip_address *from,
+                   const struct gossip_datagram *datagram);
+};
+
 struct world_options {
     uint64_t seed;
     unsigned nodes;     /* How many nodes there are at the start. */
@@ -58,37 +75,7 @@ struct world_options {
     unsigned without;     /* Bits of enum without. */
     bool forgets; /* Nodes start without their clocks and events, and write at once. Needs unchecked
                      and WORLD_SQLITE. */
-    bool has_rogue; /* There is a rogue member (rogue.h) beside the nodes. */
-};
-
-/* What the rogue can do wrong. */
-enum world_wrong {
-    WRONG_EVENTS,  /* It writes events without end, and sends some to one node and some to another.
-                    */
-    WRONG_EPOCHS,  /* It opens epochs. */
-    WRONG_WAITING, /* It writes events that depend on events that will never exist. */
-    WRONG_SEALS,   /* It sends events that it has not signed, also in the name of others. */
-    WRONG_QUESTIONS, /* It asks for all events of others, and for the start of their chains. */
-    WRONG_CLAIMS,    /* It claims to have the next event of other authors, and never sends it. */
-    WRONG_ADDRESSES, /* It gives false addresses for members, and sends hellos from there. */
-    WRONG_REPLAYS,   /* It repeats datagrams that nodes have sent. */
-    WRONG_RECEIPTS,  /* It confirms all events, and has none. */
-    WRONG_FLOORS, /* It says "pruned" of any event, and gives floors that are broken or leave values
-                     out. */
-    WRONG_ACKS,   /* It pulls all events, and acks what it has not got, or nothing. It sends pieces
-                     that   fit to no message, and asks about all members. */
-    WRONGS,
-};
-
-/* "events", "epochs" ...; never NULL. */
-const char *world_wrong_name(enum world_wrong wrong);
-
-struct world_wrongs {
-    uint32_t kinds;      /* Bits by enum world_wrong; 0: it is silent, and nobody can reach it. */
-    uint32_t every_ms;   /* Time between two acts of each kind. Not 0. */
-    uint32_t size;       /* Payload bytes in each of its events. */
-    uint64_t events_max; /* The most events that it writes, in all epochs together. */
-    uint64_t epochs_max; /* The most epochs that it opens. */
+    const struct rogue_ops *rogue; /* NULL: there is no rogue beside the nodes. */
 };
 
 enum world_state {
@@ -120,17 +107,13 @@ struct world_stats {
     uint64_t rebuilt;        /* or the store was rebuilt from what could be verified. */
     uint64_t moves;
     uint64_t evictions;
-    uint64_t exports;        /* Before floors. */
-    uint64_t wrongs[WRONGS]; /* How often the rogue did each. */
-    uint64_t refused;        /* Publications that ended with an error. */
+    uint64_t exports; /* Before floors. */
+    uint64_t refused; /* Publications that ended with an error. */
     uint64_t published;
     uint64_t table_saves;
     uint64_t table_saves_failed;
-    uint64_t rogue_pages;   /* Pages of floors that the rogue has given. */
     uint64_t absence_saves; /* Saves of nothing but how long members are away. */
 };
-
-struct world;
 
 /* Creates the nodes and starts them; each but the first joins the first two. Ends the process if
  * there is no memory. A node that cannot start is a violation. Only one world with SQLite can exist
@@ -387,9 +370,6 @@ bool world_takes_part(const struct world *world, unsigned node);
 
 /* Tells every node that is up of every eviction: the node that was told first may have lost it. */
 void world_tell_evictions(struct world *world);
-
-/* Sets what the rogue (has_rogue) does from now on. */
-void world_go_wrong(struct world *world, const struct world_wrongs *wrongs);
 
 /* Adds a node and starts it. UINT_MAX if there are nodes_max nodes. */
 unsigned world_add(struct world *world);

@@ -8,7 +8,6 @@
 #ifndef GOSSIP_LAB_WORLD_STATE_H
 #define GOSSIP_LAB_WORLD_STATE_H
 
-#include "cmd/sim/world/rogue.h"
 #include "cmd/sim/world/trace.h"
 #include "cmd/sim/world/world.h"
 #include "gossip/base/splitmix.h"

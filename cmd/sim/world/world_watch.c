@@ -460,7 +460,7 @@ bool world_overhear(void *context, unsigned from, unsigned to,
     if (from >= world->count)
         return world->tap != NULL && world->tap(world->tap_context, UINT_MAX, to, datagram);
     if (world->rogue != NULL)
-        rogue_record(world->rogue, to, &world->nodes[from].address, datagram);
+        world->options.rogue->record(world->rogue, to, &world->nodes[from].address, datagram);
     if (datagram_kind(datagram->data, datagram->size, &kind) == GOSSIP_DATAGRAM_ACCEPTED &&
         kind == DATAGRAM_BOX)
         note_meeting(&world->nodes[from], to, &datagram->address);

@@ -1,14 +1,15 @@
-#include "cmd/sim/world/rogue.h"
+#include "tests/campaign/rogue.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cmd/base/allocate.h"
-#include "cmd/sim/world/rogue_state.h"
 #include "cmd/sim/world/world_state.h"
 #include "gossip/base/bytes.h"
 #include "gossip/library/service.h"
 #include "gossip/sync/flow.h"
+#include "tests/campaign/rogue_state.h"
 
 enum {
     ROGUE_PORT = 6001,
@@ -31,7 +32,7 @@ const char *world_wrong_name(enum world_wrong wrong)
     return names[wrong];
 }
 
-struct rogue *rogue_create(struct world *world, unsigned host)
+static struct rogue *rogue_create(struct world *world, unsigned host)
 {
     struct rogue *rogue = room_new(sizeof(*rogue));
     uint8_t seed[GOSSIP_SEED_SIZE];
@@ -58,10 +59,8 @@ struct rogue *rogue_create(struct world *world, unsigned host)
     return rogue;
 }
 
-void rogue_destroy(struct rogue *rogue)
+static void rogue_destroy(struct rogue *rogue)
 {
-    if (rogue == NULL)
-        return;
     if (rogue->transport != NULL)
         rogue->transport->ops->close(rogue->transport);
     for (size_t i = 0; i < rogue->author_count; i++)
@@ -74,8 +73,9 @@ void rogue_destroy(struct rogue *rogue)
     free(rogue);
 }
 
-void rogue_set(struct rogue *rogue, const struct world_wrongs *wrongs)
+void world_go_wrong(struct world *world, const struct world_wrongs *wrongs)
 {
+    struct rogue *rogue = world->rogue;
     bool is_silent = wrongs->kinds == 0;
 
     rogue->wrongs = *wrongs;
@@ -90,16 +90,18 @@ void rogue_set(struct rogue *rogue, const struct world_wrongs *wrongs)
         if (rogue->transport == NULL)
             abort();
     }
+    world_narrate(world, "a member goes wrong: %x, every %" PRIu32 " ms", wrongs->kinds,
+                  wrongs->every_ms);
 }
 
-uint64_t rogue_due(const struct rogue *rogue)
+static uint64_t rogue_due(const struct rogue *rogue)
 {
-    return rogue == NULL ? UINT64_MAX : rogue->wake_ms;
+    return rogue->wake_ms;
 }
 
-const uint64_t *rogue_done(const struct rogue *rogue)
+struct rogue_stats rogue_stats(const struct world *world)
 {
-    return rogue->done;
+    return world->rogue != NULL ? world->rogue->stats : (struct rogue_stats){0};
 }
 
 static bool does(const struct rogue *rogue, enum world_wrong wrong)
@@ -391,8 +393,8 @@ static bool mislead(struct rogue *rogue, unsigned node)
     return true;
 }
 
-void rogue_record(struct rogue *rogue, unsigned to, const struct gossip_address *from,
-                  const struct gossip_datagram *datagram)
+static void rogue_record(struct rogue *rogue, unsigned to, const struct gossip_address *from,
+                         const struct gossip_datagram *datagram)
 {
     struct rogue_recording *recording;
 
@@ -439,12 +441,12 @@ static wrong_deed *const deeds[WRONGS] = {
     [WRONG_ACKS] = ack_falsely,
 };
 
-void rogue_run(struct rogue *rogue)
+static void rogue_run(struct rogue *rogue)
 {
     uint8_t hello[GOSSIP_HELLO_SIZE];
     unsigned node;
 
-    if (rogue == NULL || rogue->world->now_ms < rogue->wake_ms)
+    if (rogue->world->now_ms < rogue->wake_ms)
         return;
     rogue->wake_ms = rogue->world->now_ms + rogue->wrongs.every_ms;
     node = choose_node(rogue);
@@ -457,7 +459,7 @@ void rogue_run(struct rogue *rogue)
     }
     for (enum world_wrong i = 0; i < WRONGS; i++) {
         if (does(rogue, i) && deeds[i](rogue, node))
-            rogue->done[i]++;
+            rogue->stats.wrongs[i]++;
     }
 }
 
@@ -521,7 +523,7 @@ static void hear_box(struct rogue *rogue, unsigned node, const struct gossip_dat
     }
 }
 
-void rogue_hear(struct rogue *rogue)
+static void rogue_hear(struct rogue *rogue)
 {
     static struct wire_arena arena;
     struct gossip_datagram datagrams[RECEIVED];
@@ -543,3 +545,12 @@ void rogue_hear(struct rogue *rogue)
         }
     }
 }
+
+const struct rogue_ops rogue_ops = {
+    .create = rogue_create,
+    .destroy = rogue_destroy,
+    .due = rogue_due,
+    .run = rogue_run,
+    .hear = rogue_hear,
+    .record = rogue_record,
+};

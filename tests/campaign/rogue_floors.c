@@ -1,5 +1,5 @@
 /* The rogue's lies about what it has, and about floors. */
-#include "cmd/sim/world/rogue_state.h"
+#include "tests/campaign/rogue_state.h"
 
 #include <stdlib.h>
 
@@ -125,7 +125,7 @@ void rogue_give_page(struct rogue *rogue, unsigned node, struct reader ask)
                     page.size - at < PAGE_CHUNK ? page.size - at : PAGE_CHUNK);
         rogue_say(rogue, node, MESSAGE_PAGE, bytes, message.size);
     }
-    rogue->world->stats.rogue_pages += page.size > 0;
+    rogue->stats.pages += page.size > 0;
     free(whole.data);
     free(page.data);
 }

@@ -5,11 +5,11 @@
 #ifndef GOSSIP_LAB_ROGUE_STATE_H
 #define GOSSIP_LAB_ROGUE_STATE_H
 
-#include "cmd/sim/world/rogue.h"
 #include "gossip/base/bytes.h"
 #include "gossip/format/datagram.h"
 #include "gossip/format/event.h"
 #include "gossip/base/splitmix.h"
+#include "tests/campaign/rogue.h"
 
 enum { ROGUE_RECORDED = 64, ROGUE_WAITING = 512 };
 
@@ -73,7 +73,7 @@ struct rogue {
     size_t waiting_count;
     struct rogue_recording recordings[ROGUE_RECORDED]; /* A ring. */
     size_t recording_count;
-    uint64_t done[WRONGS];
+    struct rogue_stats stats;
 };
 
 void rogue_fill(struct rogue *rogue, uint8_t *bytes, size_t size); /* By lot. */

@@ -1,5 +1,5 @@
 /* What a member that goes wrong writes: events of its own, and datagrams in its own name. */
-#include "cmd/sim/world/rogue_state.h"
+#include "tests/campaign/rogue_state.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* The rogue's puts and deletes. Many have fields that no node would write. */
-#include "cmd/sim/world/rogue_state.h"
+#include "tests/campaign/rogue_state.h"
 
 #include "cmd/sim/world/world_state.h"
 
