@@ -9,7 +9,7 @@
 #ifndef CMD_PICTURE_PICTURE_H
 #define CMD_PICTURE_PICTURE_H
 
-#include "cmd/sim/checker/history.h"
+#include "cmd/base/counts.h"
 #include "gossip/limits.h"
 
 #define PICTURE_NONE UINT32_MAX

@@ -1,6 +1,8 @@
 # Virtual worlds, for the command and the tests. The library has none of it.
 lab_sources = virtual_sources + files(
   '../base/allocate.c',
+  '../base/counts.c',
+  '../base/event_set.c',
   'checker/checker.c',
   'checker/checker_finality.c',
   'checker/checker_floors.c',

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "cmd/base/allocate.h"
+#include "cmd/base/event_set.h"
 
 struct lacker {
     struct event_set events;

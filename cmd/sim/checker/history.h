@@ -15,6 +15,8 @@
 #ifndef GOSSIP_LAB_HISTORY_H
 #define GOSSIP_LAB_HISTORY_H
 
+#include "cmd/base/counts.h"
+#include "cmd/base/event_set.h"
 #include "gossip/base/crypto.h"
 #include "gossip/store.h"
 
@@ -25,40 +27,7 @@ enum {
     HISTORY_TEXT_MAX = 1024,
 };
 
-#define HISTORY_NONE UINT32_MAX
-
-/* A set of events, by number. */
-struct event_set {
-    uint64_t *words;
-    size_t capacity; /* In words. */
-};
-
-void event_set_add(struct event_set *set, uint32_t event);
-void event_set_remove(struct event_set *set, uint32_t event);
-bool event_set_has(const struct event_set *set, uint32_t event);
-void event_set_copy(struct event_set *set, const struct event_set *other);
-void event_set_clear(struct event_set *set);
-
-/* The least event of a, from first on, that b does not have; HISTORY_NONE if there is none. */
-uint32_t event_set_missing(const struct event_set *a, const struct event_set *b, uint32_t first);
-
-/* How many events of each author: a prefix of its events, each. */
-struct counts {
-    uint64_t *items;
-    size_t capacity;
-};
-
-static inline uint64_t counts_get(const struct counts *counts, uint32_t author)
-{
-    return author < counts->capacity ? counts->items[author] : 0;
-}
-
-void counts_set(struct counts *counts, uint32_t author, uint64_t count);
-void counts_copy(struct counts *counts, const struct counts *other);
-bool counts_equal(const struct counts *a, const struct counts *b);
-bool counts_cover(const struct counts *a, const struct counts *b);    /* a >= b, each. */
-void counts_merge(struct counts *counts, const struct counts *other); /* The greater, each. */
-void counts_clear(struct counts *counts);
+#define HISTORY_NONE EVENT_SET_NONE
 
 struct history_author {
     uint8_t id[GOSSIP_ID_SIZE];

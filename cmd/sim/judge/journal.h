@@ -9,7 +9,8 @@
 #ifndef GOSSIP_LAB_JOURNAL_H
 #define GOSSIP_LAB_JOURNAL_H
 
-#include "cmd/sim/checker/history.h"
+#include "cmd/base/counts.h"
+#include "cmd/base/event_set.h"
 #include "cmd/sim/judge/reading.h"
 #include "cmd/sim/script/script.h"
 #include "gossip/limits.h"
