@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cmd/base/full_disk.h"
+#include "cmd/base/kept.h"
 #include "gossip/library/service.h"
 
 bool view_join(const struct view *view, size_t index, struct join_view *ret_join)
@@ -329,14 +330,7 @@ const char *view_hold(enum gossip_hold hold)
 
 const char *view_kept(enum gossip_kept kept)
 {
-    static const char *const names[] = {
-        [GOSSIP_KEPT_NOTHING] = "nothing",   [GOSSIP_KEPT_FOR_NOW] = "for-now",
-        [GOSSIP_KEPT_RETAINED] = "retained", [GOSSIP_KEPT_UNREAD] = "unread",
-        [GOSSIP_KEPT_MEMBER] = "member",     [GOSSIP_KEPT_ONLY_COPY] = "only-copy",
-        [GOSSIP_KEPT_BUSY] = "busy",         [GOSSIP_KEPT_UNSEALED] = "unsealed",
-    };
-
-    return names[kept];
+    return kept_word(kept);
 }
 
 const char *view_gap(enum gossip_gap gap)

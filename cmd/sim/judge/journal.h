@@ -154,7 +154,7 @@ struct journal_shown {
     unsigned author_node;
     bool is_own;     /* Written with a key of the node that shows it. */
     unsigned sender; /* The node that brought it, plus 1. 0: not known. */
-    const char *via; /* As in struct sender_view. */
+    const char *via; /* "push" or "exchange". NULL or empty: not known. */
     const char *key; /* NULL or empty: none. */
     uint64_t seq;
     const uint8_t *hash;

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/view.h"
 #include "cmd/base/allocate.h"
 #include "cmd/base/exit.h"
 #include "gossip/format/datagram.h"
@@ -83,7 +82,9 @@ static void see_event(struct sim *sim, unsigned number, const struct gossip_even
     struct gossip_author author;
     struct counts clock = {0};
     uint32_t written_by = journal_number(sim, gossip, event->dot.author, &author);
-    struct sender_view sender = view_sender(gossip, event->delivery);
+    bool is_pulled = false;
+    const struct gossip_address *sender =
+        senders_find(&gossip->node->senders, &gossip->node->peers, event->delivery, &is_pulled);
     char key[GOSSIP_VALUE_KEY_MAX + 1];
     struct event_copy other = {0};
     const struct event_copy *copy;
@@ -100,8 +101,10 @@ static void see_event(struct sim *sim, unsigned number, const struct gossip_even
                       .id = author.id,
                       .author_node = sim->base.journal->authors[written_by].node,
                       .is_own = author.is_own,
-                      .sender = find_sender(sim, sender.address),
-                      .via = sender.via,
+                      .sender = find_sender(sim, sender),
+                      .via = !sender     ? NULL
+                             : is_pulled ? "exchange"
+                                         : "push",
                       .key = key,
                       .seq = event->dot.seq,
                       .hash = event->hash,

@@ -36,7 +36,7 @@ struct stage_node {
 
 struct stage_pruned {
     uint64_t events;
-    char why[16]; /* The rest stays: a word of view_kept(). */
+    char why[16]; /* The rest stays: a word of kept_word(). */
 };
 
 /* Functions that return bool return false if the place cannot do it, and then set explanation. The

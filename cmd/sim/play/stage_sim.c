@@ -8,13 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/view.h"
 #include "cmd/base/allocate.h"
 #include "cmd/base/exit.h"
+#include "cmd/base/kept.h"
 #include "cmd/sim/script/topology.h"
 #include "cmd/sim/world/world.h"
 #include "gossip/base/splitmix.h"
 #include "gossip/library/service.h"
+#include "gossip/membership.h"
 
 enum {
     KILLED = 128 + 9,
@@ -332,7 +333,7 @@ static bool sim_prune(struct stage *stage, unsigned node, const struct gossip_re
         pruned->events += done.events;
         if (done.kept == GOSSIP_KEPT_NOTHING || done.kept == GOSSIP_KEPT_RETAINED ||
             world_now(sim->world) >= end_ms) {
-            snprintf(pruned->why, sizeof(pruned->why), "%s", view_kept(done.kept));
+            snprintf(pruned->why, sizeof(pruned->why), "%s", kept_word(done.kept));
             break;
         }
         world_run(sim->world, STEP_MS);
@@ -355,16 +356,19 @@ static bool sim_leave(struct stage *stage, unsigned node)
 static void read_states(struct sim *sim, unsigned by,
                         enum script_member ret_states[SCRIPT_NODES_MAX])
 {
-    const struct view view = {.gossip = world_gossip(sim->world, sim->numbers[by])};
-    struct gossip_member member;
+    static const enum script_member states[] = {[GOSSIP_MEMBER_ACTIVE] = MEMBER_ACTIVE,
+                                                [GOSSIP_MEMBER_LEFT] = MEMBER_LEFT,
+                                                [GOSSIP_MEMBER_EVICTED] = MEMBER_EVICTED};
+    struct gossip *gossip = world_gossip(sim->world, sim->numbers[by]);
+    struct gossip_member member = {.size = sizeof(member)};
 
     for (unsigned i = 0; i < sim->node_count; i++)
         ret_states[i] = MEMBER_UNKNOWN;
-    for (size_t i = 0; view_member(&view, i, &member); i++)
+    for (size_t i = 0; gossip_member_get(gossip, i, &member) == GOSSIP_OK; i++)
         for (unsigned j = 0; j < world_nodes(sim->world); j++)
             if (memcmp(member.key, gossip_identity_key(world_identity(sim->world, j)),
                        GOSSIP_KEY_SIZE) == 0)
-                ret_states[sim->nodes[j]] = member_of_word(view_member_state(member.state));
+                ret_states[sim->nodes[j]] = states[member.state];
 }
 
 static enum script_member state_at(struct sim *sim, unsigned node, unsigned by)
