@@ -1,5 +1,6 @@
 #include "cmd/base/allocate.h"
 
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,4 +54,16 @@ char *room_copy(const void *data, size_t size)
     if (size > 0)
         memcpy(copy, data, size);
     return copy;
+}
+
+char *room_print(const char *format, ...)
+{
+    va_list arguments;
+    char *text;
+
+    va_start(arguments, format);
+    if (vasprintf(&text, format, arguments) < 0)
+        give_up(strlen(format));
+    va_end(arguments);
+    return text;
 }

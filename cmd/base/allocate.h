@@ -19,4 +19,7 @@ void *room_new(size_t size);
 /* Copies size bytes, and adds a NUL. Ends the process when there is no memory. */
 char *room_copy(const void *data, size_t size);
 
+/* asprintf() that ends the process when there is no memory. */
+char *room_print(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
 #endif

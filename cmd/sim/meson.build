@@ -67,6 +67,7 @@ sim_sources = script_sources + files(
   'play/play_nodes.c',
   'play/report.c',
   'play/results.c',
+  'play/run_record.c',
   'play/sim_program.c',
   'play/sim_watch.c',
   'play/stage_sim.c',

@@ -300,8 +300,7 @@ void hand_look(struct hand *hand)
             tell_done(hand, &hand->guests[number], hand->last_ms, &what);
         else
             tell_check(hand, &hand->guests[number], &what);
-        if (what.code == EXIT_OK)
-            what.code = written;
+        what.code = first_error(what.code, written);
     }
     hand_answer(hand, number, &what);
 }
@@ -372,11 +371,9 @@ static bool do_down(struct hand *hand, const struct guest *guest, struct hand_an
         stage->ops->close(stage);
         return false;
     }
-    run_close(hand->wish, hand->script, 0, stage, run);
-    what->code = run_write_files(hand->wish, hand->script, run, &hand->results);
-    if (what->code == EXIT_OK)
-        what->code = written;
-    what->code = results_finish(&hand->results, what->code);
+    run_finish(hand->wish, hand->script, 0, stage, run);
+    what->code = run_write_files(&hand->results, run->report.place, hand->wish->seed, run);
+    what->code = results_finish(&hand->results, first_error(what->code, written));
     if (what->code == EXIT_OK && !run->outcome.passed)
         what->code = EXIT_NO;
     if (guest->is_json)

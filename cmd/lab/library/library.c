@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "cmd/base/allocate.h"
-#include "cmd/lab/run/run.h"
+#include "cmd/sim/play/run_record.h"
 #include "gossip/base/options.h"
 #include "store/virtual/virtual_disk.h"
 
@@ -19,8 +19,7 @@ enum { PROGRAM_LEAST = offsetof(struct gossip_sim_program, end) + sizeof(void (*
 
 struct gossip_sim {
     struct gossip_sim_program program;
-    struct parameters parameters; /* There are none. */
-    struct run_wish wish;
+    uint64_t seed;
     struct script script;
     struct run run;
     struct stage *stage; /* NULL before the first lines, and after the finish. */
@@ -45,11 +44,7 @@ int gossip_sim_open(uint64_t seed, const struct gossip_sim_program *program,
     room_set_library();
     sim = room_new(sizeof(*sim));
     sim->program = copy;
-    sim->wish = (struct run_wish){.place = &stage_sim,
-                                  .name = "sim",
-                                  .seed = seed,
-                                  .last = seed,
-                                  .parameters = &sim->parameters};
+    sim->seed = seed;
     script_start(&sim->script, SCRIPT_NAME);
     *ret_sim = sim;
     return GOSSIP_OK;
@@ -73,7 +68,7 @@ static int count_failures(struct gossip_sim *sim)
         count += !outcome->checks[i].passed && !outcome->checks[i].was_not_reached;
     if (count == 0)
         return 0;
-    text_print(&sim->explanation, "with seed %" PRIu64 ":\n", sim->wish.seed);
+    text_print(&sim->explanation, "with seed %" PRIu64 ":\n", sim->seed);
     report_print_failures(&(struct report){.outcome = outcome}, &sim->explanation);
     return count;
 }
@@ -135,8 +130,8 @@ int gossip_sim_do(struct gossip_sim *sim, const char *lines)
     }
     if (!sim->stage) {
         run_open(&sim->run, &sim->script);
-        sim->stage = stage_sim_open(&sim->script, sim->wish.seed, &sim->run.journal, &sim->program);
-        sim->play = play_begin(&sim->script, sim->wish.seed, sim->stage, &sim->run.outcome);
+        sim->stage = stage_sim_open(&sim->script, sim->seed, &sim->run.journal, &sim->program);
+        sim->play = play_begin(&sim->script, sim->seed, sim->stage, &sim->run.outcome);
     }
     sim->is_playing = true;
     play_from(sim->play, before.count);
@@ -164,8 +159,7 @@ static void end_run(struct gossip_sim *sim, bool is_played_out)
         play_out(sim->play);
     play_end(sim->play);
     sim->stage = NULL;
-    run_close(&sim->wish, &sim->script, sim->wish.seed, stage, &sim->run);
-    sim->run.report.repeat = NULL; /* The command cannot play the program. */
+    run_close(&sim->run, &sim->script, sim->seed, stage);
     sim->is_playing = false;
     sim->is_finished = true;
 }
@@ -176,14 +170,12 @@ static bool write_results(struct gossip_sim *sim, const char *out, bool has_fail
     struct results results = {0};
     char complaint[2048] = "";
     enum exit_code code;
-    sigset_t signals;
 
-    sim->wish.out = out;
     complain_into(complaint, sizeof(complaint));
-    code = run_begin_results(&sim->wish, &script, &signals, &results);
+    code = results_begin(out, "sim", &script, &results);
     if (code == EXIT_OK)
-        code = run_write_files(&sim->wish, &sim->script, &sim->run, &results);
-    code = run_end_results(&results, code, &signals);
+        code = run_write_files(&results, sim->run.report.place, sim->seed, &sim->run);
+    code = results_end(&results, code);
     complain_into(NULL, 0);
     if (code != EXIT_OK) {
         text_print(&sim->explanation, "%s\n", complaint);

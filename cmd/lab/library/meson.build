@@ -1,8 +1,17 @@
-# libgossip and the virtual world. The linker takes of the command only what gossip/sim.h reaches.
-libgossip_sim = shared_library('gossip-sim', 'library.c', commit_source, link_whole: gossip_static,
-  link_with: [cmd_static, lab_static], include_directories: root,
-  dependencies: [library_dependencies, libm],
-  link_args: ['-Wl,--version-script,' + library_map, '-Wl,-Bsymbolic', '-Wl,--gc-sections'],
+# libgossip and the virtual world. It has these files of the command, and no others.
+sim_library_sources = sim_sources + files(
+  '../../base/exit.c',
+  '../../base/journal.c',
+  '../../base/json_writer.c',
+  '../../base/output.c',
+  '../../base/text.c',
+  '../../base/ticker.c',
+  '../../base/units.c',
+)
+libgossip_sim = shared_library('gossip-sim', 'library.c', commit_source,
+  objects: cmd_static.extract_objects(sim_library_sources), link_whole: [gossip_static, lab_static],
+  include_directories: root, dependencies: [library_dependencies, libm],
+  link_args: ['-Wl,--version-script,' + library_map, '-Wl,-Bsymbolic'],
   link_depends: library_map, version: meson.project_version(), soversion: '0', install: true)
 gossip_sim_public = declare_dependency(link_with: libgossip_sim, include_directories: root)
 meson.override_dependency('gossip-sim', gossip_sim_public)

@@ -96,31 +96,15 @@ static void set_repeat(const struct run_wish *wish, const char *directory, struc
     run->report.repeat = run->repeat.data;
 }
 
-void run_open(struct run *run, const struct script *script)
+void run_finish(const struct run_wish *wish, const struct script *script, uint64_t seed,
+                struct stage *stage, struct run *run)
 {
-    *run = (struct run){0};
-    journal_start(&run->journal, script->node_count);
-}
-
-void run_close(const struct run_wish *wish, const struct script *script, uint64_t seed,
-               struct stage *stage, struct run *run)
-{
-    const char *place = wish->place->ops->name;
     int signal = stage->signal;
 
-    for (unsigned i = 0; i < script->node_count && stage->ops->read_log; i++)
-        stage->ops->read_log(stage, i, &run->logs[i]);
-    stage->ops->close(stage);
+    run_close(run, script, seed, stage);
     if (signal != 0)
         run_end_by(signal);
-    figures_take(&run->journal, script, run->outcome.end_ms, &run->figures);
-    run->report = (struct report){.script = script,
-                                  .place = place,
-                                  .seed = seed,
-                                  .journal = &run->journal,
-                                  .outcome = &run->outcome,
-                                  .figures = &run->figures,
-                                  .parameters = wish->parameters};
+    run->report.parameters = wish->parameters;
     set_repeat(wish, NULL, run);
 }
 
@@ -134,97 +118,11 @@ bool run_play(const struct run_wish *wish, const struct script *script, uint64_t
     if (!stage)
         return false;
     play(script, seed, stage, &ret_run->outcome);
-    run_close(wish, script, seed, stage, ret_run);
+    run_finish(wish, script, seed, stage, ret_run);
     return true;
 }
 
-void run_clear(struct run *run)
-{
-    for (size_t i = 0; i < SCRIPT_NODES_MAX; i++)
-        text_clear(&run->logs[i]);
-    text_clear(&run->repeat);
-    outcome_clear(&run->outcome);
-    journal_clear(&run->journal);
-}
-
 /* ---- Results. ---- */
-
-enum exit_code run_write_file(const struct results *results, enum exit_code code, const char *name,
-                              struct text *text)
-{
-    enum exit_code written = results_write(results, name, text);
-
-    text_clear(text);
-    return code == EXIT_OK ? written : code;
-}
-
-/* The files of one run. The shortest come first, so that they are there if the disk gets full. */
-static enum exit_code write_report(const struct results *results, enum exit_code code,
-                                   const struct report *report)
-{
-    struct text text = {0};
-
-    lines_verdict(report, &text);
-    code = run_write_file(results, code, "verdict.json", &text);
-    report_print(report, &text);
-    code = run_write_file(results, code, "summary.txt", &text);
-    lines_samples(report, &text);
-    code = run_write_file(results, code, "samples.jsonl", &text);
-    lines_events(report, &text);
-    code = run_write_file(results, code, "events.jsonl", &text);
-    lines_exchanges(report, &text);
-    return text.size == 0 && !text.failed ? code
-                                          : run_write_file(results, code, "exchanges.jsonl", &text);
-}
-
-static enum exit_code write_logs(const struct results *results, enum exit_code code,
-                                 const struct script *script, struct run *run)
-{
-    char name[SCRIPT_NAME_MAX + 8];
-
-    for (unsigned i = 0; i < script->node_count; i++) {
-        if (run->logs[i].size == 0 && !run->logs[i].failed)
-            continue;
-        snprintf(name, sizeof(name), "%s.log", script->nodes[i].name);
-        code = run_write_file(results, code, name, &run->logs[i]);
-    }
-    return code;
-}
-
-/* The name of a script's file without directory and ending; "run" if that cannot name a
- * directory. */
-static void base_name(const char *name, char *ret_text, size_t size)
-{
-    const char *slash = strrchr(name, '/');
-    size_t length;
-
-    name = slash ? slash + 1 : name;
-    length = strlen(name);
-    if (length > 4 && strcmp(name + length - 4, ".lab") == 0)
-        length -= 4;
-    if (length == 0 || *name == '.' || length >= size)
-        snprintf(ret_text, size, "run");
-    else
-        snprintf(ret_text, size, "%.*s", (int)length, name);
-}
-
-enum exit_code run_write_files(const struct run_wish *wish, const struct script *script,
-                               struct run *run, const struct results *results)
-{
-    struct report report = {.place = wish->place->ops->name, .seed = wish->seed};
-    enum exit_code code = EXIT_OK;
-    struct text text = {0};
-
-    if (run && !script->by_hand)
-        report.seed = run->report.seed;
-    lines_versions(&report, &text);
-    code = run_write_file(results, code, "versions.json", &text);
-    if (!run)
-        return code;
-    run->report.directory = results->directory;
-    code = write_report(results, code, &run->report);
-    return write_logs(results, code, script, run);
-}
 
 void run_print_verdict(const struct run_wish *wish, const struct run *run, bool with_parameters,
                        struct text *saved, struct text *shown)
@@ -256,35 +154,17 @@ enum exit_code run_write_verdicts(const struct run_wish *wish, const struct resu
         text_clear(&again);
         at = options + length + 1;
     }
-    return run_write_file(results, code, "seeds.jsonl", &text);
+    return results_save(results, code, "seeds.jsonl", &text);
 }
 
 enum exit_code run_begin_results(const struct run_wish *wish, const struct text *script,
-                                 sigset_t *ret_signals, struct results *ret_results)
+                                 struct results *ret_results)
 {
-    enum exit_code code;
-    sigset_t signals;
-    char name[128];
+    enum exit_code code = results_begin(wish->out, wish->name, script, ret_results);
 
-    sigemptyset(&signals);
-    sigaddset(&signals, SIGINT);
-    sigaddset(&signals, SIGTERM);
-    sigaddset(&signals, SIGHUP);
-    sigprocmask(SIG_BLOCK, &signals, ret_signals);
-    base_name(wish->name, name, sizeof(name));
-    code = results_make(wish->out, name, ret_results);
-    if (code == EXIT_OK && wish->digest)
+    if (ret_results->directory && wish->digest)
         snprintf(wish->digest->directory, sizeof(wish->digest->directory), "%s",
                  ret_results->directory);
-    return code == EXIT_OK ? results_write(ret_results, "script.lab", script) : code;
-}
-
-enum exit_code run_end_results(struct results *results, enum exit_code code,
-                               const sigset_t *signals)
-{
-    if (results->directory)
-        code = results_finish(results, code);
-    sigprocmask(SIG_SETMASK, signals, NULL);
     return code;
 }
 
@@ -292,20 +172,17 @@ enum exit_code run_write(const struct run_wish *wish, const struct script *scrip
                          const struct verdicts *seeds, struct results *ret_results)
 {
     const struct text text = {.data = script->text, .size = script->size};
-    sigset_t signals;
-    enum exit_code code = run_begin_results(wish, &text, &signals, ret_results);
+    enum exit_code code = run_begin_results(wish, &text, ret_results);
 
     if (code == EXIT_OK && run)
         set_repeat(wish, ret_results->directory, run);
     if (ret_results->directory) {
-        enum exit_code written = run_write_files(wish, script, run, ret_results);
-
-        if (code == EXIT_OK)
-            code = written;
+        code = first_error(code, run_write_files(ret_results, wish->place->ops->name,
+                                                 run ? run->report.seed : wish->seed, run));
         if (seeds)
             code = run_write_verdicts(wish, ret_results, code, seeds);
     }
-    code = run_end_results(ret_results, code, &signals);
+    code = results_end(ret_results, code);
     if (run)
         run->report.directory = ret_results->directory;
     return code;
@@ -334,9 +211,7 @@ enum exit_code run_once(const struct run_wish *wish, const struct script *script
         lines_verdict(&run.report, &text);
     else
         report_print(&run.report, &text);
-    code = run_conclude(wish, &run, &results, &text);
-    if (code == EXIT_OK)
-        code = written;
+    code = first_error(run_conclude(wish, &run, &results, &text), written);
     if (code == EXIT_OK && !run.outcome.passed)
         code = EXIT_NO;
     results_clear(&results);

@@ -13,13 +13,7 @@
 #include "cmd/base/exit.h"
 #include "cmd/base/text.h"
 #include "cmd/lab/run/sweep.h"
-#include "cmd/sim/judge/figures.h"
-#include "cmd/sim/judge/journal.h"
-#include "cmd/sim/play/play.h"
-#include "cmd/sim/play/report.h"
-#include "cmd/sim/play/results.h"
-#include "cmd/sim/play/stage.h"
-#include "cmd/sim/script/script.h"
+#include "cmd/sim/play/run_record.h"
 
 /* What the process of one script tells that of a suite. */
 struct run_digest {
@@ -43,15 +37,6 @@ struct run_wish {
     struct run_digest *digest; /* NULL: the script is not part of a suite. */
 };
 
-struct run {
-    struct journal journal;
-    struct outcome outcome;
-    struct figures figures;
-    struct text repeat; /* The command that repeats the run. */
-    struct report report;
-    struct text logs[SCRIPT_NODES_MAX]; /* Of each node; empty: it has none. */
-};
-
 /* The verdicts of many runs, until their script is saved. Two lines for each run: its JSON without
  * `again`, and the options that repeat it. */
 struct verdicts {
@@ -73,12 +58,10 @@ enum exit_code run_load(const struct run_wish *wish, const struct text *source,
 
 /* ---- One run (run.c). ---- */
 
-/* Play the script between run_open() and run_close(), with run's journal and outcome. run_close()
- * closes the stage. If a signal has ended the run, it then ends this process by that signal. */
-void run_open(struct run *run, const struct script *script);
-void run_close(const struct run_wish *wish, const struct script *script, uint64_t seed,
-               struct stage *stage, struct run *run);
-void run_clear(struct run *run);
+/* run_close(), and the command that repeats the run. If a signal has ended the run, it ends this
+ * process by that signal. */
+void run_finish(const struct run_wish *wish, const struct script *script, uint64_t seed,
+                struct stage *stage, struct run *run);
 
 /* Opens a run, plays the whole script and closes it. On false there is no stage, and this has
  * complained. Clear run in either case. */
@@ -90,11 +73,6 @@ bool run_play(const struct run_wish *wish, const struct script *script, uint64_t
  * blocked meanwhile. */
 enum exit_code run_write(const struct run_wish *wish, const struct script *script, struct run *run,
                          const struct verdicts *seeds, struct results *ret_results);
-
-/* Writes the files that are made at the end of a run, to a directory that exists. On an error goes
- * on with the other files. */
-enum exit_code run_write_files(const struct run_wish *wish, const struct script *script,
-                               struct run *run, const struct results *results);
 
 /* Shows and clears summary. If wish asks for it and run, which may be NULL, has failed, also
  * removes the statements that the failure does not need, saves the rest in results, and shows it:
@@ -127,16 +105,9 @@ enum exit_code run_suite(struct run_wish *wish, const struct run_suite *suite);
 
 /* ---- What they share. ---- */
 
-/* Makes a directory of results with script.lab in it. Signals are blocked until run_end_results(),
- * which must follow in either case, and returns code or its own error. */
+/* results_begin(), and a suite learns of the directory. */
 enum exit_code run_begin_results(const struct run_wish *wish, const struct text *script,
-                                 sigset_t *ret_signals, struct results *ret_results);
-enum exit_code run_end_results(struct results *results, enum exit_code code,
-                               const sigset_t *signals);
-
-/* Writes one file, and clears text. Returns the first error: code, or that of this file. */
-enum exit_code run_write_file(const struct results *results, enum exit_code code, const char *name,
-                              struct text *text);
+                                 struct results *ret_results);
 
 /* Adds the lines of run for struct verdicts to saved, and its JSON to shown if wish asks for that.
  * with_parameters: the saved script will still have them. */

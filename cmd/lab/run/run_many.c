@@ -144,8 +144,7 @@ enum exit_code run_many(const struct run_wish *wish, const struct text *source,
             print_many(wish, script, &many, &results, &text);
         code = run_conclude(wish, first, &results, &text);
     }
-    if (code == EXIT_OK)
-        code = written;
+    code = first_error(code, written);
     if (code == EXIT_OK && first)
         code = EXIT_NO;
     series_clear(series);

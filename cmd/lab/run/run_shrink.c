@@ -105,5 +105,5 @@ enum exit_code run_conclude(const struct run_wish *wish, const struct run *run,
     code = output_print(summary);
     text_clear(&shrunk);
     text_clear(&again);
-    return code == EXIT_OK ? written : code;
+    return first_error(code, written);
 }

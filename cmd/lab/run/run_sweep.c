@@ -102,11 +102,6 @@ static void print_json(const struct study *study, struct text *text)
     text_clear(&again);
 }
 
-static enum exit_code first_error(enum exit_code a, enum exit_code b)
-{
-    return a == EXIT_OK ? b : a;
-}
-
 static enum exit_code write_figure(struct study *study)
 {
     struct text title = {0};
@@ -117,7 +112,7 @@ static enum exit_code write_figure(struct study *study)
     print_seeds(study->wish, &title);
     sweep_print_chart(&study->sweep, title.data, &text);
     text_clear(&title);
-    code = run_write_file(&study->results, EXIT_OK, "figure.svg", &text);
+    code = results_save(&study->results, EXIT_OK, "figure.svg", &text);
     study->has_figure = code == EXIT_OK;
     return code;
 }
@@ -126,20 +121,20 @@ static enum exit_code write_sweep(struct study *study)
 {
     struct results *results = &study->results;
     struct text text = {0};
-    sigset_t signals;
-    enum exit_code code = run_begin_results(study->wish, study->series.source, &signals, results);
+    enum exit_code code = run_begin_results(study->wish, study->series.source, results);
 
     study->has_script = code == EXIT_OK;
     if (results->directory) {
-        code = first_error(code, run_write_files(study->wish, NULL, NULL, results));
+        code = first_error(
+            code, run_write_files(results, study->wish->place->ops->name, study->wish->seed, NULL));
         sweep_print_csv(&study->sweep, &text);
-        code = run_write_file(results, code, "runs.csv", &text);
+        code = results_save(results, code, "runs.csv", &text);
         code = first_error(code, write_figure(study));
         print_summary(study, &text);
-        code = run_write_file(results, code, "summary.txt", &text);
+        code = results_save(results, code, "summary.txt", &text);
         code = run_write_verdicts(study->wish, results, code, &study->series.verdicts);
     }
-    return run_end_results(results, code, &signals);
+    return results_end(results, code);
 }
 
 /* The first failure gets a directory of its own, like any single run. */

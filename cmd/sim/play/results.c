@@ -8,15 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cmd/base/allocate.h"
 #include "cmd/base/output.h"
 
 enum { NUMBERS_MAX = 1000000 };
-
-static enum exit_code complain_of_memory(void)
-{
-    complain("lab: no memory for the name of a file; free some and try again");
-    return EXIT_MEMORY;
-}
 
 enum exit_code results_make(const char *base, const char *name, struct results *ret_results)
 {
@@ -27,10 +22,8 @@ enum exit_code results_make(const char *base, const char *name, struct results *
         return complain_of_system("cannot make the directory", base,
                                   "name another place with --out");
     for (unsigned i = 1; i <= NUMBERS_MAX; i++) {
-        char *directory;
+        char *directory = room_print("%s%s%s-%u", base, slash, name, i);
 
-        if (asprintf(&directory, "%s%s%s-%u", base, slash, name, i) < 0)
-            return complain_of_memory();
         if (mkdir(directory, 0777) == 0) {
             ret_results->directory = directory;
             return EXIT_OK;
@@ -57,14 +50,25 @@ enum exit_code results_write(const struct results *results, const char *name,
     enum exit_code code;
     char *path;
 
-    if (text->failed || asprintf(&path, "%s/%s", results->directory, name) < 0)
-        return complain_of_memory();
+    if (text->failed) {
+        complain("lab: no memory for %s; free some and try again", name);
+        return EXIT_MEMORY;
+    }
+    path = room_print("%s/%s", results->directory, name);
     code = output_create(path, &output);
     if (code == EXIT_OK) {
         code = output_write(&output, text->data ? text->data : "", text->size);
         code = output_finish(&output, code);
     }
     free(path);
+    return code;
+}
+
+enum exit_code results_save(const struct results *results, enum exit_code code, const char *name,
+                            struct text *text)
+{
+    code = first_error(code, results_write(results, name, text));
+    text_clear(text);
     return code;
 }
 
@@ -87,15 +91,9 @@ static enum exit_code point(const struct results *results)
 {
     const char *target = strrchr(results->directory, '/') + 1;
     enum exit_code code = EXIT_OK;
-    char *made;
-    char *latest;
+    char *made = room_print("%s/latest", results->directory);
+    char *latest = room_print("%s/latest", results->base);
 
-    if (asprintf(&made, "%s/latest", results->directory) < 0)
-        return complain_of_memory(); /* Then made is not valid. */
-    if (asprintf(&latest, "%s/latest", results->base) < 0) {
-        free(made);
-        return complain_of_memory();
-    }
     if (symlink(target, made) < 0 || rename(made, latest) < 0)
         code = complain_of_system("cannot make", latest, "remove what is in its place");
     if (code != EXIT_OK)
@@ -107,14 +105,57 @@ static enum exit_code point(const struct results *results)
 
 enum exit_code results_finish(struct results *results, enum exit_code code)
 {
-    enum exit_code pointed;
-
     if (code != EXIT_OK && rmdir(results->directory) == 0) {
         results_clear(results);
         return code;
     }
-    pointed = point(results);
-    return code == EXIT_OK ? pointed : code;
+    return first_error(code, point(results));
+}
+
+/* The name of a script's file without directory and ending; "run" if that cannot name a
+ * directory. */
+static void base_name(const char *name, char *ret_text, size_t size)
+{
+    const char *slash = strrchr(name, '/');
+    size_t length;
+
+    name = slash ? slash + 1 : name;
+    length = strlen(name);
+    if (length > 4 && strcmp(name + length - 4, ".lab") == 0)
+        length -= 4;
+    if (length == 0 || *name == '.' || length >= size)
+        snprintf(ret_text, size, "run");
+    else
+        snprintf(ret_text, size, "%.*s", (int)length, name);
+}
+
+enum exit_code results_begin(const char *base, const char *file, const struct text *script,
+                             struct results *ret_results)
+{
+    enum exit_code code;
+    sigset_t signals;
+    sigset_t before;
+    char name[128];
+
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGINT);
+    sigaddset(&signals, SIGTERM);
+    sigaddset(&signals, SIGHUP);
+    sigprocmask(SIG_BLOCK, &signals, &before);
+    base_name(file, name, sizeof(name));
+    code = results_make(base, name, ret_results);
+    ret_results->blocked = before;
+    return code == EXIT_OK ? results_write(ret_results, "script.lab", script) : code;
+}
+
+enum exit_code results_end(struct results *results, enum exit_code code)
+{
+    sigset_t before = results->blocked;
+
+    if (results->directory)
+        code = results_finish(results, code);
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    return code;
 }
 
 void results_clear(struct results *results)

@@ -5,13 +5,21 @@
 #ifndef GOSSIP_LAB_RESULTS_H
 #define GOSSIP_LAB_RESULTS_H
 
+#include <signal.h>
+
 #include "cmd/base/exit.h"
 #include "cmd/base/text.h"
 
 struct results {
     const char *base; /* Lent. */
     char *directory;  /* base/name-N; NULL: not made. */
+    sigset_t blocked; /* The signals that were blocked before results_begin(). */
 };
+
+static inline enum exit_code first_error(enum exit_code a, enum exit_code b)
+{
+    return a == EXIT_OK ? b : a;
+}
 
 /* Makes base if needed, and in it a directory with the first free number. Complains on an error. */
 enum exit_code results_make(const char *base, const char *name, struct results *ret_results);
@@ -20,10 +28,21 @@ enum exit_code results_make(const char *base, const char *name, struct results *
 enum exit_code results_write(const struct results *results, const char *name,
                              const struct text *text);
 
+/* Writes one file, and clears text. Returns the first error: code, or that of this file. */
+enum exit_code results_save(const struct results *results, enum exit_code code, const char *name,
+                            struct text *text);
+
 /* Makes latest point to the directory, and complains on an error. If the directory is empty because
  * nothing could be written, removes it instead, and then there is no results->directory any more.
  * Returns code, which is the error of a write, or else the new error. */
 enum exit_code results_finish(struct results *results, enum exit_code code);
+
+/* Makes a directory that is named after the script's file, with script.lab in it. Signals are
+ * blocked until results_end(), which must follow in either case, and returns code or its own error.
+ */
+enum exit_code results_begin(const char *base, const char *file, const struct text *script,
+                             struct results *ret_results);
+enum exit_code results_end(struct results *results, enum exit_code code);
 
 /* Removes the directory with all that is in it. */
 void results_remove(struct results *results);
