@@ -67,3 +67,10 @@ char *room_print(const char *format, ...)
     va_end(arguments);
     return text;
 }
+
+const char *room_text(const struct text *text)
+{
+    if (text->failed)
+        give_up(text->size);
+    return text->data ? text->data : "";
+}

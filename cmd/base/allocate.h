@@ -6,6 +6,8 @@
 
 #include <stddef.h>
 
+#include "cmd/base/text.h"
+
 /* Makes room for count items of size bytes; items may move. *capacity is how many fit. New room is
  * zero. Ends the process if there is no memory. */
 void *room_for(void *items, size_t *capacity, size_t count, size_t size);
@@ -21,5 +23,8 @@ char *room_copy(const void *data, size_t size);
 
 /* asprintf() that ends the process when there is no memory. */
 char *room_print(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+/* The string of text, lent; never NULL. Ends the process if there was no memory for it. */
+const char *room_text(const struct text *text);
 
 #endif

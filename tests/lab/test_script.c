@@ -2,10 +2,15 @@
  * Scripts of experiments: what is read of one that fits, and what is said of one that does not, by
  * its line, what was found there and what was expected.
  */
+#include "cmd/args/command.h"
 #include "cmd/base/allocate.h"
+#include "cmd/base/text_file.h"
+#include "cmd/lab/local/stage_local.h"
 #include "cmd/sim/script/script.h"
 #include "cmd/sim/script/script_check.h"
+#include "cmd/sim/script/script_reader.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -747,15 +752,103 @@ static void test_places(void **state)
     script_clear(&script);
 }
 
+static bool has_word(const char *text, const char *word)
+{
+    for (const char *at = strstr(text, word); at; at = strstr(at + 1, word)) {
+        char after = at[strlen(word)];
+
+        if ((at == text || strchr(" `", at[-1])) && !isalpha((unsigned char)after) && after != '-')
+            return true;
+    }
+    return false;
+}
+
+/* The reference from the first `from` to the next `to`, the caller's to free. */
+static char *read_reference(const char *from, const char *to)
+{
+    struct text page = {0};
+    const char *start;
+    char *part;
+
+    assert_int_equal(text_file_read(DOCS "/reference/lab.md", SCRIPT_SIZE_MAX, "", &page), EXIT_OK);
+    start = strstr(page.data, from);
+    assert_true(start && strstr(start, to));
+    part = room_copy(start, (size_t)(strstr(start, to) - start));
+    text_clear(&page);
+    return part;
+}
+
+/* Each row stands in the grammar and in the first column of table, and that column has no other
+ * name. lab.py checks that the help has the same grammar. Frees both texts. */
+static void require_described(const struct script_row *rows, int count, char *grammar, char *table)
+{
+    struct node_set described = {0};
+
+    for (const char *cell = table; (cell = strstr(cell, "\n| `")); cell++) {
+        for (const char *name = cell + 4;; name += strlen("`, `")) {
+            const struct token word = {.start = name, .length = strcspn(name, " `")};
+            int row = token_find_row(&word, rows, count);
+
+            if (row < 0)
+                fail_msg("the reference describes %.*s, which has no row", (int)word.length, name);
+            node_set_add(&described, (unsigned)row);
+            name += strcspn(name, "`");
+            if (strncmp(name, "`, `", 4) != 0)
+                break;
+        }
+    }
+    for (int i = 0; i < count; i++)
+        if (*rows[i].name &&
+            (!node_set_has(&described, (unsigned)i) || !has_word(grammar, rows[i].name)))
+            fail_msg("the grammar or the table of the reference lacks %s", rows[i].name);
+    free(grammar);
+    free(table);
+}
+
+static void test_rows_are_described(void **state)
+{
+    (void)state;
+    require_described(statement_rows, STATEMENTS,
+                      read_reference("\n    STATEMENT ", "\n    EXPECTATION "),
+                      read_reference("\n## Statements\n", "\n### "));
+    require_described(expectation_rows, EXPECTATIONS,
+                      read_reference("\n    EXPECTATION ", "\n    NODES "),
+                      read_reference("\n## Expectations\n", "\n## Values"));
+}
+
+/* test_bad() checks that A_STATEMENT is the error. Shells complete what can be typed by hand. */
+static void test_rows_are_offered(void **state)
+{
+    extern const struct command command_lab;
+
+    (void)state;
+    for (const struct script_row *row = statement_rows; row < statement_rows + STATEMENTS; row++) {
+        bool is_typed =
+            !(row->traits & TRAIT_SETTING) && (stage_local.ops->abilities >> row->needs & 1);
+
+        if (*row->name && !has_word(A_STATEMENT, row->name))
+            fail_msg("the error for an unknown statement lacks %s", row->name);
+        if (*row->name && is_typed && !has_word(command_lab.words, row->name))
+            fail_msg("the words of `gossip lab` lack %s", row->name);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_bad),          cmocka_unit_test(test_too_long),
-        cmocka_unit_test(test_cut_off),      cmocka_unit_test(test_nodes),
-        cmocka_unit_test(test_times),        cmocka_unit_test(test_what),
-        cmocka_unit_test(test_words),        cmocka_unit_test(test_places),
-        cmocka_unit_test(test_line_by_line), cmocka_unit_test(test_many_waits),
+        cmocka_unit_test(test_bad),
+        cmocka_unit_test(test_too_long),
+        cmocka_unit_test(test_cut_off),
+        cmocka_unit_test(test_nodes),
+        cmocka_unit_test(test_times),
+        cmocka_unit_test(test_what),
+        cmocka_unit_test(test_words),
+        cmocka_unit_test(test_places),
+        cmocka_unit_test(test_line_by_line),
+        cmocka_unit_test(test_many_waits),
         cmocka_unit_test(test_long_pauses),
+        cmocka_unit_test(test_rows_are_described),
+        cmocka_unit_test(test_rows_are_offered),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

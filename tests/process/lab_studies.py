@@ -101,6 +101,8 @@ class StudiesTest(LabTest):
         self.play('nodes 2\nevery 1s for 29s put any 1 "k\\{3}" "v\\#=\\#" # no mark\nat 40s expect same-values\n')
         puts = [line for line in self.lines("events.jsonl") if line["what"] == "published"]
         self.assertEqual({line["key"] for line in puts}, {"k1", "k2", "k3"})
+        # What a seed draws stays the same when the language gets a new statement.
+        self.assertEqual("".join(line["key"][1] for line in puts), "332123133331332322322231322211")
         self.assertEqual([line["data"] for line in puts], ["v%d=%d" % (i, i) for i in range(1, 31)])
 
     def test_converged_after_forks_and_floors(self):

@@ -89,13 +89,9 @@ static bool check_now(const struct hand *hand, char ret_error[SCRIPT_ERROR_MAX])
     const struct journal *journal = hand->stage->journal;
 
     for (unsigned i = 0; i < journal->node_count; i++) {
-        const struct journal_node *node = &journal->nodes[i];
-        enum process process = !node->is_up      ? PROCESS_DOWN
-                               : node->is_paused ? PROCESS_PAUSED
-                                                 : PROCESS_UP;
-
         if (node_set_has(&statement->nodes, i) && !statement->is_all && statement->every_ms == 0 &&
-            !script_check_process(hand->script, statement, i, process, ret_error))
+            !script_check_process(hand->script, statement, i, journal_process(journal, i),
+                                  ret_error))
             return false;
     }
     return true;
@@ -245,7 +241,7 @@ static bool do_statement(struct hand *hand, const struct guest *guest, struct ha
         hand_refuse(what, EXIT_USAGE, error);
         return true;
     }
-    asks = statement_asks(last_statement(hand));
+    asks = statement_has(last_statement(hand), TRAIT_ASKS);
     if (!asks)
         what->code = hand_write_script(hand);
     if (what->code != EXIT_OK) {

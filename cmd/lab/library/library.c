@@ -80,7 +80,7 @@ static bool check_later(const struct gossip_sim *sim, size_t first,
     for (size_t i = first; sim->stage && i < sim->script.count; i++) {
         const struct statement *statement = &sim->script.statements[i];
 
-        if (statement->kind == STATEMENT_CLONE || statement_is_setting(statement)) {
+        if (statement->kind == STATEMENT_CLONE || statement_has(statement, TRAIT_SETTING)) {
             int length = script_fault(&sim->script, statement->line, ret_error);
 
             snprintf(ret_error + length, SCRIPT_ERROR_MAX - (size_t)length,

@@ -128,7 +128,7 @@ static void settle_times(struct script *script)
     for (size_t i = 0; i < script->count; i++) {
         struct statement *statement = &script->statements[i];
 
-        if (statement_is_setting(statement))
+        if (statement_has(statement, TRAIT_SETTING))
             continue;
         if (statement->is_at && !statement->is_relative) {
             now_ms = statement->at_ms;
@@ -141,7 +141,7 @@ static void settle_times(struct script *script)
             statement->is_relative = false;
             statement->at_ms = now_ms;
         }
-        if (statement->kind == STATEMENT_EXPECT && statement->is_within)
+        if (statement->is_within)
             is_known = false;
     }
 }

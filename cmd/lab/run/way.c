@@ -22,11 +22,7 @@ struct way {
 
 bool way_can_wait(const struct statement *statement)
 {
-    enum expectation what = statement->expectation;
-
-    return statement->kind == STATEMENT_EXPECT && what != EXPECT_NO_DUPLICATES &&
-           what != EXPECT_CAUSAL && what != EXPECT_MONOTONIC && what != EXPECT_LATENCY &&
-           what != EXPECT_DATAGRAMS;
+    return statement->kind == STATEMENT_EXPECT && !statement_has(statement, TRAIT_FINAL);
 }
 
 /* ---- What was seen. ---- */
@@ -35,10 +31,8 @@ bool way_can_wait(const struct statement *statement)
  * too, so the same wrong one must be seen. */
 static bool expects_amount(const struct statement *statement)
 {
-    enum expectation what = statement->expectation;
-
-    return way_can_wait(statement) && what != EXPECT_CONVERGED && what != EXPECT_NO_LOSS &&
-           what != EXPECT_SAME_VALUES && statement->comparison != COMPARE_AT_MOST;
+    return way_can_wait(statement) && !statement_has(statement, TRAIT_AGREEMENT) &&
+           statement->comparison != COMPARE_AT_MOST;
 }
 
 static bool is_node(const struct script *script, const char *word, size_t length)
@@ -129,7 +123,7 @@ static void take_deed(struct way *way, const struct deed *deed, uint64_t ago_ms)
                                                         [SETTING_DRIFT] = STATEMENT_DRIFT};
     const struct statement *statement = &way->script->statements[deed->index];
 
-    if (statement_is_about_links(statement) || statement->kind == STATEMENT_CLONE)
+    if (statement_has(statement, TRAIT_WIRES))
         wiring_change(way->wiring, deed);
     if (deed->is_ending || (statement->for_ms > 0 && statement->for_ms <= ago_ms))
         return;

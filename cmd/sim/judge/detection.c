@@ -88,7 +88,7 @@ static void see_links(struct watch *watch, const struct journal_entry *entry)
     if (!journal_deed(entry, watch->script, &deed))
         return;
     statement = &watch->script->statements[deed.index];
-    if (!statement_is_about_links(statement) && statement->kind != STATEMENT_CLONE)
+    if (!statement_has(statement, TRAIT_WIRES))
         return;
     wiring_change(watch->wiring, &deed);
     if (statement->kind != STATEMENT_LINK)

@@ -204,16 +204,15 @@ static void see_done(struct view *view, const struct journal_entry *entry)
     if (!journal_deed(entry, view->script, &deed))
         return;
     statement = &view->script->statements[deed.index];
-    if (statement_is_about_links(statement) || statement->kind == STATEMENT_CLONE)
+    if (statement_has(statement, TRAIT_WIRES))
         wiring_change(view->wiring, &deed);
-    if (statement->kind == STATEMENT_LEAVE || statement->kind == STATEMENT_EVICT ||
-        statement->kind == STATEMENT_REMOVE) {
+    if (statement_has(statement, TRAIT_EXCLUDES)) {
         view->out = node_set_union(view->out, statement->nodes);
         for (unsigned i = 0; i < view->script->node_count; i++)
             if (node_set_has(&view->out, i))
                 end_gap(view, i, entry->time_ms);
     }
-    separates = statement->kind == STATEMENT_PARTITION || statement->kind == STATEMENT_CUT;
+    separates = statement_has(statement, TRAIT_SEPARATES);
     if (separates)
         view->is_healing = false;
     if (statement->kind != STATEMENT_HEAL && !(separates && deed.is_ending))

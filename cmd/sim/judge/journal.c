@@ -575,6 +575,13 @@ bool journal_deed(const struct journal_entry *entry, const struct script *script
     return false;
 }
 
+enum process journal_process(const struct journal *journal, unsigned node)
+{
+    if (!journal->nodes[node].is_up)
+        return PROCESS_DOWN;
+    return journal->nodes[node].is_paused ? PROCESS_PAUSED : PROCESS_UP;
+}
+
 uint64_t journal_count_shown(const struct journal *journal, unsigned node)
 {
     uint64_t count = 0;

@@ -263,6 +263,9 @@ void journal_forget_readings(struct journal *journal);
 bool journal_deed(const struct journal_entry *entry, const struct script *script,
                   struct deed *ret_deed);
 
+/* PROCESS_UP, PROCESS_PAUSED or PROCESS_DOWN. */
+enum process journal_process(const struct journal *journal, unsigned node);
+
 /* Whether an eviction has made this event of author void. */
 bool journal_is_cut(const struct journal *journal, uint32_t author, uint64_t seq);
 

@@ -1,5 +1,6 @@
 #include "cmd/sim/judge/judge.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -103,10 +104,8 @@ static bool is_meant(const struct bench *bench, unsigned node)
 
 static bool is_asked(const struct bench *bench, unsigned node)
 {
-    const struct journal_node *seen = &bench->journal->nodes[node];
-
-    return seen->is_up && !seen->is_paused &&
-           (bench->statement->is_all ? !seen->is_out : is_meant(bench, node));
+    return journal_process(bench->journal, node) == PROCESS_UP &&
+           (bench->statement->is_all ? !bench->journal->nodes[node].is_out : is_meant(bench, node));
 }
 
 /* A node that the script names has to run. */
@@ -248,11 +247,6 @@ static void judge_no_loss(struct bench *bench)
     }
 }
 
-static uint64_t count_shown(const struct bench *bench, unsigned node)
-{
-    return journal_count_shown(bench->journal, node);
-}
-
 static bool compare(const struct statement *statement, uint64_t number)
 {
     switch (statement->comparison) {
@@ -275,7 +269,7 @@ static void judge_events(struct bench *bench)
     if (bench->statement->is_all && running == 0)
         tell(bench, "no node runs");
     for (unsigned i = 0; i < bench->journal->node_count; i++) {
-        uint64_t count = count_shown(bench, i);
+        uint64_t count = journal_count_shown(bench->journal, i);
 
         if ((bench->statement->is_all ? is_asked(bench, i) : is_meant(bench, i)) &&
             !compare(bench->statement, count))
@@ -288,7 +282,7 @@ static void judge_deliveries(struct bench *bench)
     uint64_t sum = 0;
 
     for (unsigned i = 0; i < bench->journal->node_count; i++)
-        sum += is_meant(bench, i) ? count_shown(bench, i) : 0;
+        sum += is_meant(bench, i) ? journal_count_shown(bench->journal, i) : 0;
     if (compare(bench->statement, sum))
         return;
     tell(bench, "there were %" PRIu64 " deliveries", sum);
@@ -402,8 +396,9 @@ static const struct counts *clock_before(const struct journal *journal, size_t i
     abort(); /* A clock that has gone back has one before it. */
 }
 
-static void judge_entries(struct bench *bench, enum expectation expectation)
+static void judge_entries(struct bench *bench)
 {
+    enum expectation expectation = bench->statement->expectation;
     const struct journal *journal = bench->journal;
 
     for (size_t i = 0; i < journal->entry_count; i++) {
@@ -429,9 +424,10 @@ static void judge_entries(struct bench *bench, enum expectation expectation)
     }
 }
 
-/* No two events may have one dot. */
-static void judge_dots(struct bench *bench)
+/* Also, no two events may have one dot. */
+static void judge_no_duplicates(struct bench *bench)
 {
+    judge_entries(bench);
     for (uint32_t i = 0; i < bench->journal->event_count; i++) {
         uint32_t first = journal_first_of(bench->journal, i);
 
@@ -453,11 +449,13 @@ static bool has_shown_any(const struct journal *journal, uint32_t author, uint64
     return false;
 }
 
-/* The clock of each event must be what its writer had shown before it, and the event itself. */
-static void judge_clocks(struct bench *bench)
+/* Also, the clock of each event must be what its writer had shown before it, and the event itself.
+ */
+static void judge_causal(struct bench *bench)
 {
     const struct journal *journal = bench->journal;
 
+    judge_entries(bench);
     for (uint32_t i = 0; i < journal->event_count; i++) {
         const struct journal_event *event = &journal->events[i];
         bool is_exact = true;
@@ -667,74 +665,42 @@ static void judge_same_values(struct bench *bench)
     }
 }
 
+static void judge_output(struct bench *bench)
+{
+    if (bench->statement->value_count > 0)
+        judge_values(bench);
+    else
+        judge_same_values(bench);
+}
+
+static void (*const judges[EXPECTATIONS])(struct bench *bench) = {
+    [EXPECT_CONVERGED] = judge_converged,
+    [EXPECT_NO_LOSS] = judge_no_loss,
+    [EXPECT_NO_DUPLICATES] = judge_no_duplicates,
+    [EXPECT_CAUSAL] = judge_causal,
+    [EXPECT_MONOTONIC] = judge_entries,
+    [EXPECT_CLOCK] = judge_clock,
+    [EXPECT_RELATION] = judge_relation,
+    [EXPECT_EVENTS] = judge_events,
+    [EXPECT_DELIVERIES] = judge_deliveries,
+    [EXPECT_CONCURRENT] = judge_concurrent,
+    [EXPECT_VALUES] = judge_values,
+    [EXPECT_SAME_VALUES] = judge_same_values,
+    [EXPECT_PRUNED] = judge_pruned,
+    [EXPECT_MEMBER] = judge_member,
+    [EXPECT_LATENCY] = judge_latency,
+    [EXPECT_DATAGRAMS] = judge_datagrams,
+    [EXPECT_OUTPUT] = judge_output,
+    [EXPECT_EXIT] = judge_exit,
+};
+
 bool judge(const struct journal *journal, const struct script *script,
            const struct statement *statement, struct text *ret_witness)
 {
     struct bench bench = {journal, script, statement, ret_witness, 0};
 
-    switch (statement->expectation) {
-    case EXPECT_CONVERGED:
-        judge_converged(&bench);
-        break;
-    case EXPECT_NO_LOSS:
-        judge_no_loss(&bench);
-        break;
-    case EXPECT_CAUSAL:
-        judge_entries(&bench, EXPECT_CAUSAL);
-        judge_clocks(&bench);
-        break;
-    case EXPECT_NO_DUPLICATES:
-        judge_entries(&bench, EXPECT_NO_DUPLICATES);
-        judge_dots(&bench);
-        break;
-    case EXPECT_MONOTONIC:
-        judge_entries(&bench, EXPECT_MONOTONIC);
-        break;
-    case EXPECT_CLOCK:
-        judge_clock(&bench);
-        break;
-    case EXPECT_RELATION:
-        judge_relation(&bench);
-        break;
-    case EXPECT_EVENTS:
-        judge_events(&bench);
-        break;
-    case EXPECT_DELIVERIES:
-        judge_deliveries(&bench);
-        break;
-    case EXPECT_CONCURRENT:
-        judge_concurrent(&bench);
-        break;
-    case EXPECT_EXIT:
-        judge_exit(&bench);
-        break;
-    case EXPECT_VALUES:
-        judge_values(&bench);
-        break;
-    case EXPECT_SAME_VALUES:
-        judge_same_values(&bench);
-        break;
-    case EXPECT_OUTPUT:
-        if (statement->value_count > 0)
-            judge_values(&bench);
-        else
-            judge_same_values(&bench);
-        break;
-    case EXPECT_PRUNED:
-        judge_pruned(&bench);
-        break;
-    case EXPECT_MEMBER:
-        judge_member(&bench);
-        break;
-    case EXPECT_LATENCY:
-        judge_latency(&bench);
-        break;
-    case EXPECT_DATAGRAMS:
-        judge_datagrams(&bench);
-        break;
-    case EXPECTATIONS:
-        break;
-    }
+    assert(judges[statement->expectation]);
+    judges[statement->expectation](&bench);
     return finish(&bench);
 }
 

@@ -46,7 +46,7 @@ void play_require(struct play *play, unsigned line, bool is_done)
 
 bool play_runs(const struct play *play, unsigned node)
 {
-    return play->stage->journal->nodes[node].is_up && !play->stage->journal->nodes[node].is_paused;
+    return journal_process(play->stage->journal, node) == PROCESS_UP;
 }
 
 bool play_is_at(const struct play *play, const struct statement *statement, unsigned node)
@@ -154,12 +154,7 @@ static void settle(struct play *play)
  * or slow disks. */
 static bool is_early(const struct statement *statement)
 {
-    return !statement->is_at && statement->every_ms == 0 &&
-           (statement->kind == STATEMENT_LINK || statement->kind == STATEMENT_PARTITION ||
-            statement->kind == STATEMENT_CUT || statement->kind == STATEMENT_SKEW ||
-            statement->kind == STATEMENT_TOPOLOGY || statement->kind == STATEMENT_DRIFT ||
-            statement_is_setting(statement) ||
-            (statement->kind == STATEMENT_DISK && statement->disk == DISK_SLOW));
+    return !statement->is_at && statement->every_ms == 0 && statement_has(statement, TRAIT_EARLY);
 }
 
 /* A repetition begins at the script's time, not at the time that this place has reached. Otherwise
@@ -212,9 +207,11 @@ struct play *play_begin(const struct script *script, uint64_t seed, struct stage
     *ret_outcome = (struct outcome){0};
     *play = (struct play){.script = script, .stage = stage, .outcome = ret_outcome};
     play->wiring = wiring_create(script);
-    for (size_t i = 0; i < STATEMENTS; i++)
+    for (size_t i = 0; i < STATEMENTS; i++) {
         play->lots[i] = splitmix_split(&lots);
-    play->mark_lots = splitmix_split(&lots);
+        if (i == STATEMENT_TIME) /* Not after the last, or a new kind would change older texts. */
+            play->mark_lots = splitmix_split(&lots);
+    }
     stage->journal->may_have_floors = keep && keep->keep.size > 0;
     return play;
 }
@@ -235,7 +232,7 @@ static void carry_out(struct play *play, size_t index, uint64_t script_ms)
 {
     const struct statement *statement = &play->script->statements[index];
 
-    if (statement_settles(statement) && statement->every_ms == 0) {
+    if (statement_has(statement, TRAIT_SETTLES) && statement->every_ms == 0) {
         uint64_t began_ms = play_now(play);
 
         settle(play);
@@ -248,7 +245,7 @@ static void carry_out(struct play *play, size_t index, uint64_t script_ms)
         return;
     else if (statement->every_ms > 0 || statement->kind == STATEMENT_LOAD)
         begin_repeating(play, index, script_ms);
-    else if (statement_asks(statement))
+    else if (statement_has(statement, TRAIT_ASKS))
         play_ask(play, index);
     else
         play_perform(play, index, script_ms);
@@ -364,9 +361,9 @@ void play_from(struct play *play, size_t first)
         carry_out(play, i, script_ms);
         while (play_is_waiting(play))
             play_pass(play, UINT64_MAX);
-        if (statement_ability(statement) == ABILITY_COMMANDS && !statement_is_setting(statement))
+        if (statement->needs == ABILITY_COMMANDS && !statement_has(statement, TRAIT_SETTING))
             do_due(play); /* A command takes real time. */
-        if (statement_asks(statement) && play_now(play) - began_ms >= MOMENT_MS)
+        if (statement_has(statement, TRAIT_ASKS) && play_now(play) - began_ms >= MOMENT_MS)
             script_ms += play_now(play) - began_ms;
     }
     play->late_ms = play_now(play) - script_ms;

@@ -7,7 +7,6 @@
 
 #include "cmd/base/allocate.h"
 #include "cmd/sim/judge/judge.h"
-#include "cmd/sim/play/play_members.h"
 
 /* ---- Values. ---- */
 
@@ -96,14 +95,9 @@ static bool get(struct play *play, const struct statement *statement)
 
 /* ---- Expectations. ---- */
 
-static bool needs_clocks(const struct statement *statement)
-{
-    return statement->expectation == EXPECT_CONVERGED || statement->expectation == EXPECT_CLOCK;
-}
-
 static bool judge_now(struct play *play, const struct statement *statement, struct text *witness)
 {
-    if (statement->expectation == EXPECT_VALUES || statement->expectation == EXPECT_SAME_VALUES) {
+    if (statement_has(statement, TRAIT_OF_VALUES)) {
         read_keys(play, statement);
         if (play->failed || !judge(play->stage->journal, play->script, statement, witness))
             return false;
@@ -112,19 +106,21 @@ static bool judge_now(struct play *play, const struct statement *statement, stru
         play_require(play, statement->line, play->stage->ops->read_clocks(play->stage));
         return !play->failed;
     }
-    if (statement->expectation == EXPECT_PRUNED || statement->expectation == EXPECT_MEMBER) {
-        play_require(play, statement->line, play_read_members(play->stage, statement->nodes));
+    if (statement_has(statement, TRAIT_OF_MEMBERS)) {
+        for (unsigned i = 0; i < play->script->node_count && !play->failed; i++)
+            if (node_set_has(&statement->nodes, i) && play_runs(play, i))
+                play_require(play, statement->line, play->stage->ops->read_members(play->stage, i));
         play->asked.is_unanswered = true; /* No event shows a change. */
     }
-    if (statement->expectation == EXPECT_OUTPUT) {
+    if (statement_has(statement, TRAIT_OF_OUTPUT)) {
         play_read_outputs(play, statement);
         play->asked.is_unanswered = true;
     }
-    if (statement->expectation == EXPECT_OUTPUT || statement->member == MEMBER_SILENT)
+    if (statement_has(statement, TRAIT_OF_OUTPUT) || statement->member == MEMBER_SILENT)
         play->asked.again_ms = play_now(play) + SLOW_LOOK_MS;
-    if (statement->expectation == EXPECT_DATAGRAMS)
+    if (statement_has(statement, TRAIT_OF_TRAFFIC))
         play_require(play, statement->line, play->stage->ops->count_traffic(play->stage));
-    if (needs_clocks(statement))
+    if (statement_has(statement, TRAIT_OF_CLOCKS))
         play_require(play, statement->line, play->stage->ops->read_clocks(play->stage));
     return !play->failed && judge(play->stage->journal, play->script, statement, witness);
 }

@@ -61,19 +61,20 @@ static void tell_failure(struct play *play, const struct statement *statement,
     text_clear(&line);
 }
 
-void play_run(struct play *play, const struct statement *statement, unsigned node)
+bool play_run(struct play *play, const struct statement *statement, unsigned node)
 {
     struct script_text command;
     struct reading *reading;
 
     if (!play_is_at(play, statement, node))
-        return;
+        return true;
     command = play_fill(play, statement->text, statement->size, &statement->text_marks);
     reading = command_at(play, statement, node, command.data);
     if (reading->problem && !play->failed)
         tell_failure(play, statement, reading);
     reading_destroy(reading);
     free(command.data);
+    return true;
 }
 
 void play_read_outputs(struct play *play, const struct statement *statement)

@@ -11,15 +11,6 @@ static const struct statement *statement_of(const struct play *play, const struc
     return &play->script->statements[deed->index];
 }
 
-static enum process process_of(const struct play *play, unsigned node)
-{
-    const struct journal_node *seen = &play->stage->journal->nodes[node];
-
-    if (!seen->is_up)
-        return PROCESS_DOWN;
-    return seen->is_paused ? PROCESS_PAUSED : PROCESS_UP;
-}
-
 /* Draws among the members for which the statement makes sense now; all, if there are too few. */
 static struct node_set draw(struct play *play, const struct statement *statement)
 {
@@ -31,7 +22,7 @@ static struct node_set draw(struct play *play, const struct statement *statement
 
     for (unsigned i = 0; i < play->script->node_count; i++)
         if (node_set_has(&statement->nodes, i) && !play->stage->journal->nodes[i].is_out &&
-            statement_fits(statement->kind, process_of(play, i)))
+            statement_fits(statement->kind, journal_process(play->stage->journal, i)))
             candidates[count++] = i;
     if (wanted == 0)
         wanted = count > 1 ? (unsigned)splitmix_between(&lots, 1, count / 2) : 1;
@@ -107,11 +98,11 @@ static void change_links(struct play *play, const struct deed *deed)
 /* Whether the process is this statement's from now on, so that no earlier `for` brings it back. */
 static bool takes_over(const struct statement *statement, enum process process)
 {
-    if (!statement_is_about_processes(statement))
+    if (!statement_has(statement, TRAIT_PROCESSES))
         return false;
     if (statement_fits(statement->kind, process))
         return true;
-    if (statement->kind == STATEMENT_START || statement->kind == STATEMENT_RESUME)
+    if (!statement_has(statement, TRAIT_FAULT))
         return false;
     if (statement->kind == STATEMENT_STOP && process == PROCESS_PAUSED)
         return true;
@@ -127,12 +118,11 @@ static void change_nodes(struct play *play, const struct deed *deed)
     for (unsigned i = 0; i < play->script->node_count && !play->failed && !play->is_refused; i++) {
         if (!node_set_has(&deed->nodes, i))
             continue;
-        if (takes_over(statement, process_of(play, i)))
+        if (takes_over(statement, journal_process(play->stage->journal, i)))
             play->holders[i] = deed->number;
         play_at_node(play, statement, i);
     }
-    if (statement->kind == STATEMENT_SKEW || statement->kind == STATEMENT_DRIFT ||
-        statement->kind == STATEMENT_DISK) {
+    if (statement_has(statement, TRAIT_MACHINES)) {
         play->settings = room_for(play->settings, &play->setting_capacity, play->setting_count + 1,
                                   sizeof(*deed));
         play->settings[play->setting_count++] = *deed;
@@ -157,12 +147,12 @@ void play_perform(struct play *play, size_t index, uint64_t script_ms)
     size_t noted = play->stage->journal->entry_count;
     struct splitmix lots = play->lots[statement->kind];
 
-    if (statement_is_setting(statement))
+    if (statement_has(statement, TRAIT_SETTING))
         return;
     play->chosen = deed.nodes = statement->is_random ? draw(play, statement) : statement->nodes;
     play->is_refused = play->has_left_out = false;
     note(play, &deed);
-    if (statement_is_about_links(statement))
+    if (statement_has(statement, TRAIT_LINKS))
         change_links(play, &deed);
     else
         change_nodes(play, &deed);
@@ -229,9 +219,9 @@ void play_end_faults(struct play *play, uint64_t script_ms)
             continue;
         }
         note(play, &ending.deed);
-        if (statement_is_about_links(statement))
+        if (statement_has(statement, TRAIT_LINKS))
             change_links(play, &ending.deed);
-        else if (statement_is_about_processes(statement))
+        else if (statement_has(statement, TRAIT_PROCESSES))
             bring_back(play, &ending.deed);
         else
             end_setting(play, &ending.deed);

@@ -1,117 +1,114 @@
 /* Carries out a statement at one node. */
 #include "cmd/sim/play/play_state.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cmd/base/allocate.h"
-#include "cmd/sim/play/play_members.h"
 
-/* Whether a statement about a node's files must be skipped, because the node runs. */
-static bool is_left_out(struct play *play, const struct statement *statement, unsigned node)
+/* ---- Processes and machines. ---- */
+
+static bool kill_node(struct play *play, const struct statement *statement, unsigned node)
+{
+    return play->stage->ops->kill(play->stage, statement->line, node);
+}
+
+static bool lose_power(struct play *play, const struct statement *statement, unsigned node)
+{
+    return play->stage->ops->lose_power(play->stage, statement->line, node, statement->damage);
+}
+
+/* It also stops a node that a fault has paused meanwhile. */
+static bool stop(struct play *play, const struct statement *statement, unsigned node)
+{
+    return !play->stage->journal->nodes[node].is_up ||
+           play->stage->ops->stop(play->stage, statement->line, node);
+}
+
+static bool start(struct play *play, const struct statement *statement, unsigned node)
+{
+    if (statement->program && play->stage->ops->install)
+        play->stage->ops->install(play->stage, node, statement->program);
+    return play->stage->ops->start(play->stage, statement->line, node);
+}
+
+static bool pause_or_resume(struct play *play, const struct statement *statement, unsigned node)
+{
+    struct stage *stage = play->stage;
+    bool pauses = statement->kind == STATEMENT_PAUSE;
+    bool is_done = pauses ? stage->ops->pause(stage, node) : stage->ops->resume(stage, node);
+
+    journal_paused(stage->journal, node, pauses);
+    return is_done;
+}
+
+static bool skew(struct play *play, const struct statement *statement, unsigned node)
+{
+    return play->stage->ops->skew(play->stage, node,
+                                  (int64_t)statement->time_ms * (statement->is_negative ? -1 : 1));
+}
+
+static bool drift(struct play *play, const struct statement *statement, unsigned node)
+{
+    return play->stage->ops->drift(
+        play->stage, node, (int32_t)statement->drift_ppm * (statement->is_negative ? -1 : 1));
+}
+
+static bool set_disk(struct play *play, const struct statement *statement, unsigned node)
+{
+    return play->stage->ops->disk(play->stage, node, statement->disk,
+                                  statement->disk == DISK_SLOW ? statement->time_ms
+                                                               : statement->size);
+}
+
+/* ---- Files. ---- */
+
+static bool back_up(struct play *play, const struct statement *statement, unsigned node)
+{
+    (void)statement;
+    if (!play->stage->ops->backup(play->stage, node))
+        return false;
+    journal_backed_up(play->stage->journal, node);
+    return true;
+}
+
+static bool restore(struct play *play, const struct statement *statement, unsigned node)
+{
+    if (statement->is_all && !play->stage->journal->nodes[node].has_backup)
+        return true;
+    if (!play->stage->ops->restore(play->stage, node, statement->is_machine))
+        return false;
+    journal_restored(play->stage->journal, play_now(play), statement->line, node);
+    return true;
+}
+
+static bool clone_node(struct play *play, const struct statement *statement, unsigned node)
+{
+    return play->stage->ops->clone(play->stage, node, statement->copy);
+}
+
+/* The node runs. A star or a repeated statement skips it; any other statement fails. */
+static bool spare_files(struct play *play, const struct statement *statement, unsigned node)
 {
     struct stage *stage = play->stage;
 
-    if (!stage->journal->nodes[node].is_up)
+    if (statement->is_all)
+        return true;
+    if (statement->every_ms == 0) {
+        snprintf(stage->explanation, sizeof(stage->explanation), "%s runs: stop it before",
+                 play->script->nodes[node].name);
         return false;
-    if (statement->is_all || statement->every_ms == 0)
-        return statement->is_all;
+    }
     journal_notice(stage->journal, play_now(play), node,
                    "its files are not copied, because it runs");
     play->has_left_out = true;
     return true;
 }
 
-static void do_to_node(struct play *play, const struct statement *statement, unsigned node)
-{
-    struct stage *stage = play->stage;
-    const struct stage_ops *ops = stage->ops;
-    const struct journal_node *seen = &stage->journal->nodes[node];
-    unsigned line = statement->line;
-    bool is_done = true;
-
-    switch (statement->kind) {
-    case STATEMENT_KILL:
-        is_done = !seen->is_up || ops->kill(stage, line, node);
-        break;
-    case STATEMENT_POWER_LOSS:
-        is_done = !seen->is_up || ops->lose_power(stage, line, node, statement->damage);
-        break;
-    case STATEMENT_STOP:
-        is_done = !seen->is_up || ops->stop(stage, line, node);
-        break;
-    case STATEMENT_START:
-        if (!seen->is_up && statement->program && ops->install)
-            ops->install(stage, node, statement->program);
-        is_done = seen->is_up || ops->start(stage, line, node);
-        break;
-    case STATEMENT_PAUSE:
-        if (seen->is_up && !seen->is_paused) {
-            is_done = ops->pause(stage, node);
-            journal_paused(stage->journal, node, true);
-        }
-        break;
-    case STATEMENT_RESUME:
-        if (seen->is_up && seen->is_paused) {
-            is_done = ops->resume(stage, node);
-            journal_paused(stage->journal, node, false);
-        }
-        break;
-    case STATEMENT_BACKUP:
-    case STATEMENT_RESTORE:
-    case STATEMENT_CLONE:
-        if (is_left_out(play, statement, node))
-            return;
-        if (seen->is_up) {
-            snprintf(stage->explanation, sizeof(stage->explanation), "%s runs: stop it before",
-                     play->script->nodes[node].name);
-            is_done = false;
-        } else if (statement->kind == STATEMENT_BACKUP) {
-            is_done = ops->backup(stage, node);
-            if (is_done)
-                journal_backed_up(stage->journal, node);
-        } else if (statement->kind == STATEMENT_CLONE) {
-            is_done = ops->clone(stage, node, statement->copy);
-        } else if (!statement->is_all || seen->has_backup) {
-            is_done = ops->restore(stage, node, statement->is_machine);
-            if (is_done)
-                journal_restored(stage->journal, play_now(play), line, node);
-        }
-        break;
-    case STATEMENT_PRUNE:
-    case STATEMENT_LEAVE:
-    case STATEMENT_EVICT:
-    case STATEMENT_REMOVE:
-    case STATEMENT_RENEW:
-    case STATEMENT_ADMIT:
-    case STATEMENT_TAKE_FLOOR:
-        is_done = play_member(stage, play->script, statement, node);
-        break;
-    case STATEMENT_SKEW:
-        is_done = ops->skew(stage, node,
-                            statement->is_negative ? -(int64_t)statement->time_ms
-                                                   : (int64_t)statement->time_ms);
-        break;
-    case STATEMENT_DRIFT:
-        is_done = ops->drift(stage, node,
-                             (int32_t)statement->drift_ppm * (statement->is_negative ? -1 : 1));
-        break;
-    case STATEMENT_DISK:
-        is_done = ops->disk(stage, node, statement->disk,
-                            statement->disk == DISK_SLOW ? statement->time_ms : statement->size);
-        break;
-    default:
-        break;
-    }
-    if (!is_done && play->script->by_hand && stage->is_unchanged) {
-        journal_notice(stage->journal, play_now(play), node, stage->explanation);
-        play->is_refused = true;
-        return;
-    }
-    play_require(play, line, is_done);
-}
+/* ---- Writes. ---- */
 
 struct script_text play_fill(struct play *play, const char *text, size_t size,
                              const struct script_marks *marks)
@@ -150,7 +147,7 @@ static struct script_text make_up(struct play *play, size_t size)
     return made;
 }
 
-static void publish(struct play *play, const struct statement *statement, unsigned node)
+static bool publish(struct play *play, const struct statement *statement, unsigned node)
 {
     struct stage *stage = play->stage;
     uint64_t count = statement->kind == STATEMENT_LOAD ? 1 : statement->number;
@@ -161,7 +158,7 @@ static void publish(struct play *play, const struct statement *statement, unsign
     };
 
     if (!play_is_at(play, statement, node))
-        return;
+        return true;
     for (uint64_t i = 0; i < count && !play->failed; i++) {
         struct script_text key = {0};
         struct script_text text = {0};
@@ -180,6 +177,7 @@ static void publish(struct play *play, const struct statement *statement, unsign
         free(key.data);
         free(text.data);
     }
+    return true;
 }
 
 void play_publish_in_turn(struct play *play, const struct repeated *repeated)
@@ -204,18 +202,58 @@ void play_publish_in_turn(struct play *play, const struct repeated *repeated)
     }
 }
 
+/* ---- All of them. ---- */
+
+#define WRITES_NOTHING "it writes nothing, because it does not run"
+
+/* Settings, links, loads and questions have no row: they are not carried out node by node. */
+static const struct action {
+    play_action *fitting;   /* For a node whose process fits the statement, ... */
+    play_action *otherwise; /* ... and for any other; NULL: it is left out. */
+    const char *notice;     /* Says so, if the script names the node for a single turn. */
+} actions[STATEMENTS] = {
+    [STATEMENT_PUBLISH] = {publish, .notice = WRITES_NOTHING},
+    [STATEMENT_PUT] = {publish, .notice = WRITES_NOTHING},
+    [STATEMENT_DELETE] = {publish, .notice = WRITES_NOTHING},
+    [STATEMENT_RUN] = {play_run,
+                       .notice = "the command is left out, because the node does not run"},
+    [STATEMENT_KILL] = {kill_node},
+    [STATEMENT_POWER_LOSS] = {lose_power},
+    [STATEMENT_STOP] = {stop, stop},
+    [STATEMENT_PAUSE] = {pause_or_resume},
+    [STATEMENT_START] = {start},
+    [STATEMENT_RESUME] = {pause_or_resume},
+    [STATEMENT_BACKUP] = {back_up, spare_files},
+    [STATEMENT_RESTORE] = {restore, spare_files},
+    [STATEMENT_CLONE] = {clone_node, spare_files},
+    [STATEMENT_SKEW] = {skew},
+    [STATEMENT_DRIFT] = {drift},
+    [STATEMENT_DISK] = {set_disk},
+    [STATEMENT_PRUNE] = {play_prune},
+    [STATEMENT_LEAVE] = {play_leave},
+    [STATEMENT_EVICT] = {play_order},
+    [STATEMENT_REMOVE] = {play_order},
+    [STATEMENT_RENEW] = {play_order},
+    [STATEMENT_ADMIT] = {play_order},
+    [STATEMENT_TAKE_FLOOR] = {play_order},
+};
+
 void play_at_node(struct play *play, const struct statement *statement, unsigned node)
 {
-    bool is_command = statement->kind == STATEMENT_RUN;
+    struct stage *stage = play->stage;
+    const struct action *action = &actions[statement->kind];
+    bool fits = statement_fits(statement->kind, journal_process(stage->journal, node));
+    play_action *act = fits ? action->fitting : action->otherwise;
 
-    if (statement->kind != STATEMENT_PUBLISH && !statement_writes_key(statement) && !is_command)
-        do_to_node(play, statement, node);
-    else if (play_runs(play, node) && is_command)
-        play_run(play, statement, node);
-    else if (play_runs(play, node))
-        publish(play, statement, node);
-    else if (!statement->is_all && statement->every_ms == 0)
-        journal_notice(play->stage->journal, play_now(play), node,
-                       is_command ? "the command is left out, because the node does not run"
-                                  : "it writes nothing, because it does not run");
+    assert(action->fitting);
+    if (!act && action->notice && !statement->is_all && statement->every_ms == 0)
+        journal_notice(stage->journal, play_now(play), node, action->notice);
+    if (!act || act(play, statement, node))
+        return;
+    if (play->script->by_hand && stage->is_unchanged) {
+        journal_notice(stage->journal, play_now(play), node, stage->explanation);
+        play->is_refused = true;
+    } else {
+        play_require(play, statement->line, false);
+    }
 }

@@ -107,6 +107,11 @@ void play_end_faults(struct play *play, uint64_t script_ms);
 
 /* ---- What is done to one node (play_nodes.c). ---- */
 
+/* Carries out a statement at one of its nodes. Returns as the stage's calls do. */
+typedef bool play_action(struct play *play, const struct statement *statement, unsigned node);
+
+play_action play_prune, play_leave, play_order; /* play_members.c */
+
 void play_at_node(struct play *play, const struct statement *statement, unsigned node);
 
 /* A text with new numbers for its marks, the caller's to free. */
@@ -118,7 +123,7 @@ void play_publish_in_turn(struct play *play, const struct repeated *repeated);
 
 /* ---- The user's commands (play_commands.c). ---- */
 
-void play_run(struct play *play, const struct statement *statement, unsigned node);
+play_action play_run;
 
 /* Gives the journal what the command of an expectation prints at its nodes. */
 void play_read_outputs(struct play *play, const struct statement *statement);

@@ -100,7 +100,7 @@ struct stage_ops {
                   uint32_t patience_ms, struct stage_pruned *pruned);
     bool (*leave)(struct stage *stage, unsigned node);
     bool (*order)(struct stage *stage, enum statement_kind kind, unsigned node,
-                  unsigned by); /* See statement_is_order(). */
+                  unsigned by); /* See TRAIT_ORDER. */
 
     /* Writes the floor of a running node to the journal, and what it knows of the others. */
     bool (*read_members)(struct stage *stage, unsigned node);

@@ -19,73 +19,6 @@ enum {
     PAUSES_MAX_MS = SCRIPT_TIME_MAX - 3600 * 1000,
 };
 
-const char *const statement_names[STATEMENTS] = {
-    [STATEMENT_NODES] = "nodes",
-    [STATEMENT_PERIOD] = "period",
-    [STATEMENT_LINK] = "link",
-    [STATEMENT_PUBLISH] = "publish",
-    [STATEMENT_LOAD] = "load",
-    [STATEMENT_PARTITION] = "partition",
-    [STATEMENT_CUT] = "cut",
-    [STATEMENT_HEAL] = "heal",
-    [STATEMENT_KILL] = "kill",
-    [STATEMENT_STOP] = "stop",
-    [STATEMENT_START] = "start",
-    [STATEMENT_PAUSE] = "pause",
-    [STATEMENT_RESUME] = "resume",
-    [STATEMENT_BACKUP] = "backup",
-    [STATEMENT_RESTORE] = "restore",
-    [STATEMENT_CLONE] = "clone",
-    [STATEMENT_SKEW] = "skew",
-    [STATEMENT_DISK] = "disk",
-    [STATEMENT_EXPECT] = "expect",
-    [STATEMENT_PUT] = "put",
-    [STATEMENT_DELETE] = "delete",
-    [STATEMENT_GET] = "get",
-    [STATEMENT_ABSENT_AFTER] = "absent-after",
-    [STATEMENT_PRUNE] = "prune",
-    [STATEMENT_LEAVE] = "leave",
-    [STATEMENT_EVICT] = "evict",
-    [STATEMENT_REMOVE] = "remove",
-    [STATEMENT_RENEW] = "renew",
-    [STATEMENT_ADMIT] = "admit",
-    [STATEMENT_TAKE_FLOOR] = "take-floor",
-    [STATEMENT_RESTORABLE] = "restorable",
-    [STATEMENT_TOPOLOGY] = "topology",
-    [STATEMENT_POWER_LOSS] = "power-loss",
-    [STATEMENT_DRIFT] = "drift",
-    [STATEMENT_PUSH] = "push",
-    [STATEMENT_EXCHANGE] = "exchange",
-    [STATEMENT_PERSISTENCE] = "persistence",
-    [STATEMENT_FANOUT] = "fanout",
-    [STATEMENT_CHOICE] = "choice",
-    [STATEMENT_KEEP] = "keep",
-    [STATEMENT_PROGRAM] = "program",
-    [STATEMENT_RUN] = "run",
-    [STATEMENT_TIME] = "",
-};
-
-const char *const expectation_names[EXPECTATIONS] = {
-    [EXPECT_CONVERGED] = "converged",
-    [EXPECT_NO_LOSS] = "no-loss",
-    [EXPECT_NO_DUPLICATES] = "no-duplicates",
-    [EXPECT_CAUSAL] = "causal",
-    [EXPECT_MONOTONIC] = "monotonic",
-    [EXPECT_CLOCK] = "clock",
-    [EXPECT_RELATION] = "relation",
-    [EXPECT_EVENTS] = "events",
-    [EXPECT_DELIVERIES] = "deliveries",
-    [EXPECT_CONCURRENT] = "concurrent",
-    [EXPECT_EXIT] = "exit",
-    [EXPECT_VALUES] = "values",
-    [EXPECT_SAME_VALUES] = "same-values",
-    [EXPECT_PRUNED] = "pruned",
-    [EXPECT_MEMBER] = "member",
-    [EXPECT_LATENCY] = "latency",
-    [EXPECT_DATAGRAMS] = "datagrams",
-    [EXPECT_OUTPUT] = "output",
-};
-
 const char *const relation_words[RELATIONS] = {
     [RELATION_BEFORE] = "before",
     [RELATION_AFTER] = "after",
@@ -112,12 +45,7 @@ const char *choice_word(enum gossip_peer_choice choice)
 
 const char *statement_name(enum statement_kind kind)
 {
-    return statement_names[kind];
-}
-
-const char *expectation_name(enum expectation expectation)
-{
-    return expectation_names[expectation];
+    return statement_rows[kind].name;
 }
 
 const char *relation_word(enum script_relation relation)
@@ -138,18 +66,12 @@ enum script_member member_of_word(const char *word)
     return MEMBER_UNKNOWN;
 }
 
-bool statement_is_setting(const struct statement *statement)
-{
-    return statement->kind == STATEMENT_NODES || statement->kind == STATEMENT_PERIOD ||
-           statement->kind == STATEMENT_ABSENT_AFTER || statement->kind == STATEMENT_RESTORABLE ||
-           (statement->kind >= STATEMENT_PUSH && statement->kind <= STATEMENT_PROGRAM);
-}
-
 const struct statement *script_setting(const struct script *script, enum statement_kind kind)
 {
     const struct statement *last = NULL;
 
-    for (size_t i = 0; i < script->count && statement_is_setting(&script->statements[i]); i++)
+    for (size_t i = 0; i < script->count && statement_has(&script->statements[i], TRAIT_SETTING);
+         i++)
         if (script->statements[i].kind == kind)
             last = &script->statements[i];
     return last;
@@ -164,38 +86,13 @@ bool script_is_off(const struct script *script, enum statement_kind kind)
 
 bool script_is_restorable(const struct script *script, unsigned node)
 {
-    for (size_t i = 0; i < script->count && statement_is_setting(&script->statements[i]); i++) {
+    for (size_t i = 0; i < script->count && statement_has(&script->statements[i], TRAIT_SETTING);
+         i++) {
         if (script->statements[i].kind == STATEMENT_RESTORABLE &&
             node_set_has(&script->statements[i].nodes, node))
             return true;
     }
     return false;
-}
-
-bool statement_is_order(const struct statement *statement)
-{
-    return statement->kind == STATEMENT_EVICT ||
-           (statement->kind >= STATEMENT_REMOVE && statement->kind <= STATEMENT_TAKE_FLOOR);
-}
-
-bool statement_settles(const struct statement *statement)
-{
-    return statement->kind == STATEMENT_PRUNE || statement->kind == STATEMENT_LEAVE ||
-           statement_is_order(statement);
-}
-
-bool statement_is_about_links(const struct statement *statement)
-{
-    return statement->kind == STATEMENT_LINK || statement->kind == STATEMENT_PARTITION ||
-           statement->kind == STATEMENT_CUT || statement->kind == STATEMENT_HEAL ||
-           statement->kind == STATEMENT_TOPOLOGY;
-}
-
-bool statement_is_about_processes(const struct statement *statement)
-{
-    return statement->kind == STATEMENT_KILL || statement->kind == STATEMENT_POWER_LOSS ||
-           statement->kind == STATEMENT_STOP || statement->kind == STATEMENT_START ||
-           statement->kind == STATEMENT_PAUSE || statement->kind == STATEMENT_RESUME;
 }
 
 static bool draws(const struct script_marks *marks)
@@ -215,16 +112,6 @@ bool script_is_random(const struct script *script)
     return false;
 }
 
-bool statement_writes_key(const struct statement *statement)
-{
-    return statement->kind == STATEMENT_PUT || statement->kind == STATEMENT_DELETE;
-}
-
-bool statement_asks(const struct statement *statement)
-{
-    return statement->kind == STATEMENT_EXPECT || statement->kind == STATEMENT_GET;
-}
-
 static void read_when(struct reader *reader, struct statement *statement)
 {
     if (reader_take_word(reader, "at")) {
@@ -232,10 +119,9 @@ static void read_when(struct reader *reader, struct statement *statement)
         statement->is_relative = reader_take_plus(reader);
         statement->at_ms = reader_need_time(reader, "when", 0, SCRIPT_TIME_MAX);
     }
-    if (!reader->failed && reader_take_word(reader, "every")) {
+    if (reader_take_word(reader, "every")) {
         statement->every_ms = reader_need_time(reader, "how often", 1, SCRIPT_TIME_MAX);
-        if (!reader->failed)
-            reader_need_until(reader, statement);
+        reader_need_until(reader, statement);
     }
 }
 
@@ -274,7 +160,6 @@ static void read_line(struct reader *reader, struct statement *time)
     struct script *script = reader->script;
     struct statement statement = {.line = reader->line};
     const struct token *token;
-    int kind;
 
     if (reader_peek(reader)->kind == TOKEN_END)
         return;
@@ -282,18 +167,13 @@ static void read_line(struct reader *reader, struct statement *time)
     token = reader_peek(reader);
     if (reader->failed)
         return;
-    if (token->kind == TOKEN_END && statement.every_ms == 0) {
-        if (time->is_at) {
-            reader_fail(reader, "found a second time, expected a statement for that of line %u",
-                        time->line);
-            return;
-        }
-        *time = statement;
-        return;
-    }
     if (time->is_at && statement.is_at) {
         reader_fail(reader, "found a second time, expected a statement for that of line %u",
                     time->line);
+        return;
+    }
+    if (token->kind == TOKEN_END && statement.every_ms == 0) {
+        *time = statement;
         return;
     }
     if (time->is_at) {
@@ -302,27 +182,9 @@ static void read_line(struct reader *reader, struct statement *time)
         statement.at_ms = time->at_ms;
         time->is_at = false;
     }
-    kind = token_find_word(token, statement_names, STATEMENTS);
-    if (token_is_word(token, "for")) {
-        reader_refuse(reader, token, "it after its fault, as in: kill n1 for 5s");
-        return;
-    }
-    if (kind < 0) {
-        reader_refuse(
-            reader, token,
-            "a statement: nodes, period, link, publish, load, partition, cut, heal, kill, stop, "
-            "start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, "
-            "leave, remove, evict, renew, admit, take-floor, topology, power-loss, drift, "
-            "absent-after, restorable, push, exchange, persistence, fanout, choice, keep, program, "
-            "run or expect");
-        return;
-    }
-    reader_take(reader);
-    statement.kind = (enum statement_kind)kind;
     statement.words = (size_t)(token->start - script->text);
     reader_read_statement(reader, &statement);
-    reader_read_for(reader, &statement);
-    if (!reader->failed && reader_peek(reader)->kind != TOKEN_END)
+    if (reader_peek(reader)->kind != TOKEN_END)
         reader_refuse(reader, reader_peek(reader), "the end of the line");
     for (size_t i = 0; i < reader->token_count; i++)
         if (reader->tokens[i].marks.count > 0)

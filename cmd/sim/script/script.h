@@ -33,6 +33,7 @@ enum {
     SCRIPT_OUTPUT_MAX = 65536, /* Of a command. */
 };
 
+/* Each has a row in script_statements.c. One that acts on nodes has another in play_nodes.c. */
 enum statement_kind {
     STATEMENT_NODES,
     STATEMENT_PERIOD,
@@ -63,7 +64,6 @@ enum statement_kind {
     STATEMENT_POWER_LOSS,
     STATEMENT_DRIFT,
     STATEMENT_EXPECT,
-    /* New kinds come last: the order decides what a seed draws. */
     STATEMENT_REMOVE,
     STATEMENT_RENEW,
     STATEMENT_ADMIT,
@@ -78,7 +78,62 @@ enum statement_kind {
     STATEMENT_PROGRAM,
     STATEMENT_RUN,
     STATEMENT_TIME, /* A time alone at the end of script_add_lines(). It has no word. */
+    /* New kinds come last: the order decides what a seed draws. */
     STATEMENTS,
+};
+
+/* What a statement is like, as bits. The code asks for these, and not for lists of kinds. */
+enum trait {
+    TRAIT_SETTING = 1 << 0,    /* It says how nodes run, and stands before all that happens. */
+    TRAIT_EARLY = 1 << 1,      /* Before the first time of a script, it holds before nodes start. */
+    TRAIT_ONCE = 1 << 2,       /* It cannot follow `every`. */
+    TRAIT_FAULT = 1 << 3,      /* `for` can end it. */
+    TRAIT_SETTLES = 1 << 4,    /* It first waits until published events are on disk. */
+    TRAIT_ASKS = 1 << 5,       /* It changes nothing, and may have to be waited for. */
+    TRAIT_WRITES = 1 << 6,     /* It writes `number` events at each of its nodes. */
+    TRAIT_ORDER = 1 << 7,      /* The node in others carries it out. */
+    TRAIT_EXCLUDES = 1 << 8,   /* Its nodes are no members afterwards. */
+    TRAIT_PROCESSES = 1 << 9,  /* It ends, starts, pauses or resumes processes. */
+    TRAIT_MACHINES = 1 << 10,  /* It sets a clock or a disk, which stays so. */
+    TRAIT_FATAL = 1 << 11,     /* A process may end by itself afterwards. */
+    TRAIT_LINKS = 1 << 12,     /* It is about links, and does nothing to a node. */
+    TRAIT_WIRES = 1 << 13,     /* It changes the wiring (wiring.h). */
+    TRAIT_SEPARATES = 1 << 14, /* It keeps nodes apart, so its end counts as a heal. */
+
+    /* Of expectations. */
+    TRAIT_FINAL = 1 << 15,     /* Waiting cannot make it true, so it takes no `within`. */
+    TRAIT_AGREEMENT = 1 << 16, /* It names no count, clock, state or text: nodes must only agree. */
+    TRAIT_OF_CLOCKS = 1 << 17, /* The nodes are asked for these before it is judged, ... */
+    TRAIT_OF_VALUES = 1 << 18,
+    TRAIT_OF_MEMBERS = 1 << 19, /* ... and with members for floors. */
+    TRAIT_OF_TRAFFIC = 1 << 20,
+    TRAIT_OF_OUTPUT = 1 << 21,
+};
+
+/* What is known of a node's process. */
+enum process {
+    PROCESS_UP,
+    PROCESS_PAUSED,
+    PROCESS_DOWN,
+    PROCESS_ABSENT,  /* Its clone statement comes later. */
+    PROCESS_UNKNOWN, /* It may end by itself, or a repeated statement starts and ends it. */
+};
+
+/* What the place must be able to do for a statement. */
+enum ability {
+    ABILITY_PROCESSES,  /* Start and end nodes, publish, ask. Every place can. */
+    ABILITY_LINKS,      /* Delay, lose and duplicate datagrams; cut links. */
+    ABILITY_FILES,      /* Copy the files of stopped nodes. */
+    ABILITY_MACHINE,    /* Set back a whole machine. */
+    ABILITY_CLOCKS,     /* Set wall clocks wrong. */
+    ABILITY_DISKS,      /* Make disks full or slow, or let them fail. */
+    ABILITY_POWER,      /* Lose writes that are not synced. */
+    ABILITY_QUEUES,     /* Reorder datagrams, and limit bandwidth. */
+    ABILITY_MANY,       /* Run more than SCRIPT_PROCESSES_MAX nodes. */
+    ABILITY_PROGRAMS,   /* Run another program as a node. */
+    ABILITY_COMMANDS,   /* Run the user's program, and commands beside it. */
+    ABILITY_FORGETTING, /* Start nodes without their clocks. */
+    ABILITIES,
 };
 
 /* What a link does to each datagram. */
@@ -124,6 +179,7 @@ enum script_disk {
     DISK_FAIL_SYNC,  /* Every sync fails with an I/O error. */
 };
 
+/* Each has a row in script_expect.c and one in judge.c. Errors list them in this order. */
 enum expectation {
     EXPECT_CONVERGED,     /* The nodes have the same clock and the same events. */
     EXPECT_NO_LOSS,       /* They have every published event. */
@@ -135,7 +191,6 @@ enum expectation {
     EXPECT_EVENTS,        /* Each of the nodes has shown `number` events. */
     EXPECT_DELIVERIES,    /* The nodes together have shown `number` events. */
     EXPECT_CONCURRENT,    /* So many pairs of events are concurrent. */
-    EXPECT_EXIT,          /* The last process of each node has ended with `number`. */
     EXPECT_VALUES,        /* Each of the nodes shows these values of key. */
     EXPECT_SAME_VALUES,   /* They show the same values of every key that was written. */
     EXPECT_PRUNED,        /* Each of the nodes has `number` events below its floor. */
@@ -143,6 +198,7 @@ enum expectation {
     EXPECT_LATENCY,       /* This percentile of all deliveries took `number` ms. */
     EXPECT_DATAGRAMS,     /* `number` thousandths of a datagram were sent. */
     EXPECT_OUTPUT,        /* The command in key prints values[0]; without one, the same at each. */
+    EXPECT_EXIT,          /* The last process of each node has ended with `number`. */
     EXPECTATIONS,
 };
 
@@ -195,6 +251,8 @@ struct script_marks {
 
 struct statement {
     enum statement_kind kind;
+    unsigned traits;    /* Bits of enum trait. Its row gives these two, ... */
+    enum ability needs; /* ... and its arguments may change them. */
     unsigned line;
     size_t words;    /* Where the statement's name begins in the script's text. */
     bool is_dropped; /* Left out while a failing script is reduced. */
@@ -288,16 +346,17 @@ struct script {
     bool by_hand;    /* Typed while it is played, so errors name no file and no line. */
 };
 
-/* The words of the language, such as "kill" or "converged"; never NULL. */
+/* The words of the language, such as "kill" or "before"; never NULL. */
 const char *statement_name(enum statement_kind kind);
-const char *expectation_name(enum expectation expectation);
 const char *relation_word(enum script_relation relation);
 const char *choice_word(enum gossip_peer_choice choice);
 const char *member_word(enum script_member member);
 enum script_member member_of_word(const char *word); /* Any other word: MEMBER_UNKNOWN. */
 
-/* Whether it says how nodes run, as period does. These stand before all that happens. */
-bool statement_is_setting(const struct statement *statement);
+static inline bool statement_has(const struct statement *statement, enum trait trait)
+{
+    return (statement->traits & trait) != 0;
+}
 
 /* The last setting of this kind; NULL: there is none. */
 const struct statement *script_setting(const struct script *script, enum statement_kind kind);
@@ -308,27 +367,8 @@ bool script_is_off(const struct script *script, enum statement_kind kind);
 /* Whether a restorable statement names the node. */
 bool script_is_restorable(const struct script *script, unsigned node);
 
-/* Whether the node in others carries it out: evict, remove, renew, admit or take-floor. */
-bool statement_is_order(const struct statement *statement);
-
-/* Whether it is one of those, prune or leave. These first wait until published events are on disk.
- */
-bool statement_settles(const struct statement *statement);
-
-/* Whether it is link, partition, cut, heal or topology. */
-bool statement_is_about_links(const struct statement *statement);
-
-/* Whether it ends, starts, pauses or resumes processes. */
-bool statement_is_about_processes(const struct statement *statement);
-
 /* Whether the seed chooses nodes for any statement. */
 bool script_is_random(const struct script *script);
-
-/* Whether it is a put or a delete. */
-bool statement_writes_key(const struct statement *statement);
-
-/* Whether it is an expectation or a get. These change nothing, and may have to be waited for. */
-bool statement_asks(const struct statement *statement);
 
 /* Reads and checks text[size] (script_check.h). name is for errors; NULL: typed by hand. On an
  * error returns false and sets ret_error. Clear script in either case. */

@@ -10,6 +10,7 @@
 
 #include "cmd/base/text.h"
 #include "cmd/base/units.h"
+#include "cmd/sim/script/script_reader.h"
 
 enum { OVERLAPS_MAX = 100 }; /* Turns of one repeated fault that last at the same time. */
 
@@ -80,7 +81,7 @@ static bool check_time(struct check *check, const struct statement *statement)
                     units_write_seconds(check->latest_ms).text);
     if (end_of(statement, check->latest_ms) > check->end_ms)
         check->end_ms = end_of(statement, check->latest_ms);
-    if (statement->kind == STATEMENT_EXPECT && statement->is_within)
+    if (statement->is_within)
         check->latest_ms += statement->within_ms;
     if (!fits_in_a_day(check, statement))
         return fail(check, statement->line,
@@ -110,7 +111,7 @@ static bool check_amount(struct check *check, const struct statement *statement)
                     "found what happens %" PRIu64 " times, expected at most "
                     "%d",
                     times(check, statement), SCRIPT_EVENTS_MAX);
-    if (statement->kind == STATEMENT_PUBLISH || statement_writes_key(statement))
+    if (statement_has(statement, TRAIT_WRITES))
         check->events += times(check, statement) * statement->number * nodes;
     else if (statement->kind == STATEMENT_LOAD)
         check->events += times(check, statement);
@@ -126,85 +127,33 @@ static bool check_amount(struct check *check, const struct statement *statement)
 
 bool statement_fits(enum statement_kind kind, enum process process)
 {
-    switch (kind) {
-    case STATEMENT_PUBLISH:
-    case STATEMENT_PUT:
-    case STATEMENT_DELETE:
-    case STATEMENT_GET:
-    case STATEMENT_RUN:
-    case STATEMENT_PRUNE:
-    case STATEMENT_LEAVE:
-    case STATEMENT_STOP:
-    case STATEMENT_PAUSE:
-        return process == PROCESS_UP;
-    case STATEMENT_KILL:
-    case STATEMENT_POWER_LOSS:
-        return process == PROCESS_UP || process == PROCESS_PAUSED;
-    case STATEMENT_RESUME:
-        return process == PROCESS_PAUSED;
-    case STATEMENT_START:
-    case STATEMENT_BACKUP:
-    case STATEMENT_RESTORE:
-    case STATEMENT_CLONE:
-        return process == PROCESS_DOWN;
-    default:
-        return true;
-    }
+    return statement_rows[kind].fits == 0 || (statement_rows[kind].fits >> process & 1) != 0;
 }
 
 /* The state of a node's process after the statement. */
 static enum process after(const struct statement *statement, enum process process)
 {
-    if (statement_is_about_processes(statement) &&
-        (statement->every_ms > 0 || statement->for_ms > 0 || statement->is_random))
+    if (!statement_has(statement, TRAIT_PROCESSES))
+        return statement_has(statement, TRAIT_FATAL) ? PROCESS_UNKNOWN : process;
+    if (statement->every_ms > 0 || statement->for_ms > 0 || statement->is_random)
         return PROCESS_UNKNOWN;
-    switch (statement->kind) {
-    case STATEMENT_KILL:
-    case STATEMENT_POWER_LOSS:
-    case STATEMENT_STOP:
-        return PROCESS_DOWN;
-    case STATEMENT_START:
-    case STATEMENT_RESUME:
-        return PROCESS_UP;
-    case STATEMENT_PAUSE:
-        return PROCESS_PAUSED;
-    case STATEMENT_DISK:
-        return statement->disk == DISK_OK || statement->disk == DISK_SLOW ? process
-                                                                          : PROCESS_UNKNOWN;
-    default:
-        return process;
-    }
+    return statement_rows[statement->kind].leaves;
 }
 
-static const char *process_text(enum process process)
-{
-    switch (process) {
-    case PROCESS_UP:
-        return "runs";
-    case PROCESS_PAUSED:
-        return "is paused";
-    case PROCESS_DOWN:
-        return "does not run";
-    case PROCESS_ABSENT:
-        return "does not exist yet";
-    case PROCESS_UNKNOWN:
-        return "may run";
-    }
-    return "may run";
-}
+static const char *const process_texts[] = {
+    [PROCESS_UP] = "runs",           [PROCESS_PAUSED] = "is paused",
+    [PROCESS_DOWN] = "does not run", [PROCESS_ABSENT] = "does not exist yet",
+    [PROCESS_UNKNOWN] = "may run",
+};
 
 static const char *needed_text(enum statement_kind kind)
 {
-    switch (kind) {
-    case STATEMENT_KILL:
-    case STATEMENT_POWER_LOSS:
+    switch (statement_rows[kind].fits) {
+    case 1 << PROCESS_UP | 1 << PROCESS_PAUSED:
         return "one that runs or is paused";
-    case STATEMENT_RESUME:
+    case 1 << PROCESS_PAUSED:
         return "one that is paused";
-    case STATEMENT_START:
-    case STATEMENT_BACKUP:
-    case STATEMENT_RESTORE:
-    case STATEMENT_CLONE:
+    case 1 << PROCESS_DOWN:
         return "one that does not run: stop or kill it first";
     default:
         return "one that runs: start or resume it first";
@@ -215,7 +164,7 @@ static bool fail_process(const struct check *check, const struct statement *stat
                          unsigned node, enum process process, const char *since)
 {
     return fail(check, statement->line, "found %s, which %s%s, expected %s",
-                check->script->nodes[node].name, process_text(process), since,
+                check->script->nodes[node].name, process_texts[process], since,
                 needed_text(statement->kind));
 }
 
@@ -227,7 +176,7 @@ static bool check_processes(struct check *check, const struct statement *stateme
         enum process process = check->processes[i];
         char since[48] = "";
 
-        if (statement_is_order(statement) && node_set_has(&statement->others, i) &&
+        if (statement_has(statement, TRAIT_ORDER) && node_set_has(&statement->others, i) &&
             process != PROCESS_UP && process != PROCESS_UNKNOWN)
             return fail_process(check, statement, i, process, "");
         if (!node_set_has(&statement->nodes, i))
@@ -281,30 +230,16 @@ static bool check_repeat(const struct check *check, const struct statement *stat
         return fail(check, statement->line,
                     "found a fault that lasts more than %d of its turns, expected a shorter one",
                     OVERLAPS_MAX);
-    switch (statement_is_setting(statement) ? STATEMENT_NODES : statement->kind) {
-    case STATEMENT_NODES:
-    case STATEMENT_LEAVE:
-    case STATEMENT_EVICT:
-    case STATEMENT_REMOVE:
-    case STATEMENT_RENEW:
-    case STATEMENT_ADMIT:
-    case STATEMENT_TAKE_FLOOR:
-    case STATEMENT_LOAD:
-    case STATEMENT_CLONE:
-    case STATEMENT_GET:
-    case STATEMENT_EXPECT:
-        return fail(check, statement->line, "found every before %s, expected it once",
-                    statement_name(statement->kind));
-    default:
-        return true;
-    }
+    return !statement_has(statement, TRAIT_ONCE) ||
+           fail(check, statement->line, "found every before %s, expected it once",
+                statement_name(statement->kind));
 }
 
 /* Settings must come before all other statements, and without a time. */
 static bool check_shape(const struct check *check, const struct statement *statement,
                         bool has_begun)
 {
-    if (!statement_is_setting(statement))
+    if (!statement_has(statement, TRAIT_SETTING))
         return true;
     if (statement->is_at)
         return fail(check, statement->line, "found %s at a time, expected it without one",
@@ -344,7 +279,7 @@ bool script_check(struct script *script, char ret_error[SCRIPT_ERROR_MAX])
             !check_time(&check, statement) || !check_amount(&check, statement) ||
             !check_processes(&check, statement) || !check_read(&check, statement))
             return false;
-        has_begun = has_begun || !statement_is_setting(statement);
+        has_begun = has_begun || !statement_has(statement, TRAIT_SETTING);
     }
     script->end_ms = check.end_ms;
     return true;
@@ -366,51 +301,6 @@ static const char *const ability_names[ABILITIES] = {
     [ABILITY_COMMANDS] = "real processes or libgossip-sim",
     [ABILITY_FORGETTING] = "nodes that forget their clocks",
 };
-
-const char *ability_name(enum ability ability)
-{
-    return ability_names[ability];
-}
-
-enum ability statement_ability(const struct statement *statement)
-{
-    switch (statement->kind) {
-    case STATEMENT_NODES:
-        return node_set_count(statement->nodes) > SCRIPT_PROCESSES_MAX ? ABILITY_MANY
-                                                                       : ABILITY_PROCESSES;
-    case STATEMENT_START:
-        return statement->program && *statement->program ? ABILITY_PROGRAMS : ABILITY_PROCESSES;
-    case STATEMENT_PROGRAM:
-    case STATEMENT_RUN:
-        return ABILITY_COMMANDS;
-    case STATEMENT_EXPECT:
-        return statement->expectation == EXPECT_OUTPUT ? ABILITY_COMMANDS : ABILITY_PROCESSES;
-    case STATEMENT_PERSISTENCE:
-        return statement->is_off ? ABILITY_FORGETTING : ABILITY_PROCESSES;
-    case STATEMENT_POWER_LOSS:
-        return ABILITY_POWER;
-    case STATEMENT_LINK:
-        return statement->link.reorder_ppm > 0 || statement->link.bandwidth > 0 ? ABILITY_QUEUES
-                                                                                : ABILITY_LINKS;
-    case STATEMENT_TOPOLOGY:
-    case STATEMENT_PARTITION:
-    case STATEMENT_CUT:
-    case STATEMENT_HEAL:
-        return ABILITY_LINKS;
-    case STATEMENT_RESTORE:
-        return statement->is_machine ? ABILITY_MACHINE : ABILITY_FILES;
-    case STATEMENT_BACKUP:
-    case STATEMENT_CLONE:
-        return statement->copy >= SCRIPT_PROCESSES_MAX ? ABILITY_MANY : ABILITY_FILES;
-    case STATEMENT_DRIFT:
-    case STATEMENT_SKEW:
-        return ABILITY_CLOCKS;
-    case STATEMENT_DISK:
-        return ABILITY_DISKS;
-    default:
-        return ABILITY_PROCESSES;
-    }
-}
 
 static bool check_program(const struct check *check, const struct statement *statement)
 {
@@ -436,7 +326,7 @@ bool script_check_place(const struct script *script, const char *place, unsigned
 
     for (size_t i = 0; i < script->count; i++) {
         const struct statement *statement = &script->statements[i];
-        enum ability ability = statement_ability(statement);
+        enum ability ability = statement->needs;
         const char *hint = ability == ABILITY_PROGRAMS || ability == ABILITY_COMMANDS
                                ? ": play it with --on local"
                                : ": play it with --on sim";
@@ -447,7 +337,7 @@ bool script_check_place(const struct script *script, const char *place, unsigned
         if ((abilities >> ability & 1) == 0)
             return fail(&check, statement->line,
                         "found %s, which needs %s, expected what --on %s can do%s",
-                        statement_name(statement->kind), ability_name(ability), place,
+                        statement_name(statement->kind), ability_names[ability], place,
                         script->by_hand ? "" : hint);
         if (ability == ABILITY_PROGRAMS && !is_done && !check_program(&check, statement))
             return false;

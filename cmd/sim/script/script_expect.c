@@ -1,27 +1,40 @@
-/* Reads what follows the word expect. */
+/* The expectations of the language: a row for each, and what reads its arguments. */
 #include "cmd/sim/script/script_reader.h"
 
 #include <ctype.h>
 
-static void read_comparison(struct reader *reader, struct statement *statement, const char *what)
+#include "cmd/base/allocate.h"
+
+enum { COUNT_MAX = 1000000000 };
+
+/* Reads >= or <=, if one comes. */
+static void read_sign(struct reader *reader, struct statement *statement)
 {
     if (reader_take_word(reader, ">="))
         statement->comparison = COMPARE_AT_LEAST;
     else if (reader_take_word(reader, "<="))
         statement->comparison = COMPARE_AT_MOST;
-    else
-        statement->comparison = COMPARE_EQUAL;
-    statement->number = reader_need_number(reader, what, 0, 1000000000);
 }
 
 static void read_bound(struct reader *reader, struct statement *statement)
 {
-    if (reader_take_word(reader, ">="))
-        statement->comparison = COMPARE_AT_LEAST;
-    else if (reader_take_word(reader, "<="))
-        statement->comparison = COMPARE_AT_MOST;
-    else
+    read_sign(reader, statement);
+    if (statement->comparison == COMPARE_EQUAL)
         reader_refuse(reader, reader_peek(reader), "<= or >=");
+}
+
+static void read_count(struct reader *reader, struct statement *statement)
+{
+    reader_need_subject(reader, statement);
+    read_sign(reader, statement);
+    statement->number =
+        reader_need_number(reader, "another node, >=, <= or how many", 0, COUNT_MAX);
+}
+
+static void read_pairs(struct reader *reader, struct statement *statement)
+{
+    read_sign(reader, statement);
+    statement->number = reader_need_number(reader, ">=, <= or how many pairs", 0, COUNT_MAX);
 }
 
 static void read_latency(struct reader *reader, struct statement *statement)
@@ -69,128 +82,99 @@ static void read_datagrams(struct reader *reader, struct statement *statement)
 
 static void read_member(struct reader *reader, struct statement *statement)
 {
-    const struct token *token;
-    int found;
-
     statement->others = node_set_of(reader_need_node(reader));
-    if (reader->failed)
+    statement->member = reader_need_one_of(reader, member_words, MEMBER_STATES,
+                                           "active, silent, left, evicted or unknown");
+    if (reader_take_word(reader, "on"))
+        reader_need_subject(reader, statement);
+}
+
+/* Reads the nodes, which may be left out. */
+static void read_among(struct reader *reader, struct statement *statement)
+{
+    const struct token *token = reader_peek(reader);
+
+    if (token->kind == TOKEN_END || token_is_word(token, "within"))
         return;
-    token = reader_take(reader);
-    found = token_find_word(token, member_words, MEMBER_STATES);
-    if (found < 0) {
-        reader_refuse(reader, token, "active, silent, left, evicted or unknown");
-        return;
-    }
-    statement->member = (enum script_member)found;
-    if (reader_take_word(reader, "on")) {
-        statement->is_all = false;
-        statement->nodes = reader_need_nodes(reader, &statement->is_all);
-    }
+    if (!token_is_word(token, "*") && !reader_names_node(reader, token))
+        reader_refuse(reader, token, "within, a node, or the end of the line");
+    reader_need_subject(reader, statement);
+}
+
+static void read_clock(struct reader *reader, struct statement *statement)
+{
+    statement->is_all = false;
+    if (token_looks_like_dot(reader_peek(reader)))
+        statement->dots[0] = reader_need_dot(reader);
+    else
+        reader_need_subject(reader, statement);
+    reader_need_clock(reader, statement);
+}
+
+static void read_relation(struct reader *reader, struct statement *statement)
+{
+    statement->dots[0] = reader_need_dot(reader);
+    statement->dots[1] = reader_need_dot(reader);
+    statement->relation =
+        reader_need_one_of(reader, relation_words, RELATIONS, "before, after, equal or concurrent");
+}
+
+static void read_exit(struct reader *reader, struct statement *statement)
+{
+    reader_need_subject(reader, statement);
+    statement->number = reader_need_number(reader, "another node, or an exit code", 0, 255);
+}
+
+/* tests/lab/test_script.c checks that the help and the reference name each row. */
+const struct script_row expectation_rows[EXPECTATIONS] = {
+    [EXPECT_CONVERGED] = {"converged", read_among, TRAIT_AGREEMENT | TRAIT_OF_CLOCKS},
+    [EXPECT_NO_LOSS] = {"no-loss", read_among, TRAIT_AGREEMENT},
+    [EXPECT_NO_DUPLICATES] = {"no-duplicates", NULL, TRAIT_FINAL},
+    [EXPECT_CAUSAL] = {"causal", NULL, TRAIT_FINAL},
+    [EXPECT_MONOTONIC] = {"monotonic", NULL, TRAIT_FINAL},
+    [EXPECT_CLOCK] = {"clock", read_clock, TRAIT_OF_CLOCKS},
+    [EXPECT_RELATION] = {"relation", read_relation},
+    [EXPECT_EVENTS] = {"events", read_count},
+    [EXPECT_DELIVERIES] = {"deliveries", read_count},
+    [EXPECT_CONCURRENT] = {"concurrent", read_pairs},
+    [EXPECT_VALUES] = {"values", reader_read_values, TRAIT_OF_VALUES},
+    [EXPECT_SAME_VALUES] = {"same-values", read_among, TRAIT_AGREEMENT | TRAIT_OF_VALUES},
+    [EXPECT_PRUNED] = {"pruned", read_count, TRAIT_OF_MEMBERS},
+    [EXPECT_MEMBER] = {"member", read_member, TRAIT_OF_MEMBERS},
+    [EXPECT_LATENCY] = {"latency", read_latency, TRAIT_FINAL},
+    [EXPECT_DATAGRAMS] = {"datagrams", read_datagrams, TRAIT_FINAL | TRAIT_OF_TRAFFIC},
+    [EXPECT_OUTPUT] = {"output", reader_read_output, TRAIT_OF_OUTPUT, ABILITY_COMMANDS},
+    [EXPECT_EXIT] = {"exit", read_exit},
+};
+
+static void refuse_name(struct reader *reader, const struct token *token)
+{
+    struct text names = {0};
+
+    for (size_t i = 0; i + 1 < EXPECTATIONS; i++)
+        text_print(&names, "%s%s", i > 0 ? ", " : "", expectation_rows[i].name);
+    reader_refuse(reader, token, "%s or %s", room_text(&names),
+                  expectation_rows[EXPECTATIONS - 1].name);
+    text_clear(&names);
 }
 
 void reader_read_expectation(struct reader *reader, struct statement *statement)
 {
     const struct token *token = reader_take(reader);
-    int found = token_find_word(token, expectation_names, EXPECTATIONS);
+    int found = token_find_row(token, expectation_rows, EXPECTATIONS);
 
-    statement->nodes = script_everybody(reader->script);
-    statement->is_all = true;
-    if (reader->script->node_count == 0) {
-        reader_refuse_node(reader, token);
-        return;
-    }
+    reader_assume_all(reader, statement);
     if (found < 0) {
-        reader_refuse(
-            reader, token,
-            "converged, no-loss, no-duplicates, causal, monotonic, clock, relation, events, "
-            "deliveries, concurrent, values, same-values, pruned, member, latency, datagrams, "
-            "output or exit");
+        refuse_name(reader, token);
         return;
     }
     statement->expectation = (enum expectation)found;
-    switch (statement->expectation) {
-    case EXPECT_CONVERGED:
-    case EXPECT_NO_LOSS:
-    case EXPECT_SAME_VALUES:
-        if (reader_peek(reader)->kind != TOKEN_END &&
-            !token_is_word(reader_peek(reader), "within")) {
-            if (!token_is_word(reader_peek(reader), "*") &&
-                !reader_names_node(reader, reader_peek(reader))) {
-                reader_refuse(reader, reader_peek(reader),
-                              "within, a node, or the end of the line");
-                return;
-            }
-            statement->is_all = false;
-            statement->nodes = reader_need_nodes(reader, &statement->is_all);
-        }
-        break;
-    case EXPECT_CLOCK:
-        statement->is_all = false;
-        if (token_looks_like_dot(reader_peek(reader)))
-            statement->dots[0] = reader_need_dot(reader);
-        else
-            statement->nodes = reader_need_nodes(reader, &statement->is_all);
-        if (!reader->failed)
-            reader_need_clock(reader, statement);
-        break;
-    case EXPECT_RELATION:
-        statement->dots[0] = reader_need_dot(reader);
-        if (!reader->failed)
-            statement->dots[1] = reader_need_dot(reader);
-        token = reader_take(reader);
-        found = token_find_word(token, relation_words, RELATIONS);
-        if (!reader->failed && found < 0)
-            reader_refuse(reader, token, "before, after, equal or concurrent");
-        statement->relation = (enum script_relation)found;
-        break;
-    case EXPECT_LATENCY:
-        read_latency(reader, statement);
-        break;
-    case EXPECT_DATAGRAMS:
-        read_datagrams(reader, statement);
-        break;
-    case EXPECT_MEMBER:
-        read_member(reader, statement);
-        break;
-    case EXPECT_PRUNED:
-    case EXPECT_EVENTS:
-    case EXPECT_DELIVERIES:
-        statement->is_all = false;
-        statement->nodes = reader_need_nodes(reader, &statement->is_all);
-        if (!reader->failed)
-            read_comparison(reader, statement, "another node, >=, <= or how many");
-        break;
-    case EXPECT_CONCURRENT:
-        read_comparison(reader, statement, ">=, <= or how many pairs");
-        break;
-    case EXPECT_VALUES:
-        reader_read_values(reader, statement);
-        break;
-    case EXPECT_OUTPUT:
-        reader_read_output(reader, statement);
-        break;
-    case EXPECT_EXIT:
-        statement->is_all = false;
-        statement->nodes = reader_need_nodes(reader, &statement->is_all);
-        if (!reader->failed)
-            statement->number = reader_need_number(reader, "another node, or an exit code", 0, 255);
-        break;
-    case EXPECT_NO_DUPLICATES:
-    case EXPECT_CAUSAL:
-    case EXPECT_MONOTONIC:
-    case EXPECTATIONS:
-        break;
-    }
-    if (reader->failed || !token_is_word(reader_peek(reader), "within"))
+    reader_read_row(reader, &expectation_rows[found], statement);
+    token = reader_peek(reader);
+    if (!reader_take_word(reader, "within"))
         return;
-    if (statement->expectation == EXPECT_NO_DUPLICATES || statement->expectation == EXPECT_CAUSAL ||
-        statement->expectation == EXPECT_MONOTONIC || statement->expectation == EXPECT_LATENCY ||
-        statement->expectation == EXPECT_DATAGRAMS) {
-        reader_refuse(reader, reader_peek(reader),
-                      "the end of the line: what was seen once does not go away");
-        return;
-    }
-    reader_take(reader);
+    if (statement_has(statement, TRAIT_FINAL))
+        reader_refuse(reader, token, "the end of the line: what was seen once does not go away");
     statement->is_within = true;
     statement->within_ms = reader_need_time(reader, "within how long", 1, SCRIPT_TIME_MAX);
 }

@@ -13,7 +13,7 @@ static void need_key(struct reader *reader, struct statement *statement)
     bool takes_nodes = statement->kind != STATEMENT_GET && !statement->is_all;
     struct script_text key =
         reader_need_text(reader, takes_nodes ? "another node, or a key" : "a key", "cart",
-                         statement_writes_key(statement) ? &statement->key_marks : NULL);
+                         statement_has(statement, TRAIT_WRITES) ? &statement->key_marks : NULL);
     size_t most = key.size + SCRIPT_MARK_SIZE * statement->key_marks.count;
 
     statement->key = key.data;
@@ -87,8 +87,7 @@ void reader_read_values(struct reader *reader, struct statement *statement)
 {
     size_t capacity = 0;
 
-    statement->is_all = false;
-    statement->nodes = reader_need_nodes(reader, &statement->is_all);
+    reader_need_subject(reader, statement);
     need_key(reader, statement);
     if (reader_take_word(reader, "none"))
         return;

@@ -1,5 +1,5 @@
 /*
- * What the parts of the script reader share. Only script.c and script_*.c use it.
+ * What the parts of the script reader share. Only script.c, script_*.c and their test use it.
  *
  * A function that finds an error reports it to the reader, which has then failed; ignore what the
  * function returns. Only the first error is reported.
@@ -64,6 +64,10 @@ const struct token *reader_peek(const struct reader *reader);
 const struct token *reader_take(struct reader *reader);
 bool reader_take_word(struct reader *reader, const char *word);
 void reader_need_word(struct reader *reader, const char *word);
+
+/* Reads one of count words, and returns its index; 0 after an error, which says expected. */
+unsigned reader_need_one_of(struct reader *reader, const char *const *words, size_t count,
+                            const char *expected);
 
 /* Reads a text in quotes, the caller's to free; NULL after an error. what and example are for the
  * error. If ret_marks is NULL, the text must have none. */
@@ -139,6 +143,12 @@ unsigned reader_need_node(struct reader *reader);
 /* Reads one or more nodes, or *. Sets *ret_is_all for *, unless it is NULL. */
 struct node_set reader_need_nodes(struct reader *reader, bool *ret_is_all);
 
+/* The same for the nodes of statement. */
+void reader_need_subject(struct reader *reader, struct statement *statement);
+
+/* Makes statement about all nodes, as * does. The script must have some. */
+void reader_assume_all(struct reader *reader, struct statement *statement);
+
 /* Reads the nodes of statement: as above, or `any COUNT [of NODES]`. */
 void reader_need_choice(struct reader *reader, struct statement *statement);
 
@@ -151,20 +161,40 @@ void reader_need_clock(struct reader *reader, struct statement *statement);
 
 /* ---- Statements (script_statements.c, script_expect.c, script_keys.c, script_running.c). ---- */
 
-extern const char *const statement_names[STATEMENTS];
-extern const char *const expectation_names[EXPECTATIONS];
+/* A statement or an expectation. */
+struct script_row {
+    const char *name;
+
+    /* Reads what follows the name; NULL: nothing does. It may change the traits and the needs that
+     * statement has from this row. */
+    void (*read)(struct reader *reader, struct statement *statement);
+    unsigned traits;
+    enum ability needs;
+    unsigned fits;       /* Bits by enum process: the states for which it makes sense; 0: all. */
+    enum process leaves; /* With TRAIT_PROCESSES: the state afterwards. */
+};
+
+extern const struct script_row statement_rows[STATEMENTS];
+extern const struct script_row expectation_rows[EXPECTATIONS];
 extern const char *const relation_words[RELATIONS];
 extern const char *const member_words[MEMBER_STATES];
 extern const char *const choice_words[CHOICES];
 
-/* Reads what follows the name of a statement; kind is set already. */
+/* The index of the row that token names; -1: none of count does. */
+int token_find_row(const struct token *token, const struct script_row *rows, int count);
+
+/* Gives statement what row says, and reads what follows the name. */
+void reader_read_row(struct reader *reader, const struct script_row *row,
+                     struct statement *statement);
+
+/* Reads a statement from its name on, with its `for`. */
 void reader_read_statement(struct reader *reader, struct statement *statement);
-void reader_read_for(struct reader *reader, struct statement *statement);
+
 void reader_read_expectation(struct reader *reader, struct statement *statement);
 void reader_read_write(struct reader *reader, struct statement *statement); /* put, delete */
 void reader_read_get(struct reader *reader, struct statement *statement);
-void reader_read_values(struct reader *reader, struct statement *statement);  /* expect values */
-void reader_read_setting(struct reader *reader, struct statement *statement); /* push ... program */
+void reader_read_values(struct reader *reader, struct statement *statement); /* expect values */
+void reader_read_program(struct reader *reader, struct statement *statement);
 void reader_read_run(struct reader *reader, struct statement *statement);
 void reader_read_output(struct reader *reader, struct statement *statement); /* expect output */
 

@@ -1,5 +1,4 @@
-/* Reads how nodes run, and what runs beside them: push, exchange, persistence, fanout, choice,
- * keep, program, run and expect output. */
+/* Reads what scripts say about the user's commands: program, run, and expect output. */
 #include "cmd/sim/script/script_reader.h"
 
 #include <string.h>
@@ -21,35 +20,9 @@ static struct script_text need_command(struct reader *reader, const char *what,
     return command;
 }
 
-void reader_read_setting(struct reader *reader, struct statement *statement)
+void reader_read_program(struct reader *reader, struct statement *statement)
 {
-    const struct token *token = reader_peek(reader);
-    int found = token_find_word(token, choice_words, CHOICES);
-
-    switch (statement->kind) {
-    case STATEMENT_FANOUT:
-        statement->number =
-            reader_need_number(reader, "how many nodes to ask in a period", 1, GOSSIP_FANOUT_MAX);
-        break;
-    case STATEMENT_CHOICE:
-        if (found < 0)
-            reader_refuse(reader, token, "random, round-robin, least-recent or most-reliable");
-        else
-            statement->choice = (enum gossip_peer_choice)found;
-        reader_take(reader);
-        break;
-    case STATEMENT_KEEP:
-        if (!reader_take_word(reader, "all"))
-            statement->keep = reader_need_amount(reader);
-        break;
-    case STATEMENT_PROGRAM:
-        statement->text = need_command(reader, "a command", NULL).data;
-        break;
-    default:
-        statement->is_off = reader_take_word(reader, "off");
-        if (!statement->is_off && !reader_take_word(reader, "on"))
-            reader_refuse(reader, token, "on or off");
-    }
+    statement->text = need_command(reader, "a command", NULL).data;
 }
 
 void reader_read_run(struct reader *reader, struct statement *statement)
@@ -64,8 +37,7 @@ void reader_read_run(struct reader *reader, struct statement *statement)
 
 void reader_read_output(struct reader *reader, struct statement *statement)
 {
-    statement->is_all = false;
-    statement->nodes = reader_need_nodes(reader, &statement->is_all);
+    reader_need_subject(reader, statement);
     statement->key = need_command(reader, "another node, or a command", NULL).data;
     if (reader_take_word(reader, "same"))
         return;

@@ -1,4 +1,4 @@
-/* Reads what follows the name of each statement. */
+/* The statements of the language: a row for each, and what reads its arguments. */
 #include "cmd/sim/script/script_reader.h"
 
 #include <ctype.h>
@@ -70,12 +70,55 @@ static void read_nodes(struct reader *reader, struct statement *statement)
                !token_is_exactly(reader_peek(reader), "down"));
     }
     statement->nodes = script_everybody(script);
+    if (script->node_count > SCRIPT_PROCESSES_MAX)
+        statement->needs = ABILITY_MANY;
     if (!reader->failed && reader_take_word(reader, "down")) {
         struct node_set down = reader_need_nodes(reader, NULL);
 
         for (unsigned i = 0; i < script->node_count; i++)
             script->nodes[i].is_down = node_set_has(&down, i);
     }
+}
+
+static void read_period(struct reader *reader, struct statement *statement)
+{
+    statement->time_ms =
+        reader_need_time(reader, "the time between exchanges", PERIOD_MIN_MS, PERIOD_MAX_MS);
+    reader->script->period_ms = (uint32_t)statement->time_ms;
+}
+
+static void read_absence(struct reader *reader, struct statement *statement)
+{
+    statement->time_ms = reader_need_time(reader, "the limit of absence", 1, SCRIPT_TIME_MAX);
+    reader->script->absent_ms = statement->time_ms;
+}
+
+/* Only off needs what its row says. */
+static void read_switch(struct reader *reader, struct statement *statement)
+{
+    static const char *const words[] = {"on", "off"};
+
+    statement->is_off = reader_need_one_of(reader, words, COUNT_OF(words), "on or off") == 1;
+    if (!statement->is_off)
+        statement->needs = ABILITY_PROCESSES;
+}
+
+static void read_fanout(struct reader *reader, struct statement *statement)
+{
+    statement->number =
+        reader_need_number(reader, "how many nodes to ask in a period", 1, GOSSIP_FANOUT_MAX);
+}
+
+static void read_choice(struct reader *reader, struct statement *statement)
+{
+    statement->choice = reader_need_one_of(reader, choice_words, CHOICES,
+                                           "random, round-robin, least-recent or most-reliable");
+}
+
+static void read_keep(struct reader *reader, struct statement *statement)
+{
+    if (!reader_take_word(reader, "all"))
+        statement->keep = reader_need_amount(reader);
 }
 
 enum quality { LATENCY, JITTER, LOSS, DUPLICATE, REORDER, BANDWIDTH };
@@ -121,30 +164,21 @@ static void read_link(struct reader *reader, struct statement *statement)
                                         "duplicate", "reorder", "bandwidth"};
     bool is_said[COUNT_OF(words)] = {false};
 
-    statement->nodes = statement->others = script_everybody(reader->script);
-    statement->is_all = true;
-    if (reader->script->node_count == 0) {
-        reader_refuse_node(reader, reader_peek(reader));
-        return;
-    }
+    reader_assume_all(reader, statement);
+    statement->others = statement->nodes;
     if (reader_peek(reader)->is_node ||
         token_find_word(reader_peek(reader), words, COUNT_OF(words)) < 0) {
-        statement->is_all = false;
         if (!reader_peek(reader)->is_node && !has_arrow(reader) &&
-            !token_is_word(reader_peek(reader), "*")) {
+            !token_is_word(reader_peek(reader), "*"))
             reader_refuse(reader, reader_peek(reader),
                           "two sides such as * -> *, or latency, jitter, loss, duplicate, reorder "
                           "or bandwidth");
-            return;
-        }
         reader_need_arrow(reader, statement, false);
     }
     do {
         const struct token *token = reader_take(reader);
         int word = token_find_word(token, words, COUNT_OF(words));
 
-        if (reader->failed)
-            return;
         if (word < 0 || is_said[word]) {
             reader_refuse(reader, token,
                           "latency, jitter, loss, duplicate, reorder or bandwidth, each once");
@@ -153,6 +187,21 @@ static void read_link(struct reader *reader, struct statement *statement)
         is_said[word] = true;
         read_quality(reader, (enum quality)word, &statement->link);
     } while (!reader->failed && !reader_is_at_end(reader));
+    if (statement->link.reorder_ppm > 0 || statement->link.bandwidth > 0)
+        statement->needs = ABILITY_QUEUES;
+}
+
+static void read_cut(struct reader *reader, struct statement *statement)
+{
+    reader_need_arrow(reader, statement, true);
+}
+
+static void read_heal(struct reader *reader, struct statement *statement)
+{
+    statement->nodes = statement->others = script_everybody(reader->script);
+    statement->is_all = true;
+    if (reader_peek(reader)->kind != TOKEN_END)
+        read_cut(reader, statement);
 }
 
 static void read_publish(struct reader *reader, struct statement *statement)
@@ -162,7 +211,7 @@ static void read_publish(struct reader *reader, struct statement *statement)
     reader_need_choice(reader, statement);
     statement->number = 1;
     token = reader_peek(reader);
-    if (reader->failed || token->kind == TOKEN_END)
+    if (token->kind == TOKEN_END)
         return;
     if (token->kind == TOKEN_STRING) {
         struct script_text text = reader_need_text(reader, "", "", &statement->text_marks);
@@ -180,7 +229,7 @@ static void read_publish(struct reader *reader, struct statement *statement)
         }
         statement->number = reader_need_number(reader, "how many events", 1, SCRIPT_EVENTS_MAX);
     }
-    if (!reader->failed && reader_take_word(reader, "of"))
+    if (reader_take_word(reader, "of"))
         statement->size = reader_need_size(reader, 1, SCRIPT_PAYLOAD_MAX);
 }
 
@@ -190,12 +239,7 @@ static void read_load(struct reader *reader, struct statement *statement)
     static const uint64_t per_ms[] = {1000, 60000, 3600000};
     const struct token *token = reader_take(reader);
 
-    statement->nodes = script_everybody(reader->script);
-    statement->is_all = true;
-    if (reader->script->node_count == 0) {
-        reader_refuse_node(reader, token);
-        return;
-    }
+    reader_assume_all(reader, statement);
     for (size_t i = 0; i < COUNT_OF(per) && statement->time_ms == 0; i++)
         if (token->kind == TOKEN_WORD &&
             units_read_own(token->start, token->length, &per[i], 1, 1000, &statement->number))
@@ -207,12 +251,9 @@ static void read_load(struct reader *reader, struct statement *statement)
     }
     if (reader_take_word(reader, "of"))
         statement->size = reader_need_size(reader, 1, SCRIPT_PAYLOAD_MAX);
-    if (!reader->failed && reader_take_word(reader, "on")) {
-        statement->is_all = false;
-        statement->nodes = reader_need_nodes(reader, &statement->is_all);
-    }
-    if (!reader->failed)
-        reader_need_until(reader, statement);
+    if (reader_take_word(reader, "on"))
+        reader_need_subject(reader, statement);
+    reader_need_until(reader, statement);
 }
 
 /* Reads `random` or `any COUNT | *`. False if the partition names its parts. */
@@ -243,6 +284,8 @@ static void read_partition(struct reader *reader, struct statement *statement)
     size_t capacity = 0;
     char names[256];
 
+    if (read_random_partition(reader, statement))
+        return;
     do {
         const struct token *token = reader_peek(reader);
         bool is_rest = false;
@@ -287,38 +330,27 @@ static void read_partition(struct reader *reader, struct statement *statement)
 
 static void read_disk(struct reader *reader, struct statement *statement)
 {
-    static const char *const words[] = {"ok", "full", "slow", "fail"};
-    static const char *const operations[] = {"read", "write", "sync"};
-    const struct token *token;
-    int operation;
-
     reader_need_choice(reader, statement);
-    token = reader_take(reader);
-    if (reader->failed)
-        return;
-    switch (token_find_word(token, words, COUNT_OF(words))) {
-    case 0:
+    if (reader_take_word(reader, "ok")) {
         statement->disk = DISK_OK;
-        break;
-    case 1:
+    } else if (reader_take_word(reader, "slow")) {
+        statement->disk = DISK_SLOW;
+        statement->traits |= TRAIT_FAULT | TRAIT_EARLY;
+        statement->time_ms = reader_need_time(reader, "how long a sync takes", 1, 60000);
+    } else if (reader_take_word(reader, "full")) {
         statement->disk = DISK_FULL;
+        statement->traits |= TRAIT_FAULT | TRAIT_FATAL;
         if (!reader_is_at_end(reader))
             statement->size = reader_need_size(reader, 0, 1 << 30);
-        break;
-    case 2:
-        statement->disk = DISK_SLOW;
-        statement->time_ms = reader_need_time(reader, "how long a sync takes", 1, 60000);
-        break;
-    case 3:
-        operation = token_find_word(reader_peek(reader), operations, COUNT_OF(operations));
-        if (operation >= 0)
-            reader_take(reader);
-        statement->disk = operation == 0   ? DISK_FAIL_READ
-                          : operation == 2 ? DISK_FAIL_SYNC
-                                           : DISK_FAIL_WRITE;
-        break;
-    default:
-        reader_refuse(reader, token, "another node, or full, slow, fail or ok");
+    } else if (reader_take_word(reader, "fail")) {
+        statement->disk = reader_take_word(reader, "read")   ? DISK_FAIL_READ
+                          : reader_take_word(reader, "sync") ? DISK_FAIL_SYNC
+                                                             : DISK_FAIL_WRITE;
+        statement->traits |= TRAIT_FAULT | TRAIT_FATAL;
+        if (statement->disk == DISK_FAIL_WRITE)
+            reader_take_word(reader, "write");
+    } else {
+        reader_refuse(reader, reader_peek(reader), "another node, or full, slow, fail or ok");
     }
 }
 
@@ -333,7 +365,7 @@ static void read_skew(struct reader *reader, struct statement *statement)
 static void read_prune(struct reader *reader, struct statement *statement)
 {
     reader_need_choice(reader, statement);
-    if (reader->failed || reader_peek(reader)->kind == TOKEN_END)
+    if (reader_peek(reader)->kind == TOKEN_END)
         return;
     if (reader_take_word(reader, "keep"))
         statement->number = reader_need_number(reader, "how many events", 1, SCRIPT_EVENTS_MAX);
@@ -344,25 +376,29 @@ static void read_prune(struct reader *reader, struct statement *statement)
                       "another node, keep, older-than, or the end of the line");
 }
 
+static void read_by(struct reader *reader, struct statement *statement)
+{
+    reader_need_word(reader, "by");
+    statement->others = node_set_of(reader_need_node(reader));
+}
+
+static void read_renew(struct reader *reader, struct statement *statement)
+{
+    read_by(reader, statement);
+    statement->nodes = statement->others;
+}
+
+/* Only remove takes several nodes. */
 static void read_order(struct reader *reader, struct statement *statement)
 {
-    if (statement->kind != STATEMENT_RENEW) {
-        do
-            statement->nodes =
-                node_set_union(statement->nodes, node_set_of(reader_need_node(reader)));
-        while (!reader->failed && statement->kind == STATEMENT_REMOVE &&
-               reader_names_node(reader, reader_peek(reader)) &&
-               !token_is_word(reader_peek(reader), "by"));
-    }
-    if (!reader->failed)
-        reader_need_word(reader, "by");
-    if (!reader->failed)
-        statement->others = node_set_of(reader_need_node(reader));
-    if (statement->kind == STATEMENT_RENEW)
-        statement->nodes = statement->others;
-    else if (reader->failed || !node_set_has(&statement->nodes, node_set_first(&statement->others)))
+    do
+        node_set_add(&statement->nodes, reader_need_node(reader));
+    while (statement->kind == STATEMENT_REMOVE && reader_names_node(reader, reader_peek(reader)) &&
+           !token_is_word(reader_peek(reader), "by"));
+    read_by(reader, statement);
+    if (!node_set_has(&statement->nodes, node_set_first(&statement->others)))
         return;
-    else if (statement->kind == STATEMENT_EVICT)
+    if (statement->kind == STATEMENT_EVICT)
         reader_fail(reader, "found a node that evicts itself, expected another one, or leave");
     else
         reader_fail(reader, "found the same node before and after by, expected another one");
@@ -386,15 +422,11 @@ static void read_drift(struct reader *reader, struct statement *statement)
 static void read_topology(struct reader *reader, struct statement *statement)
 {
     static const char *const words[] = {"full", "ring", "line", "grid", "tree"};
-    const struct token *token = reader_take(reader);
-    int found = token_find_word(token, words, COUNT_OF(words));
 
     if (reader->script->node_count == 0)
-        reader_refuse_node(reader, token);
-    else if (found < 0)
-        reader_refuse(reader, token, "ring, line, grid, tree or full");
-    else
-        statement->topology = (enum script_topology)found;
+        reader_refuse_node(reader, reader_peek(reader));
+    statement->topology =
+        reader_need_one_of(reader, words, COUNT_OF(words), "ring, line, grid, tree or full");
     if (statement->topology == TOPOLOGY_TREE)
         statement->number =
             reader_need_number(reader, "how many children a node has", 1, SCRIPT_NODES_MAX);
@@ -428,157 +460,138 @@ static void read_start(struct reader *reader, struct statement *statement)
         statement->program = room_copy(token->string, token->size);
     else
         reader_refuse(reader, token, "the path of a gossip program, or this");
+    if (statement->program && *statement->program)
+        statement->needs = ABILITY_PROGRAMS;
 }
 
-static bool can_end(const struct statement *statement)
+static void read_restore(struct reader *reader, struct statement *statement)
 {
-    switch (statement->kind) {
-    case STATEMENT_LINK:
-    case STATEMENT_PARTITION:
-    case STATEMENT_CUT:
-    case STATEMENT_TOPOLOGY:
-    case STATEMENT_KILL:
-    case STATEMENT_POWER_LOSS:
-    case STATEMENT_STOP:
-    case STATEMENT_PAUSE:
-    case STATEMENT_SKEW:
-    case STATEMENT_DRIFT:
-        return true;
-    case STATEMENT_DISK:
-        return statement->disk != DISK_OK;
-    default:
-        return false;
-    }
+    reader_need_subject(reader, statement);
+    statement->is_machine = reader_take_word(reader, "machine");
+    if (statement->is_machine)
+        statement->needs = ABILITY_MACHINE;
 }
 
-void reader_read_for(struct reader *reader, struct statement *statement)
+static void read_clone(struct reader *reader, struct statement *statement)
 {
-    if (reader->failed || !reader_take_word(reader, "for"))
+    statement->nodes = node_set_of(reader_need_node(reader));
+    reader_need_word(reader, "as");
+    statement->copy = reader_add_node(reader, reader_take(reader));
+    if (reader->failed)
         return;
-    if (can_end(statement))
-        statement->for_ms = reader_need_time(reader, "for how long", 1, SCRIPT_TIME_MAX);
-    else
-        reader_fail(reader,
-                    "found for, expected it only after a fault, such as kill, partition or link");
+    reader->script->nodes[statement->copy].is_copy = true;
+    reader->script->nodes[statement->copy].is_down = true;
+    if (statement->copy >= SCRIPT_PROCESSES_MAX)
+        statement->needs = ABILITY_MANY;
+}
+
+/* What several rows share. */
+enum {
+    SETTING = TRAIT_SETTING | TRAIT_EARLY | TRAIT_ONCE,
+    ORDER = TRAIT_ORDER | TRAIT_SETTLES | TRAIT_ONCE,
+    LINK_FAULT = TRAIT_LINKS | TRAIT_WIRES | TRAIT_FAULT | TRAIT_EARLY,
+    CLOCK_FAULT = TRAIT_MACHINES | TRAIT_FAULT | TRAIT_EARLY,
+    PROCESS_FAULT = TRAIT_PROCESSES | TRAIT_FAULT,
+
+    UP = 1 << PROCESS_UP,
+    PAUSED = 1 << PROCESS_PAUSED,
+    DOWN = 1 << PROCESS_DOWN,
+};
+
+/* tests/lab/test_script.c checks that the help, the reference and the error below name each row. */
+const struct script_row statement_rows[STATEMENTS] = {
+    [STATEMENT_NODES] = {"nodes", read_nodes, SETTING},
+    [STATEMENT_PERIOD] = {"period", read_period, SETTING},
+    [STATEMENT_ABSENT_AFTER] = {"absent-after", read_absence, SETTING},
+    [STATEMENT_RESTORABLE] = {"restorable", reader_need_subject, SETTING},
+    [STATEMENT_PUSH] = {"push", read_switch, SETTING},
+    [STATEMENT_EXCHANGE] = {"exchange", read_switch, SETTING},
+    [STATEMENT_PERSISTENCE] = {"persistence", read_switch, SETTING, ABILITY_FORGETTING},
+    [STATEMENT_FANOUT] = {"fanout", read_fanout, SETTING},
+    [STATEMENT_CHOICE] = {"choice", read_choice, SETTING},
+    [STATEMENT_KEEP] = {"keep", read_keep, SETTING},
+    [STATEMENT_PROGRAM] = {"program", reader_read_program, SETTING, ABILITY_COMMANDS},
+
+    [STATEMENT_PUBLISH] = {"publish", read_publish, TRAIT_WRITES, .fits = UP},
+    [STATEMENT_PUT] = {"put", reader_read_write, TRAIT_WRITES, .fits = UP},
+    [STATEMENT_DELETE] = {"delete", reader_read_write, TRAIT_WRITES, .fits = UP},
+    [STATEMENT_LOAD] = {"load", read_load, TRAIT_ONCE},
+    [STATEMENT_RUN] = {"run", reader_read_run, .needs = ABILITY_COMMANDS, .fits = UP},
+    [STATEMENT_GET] = {"get", reader_read_get, TRAIT_ASKS | TRAIT_ONCE, .fits = UP},
+    [STATEMENT_EXPECT] = {"expect", reader_read_expectation, TRAIT_ASKS | TRAIT_ONCE},
+
+    [STATEMENT_LINK] = {"link", read_link, LINK_FAULT, ABILITY_LINKS},
+    [STATEMENT_TOPOLOGY] = {"topology", read_topology, LINK_FAULT, ABILITY_LINKS},
+    [STATEMENT_PARTITION] = {"partition", read_partition, LINK_FAULT | TRAIT_SEPARATES,
+                             ABILITY_LINKS},
+    [STATEMENT_CUT] = {"cut", read_cut, LINK_FAULT | TRAIT_SEPARATES, ABILITY_LINKS},
+    [STATEMENT_HEAL] = {"heal", read_heal, TRAIT_LINKS | TRAIT_WIRES, ABILITY_LINKS},
+
+    [STATEMENT_KILL] = {"kill", reader_need_choice, PROCESS_FAULT, .fits = UP | PAUSED,
+                        .leaves = PROCESS_DOWN},
+    [STATEMENT_POWER_LOSS] = {"power-loss", read_power_loss, PROCESS_FAULT, ABILITY_POWER,
+                              .fits = UP | PAUSED, .leaves = PROCESS_DOWN},
+    [STATEMENT_STOP] = {"stop", reader_need_choice, PROCESS_FAULT, .fits = UP,
+                        .leaves = PROCESS_DOWN},
+    [STATEMENT_PAUSE] = {"pause", reader_need_choice, PROCESS_FAULT, .fits = UP,
+                         .leaves = PROCESS_PAUSED},
+    [STATEMENT_START] = {"start", read_start, TRAIT_PROCESSES, .fits = DOWN, .leaves = PROCESS_UP},
+    [STATEMENT_RESUME] = {"resume", reader_need_choice, TRAIT_PROCESSES, .fits = PAUSED,
+                          .leaves = PROCESS_UP},
+
+    [STATEMENT_BACKUP] = {"backup", reader_need_subject, .needs = ABILITY_FILES, .fits = DOWN},
+    [STATEMENT_RESTORE] = {"restore", read_restore, .needs = ABILITY_FILES, .fits = DOWN},
+    [STATEMENT_CLONE] = {"clone", read_clone, TRAIT_WIRES | TRAIT_ONCE, ABILITY_FILES,
+                         .fits = DOWN},
+    [STATEMENT_SKEW] = {"skew", read_skew, CLOCK_FAULT, ABILITY_CLOCKS},
+    [STATEMENT_DRIFT] = {"drift", read_drift, CLOCK_FAULT, ABILITY_CLOCKS},
+    [STATEMENT_DISK] = {"disk", read_disk, TRAIT_MACHINES, ABILITY_DISKS},
+
+    [STATEMENT_PRUNE] = {"prune", read_prune, TRAIT_SETTLES, .fits = UP},
+    [STATEMENT_LEAVE] = {"leave", reader_need_subject, TRAIT_EXCLUDES | TRAIT_SETTLES | TRAIT_ONCE,
+                         .fits = UP},
+    [STATEMENT_EVICT] = {"evict", read_order, ORDER | TRAIT_EXCLUDES},
+    [STATEMENT_REMOVE] = {"remove", read_order, ORDER | TRAIT_EXCLUDES},
+    [STATEMENT_RENEW] = {"renew", read_renew, ORDER},
+    [STATEMENT_ADMIT] = {"admit", read_order, ORDER},
+    [STATEMENT_TAKE_FLOOR] = {"take-floor", read_order, ORDER},
+
+    [STATEMENT_TIME] = {""},
+};
+
+void reader_read_row(struct reader *reader, const struct script_row *row,
+                     struct statement *statement)
+{
+    statement->traits |= row->traits;
+    statement->needs = row->needs;
+    if (row->read)
+        row->read(reader, statement);
 }
 
 void reader_read_statement(struct reader *reader, struct statement *statement)
 {
-    switch (statement->kind) {
-    case STATEMENT_NODES:
-        read_nodes(reader, statement);
-        break;
-    case STATEMENT_PERIOD:
-        statement->time_ms =
-            reader_need_time(reader, "the time between exchanges", PERIOD_MIN_MS, PERIOD_MAX_MS);
-        reader->script->period_ms = (uint32_t)statement->time_ms;
-        break;
-    case STATEMENT_ABSENT_AFTER:
-        statement->time_ms = reader_need_time(reader, "the limit of absence", 1, SCRIPT_TIME_MAX);
-        reader->script->absent_ms = statement->time_ms;
-        break;
-    case STATEMENT_PRUNE:
-        read_prune(reader, statement);
-        break;
-    case STATEMENT_EVICT:
-    case STATEMENT_REMOVE:
-    case STATEMENT_RENEW:
-    case STATEMENT_ADMIT:
-    case STATEMENT_TAKE_FLOOR:
-        read_order(reader, statement);
-        break;
-    case STATEMENT_LINK:
-        read_link(reader, statement);
-        break;
-    case STATEMENT_PUBLISH:
-        read_publish(reader, statement);
-        break;
-    case STATEMENT_PUT:
-    case STATEMENT_DELETE:
-        reader_read_write(reader, statement);
-        break;
-    case STATEMENT_GET:
-        reader_read_get(reader, statement);
-        break;
-    case STATEMENT_LOAD:
-        read_load(reader, statement);
-        break;
-    case STATEMENT_PARTITION:
-        if (!read_random_partition(reader, statement))
-            read_partition(reader, statement);
-        break;
-    case STATEMENT_TOPOLOGY:
-        read_topology(reader, statement);
-        break;
-    case STATEMENT_POWER_LOSS:
-        read_power_loss(reader, statement);
-        break;
-    case STATEMENT_DRIFT:
-        read_drift(reader, statement);
-        break;
-    case STATEMENT_START:
-        read_start(reader, statement);
-        break;
-    case STATEMENT_CUT:
-        reader_need_arrow(reader, statement, true);
-        break;
-    case STATEMENT_HEAL:
-        statement->nodes = statement->others = script_everybody(reader->script);
-        statement->is_all = true;
-        if (reader_peek(reader)->kind != TOKEN_END) {
-            statement->is_all = false;
-            reader_need_arrow(reader, statement, true);
-        }
-        break;
-    case STATEMENT_KILL:
-    case STATEMENT_STOP:
-    case STATEMENT_PAUSE:
-    case STATEMENT_RESUME:
-        reader_need_choice(reader, statement);
-        break;
-    case STATEMENT_BACKUP:
-    case STATEMENT_LEAVE:
-    case STATEMENT_RESTORABLE:
-        statement->nodes = reader_need_nodes(reader, &statement->is_all);
-        break;
-    case STATEMENT_RESTORE:
-        statement->nodes = reader_need_nodes(reader, &statement->is_all);
-        statement->is_machine = !reader->failed && reader_take_word(reader, "machine");
-        break;
-    case STATEMENT_CLONE:
-        statement->nodes = node_set_of(reader_need_node(reader));
-        if (!reader->failed)
-            reader_need_word(reader, "as");
-        if (!reader->failed)
-            statement->copy = reader_add_node(reader, reader_take(reader));
-        if (!reader->failed) {
-            reader->script->nodes[statement->copy].is_copy = true;
-            reader->script->nodes[statement->copy].is_down = true;
-        }
-        break;
-    case STATEMENT_SKEW:
-        read_skew(reader, statement);
-        break;
-    case STATEMENT_DISK:
-        read_disk(reader, statement);
-        break;
-    case STATEMENT_EXPECT:
-        reader_read_expectation(reader, statement);
-        break;
-    case STATEMENT_PUSH:
-    case STATEMENT_EXCHANGE:
-    case STATEMENT_PERSISTENCE:
-    case STATEMENT_FANOUT:
-    case STATEMENT_CHOICE:
-    case STATEMENT_KEEP:
-    case STATEMENT_PROGRAM:
-        reader_read_setting(reader, statement);
-        break;
-    case STATEMENT_RUN:
-        reader_read_run(reader, statement);
-        break;
-    case STATEMENT_TIME:
-    case STATEMENTS:
-        break;
+    const struct token *token = reader_take(reader);
+    int kind = token_find_row(token, statement_rows, STATEMENTS);
+
+    if (token_is_word(token, "for"))
+        reader_refuse(reader, token, "it after its fault, as in: kill n1 for 5s");
+    if (kind < 0) {
+        reader_refuse(
+            reader, token,
+            "a statement: nodes, period, link, publish, load, partition, cut, heal, kill, stop, "
+            "start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, "
+            "leave, remove, evict, renew, admit, take-floor, topology, power-loss, drift, "
+            "absent-after, restorable, push, exchange, persistence, fanout, choice, keep, program, "
+            "run or expect");
+        return;
     }
+    statement->kind = (enum statement_kind)kind;
+    reader_read_row(reader, &statement_rows[kind], statement);
+    if (!reader_take_word(reader, "for"))
+        return;
+    if (statement_has(statement, TRAIT_FAULT))
+        statement->for_ms = reader_need_time(reader, "for how long", 1, SCRIPT_TIME_MAX);
+    else
+        reader_fail(reader,
+                    "found for, expected it only after a fault, such as kill, partition or link");
 }

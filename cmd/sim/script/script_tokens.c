@@ -332,6 +332,24 @@ void reader_need_word(struct reader *reader, const char *word)
         reader_refuse(reader, reader_peek(reader), "%s", word);
 }
 
+unsigned reader_need_one_of(struct reader *reader, const char *const *words, size_t count,
+                            const char *expected)
+{
+    const struct token *token = reader_take(reader);
+    int found = token_find_word(token, words, count);
+
+    if (found < 0)
+        reader_refuse(reader, token, "%s", expected);
+    return found < 0 ? 0 : (unsigned)found;
+}
+
+int token_find_row(const struct token *token, const struct script_row *rows, int count)
+{
+    while (--count >= 0 && !token_is_word(token, rows[count].name))
+        continue;
+    return count;
+}
+
 int token_find_word(const struct token *token, const char *const *words, size_t count)
 {
     for (size_t i = 0; i < count; i++)

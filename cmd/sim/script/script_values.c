@@ -175,19 +175,35 @@ uint32_t reader_need_percent(struct reader *reader)
 
 /* ---- Names. ---- */
 
-/* These words may follow the names of nodes, so no node can have such a name. */
-static const char *const other_words[] = {
-    "at",      "every",  "until", "within", "on",      "of",    "as",       "down",
-    "latency", "jitter", "loss",  "full",   "machine", "slow",  "fail",     "ok",
-    "read",    "write",  "sync",  "before", "after",   "equal", "duplicate"};
-
-/* Scripts that are older than these words may use them as names. */
-static const char *const free_words[] = {
-    "put",        "delete",     "get",       "values",   "same-values", "absent-after",
-    "prune",      "pruned",     "leave",     "evict",    "member",      "topology",
-    "power-loss", "drift",      "datagrams", "remove",   "renew",       "admit",
-    "take-floor", "restorable", "push",      "exchange", "persistence", "fanout",
-    "choice",     "keep",       "program",   "run",      "output"};
+/* No node can have one of these names: they begin statements and expectations, or may follow the
+ * names of nodes. The list never grows, because older scripts may use any newer word as a name. */
+static const char *const reserved_words[] = {"nodes",      "period",
+                                             "link",       "publish",
+                                             "load",       "partition",
+                                             "cut",        "heal",
+                                             "kill",       "stop",
+                                             "start",      "pause",
+                                             "resume",     "backup",
+                                             "restore",    "clone",
+                                             "skew",       "disk",
+                                             "expect",     "converged",
+                                             "no-loss",    "no-duplicates",
+                                             "causal",     "monotonic",
+                                             "clock",      "relation",
+                                             "events",     "deliveries",
+                                             "concurrent", "exit",
+                                             "at",         "every",
+                                             "until",      "within",
+                                             "on",         "of",
+                                             "as",         "down",
+                                             "latency",    "jitter",
+                                             "loss",       "full",
+                                             "machine",    "slow",
+                                             "fail",       "ok",
+                                             "read",       "write",
+                                             "sync",       "before",
+                                             "after",      "equal",
+                                             "duplicate"};
 
 static bool has_capitals(const char *text, size_t length)
 {
@@ -195,16 +211,6 @@ static bool has_capitals(const char *text, size_t length)
         if (isupper((unsigned char)text[i]))
             return true;
     return false;
-}
-
-static bool is_reserved(const struct token *token)
-{
-    if (has_capitals(token->start, token->length) ||
-        token_find_word(token, free_words, COUNT_OF(free_words)) >= 0)
-        return false;
-    return token_find_word(token, statement_names, STATEMENTS) >= 0 ||
-           token_find_word(token, expectation_names, EXPECTATIONS) >= 0 ||
-           token_find_word(token, other_words, COUNT_OF(other_words)) >= 0;
 }
 
 static bool is_name(const struct token *token)
@@ -218,7 +224,8 @@ static bool is_name(const struct token *token)
         if (!isalnum(byte) && byte != '.' && byte != '_' && byte != '-')
             return false;
     }
-    return !is_reserved(token);
+    return has_capitals(token->start, token->length) ||
+           token_find_word(token, reserved_words, COUNT_OF(reserved_words)) < 0;
 }
 
 bool reader_check_name(struct reader *reader, const struct token *token, const char *what)
@@ -349,16 +356,30 @@ struct node_set reader_need_nodes(struct reader *reader, bool *ret_is_all)
     return nodes;
 }
 
+void reader_need_subject(struct reader *reader, struct statement *statement)
+{
+    statement->is_all = false;
+    statement->nodes = reader_need_nodes(reader, &statement->is_all);
+}
+
+void reader_assume_all(struct reader *reader, struct statement *statement)
+{
+    statement->nodes = script_everybody(reader->script);
+    statement->is_all = true;
+    if (reader->script->node_count == 0)
+        reader_refuse_node(reader, reader_peek(reader));
+}
+
 void reader_need_choice(struct reader *reader, struct statement *statement)
 {
     const struct token *token;
 
     if (reader->script->node_count == 0 || !reader_take_free_word(reader, "any")) {
-        statement->nodes = reader_need_nodes(reader, &statement->is_all);
+        reader_need_subject(reader, statement);
         return;
     }
-    statement->is_random = statement->is_all = true;
-    statement->nodes = script_everybody(reader->script);
+    reader_assume_all(reader, statement);
+    statement->is_random = true;
     statement->any =
         (unsigned)reader_need_number(reader, "how many nodes", 1, reader->script->node_count);
     token = reader_peek(reader);
@@ -377,10 +398,8 @@ void reader_need_arrow(struct reader *reader, struct statement *statement, bool 
 {
     const struct token *token;
 
-    statement->nodes = reader_need_nodes(reader, &statement->is_all);
+    reader_need_subject(reader, statement);
     token = reader_take(reader);
-    if (reader->failed)
-        return;
     if (token->kind != TOKEN_ARROW && token->kind != TOKEN_ARROWS) {
         reader_refuse(reader, token, is_needed ? "-> or <->" : "another node, -> or <->");
         return;
