@@ -56,6 +56,11 @@ char *room_copy(const void *data, size_t size)
     return copy;
 }
 
+char *room_string(const char *string)
+{
+    return string ? room_copy(string, strlen(string)) : NULL;
+}
+
 char *room_print(const char *format, ...)
 {
     va_list arguments;

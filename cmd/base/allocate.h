@@ -12,6 +12,11 @@
  * zero. Ends the process if there is no memory. */
 void *room_for(void *items, size_t *capacity, size_t count, size_t size);
 
+/* Makes room for one more of items, counts it, and points to it. The arguments are evaluated more
+ * than once. */
+#define ROOM_ADD(items, count, capacity)                                                           \
+    ((items) = room_for(items, &(capacity), (count) + 1, sizeof(*(items))), &(items)[(count)++])
+
 /* From now on the process ends by abort(), so that its exit code is not taken for its own. */
 void room_set_library(void);
 
@@ -20,6 +25,9 @@ void *room_new(size_t size);
 
 /* Copies size bytes, and adds a NUL. Ends the process when there is no memory. */
 char *room_copy(const void *data, size_t size);
+
+/* The same for a string; NULL for NULL. */
+char *room_string(const char *string);
 
 /* asprintf() that ends the process when there is no memory. */
 char *room_print(const char *format, ...) __attribute__((format(printf, 1, 2)));

@@ -156,7 +156,7 @@ static bool read_content(struct reader *reader, json_t *line, struct picture_eve
     const char *key = text_of(line, "key");
 
     free(event->key);
-    event->key = key ? room_copy(key, strlen(key)) : NULL;
+    event->key = room_string(key);
     if (!hash || !decode_hex(hash, event->hash, sizeof(event->hash)))
         return refuse(reader, "hash");
     event->is_internal = json_is_true(json_object_get(line, "internal"));
@@ -248,7 +248,7 @@ static bool add_mark(struct reader *reader, json_t *line, enum picture_mark_kind
                                 .time_ms = reader->spans.now_ms,
                                 .line = (unsigned)json_integer_value(json_object_get(line, "line")),
                                 .node = PICTURE_NONE,
-                                .text = room_copy(text, strlen(text))};
+                                .text = room_string(text)};
     bool is_read = kind == PICTURE_STATEMENT || read_node(reader, line, &mark.node);
 
     if (is_read && json_object_get(line, "clock"))
@@ -535,12 +535,9 @@ static bool read_line(struct reader *reader, const char *text, size_t size, line
 char *folder_path(const char *directory, const char *name)
 {
     size_t length = strlen(directory);
-    size_t size = length + strlen(name) + 2;
-    char *path = room_new(size);
 
-    snprintf(path, size, "%s%s%s", directory,
-             length == 0 || directory[length - 1] == '/' ? "" : "/", name);
-    return path;
+    return room_print("%s%s%s", directory, length == 0 || directory[length - 1] == '/' ? "" : "/",
+                      name);
 }
 
 /* A file that we may not look at counts as there: reading it gives the better message. */
@@ -691,8 +688,7 @@ static enum exit_code complain_of_no_run(const char *directory)
 enum exit_code folder_read(const char *directory, struct folder *ret_folder)
 {
     bool is_base = !has_file(directory, "events.jsonl") && has_file(directory, "latest");
-    char *run =
-        is_base ? folder_path(directory, "latest") : room_copy(directory, strlen(directory));
+    char *run = is_base ? folder_path(directory, "latest") : room_string(directory);
     double shown_count = 0;
     enum exit_code code;
 

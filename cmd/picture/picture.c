@@ -38,11 +38,6 @@ void picture_clear(struct picture *picture)
     *picture = (struct picture){0};
 }
 
-static char *copy_text(const char *text)
-{
-    return text ? room_copy(text, strlen(text)) : NULL;
-}
-
 static struct counts copy_clock(const struct counts *clock)
 {
     struct counts copy = {0};
@@ -59,31 +54,26 @@ static void reach(struct picture *picture, uint64_t time_ms)
 
 uint32_t picture_add_node(struct picture *picture, const char *name)
 {
-    picture->nodes = room_for(picture->nodes, &picture->node_capacity, picture->node_count + 1,
-                              sizeof(*picture->nodes));
-    picture->nodes[picture->node_count] = copy_text(name);
-    return (uint32_t)picture->node_count++;
+    *ROOM_ADD(picture->nodes, picture->node_count, picture->node_capacity) = room_string(name);
+    return (uint32_t)picture->node_count - 1;
 }
 
 uint32_t picture_add_author(struct picture *picture, const char *name, uint32_t node)
 {
-    picture->authors = room_for(picture->authors, &picture->author_capacity,
-                                picture->author_count + 1, sizeof(*picture->authors));
-    picture->authors[picture->author_count] = (struct picture_author){copy_text(name), node};
-    return (uint32_t)picture->author_count++;
+    *ROOM_ADD(picture->authors, picture->author_count, picture->author_capacity) =
+        (struct picture_author){room_string(name), node};
+    return (uint32_t)picture->author_count - 1;
 }
 
 uint32_t picture_add_event(struct picture *picture, const struct picture_event *event)
 {
-    uint32_t number = (uint32_t)picture->event_count++;
+    uint32_t number = (uint32_t)picture->event_count;
     struct picture_event copy = *event;
 
     copy.clock = copy_clock(&event->clock);
     copy.data = event->data ? room_copy(event->data, event->size) : NULL;
-    copy.key = copy_text(event->key);
-    picture->events =
-        room_for(picture->events, &picture->event_capacity, picture->event_count, sizeof(copy));
-    picture->events[number] = copy;
+    copy.key = room_string(event->key);
+    *ROOM_ADD(picture->events, picture->event_count, picture->event_capacity) = copy;
     picture_add_delivery(picture, &(struct picture_delivery){.time_ms = copy.time_ms,
                                                              .event = number,
                                                              .node = copy.node,
@@ -94,17 +84,13 @@ uint32_t picture_add_event(struct picture *picture, const struct picture_event *
 
 void picture_add_delivery(struct picture *picture, const struct picture_delivery *delivery)
 {
-    picture->deliveries = room_for(picture->deliveries, &picture->delivery_capacity,
-                                   picture->delivery_count + 1, sizeof(*delivery));
-    picture->deliveries[picture->delivery_count++] = *delivery;
+    *ROOM_ADD(picture->deliveries, picture->delivery_count, picture->delivery_capacity) = *delivery;
     reach(picture, delivery->time_ms);
 }
 
 void picture_add_exchange(struct picture *picture, const struct picture_exchange *exchange)
 {
-    picture->exchanges = room_for(picture->exchanges, &picture->exchange_capacity,
-                                  picture->exchange_count + 1, sizeof(*exchange));
-    picture->exchanges[picture->exchange_count++] = *exchange;
+    *ROOM_ADD(picture->exchanges, picture->exchange_count, picture->exchange_capacity) = *exchange;
     reach(picture, exchange->time_ms + exchange->took_ms);
 }
 
@@ -112,10 +98,8 @@ void picture_add_span(struct picture *picture, const struct picture_span *span)
 {
     struct picture_span copy = *span;
 
-    copy.text = copy_text(span->text);
-    picture->spans =
-        room_for(picture->spans, &picture->span_capacity, picture->span_count + 1, sizeof(copy));
-    picture->spans[picture->span_count++] = copy;
+    copy.text = room_string(span->text);
+    *ROOM_ADD(picture->spans, picture->span_count, picture->span_capacity) = copy;
     reach(picture, copy.to_ms);
 }
 
@@ -123,11 +107,9 @@ void picture_add_mark(struct picture *picture, const struct picture_mark *mark)
 {
     struct picture_mark copy = *mark;
 
-    copy.text = copy_text(mark->text);
+    copy.text = room_string(mark->text);
     copy.clock = copy_clock(&mark->clock);
-    picture->marks =
-        room_for(picture->marks, &picture->mark_capacity, picture->mark_count + 1, sizeof(copy));
-    picture->marks[picture->mark_count++] = copy;
+    *ROOM_ADD(picture->marks, picture->mark_count, picture->mark_capacity) = copy;
     reach(picture, copy.time_ms);
 }
 
@@ -135,18 +117,14 @@ void picture_add_fault(struct picture *picture, const struct picture_fault *faul
 {
     struct picture_fault copy = *fault;
 
-    copy.text = copy_text(text);
-    picture->faults =
-        room_for(picture->faults, &picture->fault_capacity, picture->fault_count + 1, sizeof(copy));
-    picture->faults[picture->fault_count++] = copy;
+    copy.text = room_string(text);
+    *ROOM_ADD(picture->faults, picture->fault_count, picture->fault_capacity) = copy;
     reach(picture, copy.time_ms);
 }
 
 void picture_add_traffic(struct picture *picture, const struct picture_traffic *traffic)
 {
-    picture->traffic = room_for(picture->traffic, &picture->traffic_capacity,
-                                picture->traffic_count + 1, sizeof(*traffic));
-    picture->traffic[picture->traffic_count++] = *traffic;
+    *ROOM_ADD(picture->traffic, picture->traffic_count, picture->traffic_capacity) = *traffic;
     reach(picture, traffic->time_ms);
 }
 

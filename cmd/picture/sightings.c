@@ -24,18 +24,15 @@ uint32_t sightings_add_event(struct sightings *sightings, uint32_t author, uint6
         .author = author, .seq = seq, .node = node, .data = room_copy("", 0)};
 
     counts_set(&event.clock, author, seq);
-    sightings->events = room_for(sightings->events, &sightings->event_capacity,
-                                 sightings->event_count + 1, sizeof(*sightings->events));
-    sightings->events[sightings->event_count] =
+    *ROOM_ADD(sightings->events, sightings->event_count, sightings->event_capacity) =
         (struct sighted_event){.event = event, .number = PICTURE_NONE};
-    return (uint32_t)sightings->event_count++;
+    return (uint32_t)sightings->event_count - 1;
 }
 
 void sightings_add_delivery(struct sightings *sightings, const struct picture_delivery *delivery)
 {
-    sightings->deliveries = room_for(sightings->deliveries, &sightings->delivery_capacity,
-                                     sightings->delivery_count + 1, sizeof(*delivery));
-    sightings->deliveries[sightings->delivery_count++] = *delivery;
+    *ROOM_ADD(sightings->deliveries, sightings->delivery_count, sightings->delivery_capacity) =
+        *delivery;
 }
 
 static void place_event(struct ordering *ordering, struct sighted_event *sighted)

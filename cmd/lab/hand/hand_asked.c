@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/allocate.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/sim/play/lines.h"
 #include "cmd/sim/script/script_check.h"
@@ -65,9 +66,7 @@ static bool add_words(struct hand *hand, const char *words, char ret_error[SCRIP
                words);
     text_pad(&line, 56);
     text_print(&line, "# %" PRIu64 ".%03" PRIu64 " s", now_ms / 1000, now_ms % 1000);
-    if (line.failed)
-        abort(); /* No memory. */
-    is_added = script_add(hand->script, line.data, ret_error);
+    is_added = script_add(hand->script, room_text(&line), ret_error);
     text_clear(&line);
     if (is_added && !script_check_place(hand->script, ops->name, ops->abilities, ret_error)) {
         script_take_back(hand->script);

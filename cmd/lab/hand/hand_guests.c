@@ -9,6 +9,8 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "cmd/base/allocate.h"
+
 void hand_drop_guest(struct hand *hand, unsigned number)
 {
     struct guest *guest = &hand->guests[number];
@@ -92,9 +94,7 @@ static bool hear(struct guest *guest)
         return false;
     if (!guest->line && guest->input.size > HAND_LINE_MAX)
         return false; /* This command sends no such line. */
-    if (guest->input.failed)
-        abort(); /* No memory. */
-    if (!guest->line && guest->input.size > 2 && strchr(guest->input.data, '\n')) {
+    if (!guest->line && strchr(room_text(&guest->input), '\n') && guest->input.size > 2) {
         guest->is_json = guest->input.data[0] == '1';
         guest->line = guest->input.data + 2;
         guest->line[strcspn(guest->line, "\n")] = '\0';

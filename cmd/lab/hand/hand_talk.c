@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "cmd/base/allocate.h"
 #include "cmd/base/output.h"
 
 bool hand_send(int socket, const void *data, size_t size)
@@ -29,15 +30,14 @@ bool hand_send(int socket, const void *data, size_t size)
 
 bool hand_send_answer(int socket, const struct hand_answer *answer)
 {
+    const char *out = room_text(&answer->out);
+    const char *error = room_text(&answer->error);
     char head[64];
     int length = snprintf(head, sizeof(head), "%d %zu %zu\n", (int)answer->code, answer->out.size,
                           answer->error.size);
 
-    if (answer->out.failed || answer->error.failed)
-        abort(); /* No memory. */
-    return hand_send(socket, head, (size_t)length) &&
-           hand_send(socket, answer->out.data, answer->out.size) &&
-           hand_send(socket, answer->error.data, answer->error.size);
+    return hand_send(socket, head, (size_t)length) && hand_send(socket, out, answer->out.size) &&
+           hand_send(socket, error, answer->error.size);
 }
 
 bool hand_receive_answer(int socket, struct hand_answer *ret_answer)
@@ -59,9 +59,7 @@ bool hand_receive_answer(int socket, struct hand_answer *ret_answer)
             break;
         text_add_bytes(&all, block, (size_t)count);
     }
-    if (all.failed)
-        abort(); /* No memory. */
-    body = all.data ? strchr(all.data, '\n') : NULL;
+    body = strchr(room_text(&all), '\n');
     is_whole = body && sscanf(all.data, "%d %zu %zu", &code, &out, &error) == 3 &&
                all.size - (size_t)(body + 1 - all.data) == out + error;
     if (is_whole) {

@@ -12,9 +12,9 @@
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
 
 enum { END_MS = 10000 };
@@ -25,20 +25,17 @@ static enum exit_code make_script(const struct run_wish *wish, const char *nodes
     const struct stage_ops *ops = wish->place->ops;
     char error[SCRIPT_ERROR_MAX] = "";
     struct text text = {0};
-    struct timespec clock;
+    struct gossip_time *time = gossip_system_time();
     bool is_read;
 
-    clock_gettime(CLOCK_REALTIME, &clock);
     text_print(&text, "# By hand on %s, from ", ops->name);
-    text_add_time(&text, (uint64_t)clock.tv_sec * 1000 + (uint64_t)clock.tv_nsec / 1000000);
+    text_add_time(&text, time->ops->wall_ms(time));
     text_print(&text, " on.\nnodes %s\n", nodes);
     if (period)
         text_print(&text, "period %s\n", period);
     if (absent)
         text_print(&text, "absent-after %s\n", absent);
-    if (text.failed)
-        abort(); /* No memory. */
-    is_read = script_read(ret_script, NULL, text.data, text.size, error);
+    is_read = script_read(ret_script, NULL, room_text(&text), text.size, error);
     text_clear(&text);
     if (is_read && script_check_place(ret_script, ops->name, ops->abilities, error))
         return EXIT_OK;
@@ -208,10 +205,8 @@ enum exit_code hand_ask(const struct run_wish *wish, const char *line)
         return code;
     process = open_process(socket);
     text_print(&request, "%d %s\n", wish->is_json ? 1 : 0, line);
-    if (request.failed)
-        abort(); /* No memory. */
     /* There may be an answer even if the experiment has not read everything. */
-    hand_send(socket, request.data, request.size);
+    hand_send(socket, room_text(&request), request.size);
     if (hand_receive_answer(socket, &answer)) {
         if (is_end)
             await_end(process);

@@ -204,9 +204,7 @@ int gossip_sim_finish(struct gossip_sim *sim, const char *out)
 
 const char *gossip_sim_explain(const struct gossip_sim *sim)
 {
-    if (sim->explanation.failed)
-        abort(); /* No memory. */
-    return sim->explanation.data ? sim->explanation.data : "";
+    return room_text(&sim->explanation);
 }
 
 void gossip_sim_close(struct gossip_sim *sim)

@@ -11,6 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cmd/base/allocate.h"
+
 static bool copy_file(int from, int to)
 {
     char block[16384];
@@ -32,11 +34,7 @@ static bool remove_files(const char *path);
 
 static char *join(const char *directory, const char *name)
 {
-    char *path;
-
-    if (asprintf(&path, "%s/%s", directory, name) < 0)
-        abort(); /* No memory. */
-    return path;
+    return room_print("%s/%s", directory, name);
 }
 
 static bool is_entry(const struct dirent *entry)
@@ -154,8 +152,7 @@ bool local_put_files(struct local *local, const char *from, const char *to)
     bool is_done;
     int error;
 
-    if (asprintf(&fresh, "%s.new", to) < 0)
-        abort(); /* No memory. */
+    fresh = room_print("%s.new", to);
     /* The directory itself must stay: it is open here. */
     is_copied = make_directory(fresh) && remove_files(fresh) && copy_files(from, fresh) &&
                 make_directory(to);

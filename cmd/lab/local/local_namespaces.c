@@ -20,6 +20,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
 
 enum { PORT = 7777, PPM = 1000000 };
@@ -30,11 +31,7 @@ enum { PORT = 7777, PPM = 1000000 };
 
 static char *path_of(const struct local *local, const char *name)
 {
-    char *path;
-
-    if (asprintf(&path, "%s/%s", local->place, name) < 0)
-        abort(); /* No memory. */
-    return path;
+    return room_print("%s/%s", local->place, name);
 }
 
 /* Runs program in the namespace space on a file with this text. What it prints goes to

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
 
 #define PREFIX "gossip-lab"
@@ -24,11 +25,9 @@
 static enum exit_code lock_place(const char *path, int *ret_lock)
 {
     enum exit_code code = EXIT_OK;
-    char *name = NULL;
-    char *made = NULL;
+    char *name = room_print("%s/" LOCK, path);
+    char *made = room_print("%s.new", name);
 
-    if (asprintf(&name, "%s/" LOCK, path) < 0 || asprintf(&made, "%s.new", name) < 0)
-        abort(); /* No memory. */
     *ret_lock = open(made, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (*ret_lock < 0 || flock(*ret_lock, LOCK_EX | LOCK_NB) < 0 || rename(made, name) < 0)
         code = complain_of_system("cannot make", name, "name another place in TMPDIR");
@@ -62,8 +61,7 @@ static bool was_killed(const char *path, int *ret_lock)
     *ret_lock = -1;
     if (lstat(path, &status) < 0 || !S_ISDIR(status.st_mode) || status.st_uid != geteuid())
         return false;
-    if (asprintf(&name, "%s/" LOCK, path) < 0)
-        abort(); /* No memory. */
+    name = room_print("%s/" LOCK, path);
     *ret_lock = open(name, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
     free(name);
     if (*ret_lock >= 0 && flock(*ret_lock, LOCK_EX | LOCK_NB) == 0)
@@ -87,8 +85,7 @@ void stage_clear_killed(void)
 
         if (strncmp(entry->d_name, PREFIX "-", sizeof(PREFIX)) != 0)
             continue;
-        if (asprintf(&path, "%s/%s", place && *place ? place : "/tmp", entry->d_name) < 0)
-            abort(); /* No memory. */
+        path = room_print("%s/%s", place && *place ? place : "/tmp", entry->d_name);
         if (was_killed(path, &lock)) {
             complain("lab: %s is removed: a run that was killed has left it", path);
             child_remove_place(path);

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
 #include "cmd/sim/script/topology.h"
 
@@ -116,8 +117,7 @@ bool local_spawn(struct local *local, unsigned number)
 
     if (program && !node->program) {
         /* With exec the process is the program itself. env allows NAME=VALUE before it. */
-        if (asprintf(&lines, SHELL_BEGINS "shift 2; exec env %s \"$@\"", program->text) < 0)
-            abort(); /* No memory. */
+        lines = room_print(SHELL_BEGINS "shift 2; exec env %s \"$@\"", program->text);
         add_shell(local, number, lines, &words);
     } else {
         add(&words, "gossip", "node");
@@ -182,12 +182,10 @@ static void take_output(struct reading *reading, int code, const char *out, cons
     if (code != 0)
         local_read_file(errors, SCRIPT_OUTPUT_MAX, &text);
     local_read_file(out, SCRIPT_OUTPUT_MAX, &text);
-    if (text.failed)
-        abort(); /* No memory. */
     if (code < 0)
         reading_fail(reading, "it has not ended in a minute, and was killed");
     else
-        reading_take_output(reading, code, text.data, text.size);
+        reading_take_output(reading, code, room_text(&text), text.size);
     text_clear(&text);
 }
 

@@ -129,45 +129,42 @@ static bool postpone(struct local_node *node)
 static bool see_lines(struct local *local, unsigned number)
 {
     struct local_node *node = &local->nodes[number];
+    const char *input = room_text(&node->input);
     size_t used = 0;
     char *stop;
 
-    if (node->input.failed)
-        abort(); /* No memory. */
     if (!node->has_head) {
-        char *end = node->input.data ? strstr(node->input.data, "\r\n\r\n") : NULL;
+        const char *end = strstr(input, "\r\n\r\n");
 
         if (!end)
             return true;
-        if (strncmp(node->input.data, "HTTP/1.1 200 ", 13) != 0 &&
-            strncmp(node->input.data, "HTTP/1.0 200 ", 13) != 0) {
+        if (strncmp(input, "HTTP/1.1 200 ", 13) != 0 && strncmp(input, "HTTP/1.0 200 ", 13) != 0) {
             close(node->watch);
             node->watch = -1;
             return local_has_ended(local, number) ||
                    local_fail(local, "%s does not show its events: %.200s",
-                              local_name(local, number), node->input.data);
+                              local_name(local, number), input);
         }
         /* The journal must know a floor before the events that follow it. */
         if (local->base.journal->may_have_floors &&
             (node->pid == 0 || node->is_paused || !local_read_floor(local, number)))
             return postpone(node);
         node->has_head = true;
-        used = (size_t)(end + 4 - node->input.data);
+        used = (size_t)(end + 4 - input);
     }
     while (used < node->input.size &&
-           (stop = memchr(node->input.data + used, '\n', node->input.size - used)) != NULL) {
+           (stop = memchr(input + used, '\n', node->input.size - used)) != NULL) {
         *stop = '\0';
-        if (strncmp(node->input.data + used, API_OVERTAKEN, strlen(API_OVERTAKEN)) == 0)
+        if (strncmp(input + used, API_OVERTAKEN, strlen(API_OVERTAKEN)) == 0)
             return postpone(node);
-        if (!see_event(local, number, node->input.data + used,
-                       (size_t)(stop - node->input.data) - used))
+        if (!see_event(local, number, input + used, (size_t)(stop - input) - used))
             return false;
-        used = (size_t)(stop + 1 - node->input.data);
+        used = (size_t)(stop + 1 - input);
     }
     if (used > 0) {
         struct text rest = {0};
 
-        text_add_bytes(&rest, node->input.data + used, node->input.size - used);
+        text_add_bytes(&rest, input + used, node->input.size - used);
         text_clear(&node->input);
         node->input = rest;
     }
@@ -268,8 +265,6 @@ static void start_value_target(const char *key, struct text *ret_target)
 {
     text_add(ret_target, "/v1/value");
     client_add_argument(ret_target, "key", key);
-    if (ret_target->failed)
-        abort(); /* No memory. */
 }
 
 /* How much of an author's name a node shows depends on the authors that it knows. */
@@ -292,7 +287,7 @@ bool local_get(struct local *local, struct reading *reading)
     bool is_good = true;
 
     start_value_target(reading->key, &target);
-    if (!local_ask(local, reading->node, "GET", target.data, NULL, &answer)) {
+    if (!local_ask(local, reading->node, "GET", room_text(&target), NULL, &answer)) {
         if (answer.data && json_read_error(answer.data, answer.size, &fault) && fault.data)
             reading_fail(reading, fault.data);
         else if (local_has_ended(local, reading->node))
@@ -302,7 +297,7 @@ bool local_get(struct local *local, struct reading *reading)
     } else if (json_read_values(answer.data, answer.size, &values)) {
         for (size_t i = 0; i < values.count; i++)
             add_value(reading, &values.items[i]);
-        reading->context = room_copy(values.context, strlen(values.context));
+        reading->context = room_string(values.context);
     } else {
         is_good = local_fail(local, "%s shows values that cannot be read: %.200s",
                              local_name(local, reading->node), answer.data ? answer.data : "");
@@ -327,8 +322,6 @@ void local_queue(struct local_node *node, const struct gossip_publication *given
     }
     if (given->data_size > 0)
         text_add_bytes(&publication->body, given->data, given->data_size);
-    if (publication->target.failed || publication->body.failed)
-        abort(); /* No memory. */
     if (node->last)
         node->last->next = publication;
     else
@@ -342,8 +335,6 @@ void local_queue_leave(struct local_node *node)
     local_queue(node, &(struct gossip_publication){0});
     node->last->method = "POST";
     text_add(&node->last->target, "/v1/leave");
-    if (node->last->target.failed)
-        abort(); /* No memory. */
 }
 
 static void drop_first(struct local_node *node)
@@ -371,8 +362,8 @@ void local_drop_publications(struct local_node *node)
 /* Whether the publication can share a request with others, as one of its lines. */
 static bool is_line(const struct publication *publication)
 {
-    return !publication->target.data && publication->body.size > 0 &&
-           !memchr(publication->body.data, '\n', publication->body.size);
+    return !*room_text(&publication->target) && publication->body.size > 0 &&
+           !memchr(room_text(&publication->body), '\n', publication->body.size);
 }
 
 static bool send_lines(struct local_node *node)
@@ -387,9 +378,8 @@ static bool send_lines(struct local_node *node)
         node->asked++;
     } while (node->first && is_line(node->first) && node->asked < BATCH_MAX &&
              body.size + node->first->body.size < BATCH_SIZE);
-    if (body.failed)
-        abort(); /* No memory. */
-    is_sent = client_send(&node->post, "POST", "/v1/events?lines=1", false, body.data, body.size);
+    is_sent =
+        client_send(&node->post, "POST", "/v1/events?lines=1", false, room_text(&body), body.size);
     text_clear(&body);
     return is_sent;
 }
@@ -397,10 +387,10 @@ static bool send_lines(struct local_node *node)
 static bool send_one(struct local_node *node)
 {
     const struct publication *first = node->first;
-    const char *target = first->target.data;
+    const char *target = room_text(&first->target);
     bool is_sent =
-        client_send(&node->post, target ? first->method : "POST", target ? target : "/v1/events",
-                    false, first->body.data ? first->body.data : "", first->body.size);
+        client_send(&node->post, *target ? first->method : "POST", *target ? target : "/v1/events",
+                    false, room_text(&first->body), first->body.size);
 
     drop_first(node);
     node->asked++;

@@ -171,10 +171,8 @@ static void local_install(struct stage *stage, unsigned number, const char *prog
     struct local_node *node = &local_of(stage)->nodes[number];
 
     free(node->program);
-    node->program = NULL;
     /* A name without a slash would be looked for in PATH. */
-    if (*program && asprintf(&node->program, "%s%s", strchr(program, '/') ? "" : "./", program) < 0)
-        abort(); /* No memory. */
+    node->program = *program ? room_print("%s%s", strchr(program, '/') ? "" : "./", program) : NULL;
 }
 
 static bool local_start(struct stage *stage, unsigned line, unsigned number)
@@ -489,11 +487,7 @@ static bool local_count_traffic(struct stage *stage)
 
 char *local_path(const struct local *local, unsigned node, const char *ending)
 {
-    char *path;
-
-    if (asprintf(&path, "%s/%s%s", local->place, local_name(local, node), ending) < 0)
-        abort(); /* No memory. */
-    return path;
+    return room_print("%s/%s%s", local->place, local_name(local, node), ending);
 }
 
 /* Kills all nodes. The journal does not get these ends: the experiment is over. */
@@ -559,9 +553,7 @@ static bool local_verdict(struct stage *stage, char *ret_title, size_t title_siz
     for (unsigned i = 0; i < local->count; i++)
         if (local->nodes[i].home.descriptor >= 0 && !verify(local, i, &witness))
             *ret_passed = false;
-    if (witness.failed)
-        abort(); /* No memory. */
-    snprintf(ret_witness, witness_size, "%s", witness.data ? witness.data : "");
+    snprintf(ret_witness, witness_size, "%s", room_text(&witness));
     text_clear(&witness);
     return true;
 }

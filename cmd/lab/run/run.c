@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/allocate.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/output.h"
 #include "cmd/sim/play/lines.h"
@@ -38,19 +39,14 @@ void run_end_by(int signal)
 void run_print_command(const struct run_wish *wish, const char *directory, const char *file,
                        struct text *ret_text)
 {
-    struct text path = {0};
+    const char *dot = *(directory ? directory : file) == '-' ? "./" : "";
+    char *path =
+        directory ? room_print("%s%s/%s", dot, directory, file) : room_print("%s%s", dot, file);
 
-    if (*(directory ? directory : file) == '-')
-        text_add(&path, "./");
-    if (directory)
-        text_print(&path, "%s/", directory);
-    text_add(&path, file);
-    if (path.failed)
-        abort(); /* No memory. */
     text_add(ret_text, "gossip lab run ");
-    text_add_quoted(ret_text, path.data);
+    text_add_quoted(ret_text, path);
     text_print(ret_text, " --on %s", wish->place->ops->name);
-    text_clear(&path);
+    free(path);
 }
 
 void run_print_seeds(const struct run_wish *wish, uint64_t passed, uint64_t failed,

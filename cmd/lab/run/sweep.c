@@ -110,8 +110,7 @@ void sweep_add(struct sweep *sweep, size_t case_index, uint64_t seed, bool passe
     row.values[PUSHED] = (double)figures->pushed;
     row.values[PULLED] = (double)figures->pulled;
     row.values[REUSED] = (double)figures->reused;
-    sweep->rows = room_for(sweep->rows, &sweep->capacity, sweep->count + 1, sizeof(row));
-    sweep->rows[sweep->count++] = row;
+    *ROOM_ADD(sweep->rows, sweep->count, sweep->capacity) = row;
 }
 
 void sweep_clear(struct sweep *sweep)

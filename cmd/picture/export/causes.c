@@ -111,9 +111,8 @@ static void link_causes(struct search *search, uint32_t number)
         if (counts_get(&event->past, cause->branch) >= place_in_branch(cause))
             continue;
         counts_merge(&event->past, &cause->past);
-        causes->direct = room_for(causes->direct, &causes->direct_capacity,
-                                  causes->direct_count + 1, sizeof(number));
-        causes->direct[causes->direct_count++] = search->candidates[i];
+        *ROOM_ADD(causes->direct, causes->direct_count, causes->direct_capacity) =
+            search->candidates[i];
     }
     event->end = causes->direct_count;
 }

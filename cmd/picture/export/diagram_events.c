@@ -40,9 +40,7 @@ static void gather(const struct diagram *diagram, struct spots *spots)
         if (!spot || x - spot->x >= 1) {
             if (spot)
                 spot->room = x - spot->x;
-            spots->items =
-                room_for(spots->items, &spots->capacity, spots->count + 1, sizeof(*spot));
-            spot = &spots->items[spots->count++];
+            spot = ROOM_ADD(spots->items, spots->count, spots->capacity);
             *spot =
                 (struct spot){delivery->node, delivery->event, .x = x, .room = DIAGRAM_WIDTH - x};
             latest[delivery->node] = spots->count;

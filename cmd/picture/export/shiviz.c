@@ -50,12 +50,10 @@ static void begin_life(struct shiviz *shiviz, uint32_t node)
         text_print(&host, isalnum(*next) || strchr("._-#?", *next) ? "%c" : "%%%02x", *next);
     if (++life->number > 1 || !*name || is_reserved(name))
         text_print(&host, "~%u", life->number);
-    life->host = (uint32_t)shiviz->host_count++;
+    life->host = (uint32_t)shiviz->host_count;
     counts_clear(&life->clock);
     counts_clear(&life->past);
-    shiviz->hosts =
-        room_for(shiviz->hosts, &shiviz->host_capacity, shiviz->host_count, sizeof(host));
-    shiviz->hosts[life->host] = host;
+    *ROOM_ADD(shiviz->hosts, shiviz->host_count, shiviz->host_capacity) = host;
 }
 
 /* A host cannot forget. If a node writes an event that lacks some of what the node was shown, as

@@ -10,9 +10,8 @@ enum { BLOCK_SIZE = 65536 };
 
 static void add_arrow(struct writer *writer, size_t from, size_t to)
 {
-    writer->arrows = room_for(writer->arrows, &writer->arrow_capacity, writer->arrow_count + 1,
-                              sizeof(*writer->arrows));
-    writer->arrows[writer->arrow_count++] = (struct writer_arrow){from, to};
+    *ROOM_ADD(writer->arrows, writer->arrow_count, writer->arrow_capacity) =
+        (struct writer_arrow){from, to};
 }
 
 /* If the sender is not known, or has not shown the event yet, the arrow starts at the writer. */

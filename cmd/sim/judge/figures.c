@@ -52,10 +52,8 @@ static struct node_set reach(const struct view *view, unsigned node)
 
 static void add_latency(struct view *view, enum latency_group group, uint64_t ms)
 {
-    view->latencies[group] =
-        room_for(view->latencies[group], &view->latency_capacities[group],
-                 view->latency_counts[group] + 1, sizeof(*view->latencies[group]));
-    view->latencies[group][view->latency_counts[group]++] = ms;
+    *ROOM_ADD(view->latencies[group], view->latency_counts[group],
+              view->latency_capacities[group]) = ms;
 }
 
 /* ---- Who is behind. ---- */

@@ -17,9 +17,7 @@ void journal_add_node(struct journal *journal)
 {
     size_t capacity = journal->node_count;
 
-    journal->nodes =
-        room_for(journal->nodes, &capacity, journal->node_count + 1, sizeof(*journal->nodes));
-    journal->nodes[journal->node_count++] = (struct journal_node){0};
+    *ROOM_ADD(journal->nodes, journal->node_count, capacity) = (struct journal_node){0};
 }
 
 static void destroy_network(struct journal_network *network)
@@ -75,9 +73,7 @@ static struct journal_entry *add(struct journal *journal, enum journal_kind kind
 {
     struct journal_entry *entry;
 
-    journal->entries = room_for(journal->entries, &journal->entry_capacity,
-                                journal->entry_count + 1, sizeof(*journal->entries));
-    entry = &journal->entries[journal->entry_count++];
+    entry = ROOM_ADD(journal->entries, journal->entry_count, journal->entry_capacity);
     *entry = (struct journal_entry){
         .kind = kind, .time_ms = time_ms, .line = line, .node = node, .event = JOURNAL_NONE};
     return entry;
@@ -93,13 +89,11 @@ uint32_t journal_author(struct journal *journal, const uint8_t id[GOSSIP_ID_SIZE
             return (uint32_t)i;
         epoch += journal->authors[i].node == node;
     }
-    journal->authors = room_for(journal->authors, &journal->author_capacity,
-                                journal->author_count + 1, sizeof(*journal->authors));
-    author = &journal->authors[journal->author_count];
+    author = ROOM_ADD(journal->authors, journal->author_count, journal->author_capacity);
     memcpy(author->id, id, GOSSIP_ID_SIZE);
     author->node = node;
     author->epoch = epoch;
-    return (uint32_t)journal->author_count++;
+    return (uint32_t)journal->author_count - 1;
 }
 
 /* The hash of the event that was written first with this content. */
@@ -174,14 +168,13 @@ uint32_t journal_find(const struct journal *journal, struct script_dot dot)
 
 void journal_done(struct journal *journal, uint64_t time_ms, unsigned line, const char *text)
 {
-    add(journal, JOURNAL_DONE, time_ms, line, 0)->text = room_copy(text, strlen(text));
+    add(journal, JOURNAL_DONE, time_ms, line, 0)->text = room_string(text);
 }
 
 void journal_asked(struct journal *journal, uint64_t time_ms, unsigned line, unsigned node,
                    const char *key)
 {
-    add(journal, JOURNAL_ASKED, time_ms, line, node)->text =
-        key ? room_copy(key, strlen(key)) : NULL;
+    add(journal, JOURNAL_ASKED, time_ms, line, node)->text = room_string(key);
 }
 
 static uint32_t find_seq(const struct journal *journal, uint32_t author, uint64_t seq)
@@ -230,7 +223,7 @@ static uint32_t add_event(struct journal *journal, uint64_t time_ms,
     counts_copy(&event->clock, shown->clock);
     event->text = room_copy(shown->data, shown->size);
     if (shown->key && *shown->key)
-        event->key = room_copy(shown->key, strlen(shown->key));
+        event->key = room_string(shown->key);
     add_place(journal, (uint32_t)journal->event_count);
     original = &journal->events[journal_original(journal, (uint32_t)journal->event_count)];
     if (original != event) {
@@ -358,8 +351,7 @@ void journal_ended(struct journal *journal, uint64_t time_ms, unsigned line, uns
     struct journal_entry *entry = add(journal, JOURNAL_ENDED, time_ms, line, node);
 
     entry->code = code;
-    if (text)
-        entry->text = room_copy(text, strlen(text));
+    entry->text = room_string(text);
     journal->nodes[node].is_up = false;
     journal->nodes[node].is_paused = false;
     journal->nodes[node].silent = (struct node_set){0};
@@ -527,7 +519,7 @@ void journal_traffic(struct journal *journal, uint64_t time_ms, uint64_t datagra
 
 void journal_notice(struct journal *journal, uint64_t time_ms, unsigned node, const char *text)
 {
-    add(journal, JOURNAL_NOTICE, time_ms, 0, node)->text = room_copy(text, strlen(text));
+    add(journal, JOURNAL_NOTICE, time_ms, 0, node)->text = room_string(text);
 }
 
 void journal_checked(struct journal *journal, uint64_t time_ms, unsigned line, const char *text,
@@ -535,7 +527,7 @@ void journal_checked(struct journal *journal, uint64_t time_ms, unsigned line, c
 {
     struct journal_entry *entry = add(journal, JOURNAL_CHECKED, time_ms, line, 0);
 
-    entry->text = room_copy(text, strlen(text));
+    entry->text = room_string(text);
     entry->is_telling = is_telling;
 }
 

@@ -11,7 +11,7 @@ struct reading *reading_create(unsigned node, const char *key)
     struct reading *reading = room_new(sizeof(*reading));
 
     reading->node = node;
-    reading->key = room_copy(key, strlen(key));
+    reading->key = room_string(key);
     return reading;
 }
 
@@ -31,15 +31,14 @@ void reading_destroy(struct reading *reading)
 
 void reading_add(struct reading *reading, const void *data, size_t size)
 {
-    reading->values =
-        room_for(reading->values, &reading->capacity, reading->count + 1, sizeof(*reading->values));
-    reading->values[reading->count++] = (struct script_text){room_copy(data, size), size};
+    *ROOM_ADD(reading->values, reading->count, reading->capacity) =
+        (struct script_text){room_copy(data, size), size};
 }
 
 void reading_fail(struct reading *reading, const char *problem)
 {
     free(reading->problem);
-    reading->problem = room_copy(problem, strlen(problem));
+    reading->problem = room_string(problem);
 }
 
 void reading_add_write(struct reading *reading, const char *node, uint64_t seq, const char *time)
@@ -64,9 +63,7 @@ void reading_take_output(struct reading *reading, int code, const char *output, 
     text_print(&problem, "it has ended with %d%s", code, size > 0 ? ": " : "");
     if (size > 0)
         reading_quote(output, size < SHOWN_MAX ? size : SHOWN_MAX, &problem);
-    if (problem.failed)
-        abort(); /* No memory. */
-    reading_fail(reading, problem.data);
+    reading_fail(reading, room_text(&problem));
     text_clear(&problem);
 }
 

@@ -20,9 +20,7 @@ struct check *play_add_check(struct play *play, unsigned line)
     struct outcome *outcome = play->outcome;
     struct check *check;
 
-    outcome->checks =
-        room_for(outcome->checks, &outcome->capacity, outcome->count + 1, sizeof(*check));
-    check = &outcome->checks[outcome->count++];
+    check = ROOM_ADD(outcome->checks, outcome->count, outcome->capacity);
     *check = (struct check){.line = line, .time_ms = play_now(play)};
     for (size_t i = 0; i < play->script->count; i++)
         if (line > 0 && play->script->statements[i].line == line)
@@ -163,9 +161,7 @@ static void begin_repeating(struct play *play, size_t index, uint64_t began_ms)
 {
     const struct statement *statement = &play->script->statements[index];
 
-    play->repeated = room_for(play->repeated, &play->repeated_capacity, play->repeated_count + 1,
-                              sizeof(*play->repeated));
-    play->repeated[play->repeated_count++] =
+    *ROOM_ADD(play->repeated, play->repeated_count, play->repeated_capacity) =
         (struct repeated){.index = index,
                           .began_ms = began_ms,
                           .until_ms = statement->until_ms + (statement->is_lasting ? began_ms : 0)};

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/base/allocate.h"
+
 /* The reading is the caller's. */
 static struct reading *command_at(struct play *play, const struct statement *statement,
                                   unsigned node, const char *command)
@@ -48,9 +50,7 @@ static void tell_failure(struct play *play, const struct statement *statement,
     text_add(&line, "the command ");
     reading_quote(reading->key, strlen(reading->key), &line);
     text_print(&line, " has failed: %s", reading->problem);
-    if (line.failed)
-        abort(); /* No memory. */
-    journal_notice(stage->journal, play_now(play), reading->node, line.data);
+    journal_notice(stage->journal, play_now(play), reading->node, room_text(&line));
     snprintf(stage->explanation, sizeof(stage->explanation), "at %s, %s",
              play->script->nodes[reading->node].name, line.data);
     if (play->script->by_hand)

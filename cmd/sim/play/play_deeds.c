@@ -47,9 +47,7 @@ static void note(struct play *play, const struct deed *deed)
     text_print(&line, "%s%s", deed->is_ending ? "end of " : "", words);
     if (statement->is_random)
         script_print_chosen(play->script, statement, deed->nodes, &line);
-    if (line.failed)
-        abort(); /* No memory. */
-    journal_done(journal, play_now(play), statement->line, line.data);
+    journal_done(journal, play_now(play), statement->line, room_text(&line));
     journal->entries[journal->entry_count - 1].deed =
         memcpy(room_new(sizeof(*deed)), deed, sizeof(*deed));
     text_clear(&line);
@@ -64,9 +62,8 @@ static void note_network(const struct play *play)
         for (unsigned to = 0; to < play->script->node_count; to++) {
             if (from == to || !play_is_cut(play, from, to))
                 continue;
-            network->cuts = room_for(network->cuts, &network->cut_capacity, network->cut_count + 1,
-                                     sizeof(*network->cuts));
-            network->cuts[network->cut_count++] = (struct journal_cut){from, to};
+            *ROOM_ADD(network->cuts, network->cut_count, network->cut_capacity) =
+                (struct journal_cut){from, to};
         }
     }
     journal_network(play->stage->journal, play_now(play), network);
@@ -123,9 +120,7 @@ static void change_nodes(struct play *play, const struct deed *deed)
         play_at_node(play, statement, i);
     }
     if (statement_has(statement, TRAIT_MACHINES)) {
-        play->settings = room_for(play->settings, &play->setting_capacity, play->setting_count + 1,
-                                  sizeof(*deed));
-        play->settings[play->setting_count++] = *deed;
+        *ROOM_ADD(play->settings, play->setting_count, play->setting_capacity) = *deed;
     }
 }
 
@@ -134,9 +129,7 @@ static void plan_ending(struct play *play, struct deed deed, uint64_t script_ms)
     uint64_t for_ms = statement_of(play, &deed)->for_ms;
 
     deed.is_ending = true;
-    play->endings = room_for(play->endings, &play->ending_capacity, play->ending_count + 1,
-                             sizeof(*play->endings));
-    play->endings[play->ending_count++] = (struct ending){
+    *ROOM_ADD(play->endings, play->ending_count, play->ending_capacity) = (struct ending){
         .deed = deed, .due_ms = play_now(play) + for_ms, .script_ms = script_ms + for_ms};
 }
 

@@ -88,9 +88,7 @@ static const char *add_values(struct parameter *parameter, const char *at)
             length--;
         if (length == 0)
             return "a value after = and after each comma";
-        parameter->values =
-            room_for(parameter->values, &capacity, parameter->count + 1, sizeof(char *));
-        parameter->values[parameter->count++] = room_copy(value, length);
+        *ROOM_ADD(parameter->values, parameter->count, capacity) = room_copy(value, length);
     } while (*at++ == ',');
     return NULL;
 }

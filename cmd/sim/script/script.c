@@ -149,9 +149,7 @@ static void add_statement(struct reader *reader, struct statement *statement)
         clear_statement(statement);
         return;
     }
-    script->statements =
-        room_for(script->statements, &script->capacity, script->count + 1, sizeof(*statement));
-    script->statements[script->count++] = *statement;
+    *ROOM_ADD(script->statements, script->count, script->capacity) = *statement;
 }
 
 /* A time alone in a line holds for the next statement; *time keeps it until then. */
@@ -230,7 +228,7 @@ void script_start(struct script *script, const char *name)
     *script = (struct script){.period_ms = PERIOD_DEFAULT_MS, .by_hand = name == NULL};
     name = name ? name : "by hand";
     text_add_escaped(&escaped, name, strlen(name), TEXT_ESCAPE_TERMINAL);
-    script->name = room_copy(escaped.data, escaped.data ? escaped.size : 0);
+    script->name = room_string(room_text(&escaped));
     text_clear(&escaped);
 }
 

@@ -93,9 +93,7 @@ void reader_read_values(struct reader *reader, struct statement *statement)
         return;
     statement->is_newest = reader_take_word(reader, "newest");
     do {
-        statement->values = room_for(statement->values, &capacity, statement->value_count + 1,
-                                     sizeof(*statement->values));
-        statement->values[statement->value_count++] = reader_need_text(
+        *ROOM_ADD(statement->values, statement->value_count, capacity) = reader_need_text(
             reader, statement->is_newest ? "a value" : "none, newest, or values", "pen", NULL);
     } while (!statement->is_newest && reader_peek(reader)->kind == TOKEN_STRING);
 }

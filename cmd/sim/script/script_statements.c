@@ -305,9 +305,7 @@ static void read_partition(struct reader *reader, struct statement *statement)
             return;
         }
         seen = node_set_union(seen, part);
-        statement->parts = room_for(statement->parts, &capacity, statement->part_count + 1,
-                                    sizeof(*statement->parts));
-        statement->parts[statement->part_count++] = part;
+        *ROOM_ADD(statement->parts, statement->part_count, capacity) = part;
         if (reader_is_at_end(reader))
             break;
         token = reader_take(reader);

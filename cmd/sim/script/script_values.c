@@ -483,9 +483,7 @@ void reader_need_clock(struct reader *reader, struct statement *statement)
         for (size_t i = 0; i < statement->clock_count && !reader->failed; i++)
             if (statement->clock[i].node == dot.node && statement->clock[i].epoch == dot.epoch)
                 reader_refuse(reader, &entry, "each node once in a clock");
-        statement->clock = room_for(statement->clock, &capacity, statement->clock_count + 1,
-                                    sizeof(*statement->clock));
-        statement->clock[statement->clock_count++] = dot;
+        *ROOM_ADD(statement->clock, statement->clock_count, capacity) = dot;
         at += length;
     }
 }

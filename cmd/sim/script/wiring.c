@@ -144,8 +144,7 @@ static void add(struct wiring *wiring, struct deed deed)
         memcpy(wiring->settled, wiring->now, wiring->size);
         return;
     }
-    wiring->deeds = room_for(wiring->deeds, &wiring->capacity, wiring->count + 1, sizeof(deed));
-    wiring->deeds[wiring->count++] = deed;
+    *ROOM_ADD(wiring->deeds, wiring->count, wiring->capacity) = deed;
 }
 
 void wiring_change(struct wiring *wiring, const struct deed *deed)

@@ -636,9 +636,9 @@ static struct publication_asked *copy_publication(const struct gossip_publicatio
 {
     struct publication_asked *asked = room_new(sizeof(*asked) + given->data_size);
 
-    asked->key = world_copy_text(given->key);
-    asked->seen = world_copy_text(given->seen);
-    asked->context = world_copy_text(given->context);
+    asked->key = room_string(given->key);
+    asked->seen = room_string(given->seen);
+    asked->context = room_string(given->context);
     if (given->data_size > 0)
         memcpy(asked->payload, given->data, given->data_size);
     asked->publication = (struct gossip_publication){.data = given->deletes ? NULL : asked->payload,

@@ -224,9 +224,6 @@ int world_follow_events(struct world_node *node);
 /* Who the world is when it publishes. */
 enum asker world_asker(const struct world *world);
 
-/* world_values.c: a copy of text, the caller's to free; NULL for NULL. */
-char *world_copy_text(const char *text);
-
 /* world_retention.c: prunes a slice if world_keep() says so. The process may end. */
 void world_go_on_pruning(struct world_node *node);
 

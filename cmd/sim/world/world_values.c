@@ -8,11 +8,6 @@
 #include "cmd/base/allocate.h"
 #include "gossip/library/service.h"
 
-char *world_copy_text(const char *text)
-{
-    return text == NULL ? NULL : memcpy(room_new(strlen(text) + 1), text, strlen(text) + 1);
-}
-
 const char *world_key(unsigned number, char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
 {
     size_t size = (size_t)snprintf(ret_key, GOSSIP_VALUE_KEY_MAX + 1, "k%u%s", number / 3,
@@ -58,7 +53,7 @@ bool world_read(struct world *world, unsigned number, const struct gossip_query 
     if (error >= 0 && world_checker_of(node) != NULL)
         error = checker_read_values(world->checker, number, query, values);
     if (error >= 0 && ret_context != NULL)
-        *ret_context = world_copy_text(gossip_values_context(values));
+        *ret_context = room_string(gossip_values_context(values));
     gossip_values_close(values);
     return end_read(node, error);
 }
