@@ -266,6 +266,15 @@ struct units_text units_write_seconds(uint64_t ms)
     return write_up_to(MEASURE_TIME, ms, 1000);
 }
 
+struct units_text units_write_exactly(uint64_t ms)
+{
+    struct units_text written;
+
+    snprintf(written.text, sizeof(written.text), "%" PRIu64 ".%03" PRIu64 " s", ms / 1000,
+             ms % 1000);
+    return written;
+}
+
 struct units_text units_write_roughly(uint64_t ms)
 {
     const struct row *row = &rows[1];

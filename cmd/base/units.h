@@ -45,6 +45,9 @@ struct units_text units_write(enum measure measure, uint64_t amount);
 /* A time in seconds, or else in milliseconds, as scripts count. */
 struct units_text units_write_seconds(uint64_t ms);
 
+/* A time as the results of experiments show it: 1.200 s. */
+struct units_text units_write_exactly(uint64_t ms);
+
 /* A time, rounded down to what a person wants to know: 1.5 s, 7 min, 3 h, 12 d. */
 struct units_text units_write_roughly(uint64_t ms);
 

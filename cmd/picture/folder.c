@@ -12,6 +12,7 @@
 #include "cmd/base/text_file.h"
 #include "cmd/picture/old_statements.h"
 #include "cmd/picture/sightings.h"
+#include "gossip/base/hex.h"
 
 enum {
     NODES_MAX = 1000,
@@ -126,11 +127,7 @@ static bool read_clock(struct reader *reader, json_t *line, struct counts *clock
 
 static bool decode_hex(const char *hex, uint8_t *ret_bytes, size_t size)
 {
-    if (strspn(hex, "0123456789abcdef") != 2 * size || hex[2 * size] != '\0')
-        return false;
-    for (size_t i = 0; i < size; i++)
-        ret_bytes[i] = (uint8_t)strtoul((char[]){hex[2 * i], hex[2 * i + 1], '\0'}, NULL, 16);
-    return true;
+    return strlen(hex) == 2 * size && hex_read(hex, size, ret_bytes);
 }
 
 /* ---- Events. ---- */

@@ -70,6 +70,7 @@ sim_sources = script_sources + files(
   'play/run_record.c',
   'play/sim_program.c',
   'play/sim_watch.c',
+  'play/stage.c',
   'play/stage_sim.c',
 )
 

@@ -13,6 +13,7 @@
 #include "cmd/base/allocate.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/output.h"
+#include "cmd/base/units.h"
 #include "cmd/lab/hand/hand.h"
 #include "cmd/lab/local/stage_local.h"
 #include "cmd/lab/run/ready.h"
@@ -54,10 +55,8 @@ static enum exit_code check_cases(struct lab *lab, const struct text *source, st
         if (code == EXIT_OK) {
             text_add(text, script.name);
             parameters_print(&lab->parameters, false, text);
-            text_print(text,
-                       ": %u nodes, %zu statements, over after %" PRIu64 ".%03" PRIu64
-                       " s at the latest\n",
-                       script.node_count, script.count, script.end_ms / 1000, script.end_ms % 1000);
+            text_print(text, ": %u nodes, %zu statements, over after %s at the latest\n",
+                       script.node_count, script.count, units_write_exactly(script.end_ms).text);
         }
         node_count = script.node_count > node_count ? script.node_count : node_count;
         script_clear(&script);

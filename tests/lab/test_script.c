@@ -712,8 +712,6 @@ static void test_words(void **state)
     assert_string_equal(line, "publish n1 \"a#b\"");
     script_words(&script, &script.statements[2], line, sizeof(line));
     assert_string_equal(line, "heal");
-    script_line(&script, 2, line, sizeof(line));
-    assert_string_equal(line, "at 5s  publish n1 \"a#b\"");
     script_clear(&script);
 }
 

@@ -16,6 +16,7 @@
 
 #include "cmd/base/allocate.h"
 #include "cmd/base/json_writer.h"
+#include "cmd/base/units.h"
 #include "cmd/sim/play/lines.h"
 #include "cmd/sim/script/script_check.h"
 
@@ -65,7 +66,7 @@ static bool add_words(struct hand *hand, const char *words, char ret_error[SCRIP
     text_print(&line, "at +%" PRIu64 "ms %s", script_pause(hand->script, now_ms - hand->last_ms),
                words);
     text_pad(&line, 56);
-    text_print(&line, "# %" PRIu64 ".%03" PRIu64 " s", now_ms / 1000, now_ms % 1000);
+    text_print(&line, "# %s", units_write_exactly(now_ms).text);
     is_added = script_add(hand->script, room_text(&line), ret_error);
     text_clear(&line);
     if (is_added && !script_check_place(hand->script, ops->name, ops->abilities, ret_error)) {
@@ -207,7 +208,7 @@ static void tell_done(const struct hand *hand, const struct guest *guest, uint64
         json_close_line(&what->out);
         return;
     }
-    text_print(&what->out, "%" PRIu64 ".%03" PRIu64 " s  ", time_ms / 1000, time_ms % 1000);
+    text_print(&what->out, "%s  ", units_write_exactly(time_ms).text);
     text_add_escaped(&what->out, words, strlen(words), TEXT_ESCAPE_SCRIPT);
     if (statement->is_random)
         script_print_chosen(hand->script, statement, play_chosen(hand->play), &what->out);
@@ -305,7 +306,7 @@ void hand_tell_status(struct hand *hand, bool is_json, struct text *ret_text)
     char words[SCRIPT_LINE_MAX + 1] = "";
     struct hand_view view = {.script = hand->script,
                              .stage = hand->stage,
-                             .play = hand->play,
+                             .wiring = play_wiring(hand->play),
                              .path = hand->path,
                              .waiting = hand->waiting >= 0 ? words : NULL};
 

@@ -78,7 +78,7 @@ enum exit_code hand_show(struct hand_answer *answer);
 struct hand_view {
     const struct script *script;
     const struct stage *stage;
-    const struct play *play;
+    const struct wiring *wiring;
     const char *path;    /* Of the script that is written. */
     const char *waiting; /* The expectation that is waited for; NULL: none. */
 };

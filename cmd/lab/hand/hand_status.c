@@ -1,5 +1,6 @@
 /* The status of an experiment by hand. */
 #include "cmd/base/json_writer.h"
+#include "cmd/base/units.h"
 #include "cmd/lab/hand/hand_state.h"
 #include "cmd/sim/play/lines.h"
 
@@ -28,7 +29,7 @@ static void clock_of(const struct hand_view *view, unsigned node, char ret_text[
 static bool is_parted(const struct hand_view *view)
 {
     for (unsigned i = 0; i < view->script->node_count; i++)
-        if (play_part(view->play, i) > 0)
+        if (wiring_part(view->wiring, i) > 0)
             return true;
     return false;
 }
@@ -59,7 +60,7 @@ static void add_node(const struct hand_view *view, unsigned node, struct text *t
     text_print(text, "%" PRIu64, journal_count_shown(view->stage->journal, node));
     text_pad(text, start + 57);
     if (is_parted(view))
-        text_print(text, "%u", play_part(view->play, node));
+        text_print(text, "%u", wiring_part(view->wiring, node));
     text_pad(text, start + 63);
     text_print(text, "%s\n", clock);
 }
@@ -93,19 +94,19 @@ static void add_links(const struct hand_view *view, struct text *text)
 {
     const struct script_link plain = {0};
     unsigned count = view->script->node_count;
-    const struct script_link *first = count > 1 ? play_link(view->play, 0, 1) : &plain;
+    const struct script_link *first = count > 1 ? wiring_link(view->wiring, 0, 1) : &plain;
     bool are_alike = true;
 
     for (unsigned i = 0; i < count; i++)
         for (unsigned j = 0; j < count; j++)
-            are_alike = are_alike &&
-                        (i == j || memcmp(play_link(view->play, i, j), first, sizeof(*first)) == 0);
+            are_alike = are_alike && (i == j || memcmp(wiring_link(view->wiring, i, j), first,
+                                                       sizeof(*first)) == 0);
     for (unsigned i = 0; i < count; i++) {
         for (unsigned j = 0; j < count; j++) {
-            const struct script_link *link = play_link(view->play, i, j);
+            const struct script_link *link = wiring_link(view->wiring, i, j);
             bool is_plain = memcmp(link, &plain, sizeof(plain)) == 0;
 
-            if (i != j && play_is_cut(view->play, i, j))
+            if (i != j && wiring_is_cut(view->wiring, i, j))
                 text_print(text, "  cut   %s -> %s\n", view->script->nodes[i].name,
                            view->script->nodes[j].name);
             if (i == j || is_plain || (are_alike && (i != 0 || j != 1)))
@@ -125,9 +126,9 @@ void hand_print_status(const struct hand_view *view, struct text *ret_text)
     uint64_t now_ms = view->stage->ops->now_ms(view->stage);
     size_t start;
 
-    text_print(
-        ret_text, "%u nodes on %s, up for %" PRIu64 ".%03" PRIu64 " s; written down in %s\n\n",
-        view->script->node_count, view->stage->ops->name, now_ms / 1000, now_ms % 1000, view->path);
+    text_print(ret_text, "%u nodes on %s, up for %s; written down in %s\n\n",
+               view->script->node_count, view->stage->ops->name, units_write_exactly(now_ms).text,
+               view->path);
     start = ret_text->size;
     for (size_t i = 0; i < sizeof(columns) / sizeof(columns[0]); i++) {
         text_pad(ret_text, start + places[i]);
@@ -162,10 +163,10 @@ void hand_print_status_json(const struct hand_view *view, struct text *ret_text)
         json_put_string(ret_text, "dir", place.directory);
         json_put_signed(ret_text, "pid", place.process);
         json_put_number(ret_text, "events", journal_count_shown(view->stage->journal, i));
-        json_put_number(ret_text, "part", play_part(view->play, i));
+        json_put_number(ret_text, "part", wiring_part(view->wiring, i));
         json_open_list(ret_text, "cut_to");
         for (unsigned j = 0; j < script->node_count; j++)
-            if (play_is_cut(view->play, i, j))
+            if (wiring_is_cut(view->wiring, i, j))
                 json_put_string(ret_text, NULL, script->nodes[j].name);
         json_close_list(ret_text);
         if (seen->has_clock)

@@ -80,13 +80,10 @@ static bool check_later(const struct gossip_sim *sim, size_t first,
     for (size_t i = first; sim->stage && i < sim->script.count; i++) {
         const struct statement *statement = &sim->script.statements[i];
 
-        if (statement->kind == STATEMENT_CLONE || statement_has(statement, TRAIT_SETTING)) {
-            int length = script_fault(&sim->script, statement->line, ret_error);
-
-            snprintf(ret_error + length, SCRIPT_ERROR_MAX - (size_t)length,
-                     "found %s, expected it in the first call", statement_name(statement->kind));
-            return false;
-        }
+        if (statement->kind == STATEMENT_CLONE || statement_has(statement, TRAIT_SETTING))
+            return script_fail(&sim->script, statement->line, ret_error,
+                               "found %s, expected it in the first call",
+                               statement_name(statement->kind));
     }
     return true;
 }
@@ -142,10 +139,9 @@ int gossip_sim_do(struct gossip_sim *sim, const char *lines)
 
 void *gossip_sim_state(struct gossip_sim *sim, const char *name)
 {
-    for (unsigned i = 0; sim->stage && name && i < sim->script.node_count; i++)
-        if (strcmp(sim->script.nodes[i].name, name) == 0)
-            return stage_sim_state(sim->stage, i);
-    return NULL;
+    int node = sim->stage && name ? script_find_node(&sim->script, name, strlen(name)) : -1;
+
+    return node < 0 ? NULL : stage_sim_state(sim->stage, (unsigned)node);
 }
 
 static void end_run(struct gossip_sim *sim, bool is_played_out)

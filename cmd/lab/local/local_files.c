@@ -29,27 +29,27 @@ static bool copy_file(int from, int to)
     return size == 0;
 }
 
-static bool copy_files(const char *from, const char *to);
-static bool remove_files(const char *path);
+/* Does something with the entry name of the directory from; to is another directory. */
+typedef bool entry_action(int from, int to, const char *name);
 
-static char *join(const char *directory, const char *name)
+/* Acts on each entry of from, until that fails. The paths count from from_in and to_in. */
+static bool each_entry(int from_in, const char *from, int to_in, const char *to, entry_action *act)
 {
-    return room_print("%s/%s", directory, name);
-}
+    int source = openat(from_in, from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int target = openat(to_in, to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *listing = source >= 0 ? fdopendir(source) : NULL;
+    const struct dirent *entry;
+    bool is_good = listing && target >= 0;
 
-static bool is_entry(const struct dirent *entry)
-{
-    return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
-}
-
-static bool copy_directory(const char *from, const char *to, const char *name)
-{
-    char *source = join(from, name);
-    char *copy = join(to, name);
-    bool is_good = mkdir(copy, 0700) == 0 && copy_files(source, copy);
-
-    free(source);
-    free(copy);
+    while (is_good && (entry = readdir(listing)) != NULL)
+        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+            is_good = act(source, target, entry->d_name);
+    if (target >= 0)
+        close(target);
+    if (listing)
+        closedir(listing);
+    else if (source >= 0)
+        close(source);
     return is_good;
 }
 
@@ -60,84 +60,43 @@ static bool copy_link(int from, int to, const char *name)
     return readlinkat(from, name, target, PATH_MAX) >= 0 && symlinkat(target, to, name) == 0;
 }
 
-static bool remove_directory(const char *in, const char *name)
+/* Copies a regular file, a link or a directory, and leaves out all else. */
+static bool copy_entry(int from, int to, const char *name)
 {
-    char *path = join(in, name);
-    bool is_good = remove_files(path) && rmdir(path) == 0;
+    struct stat status;
+    bool is_good;
+    int source;
+    int copy;
 
-    free(path);
-    return is_good;
+    if (fstatat(from, name, &status, AT_SYMLINK_NOFOLLOW) < 0)
+        return true;
+    if (S_ISDIR(status.st_mode))
+        return mkdirat(to, name, 0700) == 0 && each_entry(from, name, to, name, copy_entry);
+    if (!S_ISREG(status.st_mode))
+        return !S_ISLNK(status.st_mode) || copy_link(from, to, name);
+    source = openat(from, name, O_RDONLY | O_CLOEXEC);
+    copy = openat(to, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, status.st_mode & 0777);
+    is_good = source >= 0 && copy >= 0 && copy_file(source, copy);
+    if (source >= 0)
+        close(source);
+    return copy >= 0 && close(copy) == 0 && is_good;
 }
 
-/* Copies all regular files, links and directories of one directory to another, which is empty. */
-static bool copy_files(const char *from, const char *to)
+static bool move_entry(int from, int to, const char *name)
 {
-    DIR *listing = opendir(from);
-    int target = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const struct dirent *entry;
-    bool is_good = listing && target >= 0;
+    return renameat(from, name, to, name) == 0;
+}
 
-    while (is_good && (entry = readdir(listing)) != NULL) {
-        struct stat status;
-        int source;
-        int copy;
-
-        if (!is_entry(entry) ||
-            fstatat(dirfd(listing), entry->d_name, &status, AT_SYMLINK_NOFOLLOW) < 0)
-            continue;
-        if (S_ISDIR(status.st_mode))
-            is_good = copy_directory(from, to, entry->d_name);
-        if (S_ISLNK(status.st_mode))
-            is_good = copy_link(dirfd(listing), target, entry->d_name);
-        if (!S_ISREG(status.st_mode))
-            continue;
-        source = openat(dirfd(listing), entry->d_name, O_RDONLY | O_CLOEXEC);
-        copy = openat(target, entry->d_name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
-                      status.st_mode & 0777);
-        is_good = source >= 0 && copy >= 0 && copy_file(source, copy);
-        if (source >= 0)
-            close(source);
-        if (copy >= 0)
-            is_good = close(copy) == 0 && is_good;
-    }
-    if (target >= 0)
-        close(target);
-    if (listing)
-        closedir(listing);
-    return is_good;
+static bool remove_entry(int from, int to, const char *name)
+{
+    return unlinkat(from, name, 0) == 0 ||
+           (errno == EISDIR && each_entry(from, name, to, name, remove_entry) &&
+            unlinkat(from, name, AT_REMOVEDIR) == 0);
 }
 
 static bool remove_files(const char *path)
 {
-    DIR *listing = opendir(path);
-    const struct dirent *entry;
-    bool is_good = listing != NULL;
-
-    while (is_good && (entry = readdir(listing)) != NULL)
-        if (is_entry(entry))
-            is_good = unlinkat(dirfd(listing), entry->d_name, 0) == 0 ||
-                      (errno == EISDIR && remove_directory(path, entry->d_name));
-    if (listing)
-        closedir(listing);
-    return is_good;
-}
-
-/* Moves all files of one directory to another, which is empty. */
-static bool move_files(const char *from, const char *to)
-{
-    DIR *listing = opendir(from);
-    int target = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const struct dirent *entry;
-    bool is_good = listing && target >= 0;
-
-    while (is_good && (entry = readdir(listing)) != NULL)
-        if (is_entry(entry))
-            is_good = renameat(dirfd(listing), entry->d_name, target, entry->d_name) == 0;
-    if (target >= 0)
-        close(target);
-    if (listing)
-        closedir(listing);
-    return is_good;
+    return each_entry(AT_FDCWD, path, AT_FDCWD, path, remove_entry);
 }
 
 static bool make_directory(const char *path)
@@ -147,23 +106,21 @@ static bool make_directory(const char *path)
 
 bool local_put_files(struct local *local, const char *from, const char *to)
 {
-    char *fresh;
+    char *fresh = room_print("%s.new", to);
     bool is_copied;
     bool is_done;
     int error;
 
-    fresh = room_print("%s.new", to);
     /* The directory itself must stay: it is open here. */
-    is_copied = make_directory(fresh) && remove_files(fresh) && copy_files(from, fresh) &&
-                make_directory(to);
-    is_done = is_copied && remove_files(to) && move_files(fresh, to);
+    is_copied = make_directory(fresh) && remove_files(fresh) &&
+                each_entry(AT_FDCWD, from, AT_FDCWD, fresh, copy_entry) && make_directory(to);
+    is_done =
+        is_copied && remove_files(to) && each_entry(AT_FDCWD, fresh, AT_FDCWD, to, move_entry);
     error = errno;
     if (!is_done)
         remove_files(fresh);
     rmdir(fresh);
     free(fresh);
-    if (is_done)
-        return true;
-    return is_copied ? local_fail(local, "cannot copy %s to %s: %s", from, to, strerror(error))
-                     : local_refuse(local, "cannot copy %s to %s: %s", from, to, strerror(error));
+    return is_done || stage_explain(&local->base, !is_copied, "cannot copy %s to %s: %s", from, to,
+                                    strerror(error));
 }

@@ -42,15 +42,10 @@ static bool carry_out(const struct local *local, int space, const char *program,
     char *path = path_of(local, "network");
     char *log = path_of(local, "network.log");
     const char *arguments[] = {program, option, path, NULL};
-    FILE *file = fopen(path, "we");
-    bool is_good = file && !text->failed && fwrite(text->data, 1, text->size, file) == text->size;
-    pid_t pid = -1;
+    pid_t pid =
+        local_write_file(path, text) ? child_start_program(program, arguments, space, log) : -1;
+    bool is_good = pid > 0 && child_wait(pid) == EXIT_OK;
 
-    if (file)
-        is_good = fclose(file) == 0 && is_good;
-    if (is_good)
-        pid = child_start_program(program, arguments, space, log);
-    is_good = pid > 0 && child_wait(pid) == EXIT_OK;
     free(path);
     free(log);
     return is_good;

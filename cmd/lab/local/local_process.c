@@ -100,19 +100,23 @@ bool local_look(struct local *local, uint64_t ms)
     return local_see_ends(local) && is_good && local_is_sound(local);
 }
 
+bool local_linger(struct local *local, unsigned number)
+{
+    if (!local_read_watch(local, number))
+        return false;
+    poll(&(struct pollfd){.fd = local->signals, .events = POLLIN}, 1, LOOK_MS);
+    local_read_signals(local);
+    return local_is_sound(local);
+}
+
 bool local_has_ended(struct local *local, unsigned number)
 {
     struct local_node *node = &local->nodes[number];
     uint64_t end_ms = local_now(&local->base) + ENDING_MS;
 
-    while (local_see_ends(local) && node->pid != 0) {
-        if (local_now(&local->base) >= end_ms || !local_read_watch(local, number))
+    while (local_see_ends(local) && node->pid != 0)
+        if (local_now(&local->base) >= end_ms || !local_linger(local, number))
             return false;
-        poll(&(struct pollfd){.fd = local->signals, .events = POLLIN}, 1, LOOK_MS);
-        local_read_signals(local);
-        if (!local_is_sound(local))
-            return false;
-    }
     return node->pid == 0;
 }
 

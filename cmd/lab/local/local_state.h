@@ -109,12 +109,11 @@ char *local_path(const struct local *local, unsigned node, const char *ending);
 /* Adds a file, if it is there. Stops soon after ret_text has more than most bytes. */
 void local_read_file(const char *path, size_t most, struct text *ret_text);
 
-/* Sets the explanation, unless a signal has ended the run. Returns false. */
-bool local_fail(struct local *local, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Replaces the file by text. On false, errno says why. */
+bool local_write_file(const char *path, const struct text *text);
 
-/* The same, for a call that has changed nothing. */
-bool local_refuse(struct local *local, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+#define local_fail(local, ...)   stage_fail(&(local)->base, __VA_ARGS__)
+#define local_refuse(local, ...) stage_refuse(&(local)->base, __VA_ARGS__)
 
 /* Whether no signal has ended the run. */
 bool local_is_sound(struct local *local);
@@ -193,6 +192,9 @@ bool local_see_ends(struct local *local);
 bool local_has_ended(struct local *local, unsigned number);
 
 void local_read_signals(struct local *local);
+
+/* Reads what the node has shown, and waits a moment for a signal. False if the run cannot go on. */
+bool local_linger(struct local *local, unsigned number);
 
 /* Waits up to ms until something happens, and reads everything that has arrived. */
 bool local_look(struct local *local, uint64_t ms);

@@ -14,6 +14,7 @@
 #include "cmd/answers/json.h"
 #include "cmd/base/allocate.h"
 #include "cmd/server/api/api.h"
+#include "gossip/base/hex.h"
 
 enum {
     ANSWER_MS = 10000,
@@ -29,27 +30,16 @@ static bool find_author(struct local *local, const char *name, uint32_t *ret_aut
                         const char **ret_end)
 {
     const char *mark = strchr(name, '#');
-    size_t length = mark ? (size_t)(mark - name) : 0;
+    int node = mark ? script_find_node(local->script, name, (size_t)(mark - name)) : -1;
     uint8_t id[GOSSIP_ID_SIZE];
 
-    if (!mark || strlen(mark + 1) != 2 * (GOSSIP_EPOCH_SIZE + GOSSIP_ID_SIZE))
+    if (node < 0 || (unsigned)node >= local->count ||
+        strlen(mark + 1) != 2 * (GOSSIP_EPOCH_SIZE + GOSSIP_ID_SIZE) ||
+        !hex_read(mark + 1 + 2 * GOSSIP_EPOCH_SIZE, sizeof(id), id))
         return false;
-    for (size_t i = 0; i < sizeof(id); i++) {
-        unsigned byte;
-
-        if (sscanf(mark + 1 + 2 * (GOSSIP_EPOCH_SIZE + i), "%2x", &byte) != 1)
-            return false;
-        id[i] = (uint8_t)byte;
-    }
-    for (unsigned i = 0; i < local->count; i++) {
-        if (strlen(local_name(local, i)) != length ||
-            memcmp(local_name(local, i), name, length) != 0)
-            continue;
-        *ret_author = journal_author(local->base.journal, id, i);
-        *ret_end = mark;
-        return true;
-    }
-    return false;
+    *ret_author = journal_author(local->base.journal, id, (unsigned)node);
+    *ret_end = mark;
+    return true;
 }
 
 void local_see_entry(void *context, const char *name, uint64_t count)
@@ -235,27 +225,33 @@ bool local_renew_watch(struct local *local, unsigned number)
 
 /* ---- Requests. ---- */
 
+/* Reads the whole answer, and closes client. Returns whether it is complete, and no error. */
+static bool read_answer(struct client *client, struct text *ret_answer)
+{
+    struct http_head head = {0};
+    char block[4096];
+    int count = client_head(client, &head);
+
+    while (count >= 0 && (count = client_body(client, block, sizeof(block))) > 0)
+        text_add_bytes(ret_answer, block, (size_t)count);
+    client_close(client);
+    return count == 0 && head.status == 200 && !ret_answer->failed;
+}
+
 /* Sends a request and waits for its answer. False if there is none, or if it is an error. */
 bool local_ask(struct local *local, unsigned number, const char *method, const char *target,
                const struct text *body, struct text *ret_answer)
 {
     struct local_node *node = &local->nodes[number];
     struct client client;
-    struct http_head head = {0};
-    char block[4096];
-    int count;
 
     if (client_connect(&node->home, &client) != EXIT_OK)
         return local_fail(local, "%s does not answer %s", local_name(local, number), target);
     client.patience_ms = ANSWER_MS;
-    count =
-        client_send(&client, method, target, false, body ? body->data : NULL, body ? body->size : 0)
-            ? client_head(&client, &head)
-            : HTTP_ERR_READ;
-    while (count >= 0 && (count = client_body(&client, block, sizeof(block))) > 0)
-        text_add_bytes(ret_answer, block, (size_t)count);
-    client_close(&client);
-    if (count == 0 && head.status == 200 && !ret_answer->failed)
+    if (!client_send(&client, method, target, false, body ? body->data : NULL,
+                     body ? body->size : 0))
+        client_close(&client);
+    else if (read_answer(&client, ret_answer))
         return true;
     return local_fail(local, "%s answers %s with: %.300s", local_name(local, number), target,
                       ret_answer->data ? ret_answer->data : "nothing");
@@ -426,13 +422,8 @@ void local_read_post(struct local *local, unsigned number)
     struct local_node *node = &local->nodes[number];
     struct text answer = {0};
     struct text fault = {0};
-    struct http_head head;
-    char block[4096];
-    int count = client_head(&node->post, &head);
 
-    while (count >= 0 && (count = client_body(&node->post, block, sizeof(block))) > 0)
-        text_add_bytes(&answer, block, (size_t)count);
-    client_close(&node->post);
+    read_answer(&node->post, &answer);
     node->asked = 0;
     for (const char *line = answer.data; line && *line;) {
         size_t length = strcspn(line, "\n");

@@ -10,8 +10,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <poll.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,37 +58,6 @@ const char *local_name(const struct local *local, unsigned node)
     return local->script->nodes[node].name;
 }
 
-static void explain(struct local *local, bool is_unchanged, const char *format, va_list arguments)
-    __attribute__((format(printf, 3, 0)));
-
-static void explain(struct local *local, bool is_unchanged, const char *format, va_list arguments)
-{
-    if (local->base.signal != 0)
-        return; /* The run is over anyway. */
-    vsnprintf(local->base.explanation, sizeof(local->base.explanation), format, arguments);
-    local->base.is_unchanged = is_unchanged;
-}
-
-bool local_fail(struct local *local, const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    explain(local, false, format, arguments);
-    va_end(arguments);
-    return false;
-}
-
-bool local_refuse(struct local *local, const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    explain(local, true, format, arguments);
-    va_end(arguments);
-    return false;
-}
-
 bool local_is_sound(struct local *local)
 {
     if (local->base.signal == 0)
@@ -133,14 +100,10 @@ static bool local_advance(struct stage *stage, uint64_t until_ms)
 static bool write_faults(struct local *local, unsigned number)
 {
     struct text text = {0};
-    FILE *file = fopen(local->nodes[number].faults, "we");
-    bool is_written = file != NULL;
+    bool is_written;
 
     local_add_faults(local, number, &text);
-    if (file && text.size > 0)
-        is_written = fwrite(text.data, 1, text.size, file) == text.size;
-    if (file)
-        is_written = fclose(file) == 0 && is_written;
+    is_written = local_write_file(local->nodes[number].faults, &text);
     text_clear(&text);
     local->nodes[number].is_stale = false;
     return is_written ||
@@ -210,22 +173,21 @@ static bool local_start(struct stage *stage, unsigned line, unsigned number)
     return (is_good || local_has_ended(local, number)) && local_is_sound(local);
 }
 
-/* Waits until the process has ended. */
-static bool await_end(struct local *local, unsigned number, unsigned line)
+/* Sends the signal, and waits until the process has ended. */
+static bool end_by(struct local *local, unsigned number, unsigned line, int signal)
 {
     struct local_node *node = &local->nodes[number];
     uint64_t end_ms = local_now(&local->base) + END_MS;
     int status;
 
+    journal_unanswered(local->base.journal, local_now(&local->base), number,
+                       node->queued + node->asked);
+    local_signal(node->pid, signal);
     while (waitpid(node->pid, &status, WNOHANG) != node->pid) {
         if (local_now(&local->base) >= end_ms)
             return local_fail(local, "%s has not ended in %d seconds", local_name(local, number),
                               END_MS / 1000);
-        if (!local_read_watch(local, number))
-            return false;
-        poll(&(struct pollfd){.fd = local->signals, .events = POLLIN}, 1, LOOK_MS);
-        local_read_signals(local);
-        if (!local_is_sound(local))
+        if (!local_linger(local, number))
             return false;
     }
     local_end_group(local, node->pid, END_MS);
@@ -260,9 +222,7 @@ static bool local_stop(struct stage *stage, unsigned line, unsigned number)
         local_signal(node->pid, SIGCONT);
     else if (!ask_traffic(local, number))
         return local_has_ended(local, number);
-    journal_unanswered(stage->journal, local_now(stage), number, node->queued + node->asked);
-    local_signal(node->pid, SIGTERM);
-    return await_end(local, number, line);
+    return end_by(local, number, line, SIGTERM);
 }
 
 static bool local_kill(struct stage *stage, unsigned line, unsigned number)
@@ -271,12 +231,7 @@ static bool local_kill(struct stage *stage, unsigned line, unsigned number)
 
     if (!local_look(local, 0))
         return false;
-    if (local->nodes[number].pid == 0)
-        return true;
-    journal_unanswered(stage->journal, local_now(stage), number,
-                       local->nodes[number].queued + local->nodes[number].asked);
-    local_signal(local->nodes[number].pid, SIGKILL);
-    return await_end(local, number, line);
+    return local->nodes[number].pid == 0 || end_by(local, number, line, SIGKILL);
 }
 
 static bool local_pause(struct stage *stage, unsigned number)
@@ -401,21 +356,6 @@ static bool local_clone(struct stage *stage, unsigned number, unsigned copy)
     return true;
 }
 
-static bool local_skew(struct stage *stage, unsigned node, int64_t ms)
-{
-    (void)node;
-    (void)ms;
-    return local_fail(local_of(stage), "no clock can be set here");
-}
-
-static bool local_disk(struct stage *stage, unsigned node, enum script_disk disk, uint64_t number)
-{
-    (void)node;
-    (void)disk;
-    (void)number;
-    return local_fail(local_of(stage), "no disk can be made to fail here");
-}
-
 /* ---- Clocks and figures. ---- */
 
 /* Waits until a node has shown all that its clock counts, or until CATCH_UP_MS is over. */
@@ -518,6 +458,14 @@ void local_read_file(const char *path, size_t most, struct text *ret_text)
     if (ferror(file))
         text_print(ret_text, "the rest cannot be read: %s\n", strerror(errno));
     fclose(file);
+}
+
+bool local_write_file(const char *path, const struct text *text)
+{
+    FILE *file = fopen(path, "we");
+    bool is_written = file && fwrite(room_text(text), 1, text->size, file) == text->size;
+
+    return file && fclose(file) == 0 && is_written;
 }
 
 /* Runs `gossip verify` on a node's files. If it finds a fault, adds what it says. */
@@ -724,11 +672,11 @@ static struct stage *open_stage(const struct stage_ops *ops, const struct local_
     .advance = local_advance, .start = local_start, .stop = local_stop, .kill = local_kill,        \
     .pause = local_pause, .resume = local_resume, .publish = local_publish,                        \
     .waiting = local_waiting, .set_link = local_set_link, .backup = local_backup,                  \
-    .restore = local_restore, .clone = local_clone, .skew = local_skew, .disk = local_disk,        \
-    .read_clocks = local_read_clocks, .count_traffic = local_count_traffic,                        \
-    .verdict = local_verdict, .read_log = local_read_log, .locate = local_locate,                  \
-    .read_values = local_read_values, .prune = local_prune, .leave = local_leave,                  \
-    .order = local_order, .read_members = local_read_members, .close = local_close
+    .restore = local_restore, .clone = local_clone, .read_clocks = local_read_clocks,              \
+    .count_traffic = local_count_traffic, .verdict = local_verdict, .read_log = local_read_log,    \
+    .locate = local_locate, .read_values = local_read_values, .prune = local_prune,                \
+    .leave = local_leave, .order = local_order, .read_members = local_read_members,                \
+    .close = local_close
 
 static const struct stage_ops local_ops = {.name = "local", PROCESSES, .add = local_add};
 static const struct stage_ops netns_ops = {.name = "netns", PROCESSES};

@@ -223,9 +223,7 @@ unsigned reduce(struct script *script, const struct report *failed, reduce_progr
     unsigned tries = 0;
 
     settle_times(script);
-    for (size_t i = 0; i < script->count; i++)
-        if (script->statements[i].line == goal.line)
-            goal.can_wait = way_can_wait(&script->statements[i]);
+    goal.can_wait = way_can_wait(script_statement_in(script, goal.line));
     if (script_check(script, error) && find(script, &goal, false) == FOUND_SAME) {
         goal.later = goal.can_wait ? find(script, &goal, true) : FOUND_NOTHING;
         tries = drop_all(script, &goal, progress, context);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/units.h"
 #include "cmd/lab/run/series.h"
 
 enum {
@@ -92,13 +93,11 @@ static void print_many(const struct run_wish *wish, const struct script *script,
     if (many->series.failed > FAILED_SHOWN_MAX)
         text_print(text, "  and %" PRIu64 " more\n", many->series.failed - FAILED_SHOWN_MAX);
     if (many->has_healed)
-        text_print(text,
-                   "  longest way to agreement after a heal: %" PRIu64 ".%03" PRIu64
-                   " s, seed %" PRIu64 "\n",
-                   many->healed_ms / 1000, many->healed_ms % 1000, many->healed_seed);
+        text_print(text, "  longest way to agreement after a heal: %s, seed %" PRIu64 "\n",
+                   units_write_exactly(many->healed_ms).text, many->healed_seed);
     if (many->delivery_ms > 0)
-        text_print(text, "  longest delivery: %" PRIu64 ".%03" PRIu64 " s, seed %" PRIu64 "\n",
-                   many->delivery_ms / 1000, many->delivery_ms % 1000, many->delivery_seed);
+        text_print(text, "  longest delivery: %s, seed %" PRIu64 "\n",
+                   units_write_exactly(many->delivery_ms).text, many->delivery_seed);
     if (many->series.first) {
         text_print(text, "\nOf seed %" PRIu64 "\n", many->series.first->run.report.seed);
         report_print_failures(&many->series.first->run.report, text);

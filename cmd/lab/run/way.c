@@ -22,7 +22,8 @@ struct way {
 
 bool way_can_wait(const struct statement *statement)
 {
-    return statement->kind == STATEMENT_EXPECT && !statement_has(statement, TRAIT_FINAL);
+    return statement && statement->kind == STATEMENT_EXPECT &&
+           !statement_has(statement, TRAIT_FINAL);
 }
 
 /* ---- What was seen. ---- */
@@ -33,15 +34,6 @@ static bool expects_amount(const struct statement *statement)
 {
     return way_can_wait(statement) && !statement_has(statement, TRAIT_AGREEMENT) &&
            statement->comparison != COMPARE_AT_MOST;
-}
-
-static bool is_node(const struct script *script, const char *word, size_t length)
-{
-    for (unsigned i = 0; i < script->node_count; i++)
-        if (strlen(script->nodes[i].name) == length &&
-            memcmp(script->nodes[i].name, word, length) == 0)
-            return true;
-    return false;
 }
 
 /* The length of the quoted text, clock or word at the start of line. */
@@ -68,8 +60,8 @@ static void add_words(const struct script *script, const char *line, bool is_exa
 
         length = part_length(line);
         is_time = isdigit((unsigned char)*line) && memchr(line, '.', length);
-        is_word =
-            strspn(line, "abcdefghijklmnopqrstuvwxyz-") == length && !is_node(script, line, length);
+        is_word = strspn(line, "abcdefghijklmnopqrstuvwxyz-") == length &&
+                  script_find_node(script, line, length) < 0;
         if (is_exact ? !is_time : is_word) {
             text_add_bytes(text, line, length);
             text_add(text, " ");
@@ -175,9 +167,9 @@ static bool has_no_new_fault(const struct way *way, const struct way *other)
     unsigned count = other->script->node_count;
 
     for (unsigned i = 0; i < count; i++) {
-        for (unsigned j = 0; j < way->script->node_count; j++)
-            if (strcmp(way->script->nodes[j].name, other->script->nodes[i].name) == 0)
-                numbers[i] = j;
+        const char *name = other->script->nodes[i].name;
+
+        numbers[i] = (unsigned)script_find_node(way->script, name, strlen(name));
         if (way->runs[numbers[i]] && !other->runs[i])
             return false;
         for (size_t j = 0; j < SETTINGS; j++)
@@ -195,15 +187,12 @@ struct way *way_take(const struct script *script, const struct journal *journal,
                      const struct check *check)
 {
     struct way *way = room_new(sizeof(*way));
-    const struct statement *statement = NULL;
+    const struct statement *statement = script_statement_in(script, check->line);
 
     way->script = script;
     way->line = check->line;
-    for (size_t i = 0; i < script->count; i++)
-        if (script->statements[i].line == check->line)
-            statement = &script->statements[i];
     take_witness(way, statement, check);
-    if (statement && way_can_wait(statement))
+    if (way_can_wait(statement))
         take_faults(way, journal, check);
     return way;
 }

@@ -16,7 +16,7 @@ void way_destroy(struct way *way);
  * way had not. */
 bool way_is_kept(const struct way *way, const struct way *other);
 
-/* Whether statement is an expectation that can become true by waiting. */
+/* Whether statement, which may be NULL, is an expectation that can become true by waiting. */
 bool way_can_wait(const struct statement *statement);
 
 #endif

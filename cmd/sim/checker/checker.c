@@ -225,12 +225,6 @@ uint64_t checker_have(const struct node_record *node, uint32_t author)
     return checker_counted(counts_get(&node->have, author), counts_get(&node->cuts, author));
 }
 
-uint64_t checker_durable_have(const struct node_record *node, uint32_t author)
-{
-    return checker_counted(counts_get(&node->durable, author),
-                           counts_get(&node->cuts_durable, author));
-}
-
 bool checker_is_cut(const struct node_record *node, uint32_t author, uint64_t seq)
 {
     uint64_t cut = counts_get(&node->cuts, author);

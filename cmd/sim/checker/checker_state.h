@@ -158,9 +158,8 @@ uint32_t checker_author(const struct node_record *node, uint32_t number);
 /* The event with this dot that node holds, or HISTORY_NONE. */
 uint32_t checker_held_event(const struct node_record *node, uint32_t author, uint64_t seq);
 
-/* How many events of author count at node, and how many would after a crash. */
+/* How many events of author count at node. */
 uint64_t checker_have(const struct node_record *node, uint32_t author);
-uint64_t checker_durable_have(const struct node_record *node, uint32_t author);
 
 /* Whether node has cut author at this seq or before. */
 bool checker_is_cut(const struct node_record *node, uint32_t author, uint64_t seq);

@@ -552,19 +552,19 @@ void journal_forget_readings(struct journal *journal)
 bool journal_deed(const struct journal_entry *entry, const struct script *script,
                   struct deed *ret_deed)
 {
+    const struct statement *statement;
+
     if (entry->kind != JOURNAL_DONE || entry->line == 0)
         return false;
     if (entry->deed) {
         *ret_deed = *entry->deed;
         return true;
     }
-    for (size_t i = 0; i < script->count; i++) {
-        if (script->statements[i].line == entry->line) {
-            *ret_deed = (struct deed){.index = i, .nodes = script->statements[i].nodes};
-            return true;
-        }
-    }
-    return false;
+    statement = script_statement_in(script, entry->line);
+    if (statement)
+        *ret_deed = (struct deed){.index = (size_t)(statement - script->statements),
+                                  .nodes = statement->nodes};
+    return statement != NULL;
 }
 
 enum process journal_process(const struct journal *journal, unsigned node)

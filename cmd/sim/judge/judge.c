@@ -9,6 +9,7 @@
 
 #include "cmd/base/allocate.h"
 #include "cmd/base/exit.h"
+#include "cmd/base/units.h"
 #include "cmd/sim/judge/figures.h"
 #include "gossip/gossip.h"
 
@@ -59,16 +60,6 @@ struct line {
     char text[LINE_MAX_BYTES];
 };
 
-/* "1.200 s" */
-static struct line time_text(uint64_t time_ms)
-{
-    struct line line;
-
-    snprintf(line.text, sizeof(line.text), "%" PRIu64 ".%03" PRIu64 " s", time_ms / 1000,
-             time_ms % 1000);
-    return line;
-}
-
 /* "n3:17 \"hello\", published by n3 at 1.200 s" */
 static struct line event_text(const struct bench *bench, uint32_t index)
 {
@@ -84,7 +75,7 @@ static struct line event_text(const struct bench *bench, uint32_t index)
              event->is_published ? "%s \"%s%s\", published by %s at %s"
                                  : "%s \"%s%s\", which %s has not shown, first seen at %s",
              dot, escaped.data ? escaped.data : "", event->size > 40 ? "..." : "",
-             name_of(bench, event->node), time_text(event->time_ms).text);
+             name_of(bench, event->node), units_write_exactly(event->time_ms).text);
     text_clear(&escaped);
     return line;
 }
@@ -262,12 +253,8 @@ static bool compare(const struct statement *statement, uint64_t number)
 
 static void judge_events(struct bench *bench)
 {
-    unsigned running = 0;
-
-    for (unsigned i = 0; i < bench->journal->node_count; i++)
-        running += is_asked(bench, i);
-    if (bench->statement->is_all && running == 0)
-        tell(bench, "no node runs");
+    if (bench->statement->is_all)
+        require_up(bench);
     for (unsigned i = 0; i < bench->journal->node_count; i++) {
         uint64_t count = journal_count_shown(bench->journal, i);
 
@@ -307,7 +294,7 @@ static void judge_latency(struct bench *bench)
     if (!figures_latency(bench->journal, bench->script, percent, &ms))
         tell(bench, "no event was delivered yet");
     else if (!compare(bench->statement, ms))
-        tell(bench, "deliveries took up to %s at p%u", time_text(ms).text, percent);
+        tell(bench, "deliveries took up to %s at p%u", units_write_exactly(ms).text, percent);
 }
 
 static void judge_datagrams(struct bench *bench)
@@ -407,18 +394,18 @@ static void judge_entries(struct bench *bench)
 
         if (expectation == EXPECT_NO_DUPLICATES && is_event && entry->is_again)
             tell(bench, "%s, was shown by %s again at %s", event_text(bench, entry->event).text,
-                 name_of(bench, entry->node), time_text(entry->time_ms).text);
+                 name_of(bench, entry->node), units_write_exactly(entry->time_ms).text);
         if (expectation == EXPECT_CAUSAL && is_event && entry->is_early)
             tell(bench,
                  "%s, was shown by %s at %s before all that its writer had seen: %s; %s had "
                  "shown %s",
                  event_text(bench, entry->event).text, name_of(bench, entry->node),
-                 time_text(entry->time_ms).text,
+                 units_write_exactly(entry->time_ms).text,
                  clock_text(bench, &journal->events[entry->event].past).text,
                  name_of(bench, entry->node), clock_text(bench, &entry->clock).text);
         if (expectation == EXPECT_MONOTONIC && entry->kind == JOURNAL_CLOCK && entry->is_early)
             tell(bench, "the clock of %s has gone back: at %s it is %s, and was %s before",
-                 name_of(bench, entry->node), time_text(entry->time_ms).text,
+                 name_of(bench, entry->node), units_write_exactly(entry->time_ms).text,
                  clock_text(bench, &entry->clock).text,
                  clock_text(bench, clock_before(journal, i)).text);
     }
@@ -760,7 +747,7 @@ bool judge_ends(const struct journal *journal, const struct script *script,
         if (entry->kind == JOURNAL_ENDED && entry->line == 0 && !is_expected(script, entry->node) &&
             !is_disk_to_blame(journal, script, i))
             tell(&bench, "%s has ended by itself at %s with %d: %s", name_of(&bench, entry->node),
-                 time_text(entry->time_ms).text, entry->code,
+                 units_write_exactly(entry->time_ms).text, entry->code,
                  entry->text ? entry->text : "no reason is known");
     }
     return finish(&bench);

@@ -17,15 +17,13 @@ uint64_t play_now(const struct play *play)
 
 struct check *play_add_check(struct play *play, unsigned line)
 {
+    const struct statement *statement = script_statement_in(play->script, line);
     struct outcome *outcome = play->outcome;
-    struct check *check;
+    struct check *check = ROOM_ADD(outcome->checks, outcome->count, outcome->capacity);
 
-    check = ROOM_ADD(outcome->checks, outcome->count, outcome->capacity);
     *check = (struct check){.line = line, .time_ms = play_now(play)};
-    for (size_t i = 0; i < play->script->count; i++)
-        if (line > 0 && play->script->statements[i].line == line)
-            script_words(play->script, &play->script->statements[i], check->title,
-                         sizeof(check->title));
+    if (statement)
+        script_words(play->script, statement, check->title, sizeof(check->title));
     return check;
 }
 
@@ -292,19 +290,9 @@ const char *play_refusal(const struct play *play)
     return play->is_refused ? play->stage->explanation : NULL;
 }
 
-unsigned play_part(const struct play *play, unsigned node)
+const struct wiring *play_wiring(const struct play *play)
 {
-    return wiring_part(play->wiring, node);
-}
-
-bool play_is_cut(const struct play *play, unsigned from, unsigned to)
-{
-    return wiring_is_cut(play->wiring, from, to);
-}
-
-const struct script_link *play_link(const struct play *play, unsigned from, unsigned to)
-{
-    return wiring_link(play->wiring, from, to);
+    return play->wiring;
 }
 
 void play_end(struct play *play)

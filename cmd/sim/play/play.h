@@ -9,6 +9,7 @@
 #include "cmd/sim/judge/journal.h"
 #include "cmd/sim/play/stage.h"
 #include "cmd/sim/script/script.h"
+#include "cmd/sim/script/wiring.h"
 
 struct check {
     unsigned line;   /* 0: the check is not in the script. */
@@ -74,11 +75,8 @@ const char *play_failure(const struct play *play);
  * scripts that are typed by hand: any other run ends if a statement fails. */
 const char *play_refusal(const struct play *play);
 
-/* The links of nodes: the part that a node is in (0: no partition), whether a direction is cut, and
- * what else the link does. */
-unsigned play_part(const struct play *play, unsigned node);
-bool play_is_cut(const struct play *play, unsigned from, unsigned to);
-const struct script_link *play_link(const struct play *play, unsigned from, unsigned to);
+/* The links between the nodes as they are now, lent until play_end(). */
+const struct wiring *play_wiring(const struct play *play);
 
 /* Adds the checks that every run has, and frees play. */
 void play_end(struct play *play);

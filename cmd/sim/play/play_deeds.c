@@ -58,9 +58,9 @@ static void note_network(const struct play *play)
     struct journal_network *network = room_new(sizeof(*network));
 
     for (unsigned from = 0; from < play->script->node_count; from++) {
-        counts_set(&network->sides, from, play_part(play, from));
+        counts_set(&network->sides, from, wiring_part(play->wiring, from));
         for (unsigned to = 0; to < play->script->node_count; to++) {
-            if (from == to || !play_is_cut(play, from, to))
+            if (from == to || !wiring_is_cut(play->wiring, from, to))
                 continue;
             *ROOM_ADD(network->cuts, network->cut_count, network->cut_capacity) =
                 (struct journal_cut){from, to};

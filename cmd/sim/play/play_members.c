@@ -31,12 +31,9 @@ bool play_order(struct play *play, const struct statement *statement, unsigned n
     struct journal_node *evicted = &stage->journal->nodes[node];
     bool is_first = !evicted->is_evicted;
 
-    if (!play_runs(play, by)) {
-        snprintf(stage->explanation, sizeof(stage->explanation),
-                 "%s does not run: start or resume it first", play->script->nodes[by].name);
-        stage->is_unchanged = true;
-        return false;
-    }
+    if (!play_runs(play, by))
+        return stage_refuse(stage, "%s does not run: start or resume it first",
+                            play->script->nodes[by].name);
     if (!stage->ops->order(stage, kind, node, by))
         return false;
     if (kind == STATEMENT_REMOVE && !evicted->is_evicted) {

@@ -97,11 +97,8 @@ static bool spare_files(struct play *play, const struct statement *statement, un
 
     if (statement->is_all)
         return true;
-    if (statement->every_ms == 0) {
-        snprintf(stage->explanation, sizeof(stage->explanation), "%s runs: stop it before",
-                 play->script->nodes[node].name);
-        return false;
-    }
+    if (statement->every_ms == 0)
+        return stage_fail(stage, "%s runs: stop it before", play->script->nodes[node].name);
     journal_notice(stage->journal, play_now(play), node,
                    "its files are not copied, because it runs");
     play->has_left_out = true;

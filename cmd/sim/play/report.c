@@ -3,16 +3,13 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "cmd/base/units.h"
+
 enum {
     TIMELINE_MAX = 48, /* Lines; if there are more, the middle is left out. */
     TIME_COLUMN = 12,
     CHECK_COLUMN = 64,
 };
-
-static void add_seconds(struct text *text, uint64_t ms)
-{
-    text_print(text, "%" PRIu64 ".%03" PRIu64 " s", ms / 1000, ms % 1000);
-}
 
 /* ---- What happened. ---- */
 
@@ -60,11 +57,8 @@ static void add_entry(const struct report *report, size_t *index, struct text *t
     const struct journal *journal = report->journal;
     const struct journal_entry *entry = &journal->entries[*index];
     const struct script_node *nodes = report->script->nodes;
-    struct text line = {0};
 
-    add_seconds(&line, entry->time_ms);
-    text_print(text, "%*s%s  ", (int)(TIME_COLUMN - line.size), "", line.data ? line.data : "");
-    text_clear(&line);
+    text_print(text, "%*s  ", TIME_COLUMN, units_write_exactly(entry->time_ms).text);
     switch (entry->kind) {
     case JOURNAL_STARTED:
         /* Nodes that start together share a line. */
@@ -142,10 +136,8 @@ void report_print_check(const struct check *check, struct text *ret_text)
     text_add_escaped(ret_text, check->title, strlen(check->title), TEXT_ESCAPE_SCRIPT);
     if (check->was_not_reached)
         text_add(ret_text, ": not reached");
-    if (check->passed && check->took_ms > 0) {
-        text_add(ret_text, ": after ");
-        add_seconds(ret_text, check->took_ms);
-    }
+    if (check->passed && check->took_ms > 0)
+        text_print(ret_text, ": after %s", units_write_exactly(check->took_ms).text);
     if (check->line > 0) {
         text_pad(ret_text, start + CHECK_COLUMN);
         text_print(ret_text, "line %u", check->line);
@@ -167,12 +159,9 @@ static void add_latency(const char *name, const struct latency *latency, struct 
 {
     if (latency->count == 0)
         return;
-    text_print(text,
-               "  %-15s %10" PRIu64 " %9" PRIu64 ".%03" PRIu64 " s %9" PRIu64 ".%03" PRIu64
-               " s %9" PRIu64 ".%03" PRIu64 " s\n",
-               name, latency->count, latency->p50_ms / 1000, latency->p50_ms % 1000,
-               latency->p95_ms / 1000, latency->p95_ms % 1000, latency->max_ms / 1000,
-               latency->max_ms % 1000);
+    text_print(text, "  %-15s %10" PRIu64 " %15s %15s %15s\n", name, latency->count,
+               units_write_exactly(latency->p50_ms).text, units_write_exactly(latency->p95_ms).text,
+               units_write_exactly(latency->max_ms).text);
 }
 
 /* Two decimals, because these numbers are small. */
@@ -199,22 +188,18 @@ static void add_figures(const struct report *report, struct text *text)
     if (figures->heal_count > 0) {
         const struct heal *heal = &figures->heals[figures->heal_count - 1];
 
-        text_add(text, "  healed at ");
-        add_seconds(text, heal->time_ms);
-        text_add(text,
-                 heal->agreed ? ", all had everything after " : ", and not all had everything");
+        text_print(text, "  healed at %s", units_write_exactly(heal->time_ms).text);
         if (heal->agreed)
-            add_seconds(text, heal->took_ms);
-        text_add(text, "\n");
+            text_print(text, ", all had everything after %s\n",
+                       units_write_exactly(heal->took_ms).text);
+        else
+            text_add(text, ", and not all had everything\n");
     }
-    if (figures->has_gap) {
-        text_print(text, "  longest gap: %s missed events and got none for ",
-                   report->script->nodes[figures->gap_node].name);
-        add_seconds(text, figures->gap_ms);
-        text_add(text, ", from ");
-        add_seconds(text, figures->gap_from_ms);
-        text_add(text, " on\n");
-    }
+    if (figures->has_gap)
+        text_print(text, "  longest gap: %s missed events and got none for %s, from %s on\n",
+                   report->script->nodes[figures->gap_node].name,
+                   units_write_exactly(figures->gap_ms).text,
+                   units_write_exactly(figures->gap_from_ms).text);
     text_print(text, "  %" PRIu64 " events, %" PRIu64 " datagrams, %" PRIu64 " bytes",
                figures->published, figures->datagrams, figures->bytes);
     if (figures->deliveries > 0) {
@@ -245,14 +230,11 @@ static void add_studies(const struct report *report, struct text *text)
     if (!asks_silence)
         return;
     text_print(text, "  %" PRIu64 " false alarms", figures->detection.false_alarms);
-    if (figures->detection.has_first) {
-        text_add(text, "; an end was noticed after ");
-        add_seconds(text, figures->detection.first_ms);
-    }
-    if (figures->detection.has_all) {
-        text_add(text, ", by all after ");
-        add_seconds(text, figures->detection.all_ms);
-    }
+    if (figures->detection.has_first)
+        text_print(text, "; an end was noticed after %s",
+                   units_write_exactly(figures->detection.first_ms).text);
+    if (figures->detection.has_all)
+        text_print(text, ", by all after %s", units_write_exactly(figures->detection.all_ms).text);
     text_add(text, "\n");
 }
 
@@ -282,9 +264,8 @@ void report_print(const struct report *report, struct text *ret_text)
     if (strcmp(report->place, "sim") == 0 ||
         (script_is_random(report->script) && !report->script->by_hand))
         text_print(ret_text, ", seed %" PRIu64, report->seed);
-    text_print(ret_text, ": %u nodes, ", report->script->node_count);
-    add_seconds(ret_text, report->outcome->end_ms);
-    text_add(ret_text, "\n\n");
+    text_print(ret_text, ": %u nodes, %s\n\n", report->script->node_count,
+               units_write_exactly(report->outcome->end_ms).text);
     add_timeline(report, ret_text);
     add_checks(report, ret_text);
     add_figures(report, ret_text);

@@ -27,6 +27,13 @@ struct stage {
     int wake;          /* In real time: advance() returns when this can be read from; -1: none. */
 };
 
+/* These set the explanation, unless a signal has ended the run, and return false. stage_refuse() is
+ * for a call that has changed nothing. */
+bool stage_explain(struct stage *stage, bool is_unchanged, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+#define stage_fail(stage, ...)   stage_explain(stage, false, __VA_ARGS__)
+#define stage_refuse(stage, ...) stage_explain(stage, true, __VA_ARGS__)
+
 /* Where a user finds a node. */
 struct stage_node {
     char address[GOSSIP_ADDRESS_TEXT_MAX]; /* Where the node listens. */
@@ -58,10 +65,12 @@ struct stage_ops {
     bool (*pause)(struct stage *stage, unsigned node);
     bool (*resume)(struct stage *stage, unsigned node);
 
-    /* Each of these three is NULL if the place lacks its ability. install() sets the program for
+    /* Each of these is NULL if the place lacks its ability. install() sets the program for
      * all later starts of node; "" is this one. */
     bool (*lose_power)(struct stage *stage, unsigned line, unsigned node,
                        enum script_damage damage);
+    bool (*disk)(struct stage *stage, unsigned node, enum script_disk disk, uint64_t number);
+    bool (*skew)(struct stage *stage, unsigned node, int64_t ms);
     bool (*drift)(struct stage *stage, unsigned node, int32_t ppm);
     void (*install)(struct stage *stage, unsigned node, const char *program);
 
@@ -90,9 +99,6 @@ struct stage_ops {
     bool (*backup)(struct stage *stage, unsigned node);
     bool (*restore)(struct stage *stage, unsigned node, bool is_machine);
     bool (*clone)(struct stage *stage, unsigned node, unsigned copy);
-
-    bool (*skew)(struct stage *stage, unsigned node, int64_t ms);
-    bool (*disk)(struct stage *stage, unsigned node, enum script_disk disk, uint64_t number);
 
     /* The node that acts must run. prune() has one rule at most, waits up to patience_ms while it
      * is held back, and leaves *pruned alone if the node fails. leave() asks like publish(). */

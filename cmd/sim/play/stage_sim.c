@@ -11,6 +11,7 @@
 #include "cmd/base/allocate.h"
 #include "cmd/base/exit.h"
 #include "cmd/base/kept.h"
+#include "cmd/base/units.h"
 #include "cmd/sim/script/topology.h"
 #include "cmd/sim/world/world.h"
 #include "gossip/base/splitmix.h"
@@ -145,8 +146,7 @@ static bool sim_publish(struct stage *stage, unsigned node,
         sim->has_keys = sim->has_keys || publication->key;
         return true;
     }
-    snprintf(stage->explanation, sizeof(stage->explanation), "too much waits to be published");
-    return false;
+    return stage_fail(stage, "too much waits to be published");
 }
 
 static int copy_values(struct sim *sim, const struct gossip_query *query, struct reading *reading)
@@ -242,9 +242,7 @@ static bool sim_restore(struct stage *stage, unsigned node, bool is_machine)
     bool is_done = is_machine ? world_restore(sim->world, sim->numbers[node])
                               : world_copy_back(sim->world, sim->numbers[node]);
 
-    if (!is_done)
-        snprintf(stage->explanation, sizeof(stage->explanation), "there is no backup of it");
-    return is_done && sim_goes_on(sim);
+    return is_done ? sim_goes_on(sim) : stage_fail(stage, "there is no backup of it");
 }
 
 /* As `gossip node --keep` does it. */
@@ -265,10 +263,8 @@ static bool sim_clone(struct stage *stage, unsigned node, unsigned copy)
     struct sim *sim = sim_of(stage);
     unsigned number = world_clone(sim->world, sim->numbers[node]);
 
-    if (number == UINT_MAX) {
-        snprintf(stage->explanation, sizeof(stage->explanation), "it cannot be copied");
-        return false;
-    }
+    if (number == UINT_MAX)
+        return stage_fail(stage, "it cannot be copied");
     sim->numbers[copy] = number;
     sim->nodes[number] = copy;
     set_keep(sim, copy);
@@ -348,8 +344,7 @@ static bool sim_leave(struct stage *stage, unsigned node)
 
     if (world_leave(sim->world, sim->numbers[node]))
         return true;
-    snprintf(stage->explanation, sizeof(stage->explanation), "too much waits to be published");
-    return false;
+    return stage_fail(stage, "too much waits to be published");
 }
 
 /* What the running node by knows of each node. */
@@ -413,11 +408,9 @@ static bool sim_order(struct stage *stage, enum statement_kind kind, unsigned no
     struct sim *sim = sim_of(stage);
     const char *obstacle = give_order(sim, kind, node, by);
 
-    if (obstacle) {
-        snprintf(stage->explanation, sizeof(stage->explanation), "the %s %s",
-                 kind == STATEMENT_EVICT ? "evicting node" : "node after by", obstacle);
-        return false;
-    }
+    if (obstacle)
+        return stage_fail(stage, "the %s %s",
+                          kind == STATEMENT_EVICT ? "evicting node" : "node after by", obstacle);
     world_run(sim->world, 1); /* The node saves the record. */
     sim_see_ends(sim, 0);
     return sim_goes_on(sim);
@@ -494,9 +487,9 @@ static bool sim_verdict(struct stage *stage, char *ret_title, size_t title_size,
     *ret_passed = violation->invariant == INVARIANT_NONE;
     snprintf(ret_title, title_size, "invariants I1 to I12, %" PRIu64 " comparisons", stats.checks);
     if (!*ret_passed)
-        snprintf(ret_witness, witness_size, "%s, %s, at %" PRIu64 ".%03" PRIu64 " s: %s",
+        snprintf(ret_witness, witness_size, "%s, %s, at %s: %s",
                  invariant_letter(violation->invariant), invariant_name(violation->invariant),
-                 violation->time_ms / 1000, violation->time_ms % 1000, violation->witness);
+                 units_write_exactly(violation->time_ms).text, violation->witness);
     return true;
 }
 

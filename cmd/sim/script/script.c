@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -363,11 +364,27 @@ void script_take_back(struct script *script)
             last->kind == STATEMENT_CLONE ? last->copy : script->node_count);
 }
 
-int script_fault(const struct script *script, unsigned line, char ret_error[SCRIPT_ERROR_MAX])
+bool script_fail(const struct script *script, unsigned line, char ret_error[SCRIPT_ERROR_MAX],
+                 const char *format, ...)
 {
-    if (script->by_hand)
-        return 0;
-    return snprintf(ret_error, SCRIPT_ERROR_MAX, "%s:%u: ", script->name, line);
+    int length =
+        script->by_hand ? 0 : snprintf(ret_error, SCRIPT_ERROR_MAX, "%s:%u: ", script->name, line);
+    va_list arguments;
+
+    if (length < 0 || length >= SCRIPT_ERROR_MAX)
+        return false;
+    va_start(arguments, format);
+    vsnprintf(ret_error + length, SCRIPT_ERROR_MAX - (size_t)length, format, arguments);
+    va_end(arguments);
+    return false;
+}
+
+const struct statement *script_statement_in(const struct script *script, unsigned line)
+{
+    for (size_t i = 0; i < script->count; i++)
+        if (script->statements[i].line == line)
+            return &script->statements[i];
+    return NULL;
 }
 
 void script_clear(struct script *script)
@@ -397,21 +414,6 @@ static size_t line_length(const char *at, const char *end)
     while (length > 0 && strchr(" \t\r", at[length - 1]))
         length--;
     return length;
-}
-
-void script_line(const struct script *script, unsigned line, char *ret_text, size_t size)
-{
-    const char *at = script->text;
-    const char *end = script->text + script->size;
-
-    for (unsigned i = 1; i < line && at < end; i++) {
-        const char *next = memchr(at, '\n', (size_t)(end - at));
-
-        at = next ? next + 1 : end;
-    }
-    while (at < end && (*at == ' ' || *at == '\t'))
-        at++;
-    snprintf(ret_text, size, "%.*s", (int)line_length(at, end), at);
 }
 
 void script_words(const struct script *script, const struct statement *statement, char *ret_text,

@@ -406,20 +406,24 @@ uint64_t script_pause(const struct script *script, uint64_t ms);
 /* Removes the last line, which script_add() has added. */
 void script_take_back(struct script *script);
 
-/* Writes how an error in this line begins (FILE:LINE); returns its length. */
-int script_fault(const struct script *script, unsigned line, char ret_error[SCRIPT_ERROR_MAX]);
+/* Writes an error in this line, with FILE:LINE before it. Returns false. */
+bool script_fail(const struct script *script, unsigned line, char ret_error[SCRIPT_ERROR_MAX],
+                 const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-/* Writes a line without its comment and without white space around it. ret_text is cut short if it
- * does not fit, and always ends with a NUL. */
-void script_line(const struct script *script, unsigned line, char *ret_text, size_t size);
+/* The statement in this line; NULL: there is none. */
+const struct statement *script_statement_in(const struct script *script, unsigned line);
 
-/* Like script_line(), for one statement without its time. */
+/* Writes a statement without its time, its comment and the white space around it. ret_text is cut
+ * short if it does not fit, and always ends with a NUL. */
 void script_words(const struct script *script, const struct statement *statement, char *ret_text,
                   size_t size);
 
 /* Whether the character at `at` only looks like a sign of the language. If so, sets ret_error to
  * "found ..., expected ...". */
 bool script_is_lookalike(const char *at, const char *end, char *ret_error, size_t size);
+
+/* The node with exactly this name; -1: there is none. */
+int script_find_node(const struct script *script, const char *name, size_t length);
 
 /* "n1 n2 n5" */
 void script_names(const struct script *script, struct node_set nodes, char *ret_text, size_t size);

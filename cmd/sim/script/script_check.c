@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -27,21 +26,7 @@ struct check {
     char *error;
 };
 
-static bool fail(const struct check *check, unsigned line, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
-static bool fail(const struct check *check, unsigned line, const char *format, ...)
-{
-    va_list arguments;
-    int length = script_fault(check->script, line, check->error);
-
-    if (length >= 0 && length < SCRIPT_ERROR_MAX) {
-        va_start(arguments, format);
-        vsnprintf(check->error + length, SCRIPT_ERROR_MAX - (size_t)length, format, arguments);
-        va_end(arguments);
-    }
-    return false;
-}
+#define fail(check, line, ...) script_fail((check)->script, line, (check)->error, __VA_ARGS__)
 
 /* ---- Time. ---- */
 

@@ -130,9 +130,6 @@ bool reader_check_name(struct reader *reader, const struct token *token, const c
 /* Adds a node with this name; returns its number. */
 unsigned reader_add_node(struct reader *reader, const struct token *token);
 
-/* The node with exactly this name; -1: there is none. */
-int script_find_node(const struct script *script, const char *name, size_t length);
-
 /* Takes word, unless a node has this name. */
 bool reader_take_free_word(struct reader *reader, const char *word);
 

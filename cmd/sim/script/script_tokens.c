@@ -17,18 +17,16 @@ enum { TOKEN_SHOWN_MAX = 40 };
 
 void reader_fail(struct reader *reader, const char *format, ...)
 {
+    char error[SCRIPT_ERROR_MAX];
     va_list arguments;
-    int length;
 
     if (reader->failed)
         return; /* Only the first error is reported. */
     reader->failed = true;
-    length = script_fault(reader->script, reader->line, reader->error);
-    if (length < 0 || length >= SCRIPT_ERROR_MAX)
-        return;
     va_start(arguments, format);
-    vsnprintf(reader->error + length, SCRIPT_ERROR_MAX - (size_t)length, format, arguments);
+    vsnprintf(error, sizeof(error), format, arguments);
     va_end(arguments);
+    script_fail(reader->script, reader->line, reader->error, "%s", error);
 }
 
 void reader_refuse(struct reader *reader, const struct token *token, const char *format, ...)

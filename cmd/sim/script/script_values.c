@@ -83,27 +83,25 @@ struct gossip_retention reader_need_amount(struct reader *reader)
     return rules;
 }
 
-bool reader_take_plus(struct reader *reader)
+static bool take_prefix(struct reader *reader, char prefix)
 {
     struct token *token = &reader->tokens[reader->next];
 
-    if (token->kind != TOKEN_WORD || token->length < 2 || token->start[0] != '+')
+    if (token->kind != TOKEN_WORD || token->length < 2 || token->start[0] != prefix)
         return false;
     token->start++;
     token->length--;
     return true;
 }
 
+bool reader_take_plus(struct reader *reader)
+{
+    return take_prefix(reader, '+');
+}
+
 bool reader_take_sign(struct reader *reader)
 {
-    struct token *token = &reader->tokens[reader->next];
-
-    if (reader_take_plus(reader) || token->kind != TOKEN_WORD || token->length < 2 ||
-        token->start[0] != '-')
-        return false;
-    token->start++;
-    token->length--;
-    return true;
+    return !take_prefix(reader, '+') && take_prefix(reader, '-');
 }
 
 void reader_need_until(struct reader *reader, struct statement *statement)
