@@ -1,13 +1,4 @@
-# libgossip and the virtual world. It has these files of the command, and no others.
-sim_library_sources = sim_sources + files(
-  '../../base/exit.c',
-  '../../base/journal.c',
-  '../../base/json_writer.c',
-  '../../base/output.c',
-  '../../base/text.c',
-  '../../base/ticker.c',
-  '../../base/units.c',
-)
+# libgossip and the virtual world.
 libgossip_sim = shared_library('gossip-sim', 'library.c', commit_source,
   objects: cmd_static.extract_objects(sim_library_sources), link_whole: [gossip_static, lab_static],
   include_directories: root, dependencies: [library_dependencies, libm],
