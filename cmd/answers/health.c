@@ -32,7 +32,7 @@ bool health_is_warning(const struct subject *subject, size_t index,
         return health->progress >= GOSSIP_PROGRESS_BEHIND;
     return subject->transport &&
            health->for_ms >= UNHEARD_PERIODS * host_period_ms(subject->gossip) &&
-           view_member(subject, index, &member) && !member.is_self && member.expiry_ms == 0;
+           subject_member(subject, index, &member) && !member.is_self && member.expiry_ms == 0;
 }
 
 static const char *name_of(const struct subject *subject, size_t index)

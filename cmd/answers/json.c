@@ -171,7 +171,7 @@ void json_key(const char *key, size_t count, struct text *ret_text)
 }
 
 void json_watched(const struct names *names, const struct gossip_event *event,
-                  const struct event_notes *notes, const char *cursor, struct sender_view sender,
+                  const struct event_notes *notes, const char *cursor, struct shown_sender sender,
                   struct text *ret_text)
 {
     open_event(ret_text, names, event, notes);
@@ -210,7 +210,7 @@ void json_member(const struct subject *subject, const struct gossip_member *memb
     json_put_row(
         ret_text, NULL, member_fields,
         &(struct shown_member){.member = *member,
-                               .state = view_member_state(member->state),
+                               .state = subject_member_state(member->state),
                                .is_absent = subject->transport ? &member->is_absent : NULL});
 }
 
@@ -230,7 +230,7 @@ static void put_holders(struct text *text, const char *field, const struct subje
     struct gossip_member member;
 
     json_open_list(text, field);
-    for (size_t i = 0; view_member(subject, i, &member); i++)
+    for (size_t i = 0; subject_member(subject, i, &member); i++)
         if (member.hold != GOSSIP_HOLD_NONE)
             json_put_row(text, NULL, holder_fields,
                          &(struct shown_member){.member = member,
@@ -251,7 +251,7 @@ static void put_disk(struct text *text, const char *field, const struct subject 
     json_open(text, field);
     json_put_fields(text, room_fields, &room);
     json_open_list(text, "overtaken");
-    for (size_t i = 0; view_member(subject, i, &member); i++)
+    for (size_t i = 0; subject_member(subject, i, &member); i++)
         if (member.is_overtaken)
             json_put_string(text, NULL, member.name);
     json_close_list(text);
@@ -263,7 +263,7 @@ static void put_floor(struct text *text, const char *field, const struct subject
     struct gossip_floor floor = {.size = sizeof(floor)};
     int error = gossip_floor(subject->gossip, &floor);
     struct gossip_member member;
-    bool has_gap = floor.gap != GOSSIP_GAP_NONE && view_member(subject, floor.member, &member);
+    bool has_gap = floor.gap != GOSSIP_GAP_NONE && subject_member(subject, floor.member, &member);
     struct gossip_author author;
 
     text->failed |= error < 0;
@@ -290,7 +290,7 @@ static void put_pruning(struct text *text, const char *field, const struct subje
         json_put_number(text, "keep_ms", pruning->rules.keep_ms);
         json_put_number(text, "keep_bytes", pruning->rules.keep_bytes);
         json_put_number(text, "keep_events", pruning->rules.keep_events);
-        json_put_string(text, "why", pruning->error < 0 ? "failed" : view_kept(pruning->kept));
+        json_put_string(text, "why", pruning->error < 0 ? "failed" : kept_word(pruning->kept));
     }
     put_holders(text, "waits_for", subject);
     json_close(text);
@@ -303,7 +303,7 @@ void json_pruned(const struct subject *subject, const struct shown_pruning *prun
     json_put_number(ret_text, "pruned", pruning->events);
     json_put_number(ret_text, "bytes", pruning->bytes);
     json_put_number(ret_text, "kept", subject_events_kept(subject));
-    json_put_string(ret_text, "why", view_kept(pruning->kept));
+    json_put_string(ret_text, "why", kept_word(pruning->kept));
     put_holders(ret_text, "waits_for", subject);
     put_floor(ret_text, "floor", subject);
     json_close(ret_text);

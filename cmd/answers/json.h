@@ -18,7 +18,7 @@ void json_event(const struct names *names, const struct gossip_event *event,
                 const struct event_notes *notes, struct text *ret_text);
 /* An event with its delivery number and the cursor after it. */
 void json_watched(const struct names *names, const struct gossip_event *event,
-                  const struct event_notes *notes, const char *cursor, struct sender_view sender,
+                  const struct event_notes *notes, const char *cursor, struct shown_sender sender,
                   struct text *ret_text);
 
 /* Adds the cursor of a line of json_watched() to ret_text. Returns false if there is none. */

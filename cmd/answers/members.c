@@ -175,7 +175,7 @@ bool members_next_admitted(const struct subject *subject, const uint8_t key[GOSS
 static bool takes_part(const struct subject *subject, size_t index,
                        struct gossip_member *ret_member)
 {
-    return view_member(subject, index, ret_member) && ret_member->state == GOSSIP_MEMBER_ACTIVE;
+    return subject_member(subject, index, ret_member) && ret_member->state == GOSSIP_MEMBER_ACTIVE;
 }
 
 bool members_is_unheard(const struct subject *subject, size_t index)
@@ -197,7 +197,7 @@ bool members_lacks_revocation(const struct subject *subject, size_t index)
 {
     struct gossip_member member;
 
-    return view_member(subject, index, &member) && member.lacks_revocation;
+    return subject_member(subject, index, &member) && member.lacks_revocation;
 }
 
 bool members_is_before_0_3(const struct subject *subject, size_t index)

@@ -321,7 +321,7 @@ int plain_peers(const struct subject *subject, struct text *ret_text)
             continue;
         if (strlen(peer_name(subject, &peer)) > widths.name)
             widths.name = strlen(peer_name(subject, &peer));
-        if (view_member(subject, i, &member) && member.hold == GOSSIP_HOLD_LACKS)
+        if (subject_member(subject, i, &member) && member.hold == GOSSIP_HOLD_LACKS)
             widths.lacks = strlen("1000 since 2026-01-02T03:04:05.678Z");
     }
     add_row(headings, widths, subject->colour, ret_text);

@@ -19,20 +19,20 @@ void plain_members(const struct subject *subject, struct text *ret_text)
     size_t width = strlen("NAME");
     struct gossip_member member;
 
-    for (size_t i = 0; view_member(subject, i, &member); i++)
+    for (size_t i = 0; subject_member(subject, i, &member); i++)
         if (strlen(member.name) > width)
             width = strlen(member.name);
     colour_add(ret_text, subject->colour, COLOUR_HEADING, "NAME", width + 2);
     colour_add(ret_text, subject->colour, COLOUR_HEADING, "KEY", 2 * KEY_BYTES + 2);
     colour_add(ret_text, subject->colour, COLOUR_HEADING, "STATE", 0);
     text_add(ret_text, "\n");
-    for (size_t i = 0; view_member(subject, i, &member); i++) {
+    for (size_t i = 0; subject_member(subject, i, &member); i++) {
         text_print(ret_text, "%-*s  ", (int)width, member.name);
         text_add_hex(ret_text, member.key, KEY_BYTES);
         text_add(ret_text, "  ");
         colour_add(ret_text, subject->colour,
                    member.state == GOSSIP_MEMBER_EVICTED ? COLOUR_BAD : COLOUR_NONE,
-                   view_member_state(member.state), 0);
+                   subject_member_state(member.state), 0);
         if (member.is_self)
             text_add(ret_text, " (this node)");
         else if (member.is_absent && subject->transport)
@@ -68,7 +68,7 @@ static void add_holders(const struct subject *subject, struct text *text)
     size_t count = 0;
 
     for (enum gossip_hold hold = GOSSIP_HOLD_OLD; hold != GOSSIP_HOLD_NONE; hold--) {
-        for (size_t i = 0; view_member(subject, i, &member); i++) {
+        for (size_t i = 0; subject_member(subject, i, &member); i++) {
             if (member.hold != hold || count++ >= HOLDERS_MAX)
                 continue;
             colour_add_label(text, subject->colour, count == 1 ? "waits for" : "");
@@ -152,7 +152,7 @@ static void add_floor(const struct subject *subject, struct text *text)
     if (floor.taken > 0)
         text_print(text, "; floors taken from peers: %" PRIu64, floor.taken);
     text_add(text, "\n");
-    if (floor.gap == GOSSIP_GAP_NONE || !view_member(subject, floor.member, &member))
+    if (floor.gap == GOSSIP_GAP_NONE || !subject_member(subject, floor.member, &member))
         return;
     colour_add_label(text, subject->colour, "gap");
     colour_add(text, subject->colour, gap_lasts(floor.gap) ? COLOUR_BAD : COLOUR_UNSURE,
@@ -168,7 +168,7 @@ static void add_overtaken(const struct subject *subject, struct text *text)
 {
     struct gossip_member member;
 
-    for (size_t i = 0; view_member(subject, i, &member); i++) {
+    for (size_t i = 0; subject_member(subject, i, &member); i++) {
         if (!member.is_overtaken)
             continue;
         colour_add_label(text, subject->colour, "overtaken");

@@ -54,7 +54,7 @@ bool subject_seeks_cluster(const struct subject *subject)
            subject_join(subject, 0, &(struct shown_join){0});
 }
 
-bool view_member(const struct subject *subject, size_t index, struct gossip_member *ret_member)
+bool subject_member(const struct subject *subject, size_t index, struct gossip_member *ret_member)
 {
     ret_member->size = sizeof(*ret_member);
     return gossip_member_get(subject->gossip, index, ret_member) == GOSSIP_OK;
@@ -64,7 +64,7 @@ static bool has_left(const struct subject *subject, size_t index)
 {
     struct gossip_member member;
 
-    return view_member(subject, index, &member) && member.state == GOSSIP_MEMBER_LEFT;
+    return subject_member(subject, index, &member) && member.state == GOSSIP_MEMBER_LEFT;
 }
 
 struct gossip_address subject_address(const struct subject *subject)
@@ -135,7 +135,7 @@ size_t subject_count_others(const struct subject *subject)
     struct gossip_member member;
     size_t count = 0;
 
-    for (size_t i = 0; view_member(subject, i, &member); i++)
+    for (size_t i = 0; subject_member(subject, i, &member); i++)
         count += !member.is_self && member.state == GOSSIP_MEMBER_ACTIVE;
     return count;
 }
@@ -353,7 +353,7 @@ uint64_t subject_events_kept(const struct subject *subject)
     return count;
 }
 
-const char *view_member_state(enum gossip_member_state state)
+const char *subject_member_state(enum gossip_member_state state)
 {
     static const char *const names[] = {
         [GOSSIP_MEMBER_ACTIVE] = "active",
@@ -364,27 +364,15 @@ const char *view_member_state(enum gossip_member_state state)
     return names[state];
 }
 
-const char *view_kept(enum gossip_kept kept)
-{
-    static const char *const names[] = {
-        [GOSSIP_KEPT_NOTHING] = "nothing",   [GOSSIP_KEPT_FOR_NOW] = "for-now",
-        [GOSSIP_KEPT_RETAINED] = "retained", [GOSSIP_KEPT_UNREAD] = "unread",
-        [GOSSIP_KEPT_MEMBER] = "member",     [GOSSIP_KEPT_ONLY_COPY] = "only-copy",
-        [GOSSIP_KEPT_BUSY] = "busy",         [GOSSIP_KEPT_UNSEALED] = "unsealed",
-    };
-
-    return names[kept];
-}
-
 bool gap_lasts(enum gossip_gap gap)
 {
     return gap >= GOSSIP_GAP_IGNORED;
 }
 
-struct sender_view view_sender(const struct gossip *gossip, uint64_t delivery)
+struct shown_sender subject_sender(const struct gossip *gossip, uint64_t delivery)
 {
     bool is_pulled = false;
     const struct gossip_address *address = host_sender(gossip, delivery, &is_pulled);
 
-    return (struct sender_view){address, !address ? NULL : is_pulled ? "exchange" : "push"};
+    return (struct shown_sender){address, !address ? NULL : is_pulled ? "exchange" : "push"};
 }

@@ -5,6 +5,7 @@
 #ifndef CMD_SUBJECT_H
 #define CMD_SUBJECT_H
 
+#include "cmd/base/kept.h"
 #include "cmd/answers/names.h"
 #include "gossip/gossip.h"
 #include "gossip/membership.h"
@@ -126,7 +127,7 @@ bool subject_seeks_cluster(const struct subject *subject);
 const char *subject_author_of(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE]);
 
 /* Shows a member by its number. Returns false past the last one. */
-bool view_member(const struct subject *subject, size_t index, struct gossip_member *ret_member);
+bool subject_member(const struct subject *subject, size_t index, struct gossip_member *ret_member);
 
 /* Where the node listens; all zero if it is not running. */
 struct gossip_address subject_address(const struct subject *subject);
@@ -163,8 +164,7 @@ struct shown_member {
 uint64_t subject_events_kept(const struct subject *subject);
 
 /* The words of JSON and metrics: docs/how-to/disk.md. */
-const char *view_member_state(enum gossip_member_state state);
-const char *view_kept(enum gossip_kept kept);
+const char *subject_member_state(enum gossip_member_state state);
 
 /* The words for the values of enums. NULL ends each list. */
 extern const char *const reach_words[];
@@ -202,11 +202,11 @@ void subject_add_author(const struct subject *subject, const uint8_t id[GOSSIP_I
                         struct text *text);
 
 /* Who has brought a recent delivery, and how. Both are NULL if that is not known. */
-struct sender_view {
+struct shown_sender {
     const struct gossip_address *address;
     const char *via; /* "push" or "exchange". */
 };
 
-struct sender_view view_sender(const struct gossip *gossip, uint64_t delivery);
+struct shown_sender subject_sender(const struct gossip *gossip, uint64_t delivery);
 
 #endif

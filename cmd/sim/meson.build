@@ -1,6 +1,8 @@
 # Virtual worlds, for the command and the tests. The library has none of it.
 lab_sources = virtual_sources + files(
   '../base/allocate.c',
+  '../base/counts.c',
+  '../base/event_set.c',
   'checker/checker.c',
   'checker/checker_finality.c',
   'checker/checker_floors.c',
@@ -13,10 +15,6 @@ lab_sources = virtual_sources + files(
   'checker/overheard.c',
   'checker/shown.c',
   'world/remembering.c',
-  'world/rogue.c',
-  'world/rogue_floors.c',
-  'world/rogue_speech.c',
-  'world/rogue_values.c',
   'world/standin.c',
   'world/trace.c',
   'world/world.c',
@@ -69,8 +67,10 @@ sim_sources = script_sources + files(
   'play/play_nodes.c',
   'play/report.c',
   'play/results.c',
+  'play/run_record.c',
   'play/sim_program.c',
   'play/sim_watch.c',
+  'play/stage.c',
   'play/stage_sim.c',
 )
 

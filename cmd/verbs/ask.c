@@ -511,8 +511,8 @@ enum exit_code ask_check_option(const char *path, const char *option)
         complain("the node on %s is too old for %s; nothing was written; start it with this "
                  "version",
                  path, option);
-    else if (status != 405 && answer.size > 0)
-        complain_of_answer(answer.data, answer.size, status);
+    else if (status != 405 && status != 0)
+        complain_of_answer(answer.data ? answer.data : "", answer.size, status);
     text_clear(&answer);
     return status == 405 ? EXIT_OK : status == 404 || code == EXIT_OK ? EXIT_NO : code;
 }

@@ -137,8 +137,8 @@ class ColourTest(CommandFixture):
         """Each word stands under its heading, which is where it stands without colours."""
         data = self.shown("peers", "--dir", directory)
         self.assertIn(state, data)
-        heading, row = COLOURS.sub(b"", data).splitlines()
-        (plain, _) = gossip("peers", "--dir", directory).out.splitlines()
+        heading, row = COLOURS.sub(b"", data).splitlines()[:2]  # A warning follows after a while.
+        plain = gossip("peers", "--dir", directory).out.splitlines()[0]
         self.assertEqual(heading, plain)
         for word in (b"NAME", b"KEY", b"ADDRESS", b"STATE", b"STANDING", b"IN STEP", b"HEARD",
                      b"ANSWERED"):

@@ -94,7 +94,7 @@ class SetAnswersTest(CommandFixture):
             self.assertEqual(self.asked(line + " --cluster " + self.path("none"), CONFIGURATION), [])
 
     def test_risky_arguments_are_sent_only_when_given(self):
-        new = answer()
+        new = refusal(405, USAGE)
         for line, name, value in (
                 ("remove n2", "force", None), ("remove --force n2", "force", "1"),
                 ("remove --silent-for 1d", "silent_for_ms", "86400000"), ("evict n2", "force", "0"),
@@ -104,7 +104,7 @@ class SetAnswersTest(CommandFixture):
                 ("wait received n1:1", "direct", None),
                 ("wait received n1:1 --direct", "direct", "1"), ("wait received n1:1 --by 2", "by", "2"),
                 ("invite --expire-after 1h", "expire_after_ms", "3600000")):
-            self.assertEqual(self.asked(line, OK, new)[-1].get(name), value, line)
+            self.assertEqual(self.asked(line, OK, *[new] * (name in ("ttl_ms", "received_by") and bool(value)))[-1].get(name), value, line)
 
     def test_old_node_gets_no_write_that_it_would_misread(self):
         for line in ("put --ttl 1h k v", "put --received-by 1 k v", "delete --received-by 1 k",

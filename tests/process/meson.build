@@ -51,6 +51,11 @@ foreach name : ['kills', 'restart', 'restart_with_events', 'restored_backup', 'r
     'quick': name not in ['kills', 'clone']}}
 endforeach
 
+foreach name : ['cli_conditions', 'cli_disk', 'cli_files', 'cli_service', 'cli_tables', 'exports', 'kills',
+    'lab', 'lab_local', 'lab_netns', 'lab_studies', 'lab_sweeps', 'network']
+  scripts += {name: scripts[name] + {'sanitized': false}}
+endforeach
+
 # These use strace, and a sanitizer does not go well with another tracer.
 if not is_sanitized
   scripts += {'cli_file_systems': {},

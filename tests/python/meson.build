@@ -15,7 +15,8 @@ if not is_sanitized
   endforeach
   for_pip = {'CC': compiler, 'PIP_CONFIG_SETTINGS': 'setup-args=' + ' '.join(setup_args)}
   scripts += {'python_install': {'file': 'run.py', 'args': [gossip_command, 'test_install.py'],
-    'depends': libraries, 'env': for_pip, 'timeout': 1800, 'priority': 10}}
+    'depends': libraries, 'env': for_pip, 'timeout': 1800, 'priority': 10,
+    'less': {'PYTEST_ADDOPTS': '-k "not (installed and (git or wheel))"'}}}
 
   foreach program : benchmarks
     if program.name() == 'benchmark_load'

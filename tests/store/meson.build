@@ -4,7 +4,8 @@ sqlite_fixture = files('sqlite_fixture.c', 'sqlite_shim.c')
 programs = {
   'checksum': {'with': fast_lab, 'joined': 'worlds'},
   'child': {'suites': ['processes']},
-  'crash': {'with': fast_lab, 'sources': files('crash.c'), 'suites': ['long'], 'quick': false},
+  'crash': {'with': fast_lab, 'sources': files('crash.c'), 'suites': ['long'], 'quick': false,
+    'less': {'GOSSIP_CRASH_PART': '0/5'}},
   'crash_node': {'with': fast_lab, 'suites': ['long']},
   'damage': {'with': fast_lab, 'suites': ['long'], 'quick': false},
   'directory': {'wrap': allocations, 'args': gossip_command, 'suites': ['processes']},

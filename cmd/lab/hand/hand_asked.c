@@ -14,7 +14,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/allocate.h"
 #include "cmd/base/json_writer.h"
+#include "cmd/base/units.h"
 #include "cmd/sim/play/lines.h"
 #include "cmd/sim/script/script_check.h"
 
@@ -64,10 +66,8 @@ static bool add_words(struct hand *hand, const char *words, char ret_error[SCRIP
     text_print(&line, "at +%" PRIu64 "ms %s", script_pause(hand->script, now_ms - hand->last_ms),
                words);
     text_pad(&line, 56);
-    text_print(&line, "# %" PRIu64 ".%03" PRIu64 " s", now_ms / 1000, now_ms % 1000);
-    if (line.failed)
-        abort(); /* No memory. */
-    is_added = script_add(hand->script, line.data, ret_error);
+    text_print(&line, "# %s", units_write_exactly(now_ms).text);
+    is_added = script_add(hand->script, room_text(&line), ret_error);
     text_clear(&line);
     if (is_added && !script_check_place(hand->script, ops->name, ops->abilities, ret_error)) {
         script_take_back(hand->script);
@@ -89,13 +89,9 @@ static bool check_now(const struct hand *hand, char ret_error[SCRIPT_ERROR_MAX])
     const struct journal *journal = hand->stage->journal;
 
     for (unsigned i = 0; i < journal->node_count; i++) {
-        const struct journal_node *node = &journal->nodes[i];
-        enum process process = !node->is_up      ? PROCESS_DOWN
-                               : node->is_paused ? PROCESS_PAUSED
-                                                 : PROCESS_UP;
-
         if (node_set_has(&statement->nodes, i) && !statement->is_all && statement->every_ms == 0 &&
-            !script_check_process(hand->script, statement, i, process, ret_error))
+            !script_check_process(hand->script, statement, i, journal_process(journal, i),
+                                  ret_error))
             return false;
     }
     return true;
@@ -212,7 +208,7 @@ static void tell_done(const struct hand *hand, const struct guest *guest, uint64
         json_close_line(&what->out);
         return;
     }
-    text_print(&what->out, "%" PRIu64 ".%03" PRIu64 " s  ", time_ms / 1000, time_ms % 1000);
+    text_print(&what->out, "%s  ", units_write_exactly(time_ms).text);
     text_add_escaped(&what->out, words, strlen(words), TEXT_ESCAPE_SCRIPT);
     if (statement->is_random)
         script_print_chosen(hand->script, statement, play_chosen(hand->play), &what->out);
@@ -245,7 +241,7 @@ static bool do_statement(struct hand *hand, const struct guest *guest, struct ha
         hand_refuse(what, EXIT_USAGE, error);
         return true;
     }
-    asks = statement_asks(last_statement(hand));
+    asks = statement_has(last_statement(hand), TRAIT_ASKS);
     if (!asks)
         what->code = hand_write_script(hand);
     if (what->code != EXIT_OK) {
@@ -300,8 +296,7 @@ void hand_look(struct hand *hand)
             tell_done(hand, &hand->guests[number], hand->last_ms, &what);
         else
             tell_check(hand, &hand->guests[number], &what);
-        if (what.code == EXIT_OK)
-            what.code = written;
+        what.code = first_error(what.code, written);
     }
     hand_answer(hand, number, &what);
 }
@@ -311,7 +306,7 @@ void hand_tell_status(struct hand *hand, bool is_json, struct text *ret_text)
     char words[SCRIPT_LINE_MAX + 1] = "";
     struct hand_view view = {.script = hand->script,
                              .stage = hand->stage,
-                             .play = hand->play,
+                             .wiring = play_wiring(hand->play),
                              .path = hand->path,
                              .waiting = hand->waiting >= 0 ? words : NULL};
 
@@ -372,11 +367,9 @@ static bool do_down(struct hand *hand, const struct guest *guest, struct hand_an
         stage->ops->close(stage);
         return false;
     }
-    run_close(hand->wish, hand->script, 0, stage, run);
-    what->code = run_write_files(hand->wish, hand->script, run, &hand->results);
-    if (what->code == EXIT_OK)
-        what->code = written;
-    what->code = results_finish(&hand->results, what->code);
+    run_finish(hand->wish, hand->script, 0, stage, run);
+    what->code = run_write_files(&hand->results, run->report.place, hand->wish->seed, run);
+    what->code = results_finish(&hand->results, first_error(what->code, written));
     if (what->code == EXIT_OK && !run->outcome.passed)
         what->code = EXIT_NO;
     if (guest->is_json)

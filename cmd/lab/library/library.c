@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "cmd/base/allocate.h"
-#include "cmd/lab/run/run.h"
+#include "cmd/sim/play/run_record.h"
 #include "gossip/base/options.h"
 #include "store/virtual/virtual_disk.h"
 
@@ -19,8 +19,7 @@ enum { PROGRAM_LEAST = offsetof(struct gossip_sim_program, end) + sizeof(void (*
 
 struct gossip_sim {
     struct gossip_sim_program program;
-    struct parameters parameters; /* There are none. */
-    struct run_wish wish;
+    uint64_t seed;
     struct script script;
     struct run run;
     struct stage *stage; /* NULL before the first lines, and after the finish. */
@@ -45,11 +44,7 @@ int gossip_sim_open(uint64_t seed, const struct gossip_sim_program *program,
     room_set_library();
     sim = room_new(sizeof(*sim));
     sim->program = copy;
-    sim->wish = (struct run_wish){.place = &stage_sim,
-                                  .name = "sim",
-                                  .seed = seed,
-                                  .last = seed,
-                                  .parameters = &sim->parameters};
+    sim->seed = seed;
     script_start(&sim->script, SCRIPT_NAME);
     *ret_sim = sim;
     return GOSSIP_OK;
@@ -73,7 +68,7 @@ static int count_failures(struct gossip_sim *sim)
         count += !outcome->checks[i].passed && !outcome->checks[i].was_not_reached;
     if (count == 0)
         return 0;
-    text_print(&sim->explanation, "with seed %" PRIu64 ":\n", sim->wish.seed);
+    text_print(&sim->explanation, "with seed %" PRIu64 ":\n", sim->seed);
     report_print_failures(&(struct report){.outcome = outcome}, &sim->explanation);
     return count;
 }
@@ -85,13 +80,10 @@ static bool check_later(const struct gossip_sim *sim, size_t first,
     for (size_t i = first; sim->stage && i < sim->script.count; i++) {
         const struct statement *statement = &sim->script.statements[i];
 
-        if (statement->kind == STATEMENT_CLONE || statement_is_setting(statement)) {
-            int length = script_fault(&sim->script, statement->line, ret_error);
-
-            snprintf(ret_error + length, SCRIPT_ERROR_MAX - (size_t)length,
-                     "found %s, expected it in the first call", statement_name(statement->kind));
-            return false;
-        }
+        if (statement->kind == STATEMENT_CLONE || statement_has(statement, TRAIT_SETTING))
+            return script_fail(&sim->script, statement->line, ret_error,
+                               "found %s, expected it in the first call",
+                               statement_name(statement->kind));
     }
     return true;
 }
@@ -135,8 +127,8 @@ int gossip_sim_do(struct gossip_sim *sim, const char *lines)
     }
     if (!sim->stage) {
         run_open(&sim->run, &sim->script);
-        sim->stage = stage_sim_open(&sim->script, sim->wish.seed, &sim->run.journal, &sim->program);
-        sim->play = play_begin(&sim->script, sim->wish.seed, sim->stage, &sim->run.outcome);
+        sim->stage = stage_sim_open(&sim->script, sim->seed, &sim->run.journal, &sim->program);
+        sim->play = play_begin(&sim->script, sim->seed, sim->stage, &sim->run.outcome);
     }
     sim->is_playing = true;
     play_from(sim->play, before.count);
@@ -147,10 +139,9 @@ int gossip_sim_do(struct gossip_sim *sim, const char *lines)
 
 void *gossip_sim_state(struct gossip_sim *sim, const char *name)
 {
-    for (unsigned i = 0; sim->stage && name && i < sim->script.node_count; i++)
-        if (strcmp(sim->script.nodes[i].name, name) == 0)
-            return stage_sim_state(sim->stage, i);
-    return NULL;
+    int node = sim->stage && name ? script_find_node(&sim->script, name, strlen(name)) : -1;
+
+    return node < 0 ? NULL : stage_sim_state(sim->stage, (unsigned)node);
 }
 
 static void end_run(struct gossip_sim *sim, bool is_played_out)
@@ -164,8 +155,7 @@ static void end_run(struct gossip_sim *sim, bool is_played_out)
         play_out(sim->play);
     play_end(sim->play);
     sim->stage = NULL;
-    run_close(&sim->wish, &sim->script, sim->wish.seed, stage, &sim->run);
-    sim->run.report.repeat = NULL; /* The command cannot play the program. */
+    run_close(&sim->run, &sim->script, sim->seed, stage);
     sim->is_playing = false;
     sim->is_finished = true;
 }
@@ -176,14 +166,12 @@ static bool write_results(struct gossip_sim *sim, const char *out, bool has_fail
     struct results results = {0};
     char complaint[2048] = "";
     enum exit_code code;
-    sigset_t signals;
 
-    sim->wish.out = out;
     complain_into(complaint, sizeof(complaint));
-    code = run_begin_results(&sim->wish, &script, &signals, &results);
+    code = results_begin(out, "sim", &script, &results);
     if (code == EXIT_OK)
-        code = run_write_files(&sim->wish, &sim->script, &sim->run, &results);
-    code = run_end_results(&results, code, &signals);
+        code = run_write_files(&results, sim->run.report.place, sim->seed, &sim->run);
+    code = results_end(&results, code);
     complain_into(NULL, 0);
     if (code != EXIT_OK) {
         text_print(&sim->explanation, "%s\n", complaint);
@@ -212,9 +200,7 @@ int gossip_sim_finish(struct gossip_sim *sim, const char *out)
 
 const char *gossip_sim_explain(const struct gossip_sim *sim)
 {
-    if (sim->explanation.failed)
-        abort(); /* No memory. */
-    return sim->explanation.data ? sim->explanation.data : "";
+    return room_text(&sim->explanation);
 }
 
 void gossip_sim_close(struct gossip_sim *sim)

@@ -14,6 +14,7 @@
 #include "cmd/answers/json.h"
 #include "cmd/base/allocate.h"
 #include "cmd/server/api/api.h"
+#include "gossip/base/hex.h"
 
 enum {
     ANSWER_MS = 10000,
@@ -29,27 +30,16 @@ static bool find_author(struct local *local, const char *name, uint32_t *ret_aut
                         const char **ret_end)
 {
     const char *mark = strchr(name, '#');
-    size_t length = mark ? (size_t)(mark - name) : 0;
+    int node = mark ? script_find_node(local->script, name, (size_t)(mark - name)) : -1;
     uint8_t id[GOSSIP_ID_SIZE];
 
-    if (!mark || strlen(mark + 1) != 2 * (GOSSIP_EPOCH_SIZE + GOSSIP_ID_SIZE))
+    if (node < 0 || (unsigned)node >= local->count ||
+        strlen(mark + 1) != 2 * (GOSSIP_EPOCH_SIZE + GOSSIP_ID_SIZE) ||
+        !hex_read(mark + 1 + 2 * GOSSIP_EPOCH_SIZE, sizeof(id), id))
         return false;
-    for (size_t i = 0; i < sizeof(id); i++) {
-        unsigned byte;
-
-        if (sscanf(mark + 1 + 2 * (GOSSIP_EPOCH_SIZE + i), "%2x", &byte) != 1)
-            return false;
-        id[i] = (uint8_t)byte;
-    }
-    for (unsigned i = 0; i < local->count; i++) {
-        if (strlen(local_name(local, i)) != length ||
-            memcmp(local_name(local, i), name, length) != 0)
-            continue;
-        *ret_author = journal_author(local->base.journal, id, i);
-        *ret_end = mark;
-        return true;
-    }
-    return false;
+    *ret_author = journal_author(local->base.journal, id, (unsigned)node);
+    *ret_end = mark;
+    return true;
 }
 
 void local_see_entry(void *context, const char *name, uint64_t count)
@@ -129,45 +119,42 @@ static bool postpone(struct local_node *node)
 static bool see_lines(struct local *local, unsigned number)
 {
     struct local_node *node = &local->nodes[number];
+    const char *input = room_text(&node->input);
     size_t used = 0;
     char *stop;
 
-    if (node->input.failed)
-        abort(); /* No memory. */
     if (!node->has_head) {
-        char *end = node->input.data ? strstr(node->input.data, "\r\n\r\n") : NULL;
+        const char *end = strstr(input, "\r\n\r\n");
 
         if (!end)
             return true;
-        if (strncmp(node->input.data, "HTTP/1.1 200 ", 13) != 0 &&
-            strncmp(node->input.data, "HTTP/1.0 200 ", 13) != 0) {
+        if (strncmp(input, "HTTP/1.1 200 ", 13) != 0 && strncmp(input, "HTTP/1.0 200 ", 13) != 0) {
             close(node->watch);
             node->watch = -1;
             return local_has_ended(local, number) ||
                    local_fail(local, "%s does not show its events: %.200s",
-                              local_name(local, number), node->input.data);
+                              local_name(local, number), input);
         }
         /* The journal must know a floor before the events that follow it. */
         if (local->base.journal->may_have_floors &&
             (node->pid == 0 || node->is_paused || !local_read_floor(local, number)))
             return postpone(node);
         node->has_head = true;
-        used = (size_t)(end + 4 - node->input.data);
+        used = (size_t)(end + 4 - input);
     }
     while (used < node->input.size &&
-           (stop = memchr(node->input.data + used, '\n', node->input.size - used)) != NULL) {
+           (stop = memchr(input + used, '\n', node->input.size - used)) != NULL) {
         *stop = '\0';
-        if (strncmp(node->input.data + used, API_OVERTAKEN, strlen(API_OVERTAKEN)) == 0)
+        if (strncmp(input + used, API_OVERTAKEN, strlen(API_OVERTAKEN)) == 0)
             return postpone(node);
-        if (!see_event(local, number, node->input.data + used,
-                       (size_t)(stop - node->input.data) - used))
+        if (!see_event(local, number, input + used, (size_t)(stop - input) - used))
             return false;
-        used = (size_t)(stop + 1 - node->input.data);
+        used = (size_t)(stop + 1 - input);
     }
     if (used > 0) {
         struct text rest = {0};
 
-        text_add_bytes(&rest, node->input.data + used, node->input.size - used);
+        text_add_bytes(&rest, input + used, node->input.size - used);
         text_clear(&node->input);
         node->input = rest;
     }
@@ -238,27 +225,33 @@ bool local_renew_watch(struct local *local, unsigned number)
 
 /* ---- Requests. ---- */
 
+/* Reads the whole answer, and closes client. Returns whether it is complete, and no error. */
+static bool read_answer(struct client *client, struct text *ret_answer)
+{
+    struct http_head head = {0};
+    char block[4096];
+    int count = client_head(client, &head);
+
+    while (count >= 0 && (count = client_body(client, block, sizeof(block))) > 0)
+        text_add_bytes(ret_answer, block, (size_t)count);
+    client_close(client);
+    return count == 0 && head.status == 200 && !ret_answer->failed;
+}
+
 /* Sends a request and waits for its answer. False if there is none, or if it is an error. */
 bool local_ask(struct local *local, unsigned number, const char *method, const char *target,
                const struct text *body, struct text *ret_answer)
 {
     struct local_node *node = &local->nodes[number];
     struct client client;
-    struct http_head head = {0};
-    char block[4096];
-    int count;
 
     if (client_connect(&node->home, &client) != EXIT_OK)
         return local_fail(local, "%s does not answer %s", local_name(local, number), target);
     client.patience_ms = ANSWER_MS;
-    count =
-        client_send(&client, method, target, false, body ? body->data : NULL, body ? body->size : 0)
-            ? client_head(&client, &head)
-            : HTTP_ERR_READ;
-    while (count >= 0 && (count = client_body(&client, block, sizeof(block))) > 0)
-        text_add_bytes(ret_answer, block, (size_t)count);
-    client_close(&client);
-    if (count == 0 && head.status == 200 && !ret_answer->failed)
+    if (!client_send(&client, method, target, false, body ? body->data : NULL,
+                     body ? body->size : 0))
+        client_close(&client);
+    else if (read_answer(&client, ret_answer))
         return true;
     return local_fail(local, "%s answers %s with: %.300s", local_name(local, number), target,
                       ret_answer->data ? ret_answer->data : "nothing");
@@ -268,8 +261,6 @@ static void start_value_target(const char *key, struct text *ret_target)
 {
     text_add(ret_target, "/v1/value");
     client_add_argument(ret_target, "key", key);
-    if (ret_target->failed)
-        abort(); /* No memory. */
 }
 
 /* How much of an author's name a node shows depends on the authors that it knows. */
@@ -292,7 +283,7 @@ bool local_get(struct local *local, struct reading *reading)
     bool is_good = true;
 
     start_value_target(reading->key, &target);
-    if (!local_ask(local, reading->node, "GET", target.data, NULL, &answer)) {
+    if (!local_ask(local, reading->node, "GET", room_text(&target), NULL, &answer)) {
         if (answer.data && json_read_error(answer.data, answer.size, &fault) && fault.data)
             reading_fail(reading, fault.data);
         else if (local_has_ended(local, reading->node))
@@ -302,7 +293,7 @@ bool local_get(struct local *local, struct reading *reading)
     } else if (json_read_values(answer.data, answer.size, &values)) {
         for (size_t i = 0; i < values.count; i++)
             add_value(reading, &values.items[i]);
-        reading->context = room_copy(values.context, strlen(values.context));
+        reading->context = room_string(values.context);
     } else {
         is_good = local_fail(local, "%s shows values that cannot be read: %.200s",
                              local_name(local, reading->node), answer.data ? answer.data : "");
@@ -327,8 +318,6 @@ void local_queue(struct local_node *node, const struct gossip_publication *given
     }
     if (given->data_size > 0)
         text_add_bytes(&publication->body, given->data, given->data_size);
-    if (publication->target.failed || publication->body.failed)
-        abort(); /* No memory. */
     if (node->last)
         node->last->next = publication;
     else
@@ -342,8 +331,6 @@ void local_queue_leave(struct local_node *node)
     local_queue(node, &(struct gossip_publication){0});
     node->last->method = "POST";
     text_add(&node->last->target, "/v1/leave");
-    if (node->last->target.failed)
-        abort(); /* No memory. */
 }
 
 static void drop_first(struct local_node *node)
@@ -371,8 +358,8 @@ void local_drop_publications(struct local_node *node)
 /* Whether the publication can share a request with others, as one of its lines. */
 static bool is_line(const struct publication *publication)
 {
-    return !publication->target.data && publication->body.size > 0 &&
-           !memchr(publication->body.data, '\n', publication->body.size);
+    return !*room_text(&publication->target) && publication->body.size > 0 &&
+           !memchr(room_text(&publication->body), '\n', publication->body.size);
 }
 
 static bool send_lines(struct local_node *node)
@@ -387,9 +374,8 @@ static bool send_lines(struct local_node *node)
         node->asked++;
     } while (node->first && is_line(node->first) && node->asked < BATCH_MAX &&
              body.size + node->first->body.size < BATCH_SIZE);
-    if (body.failed)
-        abort(); /* No memory. */
-    is_sent = client_send(&node->post, "POST", "/v1/events?lines=1", false, body.data, body.size);
+    is_sent =
+        client_send(&node->post, "POST", "/v1/events?lines=1", false, room_text(&body), body.size);
     text_clear(&body);
     return is_sent;
 }
@@ -397,10 +383,10 @@ static bool send_lines(struct local_node *node)
 static bool send_one(struct local_node *node)
 {
     const struct publication *first = node->first;
-    const char *target = first->target.data;
+    const char *target = room_text(&first->target);
     bool is_sent =
-        client_send(&node->post, target ? first->method : "POST", target ? target : "/v1/events",
-                    false, first->body.data ? first->body.data : "", first->body.size);
+        client_send(&node->post, *target ? first->method : "POST", *target ? target : "/v1/events",
+                    false, room_text(&first->body), first->body.size);
 
     drop_first(node);
     node->asked++;
@@ -436,13 +422,8 @@ void local_read_post(struct local *local, unsigned number)
     struct local_node *node = &local->nodes[number];
     struct text answer = {0};
     struct text fault = {0};
-    struct http_head head;
-    char block[4096];
-    int count = client_head(&node->post, &head);
 
-    while (count >= 0 && (count = client_body(&node->post, block, sizeof(block))) > 0)
-        text_add_bytes(&answer, block, (size_t)count);
-    client_close(&node->post);
+    read_answer(&node->post, &answer);
     node->asked = 0;
     for (const char *line = answer.data; line && *line;) {
         size_t length = strcspn(line, "\n");

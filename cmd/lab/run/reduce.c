@@ -128,7 +128,7 @@ static void settle_times(struct script *script)
     for (size_t i = 0; i < script->count; i++) {
         struct statement *statement = &script->statements[i];
 
-        if (statement_is_setting(statement))
+        if (statement_has(statement, TRAIT_SETTING))
             continue;
         if (statement->is_at && !statement->is_relative) {
             now_ms = statement->at_ms;
@@ -141,7 +141,7 @@ static void settle_times(struct script *script)
             statement->is_relative = false;
             statement->at_ms = now_ms;
         }
-        if (statement->kind == STATEMENT_EXPECT && statement->is_within)
+        if (statement->is_within)
             is_known = false;
     }
 }
@@ -223,9 +223,7 @@ unsigned reduce(struct script *script, const struct report *failed, reduce_progr
     unsigned tries = 0;
 
     settle_times(script);
-    for (size_t i = 0; i < script->count; i++)
-        if (script->statements[i].line == goal.line)
-            goal.can_wait = way_can_wait(&script->statements[i]);
+    goal.can_wait = way_can_wait(script_statement_in(script, goal.line));
     if (script_check(script, error) && find(script, &goal, false) == FOUND_SAME) {
         goal.later = goal.can_wait ? find(script, &goal, true) : FOUND_NOTHING;
         tries = drop_all(script, &goal, progress, context);

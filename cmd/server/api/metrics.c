@@ -103,7 +103,7 @@ static void gather_members(const struct subject *subject, struct figures *all)
     struct gossip_health health;
     struct gossip_member member;
 
-    for (size_t i = 0; view_member(subject, i, &member); i++) {
+    for (size_t i = 0; subject_member(subject, i, &member); i++) {
         if (!member.is_self && health_of(subject, i, &health))
             all->progresses[health.progress]++;
         all->holds[member.hold]++;
@@ -161,7 +161,7 @@ static bool gather(const struct api *api, const struct subject *subject, struct 
          i < GOSSIP_BUDGETS && gossip_budget_use(gossip, i, &all->budgets[i]) >= 0; i++)
         all->budget_words[i] = gossip_budget_name(i);
     for (enum gossip_kept i = 0; i <= GOSSIP_KEPT_UNSEALED; i++)
-        all->kept_words[i] = view_kept(i);
+        all->kept_words[i] = kept_word(i);
     for (enum gossip_store_call i = 0; i < GOSSIP_STORE_CALLS; i++)
         all->call_words[i] = gossip_store_call_name(i);
     for (size_t i = 0; i < gossip_clock(gossip)->count; i++)
@@ -185,7 +185,7 @@ static void add_lags(const struct subject *subject, const char *name, struct tex
     struct gossip_member member;
     size_t count = 0;
 
-    for (size_t i = 0; view_member(subject, i, &member); i++) {
+    for (size_t i = 0; subject_member(subject, i, &member); i++) {
         size_t place = count;
 
         if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE)

@@ -65,7 +65,7 @@ static void explain_received(const struct subject *subject, const struct api_wai
     text_print(ret_text, ", not %" PRIu64, wait->by);
     if (subject_count_others(subject) < wait->by)
         text_print(ret_text, " (this node knows of only %zu)", subject_count_others(subject));
-    for (size_t i = 0; view_member(subject, i, &member); i++) {
+    for (size_t i = 0; subject_member(subject, i, &member); i++) {
         if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE ||
             (member.has && !(wait->is_direct && member.is_reported) &&
              gossip_vclock_covers_dot(member.has, wait->dot.author, wait->dot.seq)))

@@ -103,7 +103,7 @@ void api_handle_members(struct api *api, const struct subject *subject,
     (void)api;
     if (request->plain)
         plain_members(subject, &response->body);
-    for (size_t i = 0; !request->plain && view_member(subject, i, &member); i++) {
+    for (size_t i = 0; !request->plain && subject_member(subject, i, &member); i++) {
         json_member(subject, &member, &response->body);
         text_add(&response->body, "\n");
     }

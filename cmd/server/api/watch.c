@@ -174,9 +174,9 @@ static int add_line(struct api_watch *watch, const struct gossip_event *event, c
             text_print(ret_line, "%s ", cursor);
         plain_event(watch->stream.names.names, event, key, &watch->columns, ret_line);
     } else {
-        struct sender_view from =
-            watch->senders ? view_sender(watch->stream.api->options.gossip, event->delivery)
-                           : (struct sender_view){0};
+        struct shown_sender from =
+            watch->senders ? subject_sender(watch->stream.api->options.gossip, event->delivery)
+                           : (struct shown_sender){0};
 
         reader_identify(watch->reader);
         json_watched(watch->stream.names.names, event, host_reader_notes(watch->reader), cursor,

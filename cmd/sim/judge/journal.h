@@ -9,7 +9,8 @@
 #ifndef GOSSIP_LAB_JOURNAL_H
 #define GOSSIP_LAB_JOURNAL_H
 
-#include "cmd/sim/checker/history.h"
+#include "cmd/base/counts.h"
+#include "cmd/base/event_set.h"
 #include "cmd/sim/judge/reading.h"
 #include "cmd/sim/script/script.h"
 #include "gossip/limits.h"
@@ -153,7 +154,7 @@ struct journal_shown {
     unsigned author_node;
     bool is_own;     /* Written with a key of the node that shows it. */
     unsigned sender; /* The node that brought it, plus 1. 0: not known. */
-    const char *via; /* As in struct sender_view. */
+    const char *via; /* "push" or "exchange". NULL or empty: not known. */
     const char *key; /* NULL or empty: none. */
     uint64_t seq;
     const uint8_t *hash;
@@ -261,6 +262,9 @@ void journal_forget_readings(struct journal *journal);
  * deed of its own means the statement as it is written. */
 bool journal_deed(const struct journal_entry *entry, const struct script *script,
                   struct deed *ret_deed);
+
+/* PROCESS_UP, PROCESS_PAUSED or PROCESS_DOWN. */
+enum process journal_process(const struct journal *journal, unsigned node);
 
 /* Whether an eviction has made this event of author void. */
 bool journal_is_cut(const struct journal *journal, uint32_t author, uint64_t seq);

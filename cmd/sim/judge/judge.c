@@ -1,5 +1,6 @@
 #include "cmd/sim/judge/judge.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -8,6 +9,7 @@
 
 #include "cmd/base/allocate.h"
 #include "cmd/base/exit.h"
+#include "cmd/base/units.h"
 #include "cmd/sim/judge/figures.h"
 #include "gossip/gossip.h"
 
@@ -58,16 +60,6 @@ struct line {
     char text[LINE_MAX_BYTES];
 };
 
-/* "1.200 s" */
-static struct line time_text(uint64_t time_ms)
-{
-    struct line line;
-
-    snprintf(line.text, sizeof(line.text), "%" PRIu64 ".%03" PRIu64 " s", time_ms / 1000,
-             time_ms % 1000);
-    return line;
-}
-
 /* "n3:17 \"hello\", published by n3 at 1.200 s" */
 static struct line event_text(const struct bench *bench, uint32_t index)
 {
@@ -83,7 +75,7 @@ static struct line event_text(const struct bench *bench, uint32_t index)
              event->is_published ? "%s \"%s%s\", published by %s at %s"
                                  : "%s \"%s%s\", which %s has not shown, first seen at %s",
              dot, escaped.data ? escaped.data : "", event->size > 40 ? "..." : "",
-             name_of(bench, event->node), time_text(event->time_ms).text);
+             name_of(bench, event->node), units_write_exactly(event->time_ms).text);
     text_clear(&escaped);
     return line;
 }
@@ -103,10 +95,8 @@ static bool is_meant(const struct bench *bench, unsigned node)
 
 static bool is_asked(const struct bench *bench, unsigned node)
 {
-    const struct journal_node *seen = &bench->journal->nodes[node];
-
-    return seen->is_up && !seen->is_paused &&
-           (bench->statement->is_all ? !seen->is_out : is_meant(bench, node));
+    return journal_process(bench->journal, node) == PROCESS_UP &&
+           (bench->statement->is_all ? !bench->journal->nodes[node].is_out : is_meant(bench, node));
 }
 
 /* A node that the script names has to run. */
@@ -248,11 +238,6 @@ static void judge_no_loss(struct bench *bench)
     }
 }
 
-static uint64_t count_shown(const struct bench *bench, unsigned node)
-{
-    return journal_count_shown(bench->journal, node);
-}
-
 static bool compare(const struct statement *statement, uint64_t number)
 {
     switch (statement->comparison) {
@@ -268,14 +253,10 @@ static bool compare(const struct statement *statement, uint64_t number)
 
 static void judge_events(struct bench *bench)
 {
-    unsigned running = 0;
-
-    for (unsigned i = 0; i < bench->journal->node_count; i++)
-        running += is_asked(bench, i);
-    if (bench->statement->is_all && running == 0)
-        tell(bench, "no node runs");
+    if (bench->statement->is_all)
+        require_up(bench);
     for (unsigned i = 0; i < bench->journal->node_count; i++) {
-        uint64_t count = count_shown(bench, i);
+        uint64_t count = journal_count_shown(bench->journal, i);
 
         if ((bench->statement->is_all ? is_asked(bench, i) : is_meant(bench, i)) &&
             !compare(bench->statement, count))
@@ -288,7 +269,7 @@ static void judge_deliveries(struct bench *bench)
     uint64_t sum = 0;
 
     for (unsigned i = 0; i < bench->journal->node_count; i++)
-        sum += is_meant(bench, i) ? count_shown(bench, i) : 0;
+        sum += is_meant(bench, i) ? journal_count_shown(bench->journal, i) : 0;
     if (compare(bench->statement, sum))
         return;
     tell(bench, "there were %" PRIu64 " deliveries", sum);
@@ -313,7 +294,7 @@ static void judge_latency(struct bench *bench)
     if (!figures_latency(bench->journal, bench->script, percent, &ms))
         tell(bench, "no event was delivered yet");
     else if (!compare(bench->statement, ms))
-        tell(bench, "deliveries took up to %s at p%u", time_text(ms).text, percent);
+        tell(bench, "deliveries took up to %s at p%u", units_write_exactly(ms).text, percent);
 }
 
 static void judge_datagrams(struct bench *bench)
@@ -402,8 +383,9 @@ static const struct counts *clock_before(const struct journal *journal, size_t i
     abort(); /* A clock that has gone back has one before it. */
 }
 
-static void judge_entries(struct bench *bench, enum expectation expectation)
+static void judge_entries(struct bench *bench)
 {
+    enum expectation expectation = bench->statement->expectation;
     const struct journal *journal = bench->journal;
 
     for (size_t i = 0; i < journal->entry_count; i++) {
@@ -412,26 +394,27 @@ static void judge_entries(struct bench *bench, enum expectation expectation)
 
         if (expectation == EXPECT_NO_DUPLICATES && is_event && entry->is_again)
             tell(bench, "%s, was shown by %s again at %s", event_text(bench, entry->event).text,
-                 name_of(bench, entry->node), time_text(entry->time_ms).text);
+                 name_of(bench, entry->node), units_write_exactly(entry->time_ms).text);
         if (expectation == EXPECT_CAUSAL && is_event && entry->is_early)
             tell(bench,
                  "%s, was shown by %s at %s before all that its writer had seen: %s; %s had "
                  "shown %s",
                  event_text(bench, entry->event).text, name_of(bench, entry->node),
-                 time_text(entry->time_ms).text,
+                 units_write_exactly(entry->time_ms).text,
                  clock_text(bench, &journal->events[entry->event].past).text,
                  name_of(bench, entry->node), clock_text(bench, &entry->clock).text);
         if (expectation == EXPECT_MONOTONIC && entry->kind == JOURNAL_CLOCK && entry->is_early)
             tell(bench, "the clock of %s has gone back: at %s it is %s, and was %s before",
-                 name_of(bench, entry->node), time_text(entry->time_ms).text,
+                 name_of(bench, entry->node), units_write_exactly(entry->time_ms).text,
                  clock_text(bench, &entry->clock).text,
                  clock_text(bench, clock_before(journal, i)).text);
     }
 }
 
-/* No two events may have one dot. */
-static void judge_dots(struct bench *bench)
+/* Also, no two events may have one dot. */
+static void judge_no_duplicates(struct bench *bench)
 {
+    judge_entries(bench);
     for (uint32_t i = 0; i < bench->journal->event_count; i++) {
         uint32_t first = journal_first_of(bench->journal, i);
 
@@ -453,11 +436,13 @@ static bool has_shown_any(const struct journal *journal, uint32_t author, uint64
     return false;
 }
 
-/* The clock of each event must be what its writer had shown before it, and the event itself. */
-static void judge_clocks(struct bench *bench)
+/* Also, the clock of each event must be what its writer had shown before it, and the event itself.
+ */
+static void judge_causal(struct bench *bench)
 {
     const struct journal *journal = bench->journal;
 
+    judge_entries(bench);
     for (uint32_t i = 0; i < journal->event_count; i++) {
         const struct journal_event *event = &journal->events[i];
         bool is_exact = true;
@@ -667,74 +652,42 @@ static void judge_same_values(struct bench *bench)
     }
 }
 
+static void judge_output(struct bench *bench)
+{
+    if (bench->statement->value_count > 0)
+        judge_values(bench);
+    else
+        judge_same_values(bench);
+}
+
+static void (*const judges[EXPECTATIONS])(struct bench *bench) = {
+    [EXPECT_CONVERGED] = judge_converged,
+    [EXPECT_NO_LOSS] = judge_no_loss,
+    [EXPECT_NO_DUPLICATES] = judge_no_duplicates,
+    [EXPECT_CAUSAL] = judge_causal,
+    [EXPECT_MONOTONIC] = judge_entries,
+    [EXPECT_CLOCK] = judge_clock,
+    [EXPECT_RELATION] = judge_relation,
+    [EXPECT_EVENTS] = judge_events,
+    [EXPECT_DELIVERIES] = judge_deliveries,
+    [EXPECT_CONCURRENT] = judge_concurrent,
+    [EXPECT_VALUES] = judge_values,
+    [EXPECT_SAME_VALUES] = judge_same_values,
+    [EXPECT_PRUNED] = judge_pruned,
+    [EXPECT_MEMBER] = judge_member,
+    [EXPECT_LATENCY] = judge_latency,
+    [EXPECT_DATAGRAMS] = judge_datagrams,
+    [EXPECT_OUTPUT] = judge_output,
+    [EXPECT_EXIT] = judge_exit,
+};
+
 bool judge(const struct journal *journal, const struct script *script,
            const struct statement *statement, struct text *ret_witness)
 {
     struct bench bench = {journal, script, statement, ret_witness, 0};
 
-    switch (statement->expectation) {
-    case EXPECT_CONVERGED:
-        judge_converged(&bench);
-        break;
-    case EXPECT_NO_LOSS:
-        judge_no_loss(&bench);
-        break;
-    case EXPECT_CAUSAL:
-        judge_entries(&bench, EXPECT_CAUSAL);
-        judge_clocks(&bench);
-        break;
-    case EXPECT_NO_DUPLICATES:
-        judge_entries(&bench, EXPECT_NO_DUPLICATES);
-        judge_dots(&bench);
-        break;
-    case EXPECT_MONOTONIC:
-        judge_entries(&bench, EXPECT_MONOTONIC);
-        break;
-    case EXPECT_CLOCK:
-        judge_clock(&bench);
-        break;
-    case EXPECT_RELATION:
-        judge_relation(&bench);
-        break;
-    case EXPECT_EVENTS:
-        judge_events(&bench);
-        break;
-    case EXPECT_DELIVERIES:
-        judge_deliveries(&bench);
-        break;
-    case EXPECT_CONCURRENT:
-        judge_concurrent(&bench);
-        break;
-    case EXPECT_EXIT:
-        judge_exit(&bench);
-        break;
-    case EXPECT_VALUES:
-        judge_values(&bench);
-        break;
-    case EXPECT_SAME_VALUES:
-        judge_same_values(&bench);
-        break;
-    case EXPECT_OUTPUT:
-        if (statement->value_count > 0)
-            judge_values(&bench);
-        else
-            judge_same_values(&bench);
-        break;
-    case EXPECT_PRUNED:
-        judge_pruned(&bench);
-        break;
-    case EXPECT_MEMBER:
-        judge_member(&bench);
-        break;
-    case EXPECT_LATENCY:
-        judge_latency(&bench);
-        break;
-    case EXPECT_DATAGRAMS:
-        judge_datagrams(&bench);
-        break;
-    case EXPECTATIONS:
-        break;
-    }
+    assert(judges[statement->expectation]);
+    judges[statement->expectation](&bench);
     return finish(&bench);
 }
 
@@ -794,7 +747,7 @@ bool judge_ends(const struct journal *journal, const struct script *script,
         if (entry->kind == JOURNAL_ENDED && entry->line == 0 && !is_expected(script, entry->node) &&
             !is_disk_to_blame(journal, script, i))
             tell(&bench, "%s has ended by itself at %s with %d: %s", name_of(&bench, entry->node),
-                 time_text(entry->time_ms).text, entry->code,
+                 units_write_exactly(entry->time_ms).text, entry->code,
                  entry->text ? entry->text : "no reason is known");
     }
     return finish(&bench);

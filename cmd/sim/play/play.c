@@ -17,17 +17,13 @@ uint64_t play_now(const struct play *play)
 
 struct check *play_add_check(struct play *play, unsigned line)
 {
+    const struct statement *statement = script_statement_in(play->script, line);
     struct outcome *outcome = play->outcome;
-    struct check *check;
+    struct check *check = ROOM_ADD(outcome->checks, outcome->count, outcome->capacity);
 
-    outcome->checks =
-        room_for(outcome->checks, &outcome->capacity, outcome->count + 1, sizeof(*check));
-    check = &outcome->checks[outcome->count++];
     *check = (struct check){.line = line, .time_ms = play_now(play)};
-    for (size_t i = 0; i < play->script->count; i++)
-        if (line > 0 && play->script->statements[i].line == line)
-            script_words(play->script, &play->script->statements[i], check->title,
-                         sizeof(check->title));
+    if (statement)
+        script_words(play->script, statement, check->title, sizeof(check->title));
     return check;
 }
 
@@ -46,7 +42,7 @@ void play_require(struct play *play, unsigned line, bool is_done)
 
 bool play_runs(const struct play *play, unsigned node)
 {
-    return play->stage->journal->nodes[node].is_up && !play->stage->journal->nodes[node].is_paused;
+    return journal_process(play->stage->journal, node) == PROCESS_UP;
 }
 
 bool play_is_at(const struct play *play, const struct statement *statement, unsigned node)
@@ -154,12 +150,7 @@ static void settle(struct play *play)
  * or slow disks. */
 static bool is_early(const struct statement *statement)
 {
-    return !statement->is_at && statement->every_ms == 0 &&
-           (statement->kind == STATEMENT_LINK || statement->kind == STATEMENT_PARTITION ||
-            statement->kind == STATEMENT_CUT || statement->kind == STATEMENT_SKEW ||
-            statement->kind == STATEMENT_TOPOLOGY || statement->kind == STATEMENT_DRIFT ||
-            statement_is_setting(statement) ||
-            (statement->kind == STATEMENT_DISK && statement->disk == DISK_SLOW));
+    return !statement->is_at && statement->every_ms == 0 && statement_has(statement, TRAIT_EARLY);
 }
 
 /* A repetition begins at the script's time, not at the time that this place has reached. Otherwise
@@ -168,9 +159,7 @@ static void begin_repeating(struct play *play, size_t index, uint64_t began_ms)
 {
     const struct statement *statement = &play->script->statements[index];
 
-    play->repeated = room_for(play->repeated, &play->repeated_capacity, play->repeated_count + 1,
-                              sizeof(*play->repeated));
-    play->repeated[play->repeated_count++] =
+    *ROOM_ADD(play->repeated, play->repeated_count, play->repeated_capacity) =
         (struct repeated){.index = index,
                           .began_ms = began_ms,
                           .until_ms = statement->until_ms + (statement->is_lasting ? began_ms : 0)};
@@ -212,9 +201,11 @@ struct play *play_begin(const struct script *script, uint64_t seed, struct stage
     *ret_outcome = (struct outcome){0};
     *play = (struct play){.script = script, .stage = stage, .outcome = ret_outcome};
     play->wiring = wiring_create(script);
-    for (size_t i = 0; i < STATEMENTS; i++)
+    for (size_t i = 0; i < STATEMENTS; i++) {
         play->lots[i] = splitmix_split(&lots);
-    play->mark_lots = splitmix_split(&lots);
+        if (i == STATEMENT_TIME) /* Not after the last, or a new kind would change older texts. */
+            play->mark_lots = splitmix_split(&lots);
+    }
     stage->journal->may_have_floors = keep && keep->keep.size > 0;
     return play;
 }
@@ -235,7 +226,7 @@ static void carry_out(struct play *play, size_t index, uint64_t script_ms)
 {
     const struct statement *statement = &play->script->statements[index];
 
-    if (statement_settles(statement) && statement->every_ms == 0) {
+    if (statement_has(statement, TRAIT_SETTLES) && statement->every_ms == 0) {
         uint64_t began_ms = play_now(play);
 
         settle(play);
@@ -248,7 +239,7 @@ static void carry_out(struct play *play, size_t index, uint64_t script_ms)
         return;
     else if (statement->every_ms > 0 || statement->kind == STATEMENT_LOAD)
         begin_repeating(play, index, script_ms);
-    else if (statement_asks(statement))
+    else if (statement_has(statement, TRAIT_ASKS))
         play_ask(play, index);
     else
         play_perform(play, index, script_ms);
@@ -299,19 +290,9 @@ const char *play_refusal(const struct play *play)
     return play->is_refused ? play->stage->explanation : NULL;
 }
 
-unsigned play_part(const struct play *play, unsigned node)
+const struct wiring *play_wiring(const struct play *play)
 {
-    return wiring_part(play->wiring, node);
-}
-
-bool play_is_cut(const struct play *play, unsigned from, unsigned to)
-{
-    return wiring_is_cut(play->wiring, from, to);
-}
-
-const struct script_link *play_link(const struct play *play, unsigned from, unsigned to)
-{
-    return wiring_link(play->wiring, from, to);
+    return play->wiring;
 }
 
 void play_end(struct play *play)
@@ -364,9 +345,9 @@ void play_from(struct play *play, size_t first)
         carry_out(play, i, script_ms);
         while (play_is_waiting(play))
             play_pass(play, UINT64_MAX);
-        if (statement_ability(statement) == ABILITY_COMMANDS && !statement_is_setting(statement))
+        if (statement->needs == ABILITY_COMMANDS && !statement_has(statement, TRAIT_SETTING))
             do_due(play); /* A command takes real time. */
-        if (statement_asks(statement) && play_now(play) - began_ms >= MOMENT_MS)
+        if (statement_has(statement, TRAIT_ASKS) && play_now(play) - began_ms >= MOMENT_MS)
             script_ms += play_now(play) - began_ms;
     }
     play->late_ms = play_now(play) - script_ms;

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/base/allocate.h"
+
 /* The reading is the caller's. */
 static struct reading *command_at(struct play *play, const struct statement *statement,
                                   unsigned node, const char *command)
@@ -48,9 +50,7 @@ static void tell_failure(struct play *play, const struct statement *statement,
     text_add(&line, "the command ");
     reading_quote(reading->key, strlen(reading->key), &line);
     text_print(&line, " has failed: %s", reading->problem);
-    if (line.failed)
-        abort(); /* No memory. */
-    journal_notice(stage->journal, play_now(play), reading->node, line.data);
+    journal_notice(stage->journal, play_now(play), reading->node, room_text(&line));
     snprintf(stage->explanation, sizeof(stage->explanation), "at %s, %s",
              play->script->nodes[reading->node].name, line.data);
     if (play->script->by_hand)
@@ -61,19 +61,20 @@ static void tell_failure(struct play *play, const struct statement *statement,
     text_clear(&line);
 }
 
-void play_run(struct play *play, const struct statement *statement, unsigned node)
+bool play_run(struct play *play, const struct statement *statement, unsigned node)
 {
     struct script_text command;
     struct reading *reading;
 
     if (!play_is_at(play, statement, node))
-        return;
+        return true;
     command = play_fill(play, statement->text, statement->size, &statement->text_marks);
     reading = command_at(play, statement, node, command.data);
     if (reading->problem && !play->failed)
         tell_failure(play, statement, reading);
     reading_destroy(reading);
     free(command.data);
+    return true;
 }
 
 void play_read_outputs(struct play *play, const struct statement *statement)

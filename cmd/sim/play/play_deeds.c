@@ -11,15 +11,6 @@ static const struct statement *statement_of(const struct play *play, const struc
     return &play->script->statements[deed->index];
 }
 
-static enum process process_of(const struct play *play, unsigned node)
-{
-    const struct journal_node *seen = &play->stage->journal->nodes[node];
-
-    if (!seen->is_up)
-        return PROCESS_DOWN;
-    return seen->is_paused ? PROCESS_PAUSED : PROCESS_UP;
-}
-
 /* Draws among the members for which the statement makes sense now; all, if there are too few. */
 static struct node_set draw(struct play *play, const struct statement *statement)
 {
@@ -31,7 +22,7 @@ static struct node_set draw(struct play *play, const struct statement *statement
 
     for (unsigned i = 0; i < play->script->node_count; i++)
         if (node_set_has(&statement->nodes, i) && !play->stage->journal->nodes[i].is_out &&
-            statement_fits(statement->kind, process_of(play, i)))
+            statement_fits(statement->kind, journal_process(play->stage->journal, i)))
             candidates[count++] = i;
     if (wanted == 0)
         wanted = count > 1 ? (unsigned)splitmix_between(&lots, 1, count / 2) : 1;
@@ -56,9 +47,7 @@ static void note(struct play *play, const struct deed *deed)
     text_print(&line, "%s%s", deed->is_ending ? "end of " : "", words);
     if (statement->is_random)
         script_print_chosen(play->script, statement, deed->nodes, &line);
-    if (line.failed)
-        abort(); /* No memory. */
-    journal_done(journal, play_now(play), statement->line, line.data);
+    journal_done(journal, play_now(play), statement->line, room_text(&line));
     journal->entries[journal->entry_count - 1].deed =
         memcpy(room_new(sizeof(*deed)), deed, sizeof(*deed));
     text_clear(&line);
@@ -69,13 +58,12 @@ static void note_network(const struct play *play)
     struct journal_network *network = room_new(sizeof(*network));
 
     for (unsigned from = 0; from < play->script->node_count; from++) {
-        counts_set(&network->sides, from, play_part(play, from));
+        counts_set(&network->sides, from, wiring_part(play->wiring, from));
         for (unsigned to = 0; to < play->script->node_count; to++) {
-            if (from == to || !play_is_cut(play, from, to))
+            if (from == to || !wiring_is_cut(play->wiring, from, to))
                 continue;
-            network->cuts = room_for(network->cuts, &network->cut_capacity, network->cut_count + 1,
-                                     sizeof(*network->cuts));
-            network->cuts[network->cut_count++] = (struct journal_cut){from, to};
+            *ROOM_ADD(network->cuts, network->cut_count, network->cut_capacity) =
+                (struct journal_cut){from, to};
         }
     }
     journal_network(play->stage->journal, play_now(play), network);
@@ -107,11 +95,11 @@ static void change_links(struct play *play, const struct deed *deed)
 /* Whether the process is this statement's from now on, so that no earlier `for` brings it back. */
 static bool takes_over(const struct statement *statement, enum process process)
 {
-    if (!statement_is_about_processes(statement))
+    if (!statement_has(statement, TRAIT_PROCESSES))
         return false;
     if (statement_fits(statement->kind, process))
         return true;
-    if (statement->kind == STATEMENT_START || statement->kind == STATEMENT_RESUME)
+    if (!statement_has(statement, TRAIT_FAULT))
         return false;
     if (statement->kind == STATEMENT_STOP && process == PROCESS_PAUSED)
         return true;
@@ -127,15 +115,12 @@ static void change_nodes(struct play *play, const struct deed *deed)
     for (unsigned i = 0; i < play->script->node_count && !play->failed && !play->is_refused; i++) {
         if (!node_set_has(&deed->nodes, i))
             continue;
-        if (takes_over(statement, process_of(play, i)))
+        if (takes_over(statement, journal_process(play->stage->journal, i)))
             play->holders[i] = deed->number;
         play_at_node(play, statement, i);
     }
-    if (statement->kind == STATEMENT_SKEW || statement->kind == STATEMENT_DRIFT ||
-        statement->kind == STATEMENT_DISK) {
-        play->settings = room_for(play->settings, &play->setting_capacity, play->setting_count + 1,
-                                  sizeof(*deed));
-        play->settings[play->setting_count++] = *deed;
+    if (statement_has(statement, TRAIT_MACHINES)) {
+        *ROOM_ADD(play->settings, play->setting_count, play->setting_capacity) = *deed;
     }
 }
 
@@ -144,9 +129,7 @@ static void plan_ending(struct play *play, struct deed deed, uint64_t script_ms)
     uint64_t for_ms = statement_of(play, &deed)->for_ms;
 
     deed.is_ending = true;
-    play->endings = room_for(play->endings, &play->ending_capacity, play->ending_count + 1,
-                             sizeof(*play->endings));
-    play->endings[play->ending_count++] = (struct ending){
+    *ROOM_ADD(play->endings, play->ending_count, play->ending_capacity) = (struct ending){
         .deed = deed, .due_ms = play_now(play) + for_ms, .script_ms = script_ms + for_ms};
 }
 
@@ -157,12 +140,12 @@ void play_perform(struct play *play, size_t index, uint64_t script_ms)
     size_t noted = play->stage->journal->entry_count;
     struct splitmix lots = play->lots[statement->kind];
 
-    if (statement_is_setting(statement))
+    if (statement_has(statement, TRAIT_SETTING))
         return;
     play->chosen = deed.nodes = statement->is_random ? draw(play, statement) : statement->nodes;
     play->is_refused = play->has_left_out = false;
     note(play, &deed);
-    if (statement_is_about_links(statement))
+    if (statement_has(statement, TRAIT_LINKS))
         change_links(play, &deed);
     else
         change_nodes(play, &deed);
@@ -229,9 +212,9 @@ void play_end_faults(struct play *play, uint64_t script_ms)
             continue;
         }
         note(play, &ending.deed);
-        if (statement_is_about_links(statement))
+        if (statement_has(statement, TRAIT_LINKS))
             change_links(play, &ending.deed);
-        else if (statement_is_about_processes(statement))
+        else if (statement_has(statement, TRAIT_PROCESSES))
             bring_back(play, &ending.deed);
         else
             end_setting(play, &ending.deed);

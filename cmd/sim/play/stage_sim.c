@@ -8,13 +8,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/subject.h"
 #include "cmd/base/allocate.h"
 #include "cmd/base/exit.h"
+#include "cmd/base/kept.h"
+#include "cmd/base/units.h"
 #include "cmd/sim/script/topology.h"
 #include "cmd/sim/world/world.h"
 #include "gossip/base/splitmix.h"
 #include "gossip/library/service.h"
+#include "gossip/membership.h"
 
 enum {
     KILLED = 128 + 9,
@@ -144,8 +146,7 @@ static bool sim_publish(struct stage *stage, unsigned node,
         sim->has_keys = sim->has_keys || publication->key;
         return true;
     }
-    snprintf(stage->explanation, sizeof(stage->explanation), "too much waits to be published");
-    return false;
+    return stage_fail(stage, "too much waits to be published");
 }
 
 static int copy_values(struct sim *sim, const struct gossip_query *query, struct reading *reading)
@@ -241,9 +242,7 @@ static bool sim_restore(struct stage *stage, unsigned node, bool is_machine)
     bool is_done = is_machine ? world_restore(sim->world, sim->numbers[node])
                               : world_copy_back(sim->world, sim->numbers[node]);
 
-    if (!is_done)
-        snprintf(stage->explanation, sizeof(stage->explanation), "there is no backup of it");
-    return is_done && sim_goes_on(sim);
+    return is_done ? sim_goes_on(sim) : stage_fail(stage, "there is no backup of it");
 }
 
 /* As `gossip node --keep` does it. */
@@ -264,10 +263,8 @@ static bool sim_clone(struct stage *stage, unsigned node, unsigned copy)
     struct sim *sim = sim_of(stage);
     unsigned number = world_clone(sim->world, sim->numbers[node]);
 
-    if (number == UINT_MAX) {
-        snprintf(stage->explanation, sizeof(stage->explanation), "it cannot be copied");
-        return false;
-    }
+    if (number == UINT_MAX)
+        return stage_fail(stage, "it cannot be copied");
     sim->numbers[copy] = number;
     sim->nodes[number] = copy;
     set_keep(sim, copy);
@@ -332,7 +329,7 @@ static bool sim_prune(struct stage *stage, unsigned node, const struct gossip_re
         pruned->events += done.events;
         if (done.kept == GOSSIP_KEPT_NOTHING || done.kept == GOSSIP_KEPT_RETAINED ||
             world_now(sim->world) >= end_ms) {
-            snprintf(pruned->why, sizeof(pruned->why), "%s", view_kept(done.kept));
+            snprintf(pruned->why, sizeof(pruned->why), "%s", kept_word(done.kept));
             break;
         }
         world_run(sim->world, STEP_MS);
@@ -347,24 +344,26 @@ static bool sim_leave(struct stage *stage, unsigned node)
 
     if (world_leave(sim->world, sim->numbers[node]))
         return true;
-    snprintf(stage->explanation, sizeof(stage->explanation), "too much waits to be published");
-    return false;
+    return stage_fail(stage, "too much waits to be published");
 }
 
 /* What the running node by knows of each node. */
 static void read_states(struct sim *sim, unsigned by,
                         enum script_member ret_states[SCRIPT_NODES_MAX])
 {
-    const struct subject subject = {.gossip = world_gossip(sim->world, sim->numbers[by])};
-    struct gossip_member member;
+    static const enum script_member states[] = {[GOSSIP_MEMBER_ACTIVE] = MEMBER_ACTIVE,
+                                                [GOSSIP_MEMBER_LEFT] = MEMBER_LEFT,
+                                                [GOSSIP_MEMBER_EVICTED] = MEMBER_EVICTED};
+    struct gossip *gossip = world_gossip(sim->world, sim->numbers[by]);
+    struct gossip_member member = {.size = sizeof(member)};
 
     for (unsigned i = 0; i < sim->node_count; i++)
         ret_states[i] = MEMBER_UNKNOWN;
-    for (size_t i = 0; view_member(&subject, i, &member); i++)
+    for (size_t i = 0; gossip_member_get(gossip, i, &member) == GOSSIP_OK; i++)
         for (unsigned j = 0; j < world_nodes(sim->world); j++)
             if (memcmp(member.key, gossip_identity_key(world_identity(sim->world, j)),
                        GOSSIP_KEY_SIZE) == 0)
-                ret_states[sim->nodes[j]] = member_of_word(view_member_state(member.state));
+                ret_states[sim->nodes[j]] = states[member.state];
 }
 
 static enum script_member state_at(struct sim *sim, unsigned node, unsigned by)
@@ -409,11 +408,9 @@ static bool sim_order(struct stage *stage, enum statement_kind kind, unsigned no
     struct sim *sim = sim_of(stage);
     const char *obstacle = give_order(sim, kind, node, by);
 
-    if (obstacle) {
-        snprintf(stage->explanation, sizeof(stage->explanation), "the %s %s",
-                 kind == STATEMENT_EVICT ? "evicting node" : "node after by", obstacle);
-        return false;
-    }
+    if (obstacle)
+        return stage_fail(stage, "the %s %s",
+                          kind == STATEMENT_EVICT ? "evicting node" : "node after by", obstacle);
     world_run(sim->world, 1); /* The node saves the record. */
     sim_see_ends(sim, 0);
     return sim_goes_on(sim);
@@ -490,9 +487,9 @@ static bool sim_verdict(struct stage *stage, char *ret_title, size_t title_size,
     *ret_passed = violation->invariant == INVARIANT_NONE;
     snprintf(ret_title, title_size, "invariants I1 to I12, %" PRIu64 " comparisons", stats.checks);
     if (!*ret_passed)
-        snprintf(ret_witness, witness_size, "%s, %s, at %" PRIu64 ".%03" PRIu64 " s: %s",
+        snprintf(ret_witness, witness_size, "%s, %s, at %s: %s",
                  invariant_letter(violation->invariant), invariant_name(violation->invariant),
-                 violation->time_ms / 1000, violation->time_ms % 1000, violation->witness);
+                 units_write_exactly(violation->time_ms).text, violation->witness);
     return true;
 }
 

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,73 +18,6 @@ enum {
     PERIOD_DEFAULT_MS = 1000,
     /* An hour less than a script may last, for what its last statement has to wait for. */
     PAUSES_MAX_MS = SCRIPT_TIME_MAX - 3600 * 1000,
-};
-
-const char *const statement_names[STATEMENTS] = {
-    [STATEMENT_NODES] = "nodes",
-    [STATEMENT_PERIOD] = "period",
-    [STATEMENT_LINK] = "link",
-    [STATEMENT_PUBLISH] = "publish",
-    [STATEMENT_LOAD] = "load",
-    [STATEMENT_PARTITION] = "partition",
-    [STATEMENT_CUT] = "cut",
-    [STATEMENT_HEAL] = "heal",
-    [STATEMENT_KILL] = "kill",
-    [STATEMENT_STOP] = "stop",
-    [STATEMENT_START] = "start",
-    [STATEMENT_PAUSE] = "pause",
-    [STATEMENT_RESUME] = "resume",
-    [STATEMENT_BACKUP] = "backup",
-    [STATEMENT_RESTORE] = "restore",
-    [STATEMENT_CLONE] = "clone",
-    [STATEMENT_SKEW] = "skew",
-    [STATEMENT_DISK] = "disk",
-    [STATEMENT_EXPECT] = "expect",
-    [STATEMENT_PUT] = "put",
-    [STATEMENT_DELETE] = "delete",
-    [STATEMENT_GET] = "get",
-    [STATEMENT_ABSENT_AFTER] = "absent-after",
-    [STATEMENT_PRUNE] = "prune",
-    [STATEMENT_LEAVE] = "leave",
-    [STATEMENT_EVICT] = "evict",
-    [STATEMENT_REMOVE] = "remove",
-    [STATEMENT_RENEW] = "renew",
-    [STATEMENT_ADMIT] = "admit",
-    [STATEMENT_TAKE_FLOOR] = "take-floor",
-    [STATEMENT_RESTORABLE] = "restorable",
-    [STATEMENT_TOPOLOGY] = "topology",
-    [STATEMENT_POWER_LOSS] = "power-loss",
-    [STATEMENT_DRIFT] = "drift",
-    [STATEMENT_PUSH] = "push",
-    [STATEMENT_EXCHANGE] = "exchange",
-    [STATEMENT_PERSISTENCE] = "persistence",
-    [STATEMENT_FANOUT] = "fanout",
-    [STATEMENT_CHOICE] = "choice",
-    [STATEMENT_KEEP] = "keep",
-    [STATEMENT_PROGRAM] = "program",
-    [STATEMENT_RUN] = "run",
-    [STATEMENT_TIME] = "",
-};
-
-const char *const expectation_names[EXPECTATIONS] = {
-    [EXPECT_CONVERGED] = "converged",
-    [EXPECT_NO_LOSS] = "no-loss",
-    [EXPECT_NO_DUPLICATES] = "no-duplicates",
-    [EXPECT_CAUSAL] = "causal",
-    [EXPECT_MONOTONIC] = "monotonic",
-    [EXPECT_CLOCK] = "clock",
-    [EXPECT_RELATION] = "relation",
-    [EXPECT_EVENTS] = "events",
-    [EXPECT_DELIVERIES] = "deliveries",
-    [EXPECT_CONCURRENT] = "concurrent",
-    [EXPECT_EXIT] = "exit",
-    [EXPECT_VALUES] = "values",
-    [EXPECT_SAME_VALUES] = "same-values",
-    [EXPECT_PRUNED] = "pruned",
-    [EXPECT_MEMBER] = "member",
-    [EXPECT_LATENCY] = "latency",
-    [EXPECT_DATAGRAMS] = "datagrams",
-    [EXPECT_OUTPUT] = "output",
 };
 
 const char *const relation_words[RELATIONS] = {
@@ -112,12 +46,7 @@ const char *choice_word(enum gossip_peer_choice choice)
 
 const char *statement_name(enum statement_kind kind)
 {
-    return statement_names[kind];
-}
-
-const char *expectation_name(enum expectation expectation)
-{
-    return expectation_names[expectation];
+    return statement_rows[kind].name;
 }
 
 const char *relation_word(enum script_relation relation)
@@ -138,18 +67,12 @@ enum script_member member_of_word(const char *word)
     return MEMBER_UNKNOWN;
 }
 
-bool statement_is_setting(const struct statement *statement)
-{
-    return statement->kind == STATEMENT_NODES || statement->kind == STATEMENT_PERIOD ||
-           statement->kind == STATEMENT_ABSENT_AFTER || statement->kind == STATEMENT_RESTORABLE ||
-           (statement->kind >= STATEMENT_PUSH && statement->kind <= STATEMENT_PROGRAM);
-}
-
 const struct statement *script_setting(const struct script *script, enum statement_kind kind)
 {
     const struct statement *last = NULL;
 
-    for (size_t i = 0; i < script->count && statement_is_setting(&script->statements[i]); i++)
+    for (size_t i = 0; i < script->count && statement_has(&script->statements[i], TRAIT_SETTING);
+         i++)
         if (script->statements[i].kind == kind)
             last = &script->statements[i];
     return last;
@@ -164,38 +87,13 @@ bool script_is_off(const struct script *script, enum statement_kind kind)
 
 bool script_is_restorable(const struct script *script, unsigned node)
 {
-    for (size_t i = 0; i < script->count && statement_is_setting(&script->statements[i]); i++) {
+    for (size_t i = 0; i < script->count && statement_has(&script->statements[i], TRAIT_SETTING);
+         i++) {
         if (script->statements[i].kind == STATEMENT_RESTORABLE &&
             node_set_has(&script->statements[i].nodes, node))
             return true;
     }
     return false;
-}
-
-bool statement_is_order(const struct statement *statement)
-{
-    return statement->kind == STATEMENT_EVICT ||
-           (statement->kind >= STATEMENT_REMOVE && statement->kind <= STATEMENT_TAKE_FLOOR);
-}
-
-bool statement_settles(const struct statement *statement)
-{
-    return statement->kind == STATEMENT_PRUNE || statement->kind == STATEMENT_LEAVE ||
-           statement_is_order(statement);
-}
-
-bool statement_is_about_links(const struct statement *statement)
-{
-    return statement->kind == STATEMENT_LINK || statement->kind == STATEMENT_PARTITION ||
-           statement->kind == STATEMENT_CUT || statement->kind == STATEMENT_HEAL ||
-           statement->kind == STATEMENT_TOPOLOGY;
-}
-
-bool statement_is_about_processes(const struct statement *statement)
-{
-    return statement->kind == STATEMENT_KILL || statement->kind == STATEMENT_POWER_LOSS ||
-           statement->kind == STATEMENT_STOP || statement->kind == STATEMENT_START ||
-           statement->kind == STATEMENT_PAUSE || statement->kind == STATEMENT_RESUME;
 }
 
 static bool draws(const struct script_marks *marks)
@@ -215,16 +113,6 @@ bool script_is_random(const struct script *script)
     return false;
 }
 
-bool statement_writes_key(const struct statement *statement)
-{
-    return statement->kind == STATEMENT_PUT || statement->kind == STATEMENT_DELETE;
-}
-
-bool statement_asks(const struct statement *statement)
-{
-    return statement->kind == STATEMENT_EXPECT || statement->kind == STATEMENT_GET;
-}
-
 static void read_when(struct reader *reader, struct statement *statement)
 {
     if (reader_take_word(reader, "at")) {
@@ -232,10 +120,9 @@ static void read_when(struct reader *reader, struct statement *statement)
         statement->is_relative = reader_take_plus(reader);
         statement->at_ms = reader_need_time(reader, "when", 0, SCRIPT_TIME_MAX);
     }
-    if (!reader->failed && reader_take_word(reader, "every")) {
+    if (reader_take_word(reader, "every")) {
         statement->every_ms = reader_need_time(reader, "how often", 1, SCRIPT_TIME_MAX);
-        if (!reader->failed)
-            reader_need_until(reader, statement);
+        reader_need_until(reader, statement);
     }
 }
 
@@ -263,9 +150,7 @@ static void add_statement(struct reader *reader, struct statement *statement)
         clear_statement(statement);
         return;
     }
-    script->statements =
-        room_for(script->statements, &script->capacity, script->count + 1, sizeof(*statement));
-    script->statements[script->count++] = *statement;
+    *ROOM_ADD(script->statements, script->count, script->capacity) = *statement;
 }
 
 /* A time alone in a line holds for the next statement; *time keeps it until then. */
@@ -274,7 +159,6 @@ static void read_line(struct reader *reader, struct statement *time)
     struct script *script = reader->script;
     struct statement statement = {.line = reader->line};
     const struct token *token;
-    int kind;
 
     if (reader_peek(reader)->kind == TOKEN_END)
         return;
@@ -282,18 +166,13 @@ static void read_line(struct reader *reader, struct statement *time)
     token = reader_peek(reader);
     if (reader->failed)
         return;
-    if (token->kind == TOKEN_END && statement.every_ms == 0) {
-        if (time->is_at) {
-            reader_fail(reader, "found a second time, expected a statement for that of line %u",
-                        time->line);
-            return;
-        }
-        *time = statement;
-        return;
-    }
     if (time->is_at && statement.is_at) {
         reader_fail(reader, "found a second time, expected a statement for that of line %u",
                     time->line);
+        return;
+    }
+    if (token->kind == TOKEN_END && statement.every_ms == 0) {
+        *time = statement;
         return;
     }
     if (time->is_at) {
@@ -302,27 +181,9 @@ static void read_line(struct reader *reader, struct statement *time)
         statement.at_ms = time->at_ms;
         time->is_at = false;
     }
-    kind = token_find_word(token, statement_names, STATEMENTS);
-    if (token_is_word(token, "for")) {
-        reader_refuse(reader, token, "it after its fault, as in: kill n1 for 5s");
-        return;
-    }
-    if (kind < 0) {
-        reader_refuse(
-            reader, token,
-            "a statement: nodes, period, link, publish, load, partition, cut, heal, kill, stop, "
-            "start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, "
-            "leave, remove, evict, renew, admit, take-floor, topology, power-loss, drift, "
-            "absent-after, restorable, push, exchange, persistence, fanout, choice, keep, program, "
-            "run or expect");
-        return;
-    }
-    reader_take(reader);
-    statement.kind = (enum statement_kind)kind;
     statement.words = (size_t)(token->start - script->text);
     reader_read_statement(reader, &statement);
-    reader_read_for(reader, &statement);
-    if (!reader->failed && reader_peek(reader)->kind != TOKEN_END)
+    if (reader_peek(reader)->kind != TOKEN_END)
         reader_refuse(reader, reader_peek(reader), "the end of the line");
     for (size_t i = 0; i < reader->token_count; i++)
         if (reader->tokens[i].marks.count > 0)
@@ -368,7 +229,7 @@ void script_start(struct script *script, const char *name)
     *script = (struct script){.period_ms = PERIOD_DEFAULT_MS, .by_hand = name == NULL};
     name = name ? name : "by hand";
     text_add_escaped(&escaped, name, strlen(name), TEXT_ESCAPE_TERMINAL);
-    script->name = room_copy(escaped.data, escaped.data ? escaped.size : 0);
+    script->name = room_string(room_text(&escaped));
     text_clear(&escaped);
 }
 
@@ -503,11 +364,27 @@ void script_take_back(struct script *script)
             last->kind == STATEMENT_CLONE ? last->copy : script->node_count);
 }
 
-int script_fault(const struct script *script, unsigned line, char ret_error[SCRIPT_ERROR_MAX])
+bool script_fail(const struct script *script, unsigned line, char ret_error[SCRIPT_ERROR_MAX],
+                 const char *format, ...)
 {
-    if (script->by_hand)
-        return 0;
-    return snprintf(ret_error, SCRIPT_ERROR_MAX, "%s:%u: ", script->name, line);
+    int length =
+        script->by_hand ? 0 : snprintf(ret_error, SCRIPT_ERROR_MAX, "%s:%u: ", script->name, line);
+    va_list arguments;
+
+    if (length < 0 || length >= SCRIPT_ERROR_MAX)
+        return false;
+    va_start(arguments, format);
+    vsnprintf(ret_error + length, SCRIPT_ERROR_MAX - (size_t)length, format, arguments);
+    va_end(arguments);
+    return false;
+}
+
+const struct statement *script_statement_in(const struct script *script, unsigned line)
+{
+    for (size_t i = 0; i < script->count; i++)
+        if (script->statements[i].line == line)
+            return &script->statements[i];
+    return NULL;
 }
 
 void script_clear(struct script *script)
@@ -537,21 +414,6 @@ static size_t line_length(const char *at, const char *end)
     while (length > 0 && strchr(" \t\r", at[length - 1]))
         length--;
     return length;
-}
-
-void script_line(const struct script *script, unsigned line, char *ret_text, size_t size)
-{
-    const char *at = script->text;
-    const char *end = script->text + script->size;
-
-    for (unsigned i = 1; i < line && at < end; i++) {
-        const char *next = memchr(at, '\n', (size_t)(end - at));
-
-        at = next ? next + 1 : end;
-    }
-    while (at < end && (*at == ' ' || *at == '\t'))
-        at++;
-    snprintf(ret_text, size, "%.*s", (int)line_length(at, end), at);
 }
 
 void script_words(const struct script *script, const struct statement *statement, char *ret_text,

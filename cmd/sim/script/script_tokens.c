@@ -17,18 +17,16 @@ enum { TOKEN_SHOWN_MAX = 40 };
 
 void reader_fail(struct reader *reader, const char *format, ...)
 {
+    char error[SCRIPT_ERROR_MAX];
     va_list arguments;
-    int length;
 
     if (reader->failed)
         return; /* Only the first error is reported. */
     reader->failed = true;
-    length = script_fault(reader->script, reader->line, reader->error);
-    if (length < 0 || length >= SCRIPT_ERROR_MAX)
-        return;
     va_start(arguments, format);
-    vsnprintf(reader->error + length, SCRIPT_ERROR_MAX - (size_t)length, format, arguments);
+    vsnprintf(error, sizeof(error), format, arguments);
     va_end(arguments);
+    script_fail(reader->script, reader->line, reader->error, "%s", error);
 }
 
 void reader_refuse(struct reader *reader, const struct token *token, const char *format, ...)
@@ -330,6 +328,24 @@ void reader_need_word(struct reader *reader, const char *word)
 {
     if (!reader_take_word(reader, word))
         reader_refuse(reader, reader_peek(reader), "%s", word);
+}
+
+unsigned reader_need_one_of(struct reader *reader, const char *const *words, size_t count,
+                            const char *expected)
+{
+    const struct token *token = reader_take(reader);
+    int found = token_find_word(token, words, count);
+
+    if (found < 0)
+        reader_refuse(reader, token, "%s", expected);
+    return found < 0 ? 0 : (unsigned)found;
+}
+
+int token_find_row(const struct token *token, const struct script_row *rows, int count)
+{
+    while (--count >= 0 && !token_is_word(token, rows[count].name))
+        continue;
+    return count;
 }
 
 int token_find_word(const struct token *token, const char *const *words, size_t count)
