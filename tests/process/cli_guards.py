@@ -228,6 +228,13 @@ class RealNodeTest(CommandFixture):
         self.check(self.call("restore", self.path("copy")), OK)
         self.assertTrue(newer in self.tree(self.directory).values())
 
+    def test_backup_of_another_member_is_not_restored(self):
+        other = self.init("n2", cluster=os.path.join(self.directory, "cluster.key"))
+        self.check(self.call("backup", self.path("copy")), OK)
+        before = self.tree(other)
+        self.check(gossip("restore", "--dir", other, self.path("copy")), CONFIGURATION, err="another node, called n1")
+        self.assertEqual(self.tree(other), before)
+
     def test_only_a_whole_backup_is_restored(self):
         for text in "one", "two":
             self.check(self.call("publish", text), OK)
