@@ -3,6 +3,7 @@
  */
 #include "store/directory.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 #include "gossip/base/options.h"
 #include "gossip/directory.h"
 #include "gossip/format/identity.h"
+#include "store/base/lock.h"
 #include "store/observer/file.h"
 #include "store/sqlite/sqlite.h"
 
@@ -112,16 +114,30 @@ static int explain_start(const char *path, bool is_observer, const char *detail,
 int directory_check_store(const char *path, const struct gossip_identity *identity,
                           struct complaint *complaint)
 {
-    static const char *const names[] = {".", DIRECTORY_STORE};
+    static const struct {
+        const char *name;
+        int mode;
+    } files[] = {{".", R_OK | W_OK},
+                 {DIRECTORY_STORE, R_OK | W_OK},
+                 {DIRECTORY_STORE "-wal", R_OK | W_OK},
+                 {DIRECTORY_STORE ".side", R_OK},
+                 {DIRECTORY_STORE ".lock", R_OK | W_OK}};
     char file[PATH_MAX + 1 + NAME_MAX];
     uint8_t key[GOSSIP_KEY_SIZE];
     int has_key;
+    long pid;
 
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        snprintf(file, sizeof(file), "%s/%s", path, names[i]);
-        if (faccessat(AT_FDCWD, file, R_OK | W_OK, AT_EACCESS) < 0)
-            return complaint_of_errno(complaint, "cannot write to", file, "check who may do that");
+    for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+        snprintf(file, sizeof(file), "%s/%s", path, files[i].name);
+        if (faccessat(AT_FDCWD, file, files[i].mode, AT_EACCESS) < 0 && errno != ENOENT)
+            return complaint_of_errno(complaint, "cannot use", file, "check who may do that");
     }
+    snprintf(file, sizeof(file), "%s/%s.lock", path, DIRECTORY_STORE);
+    if (lock_find_holder(file, &pid))
+        return complaint_set(complaint, GOSSIP_ERR_LOCKED,
+                             "%s/%s is in use by process %ld: end that one first", path,
+                             DIRECTORY_STORE, pid);
+    snprintf(file, sizeof(file), "%s/%s", path, DIRECTORY_STORE);
     has_key = sqlite_store_peek(file, complaint->text, sizeof(complaint->text), key);
     if (has_key == 1 && !identity_had_key(identity, key))
         return explain_start(path, false, "", GOSSIP_ERR_FOREIGN, complaint);

@@ -16,7 +16,8 @@ int directory_open_store(struct file_system *files, const char *path, const char
                          struct gossip_store **ret_store);
 
 /* Checks what can be told of the store without a lock and without any write: that this version can
- * open it, that this process may write to it, and that it belongs to identity. */
+ * open it, that this process may use its files, that no other process has it open, and that it
+ * belongs to identity. */
 int directory_check_store(const char *path, const struct gossip_identity *identity,
                           struct complaint *complaint);
 

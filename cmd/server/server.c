@@ -228,7 +228,9 @@ static int open_shared(struct gossip_server *server, const struct node_options *
                                      "make it with `install -d -m 2750 -o USER -g GROUP`");
         server->doors[i].directory = (struct directory){.path = path, .descriptor = descriptor};
         error = check_shared(server, &server->doors[i]);
-        if (error == GOSSIP_OK && !options->is_check)
+        if (error == GOSSIP_OK && options->is_check)
+            error = listener_check(&server->doors[i].directory);
+        else if (error == GOSSIP_OK)
             error = listener_open(&server->doors[i].directory, true, &server->doors[i].listener);
     }
     return error;
@@ -332,7 +334,7 @@ static int find_inviter(struct gossip_server *server)
 
     /* gossip_create() reports a store that cannot be loaded. */
     if ((access(path.text, F_OK) < 0 && errno == ENOENT) ||
-        (server->store && server->store->ops->load(server->store, find_peer, NULL) != 0))
+        server->store->ops->load(server->store, find_peer, NULL) != 0)
         return GOSSIP_OK;
     error =
         text_file_read(path.text, INVITER_FILE_MAX, "remove it, and name a node with --join", text);
@@ -344,10 +346,11 @@ static int find_inviter(struct gossip_server *server)
     return error;
 }
 
-/* Without --join, a node that was invited first joins its inviter. */
+/* Without --join, a node that was invited first joins its inviter. A check does not open the store,
+ * so it cannot tell whether the node has met others since. */
 static int open_joins(struct gossip_server *server, struct node_options *options)
 {
-    int error = options->join_count == 0 ? find_inviter(server) : GOSSIP_OK;
+    int error = options->join_count == 0 && !options->is_check ? find_inviter(server) : GOSSIP_OK;
 
     if (error == GOSSIP_OK)
         error = joins_open(options->joins, options->join_count, &server->joins);
@@ -428,7 +431,7 @@ static int open_node(struct gossip_server *server, struct node_options *options)
     if (error == GOSSIP_OK && !server->is_running)
         error = open_tcp(server, options);
     if (error < 0 || options->is_check)
-        return error;
+        return error < 0 ? error : listener_check(&server->directory);
     /* This counts a start of the node, so do it after all other checks. */
     error = open_gossip(server, options);
     if (error == GOSSIP_OK)

@@ -5,6 +5,7 @@ usage: cli_config.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tes
 """
 
 import contextlib
+import fcntl
 import json
 import os
 import re
@@ -18,8 +19,8 @@ import sys
 import unittest
 from pathlib import Path
 
-from fixture import (CONFIGURATION, GOSSIP, OK, PATIENCE, PERMISSION, USAGE, VERBS, CommandFixture, environment,
-                     gossip, is_sanitized)
+from fixture import (CONFIGURATION, GOSSIP, LOCKED, OK, PATIENCE, PERMISSION, USAGE, VERBS, CommandFixture,
+                     environment, gossip, is_sanitized)
 
 CLEAN = """# One node.
 listen = 127.0.0.1:0
@@ -153,7 +154,15 @@ class ConfigTest(CommandFixture):
         self.assert_as_a_start(CONFIGURATION, "--join", "[::1]:9")
         self.assert_as_a_start(CONFIGURATION, "--writers", self.path("none"))
         self.assert_as_a_start(USAGE, "--http-open")
+        os.mkdir(self.path("read"))
+        for directory in self.directory, self.path("read"):
+            Path(directory, "api.sock").touch()
+            self.assert_as_a_start(CONFIGURATION, "--readers", self.path("read"))
+            os.remove(os.path.join(directory, "api.sock"))
         store = os.path.join(self.directory, "store.db")
+        with open(store + ".lock", "rb") as lock:  # As a program with libgossip does.
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            self.assert_as_a_start(LOCKED)
         shutil.copy(os.path.join(self.init("n2"), "store.db"), store)
         self.assert_as_a_start(CONFIGURATION)
         with contextlib.closing(sqlite3.connect(store)) as database:
@@ -161,6 +170,11 @@ class ConfigTest(CommandFixture):
         self.assert_as_a_start(CONFIGURATION)
         os.chmod(os.path.join(self.directory, "node.key"), 0o644)
         self.assert_as_a_start(PERMISSION)
+
+    def test_check_does_not_judge_an_inviter(self):
+        """Its file stays for ever, but a node that has met another no longer reads it."""
+        Path(self.directory, "inviter").write_text("[::1]:9\n", encoding="ascii")
+        self.check(self.try_check("--listen", "127.0.0.1:0"), OK)
 
     def test_abbreviations_stay_with_older_options(self):
         self.assertEqual(self.given("--li=127.0.0.1:0", "--c", "round-robin")[1][:2], ("choice", "round-robin"))

@@ -221,7 +221,7 @@ class ServiceTest(CommandFixture):
             with self.subTest(name=name):
                 path = os.path.join(self.node, name) if name != "." else self.node
                 os.chown(path, 0, 0)
-                for verb in ["log"], ["node", "--listen", "127.0.0.1:0"]:
+                for verb in ["node", "--listen", "127.0.0.1:0", "--check"], ["log"], ["node", "--listen", "127.0.0.1:0"]:
                     result = as_service(verb[0], "--dir", self.node, *verb[1:])
                     self.check(result, PERMISSION,
                                err=[path + " belongs to root, and this process to user 65534; `chown "])

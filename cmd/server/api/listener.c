@@ -9,7 +9,7 @@
 
 #define UNFINISHED DIRECTORY_SOCKET ".new"
 
-static int check_replaceable(const struct directory *directory)
+int listener_check(const struct directory *directory)
 {
     struct stat status;
 
@@ -24,7 +24,7 @@ int listener_open(const struct directory *directory, bool is_shared, int *ret_so
 {
     struct sockaddr_un address;
     socklen_t size;
-    int error = check_replaceable(directory);
+    int error = listener_check(directory);
     int descriptor = -1;
     int bound;
     struct file_path path;

@@ -6,6 +6,9 @@
 
 #include "cmd/client/directory.h"
 
+/* INVALID, with a complaint, if something else has the socket's name. */
+int listener_check(const struct directory *directory);
+
 /* Makes the socket with mode 0600, or 0660 if is_shared, and replaces one from an earlier node. The
  * caller makes sure that no other node listens there. */
 int listener_open(const struct directory *directory, bool is_shared, int *ret_socket);
