@@ -447,6 +447,28 @@ class Tidy(unittest.TestCase):
                     self.assertIn(found, done.stdout)
 
 
+class Soak(unittest.TestCase):
+    def soak(self, program, *arguments):
+        """In a tree whose campaigns are this program."""
+        with tempfile.TemporaryDirectory() as directory:
+            files = {"scripts/soak": (ROOT / "scripts/soak").read_text(encoding="utf-8"),
+                     "scripts/compile": "#!/bin/sh\n", "build-gcc/tests/campaign/simulate": "#!/bin/sh\n" + program}
+            root = tree(directory, {**files, "build-logs/x": ""})
+            for name in files:
+                (root / name).chmod(0o755)
+            return subprocess.run([sys.executable, root / "scripts/soak", "--no-asan", *arguments],
+                                  capture_output=True, text=True, check=False)
+
+    def test_only_a_judged_seed_passes(self):
+        counts = "printf 'count\\tseeds\\t%s\\n' "
+        for program, last in [(counts + "1", "1 passed, 0 failed"), (counts + "1; exit 1", "0 passed, 1 failed"),
+                              (counts + "cut-off", "0 passed, 1 failed"), ("true", "0 passed, 1 failed")]:
+            with self.subTest(program=program):
+                result = self.soak(program, "7", "7")
+                self.assertEqual((result.stdout.splitlines()[-1], result.returncode), (last, int("1 failed" in last)))
+        self.assertEqual(self.soak(counts + "1", "7", "6").returncode, 2)
+
+
 class CountTests(unittest.TestCase):
     def count(self, *tests):
         with tempfile.NamedTemporaryFile("w", suffix=".json") as log:
