@@ -1,6 +1,6 @@
 /*
  * Reads the files that a user names. The path "-" is standard input. Functions that return an enum
- * exit_code print an error unless it is EXIT_OK.
+ * exit_code or an enum gossip_error complain of each error.
  */
 #ifndef CMD_INPUT_H
 #define CMD_INPUT_H
@@ -16,7 +16,8 @@ const char *input_name(const char *path);
 int input_open(const char *path);
 
 /* Adds the file to ret_data. Stops a few thousand bytes after maximum, so that the caller can see
- * that it is too large. next says what the user can do if it cannot be read. */
+ * that it is too large. next says what the user can do if it cannot be read. Returns an enum
+ * gossip_error. */
 int input_read_up_to(const char *path, size_t maximum, const char *next, struct text *ret_data);
 
 /* Writes the whole file to output. */

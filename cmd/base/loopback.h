@@ -18,8 +18,8 @@ const char *loopback_read(const char *text, struct gossip_address *ret_address);
 bool loopback_is_host(const char *host);
 
 /* Listens for TCP on the address that option has given; with port 0 the system chooses one.
- * *ret_address is the real address. The caller closes *ret_socket. Prints an error unless it
- * returns EXIT_OK. */
+ * *ret_address is the real address. The caller closes *ret_socket. Returns an enum gossip_error,
+ * such as IN_USE, and complains of it. */
 int loopback_listen(const char *option, const struct gossip_address *address, int *ret_socket,
                     struct gossip_address *ret_address);
 

@@ -107,15 +107,13 @@ const struct command command_node = {
     .name = "node",
     .group = GROUP_RUN,
     .summary = "run a node in the foreground",
-    .text =
-        "Runs the node of the directory D until SIGTERM, SIGINT, SIGHUP or `gossip stop`. It "
-        "needs\n"
-        "--listen. Its log goes to standard error. The first line, event=ready, has the address.\n"
-        "Other verbs talk to the node through D/api.sock.\n",
+    .text = "Runs the node of the directory D until SIGTERM, SIGINT, SIGHUP or `gossip stop`. It\n"
+            "needs --listen. Its log goes to standard error. The first line, event=ready, has the\n"
+            "address. Other verbs talk to the node through D/api.sock.\n",
     .notes =
         "A configuration file has lines such as `store-max = 10GB` and `restorable = yes`, and\n"
         "comments after #. Its relative paths begin at its own directory. A later file wins over\n"
-        "an earlier one, and the command line over all, as with --restorable=no. The winner\n"
+        "an earlier one, and the command line over all, as with `--restorable=no`. The winner\n"
         "replaces a whole list, such as all joins, but only the budgets that it names. An empty\n"
         "value in a file brings the default back.\n",
     .options = node_option_table,

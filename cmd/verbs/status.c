@@ -37,7 +37,6 @@ static enum exit_code run_status(struct command_line *line)
 
 static const struct command_option status_options[] = {
     {.name = "exit-code",
-
      .text = "exit with 1 if something is wrong, and name it on standard error: read-only, "
              "waiting, set-back, evicted, alone, held, poisonous, stamps-ahead, left, gap, "
              "no-values, stuck, unheard, too-old or revoked-key"},

@@ -15,7 +15,7 @@
 struct joins;
 
 /* Reads texts, which must live as long as the joins. Waits up to two seconds for the addresses of
- * names. Prints an error if a text can never be an address: CONFIGURATION. Also MEMORY. */
+ * names. Prints an error if a text can never be an address: INVALID. Also NOMEM and IO. */
 int joins_open(const char *const *texts, size_t count, struct joins **ret_joins);
 void joins_close(struct joins *joins); /* NULL is allowed. */
 
