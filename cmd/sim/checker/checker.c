@@ -832,17 +832,23 @@ void checker_saved(struct checker *checker, unsigned number, const struct gossip
     }
 }
 
+/* The most events of an author that one of the nodes holds that are away, or one of the others. */
+static uint64_t most_held(const struct checker *checker, uint32_t author, bool is_away)
+{
+    uint64_t most = 0;
+
+    for (unsigned i = 0; i < checker->node_max; i++)
+        if (checker->nodes[i].is_away == is_away &&
+            counts_get(&checker->nodes[i].have, author) > most)
+            most = counts_get(&checker->nodes[i].have, author);
+    return most;
+}
+
 void checker_note_unheld(struct checker *checker)
 {
-    for (uint32_t i = 0; i < checker->history.author_count; i++) {
-        struct history_author *author = &checker->history.authors[i];
-        bool is_held = false;
-
-        for (unsigned j = 0; j < checker->node_max && !is_held; j++)
-            is_held = !checker->nodes[j].is_away &&
-                      counts_get(&checker->nodes[j].have, i) == author->count;
-        author->is_lossy = author->is_lossy || !is_held;
-    }
+    for (uint32_t i = 0; i < checker->history.author_count; i++)
+        if (most_held(checker, i, true) > most_held(checker, i, false))
+            checker->history.authors[i].is_lossy = true;
 }
 
 void checker_put_away(struct checker *checker, unsigned number)
@@ -850,10 +856,11 @@ void checker_put_away(struct checker *checker, unsigned number)
     assert(!checker->nodes[number].is_up);
     checker->nodes[number].is_away = checker->has_away = true;
     for (uint32_t i = 0; i < checker->history.author_count; i++) {
-        if (checker->history.authors[i].node == number)
-            checker->history.authors[i].is_lossy = true;
+        struct history_author *author = &checker->history.authors[i];
+
+        author->is_lossy = author->is_lossy || author->node == number ||
+                           most_held(checker, i, false) < author->count;
     }
-    checker_note_unheld(checker);
 }
 
 void checker_allow_epoch(struct checker *checker, unsigned number)
