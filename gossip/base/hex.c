@@ -1,5 +1,7 @@
 #include "gossip/base/hex.h"
 
+#include <string.h>
+
 void hex_write(const uint8_t *bytes, size_t size, char *ret_digits)
 {
     static const char digits[] = "0123456789abcdef";
@@ -29,4 +31,10 @@ bool hex_read(const char *digits, size_t size, uint8_t *ret_bytes)
         ret_bytes[i] = (uint8_t)(high << 4 | low);
     }
     return true;
+}
+
+void hex_write_after(const char *prefix, const uint8_t *bytes, size_t size, char *ret_text)
+{
+    memcpy(ret_text, prefix, strlen(prefix) + 1);
+    hex_write(bytes, size, ret_text + strlen(prefix));
 }

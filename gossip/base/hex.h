@@ -11,6 +11,9 @@
 /* Writes 2 * size digits and a final NUL. */
 void hex_write(const uint8_t *bytes, size_t size, char *ret_digits);
 
+/* The same after a prefix. */
+void hex_write_after(const char *prefix, const uint8_t *bytes, size_t size, char *ret_text);
+
 /* Reads size bytes from 2 * size digits. false if one of them is not 0-9 or a-f; then only the
  * bytes before it are written. */
 bool hex_read(const char *digits, size_t size, uint8_t *ret_bytes);

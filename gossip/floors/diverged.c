@@ -132,20 +132,6 @@ static void make_proof(const struct gossip_node *node, const struct author *auth
     proof_make(node->crypto, &owner, last->seq + 1, &branches[0], &branches[1], ret_proof);
 }
 
-/* bytes is NULL: removes the proof. */
-static int add_proof(struct floor_commit *commit, const uint8_t *id, const uint8_t *bytes,
-                     size_t size)
-{
-    struct gossip_record record = {.kind = GOSSIP_RECORD_SIGNED};
-    struct gossip_signed_record *proof = &record.as.signed_record;
-
-    *proof = (struct gossip_signed_record){.type = GOSSIP_SIGNED_PROOF, .size = size};
-    memcpy(proof->id, id, GOSSIP_HASH_SIZE);
-    if (bytes != NULL && (proof->bytes = arena_copy(&commit->records.arena, bytes, size)) == NULL)
-        return GOSSIP_ERR_NOMEM;
-    return batch_save(&commit->records, &record);
-}
-
 int diverged_cut(struct gossip_node *node, const struct author *author, const struct excerpt *last,
                  struct floor_commit *commit, struct gossip_author_record *record)
 {
@@ -157,6 +143,9 @@ int diverged_cut(struct gossip_node *node, const struct author *author, const st
     record->cut = last->seq + 1;
     make_proof(node, author, last, &proof);
     if (author->proof != NULL)
-        error = add_proof(commit, author->proof->id, NULL, 0);
-    return error < 0 ? error : add_proof(commit, proof.id, proof.bytes, proof.size);
+        error =
+            batch_save_signed(&commit->records, GOSSIP_SIGNED_PROOF, author->proof->id, NULL, 0);
+    return error < 0 ? error
+                     : batch_save_signed(&commit->records, GOSSIP_SIGNED_PROOF, proof.id,
+                                         proof.bytes, proof.size);
 }

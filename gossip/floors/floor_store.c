@@ -212,17 +212,13 @@ int floor_commit_base(struct gossip_node *node, struct floor_commit *commit,
     struct gossip_record saved = {.kind = GOSSIP_RECORD_AUTHOR, .as.author = *record};
     int error = batch_save(&commit->records, &saved);
 
-    if (error >= 0 && last->frame.kind == GOSSIP_EVENT_LEAVE) {
-        error = departure_record(author, last->seq, &commit->records.arena, &saved);
-        if (error >= 0)
-            error = batch_save(&commit->records, &saved);
-    }
+    if (error >= 0 && last->frame.kind == GOSSIP_EVENT_LEAVE)
+        error = departure_save(&commit->records, author, last->seq);
     if (error < 0)
         return error;
     if (node_keeps_events(node))
         return add_entries(node, commit, author, base, last, mentions);
-    error = first_epoch_record(author, base->is_first_epoch, &commit->records.arena, &saved);
-    return error < 0 ? error : batch_save(&commit->records, &saved);
+    return first_epoch_save(&commit->records, author, base->is_first_epoch);
 }
 
 int floor_commit_raise(struct gossip_node *node, struct floor_commit *commit, struct gossip_dot dot)

@@ -93,8 +93,7 @@ bool proving_check(const struct gossip_node *node, const uint8_t *key, const uin
                    const struct excerpt *excerpt)
 {
     struct chain_owner owner = {node->identity->cluster, key, epoch};
-    uint32_t number = authors_find(&node->authors, excerpt->author);
-    const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
+    const struct author *author = authors_get(&node->authors, excerpt->author);
     uint8_t hash[GOSSIP_HASH_SIZE];
     uint64_t count;
 

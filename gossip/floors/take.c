@@ -35,14 +35,6 @@ void take_destroy(struct gossip_node *node, struct take *take)
     free(take);
 }
 
-/* NULL: it is not known here. */
-static struct author *author_of(const struct gossip_node *node, const uint8_t *id)
-{
-    uint32_t number = authors_find(&node->authors, id);
-
-    return number == NO_AUTHOR ? NULL : node->authors.items[number];
-}
-
 /* The last event up to seq that counts. */
 static uint64_t counting(const struct author *author, uint64_t seq)
 {
@@ -70,7 +62,7 @@ static int take_proof(struct gossip_node *node, const struct page_item *item)
 /* An event behind a cut needs no proof: nothing ever follows it. */
 static bool is_proven(const struct gossip_node *node, const struct page_author *shown)
 {
-    const struct author *author = author_of(node, shown->last.author);
+    const struct author *author = authors_get(&node->authors, shown->last.author);
     uint8_t hash[GOSSIP_HASH_SIZE] = {0};
 
     for (size_t i = 0; i < shown->mention_count; i++)
@@ -114,7 +106,7 @@ int take_author(struct gossip_node *node, struct take *take, const struct page_i
     /* Without a seal, the cut of the author is needed. take_accept() has it. */
     if (shown->last.seal != NULL
             ? !is_proven(node, shown)
-            : author_of(node, id) == NULL && !cuts_key_is_evicted(node, shown->key))
+            : authors_get(&node->authors, id) == NULL && !cuts_key_is_evicted(node, shown->key))
         return shown->last.seal != NULL ? GOSSIP_ERR_FORGED : GOSSIP_ERR_NOT_FOUND;
     take->count++;
     return GOSSIP_OK;
@@ -129,7 +121,7 @@ void take_forget_authors(struct take *take)
 
 bool take_skips(const struct gossip_node *node, const struct page_author *author)
 {
-    const struct author *known = author_of(node, author->last.author);
+    const struct author *known = authors_get(&node->authors, author->last.author);
 
     if (known == NULL && cuts_of_key(node, author->key, author->epoch) == 1)
         return false;
@@ -144,7 +136,7 @@ static int find_id(const void *id, const void *shown)
 /* Whether anybody can have made a new author up: it has no seal, and no eviction names it. */
 static bool is_unsigned(const struct gossip_node *node, const struct page_author *shown)
 {
-    return shown->last.seal == NULL && author_of(node, shown->last.author) == NULL &&
+    return shown->last.seal == NULL && authors_get(&node->authors, shown->last.author) == NULL &&
            cuts_of_key(node, shown->key, shown->epoch) <= 1;
 }
 
@@ -196,7 +188,7 @@ static bool has_context(const struct gossip_node *node, const struct take *take,
         const uint8_t *id = shown->mentions + i * PAGE_MENTION_SIZE;
         const struct page_author *other =
             bsearch(id, take->authors, take->count, sizeof(*other), find_id);
-        const struct author *known = author_of(node, id);
+        const struct author *known = authors_get(&node->authors, id);
         uint64_t seq = get_fixed(id + GOSSIP_ID_SIZE, 8);
 
         if ((known == NULL ? seq : counting(known, seq)) > (other == NULL ? 0 : other->last.seq))
@@ -230,7 +222,7 @@ static int read_context(const struct gossip_node *node, const struct take *take,
     gossip_vclock_clear(context);
     for (size_t i = 0; i < shown->mention_count && error >= 0; i++) {
         const uint8_t *id = shown->mentions + i * PAGE_MENTION_SIZE;
-        const struct author *other = author_of(node, id);
+        const struct author *other = authors_get(&node->authors, id);
         uint64_t seq = get_fixed(id + GOSSIP_ID_SIZE, 8);
 
         if (other == NULL ||
@@ -279,7 +271,8 @@ int take_has_other_branch(struct gossip_node *node, const struct take *take)
         const struct page_author *shown = &take->authors[i];
 
         if (members_is_self(node, shown->key) && shown->last.seal != NULL)
-            match = compare_last(node, author_of(node, shown->last.author), &shown->last);
+            match =
+                compare_last(node, authors_get(&node->authors, shown->last.author), &shown->last);
     }
     return match < 0 ? match : match == CHAIN_OTHER;
 }
@@ -328,7 +321,7 @@ int take_admit(struct gossip_node *node, struct take *take, uint32_t giver)
     for (size_t i = 0; i < take->count; i++) {
         const struct page_author *shown = &take->authors[i];
 
-        if (shown->last.seal != NULL ? author_of(node, shown->last.author) == NULL
+        if (shown->last.seal != NULL ? authors_get(&node->authors, shown->last.author) == NULL
                                      : is_unsigned(node, shown))
             unknown[count++] = shown;
     }
@@ -361,7 +354,8 @@ static int add_authors(struct gossip_node *node, struct take *take)
 
         error = read_context(node, take, shown, &context);
         if (error >= 0)
-            error = is_replaced(node, author_of(node, shown->last.author), &shown->last);
+            error =
+                is_replaced(node, authors_get(&node->authors, shown->last.author), &shown->last);
     }
     gossip_vclock_clear(&context);
     return error;
@@ -379,7 +373,7 @@ int take_accept(struct gossip_node *node, struct take *take)
     take->has_other_branch = result > 0;
     for (size_t i = 0; i < take->count && result >= 0; i++) {
         const struct excerpt *last = &take->authors[i].last;
-        struct author *author = author_of(node, last->author);
+        struct author *author = authors_get(&node->authors, last->author);
 
         if (last->seq > 0)
             hlc_merge(&node->hlc, last->frame.hlc, node->wall_ms);
@@ -426,7 +420,7 @@ int take_kept(struct gossip_node *node, struct take *take, const struct page_ite
     if (!page_read_kept(item, &excerpt, &place) || place_compare(&place, &take->place) <= 0)
         return GOSSIP_ERR_FORGED;
     take->place = place;
-    author = author_of(node, excerpt.author);
+    author = authors_get(&node->authors, excerpt.author);
     if (author == NULL && take->has_dropped)
         return GOSSIP_OK;
     if (author == NULL || (excerpt.seq > gossip_vclock_get(&take->floors, author->stored.number) &&
@@ -491,7 +485,7 @@ static int save_links(struct gossip_node *node, struct take *take)
 /* Copies stay, and so does what is behind a cut: its author may still write it again. */
 static int merge_event(struct gossip_node *node, struct take *take, struct kept_event *event)
 {
-    const struct author *author = author_of(node, event->excerpt.author);
+    const struct author *author = authors_get(&node->authors, event->excerpt.author);
     int result;
 
     if (author == NULL)
@@ -566,7 +560,7 @@ static int replace_chain(struct gossip_node *node, struct take *take, const stru
 static int find_gone(struct gossip_node *node, const struct page_author *shown,
                      struct gossip_dot *ret_gone)
 {
-    const struct author *author = author_of(node, shown->last.author);
+    const struct author *author = authors_get(&node->authors, shown->last.author);
     int result = is_replaced(node, author, &shown->last);
 
     *ret_gone =
@@ -596,7 +590,7 @@ int take_last_gone(struct gossip_node *node, const struct take *take, uint64_t *
 
 static int turn_author(struct gossip_node *node, struct take *take, const struct page_author *shown)
 {
-    const struct author *author = author_of(node, shown->last.author);
+    const struct author *author = authors_get(&node->authors, shown->last.author);
     struct gossip_dot gone;
     int result = find_gone(node, shown, &gone);
 
@@ -627,10 +621,7 @@ static int turn(struct gossip_node *node, struct take *take)
     for (size_t i = 0; i < take->count && error >= 0; i++)
         error = turn_author(node, take, &take->authors[i]);
     if (error >= 0 && take->commit.records.record_count > 0) {
-        error =
-            batch_save(&take->commit.records,
-                       &(struct gossip_record){.kind = GOSSIP_RECORD_META,
-                                               .as.meta = {.name = "hlc", .number = node->hlc}});
+        error = batch_save_number(&take->commit.records, "hlc", node->hlc);
         if (error >= 0)
             error = floor_commit_save(node, &take->commit);
     }

@@ -478,3 +478,12 @@ void archive_close(struct archive_reader *reader)
     free(reader->payload);
     reader->payload = NULL;
 }
+
+int archive_add_body(struct writer *stream, const uint8_t *body, size_t size)
+{
+    stream->failed = false;
+    writer_reserve(stream, VARINT_MAX_SIZE + size);
+    write_varint(stream, size);
+    write_bytes(stream, body, size);
+    return stream->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+}

@@ -7,6 +7,7 @@
 #ifndef GOSSIP_ARCHIVE_H
 #define GOSSIP_ARCHIVE_H
 
+#include "gossip/base/bytes.h"
 #include "gossip/format/certificate.h"
 #include "gossip/format/event.h"
 #include "gossip/format/page.h"
@@ -149,5 +150,8 @@ int archive_export(struct gossip *gossip, const uint32_t *authors, size_t count,
  * gossip_export_next(). */
 bool archive_export_is_signed(const struct gossip_export *archive);
 void archive_export_unsign(struct gossip_export *archive);
+
+/* Appends an event's body to the stream of a run, which grows as with writer_reserve(). NOMEM. */
+int archive_add_body(struct writer *stream, const uint8_t *body, size_t size);
 
 #endif

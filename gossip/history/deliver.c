@@ -107,9 +107,7 @@ static int note_ttl(struct gossip_node *node, struct author *author, const struc
         return GOSSIP_OK;
     }
     node->last_ttl = delivery;
-    return batch_save(&node->batch,
-                      &(struct gossip_record){.kind = GOSSIP_RECORD_META,
-                                              .as.meta = {.name = "ttl", .number = delivery}});
+    return batch_save_number(&node->batch, "ttl", delivery);
 }
 
 int deliver_event(struct gossip_node *node, uint32_t number, const struct chain *chain,

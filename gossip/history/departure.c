@@ -35,27 +35,20 @@ void departure_review(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZ
     targets_stir(&node->peers);
 }
 
-int departure_record(const struct author *author, uint64_t seq, struct arena *arena,
-                     struct gossip_record *ret_record)
+int departure_save(struct batch *batch, const struct author *author, uint64_t seq)
 {
-    char *name = arena_alloc(arena, NAME_SIZE);
-    uint8_t *value = arena_alloc(arena, VALUE_SIZE);
+    char name[NAME_SIZE];
+    uint8_t value[VALUE_SIZE];
 
-    if (name == NULL || value == NULL)
-        return GOSSIP_ERR_NOMEM;
-    memcpy(name, prefix, sizeof(prefix));
-    hex_write(author->stored.id, GOSSIP_ID_SIZE, name + sizeof(prefix) - 1);
+    hex_write_after(prefix, author->stored.id, GOSSIP_ID_SIZE, name);
     memcpy(value, author->stored.id, GOSSIP_ID_SIZE);
     put_fixed(value + GOSSIP_ID_SIZE, seq, 8);
-    *ret_record = (struct gossip_record){
-        .kind = GOSSIP_RECORD_META, .as.meta = {.name = name, .bytes = value, .size = VALUE_SIZE}};
-    return GOSSIP_OK;
+    return batch_save_bytes(batch, name, value, sizeof(value));
 }
 
 int departure_note(struct gossip_node *node, struct author *author, const struct frame *frame)
 {
     struct gossip_dot dot = {author->stored.number, author->stored.have};
-    struct gossip_record record;
     uint32_t peer;
     int error;
 
@@ -71,8 +64,7 @@ int departure_note(struct gossip_node *node, struct author *author, const struct
     error = node_notice(node, GOSSIP_NOTICE_LEFT, peer, dot, 0);
     if (error < 0 || node_keeps_events(node))
         return error;
-    error = departure_record(author, dot.seq, &node->batch.arena, &record);
-    return error < 0 ? error : batch_save(&node->batch, &record);
+    return departure_save(&node->batch, author, dot.seq);
 }
 
 bool departure_is_in(const struct gossip_meta_record *meta)
@@ -83,8 +75,7 @@ bool departure_is_in(const struct gossip_meta_record *meta)
 
 void departure_load(struct gossip_node *node, const struct gossip_meta_record *meta)
 {
-    uint32_t number = departure_is_in(meta) ? authors_find(&node->authors, meta->bytes) : NO_AUTHOR;
-    struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
+    struct author *author = departure_is_in(meta) ? authors_get(&node->authors, meta->bytes) : NULL;
 
     if (author == NULL || author->stored.have != get_fixed(meta->bytes + GOSSIP_ID_SIZE, 8))
         return;

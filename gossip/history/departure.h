@@ -16,9 +16,8 @@ void departure_review(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZ
 /* The author whose last event says that key has left, or NO_AUTHOR. */
 uint32_t departure_find(const struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE]);
 
-/* Makes the meta record that tells of such an event where the event is not stored. NOMEM. */
-int departure_record(const struct author *author, uint64_t seq, struct arena *arena,
-                     struct gossip_record *ret_record);
+/* Saves the meta record that tells of such an event where the event is not stored. NOMEM. */
+int departure_save(struct batch *batch, const struct author *author, uint64_t seq);
 
 /* At a start: whether a meta record is such a one, and loading it after the authors and peers. */
 bool departure_is_in(const struct gossip_meta_record *meta);

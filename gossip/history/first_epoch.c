@@ -64,12 +64,6 @@ static const char prefix[] = "epoch ";
 
 enum { NAME_SIZE = sizeof(prefix) + 2 * GOSSIP_ID_SIZE };
 
-static void write_name(const uint8_t id[GOSSIP_ID_SIZE], char ret_name[NAME_SIZE])
-{
-    memcpy(ret_name, prefix, sizeof(prefix) - 1);
-    hex_write(id, GOSSIP_ID_SIZE, ret_name + sizeof(prefix) - 1);
-}
-
 bool first_epoch_read(const struct gossip_meta_record *meta, const uint8_t id[GOSSIP_ID_SIZE],
                       enum epoch_place *ret_place)
 {
@@ -77,36 +71,28 @@ bool first_epoch_read(const struct gossip_meta_record *meta, const uint8_t id[GO
 
     if (strncmp(meta->name, prefix, sizeof(prefix) - 1) != 0 || meta->bytes != NULL)
         return false;
-    write_name(id, name);
+    hex_write_after(prefix, id, GOSSIP_ID_SIZE, name);
     if (strcmp(meta->name, name) != 0)
         return false;
     *ret_place = meta->number == 1 ? EPOCH_FOLLOWS : EPOCH_FIRST;
     return true;
 }
 
-int first_epoch_record(const struct author *author, bool is_first, struct arena *arena,
-                       struct gossip_record *ret_record)
+int first_epoch_save(struct batch *batch, const struct author *author, bool is_first)
 {
     char name[NAME_SIZE];
 
-    write_name(author->stored.id, name);
-    *ret_record = (struct gossip_record){
-        .kind = GOSSIP_RECORD_META,
-        .as.meta = {.name = arena_copy(arena, name, sizeof(name)), .number = !is_first}};
-    return ret_record->as.meta.name == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+    hex_write_after(prefix, author->stored.id, GOSSIP_ID_SIZE, name);
+    return batch_save_number(batch, name, !is_first);
 }
 
 int first_epoch_note(struct gossip_node *node, struct author *author, uint64_t seq, uint32_t named)
 {
-    struct gossip_record record;
-    int error;
-
     if (node_keeps_events(node) || !is_of_node(node, named, author->stored.key) ||
         has_named_epoch(node, author))
         return GOSSIP_OK;
     author->epoch_place = seq == 1 ? EPOCH_FOLLOWS : EPOCH_FIRST;
-    error = first_epoch_record(author, seq != 1, &node->batch.arena, &record);
-    return error < 0 ? error : batch_save(&node->batch, &record);
+    return first_epoch_save(&node->batch, author, seq != 1);
 }
 
 static int load(void *context, const struct gossip_record *record)

@@ -25,8 +25,7 @@ int first_epoch_note(struct gossip_node *node, struct author *author, uint64_t s
 bool first_epoch_read(const struct gossip_meta_record *meta, const uint8_t id[GOSSIP_ID_SIZE],
                       enum epoch_place *ret_place);
 
-/* Makes the meta record by which an observer knows it. NOMEM. */
-int first_epoch_record(const struct author *author, bool is_first, struct arena *arena,
-                       struct gossip_record *ret_record);
+/* Saves the meta record by which an observer knows it. NOMEM. */
+int first_epoch_save(struct batch *batch, const struct author *author, bool is_first);
 
 #endif

@@ -46,20 +46,17 @@ bool issued_has(const struct reissue *reissue, const uint8_t *hash)
 int issued_add(struct reissue *reissue, const uint8_t *hash)
 {
     size_t place = issued_place(reissue, hash);
+    void *issued;
 
     if (issued_has(reissue, hash))
         return GOSSIP_OK;
-    if (reissue->issued_count == reissue->issued_capacity) {
-        void *wider = array_reserve(reissue->issued, &reissue->issued_capacity,
-                                    reissue->issued_count + 1, GOSSIP_HASH_SIZE);
-
-        if (wider == NULL)
-            return GOSSIP_ERR_NOMEM;
-        reissue->issued = wider;
-    }
-    if (place < reissue->issued_count)
-        memmove(reissue->issued + place + 1, reissue->issued + place,
-                (reissue->issued_count - place) * GOSSIP_HASH_SIZE);
+    issued = array_reserve(reissue->issued, &reissue->issued_capacity, reissue->issued_count + 1,
+                           GOSSIP_HASH_SIZE);
+    if (issued == NULL)
+        return GOSSIP_ERR_NOMEM;
+    reissue->issued = issued;
+    memmove(reissue->issued + place + 1, reissue->issued + place,
+            (reissue->issued_count - place) * GOSSIP_HASH_SIZE);
     memcpy(reissue->issued[place], hash, GOSSIP_HASH_SIZE);
     reissue->issued_count++;
     return GOSSIP_OK;

@@ -44,26 +44,13 @@ static const char prefix[] = "seal ";
 
 enum { NAME_SIZE = sizeof(prefix) + 2 * GOSSIP_ID_SIZE };
 
-static void name_of(const struct author *author, char ret_name[NAME_SIZE])
-{
-    memcpy(ret_name, prefix, sizeof(prefix) - 1);
-    hex_write(author->stored.id, GOSSIP_ID_SIZE, ret_name + sizeof(prefix) - 1);
-}
-
 static int save(struct gossip_node *node, const struct author *author)
 {
-    struct gossip_record record = {.kind = GOSSIP_RECORD_META};
     const struct proof_half *half = author->stored_witness;
     char name[NAME_SIZE];
 
-    name_of(author, name);
-    record.as.meta.name =
-        (const char *)arena_copy(&node->batch.arena, (const uint8_t *)name, sizeof(name));
-    record.as.meta.bytes = arena_copy(&node->batch.arena, half->bytes, half->size);
-    record.as.meta.size = half->size;
-    if (record.as.meta.name == NULL || record.as.meta.bytes == NULL)
-        return GOSSIP_ERR_NOMEM;
-    return batch_save(&node->batch, &record);
+    hex_write_after(prefix, author->stored.id, GOSSIP_ID_SIZE, name);
+    return batch_save_bytes(&node->batch, name, half->bytes, half->size);
 }
 
 int witness_save(struct gossip_node *node)
@@ -106,7 +93,7 @@ int witness_load(struct gossip_node *node, const struct gossip_meta_record *meta
         struct author *author = node->authors.items[i];
         char name[NAME_SIZE];
 
-        name_of(author, name);
+        hex_write_after(prefix, author->stored.id, GOSSIP_ID_SIZE, name);
         if (strcmp(meta->name, name) != 0)
             continue;
         /* Ignore a witness that does not follow the last stored event: it is out of date. */

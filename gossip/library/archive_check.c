@@ -218,26 +218,21 @@ static int check_author(struct checking *checking, const struct archive_run *aut
 static int find_author(struct checking *checking, const struct archive_run *run,
                        struct author **ret_author)
 {
-    struct gossip_author_record record = {.number = (uint32_t)checking->authors.count};
     struct certificate certificate;
-    uint32_t number;
+    uint8_t id[GOSSIP_ID_SIZE];
     int error;
 
-    *ret_author = NULL;
-    author_id(checking->crypto, run->key, run->epoch, record.id);
-    number = authors_find(&checking->authors, record.id);
-    if (number == NO_AUTHOR) {
-        if (!find_certificate(checking, run->key, 0, &certificate))
-            return archive_fault(&checking->reader, "its author's certificate is not there");
-        memcpy(record.key, run->key, GOSSIP_KEY_SIZE);
-        memcpy(record.epoch, run->epoch, GOSSIP_EPOCH_SIZE);
-        error = authors_add(&checking->authors, &record);
-        if (error < 0)
-            return error;
-        number = record.number;
-        checking->reader.told->authors++;
-    }
-    *ret_author = checking->authors.items[number];
+    author_id(checking->crypto, run->key, run->epoch, id);
+    *ret_author = authors_get(&checking->authors, id);
+    if (*ret_author != NULL)
+        return GOSSIP_OK;
+    if (!find_certificate(checking, run->key, 0, &certificate))
+        return archive_fault(&checking->reader, "its author's certificate is not there");
+    error = authors_add_new(&checking->authors, checking->crypto, run->key, run->epoch);
+    if (error < 0)
+        return error;
+    checking->reader.told->authors++;
+    *ret_author = authors_get(&checking->authors, id);
     return GOSSIP_OK;
 }
 
@@ -382,18 +377,10 @@ static int check_start(struct checking *checking, const struct archive_block *bl
     return checking->contexts.failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
 
-/* NULL: the archive has not shown it. */
-static const struct author *author_of(const struct checking *checking, const uint8_t *id)
-{
-    uint32_t number = authors_find(&checking->authors, id);
-
-    return number == NO_AUTHOR ? NULL : checking->authors.items[number];
-}
-
 static int check_contexts(struct checking *checking)
 {
     for (size_t at = 0; at < checking->contexts.size; at += PAGE_MENTION_SIZE) {
-        const struct author *author = author_of(checking, checking->contexts.data + at);
+        const struct author *author = authors_get(&checking->authors, checking->contexts.data + at);
         uint64_t seq = get_fixed(checking->contexts.data + at + GOSSIP_ID_SIZE, 8);
 
         if (author == NULL || seq == 0 || seq > GOSSIP_COUNTER_MAX ||
@@ -413,7 +400,7 @@ static int check_kept(struct checking *checking, const struct page_item *item)
     if (!page_read_kept(item, &excerpt, &place) || place_compare(&place, &checking->place) <= 0)
         return archive_fault(&checking->reader, "the value cannot be read, or is out of order");
     checking->place = place;
-    author = author_of(checking, excerpt.author);
+    author = authors_get(&checking->authors, excerpt.author);
     if (author == NULL ||
         (excerpt.seq > author->tail.seq && !author_is_contested(author, excerpt.seq)))
         return archive_fault(&checking->reader, "the value is not below the floor");

@@ -64,9 +64,7 @@ struct gossip_export {
     struct writer packed;
 
     struct event_copy event;
-    uint8_t *stream;
-    size_t stream_size;
-    size_t stream_capacity;
+    struct writer stream;
     uint8_t previous[GOSSIP_HASH_SIZE];
     uint8_t seal[GOSSIP_SIGNATURE_SIZE];
     bool has_seal;
@@ -264,7 +262,7 @@ void gossip_export_close(struct gossip_export *archive)
     free(archive->page.data);
     free(archive->packed.data);
     roster_clear(&archive->roster);
-    free(archive->stream);
+    free(archive->stream.data);
     free(archive);
 }
 
@@ -352,22 +350,9 @@ static int join_event(void *context, const struct gossip_record *record)
 {
     struct gossip_export *archive = context;
     const struct gossip_event_record *event = &record->as.event;
-    size_t needed = archive->stream_size + VARINT_MAX_SIZE + event->body_size;
-    struct writer writer;
 
-    if (needed > archive->stream_capacity) {
-        uint8_t *stream = realloc(archive->stream, 2 * needed);
-
-        if (stream == NULL)
-            return GOSSIP_ERR_NOMEM;
-        archive->stream = stream;
-        archive->stream_capacity = 2 * needed;
-    }
-    writer =
-        (struct writer){archive->stream, archive->stream_capacity, archive->stream_size, false};
-    write_varint(&writer, event->body_size);
-    write_bytes(&writer, event->body, event->body_size);
-    archive->stream_size = writer.size;
+    if (archive_add_body(&archive->stream, event->body, event->body_size) < 0)
+        return GOSSIP_ERR_NOMEM;
     archive->has_seal = event->seal != NULL;
     if (event->seal != NULL)
         memcpy(archive->seal, event->seal, GOSSIP_SIGNATURE_SIZE);
@@ -394,7 +379,7 @@ static int write_run(struct gossip_export *archive, uint32_t number, uint64_t fi
     int result = 1;
 
     memset(archive->previous, 0, sizeof(archive->previous));
-    archive->stream_size = 0;
+    archive->stream.size = 0;
     if (author->base != NULL && first - 1 == author->stored.floor)
         memcpy(archive->previous, author->base->chain.hash, GOSSIP_HASH_SIZE);
     else if (first > 1)
@@ -405,7 +390,7 @@ static int write_run(struct gossip_export *archive, uint32_t number, uint64_t fi
     result = events_read(&node->contexts, number, first, last, join_event, archive);
     if (result < 0)
         return result;
-    run.stream = (struct wire_bytes){archive->stream, archive->stream_size};
+    run.stream = (struct wire_bytes){archive->stream.data, archive->stream.size};
     if (archive->has_seal)
         run.seal = archive->seal;
     else if (last != exported->last || !exported->closes)

@@ -20,10 +20,7 @@ static int load(void *context, const struct gossip_record *record)
 
 int consumer_save(struct gossip *gossip, uint64_t set_back)
 {
-    struct gossip_store *store = gossip->options.store;
-    struct gossip_record record = {.kind = GOSSIP_RECORD_META,
-                                   .as.meta = {.name = name, .number = set_back}};
-    int error = store->ops->save(store, &record, 1);
+    int error = store_save_number(gossip->options.store, name, set_back);
 
     if (error >= 0)
         gossip->set_back = set_back;

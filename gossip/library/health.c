@@ -44,8 +44,7 @@ bool gossip_has_answered(struct gossip *gossip, size_t index, uint64_t mark)
     if (peer == NULL || peer->goal.answered >= mark)
         return peer != NULL;
     if (peer->state == GOSSIP_PEER_ALIVE && peer->exchange == EXCHANGE_NONE) {
-        peer_want_exchange(peer);
-        peer_stir(&gossip->node->peers, peer);
+        peer_want_exchange(&gossip->node->peers, peer);
         gossip->deadline_ms = 0;
     }
     return false;
@@ -93,7 +92,7 @@ static void judge_member(struct gossip_node *node, const struct peer *peer,
     show_lack(node, lack, node->peers.count, health);
     if (health->progress < GOSSIP_PROGRESS_BEHIND)
         return;
-    author = node->authors.items[authors_find(&node->authors, lack->author)];
+    author = authors_get(&node->authors, lack->author);
     if (holdings_hold(node, peer) == GOSSIP_HOLD_OLD && lack->has < author->stored.floor)
         health->progress = GOSSIP_PROGRESS_TOO_OLD;
     else if (author->stored.number == node->self && budget_is_outrun(node))

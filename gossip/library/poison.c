@@ -31,12 +31,6 @@ static int add(struct gossip *gossip, const uint8_t hash[GOSSIP_HASH_SIZE])
     return GOSSIP_OK;
 }
 
-static void write_name(const uint8_t hash[GOSSIP_HASH_SIZE], char ret_name[NAME_SIZE])
-{
-    memcpy(ret_name, prefix, sizeof(prefix) - 1);
-    hex_write(hash, GOSSIP_HASH_SIZE, ret_name + sizeof(prefix) - 1);
-}
-
 static bool read_name(const char *name, uint8_t ret_hash[GOSSIP_HASH_SIZE])
 {
     return strlen(name) == NAME_SIZE - 1 && memcmp(name, prefix, sizeof(prefix) - 1) == 0 &&
@@ -54,16 +48,13 @@ static int load(void *context, const struct gossip_record *record)
 
 static int save(struct gossip *gossip, const uint8_t hash[GOSSIP_HASH_SIZE])
 {
-    struct gossip_store *store = gossip->options.store;
     char name[NAME_SIZE];
-    struct gossip_record record = {.kind = GOSSIP_RECORD_META,
-                                   .as.meta = {.name = name, .number = 1}};
     int error = add(gossip, hash);
 
     if (error < 0)
         return error;
-    write_name(hash, name);
-    error = store->ops->save(store, &record, 1);
+    hex_write_after(prefix, hash, GOSSIP_HASH_SIZE, name);
+    error = store_save_number(gossip->options.store, name, 1);
     /* If the disk is full, only this run skips the event, and a later one has to find it out
      * again. */
     return error == GOSSIP_ERR_FULL ? GOSSIP_OK : error;

@@ -49,9 +49,7 @@ struct left_author {
     struct chain chain;
     uint64_t first; /* The first event of the run. */
     uint8_t previous[GOSSIP_HASH_SIZE];
-    uint8_t *stream;
-    size_t size;
-    size_t capacity;
+    struct writer stream;
     uint64_t sealed;                       /* The last event with a seal; 0: none. */
     size_t sealed_size;                    /* Size of the stream up to that event. */
     uint8_t sealed_hash[GOSSIP_HASH_SIZE]; /* The hash of that event, and its seal. */
@@ -344,11 +342,11 @@ static int import_run(struct recovery *recovery, struct left_author *author)
                                      .last = author->sealed,
                                      .previous = author->previous,
                                      .seal = author->seal,
-                                     .stream = {author->stream, author->sealed_size}};
+                                     .stream = {author->stream.data, author->sealed_size}};
     error = hand_over(recovery, author, &block);
     author->first = author->sealed + 1;
-    author->size -= author->sealed_size;
-    memmove(author->stream, author->stream + author->sealed_size, author->size);
+    author->stream.size -= author->sealed_size;
+    memmove(author->stream.data, author->stream.data + author->sealed_size, author->stream.size);
     memcpy(author->previous, author->sealed_hash, GOSSIP_HASH_SIZE);
     return error;
 }
@@ -433,7 +431,7 @@ static int import_closing(struct recovery *recovery, struct left_author *author,
                                      .first = author->first,
                                      .last = last,
                                      .previous = author->previous,
-                                     .stream = {author->stream, author->size}};
+                                     .stream = {author->stream.data, author->stream.size}};
     if (last + 1 == cut)
         block.run.link = kept_link(recovery, author, cut);
     if (author->branch != NULL) {
@@ -444,28 +442,8 @@ static int import_closing(struct recovery *recovery, struct left_author *author,
     if (has_witness)
         block.run.witness = (struct wire_bytes){witness.bytes, witness.size};
     author->first = last + 1;
-    author->size = 0;
+    author->stream.size = 0;
     return hand_over(recovery, author, &block);
-}
-
-static int append(struct left_author *author, const struct gossip_event_record *event)
-{
-    size_t needed = author->size + VARINT_MAX_SIZE + event->body_size;
-    struct writer writer;
-
-    if (needed > author->capacity) {
-        uint8_t *stream = realloc(author->stream, 2 * needed);
-
-        if (stream == NULL)
-            return GOSSIP_ERR_NOMEM;
-        author->stream = stream;
-        author->capacity = 2 * needed;
-    }
-    writer = (struct writer){author->stream, author->capacity, author->size, false};
-    write_varint(&writer, event->body_size);
-    write_bytes(&writer, event->body, event->body_size);
-    author->size = writer.size;
-    return GOSSIP_OK;
 }
 
 /* Takes an event from the cut on. chain is the author's chain after it. Together with the next
@@ -531,7 +509,7 @@ static int take_event(struct recovery *recovery, const struct gossip_event_recor
     cut = cut_of(recovery, author);
     if (cut != 0 && event->seq >= cut)
         return take_contested(recovery, author, cut, event, &next, sealed);
-    error = append(author, event);
+    error = archive_add_body(&author->stream, event->body, event->body_size);
     if (error < 0)
         return error;
     author->ended = false;
@@ -539,7 +517,7 @@ static int take_event(struct recovery *recovery, const struct gossip_event_recor
     if (!sealed)
         return GOSSIP_OK;
     author->sealed = next.seq;
-    author->sealed_size = author->size;
+    author->sealed_size = author->stream.size;
     memcpy(author->sealed_hash, next.hash, GOSSIP_HASH_SIZE);
     memcpy(author->seal, event->seal, GOSSIP_SIGNATURE_SIZE);
     return requires_seal ? import_run(recovery, author) : GOSSIP_OK;
@@ -585,7 +563,7 @@ static void rewind_authors(struct recovery *recovery)
             author->refused = false;
             author->accepted = 0;
         }
-        author->size = 0;
+        author->stream.size = 0;
         author->sealed = 0;
         free(author->branch);
         author->branch = NULL;
@@ -705,14 +683,6 @@ static int write_waiting(struct recovery *recovery, gossip_salvage_source *sourc
 
 /* ---- The new store. ---- */
 
-static int save_number(struct gossip_store *store, const char *name, uint64_t number)
-{
-    struct gossip_record record = {.kind = GOSSIP_RECORD_META,
-                                   .as.meta = {.name = name, .number = number}};
-
-    return store->ops->save(store, &record, 1);
-}
-
 /* Saves the addresses of peers whose certificates are here. */
 static int keep_peers(struct recovery *recovery)
 {
@@ -788,15 +758,15 @@ static int keep_numbers(struct recovery *recovery, gossip_salvage_source *source
 static int mark(struct recovery *recovery)
 {
     struct gossip_store *store = recovery->gossip->options.store;
-    int error = save_number(store, "backup", 1);
+    int error = store_save_number(store, "backup", 1);
 
     if (error >= 0 && recovery->boot > 0 && recovery->boot < GOSSIP_COUNTER_MAX)
-        error = save_number(store, "boot", recovery->boot);
+        error = store_save_number(store, "boot", recovery->boot);
     if (error >= 0 && recovery->hlc > recovery->gossip->node->hlc &&
         hlc_ms(recovery->hlc) <= recovery->gossip->node->wall_ms + GOSSIP_HLC_AHEAD_MS)
-        error = save_number(store, "hlc", recovery->hlc);
+        error = store_save_number(store, "hlc", recovery->hlc);
     if (error >= 0 && recovery->cloned)
-        error = save_number(store, "cloned", 1);
+        error = store_save_number(store, "cloned", 1);
     return error < 0 ? error : keep_peers(recovery);
 }
 
@@ -835,7 +805,7 @@ static int recover(struct gossip *gossip, gossip_salvage_source *source, void *c
                                       .events = gossip->node->delivery - recovery->before,
                                       .waiting = recovery->waiting};
     for (size_t i = 0; i < recovery->author_count; i++) {
-        free(recovery->authors[i].stream);
+        free(recovery->authors[i].stream.data);
         free(recovery->authors[i].branch);
     }
     free(recovery->authors);

@@ -42,8 +42,7 @@ int saving_find_dropped(struct gossip_node *node, const struct take *take, struc
  * replaced values. */
 static bool spans_cut(const struct gossip_node *node, const struct page_author *shown)
 {
-    const struct author *author =
-        node->authors.items[authors_find(&node->authors, shown->last.author)];
+    const struct author *author = authors_get(&node->authors, shown->last.author);
 
     return author_is_contested(author, shown->last.seq) && shown->last.seq > author->stored.floor;
 }

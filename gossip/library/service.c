@@ -39,6 +39,14 @@ uint64_t service_now_ms(const struct gossip *gossip)
     return gossip->options.time->ops->monotonic_ms(gossip->options.time);
 }
 
+int store_save_number(struct gossip_store *store, const char *name, uint64_t number)
+{
+    struct gossip_record record = {.kind = GOSSIP_RECORD_META,
+                                   .as.meta = {.name = name, .number = number}};
+
+    return store->ops->save(store, &record, 1);
+}
+
 static uint64_t wall_ms(struct gossip *gossip)
 {
     return gossip->options.time->ops->wall_ms(gossip->options.time);
@@ -584,16 +592,15 @@ static int count_late(struct gossip *gossip)
 /* Tries whether there is room again, by saving something that is saved already. */
 static int try_writing(struct gossip *gossip)
 {
-    struct gossip_record record = {
-        .kind = GOSSIP_RECORD_META,
-        .as.meta = {.name = "boot", .number = gossip_node_known_boot(gossip->node)}};
     struct gossip_store *store = gossip->options.store;
     int error;
 
     if (!gossip->read_only || gossip->retry_ms > service_now_ms(gossip))
         return GOSSIP_OK;
     floor_need(gossip->node, GOSSIP_NEED_WRITE);
-    error = gossip->is_uncounted ? count_late(gossip) : store->ops->save(store, &record, 1);
+    error = gossip->is_uncounted
+                ? count_late(gossip)
+                : store_save_number(store, "boot", gossip->node->amnesia.known_boot);
     if (error == GOSSIP_ERR_FULL) {
         gossip->retry_after_ms = later(gossip->retry_after_ms);
         gossip->retry_ms = service_now_ms(gossip) + gossip->retry_after_ms;

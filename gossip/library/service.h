@@ -136,6 +136,9 @@ int service_create(const struct gossip_options *options, size_t index_every,
 /* For experiments. without has bits of enum without. */
 void service_switch_off(struct gossip *gossip, unsigned without);
 
+/* Saves a number under a name, in a commit of its own. Errors as of the store. */
+int store_save_number(struct gossip_store *store, const char *name, uint64_t number);
+
 /* The monotonic clock. */
 uint64_t service_now_ms(const struct gossip *gossip);
 

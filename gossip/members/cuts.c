@@ -155,15 +155,6 @@ int cuts_link(struct gossip_node *node, uint32_t number, uint8_t ret_link[WIRE_L
 
 /* ---- Cutting. ---- */
 
-static int forget_record(struct gossip_node *node, const struct signed_record *signed_record)
-{
-    struct gossip_record record = {.kind = GOSSIP_RECORD_SIGNED};
-
-    record.as.signed_record.type = signed_record->type;
-    memcpy(record.as.signed_record.id, signed_record->id, GOSSIP_HASH_SIZE);
-    return batch_save(&node->batch, &record);
-}
-
 /* Events that wait for a dot behind the cut now wait only for the last event before it. */
 static void lower_waits(struct gossip_node *node, const struct author *author)
 {
@@ -267,9 +258,8 @@ static int cut_author(struct gossip_node *node, struct author *author, uint64_t 
 
     assert(cut >= 1 && (author->stored.cut == 0 || cut <= author->stored.cut));
     if (author->proof != NULL) {
-        error = forget_record(node, author->proof);
+        error = batch_save_signed(&node->batch, GOSSIP_SIGNED_PROOF, author->proof->id, NULL, 0);
         free(author->proof);
-        author->proof = NULL;
     }
     author->proof = proof;
     if (error >= 0 && proof != NULL)
@@ -319,18 +309,12 @@ int cuts_review(struct gossip_node *node, uint32_t number)
 int cuts_add_author(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE],
                     const uint8_t epoch[GOSSIP_EPOCH_SIZE], uint32_t *ret_author)
 {
-    struct gossip_author_record record = {.number = (uint32_t)node->authors.count};
-    int error;
+    int error = authors_add_new(&node->authors, node->crypto, key, epoch);
 
-    memcpy(record.key, key, GOSSIP_KEY_SIZE);
-    memcpy(record.epoch, epoch, GOSSIP_EPOCH_SIZE);
-    author_id(node->crypto, key, epoch, record.id);
-    error = authors_add(&node->authors, &record);
     if (error < 0)
         return error;
-    authors_mark_dirty(&node->authors, record.number);
-    *ret_author = record.number;
-    return cuts_review(node, record.number);
+    *ret_author = (uint32_t)node->authors.count - 1;
+    return cuts_review(node, *ret_author);
 }
 
 /* Whether all events of an author that count are here, delivered or held back. */
@@ -364,7 +348,7 @@ static bool may_vouch_better(const struct gossip_node *node, const struct author
 static int exchange_proof(struct gossip_node *node, struct author *author,
                           struct signed_record *proof)
 {
-    int error = forget_record(node, author->proof);
+    int error = batch_save_signed(&node->batch, GOSSIP_SIGNED_PROOF, author->proof->id, NULL, 0);
 
     free(author->proof);
     author->proof = proof;
@@ -530,29 +514,21 @@ static const char link_prefix[] = "link ";
 
 void cuts_link_name(const uint8_t id[GOSSIP_ID_SIZE], char ret_name[CUT_LINK_NAME_SIZE])
 {
-    memcpy(ret_name, link_prefix, sizeof(link_prefix) - 1);
-    hex_write(id, GOSSIP_ID_SIZE, ret_name + sizeof(link_prefix) - 1);
+    hex_write_after(link_prefix, id, GOSSIP_ID_SIZE, ret_name);
 }
 
 int cuts_keep_link(struct gossip_node *node, struct author *author,
                    const uint8_t link[WIRE_LINK_SIZE])
 {
-    struct gossip_record record = {.kind = GOSSIP_RECORD_META};
     char name[CUT_LINK_NAME_SIZE];
     uint8_t value[CUT_LINK_VALUE_SIZE];
 
     cuts_link_name(author->stored.id, name);
     put_fixed(value, author->stored.cut, 8);
     memcpy(value + 8, link, WIRE_LINK_SIZE);
-    record.as.meta.name =
-        (const char *)arena_copy(&node->batch.arena, (const uint8_t *)name, sizeof(name));
-    record.as.meta.bytes = arena_copy(&node->batch.arena, value, sizeof(value));
-    record.as.meta.size = sizeof(value);
-    if (record.as.meta.name == NULL || record.as.meta.bytes == NULL)
-        return GOSSIP_ERR_NOMEM;
     memcpy(author->cut_link, link, WIRE_LINK_SIZE);
     author->has_cut_link = true;
-    return batch_save(&node->batch, &record);
+    return batch_save_bytes(&node->batch, name, value, sizeof(value));
 }
 
 /* ---- Starting. ---- */

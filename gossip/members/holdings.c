@@ -4,11 +4,11 @@
 
 #include "gossip/history/branch.h"
 #include "gossip/members/absence.h"
+#include "gossip/members/members.h"
 
 static bool is_own(const struct gossip_node *node, uint32_t author)
 {
-    return memcmp(node->authors.items[author]->stored.key, node->identity->key, GOSSIP_KEY_SIZE) ==
-           0;
+    return members_is_self(node, node->authors.items[author]->stored.key);
 }
 
 static void confirm(struct author *author, uint64_t seq)

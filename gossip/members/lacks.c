@@ -18,13 +18,6 @@ static uint64_t periods(const struct gossip_node *node, const struct peer *peer,
     return count * most(node->period_ms, peer_patience(peer) / 2);
 }
 
-static const struct author *author_of(const struct gossip_node *node, const uint8_t *id)
-{
-    uint32_t number = authors_find(&node->authors, id);
-
-    return number == NO_AUTHOR ? NULL : node->authors.items[number];
-}
-
 static bool is_ours_open(const struct gossip_node *node, const struct lack *lack)
 {
     return lack->seq != 0 && authors_lack(&node->authors, lack->author, lack->seq);
@@ -34,7 +27,7 @@ static bool is_ours_open(const struct gossip_node *node, const struct lack *lack
 static bool is_theirs_open(const struct gossip_node *node, const struct peer *peer)
 {
     const struct lack *lack = &peer->holdings.theirs;
-    const struct author *author = lack->seq == 0 ? NULL : author_of(node, lack->author);
+    const struct author *author = lack->seq == 0 ? NULL : authors_get(&node->authors, lack->author);
 
     return author != NULL && !author_is_contested(author, lack->seq) &&
            gossip_vclock_get(&peer->holdings.clock, author->stored.number) < lack->seq &&
@@ -72,7 +65,7 @@ static void follow(const struct gossip_node *node, struct lack *lack, bool is_op
 void lacks_note(struct gossip_node *node, struct peer *peer, const uint8_t id[GOSSIP_ID_SIZE],
                 uint64_t has, bool is_cut)
 {
-    const struct author *author = author_of(node, id);
+    const struct author *author = authors_get(&node->authors, id);
     uint64_t have = author == NULL ? 0 : author_have(author);
     struct holdings *holdings = &peer->holdings;
     struct lack now = {.seq = author_missing(author, has),
@@ -124,7 +117,7 @@ enum gossip_progress lacks_judge_ours(const struct gossip_node *node, const stru
 
     if (!is_ours_open(node, &lack))
         return GOSSIP_PROGRESS_CAUGHT_UP;
-    author = author_of(node, lack.author);
+    author = authors_get(&node->authors, lack.author);
     if (node->floor.is_taking || (author != NULL && author_have(author) > lack.has))
         lack.seen = 0;
     return judge(node, peer, &lack, node->pulled_ms);
@@ -139,7 +132,8 @@ enum gossip_progress lacks_judge_theirs(const struct gossip_node *node, const st
                                                                    : GOSSIP_PROGRESS_FOLLOWING;
     /* Nothing shows here how far it is with a floor. */
     return judge(node, peer, &holdings->theirs,
-                 holdings->theirs.has < author_of(node, holdings->theirs.author)->stored.floor
+                 holdings->theirs.has <
+                         authors_get(&node->authors, holdings->theirs.author)->stored.floor
                      ? node->now_ms
                      : holdings->advanced_ms);
 }

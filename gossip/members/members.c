@@ -81,20 +81,6 @@ int members_add(struct gossip_node *node, const struct certificate *certificate)
     return error < 0 ? error : standing_review(node, number);
 }
 
-static int save_certificate(struct gossip_node *node, const struct certificate *certificate)
-{
-    struct gossip_record record = {.kind = GOSSIP_RECORD_SIGNED};
-
-    record.as.signed_record.type = GOSSIP_SIGNED_CERTIFICATE;
-    memcpy(record.as.signed_record.id, certificate->id, GOSSIP_HASH_SIZE);
-    record.as.signed_record.bytes =
-        arena_copy(&node->batch.arena, certificate->bytes, certificate->size);
-    record.as.signed_record.size = certificate->size;
-    if (record.as.signed_record.bytes == NULL)
-        return GOSSIP_ERR_NOMEM;
-    return batch_save(&node->batch, &record);
-}
-
 /* Whether another key that is not out has the same name as this certificate. */
 static bool has_namesake(const struct gossip_node *node, const struct certificate *certificate)
 {
@@ -120,7 +106,8 @@ static int admit(struct gossip_node *node, const struct certificate *certificate
 
     if (records_find(&node->records, certificate->id) != NULL)
         return GOSSIP_OK;
-    error = save_certificate(node, certificate);
+    error = batch_save_signed(&node->batch, GOSSIP_SIGNED_CERTIFICATE, certificate->id,
+                              certificate->bytes, certificate->size);
     if (error < 0)
         return error;
     error = members_add(node, certificate);

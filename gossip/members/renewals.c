@@ -103,22 +103,18 @@ int renewals_release(struct gossip_node *node, uint32_t generation)
 
 static int save_entry(struct gossip_node *node, struct keyring_entry *entry)
 {
-    struct gossip_record record = {.kind = GOSSIP_RECORD_META};
-    char *name = arena_alloc(&node->batch.arena, NAME_SIZE);
-    uint8_t *bytes = arena_alloc(&node->batch.arena, WITH_SECRET_SIZE);
+    size_t size = entry->has_secret && !entry->is_withheld ? WITH_SECRET_SIZE : RENEWAL_SIZE;
+    uint8_t bytes[WITH_SECRET_SIZE];
+    char name[NAME_SIZE];
+    int error;
 
-    if (name == NULL || bytes == NULL)
-        return GOSSIP_ERR_NOMEM;
-    memcpy(name, prefix, sizeof(prefix));
-    hex_write(entry->renewal.id, GOSSIP_ID_SIZE, name + sizeof(prefix) - 1);
+    hex_write_after(prefix, entry->renewal.id, GOSSIP_ID_SIZE, name);
     memcpy(bytes, entry->renewal.bytes, RENEWAL_SIZE);
     memcpy(bytes + RENEWAL_SIZE, entry->secret, GOSSIP_CLUSTER_SECRET_SIZE);
-    record.as.meta.name = name;
-    record.as.meta.bytes = bytes;
-    record.as.meta.size =
-        entry->has_secret && !entry->is_withheld ? WITH_SECRET_SIZE : RENEWAL_SIZE;
-    entry->is_saved = true;
-    return batch_save(&node->batch, &record);
+    error = batch_save_bytes(&node->batch, name, bytes, size);
+    gossip_wipe(bytes, sizeof(bytes));
+    entry->is_saved = error >= 0;
+    return error;
 }
 
 static bool is_in_set(const struct gossip_node *node, const struct keyring_entry *entry)

@@ -37,24 +37,14 @@ static struct signed_record *find(const struct gossip_node *node, const uint8_t 
                : node->records.items[records_place(&node->records, id)];
 }
 
-static int save_number(struct gossip_node *node, const char *name, uint64_t number)
-{
-    return batch_save(&node->batch,
-                      &(struct gossip_record){.kind = GOSSIP_RECORD_META,
-                                              .as.meta = {.name = name, .number = number}});
-}
-
 static int set_alarm(struct gossip_node *node, struct signed_record *record, bool is_alarm)
 {
-    char *name = arena_alloc(&node->batch.arena, ALARM_NAME_SIZE);
+    char name[ALARM_NAME_SIZE];
 
-    if (name == NULL)
-        return GOSSIP_ERR_NOMEM;
-    memcpy(name, alarm_prefix, sizeof(alarm_prefix));
-    hex_write(record->id, GOSSIP_ID_SIZE, name + sizeof(alarm_prefix) - 1);
+    hex_write_after(alarm_prefix, record->id, GOSSIP_ID_SIZE, name);
     node->revocations.alarms = node->revocations.alarms - record->is_alarm + is_alarm;
     record->is_alarm = is_alarm;
-    return save_number(node, name, is_alarm);
+    return batch_save_number(&node->batch, name, is_alarm);
 }
 
 static void set_fresh(struct gossip_node *node, bool is_fresh)
@@ -67,7 +57,6 @@ static void set_fresh(struct gossip_node *node, bool is_fresh)
 static int save_fresh(struct gossip_node *node)
 {
     uint8_t ids[FRESH_IDS_MAX][GOSSIP_ID_SIZE];
-    struct gossip_record meta = {.kind = GOSSIP_RECORD_META, .as.meta.name = fresh_name};
     size_t count = 0;
 
     for (size_t i = 0; i < node->records.count && count <= FRESH_IDS_MAX; i++) {
@@ -79,10 +68,8 @@ static int save_fresh(struct gossip_node *node)
     }
     node->revocations.has_fresh = count > 0;
     if (count == 0 || count > FRESH_IDS_MAX)
-        return save_number(node, fresh_name, count > 0);
-    meta.as.meta.size = count * GOSSIP_ID_SIZE;
-    meta.as.meta.bytes = arena_copy(&node->batch.arena, ids, meta.as.meta.size);
-    return meta.as.meta.bytes == NULL ? GOSSIP_ERR_NOMEM : batch_save(&node->batch, &meta);
+        return batch_save_number(&node->batch, fresh_name, count > 0);
+    return batch_save_bytes(&node->batch, fresh_name, ids, count * GOSSIP_ID_SIZE);
 }
 
 static void load_fresh(struct gossip_node *node, const struct gossip_meta_record *meta)
@@ -292,8 +279,7 @@ bool revocations_ask(struct gossip_node *node, size_t most)
         if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE ||
             !revocations_lacks(node, peer))
             continue;
-        peer_want_exchange(peer);
-        peer_stir(&node->peers, peer);
+        peer_want_exchange(&node->peers, peer);
         count++;
     }
     return count > 0;
@@ -315,7 +301,7 @@ int revocations_note_member(struct gossip_node *node)
     if (node->revocations.complete == 0)
         return GOSSIP_OK;
     node->revocations.complete = 0;
-    return save_number(node, complete_name, 0);
+    return batch_save_number(&node->batch, complete_name, 0);
 }
 
 int revocations_note_same(struct gossip_node *node, struct peer *peer)
@@ -328,7 +314,7 @@ int revocations_note_same(struct gossip_node *node, struct peer *peer)
     if (node->read_only)
         return GOSSIP_OK;
     if (node->revocations.has_fresh) {
-        int error = save_number(node, fresh_name, 0);
+        int error = batch_save_number(&node->batch, fresh_name, 0);
 
         set_fresh(node, false);
         if (error < 0)
@@ -341,7 +327,7 @@ int revocations_note_same(struct gossip_node *node, struct peer *peer)
             return GOSSIP_OK;
     }
     node->revocations.complete = count;
-    return save_number(node, complete_name, count);
+    return batch_save_number(&node->batch, complete_name, count);
 }
 
 /* ---- Starting. ---- */

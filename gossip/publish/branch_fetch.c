@@ -72,9 +72,7 @@ static int ask(struct gossip_node *node, struct branch_fetch *fetch)
         struct wire_hashes_ask message = {.author = author->stored.id, .seqs = {seq, sizeof(seq)}};
 
         put_fixed(seq, fetch->cut, sizeof(seq));
-        size = wire_encode_hashes_ask(&message, bytes, sizeof(bytes) - 1);
-        assert(size > 0);
-        return node_send(node, fetch->peer, MESSAGE_HASHES_ASK, bytes, size);
+        return node_ask_hashes(node, fetch->peer, &message);
     } else {
         struct wire_pull message = {
             .events = GOSSIP_WINDOW_EVENTS, .size = fetch->window, .want_count = 1};
@@ -101,15 +99,13 @@ static int add_fetch(struct reissue *reissue, uint32_t author, uint32_t peer,
 {
     struct branch_fetch *fetch = find_fetch(reissue, author, peer);
 
-    if (fetch == NULL && reissue->fetch_count == reissue->fetch_capacity) {
+    if (fetch == NULL) {
         void *wider = array_reserve(reissue->fetches, &reissue->fetch_capacity,
                                     reissue->fetch_count + 1, sizeof(*fetch));
 
         if (wider == NULL)
             return GOSSIP_ERR_NOMEM;
         reissue->fetches = wider;
-    }
-    if (fetch == NULL) {
         fetch = &reissue->fetches[reissue->fetch_count++];
         *fetch = (struct branch_fetch){.is_done = true};
     }

@@ -18,37 +18,23 @@ bool epoch_is_due(const struct gossip_node *node)
            node->authors.items[node->self]->stored.cut != 0;
 }
 
-static int save_epoch(struct gossip_node *node, const uint8_t *epoch)
-{
-    struct gossip_record record = {.kind = GOSSIP_RECORD_META, .as.meta = {.name = "epoch"}};
-
-    record.as.meta.bytes = arena_copy(&node->batch.arena, epoch, GOSSIP_EPOCH_SIZE);
-    record.as.meta.size = GOSSIP_EPOCH_SIZE;
-    if (record.as.meta.bytes == NULL)
-        return GOSSIP_ERR_NOMEM;
-    return batch_save(&node->batch, &record);
-}
-
 int epoch_open(struct gossip_node *node)
 {
     uint32_t before = node->self;
-    struct gossip_author_record author = {.number = (uint32_t)node->authors.count};
+    uint8_t epoch[GOSSIP_EPOCH_SIZE];
     int error = publish_seal(node); /* The events of this batch are still the old author's. */
 
     if (error < 0)
         return error;
-    epoch_mint(node, author.epoch);
-    memcpy(author.key, node->identity->key, GOSSIP_KEY_SIZE);
-    author_id(node->crypto, author.key, author.epoch, author.id);
-    error = authors_add(&node->authors, &author);
+    epoch_mint(node, epoch);
+    error = authors_add_new(&node->authors, node->crypto, node->identity->key, epoch);
     if (error >= 0)
-        error = save_epoch(node, author.epoch);
+        error = batch_save_bytes(&node->batch, "epoch", epoch, sizeof(epoch));
     if (error >= 0)
         error = epoch_answered(node);
     if (error < 0)
         return error;
-    authors_mark_dirty(&node->authors, author.number);
-    node->self = author.number;
+    node->self = (uint32_t)node->authors.count - 1;
     gossip_vclock_clear(&node->told);
     node->has_told = true;
     error = publish_opening(node, before);
@@ -64,31 +50,17 @@ void epoch_mint(struct gossip_node *node, uint8_t ret_epoch[GOSSIP_EPOCH_SIZE])
         museum_epoch(node, ret_epoch);
 }
 
-int epoch_save_number(struct gossip_node *node, const char *name, uint64_t number)
-{
-    struct gossip_record record = {.kind = GOSSIP_RECORD_META,
-                                   .as.meta = {.name = name, .number = number}};
-
-    return batch_save(&node->batch, &record);
-}
-
 int epoch_save_evidence(struct gossip_node *node, unsigned evidence)
 {
     struct amnesia *amnesia = &node->amnesia;
-    struct gossip_record record = {.kind = GOSSIP_RECORD_META};
     int error = GOSSIP_OK;
 
-    if (amnesia->has_fingerprint) {
-        record.as.meta.name = "place";
-        record.as.meta.bytes =
-            arena_copy(&node->batch.arena, amnesia->fingerprint, GOSSIP_HASH_SIZE);
-        record.as.meta.size = GOSSIP_HASH_SIZE;
-        error = record.as.meta.bytes == NULL ? GOSSIP_ERR_NOMEM : batch_save(&node->batch, &record);
-    }
+    if (amnesia->has_fingerprint)
+        error = batch_save_bytes(&node->batch, "place", amnesia->fingerprint, GOSSIP_HASH_SIZE);
     if (error >= 0 && amnesia->is_backup)
-        error = epoch_save_number(node, "backup", 0);
+        error = batch_save_number(&node->batch, "backup", 0);
     if (error >= 0)
-        error = epoch_save_number(node, "evidence", evidence);
+        error = batch_save_number(&node->batch, "evidence", evidence);
     amnesia->evidence = evidence;
     return error;
 }
@@ -96,14 +68,11 @@ int epoch_save_evidence(struct gossip_node *node, unsigned evidence)
 int epoch_note_reboot(struct gossip_node *node)
 {
     struct reboot *reboot = &node->amnesia.reboot;
-    struct gossip_record record = {.kind = GOSSIP_RECORD_META, .as.meta = {.name = "machine"}};
 
     if (!reboot->is_unsure)
         return GOSSIP_OK;
     reboot->is_unsure = false;
-    record.as.meta.bytes = arena_copy(&node->batch.arena, reboot->present, GOSSIP_BOOT_ID_SIZE);
-    record.as.meta.size = GOSSIP_BOOT_ID_SIZE;
-    return record.as.meta.bytes == NULL ? GOSSIP_ERR_NOMEM : batch_save(&node->batch, &record);
+    return batch_save_bytes(&node->batch, "machine", reboot->present, GOSSIP_BOOT_ID_SIZE);
 }
 
 int epoch_answered(struct gossip_node *node)
@@ -118,7 +87,7 @@ int epoch_answered(struct gossip_node *node)
     amnesia->is_minted = true;
     amnesia->is_copy = false;
     amnesia->known_boot += AMNESIA_BOOTS_FORGOTTEN;
-    return epoch_save_number(node, "boot", amnesia->known_boot);
+    return batch_save_number(&node->batch, "boot", amnesia->known_boot);
 }
 
 bool epoch_may_write(const struct gossip_node *node)

@@ -32,7 +32,4 @@ int epoch_note_reboot(struct gossip_node *node);
  * back. NOMEM. */
 int epoch_save_evidence(struct gossip_node *node, unsigned evidence);
 
-/* Saves a number under a name, for the next start. NOMEM. */
-int epoch_save_number(struct gossip_node *node, const char *name, uint64_t number);
-
 #endif

@@ -135,8 +135,7 @@ static void learn(struct gossip_node *node, bool is_alone)
 
         if (ask_list_ms(node, peer) > node->now_ms)
             continue;
-        peer_want_exchange(peer);
-        peer_stir(&node->peers, peer);
+        peer_want_exchange(&node->peers, peer);
     }
 }
 

@@ -55,6 +55,13 @@ uint32_t authors_find(const struct authors *authors, const uint8_t id[GOSSIP_ID_
     return authors->by_id[place];
 }
 
+struct author *authors_get(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE])
+{
+    uint32_t number = authors_find(authors, id);
+
+    return number == NO_AUTHOR ? NULL : authors->items[number];
+}
+
 static int authors_reserve(struct authors *authors)
 {
     size_t capacity = authors->capacity == 0 ? 16 : authors->capacity * 2;
@@ -138,6 +145,21 @@ int authors_add(struct authors *authors, const struct gossip_author_record *reco
     authors->items[authors->count++] = author;
     author_stir(authors, author);
     return GOSSIP_OK;
+}
+
+int authors_add_new(struct authors *authors, const struct gossip_crypto *crypto,
+                    const uint8_t key[GOSSIP_KEY_SIZE], const uint8_t epoch[GOSSIP_EPOCH_SIZE])
+{
+    struct gossip_author_record record = {.number = (uint32_t)authors->count};
+    int error;
+
+    memcpy(record.key, key, GOSSIP_KEY_SIZE);
+    memcpy(record.epoch, epoch, GOSSIP_EPOCH_SIZE);
+    author_id(crypto, key, epoch, record.id);
+    error = authors_add(authors, &record);
+    if (error >= 0)
+        authors_mark_dirty(authors, record.number);
+    return error;
 }
 
 int author_reserve_mentions(struct author *author, size_t more, size_t authors_count)
@@ -237,9 +259,7 @@ uint64_t author_missing(const struct author *author, uint64_t needed)
 
 bool authors_lack(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq)
 {
-    uint32_t number = authors_find(authors, id);
-
-    return author_missing(number == NO_AUTHOR ? NULL : authors->items[number], seq) > 0;
+    return author_missing(authors_get(authors, id), seq) > 0;
 }
 
 struct frame_entries author_waits(const struct author *author)

@@ -127,11 +127,18 @@ void author_note_saved(struct author *author);
 /* The number of the author with this id, or NO_AUTHOR. */
 uint32_t authors_find(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE]);
 
+/* The same author itself, or NULL. */
+struct author *authors_get(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE]);
+
 /* The place in by_id of the first author whose id is not below id. */
 size_t authors_place(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE]);
 
 /* Adds an author from its record, which must have the next number and a new id. NOMEM. */
 int authors_add(struct authors *authors, const struct gossip_author_record *record);
+
+/* Adds an author without events, with the next number. The batch then saves it. NOMEM. */
+int authors_add_new(struct authors *authors, const struct gossip_crypto *crypto,
+                    const uint8_t key[GOSSIP_KEY_SIZE], const uint8_t epoch[GOSSIP_EPOCH_SIZE]);
 
 /* Call this when something that digests show of author has changed: how many of its events count,
  * the hash of the last one, or its cut. */

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/array.h"
+
 void batch_start(struct batch *batch, struct authors *authors)
 {
     for (size_t i = 0; i < batch->event_count; i++) {
@@ -43,13 +45,11 @@ static void *append(void *array, size_t *count, size_t *capacity, size_t element
     void **items = array;
 
     if (*count == *capacity) {
-        size_t wider = *capacity == 0 ? 32 : *capacity * 2;
-        void *moved = realloc(*items, wider * element_size);
+        void *moved = array_reserve(*items, capacity, *count + 1, element_size);
 
         if (moved == NULL)
             return NULL;
         *items = moved;
-        *capacity = wider;
     }
     return (char *)*items + (*count)++ * element_size;
 }
@@ -68,6 +68,40 @@ int batch_save(struct batch *batch, const struct gossip_record *record)
     if (record->kind == GOSSIP_RECORD_SIGNED)
         batch->record_bytes += record->as.signed_record.size;
     return GOSSIP_OK;
+}
+
+static int save_meta(struct batch *batch, const char *name, struct gossip_meta_record meta)
+{
+    meta.name = arena_copy(&batch->arena, name, strlen(name) + 1);
+    if (meta.name == NULL)
+        return GOSSIP_ERR_NOMEM;
+    return batch_save(batch, &(struct gossip_record){.kind = GOSSIP_RECORD_META, .as.meta = meta});
+}
+
+int batch_save_number(struct batch *batch, const char *name, uint64_t number)
+{
+    return save_meta(batch, name, (struct gossip_meta_record){.number = number});
+}
+
+int batch_save_bytes(struct batch *batch, const char *name, const void *bytes, size_t size)
+{
+    struct gossip_meta_record meta = {.bytes = arena_copy(&batch->arena, bytes, size),
+                                      .size = size};
+
+    return meta.bytes == NULL ? GOSSIP_ERR_NOMEM : save_meta(batch, name, meta);
+}
+
+int batch_save_signed(struct batch *batch, uint8_t type, const uint8_t id[GOSSIP_HASH_SIZE],
+                      const uint8_t *bytes, size_t size)
+{
+    struct gossip_record record = {.kind = GOSSIP_RECORD_SIGNED};
+    struct gossip_signed_record *saved = &record.as.signed_record;
+
+    *saved = (struct gossip_signed_record){.type = type, .size = size};
+    memcpy(saved->id, id, GOSSIP_HASH_SIZE);
+    if (bytes != NULL && (saved->bytes = arena_copy(&batch->arena, bytes, size)) == NULL)
+        return GOSSIP_ERR_NOMEM;
+    return batch_save(batch, &record);
 }
 
 int batch_save_event(struct batch *batch, struct author *author,

@@ -59,4 +59,11 @@ int batch_notice_text(struct batch *batch, const struct gossip_notice *notice,
                       const char *text); /* Copies text, which may be NULL. */
 int batch_result(struct batch *batch, const struct gossip_result *result);
 
+/* These append a meta record or a signed record, and copy all that it points to. A signed record
+ * without bytes is removed from the store. NOMEM. */
+int batch_save_number(struct batch *batch, const char *name, uint64_t number);
+int batch_save_bytes(struct batch *batch, const char *name, const void *bytes, size_t size);
+int batch_save_signed(struct batch *batch, uint8_t type, const uint8_t id[GOSSIP_HASH_SIZE],
+                      const uint8_t *bytes, size_t size);
+
 #endif

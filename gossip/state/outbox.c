@@ -105,6 +105,15 @@ int node_send(struct gossip_node *node, uint32_t number, enum message_kind kind,
     return error;
 }
 
+int node_ask_hashes(struct gossip_node *node, uint32_t peer, const struct wire_hashes_ask *ask)
+{
+    uint8_t message[GOSSIP_PLAIN_MAX - 1];
+    size_t size = wire_encode_hashes_ask(ask, message, sizeof(message));
+
+    assert(size > 0);
+    return node_send(node, peer, MESSAGE_HASHES_ASK, message, size);
+}
+
 bool gossip_node_batch_is_full(const struct gossip_node *node)
 {
     return !node->taken && (node->batch.record_bytes >=
@@ -122,18 +131,9 @@ bool node_keeps_events(const struct gossip_node *node)
     return (node->store->ops->abilities & GOSSIP_STORE_EVENTS) != 0;
 }
 
-int node_save_record(struct gossip_node *node, const struct signed_record *signed_record)
+int node_save_record(struct gossip_node *node, const struct signed_record *record)
 {
-    struct gossip_record record = {.kind = GOSSIP_RECORD_SIGNED};
-
-    record.as.signed_record.type = signed_record->type;
-    memcpy(record.as.signed_record.id, signed_record->id, GOSSIP_HASH_SIZE);
-    record.as.signed_record.bytes =
-        arena_copy(&node->batch.arena, signed_record->bytes, signed_record->size);
-    record.as.signed_record.size = signed_record->size;
-    if (record.as.signed_record.bytes == NULL)
-        return GOSSIP_ERR_NOMEM;
-    return batch_save(&node->batch, &record);
+    return batch_save_signed(&node->batch, record->type, record->id, record->bytes, record->size);
 }
 
 uint64_t cuts_sum(const struct gossip_node *node)

@@ -12,6 +12,9 @@
 int node_send(struct gossip_node *node, uint32_t peer, enum message_kind kind,
               const uint8_t *message, size_t size);
 
+/* The same for a question that several files ask. */
+int node_ask_hashes(struct gossip_node *node, uint32_t peer, const struct wire_hashes_ask *ask);
+
 /* Whether this node and a peer have a common key for boxes. Computes it at the first call. */
 bool node_pair(struct gossip_node *node, uint32_t peer);
 
@@ -20,7 +23,7 @@ int node_notice(struct gossip_node *node, enum gossip_notice_kind kind, uint32_t
                 struct gossip_dot dot, uint64_t number);
 
 /* Saves a signed record with this batch. NOMEM. */
-int node_save_record(struct gossip_node *node, const struct signed_record *signed_record);
+int node_save_record(struct gossip_node *node, const struct signed_record *record);
 
 /* Whether the store keeps events. Without them the node is an observer: it delivers events and
  * moves its clock, but it writes no events and has none to show. */

@@ -16,9 +16,10 @@ bool peer_wants_exchange(const struct peer *peer)
     return peer->exchange == EXCHANGE_WANTED || peer->exchange == EXCHANGE_REOPEN;
 }
 
-void peer_want_exchange(struct peer *peer)
+void peer_want_exchange(struct peers *peers, struct peer *peer)
 {
     peer->exchange = peer_has_open_exchange(peer) ? EXCHANGE_REOPEN : EXCHANGE_WANTED;
+    peer_stir(peers, peer);
 }
 
 void peer_want_no_exchange(struct peer *peer)
@@ -348,18 +349,12 @@ void targets_make_room(struct peers *peers)
 
 static int targets_reserve(struct peers *peers, size_t count)
 {
-    size_t capacity = peers->target_capacity == 0 ? 16 : peers->target_capacity;
-    struct target *targets;
+    struct target *targets =
+        array_reserve(peers->targets, &peers->target_capacity, count, sizeof(*targets));
 
-    while (capacity < count)
-        capacity *= 2;
-    if (capacity == peers->target_capacity)
-        return GOSSIP_OK;
-    targets = realloc(peers->targets, capacity * sizeof(*targets));
     if (targets == NULL)
         return GOSSIP_ERR_NOMEM;
     peers->targets = targets;
-    peers->target_capacity = capacity;
     return GOSSIP_OK;
 }
 
@@ -487,7 +482,7 @@ int targets_configure(struct peers *peers, const struct gossip_address *addresse
     targets_stir(peers);
     for (size_t i = 0; i < peers->count; i++) {
         if (peers->items[i]->state == GOSSIP_PEER_ALIVE)
-            peer_want_exchange(peers->items[i]);
+            peer_want_exchange(peers, peers->items[i]);
         else
             peer_want_no_exchange(peers->items[i]);
     }

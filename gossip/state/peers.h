@@ -327,7 +327,7 @@ static inline void targets_stir(struct peers *peers)
 bool peer_has_open_exchange(const struct peer *peer);
 bool peer_wants_exchange(const struct peer *peer);
 
-void peer_want_exchange(struct peer *peer);
+void peer_want_exchange(struct peers *peers, struct peer *peer);
 void peer_want_no_exchange(struct peer *peer);
 void peer_begin_exchange(struct peer *peer);
 void peer_end_exchange(struct peer *peer); /* It was answered, or we wait no longer. */

@@ -195,7 +195,7 @@ int amnesia_yield(struct gossip_node *node, const struct gossip_address *address
         return GOSSIP_OK;
     node->amnesia.is_clone = true;
     memcpy(notice.name, node->identity->certificate.name, sizeof(notice.name));
-    error = epoch_save_number(node, "cloned", 1);
+    error = batch_save_number(&node->batch, "cloned", 1);
     return error < 0 ? error : batch_notice(&node->batch, &notice);
 }
 
@@ -208,14 +208,10 @@ int amnesia_ask(struct gossip_node *node, uint32_t peer)
     uint8_t seqs[16];
     struct wire_hashes_ask message = {.author = own(node)->stored.id,
                                       .seqs = {seqs, have == 0 ? 8 : 16}};
-    uint8_t bytes[64];
-    size_t size;
 
     put_fixed(seqs, have == 0 ? 1 : have, 8);
     put_fixed(seqs + 8, have + 1, 8);
-    size = wire_encode_hashes_ask(&message, bytes, sizeof(bytes));
-    assert(size > 0);
-    return node_send(node, peer, MESSAGE_HASHES_ASK, bytes, size);
+    return node_ask_hashes(node, peer, &message);
 }
 
 static int ask(struct gossip_node *node, size_t index)
@@ -359,7 +355,7 @@ enum gossip_verdict amnesia_receive_boot(struct gossip_node *node, uint32_t peer
         return GOSSIP_DATAGRAM_NO_ROOM; /* This node asks again later. */
     /* The next start counts on from here, so that the same boot is not evidence twice. */
     node->amnesia.known_boot = greeting.message.boot_count;
-    *ret_error = epoch_save_number(node, "boot", greeting.message.boot_count);
+    *ret_error = batch_save_number(&node->batch, "boot", greeting.message.boot_count);
     if (*ret_error >= 0 && !node->amnesia.is_minted)
         *ret_error = amnesia_found(node, GOSSIP_EVIDENCE_BOOT);
     return GOSSIP_DATAGRAM_ACCEPTED;
@@ -412,7 +408,7 @@ static int end_wait(struct gossip_node *node)
     if (!node->amnesia.is_cloned)
         return GOSSIP_OK;
     node->amnesia.is_cloned = false; /* The double is gone. */
-    return epoch_save_number(node, "cloned", 0);
+    return batch_save_number(&node->batch, "cloned", 0);
 }
 
 int amnesia_time(struct gossip_node *node)

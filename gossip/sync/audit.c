@@ -210,7 +210,7 @@ static int mend(struct gossip_node *node, enum finding finding, const struct pag
 
     if (!page_read_kept(item, &excerpt, &place))
         return GOSSIP_ERR_FORGED;
-    author = node->authors.items[authors_find(&node->authors, excerpt.author)];
+    author = authors_get(&node->authors, excerpt.author);
     if (!proving_check(node, author->stored.key, author->stored.epoch, &excerpt))
         return GOSSIP_ERR_FORGED;
     if (finding == FOUND_REVIVED)

@@ -522,8 +522,7 @@ bool flow_takes_push(struct gossip_node *node, struct peer *peer)
     }
     if (!will_pull) {
         flow->hold_ms = node->now_ms + 3 * peer_patience(peer);
-        peer_want_exchange(peer);
-        peer_stir(&node->peers, peer);
+        peer_want_exchange(&node->peers, peer);
     }
     if (flow->pushes > 0)
         drop(node, &flow->waiting, is_push);
@@ -579,10 +578,8 @@ static int probe(struct gossip_node *node, struct flow *flow, uint64_t *ret_due_
     struct peer *peer = flow->peer;
     int error = GOSSIP_OK;
 
-    if (!peer->acks && peer->exchange == EXCHANGE_NONE) {
-        peer_want_exchange(peer);
-        peer_stir(&node->peers, peer);
-    }
+    if (!peer->acks && peer->exchange == EXCHANGE_NONE)
+        peer_want_exchange(&node->peers, peer);
     if (probe_due(flow) <= node->now_ms) {
         error = ask(node, flow);
         flow->stirred_ms = node->now_ms;

@@ -55,8 +55,6 @@ static int ask(struct gossip_node *node, struct inquiry *inquiry)
     const struct peer *peer = node->peers.items[inquiry->peer];
     uint8_t seqs[GOSSIP_HASHES_MAX * SEQ_SIZE];
     struct wire_hashes_ask message = {.author = author->stored.id};
-    uint8_t bytes[GOSSIP_PLAIN_MAX];
-    size_t size;
 
     inquiry->due_ms = node->now_ms + peer_patience(peer);
     inquiry->attempts++;
@@ -67,9 +65,7 @@ static int ask(struct gossip_node *node, struct inquiry *inquiry)
     } else {
         message.seqs = (struct wire_bytes){seqs, choose_seqs(inquiry, seqs)};
     }
-    size = wire_encode_hashes_ask(&message, bytes, sizeof(bytes) - 1);
-    assert(size > 0);
-    return node_send(node, inquiry->peer, MESSAGE_HASHES_ASK, bytes, size);
+    return node_ask_hashes(node, inquiry->peer, &message);
 }
 
 int forks_begin(struct gossip_node *node, uint32_t number, uint32_t peer, uint64_t seq)

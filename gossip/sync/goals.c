@@ -16,8 +16,7 @@ static void want_exchange(struct gossip_node *node, struct peer *peer)
 {
     if (peer->state != GOSSIP_PEER_ALIVE)
         return;
-    peer_want_exchange(peer);
-    peer_stir(&node->peers, peer);
+    peer_want_exchange(&node->peers, peer);
 }
 
 uint64_t goals_mark(struct gossip_node *node)

@@ -199,7 +199,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     if (error < 0)
         return error;
     node_wake(node);
-    peer_want_exchange(peer);
+    peer_want_exchange(&node->peers, peer);
     error = is_double ? addresses_tell_where(node, number, &before) : GOSSIP_OK;
     return error < 0 ? error : addresses_introduce(node, number);
 }
@@ -438,10 +438,8 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
     if (*ret_error >= 0 && node->peers.items[peer]->state == GOSSIP_PEER_ALIVE &&
         node->peers.items[peer]->boot_id != greeting->message.boot_id &&
         greeting->message.boot_count >= node->peers.items[peer]->greeting.boot_count &&
-        !peer_has_open_exchange(node->peers.items[peer])) {
-        peer_want_exchange(node->peers.items[peer]);
-        peer_stir(&node->peers, node->peers.items[peer]);
-    }
+        !peer_has_open_exchange(node->peers.items[peer]))
+        peer_want_exchange(&node->peers, node->peers.items[peer]);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
@@ -501,7 +499,7 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
     *ret_error = greet_proven(node, number, &datagram->address, greeting->message.boot_id,
                               greeting->message.counter);
     /* We send the peer's token back at once, so that the peer knows our address too. */
-    peer_want_exchange(peer);
+    peer_want_exchange(&node->peers, peer);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 

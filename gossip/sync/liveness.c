@@ -41,8 +41,7 @@ static void look_around(struct gossip_node *node, const struct peer *lost)
         if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE ||
             !liveness_is_unheard(node, peer))
             continue;
-        peer_want_exchange(peer);
-        peer_stir(&node->peers, peer);
+        peer_want_exchange(&node->peers, peer);
         count++;
     }
 }
@@ -119,7 +118,7 @@ int liveness_review(struct gossip_node *node, uint32_t number)
     peer->in_step = false;
     if (peer->missed >= misses_allowed(peer))
         return fall_silent(node, number);
-    peer_want_exchange(peer);
+    peer_want_exchange(&node->peers, peer);
     if (peer->missed + 1 == misses_allowed(peer))
         suspicion_begin(node, peer);
     return GOSSIP_OK;

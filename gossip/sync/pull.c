@@ -274,10 +274,8 @@ static void ask_others(struct gossip_node *node, uint32_t number)
     for (size_t i = 0; i < node->peers.count; i++) {
         struct peer *other = node->peers.items[i];
 
-        if (other->passed_over && i != number) {
-            peer_want_exchange(other);
-            peer_stir(&node->peers, other);
-        }
+        if (other->passed_over && i != number)
+            peer_want_exchange(&node->peers, other);
         other->passed_over = false;
     }
 }
@@ -322,12 +320,12 @@ static int window_whole(struct gossip_node *node, uint32_t number)
     if (peer->pull.records != 0)
         records_first_note_answer(peer, node->records.count > peer->pull.records);
     if (peer->pull.again)
-        peer_want_exchange(peer);
+        peer_want_exchange(&node->peers, peer);
     widen(peer);
     if (!peer->pull.brought)
         return GOSSIP_OK; /* The peer has no more than we do, whatever it claims. */
     if (!peer->pull.more) {
-        peer_want_exchange(peer); /* The next exchange shows whether that was all. */
+        peer_want_exchange(&node->peers, peer); /* The next exchange shows whether that was all. */
         return GOSSIP_OK;
     }
     for (size_t i = 0; i < count; i++) {
@@ -473,7 +471,7 @@ int pull_note_part(struct gossip_node *node, uint32_t number, const struct wire_
     if (pull->known_count && part->count > pull->count &&
         (pull->has_refused || !goes_on(node, number))) {
         end_pull(node, number);
-        peer_want_exchange(peer);
+        peer_want_exchange(&node->peers, peer);
         return GOSSIP_OK;
     }
     if (part->count > pull->count) {
@@ -613,7 +611,7 @@ int pull_time(struct gossip_node *node)
         end_pull(node, i);
         narrow(peer);
         peer->pull.fails += !peer->pull.brought && peer->pull.fails < FAILS_MAX;
-        peer_want_exchange(peer);
+        peer_want_exchange(&node->peers, peer);
     }
     if (node->repair_ms <= node->now_ms)
         return repair(node);

@@ -95,8 +95,7 @@ static int ask(struct gossip_node *node)
             continue;
         if (reboot->due_ms > node->now_ms + peer_patience(peer))
             reboot->due_ms = node->now_ms + peer_patience(peer);
-        peer_want_exchange(peer);
-        peer_stir(&node->peers, peer);
+        peer_want_exchange(&node->peers, peer);
         if (peer->vouch == VOUCH_ASKED)
             error = amnesia_ask(node, i);
     }

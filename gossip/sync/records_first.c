@@ -25,8 +25,7 @@ void records_first_note_secret(struct gossip_node *node, struct peer *peer, uint
         return;
     peer->records_first = (struct records_first){
         .sweeps = SWEEPS, .generation = generation, .after = node->box_counter};
-    peer_want_exchange(peer);
-    peer_stir(&node->peers, peer);
+    peer_want_exchange(&node->peers, peer);
 }
 
 static int finish(struct gossip_node *node, struct peer *peer)
@@ -79,8 +78,7 @@ void records_first_hurry(struct gossip_node *node, struct peer *peer)
         peer->pull.again = true;
         return;
     }
-    peer_want_exchange(peer);
-    peer_stir(&node->peers, peer);
+    peer_want_exchange(&node->peers, peer);
 }
 
 void records_first_note_answer(struct peer *peer, bool has_brought)

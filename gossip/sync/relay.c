@@ -119,8 +119,7 @@ void relay_missed(struct gossip_node *node, uint32_t number)
         struct peer *peer = node->peers.items[i];
 
         if (is_relay(peer) && group_of(node, peer) == group) {
-            peer_want_exchange(peer);
-            peer_stir(&node->peers, peer);
+            peer_want_exchange(&node->peers, peer);
             return;
         }
     }

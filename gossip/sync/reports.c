@@ -449,10 +449,8 @@ static int refresh(struct gossip_node *node, const struct peer *asker, struct pe
                    ? ask(node, informant, SCOPE_PRESENT, asked->hops - 1)
                    : GOSSIP_OK;
     if (member->holdings.records != node->records.count && member->exchange == EXCHANGE_NONE &&
-        node->now_ms - member->asked_ms >= node->period_ms) {
-        peer_want_exchange(member);
-        peer_stir(&node->peers, member);
-    }
+        node->now_ms - member->asked_ms >= node->period_ms)
+        peer_want_exchange(&node->peers, member);
     return member->missed > 0 || member->holdings.seems_old ||
                    node->now_ms - member->holdings.asked_ms < pause_ms
                ? GOSSIP_OK

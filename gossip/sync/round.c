@@ -108,7 +108,7 @@ static int review_peers(struct gossip_node *node)
         int error;
 
         if (peer->state == GOSSIP_PEER_ALIVE && turn_due(node, peer) <= node->now_ms)
-            peer_want_exchange(peer);
+            peer_want_exchange(&node->peers, peer);
         error = liveness_review(node, i);
         if (error < 0)
             return error;
@@ -159,7 +159,7 @@ static int ask_the_wanted(struct gossip_node *node)
 
         if (peer->check_ms != 0 && peer->check_ms <= node->now_ms) {
             peer->check_ms = 0;
-            peer_want_exchange(peer);
+            peer_want_exchange(&node->peers, peer);
         }
         if (peer->exchange != EXCHANGE_WANTED || peer->state != GOSSIP_PEER_ALIVE)
             continue;

@@ -567,8 +567,7 @@ int serve_push(struct gossip_node *node, uint32_t number, uint64_t first, size_t
         for (size_t i = 0; i < count; i++) {
             struct peer *peer = node->peers.items[peers[i]];
 
-            peer_want_exchange(peer);
-            peer_stir(&node->peers, peer);
+            peer_want_exchange(&node->peers, peer);
         }
         /* The beginning of one large event goes all the same. Its acks open the window, and the
          * peer asks for the rest sooner than after an exchange. */

@@ -106,8 +106,7 @@ bool suspicion_vouch(struct gossip_node *node, struct peer *other)
         return false;
     if (node->now_ms - other->heard_ms > peer_patience(other)) {
         other->suspicion = SUSPICION_HEARD_OF;
-        peer_want_exchange(other);
-        peer_stir(&node->peers, other);
+        peer_want_exchange(&node->peers, other);
     }
     return true;
 }
