@@ -43,7 +43,7 @@ bool health_is_warning(const struct view *view, size_t index, const struct gossi
     if (health->progress != GOSSIP_PROGRESS_UNHEARD)
         return health->progress >= GOSSIP_PROGRESS_BEHIND;
     return view->transport && index < node->peers.count &&
-           health->for_ms >= UNHEARD_PERIODS * (uint64_t)node->period_ms &&
+           health->for_ms >= UNHEARD_PERIODS * (uint64_t)node->options.period_ms &&
            rights_expiry_ms(node->peers.items[index]->certificate.rights) == 0;
 }
 

@@ -360,7 +360,7 @@ struct sender_view view_sender(const struct gossip *gossip, uint64_t delivery)
 {
     bool is_pulled = false;
     const struct gossip_address *address =
-        senders_find(&gossip->node->senders, &gossip->node->peers, delivery, &is_pulled);
+        senders_find(&gossip->node->deliveries.senders, &gossip->node->peers, delivery, &is_pulled);
 
     return (struct sender_view){address, !address ? NULL : is_pulled ? "exchange" : "push"};
 }

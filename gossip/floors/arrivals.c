@@ -41,7 +41,7 @@ static int save(struct gossip_node *node, const struct arrivals *arrivals)
         write_fixed(&blob, arrivals->samples[i].wall_ms, 8);
     }
     error = blob_put(&changes, arrivals_key, &blob, 0);
-    if (error >= 0 && !node->read_only)
+    if (error >= 0 && !node->space.is_read_only)
         error = node->floor.table->ops->save(node->floor.table, changes.entries, changes.count);
     table_changes_clear(&changes);
     return error == GOSSIP_ERR_FULL ? GOSSIP_OK : error;

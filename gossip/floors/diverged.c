@@ -21,8 +21,9 @@ int diverged_compare(struct gossip_node *node, const struct author *author, uint
 
 bool diverged_may_yield(const struct gossip_node *node, const struct author *author, uint64_t seq)
 {
-    return members_is_self(node, author->stored.key) && node->end == NULL && !node->has_left &&
-           seq > author->stored.floor && seq > author->in_run.confirmed && !MUSEUM(KEEP_BRANCH);
+    return members_is_self(node, author->stored.key) && node->standing.end == NULL &&
+           !node->has_left && seq > author->stored.floor && seq > author->in_run.confirmed &&
+           !MUSEUM(KEEP_BRANCH);
 }
 
 static void lower(struct gossip_node *node, struct author *author, uint64_t seq)
@@ -33,7 +34,6 @@ static void lower(struct gossip_node *node, struct author *author, uint64_t seq)
         return;
     author->diverged = seq;
     node->reissue.has_diverged = true;
-    node->reissue.has_issued = false;
     issued_look_again(node);
 }
 
@@ -107,7 +107,6 @@ void diverged_forget(struct gossip_node *node)
     for (size_t i = 0; i < node->authors.count; i++)
         node->authors.items[i]->diverged = 0;
     node->reissue.has_diverged = false;
-    node->reissue.has_issued = false;
     originals_forget(node);
     issued_look_again(node);
 }

@@ -10,6 +10,7 @@
 #include "gossip/history/departure.h"
 #include "gossip/history/first_epoch.h"
 #include "gossip/state/outbox.h"
+#include "gossip/values/stretches.h"
 
 enum {
     MARKS = sizeof(struct floor_marks) / sizeof(uint64_t),
@@ -130,6 +131,17 @@ static int load_base(struct gossip_node *node, struct author *author)
     return GOSSIP_OK;
 }
 
+void floor_start(struct gossip_node *node)
+{
+    struct gossip_table *table = node->options.table;
+
+    if (table != NULL &&
+        table->ops->size >=
+            offsetof(struct gossip_table_ops, commit) + sizeof(table->ops->commit) &&
+        table->ops->commit != NULL && node_keeps_events(node))
+        node->floor.table = table;
+}
+
 int floor_load(struct gossip_node *node)
 {
     int error = GOSSIP_OK;
@@ -140,7 +152,6 @@ int floor_load(struct gossip_node *node)
     }
     if (error >= 0 && node->floor.exists)
         error = floor_read_marks(node->floor.table, SPACE_MARKS, &node->floor.marks);
-    node->delivery = node->floor.marks.last_gone;
     return error;
 }
 
@@ -265,7 +276,8 @@ int floor_commit_save(struct gossip_node *node, struct floor_commit *commit)
     int error;
 
     if (table == NULL)
-        return node->store->ops->save(node->store, records->records, records->record_count);
+        return node->options.store->ops->save(node->options.store, records->records,
+                                              records->record_count);
     if (commit->changes.kept.side == commit->marks.side) {
         commit->marks.kept += (uint64_t)commit->changes.growth;
         commit->marks.sum += commit->changes.sum;
@@ -283,6 +295,11 @@ int floor_commit_save(struct gossip_node *node, struct floor_commit *commit)
     if (error >= 0)
         node->floor.marks = commit->marks;
     return error;
+}
+
+void floor_note_marks(struct gossip_node *node, const struct floor_marks *marks)
+{
+    node->floor.marks = *marks;
 }
 
 bool floor_has_reserve(const struct gossip_node *node)
@@ -312,8 +329,7 @@ int floor_commit_apply(struct gossip_node *node, const struct floor_commit *comm
 {
     int error = GOSSIP_OK;
 
-    free(node->stretches); /* They may reach below the floor. */
-    node->stretches = NULL;
+    stretches_forget(node); /* They may reach below the floor. */
     for (size_t i = 0; i < commit->records.record_count && error >= 0; i++) {
         const struct gossip_record *record = &commit->records.records[i];
         struct author *author;
@@ -351,9 +367,9 @@ static int sweep_events(struct gossip_node *node, struct floor_commit *commit, u
         int result;
 
         litter.last = (struct gossip_dot){*number, 0};
-        result = floor == 0
-                     ? 0
-                     : node->store->ops->read(node->store, *number, 1, floor, note_litter, &litter);
+        result = floor == 0 ? 0
+                            : node->options.store->ops->read(node->options.store, *number, 1, floor,
+                                                             note_litter, &litter);
         if (result >= 0 && litter.last.seq > 0 && floor_commit_remove(commit, litter.last) < 0)
             return GOSSIP_ERR_NOMEM;
         if (result != 0)

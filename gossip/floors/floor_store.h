@@ -9,7 +9,9 @@
 
 #include "gossip/values/kept.h"
 
-/* Loads the marks and the bases, after the authors. */
+/* Finds whether the store can have a floor; and loads the marks and the bases, after the authors.
+ */
+void floor_start(struct gossip_node *node);
 int floor_load(struct gossip_node *node);
 
 /* Reads the marks from a space. Only a recovery has them in another than SPACE_MARKS. */
@@ -59,6 +61,9 @@ int floor_commit_save(struct gossip_node *node, struct floor_commit *commit);
 
 /* The same for a commit that removes something. It may use the store's reserve. */
 int floor_commit_prune(struct gossip_node *node, struct floor_commit *commit);
+
+/* Gives the node marks that have only passed or measured events. The next commit saves them. */
+void floor_note_marks(struct gossip_node *node, const struct floor_marks *marks);
 
 /* Whether the store has the functions for room. The second says what the following saves are for.
  */

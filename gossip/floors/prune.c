@@ -64,15 +64,18 @@ static int measure_event(void *context, const struct gossip_record *record)
 /* Adds the room of some new events to the marks, in memory. Returns 1 if more are left. */
 static int measure(struct gossip_node *node)
 {
-    struct floor_marks *marks = &node->floor.marks;
+    struct floor_marks marks = node->floor.marks;
+    int result;
 
-    if (!marks->counts_pages) {
-        marks->measured = marks->passed;
-        marks->bytes = 0;
-        marks->counts_pages = 1;
+    if (!marks.counts_pages) {
+        marks.measured = marks.passed;
+        marks.bytes = 0;
+        marks.counts_pages = 1;
     }
-    return events_follow(&node->contexts, marks->measured, measure_event,
-                         &(struct measuring){marks, marks->bytes + MEASURED_BYTES});
+    result = events_follow(&node->contexts, marks.measured, measure_event,
+                           &(struct measuring){&marks, marks.bytes + MEASURED_BYTES});
+    floor_note_marks(node, &marks);
+    return result;
 }
 
 static int copy_event(void *context, const struct gossip_record *record)
@@ -128,8 +131,9 @@ static int is_old_enough(struct slice *slice, uint64_t delivery, uint64_t time_m
 static bool may_meet_first_member(const struct gossip_node *node)
 {
     return node->peers.count == 0 &&
-           (node->peers.target_count > 0 || node->amnesia.awaits_joins ||
-            (node->amnesia.was_set_back && node->now_ms - node->start_ms < GOSSIP_ALONE_MS));
+           (node->peers.target_count > 0 || node->options.joins_awaited > 0 ||
+            (node->lasting.start.was_set_back &&
+             node->now_ms - node->lasting.start.ms < GOSSIP_ALONE_MS));
 }
 
 /* Finds whether the members let an event go. Notes up to where they let its author's events go.
@@ -345,7 +349,7 @@ static int run(struct slice *slice)
     if (kept < 0)
         return kept;
     if (slice->pruned->events == 0) {
-        slice->node->floor.marks = slice->raise.commit.marks;
+        floor_note_marks(slice->node, &slice->raise.commit.marks);
         return kept;
     }
     slice->raise.commit.marks.is_forced = slice->overtakes || has_overtaken(slice->node);
@@ -361,10 +365,15 @@ static int run(struct slice *slice)
 static bool is_busy(const struct gossip_node *node, const struct gossip_retention *retention,
                     unsigned flags)
 {
-    return node->floor.is_taking ||
+    return floor_is_taking(&node->floor) ||
            (node->floor.still_ms > node->now_ms && (flags & PRUNE_IMPATIENT) == 0) ||
            !start_is_over(&node->amnesia) ||
-           (node->peers.count == 0 && node->now_ms - node->start_ms < retention->alone_ms);
+           (node->peers.count == 0 && node->now_ms - node->lasting.start.ms < retention->alone_ms);
+}
+
+void prune_wait(struct gossip_node *node, uint64_t ms)
+{
+    node->floor.still_ms = node->now_ms + ms;
 }
 
 int prune_slice(struct gossip_node *node, const struct gossip_retention *retention, unsigned flags,

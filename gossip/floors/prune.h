@@ -13,6 +13,9 @@ enum prune_flag {
     PRUNE_THINNING = 4,  /* See struct raise. key_index_prepare() must have succeeded. */
 };
 
+/* A peer needs our floor as it is, for so long from now. */
+void prune_wait(struct gossip_node *node, uint64_t ms);
+
 /* Prunes one slice, as gossip_prune() does; retention->keep_from stands for all readers. Errors as
  * in floor_store.h. */
 int prune_slice(struct gossip_node *node, const struct gossip_retention *retention, unsigned flags,

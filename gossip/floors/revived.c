@@ -72,7 +72,8 @@ int revived_recount(struct gossip_node *node, struct recount *recount)
 
 bool revived_may_delete(const struct gossip_node *node)
 {
-    return !node->has_left && !node->read_only && node->end == NULL && epoch_may_write(node);
+    return !node->has_left && !node->space.is_read_only && node->standing.end == NULL &&
+           epoch_may_write(node);
 }
 
 static enum knowledge spare_values(void *context, const struct keyed_event *event)

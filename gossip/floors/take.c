@@ -24,7 +24,7 @@ void take_destroy(struct gossip_node *node, struct take *take)
 {
     if (take == NULL)
         return;
-    node->floor.is_taking = node->floor.is_turning = false;
+    node->floor.stage = FLOOR_RESTING;
     diverged_forget(node);
     arena_clear(&take->arena);
     gossip_vclock_clear(&take->floors);
@@ -387,7 +387,7 @@ int take_accept(struct gossip_node *node, struct take *take)
     }
     if (result < 0)
         return result;
-    node->floor.is_taking = true;
+    node->floor.stage = FLOOR_FILLING;
     take->state = node_keeps_events(node) ? TAKE_SWEEPING : TAKE_KEPT;
     floor_commit_begin(node, kept_spare(node), &take->commit);
     return was_set_back;
@@ -456,7 +456,7 @@ void take_end(struct gossip_node *node, struct take *take)
     take->place.size = 0;
     for (size_t i = 0; i < take->own.count; i++)
         diverged_end(node, node->authors.items[take->own.authors[i]]);
-    node->floor.is_turning = true;
+    node->floor.stage = FLOOR_TURNING;
 }
 
 static int save_kept(struct gossip_node *node, struct take *take)

@@ -28,6 +28,7 @@ struct keyring {
     struct keyring_entry **items; /* Ascending by generation, then by id. */
     size_t count;
     size_t capacity;
+    uint32_t missed_generation; /* A record could not be verified with our keys of it; 0: none. */
 };
 
 void keyring_clear(struct keyring *keyring);

@@ -68,8 +68,8 @@ static int save_mentions(struct gossip_node *node, struct author *author, const 
         int error;
 
         /* Own events can also come from peers, after our store has lost them. */
-        if (author->stored.number == node->self && node->has_told) {
-            error = gossip_vclock_raise(&node->told, named, entry.seq);
+        if (author->stored.number == node->self && node->deliveries.has_told) {
+            error = gossip_vclock_raise(&node->deliveries.told, named, entry.seq);
             if (error < 0)
                 return error;
         }
@@ -106,7 +106,7 @@ static int note_ttl(struct gossip_node *node, struct author *author, const struc
         author->expired_ms = node->now_ms;
         return GOSSIP_OK;
     }
-    node->last_ttl = delivery;
+    node->deliveries.last_ttl = delivery;
     return batch_save_number(&node->batch, "ttl", delivery);
 }
 
@@ -150,7 +150,7 @@ int deliver_event(struct gossip_node *node, uint32_t number, const struct chain 
     author->head_sealed = seal != NULL;
     author_stir(&node->authors, author);
     node->delivery++;
-    node->recent[node->delivery % RECENT_DELIVERIES] = number;
+    node->deliveries.recent[node->delivery % RECENT_DELIVERIES] = number;
     error = departure_note(node, author, frame);
     return error < 0 ? error : issued_note(node, number, frame);
 }
@@ -271,7 +271,7 @@ static int deliver_author(struct gossip_node *node, uint32_t number)
             author->blocked = true;
             if (author->asked_seq != author->waits_seq ||
                 memcmp(author->asked_id, author->waits_id, GOSSIP_ID_SIZE) != 0)
-                node->has_new_wait = true;
+                held_note_wait(&node->held, true);
             return delivered;
         case CONTEXT_INVALID:
             error = refuse(node, author);
@@ -284,7 +284,7 @@ static int deliver_author(struct gossip_node *node, uint32_t number)
                               event->has_seal ? event->seal : NULL);
         if (error < 0)
             return error;
-        senders_note(&node->senders, node->delivery, event->source, event->is_pulled);
+        senders_note(&node->deliveries.senders, node->delivery, event->source, event->is_pulled);
         error = note_stamp(node, author, event->chain.seq, frame.hlc);
         if (error < 0)
             return error;
@@ -345,4 +345,27 @@ int deliver_waiting(struct gossip_node *node, uint32_t number)
         }
     } while (moved);
     return GOSSIP_OK;
+}
+
+int deliver_find_told(struct gossip_node *node)
+{
+    const struct author *self = node->authors.items[node->self];
+    const struct gossip_vclock *told;
+    int error = GOSSIP_OK;
+
+    if (node->deliveries.has_told)
+        return GOSSIP_OK;
+    if (self->stored.have > 0) {
+        error = context_of(&node->contexts, node->self, self->stored.have, &told);
+        if (error >= 0)
+            error = gossip_vclock_copy(&node->deliveries.told, told);
+    }
+    node->deliveries.has_told = error >= 0;
+    return error;
+}
+
+void deliver_note_epoch(struct gossip_node *node)
+{
+    gossip_vclock_clear(&node->deliveries.told);
+    node->deliveries.has_told = true;
 }

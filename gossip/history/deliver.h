@@ -17,4 +17,11 @@ int deliver_event(struct gossip_node *node, uint32_t author, const struct chain 
  * DAMAGED, NOMEM. */
 int deliver_waiting(struct gossip_node *node, uint32_t author);
 
+/* Finds what our events have told: it is the context of the newest one. A start does not read it,
+ * because that fails if an event is damaged, and the other events should still be shown. */
+int deliver_find_told(struct gossip_node *node);
+
+/* A new own epoch has begun, which has told nothing. */
+void deliver_note_epoch(struct gossip_node *node);
+
 #endif

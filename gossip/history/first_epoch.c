@@ -121,7 +121,7 @@ bool first_epoch_is(struct gossip_node *node, uint32_t number)
     if (author->epoch_place != EPOCH_UNKNOWN)
         return author->epoch_place == EPOCH_FIRST;
     if (!node_keeps_events(node))
-        first.is_here = node->store->ops->load(node->store, load, node) >= 0;
+        first.is_here = node->options.store->ops->load(node->options.store, load, node) >= 0;
     else
         first.is_here = events_read(&node->contexts, number, 1, 1, look, &first) > 0;
     if (author->epoch_place != EPOCH_UNKNOWN)

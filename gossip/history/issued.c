@@ -8,6 +8,7 @@
 
 void issued_look_again(struct gossip_node *node)
 {
+    node->reissue.has_issued = false; /* An event written again may now be cut off. */
     node->reissue.is_due = true;
     node->reissue.seeks = true;
     node->reissue.learn_ms = 0;

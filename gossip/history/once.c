@@ -90,7 +90,7 @@ int once_find(struct gossip_node *node, const struct gossip_input *request,
     int result;
 
     hash_key(node, request->once, request->once_size, hash);
-    result = node->store->ops->find_once(node->store, hash, judge, &search);
+    result = node->options.store->ops->find_once(node->options.store, hash, judge, &search);
     if (result == 0)
         result = search_batch(node, hash, &search);
     if (result > 0)

@@ -112,9 +112,9 @@ const struct proof_half *witness_of_run(const struct gossip_node *node, uint32_t
                                         const struct chain_owner *owner, const struct chain *chain)
 {
     if (peer == NO_PEER)
-        return node->imported_witness != NULL &&
-                       proof_half_follows(node->imported_witness, owner, chain)
-                   ? node->imported_witness
+        return node->step.imported_witness != NULL &&
+                       proof_half_follows(node->step.imported_witness, owner, chain)
+                   ? node->step.imported_witness
                    : NULL;
     for (size_t i = 0; i < WITNESSES_OF_PEER; i++) {
         const struct proof_half *half = node->peers.items[peer]->witnesses[i];
@@ -133,7 +133,7 @@ enum gossip_verdict witness_receive(struct gossip_node *node, uint32_t number,
 
     if (number == NO_PEER)
         return GOSSIP_DATAGRAM_UNASKED;
-    if (node->read_only)
+    if (node->space.is_read_only)
         return GOSSIP_DATAGRAM_NO_ROOM;
     peer = node->peers.items[number];
     if (!proof_half_verify(node->crypto, node->identity->cluster, half, hash))

@@ -20,7 +20,7 @@ int admit_check(const struct gossip *gossip, const struct gossip_cluster *cluste
 
     if (error < 0)
         return error;
-    if (node->end != NULL || node->has_left)
+    if (node->standing.end != NULL || node->has_left)
         return node->has_left ? GOSSIP_ERR_LEFT : GOSSIP_ERR_EVICTED;
     if (cluster != NULL)
         return renewals_check(node, cluster);
@@ -95,8 +95,8 @@ bool admit_accept(const struct gossip_crypto *crypto, const struct grant *grant,
 /* The list keeps those that have become members. */
 static const struct stranger *find_stranger(const struct gossip_node *node, size_t index)
 {
-    for (size_t i = 0; i < node->refused.count; i++) {
-        const struct stranger *stranger = &node->refused.items[i];
+    for (size_t i = 0; i < node->lasting.start.refused.count; i++) {
+        const struct stranger *stranger = &node->lasting.start.refused.items[i];
 
         if (peers_find_key(&node->peers, stranger->key) == NO_PEER && index-- == 0)
             return stranger;

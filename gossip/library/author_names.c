@@ -21,7 +21,8 @@ static bool has_ended(const struct gossip_node *node, const struct author *autho
     if (author->stored.cut != 0)
         return true;
     if (peer == NO_PEER)
-        return members_is_self(node, author->stored.key) && (node->has_left || node->end != NULL);
+        return members_is_self(node, author->stored.key) &&
+               (node->has_left || node->standing.end != NULL);
     return node->peers.items[peer]->has_left || node->peers.items[peer]->end != NULL;
 }
 

@@ -30,12 +30,11 @@ int consumer_save(struct gossip *gossip, uint64_t set_back)
 int consumer_start(struct gossip *gossip)
 {
     struct gossip_store *store = gossip->options.store;
-    uint64_t have;
     int error;
 
     if (!node_keeps_events(gossip->node))
         return GOSSIP_OK;
-    gossip_node_own(gossip->node, gossip->epoch, &have);
+    memcpy(gossip->epoch, gossip_node_own(gossip->node)->epoch, GOSSIP_EPOCH_SIZE);
     gossip->started_at = gossip->node->delivery;
     error = store->ops->load(store, load, &gossip->set_back);
     if (error < 0)
@@ -49,11 +48,8 @@ int consumer_start(struct gossip *gossip)
 /* Whether the store was set back: there is evidence, or a new epoch has just answered it. */
 static bool was_set_back(const struct gossip *gossip)
 {
-    uint8_t epoch[GOSSIP_EPOCH_SIZE];
-    uint64_t have;
-
-    gossip_node_own(gossip->node, epoch, &have);
-    return gossip->node->amnesia.was_set_back || memcmp(epoch, gossip->epoch, sizeof(epoch)) != 0;
+    return gossip->node->lasting.start.was_set_back ||
+           memcmp(gossip_node_own(gossip->node)->epoch, gossip->epoch, GOSSIP_EPOCH_SIZE) != 0;
 }
 
 int consumer_note(struct gossip *gossip)

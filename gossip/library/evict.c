@@ -139,7 +139,7 @@ static int check_right(const struct gossip_node *node, const struct gossip_clust
         return GOSSIP_ERR_LEFT;
     if (cluster != NULL)
         return renewals_check(node, cluster);
-    if (node->end != NULL)
+    if (node->standing.end != NULL)
         return GOSSIP_ERR_EVICTED;
     return certificate_may_evict(own) ||
                    (!own->has_issuer && (own->rights & GOSSIP_RIGHT_EVICT) != 0 && is_removal &&

@@ -75,7 +75,7 @@ static int remove_expired(struct gossip *gossip, struct writer *keys,
     gossip->expiry_ms =
         error == GOSSIP_ERR_NOT_FOUND
             ? 0
-            : gossip->node->now_ms + PAUSE_PERIODS * (uint64_t)gossip->node->period_ms;
+            : gossip->node->now_ms + PAUSE_PERIODS * (uint64_t)gossip->node->options.period_ms;
     if (error >= 0)
         error = gossip_remove(gossip, keys->data, keys->size / GOSSIP_KEY_SIZE, cluster);
     if (error >= 0)
@@ -92,7 +92,7 @@ int expiry_work(struct gossip *gossip)
 
     if (gossip->expiry_ms > node->now_ms || gossip->options.transport == NULL || node->has_left)
         return GOSSIP_OK;
-    gossip->expiry_ms = node->now_ms + node->period_ms;
+    gossip->expiry_ms = node->now_ms + node->options.period_ms;
     error = list_silent(node, 0, &keys);
     if (error >= 0 && keys.size > 0 && expiry_hears_most(node)) {
         struct gossip_cluster *cluster =

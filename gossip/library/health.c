@@ -27,7 +27,6 @@ static bool is_reached(struct gossip *gossip, struct peer *peer, uint64_t mark)
 uint64_t gossip_catch_up(struct gossip *gossip)
 {
     gossip->deadline_ms = 0;
-    gossip->marks++;
     return goals_mark(gossip->node);
 }
 
@@ -66,13 +65,14 @@ static void show_lack(const struct gossip_node *node, const struct lack *lack, s
  */
 static uint64_t unheard_ms(const struct gossip_node *node, const struct peer *peer)
 {
-    return least(absence_ms(node, peer), node->now_ms - most(node->start_ms, peer->silent_ms));
+    return least(absence_ms(node, peer),
+                 node->now_ms - most(node->lasting.start.ms, peer->silent_ms));
 }
 
 static bool is_heard(const struct gossip_node *node, const struct peer *peer)
 {
     if (MUSEUM(CRY_WOLF))
-        return node->now_ms - peer->heard_ms < node->period_ms;
+        return node->now_ms - peer->heard_ms < node->options.period_ms;
     return peer->state == GOSSIP_PEER_ALIVE || suspicion_is_indirect(node, peer) ||
            MUSEUM(ALL_IS_WELL);
 }
@@ -145,18 +145,19 @@ static void judge_self(struct gossip *gossip, struct gossip_health *health)
         if (node->has_left)
             continue; /* It gets no more events. */
         judge_lack(node, peer, health);
-        if (!node->has_caught_up)
+        if (!node->goals.has_caught_up)
             (void)is_reached(gossip, peer, 1);
     }
     if (is_alone && alone_ms != UINT64_MAX) {
         health->progress = GOSSIP_PROGRESS_UNHEARD;
         health->for_ms = alone_ms;
     }
-    health->has_caught_up = node->has_caught_up;
-    health->lacks_values = node_keeps_events(node) &&
-                           (node->floor.is_taking ||
-                            (node->was_away && !is_alone && !node->has_caught_up &&
-                             (health->progress != GOSSIP_PROGRESS_CAUGHT_UP || joins_any(node))));
+    health->has_caught_up = node->goals.has_caught_up;
+    health->lacks_values =
+        node_keeps_events(node) &&
+        (floor_is_taking(&node->floor) ||
+         (node->lasting.start.was_away && !is_alone && !node->goals.has_caught_up &&
+          (health->progress != GOSSIP_PROGRESS_CAUGHT_UP || joins_any(node))));
 }
 
 int gossip_health(struct gossip *gossip, size_t index, struct gossip_health *ret_health)

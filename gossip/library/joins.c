@@ -31,7 +31,7 @@ int gossip_joins_set(struct gossip *gossip, const struct gossip_address *joins, 
         return error;
     }
     free(gossip->joins); /* A node that is made again starts with the new ones. */
-    gossip->joins = copy;
+    gossip->options.joins = gossip->joins = copy;
     gossip->options.join_count = count;
     gossip->deadline_ms = 0;
     return GOSSIP_OK;

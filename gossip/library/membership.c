@@ -29,10 +29,10 @@ int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_m
     const struct gossip_node *node = gossip->node;
     const struct certificate *certificate = &node->identity->certificate;
     struct gossip_member member = {.size = ret_member->size,
-                                   .state = state_of(node->end, node->has_left),
+                                   .state = state_of(node->standing.end, node->has_left),
                                    .is_self = index == node->peers.count,
                                    .has = &node->have,
-                                   .version = node->version};
+                                   .version = node->receipts.version};
     int error = member.size < MEMBER_LEAST ? GOSSIP_ERR_INVALID : check_readable(gossip);
 
     if (error < 0)

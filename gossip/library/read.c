@@ -477,7 +477,7 @@ int gossip_budget_use(const struct gossip *gossip, enum gossip_budget budget,
     if ((unsigned)budget >= GOSSIP_BUDGETS)
         return GOSSIP_ERR_NOT_FOUND;
     *ret_use = (struct gossip_budget_use){.limit = budgets->limits[budget],
-                                          .above = budgets->above[budget],
+                                          .above = gossip->node->lasting.above[budget],
                                           .members = budget_members_above(gossip->node, budget)};
     return GOSSIP_OK;
 }

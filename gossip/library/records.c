@@ -18,7 +18,7 @@ int check_reserve(const struct gossip *gossip)
 {
     int error = check_writable(gossip);
 
-    return error == GOSSIP_ERR_FULL && gossip->node->has_reserve ? GOSSIP_OK : error;
+    return error == GOSSIP_ERR_FULL && gossip->node->space.has_reserve ? GOSSIP_OK : error;
 }
 
 static int settle(struct gossip *gossip, int error, enum gossip_verdict verdict)

@@ -69,7 +69,7 @@ int renew_check_cluster(const struct gossip *gossip, const struct gossip_cluster
         error = next->renewal.generation == 0 ? GOSSIP_ERR_INVALID : renewals_check(node, next);
     if (error < 0)
         return error;
-    if (node->end != NULL || node->has_left)
+    if (node->standing.end != NULL || node->has_left)
         return node->has_left ? GOSSIP_ERR_LEFT : GOSSIP_ERR_EVICTED;
     if (keyring_find(&node->keyring, &next->renewal) != NULL)
         return GOSSIP_OK;
@@ -151,7 +151,7 @@ int renew_check_node(const struct gossip *gossip)
         return node->has_left ? GOSSIP_ERR_LEFT : GOSSIP_ERR_OBSERVER;
     if (cuts_key_is_evicted(node, node->identity->key))
         return GOSSIP_OK; /* Which of its events count is settled. */
-    if (!epoch_may_write(node) || epoch_is_due(node) || node->amnesia.is_cloned ||
+    if (!epoch_may_write(node) || epoch_is_due(node) || node->amnesia.yielded_before ||
         node->reissue.waiting_count > 0)
         return GOSSIP_ERR_SET_BACK;
     for (size_t i = 0; i < node->authors.count; i++) {

@@ -30,8 +30,8 @@ static bool may_sweep(const struct gossip *gossip)
     const struct gossip_node *node = gossip->node;
 
     /* A floor that had no room may have used up what the reserve holds for deletes. */
-    return node->floor.marks.is_littered && !node->floor.is_taking &&
-           (!node->read_only || (gossip->room.is_held && !gossip->is_uncounted)) &&
+    return node->floor.marks.is_littered && !floor_is_taking(&node->floor) &&
+           (!node->space.is_read_only || (gossip->room.is_held && !gossip->is_uncounted)) &&
            gossip->options.transport != NULL && gossip->sweep_retry_ms <= node->now_ms;
 }
 
@@ -67,14 +67,14 @@ int retention_work(struct gossip *gossip)
         result = take_floor(gossip, &notice);
     else if (may_sweep(gossip) && (result = floor_sweep(node)) >= 0)
         room_note_freed(gossip);
-    if (!node->floor.is_taking)
+    if (!floor_is_taking(&node->floor))
         saving_end(gossip);
     if (result == GOSSIP_ERR_FULL) {
-        /* gap_work() has given the floor up, and room_note_full() must know that it was one. */
-        node->floor.is_taking = node->floor.is_taking || is_floor;
-        if (!node->floor.is_taking)
+        /* gap_work() has given the floor up by now. */
+        is_floor = is_floor || floor_is_taking(&node->floor);
+        if (!is_floor)
             gossip->sweep_retry_ms = node->now_ms + RETRY_MS;
-        return service_fall_read_only(gossip);
+        return service_fall_read_only(gossip, is_floor);
     }
     if (result <= 0)
         return result < 0 ? result : room_work(gossip);
@@ -145,12 +145,12 @@ int gossip_prune(struct gossip *gossip, const struct gossip_retention *given,
     if (readers_first_needed(gossip) <
         (retention.keep_from == 0 ? UINT64_MAX : retention.keep_from))
         retention.keep_from = readers_first_needed(gossip);
-    if (!node->receipts.are_wanted)
+    if (!node->lasting.start.wants_receipts)
         gossip_members_ask(gossip);
     if (retention_must_wait(gossip, false))
         pruned.kept = GOSSIP_KEPT_BUSY;
     /* After gossip_evict() the node is ahead of its store until the next run. */
-    else if (node->taken || node->batch.record_count == 0)
+    else if (node->step.is_taken || node->batch.record_count == 0)
         error = prune(gossip, &retention, &pruned);
     if (error < 0 && error != GOSSIP_ERR_FULL)
         service_survive(gossip, error);

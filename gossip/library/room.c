@@ -71,27 +71,30 @@ int room_start(struct gossip *gossip)
 
 void room_brief(struct gossip *gossip)
 {
-    struct gossip_node *node = gossip->node;
+    struct room *room = &gossip->room;
     uint64_t step = step_of(gossip);
 
-    gossip->room.is_exhausted = gossip->room.is_exhausted && gossip->read_only;
-    node->has_reserve = gossip->room.is_held && !gossip->room.is_exhausted && !gossip->is_uncounted;
-    node->floor.room_ms = gossip->room.floor_ms;
-    node->is_at_limit = gossip->room.is_full;
-    node->batch_bytes = step / 2 < GOSSIP_BATCH_BYTES ? (size_t)step / 2 : 0;
+    room->is_exhausted = room->is_exhausted && gossip->read_only;
+    gossip_node_set_space(
+        gossip->node,
+        (struct space){.is_read_only = gossip->read_only,
+                       .has_reserve = room->is_held && !room->is_exhausted && !gossip->is_uncounted,
+                       .is_at_limit = room->is_full,
+                       .batch_bytes = step / 2 < GOSSIP_BATCH_BYTES ? (size_t)step / 2 : 0,
+                       .floor_ms = room->floor_ms});
 }
 
 /* A floor, or a batch that is larger than usual, gets more room at each try. */
-void room_note_full(struct gossip *gossip)
+void room_note_full(struct gossip *gossip, bool is_floor)
 {
     struct room *room = &gossip->room;
     struct gossip_usage usage;
 
     room->is_exhausted = gossip->read_only;
     room->is_due = room->is_held;
-    if (gossip->node->floor.is_taking && ++room->floor_falls >= ROOM_FLOOR_FALLS)
+    if (is_floor && ++room->floor_falls >= ROOM_FLOOR_FALLS)
         room->floor_ms = gossip->node->now_ms + 2 * MINUTE_MS;
-    if (!room->is_held || (room->is_full && !gossip->node->floor.is_taking) ||
+    if (!room->is_held || (room->is_full && !is_floor) ||
         table_of(gossip)->ops->measure(table_of(gossip), &usage) < 0 || !usage.was_limited)
         return;
     if (room->wanted < usage.usable)
@@ -265,7 +268,7 @@ static int shrink(struct gossip *gossip, const struct gossip_usage *usage)
                    usage->used + usage->free > usage->usable + step_of(gossip);
     int more;
 
-    if (room->retry_ms > gossip->node->now_ms || gossip->node->floor.is_taking ||
+    if (room->retry_ms > gossip->node->now_ms || floor_is_taking(&gossip->node->floor) ||
         !(room->is_shrinking || is_over ||
           (usage->free > 2 * MIB && usage->free > usage->used / 2)))
         return GOSSIP_OK;

@@ -50,7 +50,7 @@ int room_start(struct gossip *gossip);
 void room_brief(struct gossip *gossip);
 
 /* Call these when a save has found no room, and when room was made. */
-void room_note_full(struct gossip *gossip);
+void room_note_full(struct gossip *gossip, bool is_floor);
 void room_note_freed(struct gossip *gossip);
 
 /* prune_slice(), which also works if the values that it keeps have no room. */

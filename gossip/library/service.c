@@ -52,56 +52,34 @@ static uint64_t wall_ms(struct gossip *gossip)
     return gossip->options.time->ops->wall_ms(gossip->options.time);
 }
 
-/* Makes the node from the store. boot_count is as in struct gossip_node_config. */
-static int make_node(struct gossip *gossip, uint64_t boot_count)
+/* Makes the node from the store. The arguments are as in struct gossip_node_config. */
+static int make_node(struct gossip *gossip, uint64_t boot_count, const struct lasting *lasting)
 {
-    const struct gossip_options *options = &gossip->options;
+    struct gossip_time *time = gossip->options.time;
     struct gossip_node_config config = {
-        .crypto = options->crypto,
-        .identity = options->identity,
-        .store = options->store,
+        .options = gossip->options,
+        .lasting = lasting,
         .now_ms = service_now_ms(gossip),
         .wall_ms = wall_ms(gossip),
-        .period_ms = options->period_ms,
-        .payload_max = options->payload_max,
-        .fanout = options->fanout,
-        .choice = options->choice,
-        .joins = gossip->joins,
-        .join_count = options->join_count,
-        .awaits_joins = options->joins_awaited > 0,
         .boot_count = boot_count,
-        .is_offline = options->transport == NULL,
+        .is_offline = gossip->options.transport == NULL,
         .is_read_only = gossip->read_only,
-        .alone_after_ms = options->alone_after_ms,
-        .budgets = options->budgets,
-        .table = options->table,
+        .is_uncounted = gossip->is_uncounted,
         .index_every = gossip->index_every,
-        .absent_ms = options->absent_ms,
-        .rate_max = options->rate_max,
-        .advertised = options->advertised,
-        .asks_versions = (options->flags & GOSSIP_ASK_VERSIONS) != 0,
-        .machine_boot = (options->flags & GOSSIP_RESTORABLE) != 0 ? options->machine_boot : NULL,
-        /* A node that cannot write need not ask its peers before it writes. */
-        .has_waited = gossip->has_waited || gossip->is_uncounted,
-        .has_dated = gossip->has_dated,
     };
-    int error = options->time->ops->random(options->time, config.seed, sizeof(config.seed));
+    int error = time->ops->random(time, config.seed, sizeof(config.seed));
 
     if (error >= 0)
         error = gossip_node_create(&config, &gossip->node);
     gossip_wipe(config.seed, sizeof(config.seed));
-    if (error < 0)
-        return error;
-    gossip_node_set_read_only(gossip->node, gossip->read_only);
-    gossip->node->marks = gossip->marks;
-    gossip->node->without = gossip->without;
-    room_brief(gossip);
-    return GOSSIP_OK;
+    if (error >= 0)
+        room_brief(gossip);
+    return error;
 }
 
 void service_switch_off(struct gossip *gossip, unsigned without)
 {
-    gossip->without = gossip->node->without = without;
+    gossip->node->lasting.without = without;
 }
 
 static int check_options(const struct gossip_options *options)
@@ -147,6 +125,10 @@ static int copy_options(struct gossip *gossip, const struct gossip_options *opti
             return GOSSIP_ERR_INVALID;
         gossip->options.retention = &gossip->retention;
     }
+    if (options->advertised != NULL) {
+        gossip->advertised = *options->advertised;
+        gossip->options.advertised = &gossip->advertised;
+    }
     gossip->after = options->after;
     if (gossip->options.poison_crashes == 0)
         gossip->options.poison_crashes = GOSSIP_POISON_NEVER;
@@ -155,7 +137,7 @@ static int copy_options(struct gossip *gossip, const struct gossip_options *opti
         return GOSSIP_ERR_NOMEM;
     if (options->join_count > 0)
         memcpy(gossip->joins, options->joins, options->join_count * sizeof(*gossip->joins));
-    gossip->options.joins = NULL;
+    gossip->options.joins = gossip->joins;
     return GOSSIP_OK;
 }
 
@@ -181,14 +163,15 @@ static void tell_of_disk(struct gossip *gossip, bool is_full)
 static int write_side(struct gossip *gossip, bool is_saved)
 {
     struct gossip_store *store = gossip->options.store;
-    struct gossip_side side = {.boot = gossip_node_boot(gossip->node)};
-    uint64_t have;
+    struct gossip_side side = {.boot = gossip->node->boot.count};
+    const struct gossip_author_record *own = gossip_node_own(gossip->node);
+    uint64_t have = own->have;
     bool same_epoch;
     int error;
 
     if ((store->ops->abilities & GOSSIP_STORE_SIDE) == 0)
         return GOSSIP_OK;
-    gossip_node_own(gossip->node, side.epoch, &have);
+    memcpy(side.epoch, own->epoch, GOSSIP_EPOCH_SIZE);
     /* Without a network, the first batch saves the boot. The side file must not name the boot
      * earlier. */
     if (!gossip->has_side && !is_saved)
@@ -239,7 +222,7 @@ static int count_start(struct gossip *gossip)
     if (error < 0)
         return error;
     gossip->saved = gossip->node->stats;
-    gossip->counted_boot = gossip_node_boot(gossip->node);
+    gossip->counted_boot = gossip->node->boot.count;
     notices_push_all(gossip, &effects);
     /* A process that only reads must not change the side file. */
     return gossip->options.transport != NULL || effects.record_count > 0 ? write_side(gossip, true)
@@ -254,7 +237,7 @@ static int count_start(struct gossip *gossip)
  */
 static int start_uncounted(struct gossip *gossip)
 {
-    uint64_t boot = gossip->options.transport == NULL ? 0 : gossip_node_boot(gossip->node);
+    uint64_t boot = gossip->options.transport == NULL ? 0 : gossip->node->boot.count;
 
     gossip_node_destroy(gossip->node);
     gossip->node = NULL;
@@ -263,7 +246,7 @@ static int start_uncounted(struct gossip *gossip)
     gossip->retry_after_ms = RETRY_MS;
     gossip->retry_ms = service_now_ms(gossip) + RETRY_MS;
     tell_of_disk(gossip, true);
-    return make_node(gossip, boot);
+    return make_node(gossip, boot, NULL);
 }
 
 int gossip_create(const struct gossip_options *options, struct gossip **ret_gossip)
@@ -289,7 +272,7 @@ int service_create(const struct gossip_options *given, size_t index_every,
     gossip->read_only = options.identity->is_public;
     error = copy_options(gossip, &options);
     if (error >= 0)
-        error = make_node(gossip, 0);
+        error = make_node(gossip, 0, NULL);
     if (error >= 0)
         error = room_start(gossip);
     if (error >= 0)
@@ -504,19 +487,11 @@ int service_make_again(struct gossip *gossip)
     gossip_stats(gossip, &past);
     saving_end(gossip);
     gossip->is_stale = true;
-    error = make_node(gossip, gossip_node_boot(stale));
-    if (error < 0) {
-        gossip->node = stale;
+    error = make_node(gossip, stale->boot.count, &stale->lasting);
+    if (error < 0)
         return error;
-    }
-    gossip->node->start_ms = stale->start_ms; /* It is as old as the process: see double.c. */
-    gossip->past = past;                      /* Counters go on. */
-    memcpy(gossip->node->budgets.above, stale->budgets.above, sizeof(stale->budgets.above));
-    gossip->node->receipts.are_wanted = stale->receipts.are_wanted;
-    gossip->node->was_away = stale->was_away;
-    gossip->node->refused = stale->refused;
+    gossip->past = past; /* Counters go on. */
     keep_run(gossip->node, stale);
-    gossip->node->amnesia.was_set_back = stale->amnesia.was_set_back;
     gossip->saved = (struct gossip_stats){0};
     gossip_node_destroy(stale);
     gossip->is_stale = false;
@@ -535,12 +510,12 @@ static uint64_t later(uint64_t retry_after_ms)
     return retry_after_ms * 2 < RETRY_MAX_MS ? retry_after_ms * 2 : RETRY_MAX_MS;
 }
 
-int service_fall_read_only(struct gossip *gossip)
+int service_fall_read_only(struct gossip *gossip, bool is_floor)
 {
     /* The deletes among the batch's publications get another try, with the reserve. */
-    if (!gossip->read_only && gossip->node->has_reserve)
+    if (!gossip->read_only && gossip->node->space.has_reserve)
         gossip->next = gossip->first;
-    room_note_full(gossip);
+    room_note_full(gossip, is_floor);
     gossip->falls++;
     if (!gossip->read_only) {
         bool soon =
@@ -563,6 +538,7 @@ int service_fall_read_only(struct gossip *gossip)
 static int count_late(struct gossip *gossip)
 {
     struct gossip_node *uncounted = gossip->node;
+    struct lasting lasting = uncounted->lasting;
     struct gossip_stats saved = gossip->saved;
     struct gossip_stats past;
     int error;
@@ -570,7 +546,8 @@ static int count_late(struct gossip *gossip)
     gossip_stats(gossip, &past);
     gossip->read_only = false;
     gossip->is_uncounted = false;
-    error = make_node(gossip, gossip->counted_boot);
+    lasting.start = (struct since_start){0};
+    error = make_node(gossip, gossip->counted_boot, &lasting);
     if (error >= 0) {
         error = count_start(gossip);
         if (error < 0)
@@ -584,7 +561,6 @@ static int count_late(struct gossip *gossip)
         return error;
     }
     gossip->past = past; /* Counters go on. */
-    memcpy(gossip->node->budgets.above, uncounted->budgets.above, sizeof(uncounted->budgets.above));
     gossip_node_destroy(uncounted);
     return GOSSIP_OK;
 }
@@ -610,7 +586,6 @@ static int try_writing(struct gossip *gossip)
         return error;
     gossip->read_only = false;
     gossip->freed_ms = service_now_ms(gossip);
-    gossip_node_set_read_only(gossip->node, false);
     room_brief(gossip);
     return GOSSIP_OK;
 }
@@ -619,8 +594,9 @@ static int try_writing(struct gossip *gossip)
  * next start has to discover the double again. */
 static int run_out_of_room(struct gossip *gossip, const struct gossip_effects *effects)
 {
-    return gossip_node_is_cloned(gossip->node) ? stop_as_clone(gossip, effects)
-                                               : service_fall_read_only(gossip);
+    return gossip_node_is_cloned(gossip->node)
+               ? stop_as_clone(gossip, effects)
+               : service_fall_read_only(gossip, floor_is_taking(&gossip->node->floor));
 }
 
 /* Sends requests for events before the batch is saved. No crash can make them false, and the
@@ -644,7 +620,7 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
     int error = step_waiting(gossip, ret_more);
 
     /* Without a transport there may be nothing to step. The last batch is saved and shown. */
-    if (error >= 0 && gossip->node->taken)
+    if (error >= 0 && gossip->node->step.is_taken)
         return GOSSIP_OK;
     if (error >= 0)
         error = gossip_node_take(gossip->node, &effects);
@@ -684,10 +660,8 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
         if (error < 0)
             return error == GOSSIP_ERR_FULL || error == GOSSIP_ERR_NOMEM ? GOSSIP_ERR_IO : error;
     }
-    if (!gossip->is_uncounted) {
-        gossip->has_waited = gossip_node_may_publish(gossip->node);
-        gossip->has_dated = gossip_node_has_dated(gossip->node);
-    }
+    if (!gossip->is_uncounted)
+        gossip->node->lasting.has_waited = gossip_node_may_publish(gossip->node);
     if (gossip_node_is_cloned(gossip->node))
         return stop_as_clone(gossip, &effects);
     gossip->deadline_ms = effects.deadline_ms;

@@ -46,18 +46,16 @@ struct event_copy {
 
 struct gossip {
     struct gossip_options options;
-    struct gossip_address *joins; /* A copy of the addresses to join. */
+    struct gossip_address *joins; /* A copy of the addresses to join; options.joins points to it. */
+    struct gossip_address advertised; /* The same for options.advertised. */
     struct gossip_node *node;
     int failed;              /* The error that has stopped it for good. */
     unsigned no_memory;      /* Batches in a row that were dropped. */
-    bool has_waited;         /* The wait for peers after the start is over. */
-    bool has_dated;          /* Own events, dated by the wall clock, were saved since the start. */
     struct gossip_side side; /* As it was last written. */
     bool has_side;
     uint64_t saved_have; /* The last own event of its epoch that is in the store. */
     bool is_stale;       /* The node is ahead of the store and must be made again. */
     uint64_t deadline_ms;
-    unsigned without; /* Bits of enum without. */
 
     struct publication *first; /* Publications; those in the present batch come first. */
     struct publication *last;
@@ -87,7 +85,6 @@ struct gossip {
     uint64_t index_retry_ms; /* The index of keys had no room: do not save it before then. */
     uint64_t sweep_retry_ms; /* The same for removing what a taken floor has left. */
 
-    uint64_t marks;     /* Of gossip_catch_up(). They outlive the node, which a floor replaces. */
     uint64_t expiry_ms; /* Look for members that have expired no sooner. */
     /* For a node without the right to remove them: returns the cluster's key, or NULL. */
     struct {
@@ -155,8 +152,9 @@ int service_make_again(struct gossip *gossip);
 int service_survive(struct gossip *gossip, int error);
 
 /* Makes the node read-only because the disk is full. If this happens soon after a try found room,
- * the room was enough for the try but not for a batch. Then the next try comes later. */
-int service_fall_read_only(struct gossip *gossip);
+ * the room was enough for the try but not for a batch. Then the next try comes later.
+ * is_floor: a floor was being taken. */
+int service_fall_read_only(struct gossip *gossip, bool is_floor);
 
 /* Reads a program's struct. False if its size is wrong. */
 bool retention_read(const struct gossip_retention *given, struct gossip_retention *ret_retention);

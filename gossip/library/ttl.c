@@ -199,7 +199,7 @@ static int start_count(struct gossip *gossip, struct gossip_dot dot, const struc
     frame_copy_key(frame, entry.key);
     entry.due = now + entry.ttl_ms;
     if (!is_own(gossip->node, dot))
-        entry.due += TURN_PERIODS * (uint64_t)gossip->node->period_ms;
+        entry.due += TURN_PERIODS * (uint64_t)gossip->node->options.period_ms;
     entry.look = least(entry.due, now + entry.step);
     gossip->ttl.has_found = true;
     return add(&gossip->ttl, &entry);
@@ -277,7 +277,7 @@ static int find_values(struct gossip *gossip)
 {
     const struct gossip_node *node = gossip->node;
     struct ttl *ttl = &gossip->ttl;
-    bool is_first = !ttl->is_used && (node->last_ttl > 0 || ttl->has_found);
+    bool is_first = !ttl->is_used && (node->deliveries.last_ttl > 0 || ttl->has_found);
     uint64_t revision;
     int result;
 
@@ -286,14 +286,14 @@ static int find_values(struct gossip *gossip)
     revision =
         ttl->is_used ? values_revision(gossip) : node->floor.marks.taken + node->floor.marks.found;
     if (is_first || revision != ttl->revision ||
-        (node->last_ttl > ttl->scanned && node->floor.marks.last_gone > ttl->scanned)) {
+        (node->deliveries.last_ttl > ttl->scanned && node->floor.marks.last_gone > ttl->scanned)) {
         if (node->floor.marks.last_gone > ttl->scanned)
             ttl->scanned = node->floor.marks.last_gone;
         ttl->revision = revision;
         begin_search(ttl);
     }
-    if (node->last_ttl > ttl->scanned) {
-        result = scan_events(gossip, &ttl->scanned, node->last_ttl);
+    if (node->deliveries.last_ttl > ttl->scanned) {
+        result = scan_events(gossip, &ttl->scanned, node->deliveries.last_ttl);
         return result < 0 ? result : result == 1 || ttl->search.is_open;
     }
     ttl->scanned = node->delivery;
@@ -320,7 +320,7 @@ static bool may_be_coming(const struct gossip_node *node, struct gossip_dot dot)
         if (node->peers.items[i]->pull.open)
             return true;
     }
-    return expired_ms != 0 && node->now_ms - expired_ms < TURN_PERIODS * (uint64_t)node->period_ms;
+    return expired_ms != 0 && node->now_ms - expired_ms < node_periods(node, TURN_PERIODS);
 }
 
 /* The writer has had its turn, whether or not this node has noticed its end. */
@@ -335,7 +335,7 @@ static uint64_t find_turn(struct gossip *gossip, struct gossip_dot dot)
 
         if (i != writer && peer->state == GOSSIP_PEER_ALIVE &&
             memcmp(peer->certificate.key, node->identity->key, GOSSIP_KEY_SIZE) < 0)
-            turn += TURN_PERIODS * (uint64_t)node->period_ms;
+            turn += node_periods(node, TURN_PERIODS);
     }
     gossip->ttl.slot = turn > gossip->ttl.slot + SLOT_MS ? turn : gossip->ttl.slot + SLOT_MS;
     return gossip->ttl.slot;
@@ -345,7 +345,7 @@ static uint64_t find_turn(struct gossip *gossip, struct gossip_dot dot)
 static int look_at(struct gossip *gossip, struct entry entry)
 {
     struct gossip_node *node = gossip->node;
-    uint64_t period_ms = node->period_ms;
+    uint64_t period_ms = node->options.period_ms;
     uint64_t now = running_ms(gossip);
     int count = siblings_count_with(node, entry.key, entry.dot);
     int error;
@@ -413,9 +413,9 @@ static bool is_at_work(const struct gossip *gossip)
     const struct gossip_node *node = gossip->node;
 
     return gossip->options.transport != NULL && node->keys != NULL && node_keeps_events(node) &&
-           !node->has_left && node->end == NULL && !gossip->is_uncounted &&
+           !node->has_left && node->standing.end == NULL && !gossip->is_uncounted &&
            !node_saves_nothing(node) &&
-           (gossip->ttl.is_loaded || node->last_ttl > 0 ||
+           (gossip->ttl.is_loaded || node->deliveries.last_ttl > 0 ||
             node->floor.marks.taken + node->floor.marks.found > 0);
 }
 

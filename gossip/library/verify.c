@@ -352,8 +352,8 @@ static int check_found(struct verification *verification, uint32_t number)
 
     if (author->stored.have <= found)
         return GOSSIP_OK;
-    error = node->store->ops->read(node->store, number, found + 1, author->stored.have, count_on,
-                                   &found);
+    error = node->options.store->ops->read(node->options.store, number, found + 1,
+                                           author->stored.have, count_on, &found);
     if (error < 0)
         return error;
     if (found != author->stored.have)

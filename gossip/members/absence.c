@@ -19,7 +19,7 @@ uint64_t absence_limit_ms(const struct gossip_node *node, const struct certifica
 {
     uint64_t expiry_ms = rights_expiry_ms(member->rights);
 
-    return expiry_ms != 0 ? expiry_ms : node->absent_ms;
+    return expiry_ms != 0 ? expiry_ms : node->options.absent_ms;
 }
 
 bool absence_is_over_limit(const struct gossip_node *node, const struct peer *peer)
@@ -51,6 +51,12 @@ void absence_end(struct gossip_node *node, struct peer *peer, uint64_t ago_ms)
         node->absences_ms = 0; /* Or the next start would give it up too early. */
 }
 
+void absence_note_in_step(struct peer *peer)
+{
+    peer->absence.was_in_step = true;
+    peer->absence.was_long = false;
+}
+
 bool absence_is_indirect(const struct gossip_node *node, const struct peer *peer)
 {
     return peer->state != GOSSIP_PEER_ALIVE && peer->end == NULL &&
@@ -59,12 +65,19 @@ bool absence_is_indirect(const struct gossip_node *node, const struct peer *peer
 
 uint64_t absence_settled_ms(const struct gossip_node *node, const struct peer *peer)
 {
-    return peer->state == GOSSIP_PEER_SILENT ? peer->heard_ms + 30 * (uint64_t)node->period_ms : 0;
+    return peer->state == GOSSIP_PEER_SILENT ? peer->heard_ms + node_periods(node, 30) : 0;
 }
 
 uint64_t absence_hour_ms(const struct gossip_node *node)
 {
-    return node->absent_ms / HOURS > node->period_ms ? node->absent_ms / HOURS : node->period_ms;
+    return node->options.absent_ms / HOURS > node->options.period_ms
+               ? node->options.absent_ms / HOURS
+               : node->options.period_ms;
+}
+
+void absence_start(struct gossip_node *node)
+{
+    node->absences_ms = node->now_ms + absence_hour_ms(node);
 }
 
 static uint64_t time_to_save(const struct gossip_node *node, const struct peer *peer)
@@ -89,7 +102,7 @@ int absence_time(struct gossip_node *node)
     struct writer writer = {.capacity = count * ENTRY_SIZE};
     bool has_changed = false;
 
-    if (node->absences_ms > node->now_ms || node->read_only || node->floor.table == NULL)
+    if (node->absences_ms > node->now_ms || node->space.is_read_only || node->floor.table == NULL)
         return GOSSIP_OK;
     node->absences_ms = node->now_ms + absence_hour_ms(node);
     for (size_t i = 0; i < count && !has_changed; i++)

@@ -32,6 +32,12 @@ uint64_t absence_hour_ms(const struct gossip_node *node);
 /* Saves the times once in that hour, while a member is away and not yet given up. NOMEM. */
 int absence_time(struct gossip_node *node);
 
+/* An exchange has shown that peer has the same as we. */
+void absence_note_in_step(struct peer *peer);
+
+/* Plans the first save. */
+void absence_start(struct gossip_node *node);
+
 /* At a start: whether a meta record holds the times, and loading it after the peers. */
 bool absence_is_in(const struct gossip_meta_record *meta);
 void absence_load(struct gossip_node *node, const struct gossip_meta_record *meta);

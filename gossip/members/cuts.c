@@ -275,10 +275,8 @@ static int cut_author(struct gossip_node *node, struct author *author, uint64_t 
     if (author->has_left)
         departure_review(node, author->stored.key);
     author->asked_until = 0;
-    if (proof != NULL && memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0) {
-        node->reissue.has_issued = false; /* An event written again may now be cut off. */
+    if (proof != NULL && memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
         issued_look_again(node);
-    }
     node->stats.contested += counted - author_have(author);
     lower_waits(node, author);
     error = node_notice(node, GOSSIP_NOTICE_CUT, peers_find_key(&node->peers, author->stored.key),
@@ -392,7 +390,7 @@ enum gossip_verdict cuts_take_proof(struct gossip_node *node, const struct proof
         return GOSSIP_DATAGRAM_DUPLICATE;
     if (!proof_verify(node->crypto, node->identity->cluster, proof, &cut))
         return GOSSIP_DATAGRAM_FORGED;
-    if (node->read_only || members_certificate(node, proof->key) == NULL)
+    if (node->space.is_read_only || members_certificate(node, proof->key) == NULL)
         return GOSSIP_DATAGRAM_NO_ROOM; /* We ask again; certificates come by themselves. */
     if (number == NO_AUTHOR) {
         struct budget_origin origin = {.key = proof->key,
@@ -462,7 +460,7 @@ enum gossip_verdict cuts_take_eviction(struct gossip_node *node, struct wire_byt
         *ret_error = node_save_record(node, record);
     if (*ret_error >= 0)
         *ret_error = revocations_judge(node, record);
-    records_hash(&node->records, node->crypto, node->set);
+    records_hash(&node->records, node->crypto);
     for (uint32_t i = 0; i < node->authors.count && *ret_error >= 0; i++) {
         const struct author *author = node->authors.items[i];
 
@@ -503,8 +501,8 @@ enum gossip_verdict cuts_take_introduction(struct gossip_node *node,
      * known by its events. */
     if (!cuts_is_waited_for(node, id))
         return GOSSIP_DATAGRAM_UNASKED;
-    if (cuts_of_key(node, introduction->key, introduction->epoch) != 1 || node->read_only ||
-        members_certificate(node, introduction->key) == NULL)
+    if (cuts_of_key(node, introduction->key, introduction->epoch) != 1 ||
+        node->space.is_read_only || members_certificate(node, introduction->key) == NULL)
         return GOSSIP_DATAGRAM_NO_ROOM; /* Wait until the eviction is here. */
     *ret_error = cuts_add_author(node, introduction->key, introduction->epoch, &number);
     return GOSSIP_DATAGRAM_ACCEPTED;

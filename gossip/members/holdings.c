@@ -4,7 +4,9 @@
 
 #include "gossip/history/branch.h"
 #include "gossip/members/absence.h"
+#include "gossip/members/lacks.h"
 #include "gossip/members/members.h"
+#include "gossip/membership.h"
 
 static bool is_own(const struct gossip_node *node, uint32_t author)
 {
@@ -22,11 +24,9 @@ int holdings_note_all(struct gossip_node *node, struct peer *peer)
     for (size_t i = 0; i < node->have.count; i++)
         confirm(node->authors.items[node->have.authors[i]], node->have.counters[i]);
     peer->holdings.is_known = true;
-    peer->holdings.gap = GOSSIP_GAP_NONE;
     peer->holdings.differs.seq = 0;
-    peer->holdings.ours.seq = peer->holdings.theirs.seq = 0;
-    peer->absence.was_in_step = node->has_caught_up = true;
-    peer->absence.was_long = false;
+    lacks_end(peer);
+    absence_note_in_step(peer);
     return gossip_vclock_copy(&peer->holdings.clock, &node->have);
 }
 
@@ -56,6 +56,56 @@ int holdings_note(struct gossip_node *node, struct peer *peer, const uint8_t *ex
     confirm(node->authors.items[number], entry->have);
     peer->holdings.advanced_ms = node->now_ms;
     return gossip_vclock_set(&peer->holdings.clock, number, entry->have);
+}
+
+int holdings_believe(struct peer *peer, uint32_t author, uint64_t seq)
+{
+    return gossip_vclock_set(&peer->holdings.clock, author, seq);
+}
+
+int holdings_believe_all(struct peer *peer, const struct gossip_vclock *clock)
+{
+    return gossip_vclock_merge(&peer->holdings.clock, clock);
+}
+
+void holdings_note_list(struct peer *peer)
+{
+    peer->holdings.is_known = true;
+}
+
+void holdings_note_old(struct peer *peer, bool is_first)
+{
+    peer->holdings.seems_old = true;
+    if (is_first && !peer->holdings.has_receipt)
+        peer->holdings.version = GOSSIP_VERSION_NUMBER(0, 1, 0);
+}
+
+void holdings_note_receipt(struct peer *peer, uint64_t flags, uint64_t revision, uint64_t cuts)
+{
+    struct holdings *holdings = &peer->holdings;
+
+    holdings->is_known = holdings->has_receipt = true;
+    holdings->flags = flags & ((1U << RECEIPT_VERSION_SHIFT) - 1);
+    holdings->version = flags >> RECEIPT_VERSION_SHIFT & RECEIPT_VERSION_MASK;
+    if (holdings->version == 0)
+        holdings->version = GOSSIP_VERSION_NUMBER(0, 2, 0);
+    holdings->revision = revision;
+    holdings->cuts = cuts;
+}
+
+void holdings_note_report(struct peer *member, uint32_t version, const unsigned *flags,
+                          bool is_known)
+{
+    struct holdings *holdings = &member->holdings;
+
+    holdings->is_reported = true;
+    holdings->is_known = holdings->is_known || is_known;
+    holdings->version = version != 0 ? version : holdings->version;
+    holdings->seems_old = version == GOSSIP_VERSION_NUMBER(0, 1, 0);
+    if (flags != NULL) {
+        holdings->has_receipt = true;
+        holdings->flags = *flags;
+    }
 }
 
 bool holdings_differ(const struct gossip_node *node, const struct peer *peer)
@@ -124,7 +174,7 @@ enum gossip_hold holdings_hold(const struct gossip_node *node, const struct peer
         return GOSSIP_HOLD_NONE;
     if (holdings->has_receipt ? (holdings->flags & RECEIPT_TAKES_FLOORS) == 0 : holdings->seems_old)
         return GOSSIP_HOLD_OLD;
-    if (!holdings->is_known || (!holdings->has_receipt && node->receipts.are_wanted))
+    if (!holdings->is_known || (!holdings->has_receipt && node->lasting.start.wants_receipts))
         return GOSSIP_HOLD_UNKNOWN;
     return gossip_vclock_covers(&holdings->clock, &node->have) ? GOSSIP_HOLD_NONE
                                                                : GOSSIP_HOLD_LACKS;

@@ -14,6 +14,25 @@ int holdings_note_all(struct gossip_node *node, struct peer *peer);
 int holdings_note(struct gossip_node *node, struct peer *peer, const uint8_t *exchange,
                   const struct digest_entry *entry);
 
+/* Notes that peer has an author's events up to seq, or all of a clock, although no hash was
+ * compared. NOMEM. */
+int holdings_believe(struct peer *peer, uint32_t author, uint64_t seq);
+int holdings_believe_all(struct peer *peer, const struct gossip_vclock *clock);
+
+/* peer has listed all its authors. */
+void holdings_note_list(struct peer *peer);
+
+/* peer's version knows no receipts. With is_first, it is 0.1.0. */
+void holdings_note_old(struct peer *peer, bool is_first);
+
+/* Notes the head of a receipt. flags has the version too. */
+void holdings_note_receipt(struct peer *peer, uint64_t flags, uint64_t revision, uint64_t cuts);
+
+/* Notes what a neighbour reports of member. version is 0, and flags is NULL, if it does not know
+ * them. With is_known, it knows which events member has. */
+void holdings_note_report(struct peer *member, uint32_t version, const unsigned *flags,
+                          bool is_known);
+
 /* Notes that peer holds another event under this dot; and whether such a difference still stands.
  * A proof of the fork ends it. */
 void holdings_note_difference(const struct gossip_node *node, struct peer *peer,

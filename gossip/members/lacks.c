@@ -15,7 +15,7 @@ enum {
 
 static uint64_t periods(const struct gossip_node *node, const struct peer *peer, uint64_t count)
 {
-    return count * most(node->period_ms, peer_patience(peer) / 2);
+    return count * most(node->options.period_ms, peer_patience(peer) / 2);
 }
 
 static bool is_ours_open(const struct gossip_node *node, const struct lack *lack)
@@ -83,17 +83,24 @@ void lacks_note(struct gossip_node *node, struct peer *peer, const uint8_t id[GO
         follow(node, &holdings->theirs, is_theirs_open(node, peer), &now);
 }
 
+void lacks_end(struct peer *peer)
+{
+    peer->holdings.ours.seq = peer->holdings.theirs.seq = 0;
+}
+
 /* One large event over a thin link takes minutes. */
-void lacks_note_part(struct gossip_node *node, struct peer *peer, const struct wire_run_part *run)
+bool lacks_note_part(const struct gossip_node *node, struct peer *peer,
+                     const struct wire_run_part *run)
 {
     struct lack *lack = &peer->holdings.ours;
 
     if (memcmp(lack->author, run->author, GOSSIP_ID_SIZE) != 0 || run->first > lack->has + 1 ||
         run->offset <= lack->offset)
-        return;
+        return false;
     lack->offset = run->offset;
-    lack->moved_ms = node->pulled_ms = node->now_ms;
+    lack->moved_ms = node->now_ms;
     lack->seen = 0;
+    return true;
 }
 
 static enum gossip_progress judge(const struct gossip_node *node, const struct peer *peer,
@@ -118,9 +125,9 @@ enum gossip_progress lacks_judge_ours(const struct gossip_node *node, const stru
     if (!is_ours_open(node, &lack))
         return GOSSIP_PROGRESS_CAUGHT_UP;
     author = authors_get(&node->authors, lack.author);
-    if (node->floor.is_taking || (author != NULL && author_have(author) > lack.has))
+    if (floor_is_taking(&node->floor) || (author != NULL && author_have(author) > lack.has))
         lack.seen = 0;
-    return judge(node, peer, &lack, node->pulled_ms);
+    return judge(node, peer, &lack, node->pulls.pulled_ms);
 }
 
 enum gossip_progress lacks_judge_theirs(const struct gossip_node *node, const struct peer *peer)

@@ -13,11 +13,15 @@
 void lacks_note(struct gossip_node *node, struct peer *peer, const uint8_t id[GOSSIP_ID_SIZE],
                 uint64_t has, bool is_cut);
 
-/* A new part of a run has come from peer. */
-void lacks_note_part(struct gossip_node *node, struct peer *peer, const struct wire_run_part *run);
+/* A new part of a run has come from peer. Returns whether that was progress. */
+bool lacks_note_part(const struct gossip_node *node, struct peer *peer,
+                     const struct wire_run_part *run);
 
 /* How this node stands to peer, and peer to this node: from CAUGHT_UP to STUCK. */
 enum gossip_progress lacks_judge_ours(const struct gossip_node *node, const struct peer *peer);
 enum gossip_progress lacks_judge_theirs(const struct gossip_node *node, const struct peer *peer);
+
+/* peer and we are in step, so neither lacks anything. */
+void lacks_end(struct peer *peer);
 
 #endif

@@ -17,7 +17,7 @@ bool members_may_evict(const struct gossip_node *node, const uint8_t *key)
 {
     uint32_t number = peers_find_key(&node->peers, key);
 
-    return number == NO_PEER ? node->may_evict && members_is_self(node, key)
+    return number == NO_PEER ? node->standing.may_evict && members_is_self(node, key)
                              : node->peers.items[number]->may_evict;
 }
 
@@ -39,16 +39,6 @@ static bool counts_before(const struct certificate *a, const struct certificate 
     return a_lasts != b_lasts ? a_lasts : memcmp(a->id, b->id, GOSSIP_HASH_SIZE) < 0;
 }
 
-/* With the whole right, all removals by the key count. */
-static int note_right(struct gossip_node *node, const struct certificate *certificate,
-                      bool *may_evict)
-{
-    if (*may_evict || !certificate_may_evict(certificate))
-        return GOSSIP_OK;
-    *may_evict = true;
-    return node->has_evictions ? standing_start(node) : GOSSIP_OK;
-}
-
 int members_add(struct gossip_node *node, const struct certificate *certificate)
 {
     const struct signed_record *record;
@@ -61,11 +51,11 @@ int members_add(struct gossip_node *node, const struct certificate *certificate)
                             &record);
         if (error < 0)
             return error;
-        records_hash(&node->records, node->crypto, node->set);
+        records_hash(&node->records, node->crypto);
     }
     if (members_is_self(node, certificate->key)) {
         renewals_note_own(node, certificate);
-        return note_right(node, certificate, &node->may_evict);
+        return standing_note_right(node, NULL, certificate);
     }
     if (number == NO_PEER) {
         error = peers_add(&node->peers, certificate, &number);
@@ -77,7 +67,7 @@ int members_add(struct gossip_node *node, const struct certificate *certificate)
     peer = node->peers.items[number];
     if (counts_before(certificate, &peer->certificate))
         peer->certificate = *certificate;
-    error = note_right(node, certificate, &peer->may_evict);
+    error = standing_note_right(node, peer, certificate);
     return error < 0 ? error : standing_review(node, number);
 }
 
@@ -166,7 +156,7 @@ enum gossip_verdict members_admit(struct gossip_node *node, struct wire_bytes by
     if (!certificate_read(node->crypto, &arena, bytes.data, bytes.size, &certificate))
         return GOSSIP_DATAGRAM_MALFORMED;
     if (records_find(&node->records, certificate.id) == NULL) {
-        if (node->read_only)
+        if (node->space.is_read_only)
             return GOSSIP_DATAGRAM_NO_ROOM;
         if (certificate.has_issuer) {
             if (issuer_bytes.data != NULL) {

@@ -90,7 +90,7 @@ int renewals_release(struct gossip_node *node, uint32_t generation)
 {
     bool has_any = false;
 
-    for (size_t i = 1; i < node->keyring.count && !node->read_only; i++) {
+    for (size_t i = 1; i < node->keyring.count && !node->space.is_read_only; i++) {
         struct keyring_entry *entry = node->keyring.items[i];
 
         if (!entry->is_withheld || entry->renewal.generation > generation)
@@ -139,7 +139,7 @@ static int enter_set(struct gossip_node *node, const struct renewal *renewal)
 
     if (error < 0)
         return error;
-    records_hash(&node->records, node->crypto, node->set);
+    records_hash(&node->records, node->crypto);
     error = revocations_judge(node, record);
     return error < 0 ? error : node_save_record(node, record);
 }
@@ -170,7 +170,7 @@ enum gossip_verdict renewals_take(struct gossip_node *node, const struct renewal
         return GOSSIP_DATAGRAM_FORGED;
     if (entry != NULL && (secret == NULL || entry->has_secret))
         return GOSSIP_DATAGRAM_DUPLICATE;
-    if (node->read_only ||
+    if (node->space.is_read_only ||
         (entry == NULL && !keyring_has(&node->keyring, renewal->generation - 1, renewal->signer)))
         return GOSSIP_DATAGRAM_NO_ROOM;
     if (!renewal_is_signed(node->crypto, node->identity->cluster, renewal))
@@ -185,8 +185,8 @@ enum gossip_verdict renewals_take(struct gossip_node *node, const struct renewal
     if (error >= 0 && renewal->generation > known)
         error = node_notice(node, GOSSIP_NOTICE_RENEWED, NO_PEER, (struct gossip_dot){0},
                             renewal->generation);
-    if (renewal->generation >= node->missed_generation)
-        node->missed_generation = 0;
+    if (renewal->generation >= node->keyring.missed_generation)
+        node->keyring.missed_generation = 0;
     node_wake(node);
     *ret_error = error;
     return error < 0 ? GOSSIP_DATAGRAM_NO_ROOM : GOSSIP_DATAGRAM_ACCEPTED;
@@ -211,7 +211,7 @@ bool renewals_miss(struct gossip_node *node, uint32_t generation)
 {
     if (generation == 0)
         return false;
-    node->missed_generation = generation;
+    node->keyring.missed_generation = generation;
     for (size_t i = 0; i < node->keyring.count; i++) {
         if (node->keyring.items[i]->renewal.generation == generation)
             return false; /* Unless renewals have raced, the record is forged. */
@@ -235,7 +235,8 @@ uint32_t renewals_wanted(const struct gossip_node *node)
         if (complete == current && (!entry->has_secret || entry->is_withheld))
             return current;
     }
-    return node->missed_generation > current ? current + 1 : node->missed_generation;
+    return node->keyring.missed_generation > current ? current + 1
+                                                     : node->keyring.missed_generation;
 }
 
 void renewals_note_own(struct gossip_node *node, const struct certificate *certificate)

@@ -97,7 +97,7 @@ static bool is_revoked_node(const struct gossip_node *node, const uint8_t *key)
     if (standing_is_long_out(node, key) ||
         (peer != NULL && peer->has_left &&
          (peer->left_ms == 0 ||
-          node->now_ms - peer->left_ms >= LEAVING_PERIODS * (uint64_t)node->period_ms)))
+          node->now_ms - peer->left_ms >= node_periods(node, LEAVING_PERIODS))))
         return true;
     for (size_t i = 0; (alarm = revocations_alarm(node, i)) != NULL; i++) {
         struct certificate certificate;
@@ -274,7 +274,7 @@ bool revocations_ask(struct gossip_node *node, size_t most)
     size_t count = 0;
 
     for (size_t i = 0; i < node->peers.count && count < most; i++) {
-        struct peer *peer = node->peers.items[(node->next_peer + i) % node->peers.count];
+        struct peer *peer = node->peers.items[(node->turns.next_peer + i) % node->peers.count];
 
         if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE ||
             !revocations_lacks(node, peer))
@@ -311,7 +311,7 @@ int revocations_note_same(struct gossip_node *node, struct peer *peer)
 
     peer->holdings.records = node->records.count;
     peer->holdings.revocations = count;
-    if (node->read_only)
+    if (node->space.is_read_only)
         return GOSSIP_OK;
     if (node->revocations.has_fresh) {
         int error = batch_save_number(&node->batch, fresh_name, 0);
@@ -328,6 +328,11 @@ int revocations_note_same(struct gossip_node *node, struct peer *peer)
     }
     node->revocations.complete = count;
     return batch_save_number(&node->batch, complete_name, count);
+}
+
+void revocations_doubt_same(struct peer *peer)
+{
+    peer->holdings.records = 0;
 }
 
 /* ---- Starting. ---- */

@@ -26,6 +26,9 @@ int revocations_note_member(struct gossip_node *node);
 /* Call this when a member is known to have the same records as this node. NOMEM. */
 int revocations_note_same(struct gossip_node *node, struct peer *peer);
 
+/* peer must show that again before it counts. */
+void revocations_doubt_same(struct peer *peer);
+
 /* Whether a member takes part, and is not known to have all our revocations. */
 bool revocations_lacks(const struct gossip_node *node, const struct peer *peer);
 

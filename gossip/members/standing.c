@@ -64,7 +64,7 @@ static const struct signed_record *void_by(const struct gossip_node *node,
 
 bool standing_is_void(const struct gossip_node *node, const struct certificate *certificate)
 {
-    return node->has_evictions && void_by(node, certificate, false) != NULL;
+    return node->standing.has_evictions && void_by(node, certificate, false) != NULL;
 }
 
 /* Finds an eviction because of which no certificate admits key; NULL if one does. */
@@ -95,7 +95,7 @@ static const struct signed_record *find_end(const struct gossip_node *node, cons
     const struct certificate *known = members_certificate(node, key);
     const struct signed_record *end;
 
-    if (!node->has_evictions)
+    if (!node->standing.has_evictions)
         return NULL;
     end = find_eviction(node, key, NULL, is_settled);
     /* Most members have only one certificate, signed by the cluster's key. */
@@ -134,11 +134,7 @@ static void let_go(struct gossip_node *node, uint32_t number)
     forget_targets(node, number);
     if (peer->state == GOSSIP_PEER_ALIVE)
         node_hearing_changed(node);
-    peer->state = GOSSIP_PEER_UNREACHED;
-    peer->exchange = EXCHANGE_NONE;
-    peer->in_step = false;
-    peer->check_ms = 0;
-    peer->pull.open = false;
+    peer_note_lost(peer, GOSSIP_PEER_UNREACHED);
     peers_stir(&node->peers);
 }
 
@@ -152,7 +148,7 @@ int standing_review(struct gossip_node *node, uint32_t number)
     if (peer->end == NULL || was_out)
         return GOSSIP_OK;
     if (peer->state == GOSSIP_PEER_ALIVE)
-        peer->is_untold = node->has_untold = true;
+        peer->is_untold = node->standing.has_untold = true;
     let_go(node, number);
     return GOSSIP_OK;
 }
@@ -160,10 +156,10 @@ int standing_review(struct gossip_node *node, uint32_t number)
 /* If this node is out itself, it stops talking: no peer would listen. */
 static int review_self(struct gossip_node *node)
 {
-    bool was_out = node->end != NULL;
+    bool was_out = node->standing.end != NULL;
 
-    node->end = standing_end(node, node->identity->key);
-    if (node->end == NULL || was_out)
+    node->standing.end = standing_end(node, node->identity->key);
+    if (node->standing.end == NULL || was_out)
         return GOSSIP_OK;
     for (uint32_t i = 0; i < node->peers.count; i++)
         let_go(node, i);
@@ -174,7 +170,7 @@ int standing_evicted(struct gossip_node *node, const struct eviction *eviction)
 {
     int error = GOSSIP_OK;
 
-    node->has_evictions = true;
+    node->standing.has_evictions = true;
     for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
         const struct certificate *certificate = &node->peers.items[i]->certificate;
 
@@ -189,8 +185,8 @@ int standing_evicted(struct gossip_node *node, const struct eviction *eviction)
 
 int standing_start(struct gossip_node *node)
 {
-    node->has_evictions = node->records.eviction_count > 0;
-    if (!node->has_evictions)
+    node->standing.has_evictions = node->records.eviction_count > 0;
+    if (!node->standing.has_evictions)
         return GOSSIP_OK;
     for (uint32_t i = 0; i < node->peers.count; i++) {
         int error = standing_review(node, i);
@@ -199,4 +195,15 @@ int standing_start(struct gossip_node *node)
             return error;
     }
     return review_self(node);
+}
+
+int standing_note_right(struct gossip_node *node, struct peer *peer,
+                        const struct certificate *certificate)
+{
+    bool *may_evict = peer == NULL ? &node->standing.may_evict : &peer->may_evict;
+
+    if (*may_evict || !certificate_may_evict(certificate))
+        return GOSSIP_OK;
+    *may_evict = true;
+    return node->standing.has_evictions ? standing_start(node) : GOSSIP_OK;
 }

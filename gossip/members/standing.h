@@ -31,4 +31,9 @@ int standing_evicted(struct gossip_node *node, const struct eviction *eviction);
 /* Reviews all peers and this node itself, as at a start. NOMEM. */
 int standing_start(struct gossip_node *node);
 
+/* Notes a certificate of peer, or with NULL of this node. With the whole right, all removals by the
+ * key count. NOMEM. */
+int standing_note_right(struct gossip_node *node, struct peer *peer,
+                        const struct certificate *certificate);
+
 #endif

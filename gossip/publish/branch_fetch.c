@@ -68,7 +68,7 @@ static int ask(struct gossip_node *node, struct branch_fetch *fetch)
 
     judge_window(fetch);
     fetch->due_ms = node->now_ms + 2 * peer_patience(node->peers.items[fetch->peer]);
-    if (!fetch->knows_have) {
+    if (fetch->stage == BRANCH_ASKING) {
         struct wire_hashes_ask message = {.author = author->stored.id, .seqs = {seq, sizeof(seq)}};
 
         put_fixed(seq, fetch->cut, sizeof(seq));
@@ -107,7 +107,7 @@ static int add_fetch(struct reissue *reissue, uint32_t author, uint32_t peer,
             return GOSSIP_ERR_NOMEM;
         reissue->fetches = wider;
         fetch = &reissue->fetches[reissue->fetch_count++];
-        *fetch = (struct branch_fetch){.is_done = true};
+        *fetch = (struct branch_fetch){.stage = BRANCH_DONE};
     }
     *ret_fetch = fetch;
     return GOSSIP_OK;
@@ -124,7 +124,8 @@ static int begin_fetch(struct gossip_node *node, uint32_t number, uint32_t peer)
 
     if (fetch != NULL && fetch->cut == author->stored.cut)
         return GOSSIP_OK;
-    if (reissue->fetching == REISSUE_FETCHES_MAX && (fetch == NULL || fetch->is_done)) {
+    if (reissue->fetching == REISSUE_FETCHES_MAX &&
+        (fetch == NULL || fetch->stage == BRANCH_DONE)) {
         reissue->seeks = true; /* Try again when one of the fetches is done. */
         return GOSSIP_OK;
     }
@@ -136,11 +137,12 @@ static int begin_fetch(struct gossip_node *node, uint32_t number, uint32_t peer)
     if (error < 0)
         return error;
     lineage_release(fetch->lineage);
-    reissue->fetching += fetch->is_done;
+    reissue->fetching += fetch->stage == BRANCH_DONE;
     *fetch = (struct branch_fetch){.author = number,
                                    .peer = peer,
                                    .cut = author->stored.cut,
                                    .known = fetch->known,
+                                   .stage = BRANCH_ASKING,
                                    .is_settled = fetch->known == author->stored.cut,
                                    .chain = chain,
                                    .lineage = lineage,
@@ -176,7 +178,7 @@ int branch_fetches_begin(struct gossip_node *node)
  * branch stopped growing. */
 static void settle(struct reissue *reissue, struct branch_fetch *fetch)
 {
-    if (!fetch->is_done || fetch->is_settled || fetch->known != fetch->cut)
+    if (fetch->stage != BRANCH_DONE || fetch->is_settled || fetch->known != fetch->cut)
         return;
     fetch->cut = 0;
     reissue->seeks = true;
@@ -186,7 +188,7 @@ static void end_fetch(struct reissue *reissue, struct branch_fetch *fetch)
 {
     lineage_release(fetch->lineage);
     fetch->lineage = NULL;
-    fetch->is_done = true;
+    fetch->stage = BRANCH_DONE;
     reissue->fetching--;
 }
 
@@ -220,7 +222,7 @@ void reissue_shown(struct gossip_node *node, uint32_t peer, uint32_t author, uin
     fetch = find_fetch(&node->reissue, author, peer);
     node->reissue.seeks = true;
     /* The branch has grown at a peer that does not know of the cut: fetch it again. */
-    if (fetch != NULL && fetch->is_done && have > fetch->chain.seq)
+    if (fetch != NULL && fetch->stage == BRANCH_DONE && have > fetch->chain.seq)
         fetch->cut = 0;
 }
 
@@ -228,9 +230,9 @@ bool reissue_receive(struct gossip_node *node, uint32_t peer, uint32_t author, u
 {
     struct branch_fetch *fetch = find_fetch(&node->reissue, author, peer);
 
-    if (fetch == NULL || fetch->is_done || fetch->knows_have)
+    if (fetch == NULL || fetch->stage != BRANCH_ASKING)
         return false;
-    fetch->knows_have = true;
+    fetch->stage = BRANCH_PULLING;
     fetch->have = have;
     fetch->attempts = 0;
     fetch->due_ms = node->now_ms;
@@ -247,7 +249,7 @@ bool reissue_wants(const struct gossip_node *node, uint32_t author, uint32_t pee
         const struct branch_fetch *fetch = &node->reissue.fetches[i];
 
         if (fetch->author == author && fetch->peer == peer)
-            return !fetch->is_done && fetch->knows_have && first > fetch->chain.seq;
+            return fetch->stage == BRANCH_PULLING && first > fetch->chain.seq;
     }
     return false;
 }
@@ -336,7 +338,7 @@ int branch_fetches_go_on(struct gossip_node *node)
         bool is_alive = node->peers.items[fetch->peer]->state == GOSSIP_PEER_ALIVE;
         int error;
 
-        if (fetch->is_done || (is_alive && fetch->due_ms > node->now_ms))
+        if (fetch->stage == BRANCH_DONE || (is_alive && fetch->due_ms > node->now_ms))
             continue;
         if (!is_alive || fetch->attempts >= ATTEMPTS_MAX) {
             /* If the peer is gone, the fetch begins again when we meet the peer; if it does not

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "gossip/history/deliver.h"
 #include "gossip/state/museum.h"
 #include "gossip/publish/publish.h"
 #include "gossip/state/outbox.h"
@@ -14,7 +15,7 @@ bool epoch_is_due(const struct gossip_node *node)
 {
     if (MUSEUM(OLD_EPOCH))
         return false;
-    return node->amnesia.evidence != 0 || node->amnesia.reboot.is_unsure ||
+    return node->amnesia.evidence != 0 || node->amnesia.reboot.may_lack_events ||
            node->authors.items[node->self]->stored.cut != 0;
 }
 
@@ -35,8 +36,7 @@ int epoch_open(struct gossip_node *node)
     if (error < 0)
         return error;
     node->self = (uint32_t)node->authors.count - 1;
-    gossip_vclock_clear(&node->told);
-    node->has_told = true;
+    deliver_note_epoch(node);
     error = publish_opening(node, before);
     if (error < 0)
         return error;
@@ -69,9 +69,9 @@ int epoch_note_reboot(struct gossip_node *node)
 {
     struct reboot *reboot = &node->amnesia.reboot;
 
-    if (!reboot->is_unsure)
+    if (!reboot->may_lack_events)
         return GOSSIP_OK;
-    reboot->is_unsure = false;
+    reboot->may_lack_events = false;
     return batch_save_bytes(&node->batch, "machine", reboot->present, GOSSIP_BOOT_ID_SIZE);
 }
 
@@ -85,12 +85,12 @@ int epoch_answered(struct gossip_node *node)
     if (error < 0)
         return error;
     amnesia->is_minted = true;
-    amnesia->is_copy = false;
+    amnesia->began_with_evidence = false;
     amnesia->known_boot += AMNESIA_BOOTS_FORGOTTEN;
     return batch_save_number(&node->batch, "boot", amnesia->known_boot);
 }
 
 bool epoch_may_write(const struct gossip_node *node)
 {
-    return start_is_over(&node->amnesia) && !node->amnesia.is_clone;
+    return start_is_over(&node->amnesia) && !node->amnesia.is_yielding;
 }

@@ -347,7 +347,7 @@ int keyed_original_judge(struct gossip_node *node, struct keyed_original *origin
     lineage->is_sorted = true;
     result =
         siblings_beside(node, original->key, &node->have, known_by_original, original, ret_beside);
-    if (result >= 0 && result != BESIDE_TOO_MANY && node->floor.is_turning)
+    if (result >= 0 && result != BESIDE_TOO_MANY && node->floor.stage == FLOOR_TURNING)
         result = spare_other_branch(node, original->key, ret_beside);
     if (result < 0)
         return result;

@@ -37,32 +37,13 @@ static int by_mention(const void *a, const void *b)
     return memcmp(x->id, y->id, GOSSIP_ID_SIZE);
 }
 
-/* Finds what our events have told: it is the context of the newest one. A start does not read it,
- * because that fails if an event is damaged, and the other events should still be shown. */
-static int find_told(struct gossip_node *node)
-{
-    const struct author *self = node->authors.items[node->self];
-    const struct gossip_vclock *told;
-    int error = GOSSIP_OK;
-
-    if (node->has_told)
-        return GOSSIP_OK;
-    if (self->stored.have > 0) {
-        error = context_of(&node->contexts, node->self, self->stored.have, &told);
-        if (error >= 0)
-            error = gossip_vclock_copy(&node->told, told);
-    }
-    node->has_told = error >= 0;
-    return error;
-}
-
 /* Collects what clock has and we have not told yet. The entries are in the batch's memory. */
 static int find_growth(struct gossip_node *node, const struct gossip_vclock *clock,
                        struct growth *ret_growth)
 {
     const struct author *self = node->authors.items[node->self];
     struct growth growth = {0};
-    int error = find_told(node);
+    int error = deliver_find_told(node);
 
     if (error < 0)
         return error;
@@ -73,7 +54,7 @@ static int find_growth(struct gossip_node *node, const struct gossip_vclock *clo
         uint32_t number = clock->authors[i];
         struct frame_entry entry = {.seq = clock->counters[i]};
 
-        if (number == node->self || entry.seq <= gossip_vclock_get(&node->told, number))
+        if (number == node->self || entry.seq <= gossip_vclock_get(&node->deliveries.told, number))
             continue;
         entry.mention = author_mention_number(self, number);
         if (entry.mention == 0)
@@ -159,8 +140,6 @@ int publish_write(struct gossip_node *node, enum gossip_event_kind kind,
     self->tail = chain;
     if (self->in_run.first_written == 0)
         self->in_run.first_written = chain.seq;
-    if (ahead_ms == 0)
-        node->amnesia.has_dated = true;
     node->stats.published++;
     budget_note_own(node, size);
     return deliver_waiting(node, node->self);
@@ -258,7 +237,7 @@ static int write_as_seen(struct gossip_node *node, const struct publish_terms *t
     if (error >= 0 && epoch_is_due(node))
         error = epoch_open(node);
     if (error >= 0)
-        error = find_told(node);
+        error = deliver_find_told(node);
     if (error >= 0)
         error = seen_complete(node, terms, &seen);
     fields.clock = &seen.clock;
@@ -330,7 +309,7 @@ int publish_event(struct gossip_node *node, const struct gossip_input *input)
     size_t size = input->payload_size;
     int error;
 
-    assert((node->end != NULL || epoch_may_write(node)) && node_keeps_events(node));
+    assert((node->standing.end != NULL || epoch_may_write(node)) && node_keeps_events(node));
     if (input->once != NULL) {
         error = result_of_before(node, input);
         if (error != 0)
@@ -340,11 +319,11 @@ int publish_event(struct gossip_node *node, const struct gossip_input *input)
         return result_after_leaving(node, input);
     if (input->terms != NULL && (input->terms->deletes || input->terms->leaves)
             ? node_saves_nothing(node)
-            : node->read_only || node->is_at_limit)
+            : node->space.is_read_only || node->space.is_at_limit)
         return result(node, ticket, GOSSIP_ERR_FULL, 0);
-    if (size > node->payload_max)
+    if (size > node->options.payload_max)
         return result(node, ticket, GOSSIP_ERR_LIMIT, 0);
-    if (node->end != NULL)
+    if (node->standing.end != NULL)
         return result(node, ticket, GOSSIP_ERR_EVICTED, 0);
     error = write_request(node, input);
     if (is_refusal(error))

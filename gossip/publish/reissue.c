@@ -53,7 +53,7 @@ static bool has_forked(const struct gossip_node *node)
 /* Until when to wait for peers that are not alive. */
 static uint64_t silent_ms(const struct gossip_node *node)
 {
-    uint64_t patience = (uint64_t)SILENT_PERIODS * node->period_ms;
+    uint64_t patience = (uint64_t)SILENT_PERIODS * node->options.period_ms;
 
     return node->reissue.learn_ms - LEARN_MS + (patience < LEARN_MS ? patience : LEARN_MS);
 }
@@ -118,7 +118,7 @@ static uint64_t ask_list_ms(const struct gossip_node *node, const struct peer *p
     if (peer->state != GOSSIP_PEER_ALIVE || has_shown(node, peer) ||
         peer->exchange != EXCHANGE_NONE)
         return UINT64_MAX;
-    return peer->exchanges == 0 ? 0 : peer->asked_ms + node->period_ms;
+    return peer->exchanges == 0 ? 0 : peer->asked_ms + node->options.period_ms;
 }
 
 /* Asks the peers for lists of what they hold. */
@@ -220,9 +220,10 @@ static int write_waiting(struct gossip_node *node)
 static bool may_write(const struct gossip_node *node)
 {
     /* A floor may bring copies that we have forgotten, and values that a copy must spare. */
-    if (node->floor.is_taking && !(node->floor.is_turning && node->reissue.has_diverged))
+    if (floor_is_taking(&node->floor) &&
+        !(node->floor.stage == FLOOR_TURNING && node->reissue.has_diverged))
         return false;
-    return node_keeps_events(node) && !node->has_left && !node->read_only &&
+    return node_keeps_events(node) && !node->has_left && !node->space.is_read_only &&
            epoch_may_write(node) && !cuts_key_is_evicted(node, node->identity->key);
 }
 
@@ -281,7 +282,7 @@ uint64_t reissue_deadline(const struct gossip_node *node)
     for (size_t i = 0; i < reissue->fetch_count && reissue->fetching > 0; i++) {
         const struct branch_fetch *fetch = &reissue->fetches[i];
 
-        if (!fetch->is_done && fetch->due_ms < deadline)
+        if (fetch->stage != BRANCH_DONE && fetch->due_ms < deadline)
             deadline = fetch->due_ms;
     }
     if (reissue->fetching > 0 || reissue->waiting_count == 0)

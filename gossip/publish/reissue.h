@@ -41,9 +41,12 @@ struct branch_fetch {
     uint32_t peer;
     uint64_t cut;   /* The author's cut when the fetch began. */
     uint64_t known; /* The cut that the peer knows of; 0: none. */
-    bool is_done;
+    enum {
+        BRANCH_DONE,
+        BRANCH_ASKING,  /* How much the peer has. */
+        BRANCH_PULLING, /* have is known. */
+    } stage;
     bool is_settled; /* The peer knew that cut when the fetch began: its branch is complete. */
-    bool knows_have;
     uint64_t have;
     struct chain chain;      /* The branch is verified up to here. */
     struct lineage *lineage; /* NULL when the fetch is done. */

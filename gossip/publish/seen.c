@@ -200,7 +200,7 @@ int seen_complete(struct gossip_node *node, const struct publish_terms *terms, s
     if (result >= 0)
         result = add_pruned_pasts(node, &seen->past, &seen->clock);
     if (result >= 0)
-        result = gossip_vclock_merge(&seen->clock, &node->told);
+        result = gossip_vclock_merge(&seen->clock, &node->deliveries.told);
     if (result >= 0)
         result = gossip_vclock_raise(&seen->clock, node->self,
                                      node->authors.items[node->self]->stored.have);

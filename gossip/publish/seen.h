@@ -24,8 +24,8 @@ void seen_clear(struct seen *seen);
  * another key), INDEXING, DAMAGED, IO, NOMEM. */
 int seen_resolve(struct gossip_node *node, const struct publish_terms *terms, struct seen *seen);
 
-/* Then fills clock and beside for the next own event. node->told must be filled. STALE, DAMAGED,
- * IO, NOMEM. */
+/* Then fills clock and beside for the next own event. node->deliveries.told must be filled. STALE,
+ * DAMAGED, IO, NOMEM. */
 int seen_complete(struct gossip_node *node, const struct publish_terms *terms, struct seen *seen);
 
 /* Finds what a delete must spare so that it replaces only terms->expires. NOT_FOUND (that is no

@@ -89,7 +89,7 @@ static int note_above(struct gossip_node *node, uint32_t peer, enum gossip_budge
 {
     struct peer_budget *own = &node->peers.items[peer]->budget;
 
-    node->budgets.above[budget]++;
+    node->lasting.above[budget]++;
     if (own->was_told[budget] && node->now_ms - own->told_ms[budget] < TOLD_EVERY_MS)
         return GOSSIP_OK;
     own->was_told[budget] = true;

@@ -34,7 +34,6 @@ struct postponed {
 
 struct budgets {
     uint64_t limits[GOSSIP_BUDGETS];
-    uint64_t above[GOSSIP_BUDGETS];    /* How often something had no room. */
     struct bucket own[GOSSIP_BUDGETS]; /* What this node would have used up at its peers. */
     struct postponed *postponed;       /* A ring of POSTPONED_MAX; NULL: none yet. */
     size_t postponed_count;            /* How many there have been. */

@@ -33,16 +33,48 @@ static inline uint64_t marks_version(const struct floor_marks *marks)
     return marks->passed + marks->skips;
 }
 
+/* How far the node is with taking a peer's floor: take.c. */
+enum floor_stage {
+    FLOOR_RESTING, /* It takes none, or has not yet accepted the floor's authors. */
+    FLOOR_FILLING, /* The values of that floor gather on the spare side. */
+    FLOOR_TURNING, /* They are all there. */
+};
+
+/* Why a node may take a peer's floor, in the order of docs/reference/protocol.md, "Who takes a
+ * floor". */
+enum floor_reason {
+    REASON_NONE,
+    REASON_GIVER_WAS_AWAY,
+    REASON_AUTHOR_WAS_AWAY,
+    /* With the next four, members may not know what this store lacks. */
+    REASON_WAS_DOWN, /* Nothing had been delivered for a long time, or ever. */
+    REASON_WAS_SET_BACK,
+    REASON_ALL_HAVE_PRUNED, /* That shows a store that was set back without any other sign. */
+    REASON_IS_YOUNG,
+    REASON_FORCED,
+    REASON_LOST_OWN_EVENTS,
+    REASON_OTHER_BRANCH,
+    REASON_LONG_GAP,
+    REASON_BY_ORDER, /* gossip take-floor */
+    REASON_IS_OBSERVER,
+    FLOOR_REASONS,
+};
+
+/* floor_store.c. An author with a floor has the base of that floor, unless the node is an observer.
+ * An author has diverged only while a floor is taken, and only an own one, above its floor. */
 struct floor {
     struct gossip_table *table; /* NULL: the store cannot have a floor, or keeps no events. */
     struct floor_marks marks;
-    bool exists;       /* The node keeps events, and some author's floor is above 0. */
-    bool is_taking;    /* It is taking a peer's floor. */
-    bool is_turning;   /* All values of that floor are on the spare side. */
-    uint32_t swept;    /* The authors before this one have no litter. */
-    uint64_t still_ms; /* A peer is taking our floor: it must not move before then. */
-    uint64_t room_ms;  /* Floors have found no room: take none before then. */
+    bool exists;    /* The node keeps events, and some author's floor is above 0. */
+    uint32_t swept; /* The authors before this one have no litter. */
+    enum floor_stage stage;
+    uint64_t still_ms; /* A peer needs our floor: it must not move before then. prune.c. */
 };
+
+static inline bool floor_is_taking(const struct floor *floor)
+{
+    return floor->stage != FLOOR_RESTING;
+}
 
 /* What a peer has said of itself in a receipt. */
 enum receipt_flag {
@@ -72,46 +104,60 @@ struct lack {
     unsigned seen;    /* and how many have since moved_ms. */
 };
 
-/* What a peer has, as far as its present process has told us. */
+/* A peer has pruned an event that we asked for: gap.c. state is never TAKING or UNABLE, which
+ * gap_state() finds out anew each time. */
+struct peer_gap {
+    enum gossip_gap state;
+    uint8_t author[GOSSIP_ID_SIZE];
+    uint64_t seq;         /* 0: instead, its floor covers another chain of ours. */
+    uint64_t since_ms;    /* Since when we know. */
+    uint64_t due_ms;      /* Do not ask for its floor before then. */
+    bool is_trusted;      /* The user has told us to take its floor. */
+    uint64_t overtime_ms; /* Spent on attempts to take its floor that ran out of time. */
+};
+
+/* Requests for receipts between a peer and us: receipts.c. */
+struct asking {
+    unsigned unanswered; /* Of ours. */
+    uint64_t asked_ms;
+    size_t place;   /* Where our next one goes on in the list of authors. */
+    bool has_asked; /* It has made one. */
+};
+
+/* What a peer has, as far as its present process has told us: holdings.c. clock names only events
+ * that we have stored, and without a receipt there are no flags. */
 struct holdings {
-    struct lack ours; /* What this node lacks. */
-    struct lack theirs;
     uint64_t advanced_ms; /* When clock last grew. */
     bool is_known;
     bool is_reported; /* Some of this is a neighbour's word. */
     struct gossip_vclock clock;
     bool has_receipt; /* The next three are known. */
     unsigned flags;
-    uint64_t revision;   /* Changes when it may have got values without their events. */
-    uint64_t cuts;       /* A sum over the cuts that it knows. */
-    size_t records;      /* We had so many records when it last showed the same ones. */
-    size_t revocations;  /* So many of these were evictions, removals and renewals. */
-    uint32_t version;    /* As in struct gossip_member. */
-    unsigned unanswered; /* Requests for a receipt. */
-    bool seems_old;      /* Its version knows no receipts. */
-    uint64_t asked_ms;
-    size_t place;   /* Where the next request goes on in the list of authors. */
-    bool has_asked; /* For a receipt of ours. */
-
-    /* We have compared values, in this state. A node with a floor saves that instead. */
-    bool is_audited;
-    uint8_t audit_stamp[AUDIT_STAMP_SIZE];
+    uint64_t revision; /* Changes when it may have got values without their events. */
+    uint64_t cuts;     /* A sum over the cuts that it knows. */
+    uint32_t version;  /* As in struct gossip_member. */
+    bool seems_old;    /* Its version knows no receipts. */
 
     /* It holds another event under this dot; seq 0: we know of none. */
     struct gossip_dot differs;
     uint64_t differs_ms; /* Since when we know. */
 
-    /* It has pruned an event that we asked for. */
-    uint8_t gap_author[GOSSIP_ID_SIZE];
-    uint64_t gap_seq;    /* 0: instead, its floor covers another chain of ours. */
-    uint64_t gap_ms;     /* Since when we know. */
-    uint64_t gap_due_ms; /* Do not ask for its floor before then. */
-    enum gossip_gap gap;
-    bool is_trusted;      /* The user has told us to take its floor. */
-    uint64_t overtime_ms; /* Spent on attempts to take its floor that ran out of time. */
+    /* The rest belongs to other files. It stands here because it ends with the same process. */
+    struct lack ours; /* What this node lacks. */
+    struct lack theirs;
+    struct asking asking;
+    struct peer_gap gap;
+
+    /* revocations.c */
+    size_t records;     /* We had so many records when it last showed the same ones. */
+    size_t revocations; /* So many of these were evictions, removals and renewals. */
+
+    /* audit.c has compared values, in this state. A node with a floor saves that instead. */
+    bool is_audited;
+    uint8_t audit_stamp[AUDIT_STAMP_SIZE];
 };
 
-/* For how long we have not heard a member. */
+/* For how long we have not heard a member: absence.c. since_ms is not in the future. */
 struct absence {
     uint64_t before_ms; /* In earlier runs of this node. */
     uint64_t since_ms;  /* In this run: when it was last heard, or became known. */
@@ -137,7 +183,7 @@ struct reporter {
     uint64_t surveyed_ms; /* When we last began a question about all that it has answered. */
 };
 
-/* When to ask neighbours for reports. */
+/* When to ask neighbours for reports: reports.c. */
 struct reports {
     uint64_t due_ms;          /* When to look whether a question is due; 0: never. */
     uint64_t round_ms;        /* When to ask about all present members that we do not hear. */
@@ -151,14 +197,13 @@ struct reports {
     uint32_t next;            /* The neighbour to explore next. */
 };
 
-/* When to ask peers for receipts. */
+/* When to ask peers for receipts: receipts.c. */
 struct receipts {
-    bool asks_versions; /* Each peer is asked at least once. */
-    bool are_wanted;    /* The program prunes, or has asked. */
-    uint64_t due_ms;    /* When to ask all that lack something; 0: no need. */
-    bool is_hurried;    /* A writer waits: ask in this batch. */
-    uint64_t pause_ms;  /* From then to the next time. */
-    uint64_t poll_ms;   /* Do not ask a peer without a reason before then. */
+    uint32_t version;  /* What our receipts tell. */
+    uint64_t due_ms;   /* When to ask all that lack something; 0: no need. */
+    bool is_hurried;   /* A writer waits: ask in this batch. */
+    uint64_t pause_ms; /* From then to the next time. */
+    uint64_t poll_ms;  /* Do not ask a peer without a reason before then. */
 };
 
 #endif

@@ -27,7 +27,14 @@ struct held {
     uint64_t key_bytes; /* Limit for one key; 0: there is no such limit. */
     /* A set of author numbers: 0 for each author with held-back events. */
     struct deadlines holders;
+    bool has_new_wait; /* An event waits for something that we have not asked for. */
 };
+
+/* Call this when an event begins such a wait, and when we have asked for all. */
+static inline void held_note_wait(struct held *held, bool is_new)
+{
+    held->has_new_wait = is_new;
+}
 
 /* Frees the rest, once all queues are empty. */
 void held_clear(struct held *held);

@@ -51,7 +51,7 @@ static struct box_header next_header(const struct gossip_node *node, const struc
 {
     return (struct box_header){.receiver = peer->certificate.node,
                                .sender = node->identity->node,
-                               .boot_id = node->boot_id,
+                               .boot_id = node->boot.id,
                                .counter = peer->counter + 1};
 }
 
@@ -116,19 +116,20 @@ int node_ask_hashes(struct gossip_node *node, uint32_t peer, const struct wire_h
 
 bool gossip_node_batch_is_full(const struct gossip_node *node)
 {
-    return !node->taken && (node->batch.record_bytes >=
-                                (node->batch_bytes == 0 ? GOSSIP_BATCH_BYTES : node->batch_bytes) ||
-                            node->batch.datagram_bytes >= GOSSIP_BATCH_BYTES);
+    return !node->step.is_taken &&
+           (node->batch.record_bytes >=
+                (node->space.batch_bytes == 0 ? GOSSIP_BATCH_BYTES : node->space.batch_bytes) ||
+            node->batch.datagram_bytes >= GOSSIP_BATCH_BYTES);
 }
 
 bool node_saves_nothing(const struct gossip_node *node)
 {
-    return node->read_only && !node->has_reserve;
+    return node->space.is_read_only && !node->space.has_reserve;
 }
 
 bool node_keeps_events(const struct gossip_node *node)
 {
-    return (node->store->ops->abilities & GOSSIP_STORE_EVENTS) != 0;
+    return (node->options.store->ops->abilities & GOSSIP_STORE_EVENTS) != 0;
 }
 
 int node_save_record(struct gossip_node *node, const struct signed_record *record)

@@ -1,5 +1,7 @@
 #include "gossip/state/pace.h"
 
+#include "gossip/base/least.h"
+
 enum {
     /* Several peers often fall silent together, and on a bad link many are heard again at once.
      * Wait, so that one message tells it all. */
@@ -25,30 +27,54 @@ static void stir_leaning(struct peers *peers)
 
 void node_wake(struct gossip_node *node)
 {
-    uint64_t soon = node->now_ms + node->period_ms;
+    uint64_t soon = node->now_ms + node->options.period_ms;
 
-    node->interval_ms = node->period_ms;
-    if (node->exchange_ms > soon)
-        node->exchange_ms = soon;
-    if (node->watched != NO_PEER)
-        peer_stir(&node->peers, node->peers.items[node->watched]);
+    node->pace.interval_ms = node->options.period_ms;
+    if (node->pace.exchange_ms > soon)
+        node->pace.exchange_ms = soon;
+    if (node->turns.watched != NO_PEER)
+        peer_stir(&node->peers, node->peers.items[node->turns.watched]);
     if (node->peers.has_leaning)
         stir_leaning(&node->peers);
+}
+
+uint64_t pace_jitter(struct gossip_node *node, uint64_t interval_ms)
+{
+    return interval_ms - interval_ms / 10 + random_below(&node->random, interval_ms / 5 + 1);
+}
+
+void pace_note_round(struct gossip_node *node)
+{
+    node->pace.exchange_ms = node->now_ms + pace_jitter(node, node->pace.interval_ms);
+}
+
+void pace_slow_down(struct gossip_node *node, uint64_t limit_ms)
+{
+    node->pace.interval_ms =
+        least(node->pace.interval_ms * 2, most(limit_ms, node->options.period_ms));
+}
+
+bool pace_takes_telling(struct gossip_node *node)
+{
+    if (node->pace.tell_ms > node->now_ms)
+        return false;
+    node->pace.tell_ms = UINT64_MAX;
+    return true;
 }
 
 void node_hearing_changed(struct gossip_node *node)
 {
     reports_soon(node);
-    if (node->tell_ms == UINT64_MAX)
-        node->tell_ms = node->now_ms + TELL_AFTER_MS +
-                        random_below(&node->random, 1 + TELL_APART_MS * node->peers.count);
+    if (node->pace.tell_ms == UINT64_MAX)
+        node->pace.tell_ms = node->now_ms + TELL_AFTER_MS +
+                             random_below(&node->random, 1 + TELL_APART_MS * node->peers.count);
 }
 
 /* Many changes come together, as when a cluster starts. */
 void reports_soon(struct gossip_node *node)
 {
     struct reports *reports = &node->reports;
-    uint64_t soon_ms = node->now_ms + 3 * (uint64_t)node->period_ms;
+    uint64_t soon_ms = node->now_ms + node_periods(node, 3);
 
     if (reports->round_ms > soon_ms || reports->due_ms == 0)
         reports->round_ms = soon_ms;

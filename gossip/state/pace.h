@@ -10,6 +10,16 @@
 /* Call this when something is new: exchanges go back to their usual pace. */
 void node_wake(struct gossip_node *node);
 
+/* Returns the interval, give or take a tenth, so that nodes do not all send at the same time. */
+uint64_t pace_jitter(struct gossip_node *node, uint64_t interval_ms);
+
+/* Call these when the exchanges of a period begin, and when they have found nothing new. */
+void pace_note_round(struct gossip_node *node);
+void pace_slow_down(struct gossip_node *node, uint64_t limit_ms);
+
+/* Whether it is time to tell peers which nodes we hear. If so, that counts as done. */
+bool pace_takes_telling(struct gossip_node *node);
+
 /* Call this when a peer has become alive or silent. The node soon tells its peers which nodes it
  * hears, with all such changes in one message. */
 void node_hearing_changed(struct gossip_node *node);

@@ -22,11 +22,6 @@ void peer_want_exchange(struct peers *peers, struct peer *peer)
     peer_stir(peers, peer);
 }
 
-void peer_want_no_exchange(struct peer *peer)
-{
-    peer->exchange = peer_has_open_exchange(peer) ? EXCHANGE_OPEN : EXCHANGE_NONE;
-}
-
 void peer_begin_exchange(struct peer *peer)
 {
     peer->exchange = EXCHANGE_OPEN;
@@ -43,6 +38,17 @@ void peer_note_heard(struct peer *peer, uint64_t now_ms)
     peer->heard_ms = now_ms;
     peer->missed = 0;
     peer->suspicion = SUSPICION_NONE;
+}
+
+void peer_note_lost(struct peer *peer, enum gossip_peer_state state)
+{
+    peer->state = state;
+    peer->exchange = EXCHANGE_NONE;
+    peer->in_step = false;
+    peer->check_ms = 0;
+    peer->pull.open = false;
+    if (state == GOSSIP_PEER_SILENT)
+        peer->pull.fails = 0;
 }
 
 void peer_note_rtt(struct peer *peer, uint64_t rtt_ms)
@@ -292,6 +298,7 @@ void peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
     peer->advertised.port = 0;
     peer->reporter.unanswered = 0;
     peer->reporter.surveyed_ms = 0;
+    peer->pull.open = false;
     peer->pull.fails = 0;
     path_forget(&peer->path);
     path_drop_pieces(&peer->path);
@@ -484,7 +491,8 @@ int targets_configure(struct peers *peers, const struct gossip_address *addresse
         if (peers->items[i]->state == GOSSIP_PEER_ALIVE)
             peer_want_exchange(peers, peers->items[i]);
         else
-            peer_want_no_exchange(peers->items[i]);
+            peers->items[i]->exchange =
+                peer_has_open_exchange(peers->items[i]) ? EXCHANGE_OPEN : EXCHANGE_NONE;
     }
     peers_stir(peers);
     return GOSSIP_OK;

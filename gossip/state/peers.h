@@ -62,8 +62,7 @@ struct pull {
         uint64_t had;  /* The author's cut here when we asked. */
     } wants[GOSSIP_WANTS_MAX];
     size_t want_count;
-    bool known_count;  /* Whether count is known: a part has told it. */
-    uint32_t count;    /* Parts of the answer. */
+    uint32_t count;    /* Parts of the answer; 0: no part has told that yet. */
     uint32_t received; /* Parts that have arrived. */
     uint8_t *seen;     /* A bit for each part that has arrived. */
     size_t seen_size;
@@ -304,6 +303,7 @@ struct peers {
     struct deadlines due;
     uint64_t target_due_ms; /* When the next target is due; 0: compute it again. */
     uint64_t absent_due_ms; /* When the last hello is planned that goes to an absent member. */
+    uint64_t verdict_ms;    /* No peer's verdict_ms is earlier. */
     size_t next_woken;      /* The target that an own event wakes first. */
     bool has_leaning;       /* Some peer hears of events only from us, or did. */
 };
@@ -328,13 +328,15 @@ bool peer_has_open_exchange(const struct peer *peer);
 bool peer_wants_exchange(const struct peer *peer);
 
 void peer_want_exchange(struct peers *peers, struct peer *peer);
-void peer_want_no_exchange(struct peer *peer);
 void peer_begin_exchange(struct peer *peer);
 void peer_end_exchange(struct peer *peer); /* It was answered, or we wait no longer. */
 
 /* Notes that something valid has come from peer. So the peer is there: it has missed nothing, and
  * nobody need be asked about it any more. */
 void peer_note_heard(struct peer *peer, uint64_t now_ms);
+
+/* Notes that peer is silent, or out. We wait for nothing of it any more. */
+void peer_note_lost(struct peer *peer, enum gossip_peer_state state);
 
 /* Notes how long peer took to answer. */
 void peer_note_rtt(struct peer *peer, uint64_t rtt_ms);

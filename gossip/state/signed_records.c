@@ -99,8 +99,7 @@ int records_add(struct records *records, const struct gossip_crypto *crypto, con
     return GOSSIP_OK;
 }
 
-void records_hash(const struct records *records, const struct gossip_crypto *crypto,
-                  uint8_t ret_hash[GOSSIP_HASH_SIZE])
+void records_hash(struct records *records, const struct gossip_crypto *crypto)
 {
     struct gossip_piece nothing;
     struct gossip_piece *pieces = records->count == 0 ? &nothing : records->pieces;
@@ -112,5 +111,5 @@ void records_hash(const struct records *records, const struct gossip_crypto *cry
             continue;
         pieces[count++] = (struct gossip_piece){records->items[i]->id, GOSSIP_HASH_SIZE};
     }
-    crypto->hash(ret_hash, pieces, count);
+    crypto->hash(records->hash, pieces, count);
 }

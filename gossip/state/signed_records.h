@@ -24,6 +24,7 @@ struct records {
     size_t eviction_count;
     size_t renewal_count;
     size_t capacity;
+    uint8_t hash[GOSSIP_HASH_SIZE]; /* As records_hash() has last computed it. */
 };
 
 void records_clear(struct records *records);
@@ -39,8 +40,7 @@ size_t records_place(const struct records *records, const uint8_t id[GOSSIP_ID_S
 int records_add(struct records *records, const struct gossip_crypto *crypto, const uint8_t *bytes,
                 size_t size, const struct signed_record **ret_record);
 
-/* The hash over all certificates, evictions and renewals. Proofs are left out. */
-void records_hash(const struct records *records, const struct gossip_crypto *crypto,
-                  uint8_t ret_hash[GOSSIP_HASH_SIZE]);
+/* Computes the hash over all certificates, evictions and renewals. Proofs are left out. */
+void records_hash(struct records *records, const struct gossip_crypto *crypto);
 
 #endif

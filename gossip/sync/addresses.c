@@ -93,21 +93,22 @@ int addresses_advertise(struct gossip_node *node, struct peer *peer)
         return GOSSIP_OK;
     peer->advertise--;
     memcpy(entry, node->identity->node, GOSSIP_ID_SIZE);
-    address_write(&node->advertised, entry + GOSSIP_ID_SIZE);
+    address_write(node->options.advertised, entry + GOSSIP_ID_SIZE);
     return send_entries(node, peer->number, MESSAGE_ADDRESSES, entry, sizeof(entry));
 }
 
 int addresses_try(struct gossip_node *node, uint32_t peer, const struct gossip_address *address)
 {
-    uint64_t soon = node->now_ms + node->period_ms;
+    uint64_t soon = node->now_ms + node->options.period_ms;
     struct target *target;
-    int error = targets_add(&node->peers, address, peer, node->now_ms, node->period_ms, &target);
+    int error =
+        targets_add(&node->peers, address, peer, node->now_ms, node->options.period_ms, &target);
 
     if (error >= 0)
         target->is_hearsay = false;
     if (error >= 0 && target->due_ms > soon && !target_is_spent(target)) {
         targets_stir(&node->peers);
-        target->interval_ms = node->period_ms;
+        target->interval_ms = node->options.period_ms;
         target->due_ms = soon;
     }
     return error;
@@ -167,14 +168,17 @@ static struct target *target_of(const struct gossip_node *node, uint32_t peer)
     return NULL;
 }
 
-enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node,
-                                              const struct wire_addresses *addresses,
-                                              int *ret_error)
+enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t teller,
+                                              struct reader message, int *ret_error)
 {
+    struct wire_addresses addresses;
     enum gossip_verdict verdict = GOSSIP_DATAGRAM_DUPLICATE;
 
-    for (size_t i = 0; i < addresses->entries.size; i += GOSSIP_ID_SIZE + ADDRESS_SIZE) {
-        const uint8_t *entry = addresses->entries.data + i;
+    (void)teller;
+    if (!wire_decode_addresses(&node->arena, message.data, message.size, &addresses))
+        return GOSSIP_DATAGRAM_MALFORMED;
+    for (size_t i = 0; i < addresses.entries.size; i += GOSSIP_ID_SIZE + ADDRESS_SIZE) {
+        const uint8_t *entry = addresses.entries.data + i;
         uint32_t peer = peers_find_node(&node->peers, entry);
         struct gossip_address address;
         struct target *target;
@@ -188,8 +192,8 @@ enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node,
             node->peers.items[peer]->end != NULL || target_of(node, peer) != NULL ||
             address_may_have_zone(&address) || targets_find(&node->peers, &address) != NULL)
             continue;
-        *ret_error =
-            targets_add(&node->peers, &address, peer, node->now_ms, node->period_ms, &target);
+        *ret_error = targets_add(&node->peers, &address, peer, node->now_ms,
+                                 node->options.period_ms, &target);
         if (*ret_error == GOSSIP_ERR_LIMIT) {
             *ret_error = GOSSIP_OK;
             return GOSSIP_DATAGRAM_NO_ROOM;
@@ -233,22 +237,25 @@ static int answer_ask(struct gossip_node *node, uint32_t peer, const struct wire
 }
 
 enum gossip_verdict addresses_receive(struct gossip_node *node, uint32_t peer,
-                                      const struct wire_addresses *addresses, int *ret_error)
+                                      struct reader message, int *ret_error)
 {
+    struct wire_addresses addresses;
     enum gossip_verdict verdict = GOSSIP_DATAGRAM_DUPLICATE;
 
-    for (size_t i = 0; i < addresses->entries.size; i += GOSSIP_ID_SIZE + ADDRESS_SIZE) {
+    if (!wire_decode_addresses(&node->arena, message.data, message.size, &addresses))
+        return GOSSIP_DATAGRAM_MALFORMED;
+    for (size_t i = 0; i < addresses.entries.size; i += GOSSIP_ID_SIZE + ADDRESS_SIZE) {
         enum gossip_verdict taken =
-            take_entry(node, node->peers.items[peer], addresses->entries.data + i, ret_error);
+            take_entry(node, node->peers.items[peer], addresses.entries.data + i, ret_error);
 
         if (*ret_error < 0 || taken == GOSSIP_DATAGRAM_MALFORMED)
             return taken;
         if (taken != GOSSIP_DATAGRAM_DUPLICATE)
             verdict = taken;
     }
-    if (addresses->ask.size == 0)
+    if (addresses.ask.size == 0)
         return verdict;
-    *ret_error = answer_ask(node, peer, &addresses->ask);
+    *ret_error = answer_ask(node, peer, &addresses.ask);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 

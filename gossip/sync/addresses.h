@@ -24,12 +24,11 @@ int addresses_ask(struct gossip_node *node);
 
 /* Handles addresses of nodes, or a peer's question for them. */
 enum gossip_verdict addresses_receive(struct gossip_node *node, uint32_t peer,
-                                      const struct wire_addresses *addresses, int *ret_error);
+                                      struct reader message, int *ret_error);
 
 /* Handles addresses of nodes that the sender does not hear itself. */
-enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node,
-                                              const struct wire_addresses *addresses,
-                                              int *ret_error);
+enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t peer,
+                                              struct reader message, int *ret_error);
 
 /* An exchange with peer begins. Tells it where others reach us, the first few times. NOMEM. */
 int addresses_advertise(struct gossip_node *node, struct peer *peer);

@@ -48,7 +48,7 @@ static bool side_contradicts(const struct gossip_node *node, const struct gossip
 {
     uint64_t have = own(node)->stored.have;
 
-    if (side->boot > node->boot_count || !knows_epoch(node, side->epoch))
+    if (side->boot > node->boot.count || !knows_epoch(node, side->epoch))
         return true;
     if (memcmp(side->epoch, own(node)->stored.epoch, GOSSIP_EPOCH_SIZE) != 0)
         return false;
@@ -57,7 +57,7 @@ static bool side_contradicts(const struct gossip_node *node, const struct gossip
 
 static int look_at_side(struct gossip_node *node, unsigned *evidence)
 {
-    struct gossip_store *store = node->store;
+    struct gossip_store *store = node->options.store;
     struct gossip_side side;
     int error;
 
@@ -88,9 +88,9 @@ static int look_at_file(struct gossip_node *node, unsigned *evidence)
     uint8_t fingerprint[GOSSIP_HASH_SIZE];
     int error;
 
-    if ((node->store->ops->abilities & GOSSIP_STORE_IDENTITY) == 0)
+    if ((node->options.store->ops->abilities & GOSSIP_STORE_IDENTITY) == 0)
         return GOSSIP_OK;
-    error = node->store->ops->fingerprint(node->store, fingerprint);
+    error = node->options.store->ops->fingerprint(node->options.store, fingerprint);
     if (error < 0)
         return error;
     if (amnesia->has_fingerprint) {
@@ -100,9 +100,9 @@ static int look_at_file(struct gossip_node *node, unsigned *evidence)
          * are asked. */
         if (change == FINGERPRINT_OTHER)
             *evidence |= GOSSIP_EVIDENCE_MOVED;
-        amnesia->is_unsure = change != FINGERPRINT_SAME;
+        amnesia->may_be_copy = change != FINGERPRINT_SAME;
     }
-    amnesia->was_restored =
+    amnesia->must_save =
         !amnesia->has_place || memcmp(fingerprint, amnesia->fingerprint, GOSSIP_HASH_SIZE) != 0;
     memcpy(amnesia->fingerprint, fingerprint, GOSSIP_HASH_SIZE);
     amnesia->has_fingerprint = true;
@@ -119,6 +119,32 @@ static bool has_met_anybody(const struct gossip_node *node)
     return false;
 }
 
+int amnesia_load(struct gossip_node *node, const struct gossip_meta_record *meta)
+{
+    struct amnesia *amnesia = &node->amnesia;
+    bool is_place = strcmp(meta->name, "place") == 0;
+
+    /* The first version saved it as "fingerprint". That record stays as it was, in case the first
+     * version comes back. */
+    if (is_place || (strcmp(meta->name, "fingerprint") == 0 && !amnesia->has_place)) {
+        if (meta->bytes == NULL || meta->size != GOSSIP_HASH_SIZE)
+            return GOSSIP_ERR_DAMAGED;
+        memcpy(amnesia->fingerprint, meta->bytes, GOSSIP_HASH_SIZE);
+        amnesia->has_fingerprint = true;
+        amnesia->has_place = is_place;
+    }
+    if (strcmp(meta->name, "machine") == 0 && meta->bytes != NULL &&
+        meta->size == GOSSIP_BOOT_ID_SIZE)
+        memcpy(amnesia->reboot.noted, meta->bytes, GOSSIP_BOOT_ID_SIZE);
+    if (strcmp(meta->name, "backup") == 0 && meta->bytes == NULL)
+        amnesia->is_backup = meta->number != 0;
+    if (strcmp(meta->name, "cloned") == 0 && meta->bytes == NULL)
+        amnesia->yielded_before = meta->number != 0;
+    if (strcmp(meta->name, "evidence") == 0 && meta->bytes == NULL)
+        amnesia->evidence = (unsigned)meta->number;
+    return GOSSIP_OK;
+}
+
 int amnesia_start(struct gossip_node *node, const struct gossip_node_config *config, bool is_new)
 {
     struct amnesia *amnesia = &node->amnesia;
@@ -128,9 +154,9 @@ int amnesia_start(struct gossip_node *node, const struct gossip_node_config *con
     amnesia->known_boot = config->boot_count;
     if (config->boot_count == 0) /* This boot is counted later. A copy that has stopped for its
                                     double does not count it. */
-        amnesia->known_boot = node->boot_count + (config->is_offline || !amnesia->is_cloned);
-    else if (config->boot_count < node->boot_count)
-        amnesia->known_boot = node->boot_count; /* A peer has told of more boots. */
+        amnesia->known_boot = node->boot.count + (config->is_offline || !amnesia->yielded_before);
+    else if (config->boot_count < node->boot.count)
+        amnesia->known_boot = node->boot.count; /* A peer has told of more boots. */
     if (config->boot_count == 0) {
         if (amnesia->is_backup)
             evidence |= GOSSIP_EVIDENCE_BACKUP;
@@ -139,32 +165,30 @@ int amnesia_start(struct gossip_node *node, const struct gossip_node_config *con
             error = look_at_side(node, &evidence);
         if (error < 0)
             return error;
-        amnesia->was_restored = amnesia->was_restored || evidence != amnesia->evidence;
+        amnesia->must_save = amnesia->must_save || evidence != amnesia->evidence;
     }
     if (evidence != amnesia->evidence)
         error = node_notice(node, GOSSIP_NOTICE_EVIDENCE, NO_PEER,
                             (struct gossip_dot){node->self, own(node)->stored.have}, evidence);
     amnesia->evidence = evidence;
-    amnesia->has_dated = config->has_dated;
     amnesia->is_minted = is_new;
-    amnesia->alone_after_ms = config->alone_after_ms;
-    amnesia->end_ms = node->now_ms + amnesia->alone_after_ms;
-    amnesia->awaits_joins = config->awaits_joins;
-    amnesia->is_copy = evidence != 0;
-    amnesia->was_set_back = evidence != 0;
-    amnesia->is_unsure = amnesia->is_unsure || evidence != 0 || amnesia->is_cloned;
+    amnesia->end_ms = node->now_ms + node->options.alone_after_ms;
+    amnesia->began_with_evidence = evidence != 0;
+    if (!node->lasting.start.has_begun)
+        node->lasting.start.was_set_back = evidence != 0;
+    amnesia->may_be_copy = amnesia->may_be_copy || evidence != 0 || amnesia->yielded_before;
     /* With evidence this node waits even if it knows no peer: its store may have lost the peers. */
-    if (config->is_offline || config->has_waited)
+    if (config->is_offline || config->is_uncounted || node->lasting.has_waited)
         amnesia->start = START_OVER;
-    else if (evidence == 0 && !amnesia->is_cloned && !has_met_anybody(node) &&
-             config->join_count == 0 && !config->awaits_joins)
+    else if (evidence == 0 && !amnesia->yielded_before && !has_met_anybody(node) &&
+             config->options.join_count == 0 && node->options.joins_awaited == 0)
         amnesia->start = is_new ? START_OVER : START_ALONE;
     else
         amnesia->start = is_new ? START_ANSWERED : START_ASKING;
     if (error >= 0)
         error = reboot_start(node, config, is_new);
     /* An offline node saves nothing, so that the next start finds the same evidence. */
-    if (error < 0 || config->is_offline || !amnesia->was_restored)
+    if (error < 0 || config->is_offline || !amnesia->must_save)
         return error;
     return epoch_save_evidence(node, evidence);
 }
@@ -176,7 +200,7 @@ int amnesia_found(struct gossip_node *node, unsigned bit)
 
     if ((amnesia->evidence & bit) != 0 || MUSEUM(OLD_EPOCH))
         return GOSSIP_OK;
-    amnesia->was_set_back = true;
+    node->lasting.start.was_set_back = true;
     error = epoch_save_evidence(node, amnesia->evidence | bit);
     if (error < 0)
         return error;
@@ -191,9 +215,9 @@ int amnesia_yield(struct gossip_node *node, const struct gossip_address *address
                                    .address = *address};
     int error;
 
-    if (node->amnesia.is_clone)
+    if (node->amnesia.is_yielding)
         return GOSSIP_OK;
-    node->amnesia.is_clone = true;
+    node->amnesia.is_yielding = true;
     memcpy(notice.name, node->identity->certificate.name, sizeof(notice.name));
     error = batch_save_number(&node->batch, "cloned", 1);
     return error < 0 ? error : batch_notice(&node->batch, &notice);
@@ -294,7 +318,7 @@ static bool has_heard_enough(const struct gossip_node *node)
             return false;
         any = any || is_here;
     }
-    return any && own(node)->held_first == NULL && node->inquiry_count == 0;
+    return any && own(node)->held_first == NULL && node->inquiries.count == 0;
 }
 
 bool amnesia_receive(struct gossip_node *node, uint32_t peer, const struct wire_hashes *hashes,
@@ -310,7 +334,8 @@ bool amnesia_receive(struct gossip_node *node, uint32_t peer, const struct wire_
     while (index < amnesia->asked_count && amnesia->asked[index].peer != peer)
         index++;
     if (index == amnesia->asked_count || amnesia->asked[index].has_answered ||
-        amnesia->asked[index].attempts == 0 || node->box_counter <= amnesia->asked[index].counter)
+        amnesia->asked[index].attempts == 0 ||
+        node->step.box_counter <= amnesia->asked[index].counter)
         return false;
     *ret_verdict = GOSSIP_DATAGRAM_ACCEPTED;
     if (hashes->boot.data != NULL) {
@@ -365,7 +390,7 @@ void amnesia_freed(struct gossip_node *node)
 {
     struct amnesia *amnesia = &node->amnesia;
 
-    amnesia->end_ms = node->now_ms + amnesia->alone_after_ms;
+    amnesia->end_ms = node->now_ms + node->options.alone_after_ms;
 }
 
 /* Whether all addresses to join lead back to this node. That is so for the first node of a service
@@ -374,7 +399,7 @@ static bool has_joined_itself(const struct gossip_node *node)
 {
     const struct peers *peers = &node->peers;
 
-    if (node->amnesia.is_unsure || node->amnesia.awaits_joins || has_met_anybody(node))
+    if (node->amnesia.may_be_copy || node->options.joins_awaited > 0 || has_met_anybody(node))
         return false;
     for (size_t i = 0; i < peers->target_count; i++) {
         if (!peers->targets[i].is_self)
@@ -395,19 +420,20 @@ static bool may_end_wait(struct gossip_node *node)
         amnesia->start = START_HEARD;
         amnesia->heard_ms = node->now_ms;
     }
-    if (amnesia->reboot.is_unsure && node->now_ms - amnesia->heard_ms < node->period_ms)
+    if (amnesia->reboot.may_lack_events &&
+        node->now_ms - amnesia->heard_ms < node->options.period_ms)
         return false;
     return !double_is_open(node) &&
-           (!amnesia->is_unsure ||
-            node->now_ms - amnesia->heard_ms >= DOUBLE_PERIODS * (uint64_t)node->period_ms);
+           (!amnesia->may_be_copy ||
+            node->now_ms - amnesia->heard_ms >= node_periods(node, DOUBLE_PERIODS));
 }
 
 static int end_wait(struct gossip_node *node)
 {
     node->amnesia.start = node->amnesia.start == START_ASKING ? START_ALONE : START_OVER;
-    if (!node->amnesia.is_cloned)
+    if (!node->amnesia.yielded_before)
         return GOSSIP_OK;
-    node->amnesia.is_cloned = false; /* The double is gone. */
+    node->amnesia.yielded_before = false; /* The double is gone. */
     return batch_save_number(&node->batch, "cloned", 0);
 }
 
@@ -433,12 +459,12 @@ uint64_t amnesia_deadline(const struct gossip_node *node)
     uint64_t deadline =
         start_is_over(amnesia) || node_saves_nothing(node) ? UINT64_MAX : amnesia->end_ms;
 
-    if (amnesia->start == START_HEARD && node->now_ms + node->period_ms < deadline)
-        deadline = node->now_ms + node->period_ms;
-    if (amnesia->start == START_HEARD && amnesia->reboot.is_unsure &&
-        amnesia->heard_ms + node->period_ms > node->now_ms &&
-        amnesia->heard_ms + node->period_ms < deadline)
-        deadline = amnesia->heard_ms + node->period_ms;
+    if (amnesia->start == START_HEARD && node->now_ms + node->options.period_ms < deadline)
+        deadline = node->now_ms + node->options.period_ms;
+    if (amnesia->start == START_HEARD && amnesia->reboot.may_lack_events &&
+        amnesia->heard_ms + node->options.period_ms > node->now_ms &&
+        amnesia->heard_ms + node->options.period_ms < deadline)
+        deadline = amnesia->heard_ms + node->options.period_ms;
     for (size_t i = 0; i < amnesia->asked_count; i++) {
         if (amnesia->start == START_OVER || (start_is_over(amnesia) && node_saves_nothing(node)))
             break;

@@ -29,29 +29,26 @@ enum start_state {
     START_OVER,     /* The check is over. The node writes events. */
 };
 
+/* amnesia.c. With evidence, lasting.start.was_set_back is set. No peer stands twice in asked. */
 struct amnesia {
     /* As saved in the store. */
     bool has_place; /* Saved as "place". The first version saved it as "fingerprint". */
     bool has_fingerprint;
     uint8_t fingerprint[GOSSIP_HASH_SIZE];
     bool is_backup;
-    bool is_cloned;    /* This node has stopped for a double, which may still run. */
+    bool yielded_before; /* An earlier start has stopped for a double, which may still run. */
     unsigned evidence; /* Bits of enum gossip_evidence. Not 0: a new epoch opens before the next own
                           event. */
 
-    bool was_set_back; /* There has been evidence in this run. */
     enum start_state start;
     uint64_t heard_ms; /* When start became START_HEARD. */
-    bool has_dated; /* This boot has written an own event that bears the time of the wall clock. */
-    bool is_minted; /* The epoch was made in this boot, so no earlier boot has written in it. */
-    bool is_clone;  /* This node stops for a double. */
-    bool is_copy;   /* There was evidence at the start, and no new epoch has opened since. */
-    bool is_unsure; /* The store may be a copy. The node waits longer for signs of a double. */
-    bool awaits_joins;       /* Some addresses to join were not known at the start. */
-    bool was_restored;       /* The fingerprint or the evidence has changed and must be saved. */
-    uint64_t known_boot;     /* The greatest boot count of this node that it or a peer knows. */
-    uint32_t alone_after_ms; /* How long the node waits for answers. */
-    uint64_t end_ms;         /* When this wait ends. */
+    bool is_minted;    /* The epoch was made in this boot, so no earlier boot has written in it. */
+    bool is_yielding;  /* This process stops for a double. */
+    bool began_with_evidence; /* And no new epoch has opened since. */
+    bool may_be_copy;         /* Of the store: the node waits longer for signs of a double. */
+    bool must_save;           /* The fingerprint or the evidence has changed. */
+    uint64_t known_boot;      /* The greatest boot count of this node that it or a peer knows. */
+    uint64_t end_ms;          /* When the wait for answers ends. */
     struct {
         uint32_t peer;
         bool has_answered;
@@ -73,6 +70,9 @@ static inline bool start_is_over(const struct amnesia *amnesia)
 
 struct gossip_node;
 struct gossip_node_config;
+
+/* Takes a meta record, if it is one of ours. DAMAGED. */
+int amnesia_load(struct gossip_node *node, const struct gossip_meta_record *meta);
 
 /* At the start: looks for evidence in the store and in the side file, and begins to wait if peers
  * must be asked. IO, NOMEM. */

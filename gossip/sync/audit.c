@@ -5,6 +5,7 @@
 
 #include "gossip/floors/floor_store.h"
 #include "gossip/floors/proving.h"
+#include "gossip/floors/prune.h"
 #include "gossip/floors/revived.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/cuts.h"
@@ -38,15 +39,15 @@ struct audit {
 
 void audit_clear(struct gossip_node *node)
 {
-    if (node->audit == NULL)
+    if (node->audits.present == NULL)
         return;
-    node->peers.items[node->audit->fetch.peer]->audit_ms =
+    node->peers.items[node->audits.present->fetch.peer]->audit_ms =
         node->now_ms + absence_hour_ms(node) / 60;
-    fetch_clear(&node->audit->fetch);
-    floor_commit_clear(&node->audit->commit);
-    gossip_vclock_clear(&node->audit->clock);
-    free(node->audit);
-    node->audit = NULL;
+    fetch_clear(&node->audits.present->fetch);
+    floor_commit_clear(&node->audits.present->commit);
+    gossip_vclock_clear(&node->audits.present->clock);
+    free(node->audits.present);
+    node->audits.present = NULL;
 }
 
 bool audit_is_needed(const struct gossip_node *node)
@@ -91,7 +92,7 @@ static struct blob_key key_of(const struct peer *peer)
 
 static int ask(struct gossip_node *node, const struct query *query, uint64_t pause_ms)
 {
-    struct audit *audit = node->audit;
+    struct audit *audit = node->audits.present;
 
     audit->passed = marks_version(&node->floor.marks);
     fetch_page(node, &audit->fetch, query, pause_ms);
@@ -121,7 +122,7 @@ int audit_review(struct gossip_node *node, uint32_t number)
     uint8_t stamp[AUDIT_STAMP_SIZE];
     int result;
 
-    if (node->audit != NULL || node->floor.is_taking || node->read_only ||
+    if (node->audits.present != NULL || floor_is_taking(&node->floor) || node->space.is_read_only ||
         peer->audit_ms > node->now_ms || (peer->holdings.flags & RECEIPT_SHOWS_VALUES) == 0 ||
         !audit_concerns(node, peer) || peer->holdings.cuts != cuts_sum(node) ||
         !has_our_floor(node, peer))
@@ -132,17 +133,18 @@ int audit_review(struct gossip_node *node, uint32_t number)
     result = was_compared(node, peer, stamp);
     if (result == 0 && corrects(node, peer))
         result = key_index_prepare(node);
-    if (result != 0 || !bucket_take_one(audit_is_needed(node) ? &node->audits : &node->corrections,
-                                        &rate, node->now_ms))
+    if (result != 0 ||
+        !bucket_take_one(audit_is_needed(node) ? &node->audits.needed : &node->audits.corrections,
+                         &rate, node->now_ms))
         return result < 0 && result != GOSSIP_ERR_INDEXING ? result : GOSSIP_OK;
-    node->audit = calloc(1, sizeof(*node->audit));
-    if (node->audit == NULL)
+    node->audits.present = calloc(1, sizeof(*node->audits.present));
+    if (node->audits.present == NULL)
         return GOSSIP_ERR_NOMEM;
-    memcpy(node->audit->stamp, stamp, AUDIT_STAMP_SIZE);
-    node->audit->corrects = corrects(node, peer);
-    node->audit->end_ms = node->now_ms + HOURS_MAX * UINT64_C(3600000);
-    floor_commit_begin(node, kept_of(node), &node->audit->commit);
-    fetch_start(node, number, &node->audit->fetch);
+    memcpy(node->audits.present->stamp, stamp, AUDIT_STAMP_SIZE);
+    node->audits.present->corrects = corrects(node, peer);
+    node->audits.present->end_ms = node->now_ms + HOURS_MAX * UINT64_C(3600000);
+    floor_commit_begin(node, kept_of(node), &node->audits.present->commit);
+    fetch_start(node, number, &node->audits.present->fetch);
     return ask(node, &(struct query){.kind = QUERY_PLACES}, 0);
 }
 
@@ -164,7 +166,7 @@ enum finding { FOUND_NOTHING, FOUND_MISSING, FOUND_REVIVED };
 /* Judges a value that the peer shows. Returns an enum finding. */
 static int judge(struct gossip_node *node, const struct place *place)
 {
-    const struct audit *audit = node->audit;
+    const struct audit *audit = node->audits.present;
     int result = audit->corrects ? revived_is(node, &audit->clock, place) : is_missing(node, place);
 
     if (result <= 0)
@@ -175,14 +177,14 @@ static int judge(struct gossip_node *node, const struct place *place)
 /* Keeps our floor still until the next page is here. */
 static void hold_floor(struct gossip_node *node, uint64_t pause_ms)
 {
-    node->floor.still_ms =
-        node->now_ms + pause_ms + 2 * peer_patience(node->peers.items[node->audit->fetch.peer]);
+    prune_wait(node,
+               pause_ms + 2 * peer_patience(node->peers.items[node->audits.present->fetch.peer]));
 }
 
 /* Returns 1 if that is done, or 0 if the value must be asked for again. */
 static int delete_again(struct gossip_node *node, const struct place *place, uint64_t *pause_ms)
 {
-    struct audit *audit = node->audit;
+    struct audit *audit = node->audits.present;
     int result = revived_recount(node, &audit->recount);
 
     if (result == 0)
@@ -202,7 +204,7 @@ static int delete_again(struct gossip_node *node, const struct place *place, uin
 static int mend(struct gossip_node *node, enum finding finding, const struct page_item *item,
                 uint64_t *pause_ms)
 {
-    struct audit *audit = node->audit;
+    struct audit *audit = node->audits.present;
     const struct author *author;
     struct excerpt excerpt;
     struct place place;
@@ -228,7 +230,7 @@ static int mend(struct gossip_node *node, enum finding finding, const struct pag
 static int read_item(struct gossip_node *node, const struct page_item *item, struct query *next,
                      uint64_t *pause_ms)
 {
-    bool is_list = node->audit->fetch.query.kind == QUERY_PLACES;
+    bool is_list = node->audits.present->fetch.query.kind == QUERY_PLACES;
     struct excerpt excerpt;
     struct place place;
     int finding;
@@ -255,7 +257,7 @@ static int read_item(struct gossip_node *node, const struct page_item *item, str
 /* Whether both nodes still have the cuts of the beginning. A cut can bring values back. */
 static bool has_same_cuts(const struct gossip_node *node, struct reader *page)
 {
-    uint64_t cuts = get_fixed(node->audit->stamp + 16, 8);
+    uint64_t cuts = get_fixed(node->audits.present->stamp + 16, 8);
     struct page_item item;
 
     return page_next(page, &item) && item.kind == PAGE_VERSION && item.size == PAGE_VERSION_SIZE &&
@@ -312,13 +314,14 @@ static int read_page(struct gossip_node *node, struct audit *audit)
 enum gossip_verdict audit_receive_page(struct gossip_node *node, uint32_t peer,
                                        struct reader message, int *ret_error)
 {
-    return node->audit == NULL ? GOSSIP_DATAGRAM_UNASKED
-                               : fetch_receive(node, &node->audit->fetch, peer, message, ret_error);
+    return node->audits.present == NULL
+               ? GOSSIP_DATAGRAM_UNASKED
+               : fetch_receive(node, &node->audits.present->fetch, peer, message, ret_error);
 }
 
 int audit_time(struct gossip_node *node)
 {
-    struct audit *audit = node->audit;
+    struct audit *audit = node->audits.present;
     int error = GOSSIP_OK;
 
     if (audit == NULL)
@@ -335,17 +338,17 @@ int audit_time(struct gossip_node *node)
 
 uint64_t audit_deadline(const struct gossip_node *node)
 {
-    return node->audit == NULL ? UINT64_MAX : fetch_deadline(&node->audit->fetch);
+    return node->audits.present == NULL ? UINT64_MAX : fetch_deadline(&node->audits.present->fetch);
 }
 
 bool audit_has_work(const struct gossip_node *node)
 {
-    return node->audit != NULL && node->audit->commit.changes.table.count > 0;
+    return node->audits.present != NULL && node->audits.present->commit.changes.table.count > 0;
 }
 
 int audit_work(struct gossip_node *node, struct gossip_notice *ret_notice)
 {
-    struct audit *audit = node->audit;
+    struct audit *audit = node->audits.present;
     const struct peer *peer = node->peers.items[audit->fetch.peer];
     uint64_t found = (uint64_t)audit->commit.changes.growth;
     int error;

@@ -102,7 +102,7 @@ static bool is_on_its_way(const struct gossip_node *node, const struct author *a
     if (comparison->since == 0 || node->delivery - comparison->since > RECENT_DELIVERIES)
         return false;
     for (uint64_t i = comparison->since + 1; i <= node->delivery && lacks > 0; i++)
-        lacks -= node->recent[i % RECENT_DELIVERIES] == author->stored.number;
+        lacks -= node->deliveries.recent[i % RECENT_DELIVERIES] == author->stored.number;
     return lacks == 0;
 }
 
@@ -191,7 +191,7 @@ int compare_authors(struct gossip_node *node, uint32_t peer, const uint8_t *exch
     if (reader.failed)
         return 0;
     if (is_complete && list->first == NULL && list->last == NULL)
-        node->peers.items[peer]->holdings.is_known = true;
+        holdings_note_list(node->peers.items[peer]);
     for (; is_complete && place < authors->count; place++) {
         const struct author *author = authors->items[authors->by_id[place]];
 

@@ -129,7 +129,7 @@ static enum gossip_verdict refuse(struct gossip_node *node, const struct certifi
     struct gossip_notice notice = {.kind = GOSSIP_NOTICE_STRANGER,
                                    .address = *address,
                                    .number = peer_key_digits(certificate)};
-    struct strangers *refused = &node->refused;
+    struct strangers *refused = &node->lasting.start.refused;
     struct stranger *place = refused->items;
 
     for (size_t i = 0; i < refused->count; i++) {
@@ -268,11 +268,11 @@ int door_review(struct gossip_node *node, uint32_t number)
     uint32_t wanted = renewals_wanted(node);
     uint8_t message[4];
 
-    if (wanted == 0 || node->read_only || peer->state != GOSSIP_PEER_ALIVE ||
+    if (wanted == 0 || node->space.is_read_only || peer->state != GOSSIP_PEER_ALIVE ||
         peer->renewals_ms > node->now_ms)
         return GOSSIP_OK;
-    peer->renewals_ms = node->now_ms + node->period_ms;
-    node->missed_generation = 0;
+    peer->renewals_ms = node->now_ms + node->options.period_ms;
+    node->keyring.missed_generation = 0;
     put_fixed(message, wanted, sizeof(message));
     return node_send(node, number, MESSAGE_RENEWALS_ASK, message, sizeof(message));
 }

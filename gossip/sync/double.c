@@ -25,17 +25,17 @@ enum standing {
 
 static uint64_t age_ms(const struct gossip_node *node)
 {
-    return node->now_ms - node->start_ms;
+    return node->now_ms - node->lasting.start.ms;
 }
 
 static bool is_young(const struct gossip_node *node)
 {
-    return age_ms(node) < YOUNG_PERIODS * (uint64_t)node->period_ms;
+    return age_ms(node) < node_periods(node, YOUNG_PERIODS);
 }
 
 static enum standing standing_of(const struct gossip_node *node)
 {
-    if (node->amnesia.is_copy && age_ms(node) < SETTLED_MS)
+    if (node->amnesia.began_with_evidence && age_ms(node) < SETTLED_MS)
         return STANDS_AS_COPY;
     return start_is_over(&node->amnesia) ? STANDS_IN_USE : STANDS_NEW;
 }
@@ -48,7 +48,7 @@ static uint64_t make_claim(const struct gossip_node *node)
     uint64_t age = age_ms(node) >> AGE_BITS == 0 ? age_ms(node) : (UINT64_C(1) << AGE_BITS) - 1;
 
     return (uint64_t)standing_of(node) << (AGE_BITS + CHANCE_BITS) | age << CHANCE_BITS |
-           (node->boot_id & ((UINT64_C(1) << CHANCE_BITS) - 1));
+           (node->boot.id & ((UINT64_C(1) << CHANCE_BITS) - 1));
 }
 
 static void meet(struct gossip_node *node, uint64_t boot_id)
@@ -90,7 +90,7 @@ static bool is_outdone(const struct gossip_node *node, const struct wire_hello *
     /* The first version makes no claim. If it counts more boots than we do, it started later, from
      * a copy of our files. */
     return standing_of(node) != STANDS_IN_USE ||
-           (is_young(node) && welcome->boot_count <= node->boot_count);
+           (is_young(node) && welcome->boot_count <= node->boot.count);
 }
 
 int double_welcome(struct gossip_node *node, const struct gossip_address *address,
@@ -113,5 +113,5 @@ bool double_is_open(const struct gossip_node *node)
     const struct doubling *doubling = &node->doubling;
 
     return doubling->is_met && !doubling->is_settled &&
-           node->now_ms - doubling->heard_ms < YOUNG_PERIODS * (uint64_t)node->period_ms;
+           node->now_ms - doubling->heard_ms < node_periods(node, YOUNG_PERIODS);
 }

@@ -35,7 +35,7 @@ static void roots(struct gossip_node *node, const uint8_t *exchange, struct dige
     uint8_t trie[GOSSIP_HASH_SIZE];
 
     digest_trie(&node->authors, node->crypto, trie);
-    digest_roots(node->crypto, exchange, trie, node->set, ret_roots);
+    digest_roots(node->crypto, exchange, trie, node->records.hash, ret_roots);
 }
 
 static int send_digest(struct gossip_node *node, uint32_t number, struct wire_digest *digest)
@@ -198,7 +198,11 @@ static int note_step(struct gossip_node *node, struct peer *peer, const struct d
     peer->in_step_ms = node->now_ms;
     peer->check_ms = 0; /* If the peer lacks events, they are on their way. */
     peer->in_step_number = node->delivery;
-    return in_step && !MUSEUM(NO_HEADS) ? holdings_note_all(node, peer) : GOSSIP_OK;
+    if (!in_step || MUSEUM(NO_HEADS))
+        return GOSSIP_OK;
+    gap_note_in_step(peer);
+    goals_note_in_step(node);
+    return holdings_note_all(node, peer);
 }
 
 static bool is_whole(const struct wire_list *list)
@@ -318,9 +322,7 @@ static void slow_down(struct gossip_node *node)
     }
     if (alive == 1)
         limit = KEEP_LEAST_MS;
-    if (limit < node->period_ms)
-        limit = node->period_ms;
-    node->interval_ms = node->interval_ms * 2 < limit ? node->interval_ms * 2 : limit;
+    pace_slow_down(node, limit);
 }
 
 /* A node that lacks most records of a list is new. It asks one peer for the later ones too, since
@@ -331,10 +333,8 @@ static void want_later_records(struct gossip_node *node, const struct peer *peer
     uint8_t *id = comparison->records + GOSSIP_ID_SIZE * comparison->record_count;
 
     if (list->last == NULL || comparison->record_count < LACKED_IF_NEW ||
-        comparison->record_count == NEEDED_RECORDS_MAX || peer->pull.open ||
-        node->records_from_ms > node->now_ms)
+        comparison->record_count == NEEDED_RECORDS_MAX || !pull_takes_long_range(node, peer))
         return;
-    node->records_from_ms = node->now_ms + node->period_ms + 2 * peer_patience(peer);
     memset(id, 0, GOSSIP_ID_SIZE);
     memcpy(id, list->last, RECORDS_FROM_SIZE);
     comparison->record_count++;
@@ -409,23 +409,31 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
 }
 
 enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t number,
-                                     const struct wire_digest *digest, int *ret_error)
+                                     struct reader message, int *ret_error)
 {
-    bool is_old = digest->step == STEP_OPEN && !walk_is_marked(digest->exchange);
+    struct wire_digest digest;
     struct peer *peer = node->peers.items[number];
-    size_t place = digest->step == STEP_ANSWER ? place_of(peer, digest->exchange) : EXCHANGES_KEPT;
-    bool answers_last = place == (peer->asked_next - 1) % EXCHANGES_KEPT;
-    enum gossip_verdict verdict = take_digest(node, number, digest, ret_error);
+    enum gossip_verdict verdict;
+    bool answers_last;
+    size_t place;
 
-    if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED && place < EXCHANGES_KEPT)
-        *ret_error = goals_note_answer(node, peer, place, &digest->authors);
-    if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED)
-        *ret_error = flow_note_digest(node, peer, digest->step == STEP_OPEN, answers_last);
-    if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED)
-        *ret_error = receipts_review(node, number, is_old);
-    if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED)
+    if (!wire_decode_digest(&node->arena, message.data, message.size, &digest))
+        return GOSSIP_DATAGRAM_MALFORMED;
+    place = digest.step == STEP_ANSWER ? place_of(peer, digest.exchange) : EXCHANGES_KEPT;
+    answers_last = place == (peer->asked_next - 1) % EXCHANGES_KEPT;
+    verdict = take_digest(node, number, &digest, ret_error);
+    if (verdict != GOSSIP_DATAGRAM_ACCEPTED)
+        return verdict;
+    if (*ret_error >= 0 && place < EXCHANGES_KEPT)
+        *ret_error = goals_note_answer(node, peer, place, &digest.authors);
+    if (*ret_error >= 0)
+        *ret_error = flow_note_digest(node, peer, digest.step == STEP_OPEN, answers_last);
+    if (*ret_error >= 0)
+        *ret_error = receipts_review(node, number,
+                                     digest.step == STEP_OPEN && !walk_is_marked(digest.exchange));
+    if (*ret_error >= 0)
         *ret_error = door_review(node, number);
-    if (*ret_error >= 0 && verdict == GOSSIP_DATAGRAM_ACCEPTED)
+    if (*ret_error >= 0)
         *ret_error = gap_review(node, number);
     return verdict;
 }

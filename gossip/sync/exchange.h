@@ -7,7 +7,7 @@
 #include "gossip/state/state.h"
 
 int exchange_begin(struct gossip_node *node, uint32_t peer);
-enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t peer,
-                                     const struct wire_digest *digest, int *ret_error);
+enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t peer, struct reader message,
+                                     int *ret_error);
 
 #endif

@@ -220,8 +220,8 @@ int flow_note_arrival(struct gossip_node *node, struct peer *peer, size_t size, 
     if (flow == NULL)
         return GOSSIP_ERR_NOMEM;
     flow->unacked += size + BOX_OVERHEAD;
-    if (flow->oldest[0] == 0 || node->box_counter < flow->oldest[0])
-        flow->oldest[0] = node->box_counter;
+    if (flow->oldest[0] == 0 || node->step.box_counter < flow->oldest[0])
+        flow->oldest[0] = node->step.box_counter;
     if (!peer->acks)
         return GOSSIP_OK;
     if (flow->unacked >= ACK_BYTES_MOST)
@@ -296,9 +296,10 @@ static int end_idle_pull(struct gossip_node *node, struct flow *flow, uint64_t r
     return is_again ? serve_nothing(node, flow->peer->number, request) : GOSSIP_OK;
 }
 
-enum gossip_verdict flow_receive_ack(struct gossip_node *node, struct peer *peer,
+enum gossip_verdict flow_receive_ack(struct gossip_node *node, uint32_t number,
                                      struct reader message, int *ret_error)
 {
+    struct peer *peer = node->peers.items[number];
     struct flow *flow;
     struct ack ack;
 
@@ -317,7 +318,7 @@ enum gossip_verdict flow_receive_ack(struct gossip_node *node, struct peer *peer
     flow->must_ack = flow->must_ack || ack.asks;
     stir(node, flow);
     if (flow->request != 0 && ack.request != flow->request &&
-        node->box_counter > flow->pull_counter) {
+        node->step.box_counter > flow->pull_counter) {
         end_answer(node, flow); /* The peer has all, or has given up. */
         peer_stir(&node->peers, peer);
     }
@@ -387,10 +388,10 @@ static int transmit(struct gossip_node *node, struct flow *flow, struct packet *
                 (is_push(packet) && flow->congestion.caution == 0)
             ? now_us
             : most(flow->send_us, now_us) + congestion_pace_us(&flow->congestion, packet->bytes);
-    if (flows->rate_max != 0)
+    if (node->options.rate_max != 0)
         flows->rate_us = most(flows->rate_us, now_us) +
                          (packet->bytes + (packet->last - packet->first) * BOX_OVERHEAD) * 1000000 /
-                             flows->rate_max;
+                             node->options.rate_max;
     if (error >= 0 && !flow->peer->acks && flow->invitations == 0 &&
         flow->flying.bytes >= (flow->peer->near_ms > FAST_MS ? ACK_BYTES : ACK_BYTES_PUSHED))
         error = ask(node, flow);
@@ -475,7 +476,7 @@ int flow_add_chunk(struct gossip_node *node, struct peer *peer, uint64_t name,
 
     if (flow == NULL)
         return GOSSIP_ERR_NOMEM;
-    if (!peer->acks && node->flows.rate_max == 0)
+    if (!peer->acks && node->options.rate_max == 0)
         return send_once(node, flow, &model, message);
     for (const struct packet *packet = flow->waiting.first; packet != NULL; packet = packet->next) {
         bytes += packet->kind == MESSAGE_PAGE ? packet->bytes : 0;
@@ -501,7 +502,7 @@ int flow_begin_answer(struct gossip_node *node, struct peer *peer, uint64_t requ
     drop(node, &flow->waiting, is_push);
     flow->pushes = 0;
     flow->request = request;
-    flow->pull_counter = node->box_counter;
+    flow->pull_counter = node->step.box_counter;
     flow->index = 0;
     peer->acks = true;
     return is_first ? send_ack(node, flow, false) : GOSSIP_OK; /* It learns that we repeat. */
@@ -544,12 +545,13 @@ uint64_t flow_busy_until(const struct gossip_node *node, const struct peer *peer
 {
     bool sends = peer->flow != NULL && peer->flow->open > 0 && peer->flow->probes < 2;
     bool gets = peer->acks && peer->pull.open && peer->pull.brought;
-    uint64_t until_ms = peer->asked_ms + BUSY_PERIODS * (uint64_t)node->period_ms;
+    uint64_t until_ms = peer->asked_ms + node_periods(node, BUSY_PERIODS);
 
     if (gets || !sends)
         return gets ? until_ms : 0;
     /* Pushes put off probes, so these alone do not show that the peer is gone. */
-    return least(until_ms, peer->heard_ms + node->period_ms + 2 * peer->flow->congestion.peak_ms);
+    return least(until_ms,
+                 peer->heard_ms + node->options.period_ms + 2 * peer->flow->congestion.peak_ms);
 }
 
 /* The place of the first part that the peer still lacks. */
@@ -678,5 +680,6 @@ int flows_time(struct gossip_node *node)
 
 uint64_t flows_deadline(const struct gossip_node *node)
 {
-    return node->flows.first == NULL || node->end != NULL ? UINT64_MAX : node->flows.due_ms;
+    return node->flows.first == NULL || node->standing.end != NULL ? UINT64_MAX
+                                                                   : node->flows.due_ms;
 }

@@ -105,8 +105,8 @@ int flow_note_arrival(struct gossip_node *node, struct peer *peer, size_t size, 
 /* A digest has come: it opens an exchange, answers the last one that we have begun, or neither. */
 int flow_note_digest(struct gossip_node *node, struct peer *peer, bool opens, bool answers_last);
 
-enum gossip_verdict flow_receive_ack(struct gossip_node *node, struct peer *peer,
-                                     struct reader message, int *ret_error);
+enum gossip_verdict flow_receive_ack(struct gossip_node *node, uint32_t peer, struct reader message,
+                                     int *ret_error);
 
 /* Sends what is due. Also IO and DAMAGED. */
 int flows_time(struct gossip_node *node);

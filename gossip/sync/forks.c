@@ -21,16 +21,16 @@ enum {
 
 static struct inquiry *find(struct gossip_node *node, uint32_t author)
 {
-    for (size_t i = 0; i < node->inquiry_count; i++) {
-        if (node->inquiries[i].author == author)
-            return &node->inquiries[i];
+    for (size_t i = 0; i < node->inquiries.count; i++) {
+        if (node->inquiries.items[i].author == author)
+            return &node->inquiries.items[i];
     }
     return NULL;
 }
 
 static void end(struct gossip_node *node, struct inquiry *inquiry)
 {
-    *inquiry = node->inquiries[--node->inquiry_count];
+    *inquiry = node->inquiries.items[--node->inquiries.count];
 }
 
 /* Chooses the seqs to ask about: all between low and high if there are few, else evenly spaced
@@ -79,11 +79,11 @@ int forks_begin(struct gossip_node *node, uint32_t number, uint32_t peer, uint64
     /* Below our floor there is nothing to compare with. */
     if (seq <= author->stored.floor && !is_refused)
         return GOSSIP_OK;
-    if (node->read_only || peer == NO_PEER || node->peers.items[peer]->state != GOSSIP_PEER_ALIVE ||
-        author_is_contested(author, seq) || find(node, number) != NULL ||
-        node->inquiry_count == INQUIRIES_MAX)
+    if (node->space.is_read_only || peer == NO_PEER ||
+        node->peers.items[peer]->state != GOSSIP_PEER_ALIVE || author_is_contested(author, seq) ||
+        find(node, number) != NULL || node->inquiries.count == INQUIRIES_MAX)
         return GOSSIP_OK;
-    inquiry = &node->inquiries[node->inquiry_count++];
+    inquiry = &node->inquiries.items[node->inquiries.count++];
     *inquiry = (struct inquiry){.author = number, .peer = peer, .high = seq};
     if (author->base != NULL)
         inquiry->low = author->stored.floor - 1;
@@ -245,10 +245,12 @@ static void show_boot(const struct peer *peer, uint8_t boot[BOOT_MAX], struct wi
         hashes->entries.size = 4 * WIRE_HASHES_ENTRY_SIZE;
 }
 
-static int answer_hashes(struct gossip_node *node, uint32_t peer, uint32_t number, bool shows_all,
+static int answer_hashes(struct gossip_node *node, uint32_t peer, const struct author *author,
                          const struct wire_hashes_ask *ask)
 {
-    const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
+    /* The author may see all its own events, also those behind a cut: it writes them again. */
+    bool shows_all = author != NULL && memcmp(node->peers.items[peer]->certificate.key,
+                                              author->stored.key, GOSSIP_KEY_SIZE) == 0;
     struct wire_hashes hashes = {.author = ask->author};
     uint8_t entries[GOSSIP_HASHES_MAX * WIRE_HASHES_ENTRY_SIZE];
     uint8_t message[GOSSIP_PLAIN_MAX];
@@ -271,10 +273,11 @@ static int answer_hashes(struct gossip_node *node, uint32_t peer, uint32_t numbe
         if (author != NULL && author->base != NULL && seq < author->stored.floor)
             seq = author->stored.floor;
         /* The author must also learn of its events that are held back here. */
-        if (seq <= before || (seq > hashes.have && !(shows_all && author->stored.cut == 0)))
+        if (author == NULL || seq <= before ||
+            (seq > hashes.have && !(shows_all && author->stored.cut == 0)))
             continue;
         before = seq;
-        result = branch_hash(node, number, seq, entry + SEQ_SIZE);
+        result = branch_hash(node, author->stored.number, seq, entry + SEQ_SIZE);
         if (result < 0)
             return result;
         put_fixed(entry, seq, SEQ_SIZE);
@@ -288,38 +291,40 @@ static int answer_hashes(struct gossip_node *node, uint32_t peer, uint32_t numbe
     return node_send(node, peer, MESSAGE_HASHES, message, size);
 }
 
-enum gossip_verdict forks_answer(struct gossip_node *node, uint32_t peer,
-                                 const struct wire_hashes_ask *ask, int *ret_error)
+enum gossip_verdict forks_answer(struct gossip_node *node, uint32_t peer, struct reader message,
+                                 int *ret_error)
 {
-    uint32_t number = authors_find(&node->authors, ask->author);
-    const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
-    /* The author may see all its own events, also those behind a cut: it writes them again. */
-    bool shows_all = author != NULL && memcmp(node->peers.items[peer]->certificate.key,
-                                              author->stored.key, GOSSIP_KEY_SIZE) == 0;
-    uint64_t seq = get_fixed(ask->seqs.data, SEQ_SIZE);
+    struct wire_hashes_ask ask;
+    const struct author *author;
+    uint64_t seq;
 
+    if (!wire_decode_hashes_ask(&node->arena, message.data, message.size, &ask))
+        return GOSSIP_DATAGRAM_MALFORMED;
     if (!serve_may_answer(node) || !serve_may_read(node, peer))
         return GOSSIP_DATAGRAM_LIMITED;
     serve_note_read(node, peer, HASHES_READ);
-    if (author == NULL || !ask->branch) {
-        *ret_error = answer_hashes(node, peer, number, shows_all, ask);
+    author = authors_get(&node->authors, ask.author);
+    if (author == NULL || !ask.branch) {
+        *ret_error = answer_hashes(node, peer, author, &ask);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
+    seq = get_fixed(ask.seqs.data, SEQ_SIZE);
     if (author_is_contested(author, seq)) {
-        *ret_error = serve_cut(node, peer, number); /* The record of the cut is the full answer. */
+        *ret_error = serve_cut(
+            node, peer, author->stored.number); /* The record of the cut is the full answer. */
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
     if (seq == 0 || seq > author->tail.seq + (author->refused == seq))
         return GOSSIP_DATAGRAM_ACCEPTED;
-    return answer_branch(node, peer, number, seq, ret_error);
+    return answer_branch(node, peer, author->stored.number, seq, ret_error);
 }
 
 /* ---- Time. ---- */
 
 int forks_time(struct gossip_node *node)
 {
-    for (size_t i = 0; i < node->inquiry_count;) {
-        struct inquiry *inquiry = &node->inquiries[i];
+    for (size_t i = 0; i < node->inquiries.count;) {
+        struct inquiry *inquiry = &node->inquiries.items[i];
         int error;
 
         if (inquiry->attempts >= ATTEMPTS ||
@@ -342,9 +347,9 @@ uint64_t forks_deadline(const struct gossip_node *node)
 {
     uint64_t deadline = UINT64_MAX;
 
-    for (size_t i = 0; i < node->inquiry_count; i++) {
-        if (node->inquiries[i].due_ms < deadline)
-            deadline = node->inquiries[i].due_ms;
+    for (size_t i = 0; i < node->inquiries.count; i++) {
+        if (node->inquiries.items[i].due_ms < deadline)
+            deadline = node->inquiries.items[i].due_ms;
     }
     return deadline;
 }

@@ -22,8 +22,8 @@ enum gossip_verdict forks_take_half(struct gossip_node *node, uint32_t peer,
                                     struct wire_bytes bytes, int *ret_error);
 
 /* Answers a peer's question with hashes or with our half of a proof. */
-enum gossip_verdict forks_answer(struct gossip_node *node, uint32_t peer,
-                                 const struct wire_hashes_ask *ask, int *ret_error);
+enum gossip_verdict forks_answer(struct gossip_node *node, uint32_t peer, struct reader message,
+                                 int *ret_error);
 
 int forks_time(struct gossip_node *node);
 uint64_t forks_deadline(const struct gossip_node *node);

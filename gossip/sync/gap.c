@@ -33,17 +33,16 @@ struct gap {
     struct take *take; /* NULL: none is being taken. */
     uint64_t end_ms;   /* When its last page must be here. */
     struct fetch fetch;
-    bool is_allowed;  /* Some author has shown that we may take this floor. */
-    bool has_skipped; /* Pages came before that, and were not kept. */
+    enum {
+        SCREEN_FIRST,    /* No page of authors has come. */
+        SCREEN_SKIPPING, /* None has shown yet that we may take this floor, and none was kept. */
+        SCREEN_PASSED,   /* One has. */
+    } screen;
+    enum floor_reason reason; /* Why we may. */
     bool has_version;
     uint8_t version[PAGE_VERSION_SIZE];
     struct roster roster; /* Empty unless the giver packs its items. */
 };
-
-static uint64_t periods(const struct gossip_node *node, unsigned count)
-{
-    return (uint64_t)count * node->period_ms;
-}
 
 int gap_tell(struct gossip_node *node, uint32_t peer, const uint8_t author[GOSSIP_ID_SIZE],
              uint64_t seq)
@@ -59,20 +58,21 @@ static enum gossip_gap lack_state(const struct gossip_node *node, const struct p
 {
     const struct holdings *holdings = &peer->holdings;
 
-    if (node->floor.is_taking && node->gap != NULL && node->gap->fetch.peer == peer->number)
+    if (floor_is_taking(&node->floor) && node->gap != NULL && node->gap->fetch.peer == peer->number)
         return GOSSIP_GAP_TAKING;
-    if (holdings->gap == GOSSIP_GAP_NONE || peer->state != GOSSIP_PEER_ALIVE ||
-        (holdings->gap_seq == 0
+    if (holdings->gap.state == GOSSIP_GAP_NONE || peer->state != GOSSIP_PEER_ALIVE ||
+        (holdings->gap.seq == 0
              ? !holdings_differ_in_own(node, peer)
-             : !authors_lack(&node->authors, holdings->gap_author, holdings->gap_seq)))
+             : !authors_lack(&node->authors, holdings->gap.author, holdings->gap.seq)))
         return GOSSIP_GAP_NONE;
-    return node_keeps_events(node) && node->floor.table == NULL ? GOSSIP_GAP_UNABLE : holdings->gap;
+    return node_keeps_events(node) && node->floor.table == NULL ? GOSSIP_GAP_UNABLE
+                                                                : holdings->gap.state;
 }
 
 bool gap_suspects_fork(const struct gossip_node *node, const struct peer *peer)
 {
     return peer->state == GOSSIP_PEER_ALIVE && holdings_differ(node, peer) &&
-           peer->holdings.differs_ms + periods(node, PROOF_PERIODS) <= node->now_ms;
+           peer->holdings.differs_ms + node_periods(node, PROOF_PERIODS) <= node->now_ms;
 }
 
 enum gossip_gap gap_state(const struct gossip_node *node, const struct peer *peer)
@@ -100,11 +100,11 @@ static int open_gap(struct gossip_node *node, struct peer *peer, uint64_t seq)
         node->gap->due_ms = node->now_ms;
     if (lack_state(node, peer) != GOSSIP_GAP_NONE)
         return 0;
-    holdings->gap_seq = seq;
-    holdings->gap_ms = node->now_ms;
-    holdings->gap_due_ms = node->now_ms + periods(node, GRACE_PERIODS);
-    holdings->gap = GOSSIP_GAP_WAITING;
-    holdings->is_trusted = false;
+    holdings->gap.seq = seq;
+    holdings->gap.since_ms = node->now_ms;
+    holdings->gap.due_ms = node->now_ms + node_periods(node, GRACE_PERIODS);
+    holdings->gap.state = GOSSIP_GAP_WAITING;
+    holdings->gap.is_trusted = false;
     return 1;
 }
 
@@ -123,7 +123,7 @@ enum gossip_verdict gap_receive(struct gossip_node *node, uint32_t number, struc
         *ret_error = result;
     if (result <= 0)
         return result < 0 ? GOSSIP_DATAGRAM_NO_ROOM : GOSSIP_DATAGRAM_DUPLICATE;
-    memcpy(peer->holdings.gap_author, author, GOSSIP_ID_SIZE);
+    memcpy(peer->holdings.gap.author, author, GOSSIP_ID_SIZE);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
@@ -137,15 +137,20 @@ int gap_review(struct gossip_node *node, uint32_t number)
     return open_gap(node, peer, 0) < 0 ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
 
+void gap_note_in_step(struct peer *peer)
+{
+    peer->holdings.gap.state = GOSSIP_GAP_NONE;
+}
+
 bool gap_trust(struct gossip_node *node, struct peer *peer)
 {
     enum gossip_gap state = gap_state(node, peer);
 
     if (state != GOSSIP_GAP_WAITING && state != GOSSIP_GAP_IGNORED)
         return state == GOSSIP_GAP_TAKING;
-    peer->holdings.is_trusted = true;
-    peer->holdings.gap = GOSSIP_GAP_WAITING;
-    peer->holdings.gap_due_ms = node->gap->due_ms = node->now_ms;
+    peer->holdings.gap.is_trusted = true;
+    peer->holdings.gap.state = GOSSIP_GAP_WAITING;
+    peer->holdings.gap.due_ms = node->gap->due_ms = node->now_ms;
     return true;
 }
 
@@ -164,52 +169,82 @@ static bool have_all_pruned(const struct gossip_node *node)
     return true;
 }
 
-/* Whether members may not know what this store lacks: 1 or 0. If all peers have pruned, that shows
- * a store that was set back without any other sign. */
-static int is_new_or_old(struct gossip_node *node)
+/* Why members may not know what this store lacks: an enum floor_reason, or an error. */
+static int why_unknown(struct gossip_node *node)
 {
     uint64_t began_ms;
     int error;
 
-    if (node->was_away || node->amnesia.was_set_back || have_all_pruned(node))
-        return 1;
+    if (node->lasting.start.was_away)
+        return REASON_WAS_DOWN;
+    if (node->lasting.start.was_set_back)
+        return REASON_WAS_SET_BACK;
+    if (have_all_pruned(node))
+        return REASON_ALL_HAVE_PRUNED;
     error = floor_began(node, &began_ms);
-    return error < 0 ? error : began_ms + node->absent_ms / 2 > node->wall_ms;
+    if (error < 0)
+        return error;
+    return began_ms + node->options.absent_ms / 2 > node->wall_ms ? REASON_IS_YOUNG : REASON_NONE;
 }
 
-/* A member that we have been in step with knows what we have, and keeps the rest for us. */
-static bool may_have_pruned(const struct gossip_node *node, const struct peer *peer,
-                            bool is_unknown)
+/* Why we may skip any events with the floor of giver. A member that we have been in step with knows
+ * what we have, and keeps the rest for us. */
+static enum floor_reason why_skip_any(const struct gossip_node *node, const struct peer *giver,
+                                      const struct take *take, enum floor_reason unknown)
 {
-    return absence_was_long(node, peer) || (is_unknown && !peer->absence.was_in_step);
+    bool has_witnesses = !MUSEUM(NEED_TWO) || have_all_pruned(node);
+
+    if (!node_keeps_events(node))
+        return REASON_IS_OBSERVER;
+    if (has_witnesses && absence_was_long(node, giver))
+        return REASON_GIVER_WAS_AWAY;
+    if (unknown != REASON_NONE && !giver->absence.was_in_step)
+        return unknown;
+    if (take->is_forced)
+        return REASON_FORCED;
+    if (has_witnesses && node->now_ms - giver->holdings.gap.since_ms >= node->options.absent_ms / 2)
+        return REASON_LONG_GAP;
+    return giver->holdings.gap.is_trusted ? REASON_BY_ORDER : REASON_NONE;
 }
 
-/* Whether we may take this floor: 1 or 0. The peer may have its floor from the member whose events
- * we would skip. */
-static int may_take(struct gossip_node *node, const struct peer *peer, const struct take *take)
+/* Why we may skip the events of one key. The giver may have its floor from that member. */
+static enum floor_reason why_skip_key(const struct gossip_node *node, const struct peer *giver,
+                                      const uint8_t *key, enum floor_reason unknown)
 {
-    int is_unknown = node_keeps_events(node) ? is_new_or_old(node) : 1;
-    bool may_skip_any;
+    uint32_t member = peers_find_key(&node->peers, key);
 
-    if (is_unknown < 0)
-        return is_unknown;
-    may_skip_any = !node_keeps_events(node) || (is_unknown && !peer->absence.was_in_step) ||
-                   peer->holdings.is_trusted || take->is_forced ||
-                   ((!MUSEUM(NEED_TWO) || have_all_pruned(node)) &&
-                    (absence_was_long(node, peer) ||
-                     node->now_ms - peer->holdings.gap_ms >= node->absent_ms / 2));
+    if (member == NO_PEER)
+        return REASON_LOST_OWN_EVENTS;
+    if (member == giver->number)
+        return REASON_NONE;
+    if (absence_was_long(node, node->peers.items[member]))
+        return REASON_AUTHOR_WAS_AWAY;
+    return node->peers.items[member]->absence.was_in_step ? REASON_NONE : unknown;
+}
+
+/* Why we may take this floor: an enum floor_reason, or an error. */
+static int why_take(struct gossip_node *node, const struct peer *giver, const struct take *take)
+{
+    int result = node_keeps_events(node) ? why_unknown(node) : REASON_NONE;
+    enum floor_reason unknown = (enum floor_reason)result;
+    enum floor_reason of_any;
+
+    if (result < 0)
+        return result;
+    of_any = why_skip_any(node, giver, take, unknown);
     for (size_t i = 0; i < take->count; i++) {
-        const struct page_author *author = &take->authors[i];
-        uint32_t member = peers_find_key(&node->peers, author->key);
+        enum floor_reason reason = of_any;
 
-        if (take_skips(node, author) &&
-            (may_skip_any || member == NO_PEER ||
-             (member != peer->number &&
-              may_have_pruned(node, node->peers.items[member], is_unknown))))
-            return 1;
+        if (!take_skips(node, &take->authors[i]))
+            continue;
+        if (reason == REASON_NONE)
+            reason = why_skip_key(node, giver, take->authors[i].key, unknown);
+        if (reason != REASON_NONE)
+            return (int)reason;
     }
     /* Our own seal on another chain shows that this store was set back. */
-    return take_has_other_branch(node, take);
+    result = take_has_other_branch(node, take);
+    return result > 0 ? REASON_OTHER_BRANCH : result;
 }
 
 /* ---- Taking it. ---- */
@@ -219,17 +254,17 @@ static void give_up(struct gossip_node *node, enum gossip_gap why)
 {
     struct gap *gap = node->gap;
     struct holdings *holdings = &node->peers.items[gap->fetch.peer]->holdings;
-    uint64_t pause_ms = (node->now_ms - holdings->gap_ms) / 4;
+    uint64_t pause_ms = (node->now_ms - holdings->gap.since_ms) / 4;
 
     take_destroy(node, gap->take);
     gap->take = NULL;
     fetch_clear(&gap->fetch);
     roster_clear(&gap->roster);
-    gap->due_ms = node->now_ms + node->period_ms;
-    if (pause_ms > periods(node, RETRY_PERIODS_MAX))
-        pause_ms = periods(node, RETRY_PERIODS_MAX);
-    holdings->gap_due_ms = node->now_ms + pause_ms;
-    holdings->gap = why;
+    gap->due_ms = node->now_ms + node->options.period_ms;
+    if (pause_ms > node_periods(node, RETRY_PERIODS_MAX))
+        pause_ms = node_periods(node, RETRY_PERIODS_MAX);
+    holdings->gap.due_ms = node->now_ms + pause_ms;
+    holdings->gap.state = why;
 }
 
 /* Gives up after an error. Returns it if it concerns the node, and not only this floor. */
@@ -261,7 +296,7 @@ static void fetch_authors(struct gossip_node *node, struct gap *gap)
 static int begin(struct gossip_node *node)
 {
     struct gap *gap = node->gap;
-    uint64_t grace_ms = have_all_pruned(node) ? 0 : periods(node, LONG_GRACE_PERIODS);
+    uint64_t grace_ms = have_all_pruned(node) ? 0 : node_periods(node, LONG_GRACE_PERIODS);
     const struct peer *chosen = NULL;
 
     gap->due_ms = UINT64_MAX;
@@ -271,45 +306,47 @@ static int begin(struct gossip_node *node)
 
         if (state == GOSSIP_GAP_NONE || state == GOSSIP_GAP_UNABLE)
             continue;
-        gap->due_ms = node->now_ms + node->period_ms;
-        node->receipts.are_wanted = true; /* They tell who is an observer. */
-        if (peer->holdings.gap_due_ms <= node->now_ms &&
-            peer->holdings.gap_ms + grace_ms <= node->now_ms &&
-            (chosen == NULL || peer->holdings.gap_due_ms < chosen->holdings.gap_due_ms))
+        gap->due_ms = node->now_ms + node->options.period_ms;
+        receipts_need(node); /* They tell who is an observer. */
+        if (peer->holdings.gap.due_ms <= node->now_ms &&
+            peer->holdings.gap.since_ms + grace_ms <= node->now_ms &&
+            (chosen == NULL || peer->holdings.gap.due_ms < chosen->holdings.gap.due_ms))
             chosen = peer;
     }
-    if (chosen == NULL || node->read_only || node->floor.room_ms > node->now_ms)
+    if (chosen == NULL || node->space.is_read_only || node->space.floor_ms > node->now_ms)
         return GOSSIP_OK;
-    gap->has_version = gap->is_allowed = gap->has_skipped = false;
-    gap->end_ms = node->now_ms + TAKE_MS + chosen->holdings.overtime_ms;
+    gap->has_version = false;
+    gap->screen = SCREEN_FIRST;
+    gap->end_ms = node->now_ms + TAKE_MS + chosen->holdings.gap.overtime_ms;
     fetch_start(node, chosen->number, &gap->fetch);
     fetch_authors(node, gap);
     /* Its flags say how it gives the floor, and whether a limit has forced that. */
     return receipts_ask(node, chosen->number) < 0 ? GOSSIP_ERR_NOMEM : take_begin(&gap->take);
 }
 
+/* Returns as why_take(). */
 static int is_allowed(struct gossip_node *node, struct gap *gap)
 {
     const struct peer *peer = node->peers.items[gap->fetch.peer];
 
     gap->take->is_forced = (peer->holdings.flags & RECEIPT_IS_FORCED) != 0;
-    return may_take(node, peer, gap->take);
+    return why_take(node, peer, gap->take);
 }
 
 /* Keeps no page of authors until one shows that we may take the floor. Returns 1 if we must then
  * begin again with the first page. */
 static int screen_authors(struct gossip_node *node, struct gap *gap)
 {
-    int result = gap->is_allowed ? 0 : is_allowed(node, gap);
+    bool has_skipped = gap->screen == SCREEN_SKIPPING;
+    int result = gap->screen == SCREEN_PASSED ? 0 : is_allowed(node, gap);
 
-    if (gap->is_allowed || result < 0)
+    if (gap->screen == SCREEN_PASSED || result < 0)
         return result;
-    gap->is_allowed = result > 0;
-    if (gap->is_allowed && !gap->has_skipped)
+    gap->screen = result > 0 ? SCREEN_PASSED : SCREEN_SKIPPING;
+    if (result > 0 && !has_skipped)
         return 0;
     take_forget_authors(gap->take);
-    gap->has_skipped = true;
-    return result;
+    return result > 0;
 }
 
 static int accept_floor(struct gossip_node *node, struct gap *gap)
@@ -319,6 +356,7 @@ static int accept_floor(struct gossip_node *node, struct gap *gap)
     gap->take->shares_commits = true;
     if (result <= 0)
         return result < 0 ? result : GOSSIP_ERR_PERMISSION;
+    gap->reason = (enum floor_reason)result;
     result = take_admit(node, gap->take, gap->fetch.peer);
     if (result < 0)
         return result;
@@ -448,7 +486,7 @@ int gap_time(struct gossip_node *node)
     if (gap->fetch.state == FETCH_ASKING && gap->end_ms <= node->now_ms) {
         struct holdings *holdings = &node->peers.items[gap->fetch.peer]->holdings;
 
-        holdings->overtime_ms += TAKE_MS + holdings->overtime_ms;
+        holdings->gap.overtime_ms += TAKE_MS + holdings->gap.overtime_ms;
         gap->fetch.state = FETCH_FAILED;
     }
     if (gap->fetch.state == FETCH_FAILED)
@@ -502,6 +540,7 @@ int gap_work(struct gossip_node *node, struct gossip_notice *ret_notice)
 
     if (error < 0 || gap->take->state != TAKE_DONE)
         return settle(node, error);
+    node->lasting.floor_reason = gap->reason;
     *ret_notice = (struct gossip_notice){
         .kind = GOSSIP_NOTICE_FLOOR, .address = peer->address, .number = gap->take->skipped};
     memcpy(ret_notice->name, peer->certificate.name, sizeof(ret_notice->name));

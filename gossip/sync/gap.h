@@ -23,6 +23,9 @@ enum gossip_verdict gap_receive_page(struct gossip_node *node, uint32_t peer, st
  */
 int gap_review(struct gossip_node *node, uint32_t peer);
 
+/* An exchange has shown that peer has the same as we. */
+void gap_note_in_step(struct peer *peer);
+
 /* Lets the node take the floor of this peer. False if there is no gap that this would close. */
 bool gap_trust(struct gossip_node *node, struct peer *peer);
 

@@ -25,14 +25,19 @@ uint64_t goals_mark(struct gossip_node *node)
         if (!peer_has_open_exchange(node->peers.items[i]))
             want_exchange(node, node->peers.items[i]);
     }
-    return 1 + ++node->marks;
+    return 1 + ++node->lasting.marks;
+}
+
+void goals_note_in_step(struct gossip_node *node)
+{
+    node->goals.has_caught_up = true;
 }
 
 static void reach(struct gossip_node *node, struct goal *goal, uint64_t mark)
 {
     goal->reached = mark;
     goal->mark = goal->count = 0;
-    node->has_caught_up = true;
+    node->goals.has_caught_up = true;
 }
 
 /* A peer that has started again may have lost what it had shown. */
@@ -53,12 +58,12 @@ bool goals_is_reached(struct gossip_node *node, struct peer *peer, uint64_t mark
 {
     const struct goal *goal = &peer->goal;
 
-    node->has_goals = true;
+    node->goals.are_wanted = true;
     review(node, peer);
     if (goal->reached < mark && (goal->mark == 0 || !goal->is_listed) &&
         peer->exchange == EXCHANGE_NONE &&
         (goal->asked[(peer->asked_next - 1) % EXCHANGES_KEPT] < mark ||
-         node->now_ms - peer->asked_ms >= node->period_ms))
+         node->now_ms - peer->asked_ms >= node->options.period_ms))
         want_exchange(node, peer);
     return goal->reached >= mark;
 }
@@ -68,8 +73,8 @@ void goals_ask(const struct gossip_node *node, struct peer *peer,
 {
     struct goal *goal = &peer->goal;
 
-    goal->asked[(peer->asked_next - 1) % EXCHANGES_KEPT] = 1 + node->marks;
-    if (!node->has_goals || goal->mark == 0 || goal->is_listed)
+    goal->asked[(peer->asked_next - 1) % EXCHANGES_KEPT] = 1 + node->lasting.marks;
+    if (!node->goals.are_wanted || goal->mark == 0 || goal->is_listed)
         return;
     memcpy(exchange + FIRST_OFFSET, goal->listed, FIRST_SIZE);
     memcpy(exchange + WORD_OFFSET, word, sizeof(word));
@@ -135,7 +140,7 @@ int goals_note_answer(struct gossip_node *node, struct peer *peer, size_t place,
     goal->is_listed = authors->last == NULL;
     if (!goal->is_listed)
         memcpy(goal->listed, authors->last, GOSSIP_ID_SIZE);
-    if (!goal->is_listed && node->has_goals)
+    if (!goal->is_listed && node->goals.are_wanted)
         want_exchange(node, peer);
     review(node, peer);
     return GOSSIP_OK;

@@ -26,6 +26,9 @@ bool goals_is_asked(const uint8_t exchange[GOSSIP_NONCE_SIZE], uint8_t ret_first
 int goals_note_answer(struct gossip_node *node, struct peer *peer, size_t place,
                       const struct wire_list *authors);
 
+/* An exchange has shown that some peer has the same as we. */
+void goals_note_in_step(struct gossip_node *node);
+
 void goals_clear(struct gossip_node *node);
 
 #endif

@@ -46,8 +46,8 @@ static int send_greeting(struct gossip_node *node, const struct keyring_entry *e
     uint8_t data[GOSSIP_HELLO_SIZE];
     size_t size;
 
-    message->boot_count = node->boot_count;
-    message->boot_id = node->boot_id;
+    message->boot_count = node->boot.count;
+    message->boot_id = node->boot.id;
     door_show(node, entry, message);
     size = greeting_write(node->crypto, node->identity,
                           receiver == NULL ? DATAGRAM_HELLO : DATAGRAM_WELCOME, message, receiver,
@@ -81,7 +81,7 @@ static int send_welcome_to(struct gossip_node *node, const struct keyring_entry 
                                  .counter = counter};
 
     random_bytes(&node->random, nonce, sizeof(nonce));
-    token_make(node->crypto, node->token_key, address, receiver, hello->boot_id,
+    token_make(node->crypto, node->greeter.token_key, address, receiver, hello->boot_id,
                node->now_ms / GOSSIP_TOKEN_SLOT_MS, token);
     return send_greeting(node, entry, &message, receiver, address);
 }
@@ -102,7 +102,7 @@ bool greet_token_fits(struct gossip_node *node, uint32_t number,
     uint8_t expected[GOSSIP_TOKEN_SIZE];
 
     for (unsigned age = 0; age <= 1 && age <= slot; age++) {
-        token_make(node->crypto, node->token_key, address,
+        token_make(node->crypto, node->greeter.token_key, address,
                    node->peers.items[number]->certificate.node, boot_id, slot - age, expected);
         if (gossip_equal(expected, token, sizeof(expected)))
             return true;
@@ -114,7 +114,7 @@ static int save_address(struct gossip_node *node, struct peer *peer)
 {
     struct gossip_record record = {.kind = GOSSIP_RECORD_PEER};
 
-    if (node->read_only || address_equal(&peer->address, &peer->saved))
+    if (node->space.is_read_only || address_equal(&peer->address, &peer->saved))
         return GOSSIP_OK;
     peer->saved = peer->address;
     memcpy(record.as.peer.key, peer->certificate.key, GOSSIP_KEY_SIZE);
@@ -156,7 +156,6 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
         peer->near_ms = most(peer->rtt_ms, RTT_UNKNOWN_MS); /* It may be on another path now. */
     if (!peer->has_boot || peer->boot_id != boot_id) {
         peer_set_boot(peer, boot_id, counter);
-        peer->pull.open = false;
         flow_reset(node, peer);
     }
     if (!address_equal(&peer->address, address)) {
@@ -173,8 +172,8 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     peer_stir(&node->peers, peer);
     targets_stir(&node->peers);
     targets_make_room(&node->peers);
-    error = targets_add(&node->peers, address, number, node->now_ms + node->period_ms,
-                        node->period_ms, &target);
+    error = targets_add(&node->peers, address, number, node->now_ms + node->options.period_ms,
+                        node->options.period_ms, &target);
     if (error == GOSSIP_OK) {
         target->urgent = false;
         target->kept = true;
@@ -189,7 +188,9 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     peer->in_step = false;
     peer->shown = SHOWN_NOTHING;
     records_first_begin(peer);
-    peer->advertise = node->advertised.port == 0 ? 0 : ADVERTISE_TIMES;
+    peer->advertise = node->options.advertised == NULL || node->options.advertised->port == 0
+                          ? 0
+                          : ADVERTISE_TIMES;
     reissue_met(node);
     error = save_address(node, peer);
     if (error < 0)
@@ -240,8 +241,8 @@ static enum gossip_verdict screen_hello(struct gossip_node *node, const uint8_t 
                                         const struct wire_hello *hello)
 {
     uint32_t number = peers_find_key(&node->peers, key);
-    struct heard_hellos *heard = &node->own_hellos;
-    uint64_t boot_count = node->boot_count;
+    struct heard_hellos *heard = &node->greeter.own_hellos;
+    uint64_t boot_count = node->boot.count;
     bool may_look;
 
     if (number != NO_PEER) {
@@ -249,7 +250,7 @@ static enum gossip_verdict screen_hello(struct gossip_node *node, const uint8_t 
         boot_count = node->peers.items[number]->greeting.boot_count;
     }
     if (number == NO_PEER && !members_is_self(node, key))
-        may_look = bucket_take_one(&node->strangers, &of_strangers, node->now_ms);
+        may_look = bucket_take_one(&node->greeter.strangers, &of_strangers, node->now_ms);
     else if (has_heard(heard, hello->nonce))
         return GOSSIP_DATAGRAM_REPLAYED;
     else
@@ -277,7 +278,7 @@ static int greet_back(struct gossip_node *node, uint32_t number,
     if (error < 0)
         return error == GOSSIP_ERR_LIMIT ? GOSSIP_OK : error;
     *ret_target = targets_find(&node->peers, address);
-    target_allow_one(&node->peers, *ret_target, node->now_ms + node->period_ms);
+    target_allow_one(&node->peers, *ret_target, node->now_ms + node->options.period_ms);
     return GOSSIP_OK;
 }
 
@@ -291,7 +292,7 @@ int greet_unproven(struct gossip_node *node, uint32_t number, const struct gossi
     error = greet_back(node, number, address, &target);
     if (target != NULL && !target->urgent) {
         target->urgent = true;
-        target->interval_ms = node->period_ms;
+        target->interval_ms = node->options.period_ms;
     }
     return error;
 }
@@ -334,10 +335,10 @@ int greet_try(struct gossip_node *node, const struct gossip_address *address, bo
     if (error < 0)
         return error == GOSSIP_ERR_LIMIT ? GOSSIP_OK : error;
     target = targets_find(&node->peers, address);
-    target_allow_one(&node->peers, target, node->now_ms + node->period_ms);
+    target_allow_one(&node->peers, target, node->now_ms + node->options.period_ms);
     if (now && (target->sent == 0 ||
                 node->now_ms - target->hellos[(target->sent - 1) % HELLOS_KEPT].sent_ms >=
-                    node->period_ms))
+                    node->options.period_ms))
         target->due_ms = node->now_ms;
     return GOSSIP_OK;
 }
@@ -398,10 +399,10 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
             target->urgent = false;
             target->interval_ms = GOSSIP_HELLO_MAX_MS;
             target->due_ms = node->now_ms + GOSSIP_HELLO_MAX_MS;
-        } else if (greeting->message.boot_id != node->boot_id &&
+        } else if (greeting->message.boot_id != node->boot.id &&
                    greeting_verify(node->crypto, node->identity->cluster, DATAGRAM_HELLO, greeting,
                                    certificate.key, NULL)) {
-            note_hello(&node->own_hellos, greeting->message.nonce);
+            note_hello(&node->greeter.own_hellos, greeting->message.nonce);
             *ret_error = double_hello(node, &datagram->address, &greeting->message);
         }
         return GOSSIP_DATAGRAM_MISDIRECTED;
@@ -463,7 +464,7 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
     if (!certificate_read(node->crypto, &arena, greeting->message.certificate.data,
                           greeting->message.certificate.size, &certificate))
         return GOSSIP_DATAGRAM_MALFORMED;
-    if (members_is_self(node, certificate.key) && greeting->message.boot_id == node->boot_id)
+    if (members_is_self(node, certificate.key) && greeting->message.boot_id == node->boot.id)
         return GOSSIP_DATAGRAM_MISDIRECTED;
     if (!greeting_verify(node->crypto, node->identity->cluster, DATAGRAM_WELCOME, greeting,
                          certificate.key, node->identity->node))
@@ -486,7 +487,7 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
     target->is_foreign = false;
     target->urgent = false;
     target->tries = 0;
-    target->interval_ms = node->period_ms;
+    target->interval_ms = node->options.period_ms;
     target->peer = number;
     targets_stir(&node->peers);
     peer = node->peers.items[number];
@@ -524,7 +525,7 @@ static enum gossip_verdict receive_update(struct gossip_node *node,
 
     if (hello == NULL || !address_equal(&target->address, &datagram->address))
         return GOSSIP_DATAGRAM_UNASKED;
-    if (!bucket_take_one(&node->strangers, &of_strangers, node->now_ms))
+    if (!bucket_take_one(&node->greeter.strangers, &of_strangers, node->now_ms))
         return GOSSIP_DATAGRAM_LIMITED;
     verdict = door_receive_update(node, datagram, &entry, ret_error);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED)
@@ -554,12 +555,6 @@ enum gossip_verdict greet_receive(struct gossip_node *node, enum datagram_kind k
     return receive_hello(node, datagram, &greeting, entry, ret_error);
 }
 
-/* Returns interval, give or take a tenth, so that nodes do not all send at the same time. */
-static uint64_t jittered(struct gossip_node *node, uint64_t interval)
-{
-    return interval - interval / 10 + random_below(&node->random, interval / 5 + 1);
-}
-
 /* The member at a target that nobody has configured, if it is absent; else NULL. */
 static const struct peer *absent_at(const struct gossip_node *node, const struct target *target)
 {
@@ -572,21 +567,22 @@ static const struct peer *absent_at(const struct gossip_node *node, const struct
 
 static int hello_due(struct gossip_node *node, struct target *target)
 {
-    uint64_t limit = node->period_ms > GOSSIP_HELLO_MAX_MS ? node->period_ms : GOSSIP_HELLO_MAX_MS;
+    uint64_t limit = node->options.period_ms > GOSSIP_HELLO_MAX_MS ? node->options.period_ms
+                                                                   : GOSSIP_HELLO_MAX_MS;
     int error = send_hello(node, target, door_choose(node, target->tries));
 
     if (error < 0)
         return error;
     target->tries++;
-    target->due_ms = node->now_ms + jittered(node, target->interval_ms);
+    target->due_ms = node->now_ms + pace_jitter(node, target->interval_ms);
     target->interval_ms = target->interval_ms * 2 < limit ? target->interval_ms * 2 : limit;
     /* Absent members take turns, so many of them cost as much as one. */
     if (absent_at(node, target) != NULL) {
-        target->due_ms = most(node->now_ms, node->peers.absent_due_ms) + jittered(node, limit);
+        target->due_ms = most(node->now_ms, node->peers.absent_due_ms) + pace_jitter(node, limit);
         node->peers.absent_due_ms = target->due_ms;
     }
     if (target_is_spent(target))
-        target->due_ms = node->now_ms + WELCOME_PERIODS * (uint64_t)node->period_ms;
+        target->due_ms = node->now_ms + node_periods(node, WELCOME_PERIODS);
     return GOSSIP_OK;
 }
 
@@ -634,7 +630,7 @@ static bool is_worth_waking(const struct gossip_node *node, const struct target 
 
     return (target->configured || target->kept) && !target->is_self &&
            !target_rests(&node->peers, target) &&
-           target->due_ms > node->now_ms + WAKE_PERIODS * (uint64_t)node->period_ms &&
+           target->due_ms > node->now_ms + node_periods(node, WAKE_PERIODS) &&
            (peer == NULL || (peer->end == NULL && !suspicion_is_indirect(node, peer) &&
                              absent_at(node, target) == NULL));
 }
@@ -644,20 +640,32 @@ void greet_wake(struct gossip_node *node)
     struct peers *peers = &node->peers;
     size_t woken = 0;
 
-    if (node->wake_ms > node->now_ms)
+    if (node->greeter.wake_ms > node->now_ms)
         return;
-    node->wake_ms = node->now_ms + node->period_ms;
+    node->greeter.wake_ms = node->now_ms + node->options.period_ms;
     for (size_t i = 0; i < peers->target_count && woken < WOKEN_MAX; i++) {
         size_t place = (peers->next_woken + i) % peers->target_count;
 
         if (!is_worth_waking(node, &peers->targets[place]))
             continue;
-        if (woken++ == 0 && !bucket_take_one(&node->wakes, &of_wakes, node->now_ms))
+        if (woken++ == 0 && !bucket_take_one(&node->greeter.wakes, &of_wakes, node->now_ms))
             return;
         peers->targets[place].due_ms = node->now_ms;
         targets_stir(peers);
     }
     peers->next_woken += woken;
+}
+
+void greet_start(struct gossip_node *node)
+{
+    random_bytes(&node->random, node->greeter.token_key, sizeof(node->greeter.token_key));
+    greet_seek(node, 2);
+}
+
+void greet_seek(struct gossip_node *node, unsigned periods)
+{
+    node->greeter.addresses_interval_ms = node_periods(node, periods);
+    node->greeter.addresses_ms = node->now_ms + node->greeter.addresses_interval_ms;
 }
 
 int greet_time(struct gossip_node *node)
@@ -668,10 +676,11 @@ int greet_time(struct gossip_node *node)
         if (error < 0)
             return error;
     }
-    if (node->addresses_ms <= node->now_ms) {
-        node->addresses_ms = node->now_ms + jittered(node, node->addresses_interval_ms);
-        if (node->addresses_interval_ms < GOSSIP_HELLO_MAX_MS)
-            node->addresses_interval_ms *= 2;
+    if (node->greeter.addresses_ms <= node->now_ms) {
+        node->greeter.addresses_ms =
+            node->now_ms + pace_jitter(node, node->greeter.addresses_interval_ms);
+        if (node->greeter.addresses_interval_ms < GOSSIP_HELLO_MAX_MS)
+            node->greeter.addresses_interval_ms *= 2;
         return addresses_ask(node);
     }
     return GOSSIP_OK;
@@ -679,6 +688,6 @@ int greet_time(struct gossip_node *node)
 
 uint64_t greet_deadline(const struct gossip_node *node)
 {
-    return node->addresses_ms < node->peers.target_due_ms ? node->addresses_ms
-                                                          : node->peers.target_due_ms;
+    return node->greeter.addresses_ms < node->peers.target_due_ms ? node->greeter.addresses_ms
+                                                                  : node->peers.target_due_ms;
 }

@@ -27,6 +27,11 @@ int greet_unproven(struct gossip_node *node, uint32_t peer, const struct gossip_
 bool greet_token_fits(struct gossip_node *node, uint32_t peer, const struct gossip_address *address,
                       uint64_t boot_id, const uint8_t *token);
 
+void greet_start(struct gossip_node *node);
+
+/* Asks a peer where missing ones are, in so many periods and then ever more rarely. */
+void greet_seek(struct gossip_node *node, unsigned periods);
+
 int greet_time(struct gossip_node *node);
 uint64_t greet_deadline(const struct gossip_node *node);
 

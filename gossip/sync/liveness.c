@@ -2,6 +2,7 @@
 
 #include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
+#include "gossip/sync/greet.h"
 
 enum {
     /* At 5 % loss each way one exchange in ten stays unanswered by chance; three in a row, one in a
@@ -23,7 +24,7 @@ static bool is_hard_to_hear(const struct peer *peer)
 
 bool liveness_is_unheard(const struct gossip_node *node, const struct peer *peer)
 {
-    return peer->heard_ms + MISSED_TO_SILENCE * (uint64_t)node->period_ms < node->now_ms;
+    return peer->heard_ms + node_periods(node, MISSED_TO_SILENCE) < node->now_ms;
 }
 
 /* A broken link or switch often takes several peers at once. So when one falls silent, the node
@@ -52,30 +53,23 @@ static int fall_silent(struct gossip_node *node, uint32_t number)
     struct target *target;
     int error;
 
-    peer->state = GOSSIP_PEER_SILENT;
+    peer_note_lost(peer, GOSSIP_PEER_SILENT);
     peer->silent_ms = node->now_ms;
     node_hearing_changed(node);
     look_around(node, peer);
     targets_stir(&node->peers);
-    peer->in_step = false;
-    peer_want_no_exchange(peer);
-    peer->check_ms = 0;
-    peer->pull.open = false;
-    peer->pull.fails = 0;
     flow_reset(node, peer);
     path_doubt(&peer->path);
-    /* Other nodes may know where the peer is now. */
-    node->addresses_ms = node->now_ms + node->period_ms;
-    node->addresses_interval_ms = node->period_ms;
+    greet_seek(node, 1); /* Other nodes may know where the peer is now. */
     targets_make_room(&node->peers);
-    error =
-        targets_add(&node->peers, &peer->address, number, node->now_ms, node->period_ms, &target);
+    error = targets_add(&node->peers, &peer->address, number, node->now_ms, node->options.period_ms,
+                        &target);
     if (error == GOSSIP_OK) {
         target->kept = true;
         /* We do not send a hello at once: the peer has just left several questions without an
          * answer. */
-        target->due_ms = node->now_ms + node->period_ms;
-        target->interval_ms = 2 * (uint64_t)node->period_ms;
+        target->due_ms = node->now_ms + node->options.period_ms;
+        target->interval_ms = node_periods(node, 2);
     } else if (error != GOSSIP_ERR_LIMIT) {
         return error;
     }
@@ -98,7 +92,8 @@ uint64_t liveness_patience(const struct gossip_node *node, const struct peer *pe
     if (peer->suspicion == SUSPICION_HEARD_OF && peer->answers > 0 && !is_hard_to_hear(peer))
         return patience;
     /* The round trip to this peer was not measured yet. */
-    return patience > node->period_ms && peer->answers > 0 ? patience : node->period_ms;
+    return patience > node->options.period_ms && peer->answers > 0 ? patience
+                                                                   : node->options.period_ms;
 }
 
 int liveness_review(struct gossip_node *node, uint32_t number)

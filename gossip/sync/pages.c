@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "gossip/floors/give.h"
+#include "gossip/floors/prune.h"
 #include "gossip/members/holdings.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/flow.h"
@@ -266,7 +267,7 @@ static int write_page(struct gossip_node *node, const struct query *query,
         return error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_INDEXING ? GOSSIP_OK : error;
     }
     if (is_of_floor && holdings_hold(node, node->peers.items[offered->peer]) != GOSSIP_HOLD_NONE)
-        node->floor.still_ms = node->now_ms + STILL_PERIODS * (uint64_t)node->period_ms;
+        prune_wait(node, node_periods(node, STILL_PERIODS));
     node->crypto->hash(offered->hash, &(struct gossip_piece){page->data, page->size}, 1);
     return GOSSIP_OK;
 }

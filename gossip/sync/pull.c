@@ -68,7 +68,7 @@ static void narrow(struct peer *peer)
     uint32_t missing = peer->pull.count - peer->pull.received;
     bool is_probe = peer->window_limit != 0 && peer->window_bytes >= peer->window_limit;
 
-    if (peer->pull.known_count &&
+    if (peer->pull.count > 0 &&
         (missing < CROWDED_MIN || missing < peer->pull.count / CROWDED_PART)) {
         widen(peer);
         return;
@@ -78,7 +78,7 @@ static void narrow(struct peer *peer)
         peer->patience = WHOLES_MAX;
     peer->window_bytes = peer->window_bytes / 2 > GOSSIP_WINDOW_BYTES_MIN ? peer->window_bytes / 2
                                                                           : GOSSIP_WINDOW_BYTES_MIN;
-    if (peer->pull.known_count)
+    if (peer->pull.count > 0)
         peer->window_limit = peer->window_bytes;
     peer->wholes = 0;
 }
@@ -166,7 +166,7 @@ static uint64_t promise_end(const struct gossip_node *node, const struct peer *p
 static uint64_t pull_patience(const struct peer *peer)
 {
     unsigned fails = peer->pull.fails > FAILS_FREE ? peer->pull.fails - FAILS_FREE : 0;
-    uint64_t patience = peer_patience(peer) << (fails + (peer->acks && peer->pull.known_count));
+    uint64_t patience = peer_patience(peer) << (fails + (peer->acks && peer->pull.count > 0));
 
     return patience < PATIENCE_MAX_MS ? patience : PATIENCE_MAX_MS;
 }
@@ -180,7 +180,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     bool is_waiting;
     size_t size;
 
-    if (node->read_only || peer->state != GOSSIP_PEER_ALIVE)
+    if (node->space.is_read_only || peer->state != GOSSIP_PEER_ALIVE)
         return GOSSIP_OK;
     if (peer->pull.open) {
         peer->pull.again = true;
@@ -204,7 +204,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
         uint32_t author = authors_find(&node->authors, needs[i].author);
         size_t before = plan.message.want_count;
 
-        if ((node->without & WITHOUT_EXCHANGE) != 0 && author != node->self)
+        if ((node->lasting.without & WITHOUT_EXCHANGE) != 0 && author != node->self)
             continue;
         if ((needs[i].cut == 0 || author == NO_AUTHOR) &&
             budget_postpones_author(node, number, needs[i].author,
@@ -249,7 +249,6 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
 
     peer->pull.open = true;
     peer->pull.request = plan.message.request;
-    peer->pull.known_count = false;
     peer->pull.count = 0;
     peer->pull.received = 0;
     peer->pull.more = false;
@@ -266,6 +265,14 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
         records_first_hurry(node, peer);
     node->stats.pulls++;
     return node_send(node, number, MESSAGE_PULL, message, size);
+}
+
+bool pull_takes_long_range(struct gossip_node *node, const struct peer *peer)
+{
+    if (peer->pull.open || node->pulls.records_from_ms > node->now_ms)
+        return false;
+    node->pulls.records_from_ms = node->now_ms + node->options.period_ms + 2 * peer_patience(peer);
+    return true;
 }
 
 /* We did not ask some peers because this one was to send the events. We ask them now. */
@@ -383,8 +390,9 @@ static void prolong_promise(struct gossip_node *node, uint32_t number,
     uint64_t end;
 
     if (tail_of(node, run->author) >= run->last)
-        pull->proven_ms = node->pulled_ms = node->now_ms;
-    lacks_note_part(node, peer, run);
+        pull->proven_ms = node->pulls.pulled_ms = node->now_ms;
+    if (lacks_note_part(node, peer, run))
+        node->pulls.pulled_ms = node->now_ms;
     end = pull->proven_ms + GOSSIP_PROMISES_MAX * (uint64_t)GOSSIP_PROMISE_MS;
     if (pull->promise_ms == UINT64_MAX || pull->promise_ms >= end)
         return;
@@ -407,7 +415,7 @@ static bool goes_on(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
 
-    if (peer->pull.dropped != node->stats.dropped || node->read_only)
+    if (peer->pull.dropped != node->stats.dropped || node->space.is_read_only)
         return false;
     peer->pull.promise_ms = promise_end(node, peer);
     for (size_t i = 0; i < peer->pull.want_count; i++) {
@@ -441,7 +449,6 @@ static int expect_parts(struct pull *pull, uint32_t count)
         pull->seen_size = size;
     }
     memset(pull->seen + used, 0, size - used);
-    pull->known_count = true;
     pull->count = count;
     return GOSSIP_OK;
 }
@@ -455,7 +462,7 @@ int pull_note_part(struct gossip_node *node, uint32_t number, const struct wire_
                     (part->run.present || part->record.present || part->has_introduction);
 
     /* The answer may wait in a queue behind this part. */
-    if (pull->open && !pull->known_count && new_data && peer->acks)
+    if (pull->open && pull->count == 0 && new_data && peer->acks)
         postpone(node, number);
     /* No answer has more parts. */
     if (!pull->open || !part->has_request || part->request != pull->request ||
@@ -468,7 +475,7 @@ int pull_note_part(struct gossip_node *node, uint32_t number, const struct wire_
     /* Further windows would lie behind a run that we have not taken. */
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED && verdict != GOSSIP_DATAGRAM_DUPLICATE)
         pull->has_refused = true;
-    if (pull->known_count && part->count > pull->count &&
+    if (pull->count > 0 && part->count > pull->count &&
         (pull->has_refused || !goes_on(node, number))) {
         end_pull(node, number);
         peer_want_exchange(&node->peers, peer);
@@ -541,30 +548,32 @@ static size_t find_needs(struct gossip_node *node, uint32_t peer, struct need *n
 
 void pull_plan_repair(struct gossip_node *node)
 {
-    uint64_t soon_ms = node->now_ms + (node->has_new_wait ? WAIT_PATIENCE_MS : GAP_PATIENCE_MS);
+    uint64_t soon_ms =
+        node->now_ms + (node->held.has_new_wait ? WAIT_PATIENCE_MS : GAP_PATIENCE_MS);
 
-    if (node->repair_ms == UINT64_MAX || (node->has_new_wait && node->repair_ms > soon_ms))
-        node->repair_ms = soon_ms;
+    if (node->pulls.repair_ms == UINT64_MAX ||
+        (node->held.has_new_wait && node->pulls.repair_ms > soon_ms))
+        node->pulls.repair_ms = soon_ms;
 }
 
 /* Held-back events may depend on an event that no node has any more, because its author lost it. So
  * we ask less and less often while nothing is delivered. */
 static uint64_t repair_delay(struct gossip_node *node)
 {
-    uint64_t delay_ms = node->repair_delay_ms * 2;
+    uint64_t delay_ms = node->pulls.repair_delay_ms * 2;
 
-    if (node->repair_delay_ms == 0 || node->stats.delivered != node->repair_delivered)
+    if (node->pulls.repair_delay_ms == 0 || node->stats.delivered != node->pulls.repair_delivered)
         delay_ms = REPAIR_MS;
-    node->repair_delivered = node->stats.delivered;
-    node->repair_delay_ms = delay_ms < REPAIR_MAX_MS ? delay_ms : REPAIR_MAX_MS;
-    return node->repair_delay_ms;
+    node->pulls.repair_delivered = node->stats.delivered;
+    node->pulls.repair_delay_ms = delay_ms < REPAIR_MAX_MS ? delay_ms : REPAIR_MAX_MS;
+    return node->pulls.repair_delay_ms;
 }
 
 static int repair(struct gossip_node *node)
 {
     bool is_waiting = false;
 
-    node->has_new_wait = false;
+    held_note_wait(&node->held, false);
     if (node->now_ms > RUN_PATIENCE_MS)
         node->stats.dropped += runs_expire(&node->runs, node->now_ms - RUN_PATIENCE_MS);
     for (uint32_t i = 0; i < node->peers.count; i++) {
@@ -583,11 +592,11 @@ static int repair(struct gossip_node *node)
     }
     /* The peer that sent an event may not have what the event depends on. Then exchanges find it at
      * any other peer. After a while those of an idle node are enough. */
-    node->repair_ms = UINT64_MAX;
+    node->pulls.repair_ms = UINT64_MAX;
     if (is_waiting) {
         uint64_t delay_ms = repair_delay(node);
 
-        node->repair_ms = node->now_ms + delay_ms;
+        node->pulls.repair_ms = node->now_ms + delay_ms;
         if (delay_ms < REPAIR_MAX_MS)
             node_wake(node);
     } else if (node->runs.count > 0) {
@@ -613,7 +622,7 @@ int pull_time(struct gossip_node *node)
         peer->pull.fails += !peer->pull.brought && peer->pull.fails < FAILS_MAX;
         peer_want_exchange(&node->peers, peer);
     }
-    if (node->repair_ms <= node->now_ms)
+    if (node->pulls.repair_ms <= node->now_ms)
         return repair(node);
     return GOSSIP_OK;
 }
@@ -621,5 +630,5 @@ int pull_time(struct gossip_node *node)
 uint64_t pull_deadline(const struct gossip_node *node)
 {
     /* The deadlines of single pulls are those of their peers. */
-    return node->repair_ms;
+    return node->pulls.repair_ms;
 }

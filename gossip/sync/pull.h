@@ -26,6 +26,10 @@ int pull_begin(struct gossip_node *node, uint32_t peer, const struct need *needs
 int pull_note_part(struct gossip_node *node, uint32_t peer, const struct wire_part *part,
                    enum gossip_verdict verdict);
 void pull_plan_repair(struct gossip_node *node);
+/* Whether the next pull from peer may ask for a long range of records. If so, no other may for a
+ * while. */
+bool pull_takes_long_range(struct gossip_node *node, const struct peer *peer);
+
 int pull_time(struct gossip_node *node);
 uint64_t pull_deadline(const struct gossip_node *node);
 

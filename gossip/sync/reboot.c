@@ -5,6 +5,7 @@
 #include "gossip/base/bytes.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
+#include "gossip/members/revocations.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
@@ -26,15 +27,16 @@ int reboot_start(struct gossip_node *node, const struct gossip_node_config *conf
     static const uint8_t unknown[GOSSIP_BOOT_ID_SIZE];
     struct reboot *reboot = &node->amnesia.reboot;
 
-    if (config->machine_boot == NULL || config->is_offline || MUSEUM(TRUST_REBOOT))
+    if ((config->options.flags & GOSSIP_RESTORABLE) == 0 || config->is_offline ||
+        MUSEUM(TRUST_REBOOT))
         return GOSSIP_OK;
-    memcpy(reboot->present, config->machine_boot, GOSSIP_BOOT_ID_SIZE);
+    memcpy(reboot->present, config->options.machine_boot, GOSSIP_BOOT_ID_SIZE);
     /* Without the machine's id, only this process may be sure. */
     if (memcmp(reboot->present, unknown, sizeof(unknown)) == 0)
         put_fixed(reboot->present, node->amnesia.known_boot, 8);
-    reboot->pause_ms = node->period_ms;
-    reboot->is_unsure = memcmp(reboot->noted, reboot->present, GOSSIP_BOOT_ID_SIZE) != 0 &&
-                        count_epochs(node) < GOSSIP_RESTORABLE_EPOCHS;
+    reboot->pause_ms = node->options.period_ms;
+    reboot->may_lack_events = memcmp(reboot->noted, reboot->present, GOSSIP_BOOT_ID_SIZE) != 0 &&
+                              count_epochs(node) < GOSSIP_RESTORABLE_EPOCHS;
     return is_new ? epoch_note_reboot(node) : GOSSIP_OK;
 }
 
@@ -75,7 +77,7 @@ static void begin_round(struct gossip_node *node)
 
         peer->vouch = VOUCH_ASKED;
         peer->vouch_after = peer->window.greatest;
-        peer->holdings.records = 0;
+        revocations_doubt_same(peer);
         if (must_answer(peer) && patience < peer_patience(peer))
             patience = peer_patience(peer);
     }
@@ -108,8 +110,8 @@ bool reboot_receive(struct gossip_node *node, uint32_t number, const struct wire
     struct peer *peer = node->peers.items[number];
     bool knows_more = hashes->have > author_have(own);
 
-    if (!node->amnesia.reboot.is_unsure || peer->vouch != VOUCH_ASKED ||
-        node->box_counter <= peer->vouch_after ||
+    if (!node->amnesia.reboot.may_lack_events || peer->vouch != VOUCH_ASKED ||
+        node->step.box_counter <= peer->vouch_after ||
         memcmp(hashes->author, own->stored.id, GOSSIP_ID_SIZE) != 0)
         return false;
     for (size_t i = 0; i < hashes->entries.size; i += WIRE_HASHES_ENTRY_SIZE)
@@ -120,7 +122,7 @@ bool reboot_receive(struct gossip_node *node, uint32_t number, const struct wire
 
 static bool is_asking(const struct gossip_node *node)
 {
-    return node->amnesia.reboot.is_unsure && node->amnesia.evidence == 0 &&
+    return node->amnesia.reboot.may_lack_events && node->amnesia.evidence == 0 &&
            !node_saves_nothing(node);
 }
 

@@ -12,7 +12,7 @@
 struct reboot {
     uint8_t noted[GOSSIP_BOOT_ID_SIZE];   /* The machine's boot, as the store has it, */
     uint8_t present[GOSSIP_BOOT_ID_SIZE]; /* and as it is. */
-    bool is_unsure;                       /* The epoch may have events that this store lacks. */
+    bool may_lack_events;                 /* The epoch may have more than this store. */
     uint64_t end_ms;                      /* Of this round of questions; 0: there is none. */
     uint64_t due_ms;
     uint64_t pause_ms; /* After the next round that fails. */

@@ -24,11 +24,16 @@ enum {
     POLLS_AN_HOUR = 96, /* Of all peers together, so idle traffic does not grow with the cluster. */
 };
 
+void receipts_need(struct gossip_node *node)
+{
+    node->lasting.start.wants_receipts = true;
+}
+
 void receipts_want(struct gossip_node *node)
 {
     struct receipts *receipts = &node->receipts;
 
-    receipts->are_wanted = true;
+    receipts_need(node);
     if (receipts->due_ms == 0 || receipts->due_ms > node->now_ms + FIRST_PAUSE_MS)
         receipts->due_ms = node->now_ms + 1;
     receipts->pause_ms = FIRST_PAUSE_MS;
@@ -36,7 +41,7 @@ void receipts_want(struct gossip_node *node)
 
 void receipts_hurry(struct gossip_node *node)
 {
-    node->receipts.are_wanted = node->receipts.is_hurried = true;
+    node->lasting.start.wants_receipts = node->receipts.is_hurried = true;
     node->receipts.due_ms = 0;
 }
 
@@ -46,18 +51,20 @@ int receipts_ask(struct gossip_node *node, uint32_t number)
     uint8_t bytes[AUTHORS_MAX * ASKED_SIZE];
     struct writer ids = {bytes, sizeof(bytes), 0, false};
 
-    for (; holdings->place < node->authors.count && ids.size < ids.capacity; holdings->place++) {
-        const struct author *author = node->authors.items[node->authors.by_id[holdings->place]];
+    for (; holdings->asking.place < node->authors.count && ids.size < ids.capacity;
+         holdings->asking.place++) {
+        const struct author *author =
+            node->authors.items[node->authors.by_id[holdings->asking.place]];
 
         if (gossip_vclock_get(&holdings->clock, author->stored.number) >= author_have(author))
             continue;
         write_bytes(&ids, author->stored.id, GOSSIP_ID_SIZE);
         write_fixed(&ids, author_have(author), 8);
     }
-    if (holdings->place >= node->authors.count)
-        holdings->place = 0;
-    holdings->unanswered++;
-    holdings->asked_ms = node->now_ms;
+    if (holdings->asking.place >= node->authors.count)
+        holdings->asking.place = 0;
+    holdings->asking.unanswered++;
+    holdings->asking.asked_ms = node->now_ms;
     return node_send(node, number, MESSAGE_RECEIPT_ASK, bytes, ids.size);
 }
 
@@ -76,15 +83,15 @@ static bool needs_flags(const struct gossip_node *node, const struct peer *peer)
 
     if (gap_suspects_fork(node, peer) && is_in_doubt(node, holdings))
         return true;
-    return holdings->has_asked && node->keys != NULL &&
+    return holdings->asking.has_asked && node->keys != NULL &&
            (!holdings->has_receipt || holdings->cuts != cuts_sum(node));
 }
 
 static bool needs_version(const struct gossip_node *node, const struct holdings *holdings,
                           bool is_long_ago)
 {
-    return node->receipts.asks_versions && holdings->version == 0 && !holdings->seems_old &&
-           (holdings->unanswered < VERSION_TRIES || is_long_ago);
+    return (node->options.flags & GOSSIP_ASK_VERSIONS) != 0 && holdings->version == 0 &&
+           !holdings->seems_old && (holdings->asking.unanswered < VERSION_TRIES || is_long_ago);
 }
 
 /* Whether we may ask a peer only to see if its revision has changed. Counts the question. */
@@ -101,15 +108,15 @@ int receipts_review(struct gossip_node *node, uint32_t number, bool is_old)
     struct peer *peer = node->peers.items[number];
     struct holdings *holdings = &peer->holdings;
     uint64_t passed_ms =
-        node->now_ms - (holdings->asked_ms == 0 ? node->start_ms : holdings->asked_ms);
+        node->now_ms -
+        (holdings->asking.asked_ms == 0 ? node->lasting.start.ms : holdings->asking.asked_ms);
     bool is_long_ago = passed_ms >= absence_hour_ms(node) / 12; /* Five minutes by default. */
     bool is_due;
 
-    holdings->seems_old = holdings->seems_old || is_old || holdings->unanswered >= UNANSWERED_MAX;
-    if (is_old && !holdings->has_receipt)
-        holdings->version = GOSSIP_VERSION_NUMBER(0, 1, 0);
+    if (is_old || holdings->asking.unanswered >= UNANSWERED_MAX)
+        holdings_note_old(peer, is_old);
     if (peer->state != GOSSIP_PEER_ALIVE ||
-        (holdings->asked_ms != 0 && passed_ms < node->period_ms))
+        (holdings->asking.asked_ms != 0 && passed_ms < node->options.period_ms))
         return GOSSIP_OK;
     if (needs_flags(node, peer) || needs_version(node, holdings, is_long_ago))
         is_due = true;
@@ -117,7 +124,7 @@ int receipts_review(struct gossip_node *node, uint32_t number, bool is_old)
         is_due = is_in_doubt(node, holdings) ||
                  (holdings->has_receipt && holdings->cuts != cuts_sum(node)) ||
                  (is_long_ago && take_poll(node));
-    else if (node->receipts.are_wanted)
+    else if (node->lasting.start.wants_receipts)
         is_due = (is_long_ago && !holdings->has_receipt) || is_in_doubt(node, holdings);
     else
         is_due = is_long_ago && !peer->in_step && node->authors.count > AUTHORS_MAX &&
@@ -179,9 +186,10 @@ enum gossip_verdict receipts_answer(struct gossip_node *node, uint32_t peer, str
     if (!serve_may_read(node, peer))
         return GOSSIP_DATAGRAM_LIMITED;
     serve_note_read(node, peer, message.size / ASKED_SIZE * HASH_COST);
-    node->peers.items[peer]->holdings.has_asked = true;
+    node->peers.items[peer]->holdings.asking.has_asked = true;
     random_bytes(&node->random, bytes, GOSSIP_NONCE_SIZE);
-    write_varint(&receipt, own_flags(node) | (uint64_t)node->version << RECEIPT_VERSION_SHIFT);
+    write_varint(&receipt,
+                 own_flags(node) | (uint64_t)node->receipts.version << RECEIPT_VERSION_SHIFT);
     write_varint(&receipt, own_revision(node));
     write_fixed(&receipt, cuts_sum(node), 8);
     while (message.offset < message.size) {
@@ -207,11 +215,12 @@ static int note_pruned(struct gossip_node *node, struct peer *peer,
     uint32_t number = authors_find(&node->authors, entry->id);
     const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
 
-    if (author == NULL || !node->has_reserve || !(node->read_only || node->is_at_limit) ||
+    if (author == NULL || !node->space.has_reserve ||
+        !(node->space.is_read_only || node->space.is_at_limit) ||
         entry->have <= author_have(author) ||
         memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
         return GOSSIP_OK;
-    return gossip_vclock_set(&peer->holdings.clock, number, author_have(author));
+    return holdings_believe(peer, number, author_have(author));
 }
 
 enum gossip_verdict receipts_receive(struct gossip_node *node, uint32_t number,
@@ -225,7 +234,7 @@ enum gossip_verdict receipts_receive(struct gossip_node *node, uint32_t number,
     uint64_t cuts = read_fixed(&message, 8);
     struct digest_entry entry = {0};
 
-    if (holdings->unanswered == 0 && !message.failed)
+    if (holdings->asking.unanswered == 0 && !message.failed)
         return GOSSIP_DATAGRAM_UNASKED;
     while (*ret_error >= 0 && !message.failed && digest_entry_read(&message, entry.id, &entry)) {
         *ret_error = holdings_note(node, peer, nonce, &entry);
@@ -234,16 +243,11 @@ enum gossip_verdict receipts_receive(struct gossip_node *node, uint32_t number,
     }
     if (message.failed)
         return GOSSIP_DATAGRAM_MALFORMED;
-    holdings->is_known = holdings->has_receipt = true;
-    holdings->flags = flags & ((1U << RECEIPT_VERSION_SHIFT) - 1);
-    holdings->version = flags >> RECEIPT_VERSION_SHIFT & RECEIPT_VERSION_MASK;
-    if (holdings->version == 0)
-        holdings->version = GOSSIP_VERSION_NUMBER(0, 2, 0);
-    holdings->revision = revision;
-    holdings->cuts = cuts;
-    holdings->unanswered--;
+    holdings_note_receipt(peer, flags, revision, cuts);
+    holdings->asking.unanswered--;
     if (*ret_error >= 0)
-        *ret_error = holdings->place != 0 ? receipts_ask(node, number) : audit_review(node, number);
+        *ret_error =
+            holdings->asking.place != 0 ? receipts_ask(node, number) : audit_review(node, number);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
@@ -261,7 +265,7 @@ static int ask_all(struct gossip_node *node)
     if (error >= 0)
         error = reports_want(node);
     receipts->due_ms =
-        receipts->pause_ms > 4 * (uint64_t)node->period_ms ? 0 : node->now_ms + receipts->pause_ms;
+        receipts->pause_ms > node_periods(node, 4) ? 0 : node->now_ms + receipts->pause_ms;
     receipts->pause_ms *= 2;
     return error;
 }
@@ -273,7 +277,7 @@ int receipts_time(struct gossip_node *node)
 
 int receipts_follow(struct gossip_node *node)
 {
-    if (!node->receipts.is_hurried || node->end != NULL)
+    if (!node->receipts.is_hurried || node->standing.end != NULL)
         return GOSSIP_OK;
     node->receipts.is_hurried = false;
     node->receipts.pause_ms = FIRST_PAUSE_MS;

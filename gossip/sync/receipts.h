@@ -9,7 +9,10 @@
 #include "gossip/base/bytes.h"
 #include "gossip/state/state.h"
 
-/* Asks all peers that lack something: in the next step, and a few times more. */
+/* From now on, digests of peers cause requests for receipts. */
+void receipts_need(struct gossip_node *node);
+
+/* The same, and asks all peers that lack something: in the next step, and a few times more. */
 void receipts_want(struct gossip_node *node);
 
 /* The same for a writer that waits: own events leave with this batch, and the question behind them.

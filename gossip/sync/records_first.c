@@ -24,7 +24,7 @@ void records_first_note_secret(struct gossip_node *node, struct peer *peer, uint
     if (peer->records_first.generation >= generation)
         return;
     peer->records_first = (struct records_first){
-        .sweeps = SWEEPS, .generation = generation, .after = node->box_counter};
+        .sweeps = SWEEPS, .generation = generation, .after = node->step.box_counter};
     peer_want_exchange(&node->peers, peer);
 }
 
@@ -41,7 +41,7 @@ static int finish(struct gossip_node *node, struct peer *peer)
 /* A digest from before the secret may have been overtaken by it. */
 static bool counts(const struct gossip_node *node, const struct peer *peer)
 {
-    return records_first_waits(peer) && node->box_counter > peer->records_first.after;
+    return records_first_waits(peer) && node->step.box_counter > peer->records_first.after;
 }
 
 int records_first_note_same(struct gossip_node *node, struct peer *peer)

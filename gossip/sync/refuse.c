@@ -34,7 +34,7 @@ int refuse_tell(struct gossip_node *node, uint32_t number)
     struct eviction eviction;
     int error = GOSSIP_OK;
 
-    if (peer->has_been_told && node->now_ms - peer->told_ms < node->period_ms)
+    if (peer->has_been_told && node->now_ms - peer->told_ms < node->options.period_ms)
         return GOSSIP_OK;
     peer->has_been_told = true;
     peer->told_ms = node->now_ms;
@@ -47,9 +47,9 @@ int refuse_time(struct gossip_node *node)
 {
     int error = GOSSIP_OK;
 
-    if (!node->has_untold)
+    if (!node->standing.has_untold)
         return GOSSIP_OK;
-    node->has_untold = false;
+    node->standing.has_untold = false;
     for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
         struct peer *peer = node->peers.items[i];
 

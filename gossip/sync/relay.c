@@ -34,8 +34,10 @@ static int say(struct gossip_node *node, uint32_t number, enum message_kind kind
     return node_send(node, number, kind, (uint8_t[GOSSIP_PLAIN_MAX]){0}, 0);
 }
 
-enum gossip_verdict relay_receive_ask(struct gossip_node *node, uint32_t number, int *ret_error)
+enum gossip_verdict relay_receive_ask(struct gossip_node *node, uint32_t number,
+                                      struct reader message, int *ret_error)
 {
+    (void)message;
     if (!node_keeps_events(node))
         return GOSSIP_DATAGRAM_REFUSED; /* An observer holds no events to pass on. */
     node->peers.items[number]->spread.relay.delegates = true;
@@ -43,10 +45,13 @@ enum gossip_verdict relay_receive_ask(struct gossip_node *node, uint32_t number,
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
-enum gossip_verdict relay_receive_agree(struct gossip_node *node, uint32_t number)
+enum gossip_verdict relay_receive_agree(struct gossip_node *node, uint32_t number,
+                                        struct reader message, int *ret_error)
 {
     struct relay_peer *relay = &node->peers.items[number]->spread.relay;
 
+    (void)message;
+    (void)ret_error;
     if (relay->asked == 0)
         return GOSSIP_DATAGRAM_UNASKED;
     relay->agrees = true;
@@ -91,7 +96,7 @@ int relay_seek(struct gossip_node *node)
     if (!node_keeps_events(node) || count_groups(node, &groups) <= PUSHED_TO_ALL)
         return 0;
     for (uint32_t i = 0; i < node->peers.count; i++) {
-        uint32_t number = (uint32_t)((i + node->next_peer) % node->peers.count);
+        uint32_t number = (uint32_t)((i + node->turns.next_peer) % node->peers.count);
         struct peer *peer = node->peers.items[number];
         unsigned group = group_of(node, peer);
         int error;

@@ -15,6 +15,7 @@
 #ifndef GOSSIP_RELAY_H
 #define GOSSIP_RELAY_H
 
+#include "gossip/base/bytes.h"
 #include "gossip/gossip.h"
 
 struct gossip_node;
@@ -34,8 +35,10 @@ unsigned relay_group(const uint8_t own[GOSSIP_ID_SIZE], const uint8_t other[GOSS
 
 /* A peer asks whether we pass on what it pushes to us, and we agree; or a peer agrees to do so for
  * us. NOMEM. */
-enum gossip_verdict relay_receive_ask(struct gossip_node *node, uint32_t peer, int *ret_error);
-enum gossip_verdict relay_receive_agree(struct gossip_node *node, uint32_t peer);
+enum gossip_verdict relay_receive_ask(struct gossip_node *node, uint32_t peer,
+                                      struct reader message, int *ret_error);
+enum gossip_verdict relay_receive_agree(struct gossip_node *node, uint32_t peer,
+                                        struct reader message, int *ret_error);
 
 /* If many peers are alive, asks peers to be relays in groups that have too few. Returns 1 if it has
  * asked any, 0 if not, or an error: NOMEM. */

@@ -124,13 +124,13 @@ static bool any_member(const struct gossip_node *node, enum scope scope, bool is
 /* The time between two rounds. A member must not seem absent for lack of a question. */
 static uint64_t round_ms(const struct gossip_node *node)
 {
-    uint64_t ms = least(ROUND_MS, node->absent_ms / 4);
+    uint64_t ms = least(ROUND_MS, node->options.absent_ms / 4);
 
     for (size_t i = 0; i < node->peers.count; i++) {
         if (is_unheard(node, node->peers.items[i], SCOPE_PRESENT))
             ms = least(ms, absence_limit_ms(node, &node->peers.items[i]->certificate) / 4);
     }
-    return most(ms, node->period_ms);
+    return most(ms, node->options.period_ms);
 }
 
 /* ---- Asking. ---- */
@@ -164,7 +164,7 @@ static int send_question(struct gossip_node *node, struct peer *neighbour)
         return GOSSIP_OK;
     }
     write_fixed(&message, question->request, 4);
-    write_bytes(&message, node->set, SET_SIZE);
+    write_bytes(&message, node->records.hash, SET_SIZE);
     write_fixed(&message, question->hops, 1);
     write_fixed(&message, question->author_count, 1);
     for (size_t i = 0; i < question->author_count; i++) {
@@ -280,7 +280,8 @@ static int ask_about(struct gossip_node *node, enum scope scope, unsigned hops, 
             unknown = member;
     }
     if (error < 0 || unknown == NULL ||
-        (only_doubts && (hops == 0 || node->now_ms < node->reports.explored_ms + node->period_ms)))
+        (only_doubts &&
+         (hops == 0 || node->now_ms < node->reports.explored_ms + node->options.period_ms)))
         return error;
     node->reports.explored_ms = node->now_ms;
     explored = choose_explored(node, unknown);
@@ -305,7 +306,7 @@ int reports_survey(struct gossip_node *node)
 
     if (reports->surveying_ms <= node->now_ms) {
         reports->survey_ms = node->now_ms + 1;
-        reports->surveying_ms = node->now_ms + most(SURVEY_MS, 4 * (uint64_t)node->period_ms);
+        reports->surveying_ms = node->now_ms + most(SURVEY_MS, node_periods(node, 4));
         reports->due_ms = node->now_ms + 1;
     }
     for (size_t i = 0; i < node->peers.count && result != GOSSIP_ERR_OLD; i++) {
@@ -335,13 +336,13 @@ static int go_on_with_survey(struct gossip_node *node)
 int reports_time(struct gossip_node *node)
 {
     struct reports *reports = &node->reports;
-    uint64_t pruning_ms = PRUNING_PERIODS * (uint64_t)node->period_ms;
+    uint64_t pruning_ms = node_periods(node, PRUNING_PERIODS);
     int result;
 
     if (reports_deadline(node) > node->now_ms)
         return GOSSIP_OK;
     result = go_on_with_survey(node);
-    reports->due_ms = result > 0 ? node->now_ms + node->period_ms : 0;
+    reports->due_ms = result > 0 ? node->now_ms + node->options.period_ms : 0;
     if (result < 0 || !any_member(node, SCOPE_ALL, false))
         return result < 0 ? result : GOSSIP_OK;
     if (reports->round_ms <= node->now_ms) {
@@ -354,16 +355,17 @@ int reports_time(struct gossip_node *node)
                 least(2 * reports->absent_pause_ms + round_ms(node), ABSENT_ROUND_MS);
         }
         reports->round_ms = node->now_ms + round_ms(node);
-    } else if (node->receipts.are_wanted && reports->pruning_ms <= node->now_ms &&
+    } else if (node->lasting.start.wants_receipts && reports->pruning_ms <= node->now_ms &&
                any_member(node, SCOPE_PRESENT, true)) {
         result = ask_about(node, SCOPE_PRESENT, 0, true);
         reports->pruning_ms = node->now_ms + reports->pause_ms;
         reports->pause_ms = least(2 * reports->pause_ms + pruning_ms, ROUND_MS);
     }
     if (reports->due_ms == 0)
-        reports->due_ms = node->receipts.are_wanted && any_member(node, SCOPE_PRESENT, false)
-                              ? least(reports->round_ms, node->now_ms + pruning_ms)
-                              : reports->round_ms;
+        reports->due_ms =
+            node->lasting.start.wants_receipts && any_member(node, SCOPE_PRESENT, false)
+                ? least(reports->round_ms, node->now_ms + pruning_ms)
+                : reports->round_ms;
     return result < 0 ? result : GOSSIP_OK;
 }
 
@@ -403,7 +405,7 @@ static unsigned flags_of(const struct gossip_node *node, const struct peer *memb
         flags |= HAS_EVENTS;
     else if (holdings->is_known && asked->count > 0)
         flags |= HAS_LACKS;
-    return flags | IS_HEARD | (holdings->version != node->version ? HAS_VERSION : 0);
+    return flags | IS_HEARD | (holdings->version != node->receipts.version ? HAS_VERSION : 0);
 }
 
 /* Of a member that nobody hears, only the age is told. What the asker has told us itself is not
@@ -440,7 +442,7 @@ static int refresh(struct gossip_node *node, const struct peer *asker, struct pe
                    const struct asked *asked)
 {
     struct peer *informant = informant_of(node, member);
-    uint64_t pause_ms = asked->hops > 0 ? member->rtt_ms + 1 : node->period_ms;
+    uint64_t pause_ms = asked->hops > 0 ? member->rtt_ms + 1 : node->options.period_ms;
 
     if (!is_in_doubt(node, member))
         return GOSSIP_OK;
@@ -449,17 +451,18 @@ static int refresh(struct gossip_node *node, const struct peer *asker, struct pe
                    ? ask(node, informant, SCOPE_PRESENT, asked->hops - 1)
                    : GOSSIP_OK;
     if (member->holdings.records != node->records.count && member->exchange == EXCHANGE_NONE &&
-        node->now_ms - member->asked_ms >= node->period_ms)
+        node->now_ms - member->asked_ms >= node->options.period_ms)
         peer_want_exchange(&node->peers, member);
     return member->missed > 0 || member->holdings.seems_old ||
-                   node->now_ms - member->holdings.asked_ms < pause_ms
+                   node->now_ms - member->holdings.asking.asked_ms < pause_ms
                ? GOSSIP_OK
                : receipts_ask(node, member->number);
 }
 
-enum gossip_verdict reports_answer(struct gossip_node *node, struct peer *peer,
-                                   struct reader message, int *ret_error)
+enum gossip_verdict reports_answer(struct gossip_node *node, uint32_t number, struct reader message,
+                                   int *ret_error)
 {
+    struct peer *peer = node->peers.items[number];
     uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
     struct writer report = {bytes, sizeof(bytes), 0, false};
     uint64_t request = read_fixed(&message, 4);
@@ -479,8 +482,8 @@ enum gossip_verdict reports_answer(struct gossip_node *node, struct peer *peer,
     if (!serve_may_read(node, peer->number))
         return GOSSIP_DATAGRAM_LIMITED;
     write_fixed(&report, request, 4);
-    write_varint(&report, node->version);
-    for (struct peer *member; memcmp(set, node->set, SET_SIZE) == 0 && *ret_error >= 0 &&
+    write_varint(&report, node->receipts.version);
+    for (struct peer *member; memcmp(set, node->records.hash, SET_SIZE) == 0 && *ret_error >= 0 &&
                               report.size + MEMBER_SIZE_MAX <= report.capacity &&
                               (member = next_member(node, peer, &walk)) != NULL;) {
         if (!has_bit(message.data + message.offset, message.size - message.offset, walk.bit))
@@ -523,6 +526,8 @@ static int note_holdings(struct gossip_node *node, const struct question *questi
                          struct peer *member, const struct told *told)
 {
     struct holdings *holdings = &member->holdings;
+    unsigned flags = (told->flags & KEEPS_EVENTS ? RECEIPT_KEEPS_EVENTS : 0U) |
+                     (told->flags & TAKES_FLOORS ? RECEIPT_TAKES_FLOORS : 0U);
     uint64_t lacks = holdings_lacks(node, member);
     int error = GOSSIP_OK;
 
@@ -530,26 +535,19 @@ static int note_holdings(struct gossip_node *node, const struct question *questi
     if (told->boot != (holdings->is_reported ? member->reported.boot : (uint8_t)member->boot_id))
         peer_forget_holdings(member);
     member->reported.boot = told->boot;
-    holdings->is_reported = true;
-    holdings->is_known = holdings->is_known || (told->flags & (HAS_EVENTS | HAS_LACKS)) != 0;
-    holdings->version = told->version != 0 ? (uint32_t)told->version : holdings->version;
-    holdings->seems_old = told->version == OLDEST;
-    if (told->flags & HAS_TOLD) {
-        holdings->has_receipt = true;
-        holdings->flags = (told->flags & KEEPS_EVENTS ? RECEIPT_KEEPS_EVENTS : 0U) |
-                          (told->flags & TAKES_FLOORS ? RECEIPT_TAKES_FLOORS : 0U);
-    }
+    holdings_note_report(member, (uint32_t)told->version, told->flags & HAS_TOLD ? &flags : NULL,
+                         (told->flags & (HAS_EVENTS | HAS_LACKS)) != 0);
     if (told->flags & HAS_RECORDS)
         error = revocations_note_same(node, member);
     if (error >= 0 && (told->flags & HAS_EVENTS))
-        error = gossip_vclock_merge(&holdings->clock, &question->common);
+        error = holdings_believe_all(member, &question->common);
     for (size_t i = 0; i < question->author_count && (told->flags & HAS_LACKS) && error >= 0; i++) {
         uint32_t author = question->authors[i];
         uint64_t seq = gossip_vclock_get(&question->common, author);
 
         if (told->lacks[i] < seq &&
             seq - told->lacks[i] > gossip_vclock_get(&holdings->clock, author))
-            error = gossip_vclock_set(&holdings->clock, author, seq - told->lacks[i]);
+            error = holdings_believe(member, author, seq - told->lacks[i]);
     }
     if (holdings_lacks(node, member) < lacks)
         node->reports.pause_ms = node->reports.pruning_ms = 0;
@@ -568,8 +566,7 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
     if (member->state == GOSSIP_PEER_ALIVE)
         return GOSSIP_OK;
     if (absence_settled_ms(node, member) > node->now_ms) {
-        fresh_ms =
-            least(fresh_ms, absence_settled_ms(node, member) + 10 * (uint64_t)node->period_ms);
+        fresh_ms = least(fresh_ms, absence_settled_ms(node, member) + node_periods(node, 10));
         reports_soon(node);
     }
     absence_end(node, member, told->age_ms + (node->now_ms - asked_ms));
@@ -593,9 +590,10 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
     return note_holdings(node, neighbour->reporter.question, member, told);
 }
 
-enum gossip_verdict reports_receive(struct gossip_node *node, struct peer *peer,
+enum gossip_verdict reports_receive(struct gossip_node *node, uint32_t number,
                                     struct reader message, int *ret_error)
 {
+    struct peer *peer = node->peers.items[number];
     struct question *question = peer->reporter.question;
     uint64_t request = read_fixed(&message, 4);
     uint64_t version = read_varint(&message);

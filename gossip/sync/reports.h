@@ -20,10 +20,10 @@ int reports_want(struct gossip_node *node);
  * yet, and they are being asked. OLD: the version of one knows no reports. */
 int reports_survey(struct gossip_node *node);
 
-enum gossip_verdict reports_answer(struct gossip_node *node, struct peer *peer,
-                                   struct reader message, int *ret_error);
-enum gossip_verdict reports_receive(struct gossip_node *node, struct peer *peer,
-                                    struct reader message, int *ret_error);
+enum gossip_verdict reports_answer(struct gossip_node *node, uint32_t peer, struct reader message,
+                                   int *ret_error);
+enum gossip_verdict reports_receive(struct gossip_node *node, uint32_t peer, struct reader message,
+                                    int *ret_error);
 
 int reports_time(struct gossip_node *node);
 uint64_t reports_deadline(const struct gossip_node *node);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "gossip/members/revocations.h"
+#include "gossip/state/pace.h"
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/liveness.h"
@@ -28,9 +29,9 @@ static void find_watched(struct gossip_node *node)
         if (node->peers.items[number]->state == GOSSIP_PEER_ALIVE)
             watched = number;
     }
-    if (watched != NO_PEER && watched != node->watched)
+    if (watched != NO_PEER && watched != node->turns.watched)
         peer_stir(&node->peers, node->peers.items[watched]);
-    node->watched = watched;
+    node->turns.watched = watched;
 }
 
 /* When we last heard the peer, or last began an exchange with it. */
@@ -45,24 +46,24 @@ static uint64_t last_sign(const struct peer *peer)
 static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t due = peer_keep_due(peer);
-    uint64_t pause = node->interval_ms < WATCH_MS ? node->interval_ms : WATCH_MS;
+    uint64_t pause = node->pace.interval_ms < WATCH_MS ? node->pace.interval_ms : WATCH_MS;
 
-    if (pause < node->period_ms)
-        pause = node->period_ms;
-    if (node->watched != NO_PEER && peer == node->peers.items[node->watched] &&
+    if (pause < node->options.period_ms)
+        pause = node->options.period_ms;
+    if (node->turns.watched != NO_PEER && peer == node->peers.items[node->turns.watched] &&
         last_sign(peer) + pause < due)
         due = last_sign(peer) + pause;
 
     if (peer_leans(peer) && peer->in_step_number != node->delivery &&
-        peer->asked_ms + node->period_ms < due)
-        due = peer->asked_ms + node->period_ms;
+        peer->asked_ms + node->options.period_ms < due)
+        due = peer->asked_ms + node->options.period_ms;
     return due > flow_busy_until(node, peer) ? due : flow_busy_until(node, peer);
 }
 
 /* Whether a's turn comes before b's. */
 static bool comes_before(const struct gossip_node *node, const struct peer *a, const struct peer *b)
 {
-    if (node->choice == GOSSIP_CHOOSE_LEAST_RECENT)
+    if (node->options.choice == GOSSIP_CHOOSE_LEAST_RECENT)
         return a->asked_ms < b->asked_ms;
     /* a.answers / (a.exchanges + 1) > b.answers / (b.exchanges + 1), without division. */
     return a->answers * (b->exchanges + 1) > b->answers * (a->exchanges + 1);
@@ -74,12 +75,12 @@ static uint32_t choose(struct gossip_node *node)
 {
     uint32_t chosen = NO_PEER;
     uint64_t candidates = 0;
-    bool at_random =
-        node->choice == GOSSIP_CHOOSE_RANDOM ||
-        (node->choice == GOSSIP_CHOOSE_MOST_RELIABLE && random_below(&node->random, 4) == 0);
+    bool at_random = node->options.choice == GOSSIP_CHOOSE_RANDOM ||
+                     (node->options.choice == GOSSIP_CHOOSE_MOST_RELIABLE &&
+                      random_below(&node->random, 4) == 0);
 
     for (size_t i = 0; i < node->peers.count; i++) {
-        uint32_t number = (uint32_t)((node->next_peer + i) % node->peers.count);
+        uint32_t number = (uint32_t)((node->turns.next_peer + i) % node->peers.count);
         const struct peer *peer = node->peers.items[number];
 
         if (peer->state != GOSSIP_PEER_ALIVE || peer_has_open_exchange(peer) ||
@@ -87,14 +88,14 @@ static uint32_t choose(struct gossip_node *node)
             continue;
         candidates++;
         if (chosen == NO_PEER || (at_random && random_below(&node->random, candidates) == 0) ||
-            (!at_random && node->choice != GOSSIP_CHOOSE_ROUND_ROBIN &&
+            (!at_random && node->options.choice != GOSSIP_CHOOSE_ROUND_ROBIN &&
              comes_before(node, peer, node->peers.items[chosen])))
             chosen = number;
-        if (node->choice == GOSSIP_CHOOSE_ROUND_ROBIN)
+        if (node->options.choice == GOSSIP_CHOOSE_ROUND_ROBIN)
             break;
     }
     if (chosen != NO_PEER)
-        node->next_peer = (uint32_t)((chosen + 1) % node->peers.count);
+        node->turns.next_peer = (uint32_t)((chosen + 1) % node->peers.count);
     return chosen;
 }
 
@@ -118,11 +119,8 @@ static int review_peers(struct gossip_node *node)
 
 static int begin_period(struct gossip_node *node)
 {
-    uint64_t interval = node->interval_ms;
-
-    node->exchange_ms =
-        node->now_ms + interval - interval / 10 + random_below(&node->random, interval / 5 + 1);
-    for (uint32_t i = 0; i < node->fanout; i++) {
+    pace_note_round(node);
+    for (uint32_t i = 0; i < node->options.fanout; i++) {
         uint32_t peer = choose(node);
         int error;
 
@@ -144,8 +142,9 @@ void round_check(struct gossip_node *node, struct peer *peer)
         return;
     if (liveness_is_unheard(node, peer))
         due_ms = node->now_ms;
-    else if (due_ms < peer->in_step_ms + node->period_ms)
-        due_ms = peer->in_step_ms + node->period_ms + random_below(&node->random, node->period_ms);
+    else if (due_ms < peer->in_step_ms + node->options.period_ms)
+        due_ms = peer->in_step_ms + node->options.period_ms +
+                 random_below(&node->random, node->options.period_ms);
     peer->check_ms = due_ms;
     peer_stir(&node->peers, peer);
 }
@@ -203,7 +202,7 @@ int round_time(struct gossip_node *node)
             error = ask_the_wanted(node);
         find_watched(node); /* The watched peer may have just fallen silent. */
     }
-    if (error >= 0 && node->exchange_ms <= node->now_ms)
+    if (error >= 0 && node->pace.exchange_ms <= node->now_ms)
         error = begin_period(node);
     for (uint32_t i = peers_next_due(peers, 0, node->now_ms); i != NO_PEER;
          i = peers_next_due(peers, i + 1, node->now_ms))
@@ -215,5 +214,5 @@ uint64_t round_deadline(const struct gossip_node *node)
 {
     uint64_t due = deadlines_first(&node->peers.due);
 
-    return node->exchange_ms < due ? node->exchange_ms : due;
+    return node->pace.exchange_ms < due ? node->pace.exchange_ms : due;
 }

@@ -112,14 +112,19 @@ static bool has_use(const struct gossip_node *node, const struct spread_peer *pe
     return hears_all;
 }
 
-enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t number,
-                                   const struct wire_spread *spread)
+enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t number, struct reader message,
+                                   int *ret_error)
 {
+    struct wire_spread spread;
     struct spread_peer *peer = &node->peers.items[number]->spread;
-    const struct wire_bytes *ids = spread->hears.data != NULL ? &spread->hears : &spread->misses;
+    const struct wire_bytes *ids;
 
+    (void)ret_error;
+    if (!wire_decode_spread(&node->arena, message.data, message.size, &spread))
+        return GOSSIP_DATAGRAM_MALFORMED;
+    ids = spread.hears.data != NULL ? &spread.hears : &spread.misses;
     if (ids->data != NULL) {
-        peer->hears_only = ids == &spread->hears;
+        peer->hears_only = ids == &spread.hears;
         peer->id_count = ids->size / GOSSIP_ID_SIZE;
         memcpy(peer->ids, ids->data, ids->size);
         check_missed(node, peer);
@@ -127,8 +132,8 @@ enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t number,
         if (peer->told != unheard(node) && has_use(node, peer))
             node_hearing_changed(node);
     }
-    if (spread->prune != NULL) {
-        uint32_t author = authors_find(&node->authors, spread->prune);
+    if (spread.prune != NULL) {
+        uint32_t author = authors_find(&node->authors, spread.prune);
 
         if (author != NO_AUTHOR)
             spread_set_pruned(peer, author, true);
@@ -236,9 +241,8 @@ int spread_time(struct gossip_node *node)
 {
     uint64_t set;
 
-    if (node->tell_ms > node->now_ms)
+    if (!pace_takes_telling(node))
         return GOSSIP_OK;
-    node->tell_ms = UINT64_MAX;
     set = unheard(node);
     for (uint32_t i = 0; i < node->peers.count; i++) {
         struct peer *peer = node->peers.items[i];
@@ -265,8 +269,8 @@ uint64_t spread_deadline(const struct gossip_node *node)
 {
     const struct spread_gathered *gathered = &node->gathered;
 
-    return gathered->first != 0 && gathered->next_ms < node->tell_ms ? gathered->next_ms
-                                                                     : node->tell_ms;
+    return gathered->first != 0 && gathered->next_ms < node->pace.tell_ms ? gathered->next_ms
+                                                                          : node->pace.tell_ms;
 }
 
 /* Whether to pass an author's new events on to peer. We do if the peer and the node that sent us
@@ -306,7 +310,7 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
     uint64_t room = is_own && number == node->self ? ROOMY_PUSH_MAX : 0;
     size_t count = 0;
 
-    if ((node->without & WITHOUT_PUSH) != 0)
+    if ((node->lasting.without & WITHOUT_PUSH) != 0)
         return GOSSIP_OK;
     if (!is_own && author->source >= node->peers.count)
         return GOSSIP_OK; /* The events come from an archive. */
@@ -341,7 +345,7 @@ static unsigned active_authors(const struct gossip_node *node)
 
     _Static_assert((int)GATHER_DELIVERIES <= (int)RECENT_DELIVERIES, "the ring has them");
     for (uint64_t i = 0; i < GATHER_DELIVERIES && i < node->delivery; i++)
-        seen |= 1ULL << node->recent[(node->delivery - i) % RECENT_DELIVERIES] % 64;
+        seen |= 1ULL << node->deliveries.recent[(node->delivery - i) % RECENT_DELIVERIES] % 64;
     return (unsigned)__builtin_popcountll(seen);
 }
 
@@ -360,13 +364,13 @@ static int push_causes(struct gossip_node *node)
 {
     int error = GOSSIP_OK;
 
-    for (size_t i = 0; i < node->told.count && error >= 0; i++) {
-        struct author *author = node->authors.items[node->told.authors[i]];
+    for (size_t i = 0; i < node->deliveries.told.count && error >= 0; i++) {
+        struct author *author = node->authors.items[node->deliveries.told.authors[i]];
         uint64_t first = author->named + 1;
 
-        if (first > node->told.counters[i])
+        if (first > node->deliveries.told.counters[i])
             continue;
-        author->named = node->told.counters[i];
+        author->named = node->deliveries.told.counters[i];
         if (author->selective_until > node->now_ms && author->stored.cut == 0)
             error = push_author(node, author->stored.number, first, CAUSES_MAX, true);
     }

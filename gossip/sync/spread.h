@@ -11,6 +11,7 @@
 #ifndef GOSSIP_SPREAD_H
 #define GOSSIP_SPREAD_H
 
+#include "gossip/base/bytes.h"
 #include "gossip/gossip.h"
 #include "gossip/sync/relay.h"
 #include "gossip/format/wire.h"
@@ -50,8 +51,8 @@ bool spread_is_pruned(const struct spread_peer *peer, uint32_t author);
 void spread_set_pruned(struct spread_peer *peer, uint32_t author, bool is_pruned);
 
 /* Notes whom a peer hears, and which author's events it gets from others. */
-enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t peer,
-                                   const struct wire_spread *spread);
+enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t peer, struct reader message,
+                                   int *ret_error);
 
 /* A peer has pushed a part of a run that this node already had. Tells the peer once for each run
  * that it need not push more events of that author. NOMEM. */

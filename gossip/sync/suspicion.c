@@ -74,8 +74,8 @@ static int ask_others(struct gossip_node *node, enum suspicion suspicion, unsign
 static void plan_verdict(struct gossip_node *node, struct peer *peer, uint64_t due_ms)
 {
     peer->verdict_ms = due_ms;
-    if (node->verdict_ms > due_ms)
-        node->verdict_ms = due_ms;
+    if (node->peers.verdict_ms > due_ms)
+        node->peers.verdict_ms = due_ms;
 }
 
 void suspicion_begin(struct gossip_node *node, struct peer *peer)
@@ -116,8 +116,8 @@ static uint64_t vouched_until(const struct gossip_node *node, const struct peer 
 {
     uint64_t ms = HEARD_BY_OTHERS_MS;
 
-    if (peer->vouched_ms < peer->silent_ms + 3 * (uint64_t)node->period_ms)
-        ms = least(ms, FIRST_WORD_PERIODS * (uint64_t)node->period_ms);
+    if (peer->vouched_ms < peer->silent_ms + node_periods(node, 3))
+        ms = least(ms, node_periods(node, FIRST_WORD_PERIODS));
     return peer->vouched_ms == 0 ? 0 : peer->vouched_ms + ms;
 }
 
@@ -175,22 +175,22 @@ static int ask_about_all(struct gossip_node *node)
 
 int suspicion_time(struct gossip_node *node)
 {
-    if (node->verdict_ms > node->now_ms)
+    if (node->peers.verdict_ms > node->now_ms)
         return GOSSIP_OK;
-    node->verdict_ms = UINT64_MAX;
+    node->peers.verdict_ms = UINT64_MAX;
     for (uint32_t i = 0; i < node->peers.count; i++) {
         struct peer *peer = node->peers.items[i];
         int error = peer->verdict_ms <= node->now_ms ? judge(node, i) : GOSSIP_OK;
 
         if (error < 0)
             return error;
-        if (peer->verdict_ms < node->verdict_ms)
-            node->verdict_ms = peer->verdict_ms;
+        if (peer->verdict_ms < node->peers.verdict_ms)
+            node->peers.verdict_ms = peer->verdict_ms;
     }
     return ask_about_all(node);
 }
 
 uint64_t suspicion_deadline(const struct gossip_node *node)
 {
-    return node->verdict_ms;
+    return node->peers.verdict_ms;
 }

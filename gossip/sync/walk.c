@@ -161,24 +161,26 @@ static int answer(struct gossip_node *node, uint32_t number, const uint8_t *exch
     return size + shown == 0 ? GOSSIP_OK : send(node, number, &tree);
 }
 
-enum gossip_verdict walk_receive(struct gossip_node *node, uint32_t number,
-                                 const struct wire_tree *tree, size_t size, int *ret_error)
+enum gossip_verdict walk_receive(struct gossip_node *node, uint32_t number, struct reader message,
+                                 int *ret_error)
 {
-    size_t room = 2 * (BOX_SIZE + size) - BOX_SIZE - FRAME_SIZE;
-    struct wire_list shown = {.present = true, .entries = tree->authors};
+    struct wire_tree tree;
+    size_t room = 2 * (BOX_SIZE + 1 + message.size) - BOX_SIZE - FRAME_SIZE;
+    struct wire_list shown = {.present = true};
     struct differing differing;
     struct comparison comparison;
     int result;
 
-    if (!is_sound(tree))
+    if (!wire_decode_tree(&node->arena, message.data, message.size, &tree) || !is_sound(&tree))
         return GOSSIP_DATAGRAM_MALFORMED;
+    shown.entries = tree.authors;
     differing.count = 0;
     comparison_start(&comparison, room < ROOM_MAX ? room : ROOM_MAX);
-    result = compare_ranges(node, number, tree, &differing, &comparison);
+    result = compare_ranges(node, number, &tree, &differing, &comparison);
     if (result > 0)
-        result = answer(node, number, tree->exchange, &differing, &comparison);
+        result = answer(node, number, tree.exchange, &differing, &comparison);
     if (result >= 0)
-        result = compare_authors(node, number, tree->exchange, &shown, false, &comparison);
+        result = compare_authors(node, number, tree.exchange, &shown, false, &comparison);
     /* If a pull is open and brings anything, the next exchange follows at once. */
     if (result >= 0 && !node->peers.items[number]->pull.open &&
         !node->peers.items[number]->pull.is_kept)

@@ -10,6 +10,7 @@
 #ifndef GOSSIP_WALK_H
 #define GOSSIP_WALK_H
 
+#include "gossip/base/bytes.h"
 #include "gossip/gossip.h"
 #include "gossip/format/wire.h"
 
@@ -23,9 +24,9 @@ bool walk_is_marked(const uint8_t exchange[GOSSIP_NONCE_SIZE]);
 /* Sends peer the hashes below the root. NOMEM. */
 int walk_begin(struct gossip_node *node, uint32_t peer, const uint8_t exchange[GOSSIP_NONCE_SIZE]);
 
-/* Handles a message of size bytes, its kind included. Answers with at most one datagram, which is
+/* Handles a message of a walk. Answers with at most one datagram, which is
  * at most twice as large. NOMEM. */
-enum gossip_verdict walk_receive(struct gossip_node *node, uint32_t peer,
-                                 const struct wire_tree *tree, size_t size, int *ret_error);
+enum gossip_verdict walk_receive(struct gossip_node *node, uint32_t peer, struct reader message,
+                                 int *ret_error);
 
 #endif

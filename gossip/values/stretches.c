@@ -50,3 +50,9 @@ int stretch_keep(struct gossip_node *node, const struct stretch *stretch)
     *place_of(node, stretch->id) = *stretch;
     return GOSSIP_OK;
 }
+
+void stretches_forget(struct gossip_node *node)
+{
+    free(node->stretches);
+    node->stretches = NULL;
+}

@@ -21,4 +21,6 @@ void stretch_find(const struct gossip_node *node, const char *key, uint32_t auth
 /* Keeps a stretch, if need be in the place of a short one. NOMEM. */
 int stretch_keep(struct gossip_node *node, const struct stretch *stretch);
 
+void stretches_forget(struct gossip_node *node);
+
 #endif

@@ -189,7 +189,8 @@ void commit(struct gossip_node *node)
     node->gathered.next_ms = 0;
     OK(gossip_node_take(node, &effects));
     if (effects.record_count > 0)
-        OK(node->store->ops->save(node->store, effects.records, effects.record_count));
+        OK(node->options.store->ops->save(node->options.store, effects.records,
+                                          effects.record_count));
     collect(node);
     begin_batch(node);
 }

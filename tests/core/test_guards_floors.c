@@ -142,9 +142,9 @@ GUARD(behind_the_only_copy_go_events_whose_causes_are_gone)
 GUARD(nothing_is_pruned_while_a_floor_is_given_or_taken)
 {
     halt(2);
-    n1->floor.is_taking = true;
+    n1->floor.stage = FLOOR_FILLING;
     assert_int_equal(prune(PRUNE_FORCED | PRUNE_IMPATIENT).kept, GOSSIP_KEPT_BUSY);
-    n1->floor.is_taking = false;
+    n1->floor.stage = FLOOR_RESTING;
     n1->amnesia.start = START_ASKING;
     assert_int_equal(prune(PRUNE_FORCED | PRUNE_IMPATIENT).kept, GOSSIP_KEPT_BUSY);
     n1->amnesia.start = START_OVER;
@@ -188,7 +188,8 @@ static void prune_with(uint64_t keep_events, unsigned flags)
 /* Writes an event as a copy after a fork is. The floor keeps it under the empty key. */
 static void write_copy(void)
 {
-    OK(publish_fields(n1, &(struct publication_fields){.supersedes = n1->set, .payload = n1->set}));
+    OK(publish_fields(n1, &(struct publication_fields){.supersedes = n1->records.hash,
+                                                       .payload = n1->records.hash}));
 }
 
 GUARD(only_thinning_drops_values_that_a_cut_could_bring_back)
@@ -414,11 +415,11 @@ static void open_gap(struct gossip_node *writer)
     lose_mail();
     OK(gap_tell(n2, peer_of(n2, n1)->number, author_of(n2, writer)->stored.id, 2));
     assert_int_equal(carry(n2, n1, MESSAGE_PRUNED), GOSSIP_DATAGRAM_ACCEPTED);
-    n1->was_away = false;
+    n1->lasting.start.was_away = false;
     n1->wall_ms += ABSENT_MS / 2;
     for (size_t i = 0; i < n1->peers.count; i++)
         n1->peers.items[i]->absence.since_wall_ms = n1->wall_ms;
-    n1->now_ms += 8 * n1->period_ms;
+    n1->now_ms += 8 * n1->options.period_ms;
 }
 
 /* One round trip for the floor of n2. Returns whether n1 has saved all of it. */
@@ -497,8 +498,9 @@ GUARD(floor_is_taken_only_for_a_reason)
         assert_false(gap_trust(n1, author));
         assert_int_equal(author->holdings.flags & RECEIPT_HAS_FLOOR, 0);
         n2->floor.marks.is_forced = why == FORCED;
-        n1->was_away = why == NEW_NODE || why == NEW_BUT_KNOWN || why == NEW_TO_AUTHOR;
-        n1->amnesia.was_set_back = why == RESTORED_NODE;
+        n1->lasting.start.was_away =
+            why == NEW_NODE || why == NEW_BUT_KNOWN || why == NEW_TO_AUTHOR;
+        n1->lasting.start.was_set_back = why == RESTORED_NODE;
         if (why == YOUNG_STORE)
             n1->wall_ms -= HOUR_MS;
         giver->absence.was_in_step =
@@ -507,11 +509,11 @@ GUARD(floor_is_taken_only_for_a_reason)
         giver->absence.was_long = why == GIVER_WAS_AWAY;
         author->absence.was_long = why == AUTHOR_WAS_AWAY;
         if (why == GAP_IS_OLD || why == GAP_IS_NOT_OLD_YET) {
-            n1->now_ms = giver->holdings.gap_ms + ABSENT_MS / 2 - (why == GAP_IS_NOT_OLD_YET);
+            n1->now_ms = giver->holdings.gap.since_ms + ABSENT_MS / 2 - (why == GAP_IS_NOT_OLD_YET);
             giver->absence.since_ms = author->absence.since_ms = n1->now_ms;
         }
-        n1->floor.room_ms = n1->now_ms + (why == NO_ROOM);
-        n1->read_only = why == READ_ONLY;
+        n1->space.floor_ms = n1->now_ms + (why == NO_ROOM);
+        n1->space.is_read_only = why == READ_ONLY;
         assert_int_equal(comes_to_last_commit(), why < TAKEN);
         if (why >= TAKEN) {
             assert_int_equal(gap_state(n1, giver),
@@ -535,7 +537,7 @@ GUARD(trust_is_for_one_gap_and_one_process)
 
     halt(3);
     giver = peer_of(n1, n2);
-    giver->holdings.is_trusted = true;
+    giver->holdings.gap.is_trusted = true;
     open_gap(n3);
     assert_false(comes_to_last_commit());
     assert_true(gap_trust(n1, giver));
@@ -543,7 +545,7 @@ GUARD(trust_is_for_one_gap_and_one_process)
     giver->state = GOSSIP_PEER_SILENT;
     assert_int_equal(gap_state(n1, giver), GOSSIP_GAP_NONE);
     peer_set_boot(giver, giver->boot_id + 1, 0);
-    assert_false(giver->holdings.is_trusted);
+    assert_false(giver->holdings.gap.is_trusted);
 }
 
 /* n1 takes the floor of n2, who has pruned all that it has. */
@@ -602,7 +604,7 @@ GUARD(floor_of_many_pages_arrives_whole)
         size_t values = why == LARGE_VALUES ? 9 : why == MANY_LINKS ? 140 : 20;
 
         halt(2);
-        n2->without = WITHOUT_PUSH;
+        n2->lasting.without = WITHOUT_PUSH;
         for (size_t i = 0; i < values; i++) {
             n2->amnesia.evidence = why == MANY_AUTHORS ? GOSSIP_EVIDENCE_SIDE : 0;
             OK(try_publish(
@@ -659,7 +661,7 @@ GUARD(word_of_pruned_events_is_checked)
 
     /* Other peers get some time to bring the events. */
     assert_int_equal(gap_state(n1, peer_of(n1, n2)), GOSSIP_GAP_WAITING);
-    pass(n1, 2 * n1->period_ms);
+    pass(n1, 2 * n1->options.period_ms);
     OK(gap_time(n1));
     assert_int_equal(count_sent(n1, n2, MESSAGE_PAGE_ASK), 0);
     put(n2, NULL);
@@ -686,7 +688,7 @@ GUARD(floor_that_is_needed_no_more_is_dropped)
         }
         assert_null(gap_turning(n1));
         assert_int_equal(gap_work(n1, &notice), 0);
-        assert_false(n1->floor.is_taking || n1->floor.is_turning);
+        assert_int_equal(n1->floor.stage, FLOOR_RESTING);
         assert_int_equal(n1->floor.marks.taken, 0);
     }
 }
@@ -738,20 +740,20 @@ GUARD(floor_that_hides_an_own_fork_is_taken)
     prune_all_but(n2, 0);
     reload(n1);
     giver = peer_of(n1, n2);
-    peer_set_boot(peer_of(n2, n1), n1->boot_id, 0);
-    OK(greet_proven(n1, 0, &giver->address, n2->boot_id, 0));
+    peer_set_boot(peer_of(n2, n1), n1->boot.id, 0);
+    OK(greet_proven(n1, 0, &giver->address, n2->boot.id, 0));
     giver->records_first.sweeps = 0;
     n1->amnesia.start = START_OVER;
     n1->amnesia.evidence = 0;
-    n1->was_away = false;
+    n1->lasting.start.was_away = false;
     put(n1, NULL);
     lose_mail();
 
     giver->holdings.flags = RECEIPT_HAS_FLOOR;
     holdings_note_difference(n1, giver, (struct gossip_dot){n1->self, 2});
-    pass(n1, 30 * n1->period_ms);
+    pass(n1, 30 * n1->options.period_ms);
     exchange(n1, n2);
-    pass(n1, 8 * n1->period_ms);
+    pass(n1, 8 * n1->options.period_ms);
     assert_false(comes_to_last_commit());
     assert_int_equal(n1->amnesia.evidence, GOSSIP_EVIDENCE_EVENTS);
     giver->shown = SHOWN_ALL;
@@ -773,7 +775,7 @@ GUARD(only_an_own_fork_below_a_floor_opens_a_gap)
         holdings_note_difference(
             n1, peer,
             (struct gossip_dot){author_of(n1, why == FORK_OF_ANOTHER ? n2 : n1)->stored.number, 1});
-        pass(n1, 30 * n1->period_ms - (why == PROOF_MAY_COME));
+        pass(n1, 30 * n1->options.period_ms - (why == PROOF_MAY_COME));
         peer->holdings.flags |= why == NO_FLOOR ? 0 : RECEIPT_HAS_FLOOR;
         OK(gap_review(n1, peer->number));
         assert_int_equal(n1->gap != NULL, why == OWN_FORK);
@@ -863,7 +865,7 @@ static struct query reach_page(enum query_kind kind)
 
 static bool is_given_up(void)
 {
-    return !n1->floor.is_taking && count_sent(n1, n2, MESSAGE_PAGE_ASK) == 0;
+    return !floor_is_taking(&n1->floor) && count_sent(n1, n2, MESSAGE_PAGE_ASK) == 0;
 }
 
 GUARD(pages_come_in_their_order_and_only_the_last_is_short)
@@ -966,7 +968,7 @@ GUARD(giver_pays_for_its_authors)
     assert_int_equal(fetch_charge_giver(n1, &fetch, 1000), 1);
     end_page(&page, QUERY_KEPT);
     give(&page);
-    assert_true(n1->floor.is_taking);
+    assert_true(floor_is_taking(&n1->floor));
     assert_true(gap_deadline(n1) >= n1->now_ms + 1000);
     assert_int_equal(count_sent(n1, n2, MESSAGE_PAGE_ASK), 0);
 }
@@ -1005,7 +1007,7 @@ GUARD(authors_are_not_kept_before_the_floor_is_allowed)
     struct query next = {.kind = QUERY_AUTHORS};
 
     make_void_authors(key);
-    place_make("", n1->set, 0, &next.after);
+    place_make("", n1->records.hash, 0, &next.after);
     for (size_t i = 0; i < 2; i++) {
         struct writer page = open_page(&query);
         size_t start;
@@ -1024,7 +1026,7 @@ GUARD(authors_are_not_kept_before_the_floor_is_allowed)
         page = open_page(&query);
         end_page(&page, QUERY_KEPT);
         give(&page);
-        assert_int_equal(n1->floor.is_taking, i == 1);
+        assert_int_equal(floor_is_taking(&n1->floor), i == 1);
         assert_int_equal(count_sent(n1, n2, MESSAGE_PAGE_ASK) > 0 &&
                              asked_query().kind == QUERY_AUTHORS,
                          i == 0);
@@ -1197,7 +1199,7 @@ GUARD(value_without_its_links_must_lead_to_the_seal)
         if (why == OTHER_BODY_AND_HASH)
             excerpt.hash = hash;
         if (why == OTHER_HASH)
-            excerpt.hash = n1->set;
+            excerpt.hash = n1->records.hash;
         if (why == OTHER_SEAL)
             excerpt.seal = n1->identity->secret;
         if (why == MORE_LINKS)
@@ -1232,7 +1234,7 @@ GUARD(pages_go_only_to_members_that_ask_well)
     for (size_t i = 0; i < 2; i++) {
         memset(key, i == 0 ? 'x' : 'a', 2 * GOSSIP_SIGNATURE_SIZE + i);
         query = (struct query){.kind = QUERY_LINKS};
-        place_make(key, n1->set, 0, &query.after);
+        place_make(key, n1->records.hash, 0, &query.after);
         assert_int_equal(give_page(n1, &query, &page), GOSSIP_ERR_NOT_FOUND);
     }
     free(page.data);
@@ -1397,10 +1399,10 @@ GUARD(longer_chain_yields_only_if_it_is_own_and_unconfirmed)
         author = author_of(n1, writer);
         take = read_authors();
         if (why != SAME_CHAIN)
-            shown_of(take, writer)->last.hash = n1->set;
+            shown_of(take, writer)->last.hash = n1->records.hash;
         author->in_run.confirmed = why == CONFIRMED ? 2 : 1;
         n1->has_left = why == HAS_LEFT;
-        n1->end = why == IS_OUT ? n1->records.items[0] : NULL;
+        n1->standing.end = why == IS_OUT ? n1->records.items[0] : NULL;
         assert_int_equal(take_has_other_branch(n1, take), why != SAME_CHAIN && why != OF_ANOTHER);
         assert_int_equal(take_accept(n1, take), why >= REFUSED ? GOSSIP_ERR_EXISTS : why == YIELDS);
         assert_int_equal(author->diverged, why == YIELDS ? 2 : 0);
@@ -1465,7 +1467,7 @@ GUARD(only_an_own_seal_shows_another_branch)
     prune_all_but(n2, 0);
     take = read_authors();
     shown = shown_of(take, n1);
-    shown->last.hash = n1->set;
+    shown->last.hash = n1->records.hash;
     shown->last.seal = NULL;
     assert_int_equal(take_has_other_branch(n1, take), 0);
     shown->last.seal = n1->identity->secret;
@@ -1592,7 +1594,7 @@ GUARD(floor_waits_until_the_own_branch_is_written_again)
     reload(n1);
     assert_int_equal(n1->authors.items[forked]->stored.have, 3);
     assert_int_equal(n1->authors.items[forked]->stored.cut, 4);
-    assert_int_equal(n1->store->ops->has(n1->store, forked, 4), 0);
+    assert_int_equal(n1->options.store->ops->has(n1->options.store, forked, 4), 0);
     OK(key_index_prepare(n1));
     assert_int_equal(siblings_count_with(n1, "a", (struct gossip_dot){forked, 3}), 2);
     assert_int_equal(siblings_count_with(n1, "b", (struct gossip_dot){forked, 2}), 0);
@@ -1611,7 +1613,7 @@ GUARD(copy_that_cannot_spare_the_other_branch_has_no_key)
 
         halt(2);
         put(n2, "a");
-        n1->without = WITHOUT_PUSH;
+        n1->lasting.without = WITHOUT_PUSH;
 
         /* The copy also names its original. */
         for (int i = 1; i < GOSSIP_BESIDE_MAX + is_over; i++)
@@ -1657,7 +1659,7 @@ GUARD(chain_of_the_same_length_is_replaced)
     halt(3);
     prune_all_but(n2, 0);
     take = read_authors();
-    shown_of(take, n3)->last.hash = n1->set;
+    shown_of(take, n3)->last.hash = n1->records.hash;
     assert_int_equal(take_accept(n1, take), 0);
     take_destroy(n1, take);
 }
@@ -1674,8 +1676,8 @@ GUARD(end_of_an_own_chain_has_one_proof)
         prove_fork(n1, n1, is_cut_there ? 2 : 3);
         record = author_of(n1, n1)->stored;
         floor_commit_begin(n1, kept_spare(n1), &commit);
-        OK(diverged_cut(n1, author_of(n1, n1), &(struct excerpt){.seq = 1, .hash = n1->set},
-                        &commit, &record));
+        OK(diverged_cut(n1, author_of(n1, n1),
+                        &(struct excerpt){.seq = 1, .hash = n1->records.hash}, &commit, &record));
         assert_int_equal(record.cut, 2);
         assert_int_equal(commit.records.record_count, is_cut_there ? 0 : 2);
         if (!is_cut_there)

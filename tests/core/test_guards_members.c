@@ -124,7 +124,7 @@ GUARD(only_newer_word_ends_an_absence)
     /* Any box of a member ends its absence. */
     halt(2);
     pass(n1, GUEST_MS);
-    tell(n2, n1, MESSAGE_RECEIPT_ASK, n1->set, 0);
+    tell(n2, n1, MESSAGE_RECEIPT_ASK, n1->records.hash, 0);
     assert_int_equal(absence_ms(n1, peer_of(n1, n2)), 0);
 }
 
@@ -174,7 +174,7 @@ GUARD(small_right_removes_only_guests)
     guest = add_member(n1, 2, GUEST);
     unknown = make_identity(world_cluster(halted_world), 3, GOSSIP_RIGHT_EVICT);
     assert_false(members_may_evict(n1, n1->identity->key));
-    n1->may_evict = true;
+    n1->standing.may_evict = true;
     assert_false(members_may_evict(n1, unknown->key));
     assert_int_equal(give_removal(n1, identity_signer(unknown), guest->key),
                      GOSSIP_DATAGRAM_NO_ROOM);
@@ -193,14 +193,14 @@ GUARD(small_right_removes_only_guests)
     assert_false(cuts_key_is_evicted(n1, guest->key));
     assert_false(standing_is_named(n1, unknown->key));
     assert_null(peer_of(n1, n2)->end);
-    assert_null(n1->end);
+    assert_null(n1->standing.end);
 
     whole = certify(by_cluster(), small->key, GOSSIP_RIGHT_EVICT);
     give_certificate(n1, &whole);
     assert_non_null(peer_of(n1, n2)->end);
     assert_null(member_of(n1, small)->end);
     assert_true(standing_is_named(n1, unknown->key));
-    assert_non_null(n1->end);
+    assert_non_null(n1->standing.end);
 }
 
 /* Versions before 0.3.0 do not know the small right, and have stored what it has signed. */
@@ -266,9 +266,9 @@ GUARD(only_another_key_lifts_an_expiry)
 GUARD(eviction_needs_room_or_the_reserve)
 {
     halt(2);
-    n1->read_only = true;
+    n1->space.is_read_only = true;
     assert_int_equal(give_eviction(n1, by_cluster(), n2->identity->key), GOSSIP_DATAGRAM_NO_ROOM);
-    n1->has_reserve = true;
+    n1->space.has_reserve = true;
     assert_int_equal(give_eviction(n1, by_cluster(), n2->identity->key), GOSSIP_DATAGRAM_ACCEPTED);
 }
 
@@ -332,7 +332,7 @@ GUARD(span_must_hold_the_entries_of_its_eviction)
         uint8_t *bytes = parts[1].bytes;
         uint8_t *span;
 
-        make_parts(n1->set, hash, parts);
+        make_parts(n1->records.hash, hash, parts);
         span = bytes + parts[1].size - GOSSIP_SIGNATURE_SIZE - SPAN_SIZE;
         span[GOSSIP_EPOCH_SIZE - 1] = why == BEGINS_LATER ? 130 : 129;
         memcpy(span + GOSSIP_EPOCH_SIZE, parts[1].last[0].epoch, GOSSIP_EPOCH_SIZE);
@@ -441,7 +441,7 @@ GUARD(record_of_a_revoked_member_raises_an_alarm)
             n1->now_ms = 1;
         } else {
             peer->left_ms = n1->now_ms;
-            pass(n1, 10 * n1->period_ms - (why == JUST_LEFT));
+            pass(n1, 10 * n1->options.period_ms - (why == JUST_LEFT));
         }
         certificate = certify(identity_signer(thief), outsider(2)->key, 0);
         assert_int_equal(revocations_would_be_late(n1, certificate.bytes, certificate.size),
@@ -610,10 +610,10 @@ GUARD(revocations_stay_fresh_across_a_restart)
         assert_int_equal(standing_is_long_out(n1, early->key), counts[i] <= 16);
         for (size_t j = 0; j < counts[i]; j++)
             assert_false(standing_is_long_out(n1, outsider((uint8_t)j)->key));
-        n1->read_only = true;
+        n1->space.is_read_only = true;
         settle();
         assert_int_equal(n1->batch.record_count, 0);
-        n1->read_only = false;
+        n1->space.is_read_only = false;
         settle();
         assert_true(standing_is_long_out(n1, last->key));
         commit(n1);
@@ -746,7 +746,7 @@ GUARD(old_key_or_secret_lets_no_stranger_in)
         assert_int_equal(count_sent(n1, NULL, SENT_WELCOME), cases[i].answer == SENT_WELCOME);
         assert_int_equal(count_sent(n1, NULL, SENT_UPDATE), cases[i].answer == SENT_UPDATE);
         assert_int_equal(n1->records.count, records + (i == 0));
-        assert_int_equal(n1->refused.count, is_turned_away);
+        assert_int_equal(n1->lasting.start.refused.count, is_turned_away);
         assert_int_equal(count_notices(n1, GOSSIP_NOTICE_STRANGER), is_turned_away);
     }
 }
@@ -770,10 +770,10 @@ GUARD(only_genuine_strangers_are_listed)
     issuer = make_identity(world_cluster(halted_world), 99, GOSSIP_RIGHT_ADMIT);
     certificate = certify(identity_signer(issuer), first->key, GUEST);
     say_hello(first, &certificate, NULL, first->gate);
-    assert_int_equal(n1->refused.count, 0);
+    assert_int_equal(n1->lasting.start.refused.count, 0);
     say_hello(first, &certificate, &issuer->certificate, first->gate);
-    assert_int_equal(n1->refused.count, 1);
-    assert_int_equal(n1->refused.items[0].expiry, GUEST);
+    assert_int_equal(n1->lasting.start.refused.count, 1);
+    assert_int_equal(n1->lasting.start.refused.items[0].expiry, GUEST);
 
     for (size_t i = 1; i <= STRANGERS_MAX; i++) {
         pass(n1, 100);
@@ -782,9 +782,9 @@ GUARD(only_genuine_strangers_are_listed)
         say_hello(caller, &caller->certificate, NULL, caller->gate);
     }
     assert_int_equal(count_notices(n1, GOSSIP_NOTICE_STRANGER), STRANGERS_MAX + 1);
-    assert_int_equal(n1->refused.count, STRANGERS_MAX);
-    assert_memory_equal(n1->refused.items[0].key, first->key, GOSSIP_KEY_SIZE);
-    assert_memory_equal(n1->refused.items[1].key, caller->key, GOSSIP_KEY_SIZE);
+    assert_int_equal(n1->lasting.start.refused.count, STRANGERS_MAX);
+    assert_memory_equal(n1->lasting.start.refused.items[0].key, first->key, GOSSIP_KEY_SIZE);
+    assert_memory_equal(n1->lasting.start.refused.items[1].key, caller->key, GOSSIP_KEY_SIZE);
 }
 
 static bool tells_secret(struct gossip_node *to)
@@ -825,9 +825,9 @@ GUARD(secret_is_withheld_until_the_evictions_are_here)
     exchange(n1, n2);
     forged.gate[0] ^= 1;
     OK(gossip_node_renew(n1, &forged, &verdict));
-    n1->read_only = true;
+    n1->space.is_read_only = true;
     OK(renewals_release(n1, 1));
-    n1->read_only = false;
+    n1->space.is_read_only = false;
     assert_true(entry->is_withheld);
 
     /* Nor does a peer that has the renewal, and tells no secret. */
@@ -858,31 +858,31 @@ GUARD(withheld_secret_is_not_saved)
 
 GUARD(new_node_withholds_the_secret_that_it_was_made_with)
 {
-    struct gossip_node_config config = {.period_ms = 1000, .fanout = 1};
+    struct gossip_node_config config = {.options.period_ms = 1000, .options.fanout = 1};
     const struct gossip_cluster *cluster;
     struct gossip_node *node;
 
     halt(1);
     cluster = make_renewed(world_cluster(halted_world), 1);
-    config.crypto = n1->crypto;
-    config.identity = make_identity(cluster, 1, 0);
-    OK(gossip_memory_open(&config.store));
+    config.options.crypto = n1->crypto;
+    config.options.identity = make_identity(cluster, 1, 0);
+    OK(gossip_memory_open(&config.options.store));
     OK(gossip_node_create(&config, &node));
     assert_true(keyring_find(&node->keyring, &cluster->renewal)->is_withheld);
-    node->box_counter = 1;
+    node->step.box_counter = 1;
     OK(records_first_note_same(node, &(struct peer){.records_first.sweeps = 1}));
     assert_false(keyring_find(&node->keyring, &cluster->renewal)->is_withheld);
     gossip_node_destroy(node);
-    config.store->ops->close(config.store);
+    config.options.store->ops->close(config.options.store);
 }
 
 GUARD(identity_without_secrets_only_reads)
 {
     for (int i = 0; is_case(i, 4); i++) {
         struct gossip_identity identity;
-        struct gossip_node_config config = {.identity = &identity,
-                                            .period_ms = 1000,
-                                            .fanout = 1,
+        struct gossip_node_config config = {.options.identity = &identity,
+                                            .options.period_ms = 1000,
+                                            .options.fanout = 1,
                                             .is_read_only = i & 1,
                                             .is_offline = i & 2};
         struct gossip_node *node = NULL;
@@ -891,8 +891,8 @@ GUARD(identity_without_secrets_only_reads)
         identity = *n1->identity;
         identity.is_public = true;
         memset(identity.secret, 0, sizeof(identity.secret));
-        config.crypto = n1->crypto;
-        config.store = n1->store;
+        config.options.crypto = n1->crypto;
+        config.options.store = n1->options.store;
         assert_int_equal(gossip_node_create(&config, &node),
                          i == 3 ? GOSSIP_OK : GOSSIP_ERR_FORGED);
         gossip_node_destroy(node);
@@ -917,7 +917,7 @@ GUARD(lists_end_the_wait_for_records)
     OK(records_first_note_same(n1, peer));
     OK(records_first_note_list(n1, peer, &whole, 0));
     assert_true(records_first_waits(peer));
-    n1->box_counter++;
+    n1->step.box_counter++;
     records_first_note_secret(n1, peer, 1);
 
     /* Three sweeps in a row must show nothing that we need. */
@@ -1018,7 +1018,7 @@ GUARD(evicted_member_can_check_its_eviction_and_gets_no_secret)
                       n2->identity->key);
         OK(refuse_tell(n1, peer_of(n1, n2)->number));
         carry(n1, n2, ANY_KIND);
-        assert_non_null(n2->end);
+        assert_non_null(n2->standing.end);
         assert_int_equal(door_newest(n2)->renewal.generation, 0);
     }
 }
@@ -1148,7 +1148,7 @@ GUARD(events_that_never_come_are_called_stuck)
     halt(2);
     peer = peer_of(n1, n2);
     put(n1, NULL);
-    n1->pulled_ms = peer->holdings.advanced_ms = 0;
+    n1->pulls.pulled_ms = peer->holdings.advanced_ms = 0;
     for (uint64_t periods = 0; periods <= 30; periods++) {
         enum gossip_progress expected = periods < 10   ? GOSSIP_PROGRESS_FOLLOWING
                                         : periods < 30 ? GOSSIP_PROGRESS_BEHIND
@@ -1158,17 +1158,18 @@ GUARD(events_that_never_come_are_called_stuck)
         lacks_note(n1, peer, author_of(n1, n1)->stored.id, 1, false);
         assert_int_equal(lacks_judge_ours(n1, peer), expected);
         assert_int_equal(lacks_judge_theirs(n1, peer), expected);
-        pass(n1, n1->period_ms);
+        pass(n1, n1->options.period_ms);
     }
 
     /* Parts that lead nowhere do not hide that. */
     lacks_note_part(n1, peer, &(struct wire_run_part){.author = unknown, .first = 2, .offset = 1});
     lacks_note_part(n1, peer, &(struct wire_run_part){.author = unknown, .first = 1});
-    lacks_note_part(n1, peer, &(struct wire_run_part){.author = n1->set, .first = 1, .offset = 1});
+    lacks_note_part(n1, peer,
+                    &(struct wire_run_part){.author = n1->records.hash, .first = 1, .offset = 1});
     assert_int_equal(lacks_judge_ours(n1, peer), GOSSIP_PROGRESS_STUCK);
-    n1->floor.is_taking = true;
+    n1->floor.stage = FLOOR_FILLING;
     assert_int_equal(lacks_judge_ours(n1, peer), GOSSIP_PROGRESS_BEHIND);
-    n1->floor.is_taking = false;
+    n1->floor.stage = FLOOR_RESTING;
     lacks_note_part(n1, peer, &part);
     assert_int_equal(lacks_judge_ours(n1, peer), GOSSIP_PROGRESS_BEHIND);
 

@@ -128,7 +128,7 @@ GUARD(only_a_later_ack_without_the_request_ends_an_answer)
         struct flow *flow;
 
         halt(2);
-        n1->box_counter = peer_of(n2, n1)->counter + (why == OVERTAKEN ? 2 : 0);
+        n1->step.box_counter = peer_of(n2, n1)->counter + (why == OVERTAKEN ? 2 : 0);
         flow = begin_answer(100);
         flow->rest_count = 1;
         OK(flows_time(n1));
@@ -209,7 +209,7 @@ GUARD(questions_for_acks_get_rarer_and_end_for_an_old_peer)
 GUARD(answers_keep_to_the_limit_of_the_rate)
 {
     halt(2);
-    n1->flows.rate_max = 10 * GOSSIP_DATAGRAM_MAX;
+    n1->options.rate_max = 10 * GOSSIP_DATAGRAM_MAX;
     begin_answer(30);
     for (size_t ms = 0; ms < 1000; ms++) {
         OK(flows_time(n1));
@@ -227,13 +227,13 @@ GUARD(busy_flow_excuses_a_silent_peer_only_for_a_while)
     assert_int_equal(flow_busy_until(n1, peer), 0);
     begin_answer(1);
     assert_in_range(flow_busy_until(n1, peer), peer->heard_ms + 1,
-                    peer->heard_ms + 3 * n1->period_ms);
+                    peer->heard_ms + 3 * n1->options.period_ms);
     peer->flow->probes = 2;
     peer->pull.open = true;
     peer->pull.brought = false;
     assert_int_equal(flow_busy_until(n1, peer), 0);
     peer->pull.brought = true;
-    assert_int_equal(flow_busy_until(n1, peer), peer->asked_ms + 30 * n1->period_ms);
+    assert_int_equal(flow_busy_until(n1, peer), peer->asked_ms + 30 * n1->options.period_ms);
     peer->pull.open = false;
     assert_int_equal(flow_busy_until(n1, peer), 0);
 }
@@ -469,7 +469,7 @@ GUARD(message_in_pieces_is_checked_like_a_whole_one)
         size = digest.size + 1;
         tell(n2, n1, MESSAGE_PIECE, piece, piece_write(plain, size, 0, 2, piece));
         if (why == OF_TWO_BOOTS)
-            peer_set_boot(peer, ++n2->boot_id, 0);
+            peer_set_boot(peer, ++n2->boot.id, 0);
         assert_int_equal(tell(n2, n1, MESSAGE_PIECE, piece, piece_write(plain, size, 1, 2, piece)),
                          why == OF_TWO_BOOTS ? GOSSIP_DATAGRAM_ACCEPTED : GOSSIP_DATAGRAM_FORGED);
     }
@@ -534,7 +534,7 @@ GUARD(answer_goes_on_only_behind_parts_that_were_taken)
         assert_int_equal(peer->pull.brought, why != REFUSED && why != KNOWN);
         n1->stats.dropped += why == DROPPED;
         peer->pull.wants[0].author[0] ^= why == UNKNOWN_AUTHOR;
-        n1->read_only = why == READ_ONLY;
+        n1->space.is_read_only = why == READ_ONLY;
         if (why == ANOTHER_BRINGS_THEM)
             author_of(n1, n2)->asked_peer = peer_of(n1, n3)->number;
         peer->exchange = EXCHANGE_NONE;
@@ -665,7 +665,7 @@ GUARD(member_that_has_left_gets_nothing_new)
 static void write_large_events(size_t count, size_t size)
 {
     halt(2);
-    n1->without = WITHOUT_PUSH;
+    n1->lasting.without = WITHOUT_PUSH;
     for (size_t i = 0; i < count; i++) {
         OK(try_publish(n1, NULL, size));
         commit(n1);
@@ -841,13 +841,13 @@ GUARD(node_has_caught_up_only_with_all_that_was_listed_after_the_mark)
     carry(n2, n1, MESSAGE_DIGEST);
     assert_false(goals_is_reached(n1, peer, mark));
     assert_true(peer_wants_exchange(peer));
-    n1->has_caught_up = false;
+    n1->goals.has_caught_up = false;
     exchange(n1, n2);
     assert_false(goals_is_reached(n1, peer, mark));
-    assert_false(n1->has_caught_up);
+    assert_false(n1->goals.has_caught_up);
     carry(n2, n1, MESSAGE_PART);
     assert_true(goals_is_reached(n1, peer, mark));
-    assert_true(n1->has_caught_up);
+    assert_true(n1->goals.has_caught_up);
     mark = goals_mark(n1);
     assert_false(goals_is_reached(n1, peer, mark));
     exchange(n1, n2);
@@ -905,7 +905,7 @@ GUARD(goal_is_reached_over_several_lists)
 
     halt(2);
     peer = peer_of(n1, n2);
-    n2->without = WITHOUT_PUSH;
+    n2->lasting.without = WITHOUT_PUSH;
     for (size_t i = 0; i < 70; i++) {
         n2->amnesia.evidence = GOSSIP_EVIDENCE_SIDE;
         put(n2, NULL);
@@ -966,7 +966,7 @@ GUARD(node_that_lacks_most_records_asks_for_a_range_if_there_is_room)
                     (struct wire_list){.present = true,
                                        .last = ids[lacked[i] - 1],
                                        .entries = {ids[0], lacked[i] * GOSSIP_ID_SIZE}});
-        assert_int_equal(n1->records_from_ms != 0, i == 1 || i == 2);
+        assert_int_equal(n1->pulls.records_from_ms != 0, i == 1 || i == 2);
     }
 }
 
@@ -1012,11 +1012,12 @@ GUARD(claim_without_a_hash_counts_only_without_room)
         peer = peer_of(n1, n2);
         author = author_of(n1, why == OWN_EVENTS ? n1 : n3);
         gossip_vclock_clear(&peer->holdings.clock);
-        peer->holdings.unanswered = 1;
-        n1->has_reserve = why != NO_RESERVE;
-        n1->read_only = why == READ_ONLY;
-        n1->is_at_limit = why != READ_ONLY && why != HAS_ROOM;
-        write_bytes(&receipt, why == UNKNOWN_AUTHOR ? n1->set : author->stored.id, GOSSIP_ID_SIZE);
+        peer->holdings.asking.unanswered = 1;
+        n1->space.has_reserve = why != NO_RESERVE;
+        n1->space.is_read_only = why == READ_ONLY;
+        n1->space.is_at_limit = why != READ_ONLY && why != HAS_ROOM;
+        write_bytes(&receipt, why == UNKNOWN_AUTHOR ? n1->records.hash : author->stored.id,
+                    GOSSIP_ID_SIZE);
         write_varint(&receipt, why == NOT_LATER ? 2 : 10); /* Twice the number of events. */
         write_fixed(&receipt, 0, GOSSIP_SHORT_HASH_SIZE);
         assert_int_equal(tell(n2, n1, MESSAGE_RECEIPT, bytes, receipt.size),
@@ -1152,8 +1153,8 @@ GUARD(neighbour_reports_only_what_it_knows)
         if (why >= HEARD)
             continue;
         assert_int_equal(member->holdings.is_known, why != NO_CLOCK);
-        assert_int_equal(member->reported.boot, (uint8_t)n3->boot_id);
-        assert_int_equal(member->holdings.version, n3->version);
+        assert_int_equal(member->reported.boot, (uint8_t)n3->boot.id);
+        assert_int_equal(member->holdings.version, n3->receipts.version);
         assert_int_equal(member->holdings.records == n1->records.count, why != OTHER_RECORDS);
         assert_int_equal(member->holdings.has_receipt, why != NO_RECEIPT);
         assert_int_equal((member->holdings.flags & RECEIPT_KEEPS_EVENTS) != 0,
@@ -1220,7 +1221,7 @@ GUARD(each_report_is_of_the_member_that_was_asked_about)
 GUARD(question_names_a_bounded_number_of_authors)
 {
     halt(3);
-    n1->without = WITHOUT_PUSH;
+    n1->lasting.without = WITHOUT_PUSH;
     for (size_t i = 0; i < 30; i++) {
         n1->amnesia.evidence = GOSSIP_EVIDENCE_SIDE;
         put(n1, NULL);
@@ -1251,7 +1252,7 @@ GUARD(first_word_of_a_member_that_was_just_heard_counts_briefly)
     report(n2, (uint8_t[]){IS_HEARD, 0, 1}, 3);
     assert_true(absence_is_indirect(n1, member));
     assert_false(suspicion_is_indirect(n1, member));
-    assert_int_equal(member->reported.fresh_ms, member->heard_ms + 40 * n1->period_ms);
+    assert_int_equal(member->reported.fresh_ms, member->heard_ms + 40 * n1->options.period_ms);
     suspicion_confirm(n1, member);
     assert_false(absence_is_indirect(n1, member));
 }
@@ -1289,7 +1290,7 @@ GUARD(report_counts_only_as_the_answer_to_our_question)
         }
         bytes[0] ^= why == OTHER_REQUEST;
         if (why == MEMBERS_HAVE_CHANGED)
-            give_removal(n1, by_cluster(), n1->set);
+            give_removal(n1, by_cluster(), n1->records.hash);
         if (why == HEARD_MEANWHILE)
             member->state = GOSSIP_PEER_ALIVE;
         assert_int_equal(tell(n2, n1, MESSAGE_REPORT, bytes, sizeof(bytes) - (why == CUT_SHORT)),
@@ -1377,9 +1378,9 @@ GUARD(survey_needs_a_new_answer_of_each_neighbour)
     report(n2, (uint8_t[]){0, 100}, 2);
     assert_int_equal(reports_survey(n1), GOSSIP_ERR_NOT_FOUND);
     report(n4, (uint8_t[]){0, 100}, 2);
-    peer_set_boot(other, ++n4->boot_id, 0);
+    peer_set_boot(other, ++n4->boot.id, 0);
     assert_int_equal(reports_survey(n1), GOSSIP_ERR_NOT_FOUND);
-    pass(n1, n1->period_ms);
+    pass(n1, n1->options.period_ms);
     OK(reports_time(n1));
     report(n4, (uint8_t[]){0, 100}, 2);
     OK(reports_survey(n1));
@@ -1387,7 +1388,7 @@ GUARD(survey_needs_a_new_answer_of_each_neighbour)
     /* Its answers serve once, and a question about present members only is none of them. */
     assert_int_equal(reports_survey(n1), GOSSIP_ERR_NOT_FOUND);
     other->state = GOSSIP_PEER_SILENT;
-    pass(n1, n1->period_ms);
+    pass(n1, n1->options.period_ms);
     lose_mail();
     OK(reports_want(n1));
     report(n2, (uint8_t[]){0, 100, 0, 100}, 4);
@@ -1412,7 +1413,7 @@ GUARD(guest_is_asked_about_well_before_it_expires)
 {
     halt(2);
     add_member(n1, 1, 40 << EXPIRY_SHIFT);
-    pass(n1, 3 * n1->period_ms);
+    pass(n1, 3 * n1->options.period_ms);
     OK(reports_time(n1));
     assert_int_equal(count_sent(n1, n2, MESSAGE_REPORT_ASK), 1);
     assert_int_equal(n1->reports.round_ms, n1->now_ms + 10 * STORY_SECOND_MS);
@@ -1438,7 +1439,7 @@ GUARD(question_for_reports_is_checked)
 
         halt(3);
         asker = peer_of(n1, n2);
-        memcpy(question + 4, n1->set, 8);
+        memcpy(question + 4, n1->records.hash, 8);
         asker->read_bytes = 0;
         if (why == HAS_READ_TOO_MUCH)
             serve_note_read(n1, asker->number, GOSSIP_ANSWERS_BYTES);
@@ -1457,9 +1458,9 @@ GUARD(bits_past_the_end_of_a_question_are_not_read)
     uint8_t question[15] = {[14] = 0xff};
 
     halt(3);
-    memcpy(question + 4, n1->set, 8);
+    memcpy(question + 4, n1->records.hash, 8);
     peer_of(n1, n2)->read_bytes = 0;
-    reports_answer(n1, peer_of(n1, n2), (struct reader){question, 14, 0, false}, &(int){0});
+    reports_answer(n1, peer_of(n1, n2)->number, (struct reader){question, 14, 0, false}, &(int){0});
     assert_int_equal(peer_of(n1, n2)->read_bytes, 0);
 }
 
@@ -1503,7 +1504,7 @@ GUARD(question_is_passed_on_with_fewer_hops_and_never_back)
         member = lose_n3();
         member->reported = (struct reported){
             n1->now_ms, n1->now_ms + 1, peer_of(n1, why == ASKER_IS_INFORMANT ? n2 : n4)->number};
-        memcpy(question + 4, n1->set, 8);
+        memcpy(question + 4, n1->records.hash, 8);
         tell(n2, n1, MESSAGE_REPORT_ASK, question, sizeof(question));
         assert_int_equal(count_sent(n1, NULL, MESSAGE_REPORT_ASK), why == PASSED_ON);
         if (why == PASSED_ON)
@@ -1558,7 +1559,7 @@ GUARD(address_is_tried_only_if_it_can_help)
         if (why == HAS_ANOTHER)
             name_address(kind, member->node, (struct gossip_address){.ip = {0xfd}, .port = 2});
         targets = n1->peers.target_count;
-        assert_int_equal(name_address(kind, why == UNKNOWN_NODE ? n1->set : member->node,
+        assert_int_equal(name_address(kind, why == UNKNOWN_NODE ? n1->records.hash : member->node,
                                       address) == GOSSIP_DATAGRAM_MALFORMED,
                          why == NO_PORT);
         assert_int_equal(n1->peers.target_count - targets,
@@ -1573,7 +1574,7 @@ GUARD(peer_can_make_us_try_only_so_many_addresses)
     halt(2);
     targets = n1->peers.target_count;
     for (int port = 1; port < 2 * GOSSIP_TOLD_MAX; port++)
-        name_address(MESSAGE_ADDRESSES, n1->set,
+        name_address(MESSAGE_ADDRESSES, n1->records.hash,
                      (struct gossip_address){.ip = {0xfd}, .port = (uint16_t)port});
     assert_in_range(n1->peers.target_count - targets, GOSSIP_TOLD_MAX - 1, GOSSIP_TOLD_MAX + 1);
 
@@ -1591,9 +1592,9 @@ GUARD(naming_an_address_again_brings_it_no_more_hellos)
 
     halt(2);
     for (size_t i = 0; i < 8; i++) {
-        name_address(MESSAGE_ADDRESSES, n1->set, address);
+        name_address(MESSAGE_ADDRESSES, n1->records.hash, address);
         OK(greet_time(n1));
-        pass(n1, n1->period_ms);
+        pass(n1, n1->options.period_ms);
     }
     assert_int_equal(count_sent(n1, NULL, SENT_HELLO), GOSSIP_HELLOS_TOLD);
 }
@@ -1644,7 +1645,7 @@ GUARD(hearsay_is_not_passed_on)
 
         /* However often a node is asked for, the answer fits a datagram. */
         for (size_t i = 0; i < 60; i++)
-            memcpy(ids[i], i == 0 ? n1->set : member->node, GOSSIP_ID_SIZE);
+            memcpy(ids[i], i == 0 ? n1->records.hash : member->node, GOSSIP_ID_SIZE);
         tell(n2, n1, MESSAGE_ADDRESSES, message,
              wire_encode_addresses(&(struct wire_addresses){.ask = {ids[0], sizeof(ids)}}, message,
                                    sizeof(message)));
@@ -1682,11 +1683,11 @@ GUARD(own_event_wakes_only_addresses_that_were_proven_or_configured)
         n1->peers.items[0]->end = why == IS_OUT ? n1->records.items[0] : NULL;
         n1->peers.items[0]->absence.before_ms = why == IS_ABSENT ? ABSENT_MS : 0;
         for (int i = 0; i < (why == TOO_OFTEN ? 5 : why == TOO_SOON); i++) {
-            pass(n1, n1->period_ms);
+            pass(n1, n1->options.period_ms);
             greet_wake(n1);
             target->due_ms = n1->now_ms + STORY_HOUR_MS;
         }
-        pass(n1, n1->period_ms - (why == TOO_SOON));
+        pass(n1, n1->options.period_ms - (why == TOO_SOON));
         OK(try_publish(n1, NULL, 1));
         assert_int_equal(target->due_ms == n1->now_ms, why < WOKEN);
     }
@@ -1704,7 +1705,7 @@ GUARD(own_event_wakes_three_addresses_at_most)
                        &target));
         target->configured = true;
     }
-    pass(n1, n1->period_ms);
+    pass(n1, n1->options.period_ms);
     put(n1, NULL);
     assert_int_equal(count_sent(n1, NULL, SENT_HELLO), 3);
 }

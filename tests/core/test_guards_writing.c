@@ -25,7 +25,7 @@
 static void begin_doubt(void)
 {
     n1->amnesia.reboot =
-        (struct reboot){.is_unsure = true, .present = {1}, .pause_ms = n1->period_ms};
+        (struct reboot){.may_lack_events = true, .present = {1}, .pause_ms = n1->options.period_ms};
 }
 
 static void vouch(struct gossip_node *other)
@@ -82,9 +82,9 @@ GUARD(all_members_must_vouch)
         if (why == ROUND_IS_OVER)
             n1->now_ms = n1->amnesia.reboot.end_ms;
         n1->amnesia.evidence = why == HAS_EVIDENCE ? GOSSIP_EVIDENCE_SIDE : 0;
-        n1->read_only = why == DISK_IS_FULL;
+        n1->space.is_read_only = why == DISK_IS_FULL;
         OK(reboot_time(n1));
-        assert_int_equal(n1->amnesia.reboot.is_unsure, why >= SURE_CASES);
+        assert_int_equal(n1->amnesia.reboot.may_lack_events, why >= SURE_CASES);
         assert_int_equal(epoch_is_due(n1), why >= SURE_CASES);
         assert_int_equal(is_saving(n1, "machine"), why < SURE_CASES);
     }
@@ -109,7 +109,7 @@ GUARD(round_begins_when_all_can_answer)
         OK(reboot_time(n1));
         assert_int_equal(count_sent(n1, NULL, MESSAGE_HASHES_ASK), why == ALL_CAN ? 2 : 0);
         assert_int_equal(n1->amnesia.reboot.end_ms != 0, why == ALL_CAN);
-        assert_true(n1->amnesia.reboot.is_unsure);
+        assert_true(n1->amnesia.reboot.may_lack_events);
     }
 }
 
@@ -139,16 +139,16 @@ GUARD(answers_of_an_earlier_round_do_not_count)
 
     n1->now_ms = n1->amnesia.reboot.end_ms;
     OK(reboot_time(n1));
-    assert_int_equal(reboot_deadline(n1), n1->now_ms + n1->period_ms);
-    pass(n1, n1->period_ms);
+    assert_int_equal(reboot_deadline(n1), n1->now_ms + n1->options.period_ms);
+    pass(n1, n1->options.period_ms);
     OK(reboot_time(n1));
     vouch(n3);
     exchange(n1, n2);
     OK(reboot_time(n1));
-    assert_true(n1->amnesia.reboot.is_unsure);
+    assert_true(n1->amnesia.reboot.may_lack_events);
     vouch(n2);
     OK(reboot_time(n1));
-    assert_false(n1->amnesia.reboot.is_unsure);
+    assert_false(n1->amnesia.reboot.may_lack_events);
 }
 
 GUARD(only_a_fresh_answer_without_more_events_vouches)
@@ -166,8 +166,8 @@ GUARD(only_a_fresh_answer_without_more_events_vouches)
         begin_doubt();
         if (why != UNASKED)
             OK(reboot_time(n1));
-        n1->amnesia.reboot.is_unsure = why != IS_SURE;
-        n1->box_counter = peer->window.greatest + (why != OLD_BOX);
+        n1->amnesia.reboot.may_lack_events = why != IS_SURE;
+        n1->step.box_counter = peer->window.greatest + (why != OLD_BOX);
         hashes.author = author_of(n1, why == OTHER_AUTHOR ? n2 : n1)->stored.id;
         put_fixed(entries, 1, 8);
         put_fixed(entries + WIRE_HASHES_ENTRY_SIZE, 2, 8);
@@ -235,8 +235,8 @@ GUARD(later_boot_in_a_vouching_answer_is_evidence)
         n1->amnesia.is_minted = false;
         n1->amnesia.asked_count = 0;
         OK(reboot_time(n1));
-        n1->read_only = is_full > 0;
-        n1->has_reserve = is_full == 1;
+        n1->space.is_read_only = is_full > 0;
+        n1->space.has_reserve = is_full == 1;
         vouch(n2);
         assert_int_equal(n1->amnesia.evidence, is_full == 2 ? 0 : GOSSIP_EVIDENCE_BOOT);
     }
@@ -258,9 +258,10 @@ GUARD(start_doubts_another_boot_of_the_machine)
     };
 
     for (int why = 0; is_case(why, CASES); why++) {
-        uint8_t boot[GOSSIP_BOOT_ID_SIZE] = {why != NO_ID};
-        struct gossip_node_config config = {.machine_boot = why == NOT_RESTORABLE ? NULL : boot,
-                                            .is_offline = why == OFFLINE};
+        struct gossip_node_config config = {
+            .options = {.flags = why == NOT_RESTORABLE ? 0 : GOSSIP_RESTORABLE,
+                        .machine_boot = {why != NO_ID}},
+            .is_offline = why == OFFLINE};
         size_t epochs = why == TOO_MANY_EPOCHS ? 48 : why == MANY_EPOCHS ? 47 : 1;
 
         halt(2);
@@ -288,9 +289,9 @@ GUARD(only_a_whole_id_of_the_machine_is_loaded)
 
     for (int i = 0; is_case(i, 3); i++) {
         halt(1);
-        OK(n1->store->ops->save(
-            n1->store, &(struct gossip_record){.kind = GOSSIP_RECORD_META, .as.meta = wrong[i]},
-            1));
+        OK(n1->options.store->ops->save(
+            n1->options.store,
+            &(struct gossip_record){.kind = GOSSIP_RECORD_META, .as.meta = wrong[i]}, 1));
         assert_int_equal(reload(n1)->amnesia.reboot.noted[0], 0);
     }
 }
@@ -323,10 +324,10 @@ GUARD(wait_at_the_start)
         amnesia->end_ms = n1->now_ms + GOSSIP_ALONE_AFTER_MS;
         amnesia->asked_count = 1;
         amnesia->asked[0].has_answered = true;
-        amnesia->reboot.is_unsure = why == IN_DOUBT || why == DOUBT_HAS_WAITED;
-        pass(n1, n1->period_ms - (why != DOUBT_HAS_WAITED));
-        n1->read_only = why == HAS_RESERVE || why == DISK_IS_FULL;
-        n1->has_reserve = why == HAS_RESERVE;
+        amnesia->reboot.may_lack_events = why == IN_DOUBT || why == DOUBT_HAS_WAITED;
+        pass(n1, n1->options.period_ms - (why != DOUBT_HAS_WAITED));
+        n1->space.is_read_only = why == HAS_RESERVE || why == DISK_IS_FULL;
+        n1->space.has_reserve = why == HAS_RESERVE;
         if (why == IN_DOUBT)
             assert_int_equal(amnesia_deadline(n1), n1->now_ms + 1);
         OK(amnesia_time(n1));
@@ -339,10 +340,10 @@ GUARD(node_that_waited_in_vain_asks_once_it_can_save)
     halt(2);
     n1->amnesia.start = START_ALONE;
     n1->amnesia.asked_count = 0;
-    n1->read_only = true;
+    n1->space.is_read_only = true;
     OK(amnesia_time(n1));
     assert_int_equal(count_sent(n1, n2, MESSAGE_HASHES_ASK), 0);
-    n1->has_reserve = true;
+    n1->space.has_reserve = true;
     OK(amnesia_time(n1));
     assert_int_equal(count_sent(n1, n2, MESSAGE_HASHES_ASK), 1);
 }
@@ -351,17 +352,18 @@ GUARD(node_that_waited_in_vain_asks_once_it_can_save)
 GUARD(node_was_away_after_half_the_limit)
 {
     for (int is_long = 0; is_case(is_long, 2); is_long++) {
-        struct gossip_node_config config = {.period_ms = 1000, .fanout = 1, .is_offline = true};
+        struct gossip_node_config config = {
+            .options.period_ms = 1000, .options.fanout = 1, .is_offline = true};
         struct gossip_node *node;
 
         halt(1);
-        assert_true(n1->was_away);
-        config.crypto = n1->crypto;
-        config.identity = n1->identity;
-        config.store = n1->store;
+        assert_true(n1->lasting.start.was_away);
+        config.options.crypto = n1->crypto;
+        config.options.identity = n1->identity;
+        config.options.store = n1->options.store;
         config.wall_ms = hlc_ms(n1->hlc) + ABSENT_MS / 2 - !is_long;
         OK(gossip_node_create(&config, &node));
-        assert_int_equal(node->was_away, is_long);
+        assert_int_equal(node->lasting.start.was_away, is_long);
         gossip_node_destroy(node);
     }
 }
@@ -376,9 +378,9 @@ GUARD(only_deletes_and_leaving_use_the_reserve)
         int expected = why == NO_ROOM ? GOSSIP_ERR_FULL : GOSSIP_OK;
 
         halt(1);
-        n1->is_at_limit = why == AT_LIMIT;
-        n1->read_only = why != AT_LIMIT;
-        n1->has_reserve = why == ONLY_RESERVE;
+        n1->space.is_at_limit = why == AT_LIMIT;
+        n1->space.is_read_only = why != AT_LIMIT;
+        n1->space.has_reserve = why == ONLY_RESERVE;
         assert_int_equal(try_publish(n1, NULL, 1), GOSSIP_ERR_FULL);
         assert_int_equal(try_publish(n1, &(struct publish_terms){.key = "a"}, 1), GOSSIP_ERR_FULL);
         assert_int_equal(try_publish(n1, &(struct publish_terms){.key = "a", .deletes = true}, 0),
@@ -418,7 +420,7 @@ GUARD(expiry_deletes_one_value_only)
     put(n1, "a");
     assert_int_equal(try_publish(n1, &expiry, 0), GOSSIP_ERR_NOT_FOUND);
     assert_int_equal(count_values(n1, "a"), 1);
-    assert_int_equal(reload(n1)->last_ttl, 3);
+    assert_int_equal(reload(n1)->deliveries.last_ttl, 3);
 }
 
 /* Adds values to "a" that replace nothing. */
@@ -480,9 +482,9 @@ GUARD(only_a_sound_time_on_a_key_expires)
         halt(1);
         OK(publish_fields(
             n1, &(struct publication_fields){.key = why == NO_KEY ? NULL : "a",
-                                             .payload = n1->set,
+                                             .payload = n1->records.hash,
                                              .ttl_ms = GOSSIP_TTL_MAX_MS + (why == TOO_LONG)}));
-        assert_int_equal(n1->last_ttl != 0, why == SOUND);
+        assert_int_equal(n1->deliveries.last_ttl != 0, why == SOUND);
     }
 }
 
@@ -832,8 +834,10 @@ GUARD(copy_waits_for_what_may_have_replaced_it)
             add_member(n1, 1, 0);
             n1->peers.items[1]->shown = SHOWN_ALL;
         }
-        n1->floor.is_taking = why == FLOOR_WAITS_FOR_COPY || why >= FLOOR_IS_COMING;
-        n1->floor.is_turning = why == FLOOR_WAITS_FOR_COPY || why == FLOOR_IS_TURNING;
+        if (why == FLOOR_WAITS_FOR_COPY || why == FLOOR_IS_TURNING)
+            n1->floor.stage = FLOOR_TURNING;
+        else if (why >= FLOOR_IS_COMING)
+            n1->floor.stage = FLOOR_FILLING;
         n1->reissue.has_diverged = why == FLOOR_WAITS_FOR_COPY || why == DIVERGED_BEFORE_VALUES;
         OK(reissue_time(n1));
         assert_int_equal(n1->stats.reissued, why < WRITTEN);
@@ -1004,7 +1008,7 @@ GUARD(each_event_behind_an_own_cut_waits_once)
     peer_of(n1, n2)->shown = SHOWN_OWN;
     OK(reissue_time(n1));
     assert_int_equal(n1->stats.reissued, 3);
-    assert_true(n1->last_ttl > n1->delivery - 3);
+    assert_true(n1->deliveries.last_ttl > n1->delivery - 3);
     assert_int_equal(n1->reissue.waiting_bytes, 0);
     OK(originals_find_issued(n1));
     OK(originals_find_stored(n1));

@@ -77,10 +77,10 @@ static void test_log_of_a_node_made_again(void **state)
         if (seq % 100 != 0)
             continue;
         place->gossip->is_stale = true;
-        place->gossip->node->start_ms = seq;
+        place->gossip->node->lasting.start.ms = seq;
         assert_int_equal(gossip_run(place->gossip), GOSSIP_OK);
         assert_false(place->gossip->is_stale);
-        assert_int_equal(place->gossip->node->start_ms, seq); /* As old as before. */
+        assert_int_equal(place->gossip->node->lasting.start.ms, seq); /* As old as before. */
     }
     assert_int_equal(newest_next(newest, &event), 0);
     newest_close(newest);

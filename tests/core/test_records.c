@@ -104,7 +104,8 @@ static void test_any_order(void **state)
         uint8_t expected[GOSSIP_HASH_SIZE];
         size_t failures = 0;
 
-        records_hash(&records, crypto, hash);
+        records_hash(&records, crypto);
+        memcpy(hash, records.hash, GOSSIP_HASH_SIZE);
         naive_hash(in, expected);
         assert_memory_equal(hash, expected, sizeof(hash));
         while (records.count < RECORDS) {
@@ -145,7 +146,8 @@ static void test_any_order(void **state)
             }
             check_sorted(&records);
             check_evictions(&records);
-            records_hash(&records, crypto, hash);
+            records_hash(&records, crypto);
+            memcpy(hash, records.hash, GOSSIP_HASH_SIZE);
             naive_hash(in, expected);
             assert_memory_equal(hash, expected, sizeof(hash));
         }
@@ -201,14 +203,17 @@ static void test_proofs_do_not_count(void **state)
     (void)state;
     record_of(1, GOSSIP_SIGNED_CERTIFICATE, bytes);
     assert_int_equal(records_add(&records, crypto, bytes, sizeof(bytes), &record), GOSSIP_OK);
-    records_hash(&records, crypto, before);
+    records_hash(&records, crypto);
+    memcpy(before, records.hash, GOSSIP_HASH_SIZE);
     record_of(2, GOSSIP_SIGNED_PROOF, bytes);
     assert_int_equal(records_add(&records, crypto, bytes, sizeof(bytes), &record), GOSSIP_OK);
-    records_hash(&records, crypto, after);
+    records_hash(&records, crypto);
+    memcpy(after, records.hash, GOSSIP_HASH_SIZE);
     assert_memory_equal(before, after, sizeof(before));
     record_of(3, GOSSIP_SIGNED_EVICTION, bytes);
     assert_int_equal(records_add(&records, crypto, bytes, sizeof(bytes), &record), GOSSIP_OK);
-    records_hash(&records, crypto, after);
+    records_hash(&records, crypto);
+    memcpy(after, records.hash, GOSSIP_HASH_SIZE);
     assert_memory_not_equal(before, after, sizeof(before));
     records_clear(&records);
 }

@@ -142,8 +142,8 @@ void meeting_prove(struct meeting *meeting, const uint8_t token[GOSSIP_TOKEN_SIZ
     uint8_t message[GOSSIP_PLAIN_MAX];
     size_t size;
 
-    digest_roots(gossip_crypto_sodium(), zeros, (uint8_t[GOSSIP_HASH_SIZE]){0}, meeting->node->set,
-                 &roots);
+    digest_roots(gossip_crypto_sodium(), zeros, (uint8_t[GOSSIP_HASH_SIZE]){0},
+                 meeting->node->records.hash, &roots);
     size = wire_encode_digest(&digest, message, sizeof(message));
     assert_int_equal(meeting_tell(meeting, MESSAGE_DIGEST, message, size),
                      GOSSIP_DATAGRAM_ACCEPTED);
@@ -151,23 +151,23 @@ void meeting_prove(struct meeting *meeting, const uint8_t token[GOSSIP_TOKEN_SIZ
 
 void meeting_start(struct meeting *meeting, bool with_bob)
 {
-    struct gossip_node_config config = {.crypto = gossip_crypto_sodium(),
+    struct gossip_node_config config = {.options.crypto = gossip_crypto_sodium(),
                                         .seed = {7},
                                         .now_ms = 1000,
                                         .wall_ms = UINT64_C(1700000003000),
-                                        .period_ms = GOSSIP_PERIOD_MS,
-                                        .payload_max = GOSSIP_PAYLOAD_DEFAULT,
-                                        .fanout = 1,
-                                        .choice = GOSSIP_CHOOSE_ROUND_ROBIN};
+                                        .options.period_ms = GOSSIP_PERIOD_MS,
+                                        .options.payload_max = GOSSIP_PAYLOAD_DEFAULT,
+                                        .options.fanout = 1,
+                                        .options.choice = GOSSIP_CHOOSE_ROUND_ROBIN};
 
     *meeting = (struct meeting){.members = members_create(),
                                 .hello = vectors_open("hello"),
                                 .certificates = vectors_open("certificate")};
     meeting->identity = with_bob ? meeting->members.bob : meeting->members.dave;
     assert_int_equal(gossip_memory_open(&meeting->store), GOSSIP_OK);
-    config.identity = meeting->identity;
-    config.table = gossip_store_table(meeting->store);
-    config.store = meeting->store;
+    config.options.identity = meeting->identity;
+    config.options.table = gossip_store_table(meeting->store);
+    config.options.store = meeting->store;
     assert_int_equal(gossip_node_create(&config, &meeting->node), GOSSIP_OK);
     meeting_save(meeting);
     assert_true(pair_key(gossip_crypto_sodium(), meeting->members.alice, meeting->identity->key,

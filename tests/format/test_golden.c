@@ -866,7 +866,8 @@ static struct digest_roots check_roots(const struct vectors *vectors, const char
 
     digest_trie(authors, crypto, trie);
     check(vectors, joined(name, "trie"), trie, sizeof(trie));
-    records_hash(records, crypto, set);
+    records_hash(records, crypto);
+    memcpy(set, records->hash, GOSSIP_HASH_SIZE);
     check(vectors, joined(name, "set"), set, sizeof(set));
     digest_roots(crypto, exchange, trie, set, &roots);
     check(vectors, joined(name, "root"), roots.root, sizeof(roots.root));

@@ -169,7 +169,7 @@ static void test_node_gives_a_receipt(void **state)
 {
     (void)state;
     make_floor();
-    meeting.node->version = GOSSIP_VERSION_NUMBER(1, 2, 3);
+    meeting.node->receipts.version = GOSSIP_VERSION_NUMBER(1, 2, 3);
     tell(12, "receipt_ask");
     check_sent(13, "receipt_sharing");
 }
@@ -197,8 +197,8 @@ static void test_node_hears_pruned(void **state)
 
     (void)state;
     tell(14, "pruned");
-    check(vectors, "writer.id", holdings->gap_author, GOSSIP_ID_SIZE);
-    assert_int_equal(holdings->gap_seq, 5);
+    check(vectors, "writer.id", holdings->gap.author, GOSSIP_ID_SIZE);
+    assert_int_equal(holdings->gap.seq, 5);
 }
 
 static void test_node_gives_pages(void **state)

@@ -231,19 +231,19 @@ static void start(struct world *world)
 {
     struct gossip_address join = address_of(1);
     struct gossip_node_config config = {
-        .crypto = &stand_in,
-        .identity = own,
-        .store = world->store,
-        .table = gossip_store_table(world->store),
+        .options.crypto = &stand_in,
+        .options.identity = own,
+        .options.store = world->store,
+        .options.table = gossip_store_table(world->store),
         .seed = {(uint8_t)++world->starts},
         .now_ms = world->now_ms,
         .wall_ms = world->now_ms,
-        .period_ms = GOSSIP_PERIOD_MS,
-        .payload_max = GOSSIP_PAYLOAD_DEFAULT,
-        .fanout = 1,
-        .alone_after_ms = GOSSIP_ALONE_AFTER_MS,
-        .joins = &join,
-        .join_count = 1,
+        .options.period_ms = GOSSIP_PERIOD_MS,
+        .options.payload_max = GOSSIP_PAYLOAD_DEFAULT,
+        .options.fanout = 1,
+        .options.alone_after_ms = GOSSIP_ALONE_AFTER_MS,
+        .options.joins = &join,
+        .options.join_count = 1,
     };
     int error = gossip_node_create(&config, &world->node);
 
@@ -320,7 +320,7 @@ static void take(struct world *world)
     int error = gossip_node_take(world->node, &effects);
 
     assert(error == GOSSIP_OK);
-    assert(!world->node->read_only || effects.record_count == 0);
+    assert(!world->node->space.is_read_only || effects.record_count == 0);
     if (effects.record_count > 0) {
         error = world->store->ops->save(world->store, effects.records, effects.record_count);
         assert(error == GOSSIP_OK);
@@ -355,7 +355,7 @@ static void work(struct world *world)
     struct gossip_notice notice;
     int result = GOSSIP_OK;
 
-    while (!world->node->read_only) {
+    while (!world->node->space.is_read_only) {
         if (key_index_has_work(world->node, true)) {
             result = key_index_work(world->node, true);
         } else if (audit_has_work(world->node)) {
@@ -452,7 +452,7 @@ static void send_digest(struct world *world, struct member *member, struct wire_
     struct digest_roots roots;
 
     /* It claims the node's records, or the node would take none of its events. */
-    digest_roots(&stand_in, digest->exchange, zeros, world->node->set, &roots);
+    digest_roots(&stand_in, digest->exchange, zeros, world->node->records.hash, &roots);
     digest->root = zeros;
     digest->records_root = roots.records_root;
     send_message(world, member, MESSAGE_DIGEST, plain,
@@ -984,7 +984,8 @@ static void run(struct world *world)
         restart(world);
         break;
     case FULL:
-        gossip_node_set_read_only(world->node, read_fixed(&world->program, 1) % 2 == 1);
+        gossip_node_set_space(
+            world->node, (struct space){.is_read_only = read_fixed(&world->program, 1) % 2 == 1});
         break;
     case TALK:
         run_talk(world);
@@ -1034,7 +1035,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (world.program.failed)
             break;
     }
-    gossip_node_set_read_only(world.node, false); /* While the disk is full, all may wait. */
+    gossip_node_set_space(
+        world.node,
+        (struct space){.is_read_only = false}); /* While the disk is full, all may wait. */
     pass(&world, 20000);
     assert(gossip_node_may_publish(world.node)); /* Nobody waits for ever. */
     publish_waiting(&world);

@@ -57,7 +57,7 @@ static void give_up_early(struct world *world)
     world_stop(world, 2);
     story_tells(world, 0, "news");
     world_run(world, ABSENT / 2);
-    n1(world)->absent_ms = ABSENT / 4;
+    n1(world)->options.absent_ms = ABSENT / 4;
     prune(world);
 }
 

@@ -508,11 +508,11 @@ static void test_hash_of_event_0(void **state)
     node->amnesia.asked[0].attempts = 1;
     node->amnesia.asked[0].has_answered = false;
     node->amnesia.asked[0].counter = 0;
-    node->box_counter = 1;
+    node->step.box_counter = 1;
     entry[8] = 1;
     assert_true(amnesia_receive(node, 1, &hashes, &verdict, &error));
     assert_int_equal(error, GOSSIP_OK);
-    assert_int_equal(node->inquiry_count, 0);
+    assert_int_equal(node->inquiries.count, 0);
     self->stored.cut = cut;
 }
 

@@ -399,7 +399,7 @@ static void claims_too_much(struct story *story)
     author = liar->authors.items[story_author(world, 1, 0)];
     author->stored.have = author->tail.seq = 2;
     author_stir(&liar->authors, author);
-    gossip_node_set_read_only(liar, true);
+    liar->space.is_read_only = true;
     story_puts(world, 0, "V");
     assert_int_equal(prune(world, 0).kept, GOSSIP_KEPT_MEMBER);
     assert_int_equal(gossip_received_by(world_gossip(world, 0), (struct gossip_dot){0, 2}), 0);
@@ -744,7 +744,7 @@ static void slow_giver(struct story *story)
     prunes_all(world, 0);
     prunes_all(world, 1);
     world_isolate(world, 1);
-    world_gossip(world, 0)->node->flows.rate_max = 230; /* A chunk in five seconds. */
+    world_gossip(world, 0)->node->options.rate_max = 230; /* A chunk in five seconds. */
     world_add(world);
     settle(world);
     if (has_choice)
@@ -794,7 +794,8 @@ static void takers_are_quiet(struct story *story)
     world_run(world, 15 * STORY_MINUTE_MS);
     node = world_gossip(world, 1)->node;
     for (size_t i = 0; i < node->peers.count; i++)
-        asked += node->now_ms - node->peers.items[i]->holdings.asked_ms < 5 * STORY_MINUTE_MS;
+        asked +=
+            node->now_ms - node->peers.items[i]->holdings.asking.asked_ms < 5 * STORY_MINUTE_MS;
     assert_int_equal(node->peers.count, NODES - 1);
     assert_in_range(asked, 1, 8);
     end_with(story, "V");

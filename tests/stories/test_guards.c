@@ -59,7 +59,7 @@ static const struct gossip_store_ops *store_ops;
 static bool is_in_batch(void)
 {
     for (unsigned i = 0; i < NODES; i++) {
-        if (!world_gossip(world, i)->node->taken)
+        if (!world_gossip(world, i)->node->step.is_taken)
             return true;
     }
     return false;

@@ -79,15 +79,15 @@ static struct gossip_address address_of(uint16_t port)
 static void start(struct listener *listener)
 {
     struct gossip_node_config config = {
-        .crypto = standin_crypto(),
-        .identity = own,
-        .store = listener->store,
+        .options.crypto = standin_crypto(),
+        .options.identity = own,
+        .options.store = listener->store,
         .now_ms = listener->now_ms,
         .wall_ms = listener->now_ms,
-        .period_ms = GOSSIP_PERIOD_MS,
-        .payload_max = GOSSIP_PAYLOAD_DEFAULT,
-        .fanout = 1,
-        .alone_after_ms = GOSSIP_ALONE_AFTER_MS,
+        .options.period_ms = GOSSIP_PERIOD_MS,
+        .options.payload_max = GOSSIP_PAYLOAD_DEFAULT,
+        .options.fanout = 1,
+        .options.alone_after_ms = GOSSIP_ALONE_AFTER_MS,
     };
 
     put_fixed(config.seed, splitmix_next(&listener->lots), 8);
@@ -182,7 +182,7 @@ static void join(struct listener *listener, struct teller *teller)
     hear(listener, teller, data, sizeof(data));
     take(listener);
     digest_roots(standin_crypto(), teller->nonce, (uint8_t[GOSSIP_HASH_SIZE]){0},
-                 listener->node->set, &roots);
+                 listener->node->records.hash, &roots);
     send_box(listener, teller, MESSAGE_DIGEST, message,
              wire_encode_digest(&digest, message, sizeof(message) / 2));
     take(listener);
@@ -621,7 +621,7 @@ static void check(struct listener *listener, struct digest_roots *ret_roots)
     int error;
 
     digest_trie(&listener->node->authors, standin_crypto(), trie);
-    digest_roots(standin_crypto(), exchange, trie, listener->node->set, ret_roots);
+    digest_roots(standin_crypto(), exchange, trie, listener->node->records.hash, ret_roots);
     assert_int_equal(gossip_create(&options, &gossip), GOSSIP_OK);
     for (size_t i = 0; i < listener->set->author_count; i++)
         check_author(listener, gossip, &listener->set->authors[i]);

@@ -218,7 +218,7 @@ static void record_that_cannot_be_taken(struct story *story)
         assert_int_equal(
             records_add(&node->records, node->crypto, (uint8_t[]){99, (uint8_t)i}, 2, &record),
             GOSSIP_OK);
-    records_hash(&node->records, node->crypto, node->set);
+    records_hash(&node->records, node->crypto);
     restart(world, LOST);
     world_stop(world, VICTIM);
     story_tells(world, OPERATOR, "after");

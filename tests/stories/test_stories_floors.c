@@ -243,7 +243,7 @@ static void value_arrives_after_its_delete(struct story *story)
     world_run(world, 200);
     assert_int_equal(world_prune(world, 0, &nothing, &pruned), GOSSIP_OK);
     assert_int_equal(pruned.events, 1);
-    assert_non_null(world_gossip(world, 0)->node->audit);
+    assert_non_null(world_gossip(world, 0)->node->audits.present);
     story_inject(world, 0, &from, held.data, held.size);
     world_set_tap(world, NULL, NULL);
     settle(world);

@@ -67,7 +67,7 @@ static void open_as_old(unsigned from, unsigned to, const struct gossip_datagram
         }
     }
     digest_trie(&node->authors, crypto, trie);
-    digest_roots(crypto, exchange, trie, node->set, &roots);
+    digest_roots(crypto, exchange, trie, node->records.hash, &roots);
     digest.exchange = exchange;
     digest.root = roots.root;
     digest.records_root = roots.records_root;

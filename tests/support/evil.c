@@ -248,7 +248,7 @@ static void send_digest(struct evil *evil, unsigned node, struct wire_digest *di
 
     /* It claims the node's records, or the node would take none of its events. */
     digest_roots(gossip_crypto_sodium(), digest->exchange, (uint8_t[GOSSIP_HASH_SIZE]){0},
-                 world_gossip(evil->world, node)->node->set, &roots);
+                 world_gossip(evil->world, node)->node->records.hash, &roots);
     fill(root, sizeof(root));
     digest->root = root;
     digest->records_root = roots.records_root;

@@ -145,7 +145,8 @@ static bool is_caught_up(const struct view *view, const struct api_wait *wait)
             continue;
         has_others = true;
         if (health.progress == GOSSIP_PROGRESS_UNHEARD &&
-            node->now_ms - node->start_ms < STARTING_PERIODS * (uint64_t)node->period_ms)
+            node->now_ms - node->lasting.start.ms <
+                STARTING_PERIODS * (uint64_t)node->options.period_ms)
             return false;
     }
     if (!has_others)

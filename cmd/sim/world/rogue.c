@@ -310,7 +310,7 @@ static bool ack_falsely(struct rogue *rogue, unsigned node)
                               message + 400));
     } else if (lot % 4 == 2) {
         memset(message, 0xff, 400);
-        memcpy(message + 4, world_gossip(rogue->world, node)->node->set, 8);
+        memcpy(message + 4, world_gossip(rogue->world, node)->node->records.hash, 8);
         message[12] = message[13] = 0; /* No hops, no authors. */
         rogue_say(rogue, node, MESSAGE_REPORT_ASK, message, 400);
     } else {

@@ -64,7 +64,7 @@ static bool borrow_page(struct world *world, unsigned asker, const struct query 
         const struct world_node *node = &world->nodes[i];
 
         if (i != asker && node->state == WORLD_UP && node->faulted == 0 &&
-            node->gossip->node->taken && node->gossip->node->floor.exists)
+            node->gossip->node->step.is_taken && node->gossip->node->floor.exists)
             return give_page(node->gossip->node, query, page) >= 0;
     }
     return false;

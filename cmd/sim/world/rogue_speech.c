@@ -93,7 +93,7 @@ void rogue_say_digest(struct rogue *rogue, unsigned node, struct wire_digest *di
     /* It claims the node's records, or the node would take none of its events. */
     if (gossip != NULL) {
         digest_roots(rogue->world->crypto, digest->exchange, (uint8_t[GOSSIP_HASH_SIZE]){0},
-                     gossip->node->set, &roots);
+                     gossip->node->records.hash, &roots);
         digest->records_root = roots.records_root;
     }
     rogue_say(rogue, node, MESSAGE_DIGEST, message,

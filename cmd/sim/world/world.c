@@ -484,7 +484,7 @@ static void examine(struct world *world, bool everything)
         bool is_read;
 
         if (node->gossip == NULL || node->faulted != 0 || node->is_observer ||
-            (node->gossip->node->batch.record_count > 0 && !node->gossip->node->taken))
+            (node->gossip->node->batch.record_count > 0 && !node->gossip->node->step.is_taken))
             continue;
         is_read = everything || (node->compared != node->saves && is_due(node, &node->held_read));
         checker_examine(world->checker, i, node->gossip, is_read ? node->store : NULL);

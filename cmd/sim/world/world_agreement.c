@@ -56,7 +56,7 @@ static void take_fingerprint(const struct world_node *node, struct fingerprint *
     const struct gossip_node *inner = node->gossip->node;
 
     digest_trie(&inner->authors, inner->crypto, ret_fingerprint->trie);
-    memcpy(ret_fingerprint->set, inner->set, GOSSIP_HASH_SIZE);
+    memcpy(ret_fingerprint->set, inner->records.hash, GOSSIP_HASH_SIZE);
 }
 
 /* Whether the last exchange with at least one alive peer found no difference. */

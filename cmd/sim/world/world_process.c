@@ -388,7 +388,7 @@ void world_start(struct world *world, unsigned number)
     node->state = WORLD_UP;
     service_switch_off(node->gossip, world->options.without);
     if (world->options.forgets) { /* It does not ask its peers what it has written before. */
-        node->gossip->has_waited = true;
+        node->gossip->node->lasting.has_waited = true;
         node->gossip->node->amnesia.start = START_OVER;
     }
     world_note_delay(node);

@@ -31,7 +31,7 @@ static bool can_read(const struct world_node *node)
 {
     return node->state == WORLD_UP && !node->is_observer && !world_stands_still(node->world) &&
            !node->gossip->is_stale &&
-           (node->gossip->node->taken || node->gossip->node->batch.record_count == 0);
+           (node->gossip->node->step.is_taken || node->gossip->node->batch.record_count == 0);
 }
 
 /* Returns whether the read has succeeded. A program ends when it cannot read its store. */
