@@ -1,5 +1,6 @@
 #include "gossip/floors/floor_store.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,6 +10,7 @@
 #include "gossip/history/branch.h"
 #include "gossip/history/departure.h"
 #include "gossip/history/first_epoch.h"
+#include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
 #include "gossip/values/stretches.h"
 
@@ -400,4 +402,17 @@ int floor_sweep(struct gossip_node *node)
         node->floor.swept = swept;
     floor_commit_clear(&commit);
     return result;
+}
+
+void floor_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct author *author = sample->author;
+    uint64_t floor = author->stored.floor;
+
+    assert(floor <= author->stored.have);
+    assert((author->base != NULL) == (floor > 0 && node_keeps_events(node)));
+    assert(author->base == NULL || (author->base->chain.seq == floor && node->floor.exists));
+    assert(!node->reissue.has_diverged || floor_is_taking(&node->floor));
+    assert(author->diverged == 0 || (node->reissue.has_diverged && author->diverged > floor &&
+                                     members_is_self(node, author->stored.key)));
 }

@@ -76,4 +76,6 @@ int floor_commit_apply(struct gossip_node *node, const struct floor_commit *comm
 /* Removes some leftovers: events below the floor, and entries of the spare side. */
 int floor_sweep(struct gossip_node *node);
 
+void floor_check(const struct gossip_node *node, const struct sample *sample);
+
 #endif

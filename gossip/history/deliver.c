@@ -369,3 +369,16 @@ void deliver_note_epoch(struct gossip_node *node)
     gossip_vclock_clear(&node->deliveries.told);
     node->deliveries.has_told = true;
 }
+
+void deliver_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct author *author = sample->author;
+    uint32_t number = author->stored.number;
+
+    assert(!author->dirty);
+    assert(gossip_vclock_get(&node->have, number) == author_have(author));
+    assert(author->tail.seq == author->stored.have + author->held_count);
+    assert(author->held_first == NULL || author->blocked);
+    assert(gossip_vclock_get(&node->deliveries.told, number) <= author->stored.have ||
+           author->stored.cut != 0);
+}

@@ -24,4 +24,6 @@ int deliver_find_told(struct gossip_node *node);
 /* A new own epoch has begun, which has told nothing. */
 void deliver_note_epoch(struct gossip_node *node);
 
+void deliver_check(const struct gossip_node *node, const struct sample *sample);
+
 #endif

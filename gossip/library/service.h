@@ -56,6 +56,7 @@ struct gossip {
     uint64_t saved_have; /* The last own event of its epoch that is in the store. */
     bool is_stale;       /* The node is ahead of the store and must be made again. */
     uint64_t deadline_ms;
+    uint64_t checks; /* Virtual worlds set 1: the node then checks its state after each batch. */
 
     struct publication *first; /* Publications; those in the present batch come first. */
     struct publication *last;

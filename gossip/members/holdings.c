@@ -1,5 +1,6 @@
 #include "gossip/members/holdings.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "gossip/history/branch.h"
@@ -193,4 +194,17 @@ bool holdings_is_overtaken(const struct gossip_node *node, const struct peer *pe
             return true;
     }
     return false;
+}
+
+void holdings_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct peer *peer = sample->peer;
+    const struct author *author = sample->author;
+
+    if (peer == NULL)
+        return;
+    assert(gossip_vclock_get(&peer->holdings.clock, author->stored.number) <= author->stored.have ||
+           author->stored.cut != 0);
+    assert(peer->holdings.has_receipt || peer->holdings.flags == 0);
+    assert(peer->absence.since_ms <= node->now_ms);
 }

@@ -58,4 +58,6 @@ bool holdings_is_overtaken(const struct gossip_node *node, const struct peer *pe
 /* Why it keeps this node from pruning. */
 enum gossip_hold holdings_hold(const struct gossip_node *node, const struct peer *peer);
 
+void holdings_check(const struct gossip_node *node, const struct sample *sample);
+
 #endif

@@ -1,5 +1,6 @@
 #include "gossip/members/revocations.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -365,4 +366,17 @@ void revocations_load(struct gossip_node *node, const struct gossip_meta_record 
         record->is_alarm = true;
         node->revocations.alarms++;
     }
+}
+
+void revocations_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct holdings *holdings = sample->peer == NULL ? NULL : &sample->peer->holdings;
+    size_t alarms = 0;
+
+    assert(node->revocations.complete <= count_revocations(node));
+    assert(holdings == NULL || (holdings->revocations <= count_revocations(node) &&
+                                holdings->records <= node->records.count));
+    for (size_t i = 0; i < node->records.count && sample->is_whole; i++)
+        alarms += node->records.items[i]->is_alarm;
+    assert(alarms == node->revocations.alarms || !sample->is_whole);
 }

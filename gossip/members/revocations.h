@@ -45,4 +45,6 @@ int revocations_dismiss(struct gossip_node *node, const struct signed_record *re
 bool revocations_is_in(const struct gossip_meta_record *meta);
 void revocations_load(struct gossip_node *node, const struct gossip_meta_record *meta);
 
+void revocations_check(const struct gossip_node *node, const struct sample *sample);
+
 #endif

@@ -5,6 +5,7 @@
  */
 #include "gossip/members/standing.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "gossip/members/members.h"
@@ -206,4 +207,16 @@ int standing_note_right(struct gossip_node *node, struct peer *peer,
         return GOSSIP_OK;
     *may_evict = true;
     return node->standing.has_evictions ? standing_start(node) : GOSSIP_OK;
+}
+
+void standing_check(const struct gossip_node *node, const struct sample *sample)
+{
+    size_t out = 0;
+
+    assert(node->standing.has_evictions == (node->records.eviction_count > 0));
+    if (sample->peer != NULL && sample->peer->state == GOSSIP_PEER_ALIVE)
+        assert(sample->peer->end == NULL && node->standing.end == NULL);
+    for (size_t i = 0; i < node->peers.count && sample->is_whole; i++)
+        out += node->peers.items[i]->end != NULL;
+    assert(out == node->peers.out_count || !sample->is_whole);
 }

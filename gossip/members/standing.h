@@ -36,4 +36,6 @@ int standing_start(struct gossip_node *node);
 int standing_note_right(struct gossip_node *node, struct peer *peer,
                         const struct certificate *certificate);
 
+void standing_check(const struct gossip_node *node, const struct sample *sample);
+
 #endif

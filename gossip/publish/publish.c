@@ -349,3 +349,15 @@ int publish_seal(struct gossip_node *node)
     self->head_sealed = true;
     return GOSSIP_OK;
 }
+
+void publish_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct author *self = node->authors.items[node->self];
+
+    assert(self->batch_last == NO_INDEX || self->head_sealed);
+    assert(node->gathered.first == 0 ||
+           node->gathered.first <= node->authors.items[node->gathered.author]->stored.have);
+    assert(sample->author->in_run.first_written <= sample->author->stored.have);
+    assert(sample->author->in_run.first_written == 0 ||
+           identity_had_key(node->identity, sample->author->stored.key));
+}

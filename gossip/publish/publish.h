@@ -36,4 +36,6 @@ int publish_opening(struct gossip_node *node, uint32_t before);
 int publish_fields(struct gossip_node *node, const struct publication_fields *fields);
 int publish_seal(struct gossip_node *node); /* Seals our last event in this batch. */
 
+void publish_check(const struct gossip_node *node, const struct sample *sample);
+
 #endif

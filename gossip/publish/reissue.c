@@ -1,5 +1,6 @@
 #include "gossip/publish/reissue.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -304,4 +305,22 @@ uint64_t reissue_deadline(const struct gossip_node *node)
             deadline = due;
     }
     return deadline;
+}
+
+void reissue_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct reissue *reissue = &node->reissue;
+    size_t fetching = 0;
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < reissue->fetch_count; i++) {
+        assert((reissue->fetches[i].stage == BRANCH_DONE) == (reissue->fetches[i].lineage == NULL));
+        fetching += reissue->fetches[i].stage != BRANCH_DONE;
+    }
+    assert(fetching == reissue->fetching && fetching <= REISSUE_FETCHES_MAX);
+    for (size_t i = 0; i < reissue->waiting_count && sample->is_whole; i++) {
+        assert(i == 0 || reissue->waiting[i - 1].hlc <= reissue->waiting[i].hlc);
+        bytes += reissue->waiting[i].bytes;
+    }
+    assert(bytes == reissue->waiting_bytes || !sample->is_whole);
 }

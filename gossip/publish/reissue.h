@@ -65,6 +65,7 @@ struct known_branch {
     uint64_t last; /* Its greatest seq. */
 };
 
+/* The counts and sums fit their lists, and the lists are in the order that they say. */
 struct reissue {
     bool is_due;                         /* The stored branches must be searched. */
     bool has_issued;                     /* The list issued is complete. */
@@ -92,6 +93,7 @@ struct reissue {
 
 struct digest_path;
 struct gossip_node;
+struct sample;
 
 void reissue_clear(struct reissue *reissue);
 
@@ -121,5 +123,6 @@ bool reissue_receive(struct gossip_node *node, uint32_t peer, uint32_t author, u
 
 int reissue_time(struct gossip_node *node);
 uint64_t reissue_deadline(const struct gossip_node *node);
+void reissue_check(const struct gossip_node *node, const struct sample *sample);
 
 #endif

@@ -30,7 +30,11 @@ struct base {
     bool is_first_epoch;
 };
 
-/* Below, "it" is this author. */
+/* Below, "it" is this author.
+ *
+ * After a batch it is not dirty, and the node's clock has author_have(). Its held-back events
+ * follow the stored ones without a gap, and the first of them is blocked. Only an own author has
+ * in_run.first_written, and the last own event of a batch has a seal. */
 struct author {
     struct gossip_author_record stored;   /* As on disk once this batch is saved. */
     bool dirty;                           /* stored differs from what is on disk. */

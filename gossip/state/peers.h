@@ -49,7 +49,8 @@ enum {
     KEPT_OPEN_MAX = 4,
 };
 
-/* What we have asked a peer for and not yet received completely. */
+/* What we have asked a peer for and not yet received completely: pull.c. While it is open, the peer
+ * is alive, some part is missing, and the peer is due by both deadlines. */
 struct pull {
     bool open;
     uint64_t request;
@@ -156,7 +157,10 @@ enum peer_shown {
     SHOWN_ALL, /* It has no event at all that is missing here. */
 };
 
-/* Another member of the cluster. Below, "it" is this peer, and "we" are this node. */
+/* Another member of the cluster. Below, "it" is this peer, and "we" are this node.
+ *
+ * An alive peer has a proven boot and address, and is not out. It is due in time for the exchange
+ * that is open, wanted or planned. Any other peer is not in step and has no open exchange. */
 struct peer {
     uint32_t number;
     struct certificate certificate;
@@ -288,6 +292,7 @@ struct target {
     uint64_t interval_ms;  /* From that hello to the next; it grows each time. */
 };
 
+/* peers.c. No target is due before target_due_ms. */
 struct peers {
     struct peer **items;
     uint32_t *by_node; /* Peer numbers, ascending by node id. */

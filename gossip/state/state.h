@@ -75,7 +75,7 @@ struct deliveries {
     bool has_told;
 };
 
-/* What evictions mean for this node: standing.c. */
+/* What evictions mean for this node: standing.c. A node that is out has no alive peer. */
 struct own_standing {
     const struct signed_record *end; /* The eviction that excludes us, or NULL. */
     bool may_evict;                  /* As in struct peer. */
@@ -221,6 +221,14 @@ struct gossip_node {
     struct offered_page *pages; /* NULL until a peer asks for one. */
 
     struct wire_arena arena;
+};
+
+/* What the checks look at after one batch. Peers and authors take turns, so that the checks cost
+ * the same in a cluster of any size. */
+struct sample {
+    const struct peer *peer; /* NULL: there is none. */
+    const struct author *author;
+    bool is_whole; /* Once a round: also check the rules that need a whole list. */
 };
 
 static inline uint64_t node_periods(const struct gossip_node *node, uint64_t count)

@@ -474,3 +474,14 @@ uint64_t amnesia_deadline(const struct gossip_node *node)
     }
     return deadline;
 }
+
+void amnesia_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct amnesia *amnesia = &node->amnesia;
+    size_t count = 0;
+
+    assert(amnesia->evidence == 0 || node->lasting.start.was_set_back);
+    for (size_t i = 0; i < amnesia->asked_count && sample->peer != NULL; i++)
+        count += amnesia->asked[i].peer == sample->peer->number;
+    assert(count <= 1);
+}

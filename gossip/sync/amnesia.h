@@ -69,6 +69,7 @@ static inline bool start_is_over(const struct amnesia *amnesia)
 }
 
 struct gossip_node;
+struct sample;
 struct gossip_node_config;
 
 /* Takes a meta record, if it is one of ours. DAMAGED. */
@@ -102,5 +103,6 @@ void amnesia_freed(struct gossip_node *node);
 
 int amnesia_time(struct gossip_node *node);
 uint64_t amnesia_deadline(const struct gossip_node *node);
+void amnesia_check(const struct gossip_node *node, const struct sample *sample);
 
 #endif

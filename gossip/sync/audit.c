@@ -1,5 +1,6 @@
 #include "gossip/sync/audit.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -363,4 +364,10 @@ int audit_work(struct gossip_node *node, struct gossip_notice *ret_notice)
     if (error < 0 || audit->fetch.state == FETCH_IDLE)
         audit_clear(node);
     return error < 0 ? error : found > 0;
+}
+
+void audit_check(const struct gossip_node *node, const struct sample *sample)
+{
+    (void)sample;
+    assert(node->audits.present == NULL || !floor_is_taking(&node->floor));
 }

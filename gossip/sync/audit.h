@@ -29,6 +29,7 @@ enum gossip_verdict audit_receive_page(struct gossip_node *node, uint32_t peer,
 
 int audit_time(struct gossip_node *node);
 uint64_t audit_deadline(const struct gossip_node *node);
+void audit_check(const struct gossip_node *node, const struct sample *sample);
 
 /* For the driver, right after each batch: saves what was found. Returns 1 and a notice if there
  * were values. Errors as in floor_store.h. */

@@ -1,5 +1,6 @@
 #include "gossip/sync/flow.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -682,4 +683,28 @@ uint64_t flows_deadline(const struct gossip_node *node)
 {
     return node->flows.first == NULL || node->standing.end != NULL ? UINT64_MAX
                                                                    : node->flows.due_ms;
+}
+
+void flows_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct flow *flow = sample->peer == NULL ? NULL : sample->peer->flow;
+    size_t open = 0;
+    size_t pushes = 0;
+
+    if (flow == NULL)
+        return;
+    assert(flow->is_listed || (flow->open == 0 && flow->waiting.first == NULL && !flow->must_ack));
+    assert(flow->request != 0 || (flow->open == 0 && flow->rest_count == 0));
+    assert(!flow->is_listed || node->flows.first != NULL);
+    if (!sample->is_whole)
+        return;
+    for (size_t i = 0; i < 3; i++) {
+        const struct packets *list = i == 0 ? &flow->waiting : i == 1 ? &flow->lost : &flow->flying;
+
+        for (const struct packet *packet = list->first; packet != NULL; packet = packet->next) {
+            open += is_answer(packet);
+            pushes += list == &flow->waiting && is_push(packet) ? packet->bytes : 0;
+        }
+    }
+    assert(open == flow->open && pushes == flow->pushes);
 }

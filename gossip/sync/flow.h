@@ -21,6 +21,7 @@ struct packets {
     size_t bytes; /* As datagrams. */
 };
 
+/* A flow with work is listed. open and pushes fit the lists, and only an answer has open parts. */
 struct flow {
     struct peer *peer;
     struct flow *next; /* In the list of flows with work. */
@@ -111,5 +112,6 @@ enum gossip_verdict flow_receive_ack(struct gossip_node *node, uint32_t peer, st
 /* Sends what is due. Also IO and DAMAGED. */
 int flows_time(struct gossip_node *node);
 uint64_t flows_deadline(const struct gossip_node *node);
+void flows_check(const struct gossip_node *node, const struct sample *sample);
 
 #endif

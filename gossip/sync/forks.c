@@ -353,3 +353,15 @@ uint64_t forks_deadline(const struct gossip_node *node)
     }
     return deadline;
 }
+
+void forks_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct inquiries *inquiries = &node->inquiries;
+    size_t count = 0;
+
+    for (size_t i = 0; i < inquiries->count; i++) {
+        assert(inquiries->items[i].low < inquiries->items[i].high);
+        count += inquiries->items[i].author == sample->author->stored.number;
+    }
+    assert(count <= 1);
+}

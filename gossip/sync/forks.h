@@ -27,5 +27,6 @@ enum gossip_verdict forks_answer(struct gossip_node *node, uint32_t peer, struct
 
 int forks_time(struct gossip_node *node);
 uint64_t forks_deadline(const struct gossip_node *node);
+void forks_check(const struct gossip_node *node, const struct sample *sample);
 
 #endif

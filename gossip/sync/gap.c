@@ -1,5 +1,6 @@
 #include "gossip/sync/gap.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,6 +29,8 @@ enum {
     BUDGET_PAUSE_MS = 1000,
 };
 
+/* The floor's stage follows take, which is accepted only for a reason. Pages are being fetched from
+ * the beginning of a take until all values are here, and at no other time. */
 struct gap {
     uint64_t due_ms;   /* When to look for a peer whose floor to take; UINT64_MAX: never. */
     struct take *take; /* NULL: none is being taken. */
@@ -555,4 +558,22 @@ void gap_clear(struct gossip_node *node)
     fetch_clear(&node->gap->fetch);
     roster_clear(&node->gap->roster);
     free(node->gap);
+}
+
+void gap_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct gap *gap = node->gap;
+    const struct take *take = gap == NULL ? NULL : gap->take;
+    enum gossip_gap state =
+        sample->peer == NULL ? GOSSIP_GAP_NONE : sample->peer->holdings.gap.state;
+    enum floor_stage stage = FLOOR_RESTING;
+
+    assert(state != GOSSIP_GAP_TAKING && state != GOSSIP_GAP_UNABLE);
+    assert(state == GOSSIP_GAP_NONE || gap != NULL);
+    if (take != NULL && take->state != TAKE_AUTHORS)
+        stage = take->state <= TAKE_KEPT ? FLOOR_FILLING : FLOOR_TURNING;
+    assert(node->floor.stage == stage);
+    assert(stage == FLOOR_RESTING || gap->reason != REASON_NONE);
+    assert(gap == NULL ||
+           (gap->fetch.state != FETCH_IDLE) == (take != NULL && stage != FLOOR_TURNING));
 }

@@ -38,6 +38,7 @@ enum gossip_gap gap_state(const struct gossip_node *node, const struct peer *pee
 
 int gap_time(struct gossip_node *node);
 uint64_t gap_deadline(const struct gossip_node *node);
+void gap_check(const struct gossip_node *node, const struct sample *sample);
 
 /* For the driver, between two batches: saves a part of the floor. Returns 1 and a notice when all
  * is saved; then the node must be made again. Errors as in floor_store.h. */

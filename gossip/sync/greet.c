@@ -691,3 +691,11 @@ uint64_t greet_deadline(const struct gossip_node *node)
     return node->greeter.addresses_ms < node->peers.target_due_ms ? node->greeter.addresses_ms
                                                                   : node->peers.target_due_ms;
 }
+
+void greet_check(const struct gossip_node *node, const struct sample *sample)
+{
+    if (sample->peer != NULL && sample->peer->state == GOSSIP_PEER_ALIVE)
+        assert(sample->peer->has_boot && sample->peer->address.port != 0);
+    if (sample->is_whole && node->standing.end == NULL)
+        assert(node->peers.target_due_ms <= most(find_target_due(node), node->now_ms));
+}

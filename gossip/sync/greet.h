@@ -34,6 +34,7 @@ void greet_seek(struct gossip_node *node, unsigned periods);
 
 int greet_time(struct gossip_node *node);
 uint64_t greet_deadline(const struct gossip_node *node);
+void greet_check(const struct gossip_node *node, const struct sample *sample);
 
 /* This node has written an event. A few addresses whose hellos have slowed down get one at once. */
 void greet_wake(struct gossip_node *node);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/members/lacks.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
@@ -631,4 +632,18 @@ uint64_t pull_deadline(const struct gossip_node *node)
 {
     /* The deadlines of single pulls are those of their peers. */
     return node->pulls.repair_ms;
+}
+
+void pull_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct peer *peer = sample->peer;
+
+    if (peer == NULL || !peer->pull.open)
+        return;
+    assert(peer->state == GOSSIP_PEER_ALIVE);
+    assert(peer->pull.count == 0 || peer->pull.received < peer->pull.count);
+    assert(peer->window_bytes >= GOSSIP_WINDOW_BYTES_MIN &&
+           peer->window_bytes <= GOSSIP_WINDOW_BYTES);
+    assert(peers_next_due(&node->peers, peer->number,
+                          least(peer->pull.deadline_ms, peer->pull.promise_ms)) == peer->number);
 }

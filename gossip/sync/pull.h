@@ -32,5 +32,6 @@ bool pull_takes_long_range(struct gossip_node *node, const struct peer *peer);
 
 int pull_time(struct gossip_node *node);
 uint64_t pull_deadline(const struct gossip_node *node);
+void pull_check(const struct gossip_node *node, const struct sample *sample);
 
 #endif

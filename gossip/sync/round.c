@@ -1,7 +1,9 @@
 #include "gossip/sync/round.h"
 
+#include <assert.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/members/revocations.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/exchange.h"
@@ -134,7 +136,7 @@ static int begin_period(struct gossip_node *node)
     return GOSSIP_OK;
 }
 
-void round_check(struct gossip_node *node, struct peer *peer)
+void round_confirm(struct gossip_node *node, struct peer *peer)
 {
     uint64_t due_ms = node->now_ms + peer_patience(peer);
 
@@ -215,4 +217,18 @@ uint64_t round_deadline(const struct gossip_node *node)
     uint64_t due = deadlines_first(&node->peers.due);
 
     return node->pace.exchange_ms < due ? node->pace.exchange_ms : due;
+}
+
+void round_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct peer *peer = sample->peer;
+
+    assert(node->pace.interval_ms >= node->options.period_ms);
+    if (peer == NULL)
+        return;
+    if (peer->state != GOSSIP_PEER_ALIVE)
+        assert(!peer->in_step && !peer_has_open_exchange(peer));
+    else if (peer->exchange != EXCHANGE_NONE || peer->check_ms != 0)
+        assert(peers_next_due(&node->peers, peer->number,
+                              most(find_due(node, peer), node->now_ms)) == peer->number);
 }

@@ -89,7 +89,7 @@ static void check_missed(struct gossip_node *node, const struct spread_peer *tel
         if (peer->state == GOSSIP_PEER_ALIVE &&
             (peer->in_step_number != node->delivery || liveness_is_unheard(node, peer)) &&
             !spread_hears(teller, peer->certificate.node))
-            round_check(node, peer);
+            round_confirm(node, peer);
     }
 }
 
@@ -328,7 +328,7 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
         if ((parts[i] == RELAY_NOTHING && !is_passed_on) || peer->has_left)
             continue;
         if (is_passed_on || parts[i] == RELAY_FOR_GROUP || is_remote(node, peer))
-            round_check(node, peer);
+            round_confirm(node, peer);
         if (!flow_takes_push(node, peer))
             continue;
         receivers[count++] = i;

@@ -1,5 +1,6 @@
 #include "gossip/sync/suspicion.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "gossip/base/least.h"
@@ -193,4 +194,9 @@ int suspicion_time(struct gossip_node *node)
 uint64_t suspicion_deadline(const struct gossip_node *node)
 {
     return node->peers.verdict_ms;
+}
+
+void suspicion_check(const struct gossip_node *node, const struct sample *sample)
+{
+    assert(sample->peer == NULL || sample->peer->verdict_ms >= node->peers.verdict_ms);
 }

@@ -9,6 +9,7 @@
 #include "gossip/gossip.h"
 
 struct gossip_node;
+struct sample;
 struct peer;
 
 /* A peer has left exchanges without an answer, and we will soon call it silent. Asks others about
@@ -30,5 +31,6 @@ bool suspicion_is_indirect(const struct gossip_node *node, const struct peer *pe
 
 int suspicion_time(struct gossip_node *node);
 uint64_t suspicion_deadline(const struct gossip_node *node);
+void suspicion_check(const struct gossip_node *node, const struct sample *sample);
 
 #endif

@@ -797,6 +797,21 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
     free(campaign.payload);
 }
 
+static const char *const floor_reasons[FLOOR_REASONS] = {
+    [REASON_GIVER_WAS_AWAY] = "giver was away",
+    [REASON_AUTHOR_WAS_AWAY] = "author was away",
+    [REASON_WAS_DOWN] = "new or long down",
+    [REASON_WAS_SET_BACK] = "set back",
+    [REASON_ALL_HAVE_PRUNED] = "all have pruned",
+    [REASON_IS_YOUNG] = "young store",
+    [REASON_FORCED] = "forced by a limit",
+    [REASON_LOST_OWN_EVENTS] = "lost own events",
+    [REASON_OTHER_BRANCH] = "another own branch",
+    [REASON_LONG_GAP] = "long gap",
+    [REASON_BY_ORDER] = "by order",
+    [REASON_IS_OBSERVER] = "observer",
+};
+
 /* The one function that knows every count: its name, and whether it is a sum or a maximum. */
 static void walk_coverage(struct campaign_coverage *coverage, const struct campaign_coverage *other,
                           campaign_count *show, void *context)
@@ -864,6 +879,10 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(checker.pruned, "retention: events pruned");
     COUNT(checker.pruned_past_absent, "retention: lacked by the absent");
     COUNT(checker.floors_taken, "retention: floors taken");
+    for (enum floor_reason i = REASON_NONE + 1; i < FLOOR_REASONS; i++) {
+        snprintf(name, sizeof(name), "floor taken: %s", floor_reasons[i]);
+        COUNT(world.floors[i], name);
+    }
     COUNT(checker.floors_unknown, "retention: unknown outcomes");
     COUNT(checker.floors_returned, "of those, had raised a floor");
     COUNT(checker.left, "retention: members left");

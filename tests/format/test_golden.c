@@ -857,7 +857,7 @@ static void digest_authors(const struct vectors *vectors, unsigned first, unsign
 }
 
 static struct digest_roots check_roots(const struct vectors *vectors, const char *name,
-                                       const struct authors *authors, const struct records *records)
+                                       const struct authors *authors, struct records *records)
 {
     const uint8_t *exchange = vectors_fixed(vectors, "exchange", GOSSIP_NONCE_SIZE);
     uint8_t trie[GOSSIP_HASH_SIZE];

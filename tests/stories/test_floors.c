@@ -403,6 +403,7 @@ static void claims_too_much(struct story *story)
     story_puts(world, 0, "V");
     assert_int_equal(prune(world, 0).kept, GOSSIP_KEPT_MEMBER);
     assert_int_equal(gossip_received_by(world_gossip(world, 0), (struct gossip_dot){0, 2}), 0);
+    assert_true(liar->space.is_read_only);
     restart(world, 1);
     settle(world);
     end_with(story, "V");

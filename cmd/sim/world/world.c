@@ -429,6 +429,8 @@ static void take_notices(struct world_node *node)
     while (notices_pop(notices, &notice) == 1) {
         if (world_checker_of(node) != NULL)
             checker_notice(node->world->checker, node->number, &notice);
+        if (notice.kind == GOSSIP_NOTICE_FLOOR)
+            node->world->stats.floors[node->gossip->node->lasting.floor_reason]++;
         world_narrate(node->world, "n%u notices: %s %s", node->number + 1,
                       gossip_notice_name(notice.kind),
                       notice.name[0] ? notice.name : notices_text(notices));

@@ -10,6 +10,7 @@
 
 #include "cmd/sim/checker/checker.h"
 #include "gossip/gossip.h"
+#include "gossip/state/floor.h"
 #include "store/virtual/virtual_disk.h"
 #include "transport/virtual.h"
 
@@ -126,8 +127,9 @@ struct world_stats {
     uint64_t published;
     uint64_t table_saves;
     uint64_t table_saves_failed;
-    uint64_t rogue_pages;   /* Pages of floors that the rogue has given. */
-    uint64_t absence_saves; /* Saves of nothing but how long members are away. */
+    uint64_t rogue_pages;           /* Pages of floors that the rogue has given. */
+    uint64_t floors[FLOOR_REASONS]; /* Floors that were taken, by their reason. */
+    uint64_t absence_saves;         /* Saves of nothing but how long members are away. */
 };
 
 struct world;

@@ -387,6 +387,7 @@ void world_start(struct world *world, unsigned number)
     node->down_ms += world_passed(node) - node->ended_ms;
     node->state = WORLD_UP;
     service_switch_off(node->gossip, world->options.without);
+    node->gossip->checks = 1;
     if (world->options.forgets) { /* It does not ask its peers what it has written before. */
         node->gossip->node->lasting.has_waited = true;
         node->gossip->node->amnesia.start = START_OVER;
