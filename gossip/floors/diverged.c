@@ -44,8 +44,8 @@ static int note_hash(struct gossip_node *node, struct author *author, uint64_t s
 
     if (match == CHAIN_OTHER)
         lower(node, author, seq);
-    if (match == CHAIN_SAME && author->in_run.confirmed < seq)
-        author->in_run.confirmed = seq;
+    if (match == CHAIN_SAME)
+        author_note_confirmed(author, seq);
     return match < 0 ? match : GOSSIP_OK;
 }
 

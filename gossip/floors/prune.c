@@ -360,15 +360,19 @@ static int run(struct slice *slice)
     return error == GOSSIP_ERR_NOT_FOUND ? GOSSIP_KEPT_UNSEALED : error;
 }
 
-/* Nothing is pruned while a floor is given or taken, or while the node checks whether its store was
- * set back, or whether it is alone. */
-static bool is_busy(const struct gossip_node *node, const struct gossip_retention *retention,
-                    unsigned flags)
+/* Why nothing may be pruned now; NULL: there is no reason. */
+static const char *why_busy(const struct gossip_node *node,
+                            const struct gossip_retention *retention, unsigned flags)
 {
-    return floor_is_taking(&node->floor) ||
-           (node->floor.still_ms > node->now_ms && (flags & PRUNE_IMPATIENT) == 0) ||
-           !start_is_over(&node->amnesia) ||
-           (node->peers.count == 0 && node->now_ms - node->lasting.start.ms < retention->alone_ms);
+    if (floor_is_taking(&node->floor))
+        return "we take a floor";
+    if (node->floor.still_ms > node->now_ms && (flags & PRUNE_IMPATIENT) == 0)
+        return "a peer needs our floor";
+    if (!start_is_over(&node->amnesia))
+        return "the store may have been set back";
+    if (node->peers.count == 0 && node->now_ms - node->lasting.start.ms < retention->alone_ms)
+        return "we may not be alone";
+    return NULL;
 }
 
 void prune_wait(struct gossip_node *node, uint64_t ms)
@@ -384,7 +388,7 @@ int prune_slice(struct gossip_node *node, const struct gossip_retention *retenti
     int result;
 
     pruned->kept = GOSSIP_KEPT_BUSY;
-    if (is_busy(node, retention, flags))
+    if (why_busy(node, retention, flags) != NULL)
         return GOSSIP_OK;
     pruned->kept = GOSSIP_KEPT_FOR_NOW;
     /* A slice would read and remove all events that a taken floor has left below it. */

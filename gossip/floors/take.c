@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "gossip/base/array.h"
+#include "gossip/base/least.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/floors/diverged.h"
 #include "gossip/floors/proving.h"
@@ -582,8 +583,7 @@ int take_last_gone(struct gossip_node *node, const struct take *take, uint64_t *
         if (result >= 0)
             result = events_read(&node->contexts, gone.author, gone.seq, gone.seq, take_delivery,
                                  &delivery);
-        if (*ret_delivery < delivery)
-            *ret_delivery = delivery;
+        *ret_delivery = most(*ret_delivery, delivery);
     }
     return result;
 }
@@ -608,8 +608,7 @@ static int turn(struct gossip_node *node, struct take *take)
     int error = take_last_gone(node, take, &last_gone);
 
     *marks = node->floor.marks;
-    if (marks->last_gone < last_gone)
-        marks->last_gone = last_gone;
+    marks->last_gone = most(marks->last_gone, last_gone);
     marks->side = kept_spare(node).side;
     marks->kept = take->kept;
     marks->sum = take->sum;

@@ -120,3 +120,11 @@ bool seal_verify(const struct gossip_crypto *crypto, const uint8_t hash[GOSSIP_H
     sealed_bytes(hash, bytes);
     return crypto->verify(seal, bytes, sizeof(bytes), key);
 }
+
+const uint8_t *stream_read_body(struct reader *stream, size_t *ret_size)
+{
+    uint64_t size = read_varint(stream);
+
+    *ret_size = (size_t)size;
+    return size > GOSSIP_BODY_MAX ? NULL : read_bytes(stream, (size_t)size);
+}

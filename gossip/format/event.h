@@ -5,6 +5,7 @@
 #ifndef GOSSIP_EVENT_H
 #define GOSSIP_EVENT_H
 
+#include "gossip/base/bytes.h"
 #include "gossip/base/crypto.h"
 #include "gossip/format/frame.h"
 
@@ -55,5 +56,8 @@ void seal_sign(const struct gossip_crypto *crypto, const uint8_t hash[GOSSIP_HAS
                const uint8_t secret[GOSSIP_SECRET_SIZE], uint8_t ret_seal[GOSSIP_SIGNATURE_SIZE]);
 bool seal_verify(const struct gossip_crypto *crypto, const uint8_t hash[GOSSIP_HASH_SIZE],
                  const uint8_t key[GOSSIP_KEY_SIZE], const uint8_t seal[GOSSIP_SIGNATURE_SIZE]);
+
+/* Reads the next body from the stream of a run. It is lent from the stream; NULL: there is none. */
+const uint8_t *stream_read_body(struct reader *stream, size_t *ret_size);
 
 #endif

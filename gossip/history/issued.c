@@ -1,6 +1,5 @@
 #include "gossip/history/issued.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "gossip/format/frame.h"
@@ -23,18 +22,8 @@ static int compare_hashes(const void *a, const void *b)
 
 static size_t issued_place(const struct reissue *reissue, const uint8_t *hash)
 {
-    size_t low = 0;
-    size_t high = reissue->issued_count;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (compare_hashes(reissue->issued[middle], hash) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return array_place(reissue->issued, reissue->issued_count, GOSSIP_HASH_SIZE, hash,
+                       compare_hashes);
 }
 
 bool issued_has(const struct reissue *reissue, const uint8_t *hash)

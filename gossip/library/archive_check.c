@@ -30,9 +30,7 @@ static bool find_certificate(struct checking *checking, const uint8_t *key, uint
     for (size_t i = 0; i < checking->records.count; i++) {
         const struct signed_record *record = checking->records.items[i];
 
-        if (record->type == GOSSIP_SIGNED_CERTIFICATE &&
-            certificate_read(checking->crypto, &checking->arena, record->bytes, record->size,
-                             ret_certificate) &&
+        if (record_certificate(checking->crypto, record, ret_certificate) &&
             memcmp(ret_certificate->key, key, GOSSIP_KEY_SIZE) == 0 &&
             (rights == 0 ||
              (!ret_certificate->has_issuer && (ret_certificate->rights & rights) == rights)))
@@ -135,7 +133,7 @@ static bool proof_vouches(struct checking *checking, const struct signed_record 
     struct proof proof;
     uint64_t cut;
 
-    if (!proof_read(checking->crypto, &checking->arena, record->bytes, record->size, &proof) ||
+    if (!record_proof(checking->crypto, record, &proof) ||
         !proof_verify(checking->crypto, checking->cluster, &proof, &cut) ||
         memcmp(proof.key, owner->key, GOSSIP_KEY_SIZE) != 0 ||
         memcmp(proof.epoch, owner->epoch, GOSSIP_EPOCH_SIZE) != 0 || cut != chain->seq + 1)
@@ -155,8 +153,7 @@ static bool eviction_vouches(struct checking *checking, const struct signed_reco
 {
     struct eviction eviction;
 
-    if (!eviction_read(checking->crypto, &checking->arena, record->bytes, record->size,
-                       &eviction) ||
+    if (!record_eviction(checking->crypto, record, &eviction) ||
         memcmp(eviction.key, owner->key, GOSSIP_KEY_SIZE) != 0)
         return false;
     for (size_t i = 0; i < eviction.last_count; i++)
@@ -203,9 +200,7 @@ static int check_author(struct checking *checking, const struct archive_run *aut
         const struct signed_record *record = checking->records.items[i];
         struct eviction eviction;
 
-        if (record->type == GOSSIP_SIGNED_EVICTION &&
-            eviction_read(checking->crypto, &checking->arena, record->bytes, record->size,
-                          &eviction) &&
+        if (record_eviction(checking->crypto, record, &eviction) &&
             memcmp(eviction.key, author->key, GOSSIP_KEY_SIZE) == 0 &&
             eviction_cut(&eviction, author->epoch) == 1)
             return GOSSIP_OK;
@@ -256,15 +251,13 @@ static int check_run(struct checking *checking, const struct archive_run *run)
         return archive_fault(&checking->reader, "event %llu does not follow the one before",
                              (unsigned long long)run->first);
     for (uint64_t seq = run->first; seq <= run->last; seq++) {
-        uint64_t size = read_varint(&stream);
-        const uint8_t *body =
-            stream.failed || size > GOSSIP_BODY_MAX ? NULL : read_bytes(&stream, (size_t)size);
+        size_t size;
+        const uint8_t *body = stream_read_body(&stream, &size);
         struct frame frame;
 
-        if (body == NULL || !frame_read(body, (size_t)size, &frame))
+        if (body == NULL || !frame_read(body, size, &frame))
             return archive_fault(&checking->reader, "event %llu is none", (unsigned long long)seq);
-        if (chain_advance(chain, checking->crypto, &owner, body, (size_t)size, &frame) &&
-            seq != run->last)
+        if (chain_advance(chain, checking->crypto, &owner, body, size, &frame) && seq != run->last)
             return archive_fault(&checking->reader, "event %llu must bear a seal and does not",
                                  (unsigned long long)seq);
     }
@@ -295,14 +288,10 @@ static uint64_t find_cut(struct checking *checking, const struct gossip_author_r
         struct proof proof;
         uint64_t cut = 0;
 
-        if (record->type == GOSSIP_SIGNED_EVICTION &&
-            eviction_read(checking->crypto, &checking->arena, record->bytes, record->size,
-                          &eviction) &&
+        if (record_eviction(checking->crypto, record, &eviction) &&
             memcmp(eviction.key, author->key, GOSSIP_KEY_SIZE) == 0)
             cut = eviction_cut(&eviction, author->epoch);
-        else if (record->type != GOSSIP_SIGNED_PROOF ||
-                 !proof_read(checking->crypto, &checking->arena, record->bytes, record->size,
-                             &proof) ||
+        else if (!record_proof(checking->crypto, record, &proof) ||
                  memcmp(proof.key, author->key, GOSSIP_KEY_SIZE) != 0 ||
                  memcmp(proof.epoch, author->epoch, GOSSIP_EPOCH_SIZE) != 0 ||
                  !proof_verify(checking->crypto, checking->cluster, &proof, &cut))
@@ -459,7 +448,8 @@ int gossip_archive_check_floor(gossip_archive_read *read, void *context,
     if (checking == NULL)
         return GOSSIP_ERR_NOMEM;
     checking->crypto = gossip_crypto_sodium();
-    checking->cluster = checking->keyring.cluster = ret_archive->cluster;
+    checking->cluster = ret_archive->cluster;
+    checking->keyring = (struct keyring){.cluster = checking->cluster};
     result = archive_open(&checking->reader, checking->crypto, read, context, ret_archive);
     while (result >= 0 && (result = archive_next(&checking->reader, &block)) == 1)
         result = check_block(checking, &block);

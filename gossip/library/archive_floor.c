@@ -66,8 +66,8 @@ static int count_dropped(struct floor_import *import)
     int error = GOSSIP_OK;
 
     while (query.kind != 0 && error >= 0) {
-        error = saving_find_dropped(import->gossip->node, import->take, &query, count_one,
-                                    &import->told.dropped);
+        error = floor_export_find_dropped(import->gossip->node, import->take, &query, count_one,
+                                          &import->told.dropped);
         if (error == GOSSIP_ERR_INDEXING)
             error = service_complete_index(import->gossip);
     }
@@ -95,7 +95,7 @@ static int complete(struct floor_import *import)
         return error;
     if (import->told.dropped > 0 && !import->may_drop)
         return GOSSIP_ERR_PRUNED;
-    while ((error = saving_work(import->gossip, import->take)) > 0)
+    while ((error = floor_export_work(import->gossip, import->take)) > 0)
         continue;
     if (error < 0)
         return error;

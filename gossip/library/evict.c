@@ -79,12 +79,10 @@ static void add_admitted(const struct gossip_node *node, const uint8_t *key,
     for (size_t i = 0; i < node->records.count; i++) {
         const struct signed_record *record = node->records.items[i];
         struct eviction_last last = {.seq = GOSSIP_COUNTER_MAX};
-        struct wire_arena arena;
         struct certificate certificate;
 
-        if (record->type != GOSSIP_SIGNED_CERTIFICATE ||
-            !certificate_read(node->crypto, &arena, record->bytes, record->size, &certificate) ||
-            !certificate.has_issuer || memcmp(certificate.issuer, key, GOSSIP_KEY_SIZE) != 0 ||
+        if (!record_certificate(node->crypto, record, &certificate) || !certificate.has_issuer ||
+            memcmp(certificate.issuer, key, GOSSIP_KEY_SIZE) != 0 ||
             standing_is_void(node, &certificate))
             continue;
         memcpy(last.epoch, certificate.id, GOSSIP_EPOCH_SIZE);

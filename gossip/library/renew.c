@@ -130,12 +130,9 @@ uint64_t renew_count_signed(const struct gossip *gossip, const uint8_t key[GOSSI
     for (size_t i = 0; i < node->records.count; i++) {
         const struct signed_record *record = node->records.items[i];
         struct certificate certificate;
-        struct wire_arena arena;
 
-        count +=
-            record->type == GOSSIP_SIGNED_CERTIFICATE &&
-            certificate_read(node->crypto, &arena, record->bytes, record->size, &certificate) &&
-            certificate.has_issuer && memcmp(certificate.issuer, key, GOSSIP_KEY_SIZE) == 0;
+        count += record_certificate(node->crypto, record, &certificate) && certificate.has_issuer &&
+                 memcmp(certificate.issuer, key, GOSSIP_KEY_SIZE) == 0;
     }
     return count;
 }

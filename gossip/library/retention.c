@@ -1,10 +1,7 @@
 #include "gossip/retention.h"
 
-#include <string.h>
-
 #include "gossip/base/options.h"
 #include "gossip/floors/floor_store.h"
-#include "gossip/floors/prune.h"
 #include "gossip/library/reading.h"
 #include "gossip/membership.h"
 #include "gossip/state/outbox.h"
@@ -43,12 +40,12 @@ bool retention_has_work(const struct gossip *gossip)
 static int take_floor(struct gossip *gossip, struct gossip_notice *ret_notice)
 {
     const struct take *take = gap_turning(gossip->node);
-    int result = take == NULL ? 0 : saving_work(gossip, take);
+    int result = take == NULL ? 0 : floor_export_work(gossip, take);
 
     /* gap_work() finds that out too, and gives the floor up. */
-    if (result == 0 || (result == GOSSIP_ERR_EXISTS && gossip->saving.refused == 0))
+    if (result == 0 || (result == GOSSIP_ERR_EXISTS && gossip->floor_export.refused == 0))
         return gap_work(gossip->node, ret_notice);
-    if (gossip->saving.refused == 0)
+    if (gossip->floor_export.refused == 0)
         return result < 0 ? result : 0;
     gap_postpone(gossip->node);
     return 0;
@@ -68,7 +65,7 @@ int retention_work(struct gossip *gossip)
     else if (may_sweep(gossip) && (result = floor_sweep(node)) >= 0)
         room_note_freed(gossip);
     if (!floor_is_taking(&node->floor))
-        saving_end(gossip);
+        floor_export_end(gossip);
     if (result == GOSSIP_ERR_FULL) {
         /* gap_work() has given the floor up by now. */
         is_floor = is_floor || floor_is_taking(&node->floor);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/base/options.h"
 #include "gossip/floors/floor_store.h"
 #include "gossip/library/consumer.h"
@@ -184,8 +185,7 @@ static int write_side(struct gossip *gossip, bool is_saved)
     /* The lease counts from what is saved. A mark further ahead would show a store that was set
      * back, if the process ended before this batch is saved. */
     side.mark = gossip->saved_have + GOSSIP_LEASE < have ? have : gossip->saved_have + GOSSIP_LEASE;
-    if (side.mark > GOSSIP_COUNTER_MAX)
-        side.mark = GOSSIP_COUNTER_MAX;
+    side.mark = least(side.mark, GOSSIP_COUNTER_MAX);
     error = store->ops->write_side(store, &side);
     if (error < 0)
         return error;
@@ -312,7 +312,7 @@ void gossip_destroy(struct gossip *gossip)
     if (gossip == NULL)
         return;
     send_rest(gossip);
-    saving_end(gossip);
+    floor_export_end(gossip);
     poison_take_back(gossip); /* If this fails, the event counts as the reason for one more end. */
     poison_clear(gossip);
     gossip_node_destroy(gossip->node);
@@ -385,10 +385,8 @@ int gossip_timeout_ms(struct gossip *gossip)
         deadline = UINT64_MAX; /* There is nobody to ask. */
     if (gossip->read_only && gossip->retry_ms < deadline)
         deadline = gossip->retry_ms;
-    if (ttl_deadline_ms(gossip) < deadline)
-        deadline = ttl_deadline_ms(gossip);
-    if (unconfirmed_deadline_ms(gossip) < deadline)
-        deadline = unconfirmed_deadline_ms(gossip);
+    deadline = least(deadline, ttl_deadline_ms(gossip));
+    deadline = least(deadline, unconfirmed_deadline_ms(gossip));
     if (deadline == UINT64_MAX)
         return -1;
     if (deadline <= now)
@@ -473,8 +471,7 @@ static void keep_run(struct gossip_node *node, const struct gossip_node *stale)
         author->in_run = stale->authors.items[i]->in_run;
         if (author->in_run.first_written > author->stored.have)
             author->in_run.first_written = 0;
-        if (author->in_run.confirmed > author->stored.have)
-            author->in_run.confirmed = author->stored.have;
+        author->in_run.confirmed = least(author->in_run.confirmed, author->stored.have);
     }
 }
 
@@ -485,7 +482,7 @@ int service_make_again(struct gossip *gossip)
     int error;
 
     gossip_stats(gossip, &past);
-    saving_end(gossip);
+    floor_export_end(gossip);
     gossip->is_stale = true;
     error = make_node(gossip, stale->boot.count, &stale->lasting);
     if (error < 0)
@@ -592,8 +589,10 @@ static int try_writing(struct gossip *gossip)
 
 /* Handles a batch for which the disk is too full. A node that has a double stops all the same; its
  * next start has to discover the double again. */
-static int run_out_of_room(struct gossip *gossip, const struct gossip_effects *effects)
+static int run_out_of_room(struct gossip *gossip, const struct gossip_effects *effects,
+                           bool *ret_more)
 {
+    *ret_more = false;
     return gossip_node_is_cloned(gossip->node)
                ? stop_as_clone(gossip, effects)
                : service_fall_read_only(gossip, floor_is_taking(&gossip->node->floor));
@@ -636,20 +635,16 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
     error = effects.record_count > 0 ? consumer_note(gossip) : GOSSIP_OK;
     if (error >= 0 && effects.record_count > 0)
         error = write_side(gossip, false);
-    if (error == GOSSIP_ERR_FULL) {
-        *ret_more = false;
-        return run_out_of_room(gossip, &effects);
-    }
+    if (error == GOSSIP_ERR_FULL)
+        return run_out_of_room(gossip, &effects, ret_more);
     if (error < 0)
         return error;
     if (effects.record_count > 0) {
         error = MUSEUM(CLOCK_APART)
                     ? museum_save_apart(store, &effects)
                     : store->ops->save(store, effects.records, effects.record_count);
-        if (error == GOSSIP_ERR_FULL) {
-            *ret_more = false;
-            return run_out_of_room(gossip, &effects);
-        }
+        if (error == GOSSIP_ERR_FULL)
+            return run_out_of_room(gossip, &effects, ret_more);
         if (error < 0 && !MUSEUM(GO_ON))
             return error;
         if (!gossip->read_only && gossip->node->batch.event_count > 0)

@@ -5,10 +5,10 @@
 #define GOSSIP_SERVICE_H
 
 #include "gossip/floors/arrivals.h"
+#include "gossip/library/floor_export.h"
 #include "gossip/library/notices.h"
 #include "gossip/library/progress.h"
 #include "gossip/library/room.h"
-#include "gossip/library/saving.h"
 #include "gossip/library/ttl.h"
 #include "gossip/library/unconfirmed.h"
 #include "gossip/state/state.h"
@@ -94,7 +94,7 @@ struct gossip {
     } key_reader;
 
     struct gossip_retention retention; /* options.retention points here. */
-    struct saving saving;
+    struct floor_export floor_export;
     struct room room;
     struct arrivals arrivals;
     struct ttl ttl;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "gossip/base/bytes.h"
+#include "gossip/base/least.h"
 #include "gossip/floors/floor_store.h"
 #include "gossip/library/reading.h"
 #include "gossip/members/members.h"
@@ -42,11 +43,6 @@ struct entry {
 void ttl_clear(struct ttl *ttl)
 {
     table_changes_clear(&ttl->changes);
-}
-
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
 }
 
 static uint64_t running_ms(const struct gossip *gossip)
@@ -287,8 +283,7 @@ static int find_values(struct gossip *gossip)
         ttl->is_used ? values_revision(gossip) : node->floor.marks.taken + node->floor.marks.found;
     if (is_first || revision != ttl->revision ||
         (node->deliveries.last_ttl > ttl->scanned && node->floor.marks.last_gone > ttl->scanned)) {
-        if (node->floor.marks.last_gone > ttl->scanned)
-            ttl->scanned = node->floor.marks.last_gone;
+        ttl->scanned = most(ttl->scanned, node->floor.marks.last_gone);
         ttl->revision = revision;
         begin_search(ttl);
     }
@@ -456,8 +451,7 @@ int ttl_work(struct gossip *gossip)
         ttl->deadline_ms =
             least(ttl->deadline_ms,
                   ttl->saved_due <= running_ms(gossip) ? 0 : ttl->saved_due + ttl->zero_ms);
-    if (ttl->deadline_ms < ttl->pause_ms)
-        ttl->deadline_ms = ttl->pause_ms;
+    ttl->deadline_ms = most(ttl->deadline_ms, ttl->pause_ms);
     if (more || ttl->deadline_ms <= now)
         ttl->deadline_ms = now + 1;
     return error < 0 ? error : GOSSIP_OK;

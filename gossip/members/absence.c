@@ -70,9 +70,7 @@ uint64_t absence_settled_ms(const struct gossip_node *node, const struct peer *p
 
 uint64_t absence_hour_ms(const struct gossip_node *node)
 {
-    return node->options.absent_ms / HOURS > node->options.period_ms
-               ? node->options.absent_ms / HOURS
-               : node->options.period_ms;
+    return most(node->options.absent_ms / HOURS, node->options.period_ms);
 }
 
 void absence_start(struct gossip_node *node)

@@ -28,15 +28,6 @@
 
 /* ---- What records tell. ---- */
 
-static bool read_eviction(const struct gossip_node *node, const struct signed_record *record,
-                          struct eviction *ret_eviction)
-{
-    struct wire_arena arena;
-
-    return record->type == GOSSIP_SIGNED_EVICTION &&
-           eviction_read(node->crypto, &arena, record->bytes, record->size, ret_eviction);
-}
-
 /* Finds the eviction with the lowest cut for this key and epoch, and that cut. NULL: there is
  * none. epoch is NULL: any eviction of the key. */
 static const struct signed_record *find_eviction(const struct gossip_node *node, const uint8_t *key,
@@ -51,7 +42,7 @@ static const struct signed_record *find_eviction(const struct gossip_node *node,
         uint64_t cut;
 
         if (!eviction_may_name(record->bytes, record->size, key) ||
-            !read_eviction(node, record, &eviction) ||
+            !record_eviction(node->crypto, record, &eviction) ||
             memcmp(eviction.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
         cut = epoch == NULL ? 1 : eviction_cut(&eviction, epoch);
@@ -91,30 +82,32 @@ const struct signed_record *cuts_record(const struct gossip_node *node, const st
                : find_eviction(node, author->stored.key, author->stored.epoch, &cut);
 }
 
-static bool read_proof(const struct gossip_node *node, const struct signed_record *record,
-                       struct proof *ret_proof)
-{
-    struct wire_arena arena;
-
-    return proof_read(node->crypto, &arena, record->bytes, record->size, ret_proof);
-}
-
-/* Whether the eviction names hash as that of the last event that counts. */
-static bool eviction_vouches(const struct gossip_node *node, const struct author *author,
-                             const uint8_t *hash)
+/* Finds the hash that the eviction names as that of the last event that counts. */
+static bool hash_in_eviction(const struct gossip_node *node, const struct author *author,
+                             uint8_t ret_hash[GOSSIP_HASH_SIZE])
 {
     uint64_t cut;
     const struct signed_record *record =
         find_eviction(node, author->stored.key, author->stored.epoch, &cut);
     struct eviction eviction;
 
-    if (record == NULL || !read_eviction(node, record, &eviction))
+    if (record == NULL || !record_eviction(node->crypto, record, &eviction))
         return false;
     for (size_t i = 0; i < eviction.last_count; i++) {
-        if (memcmp(eviction.last[i].epoch, author->stored.epoch, GOSSIP_EPOCH_SIZE) == 0)
-            return memcmp(eviction.last[i].hash, hash, GOSSIP_HASH_SIZE) == 0;
+        if (memcmp(eviction.last[i].epoch, author->stored.epoch, GOSSIP_EPOCH_SIZE) != 0)
+            continue;
+        memcpy(ret_hash, eviction.last[i].hash, GOSSIP_HASH_SIZE);
+        return true;
     }
     return false;
+}
+
+static bool eviction_vouches(const struct gossip_node *node, const struct author *author,
+                             const uint8_t *hash)
+{
+    uint8_t named[GOSSIP_HASH_SIZE];
+
+    return hash_in_eviction(node, author, named) && memcmp(named, hash, sizeof(named)) == 0;
 }
 
 bool cuts_vouch(const struct gossip_node *node, const struct author *author,
@@ -128,7 +121,7 @@ bool cuts_vouch(const struct gossip_node *node, const struct author *author,
         return false;
     if (author->proof == NULL)
         return eviction_vouches(node, author, hash);
-    if (!read_proof(node, author->proof, &proof))
+    if (!record_proof(node->crypto, author->proof, &proof))
         return false;
     if (memcmp(proof.a.previous, proof.b.previous, GOSSIP_HASH_SIZE) == 0)
         return memcmp(proof.a.previous, hash, GOSSIP_HASH_SIZE) == 0;
@@ -174,31 +167,18 @@ static void lower_waits(struct gossip_node *node, const struct author *author)
 static bool hash_before_cut(const struct gossip_node *node, const struct author *author,
                             uint8_t ret_hash[GOSSIP_HASH_SIZE])
 {
-    uint64_t cut;
-    const struct signed_record *record;
-    struct eviction eviction;
     struct proof proof;
 
     memset(ret_hash, 0, GOSSIP_HASH_SIZE);
     if (author->stored.cut == 1)
         return true;
-    if (author->proof != NULL) {
-        if (!read_proof(node, author->proof, &proof) ||
-            memcmp(proof.a.previous, proof.b.previous, GOSSIP_HASH_SIZE) != 0)
-            return false;
-        memcpy(ret_hash, proof.a.previous, GOSSIP_HASH_SIZE);
-        return true;
-    }
-    record = find_eviction(node, author->stored.key, author->stored.epoch, &cut);
-    if (record == NULL || !read_eviction(node, record, &eviction))
+    if (author->proof == NULL)
+        return hash_in_eviction(node, author, ret_hash);
+    if (!record_proof(node->crypto, author->proof, &proof) ||
+        memcmp(proof.a.previous, proof.b.previous, GOSSIP_HASH_SIZE) != 0)
         return false;
-    for (size_t i = 0; i < eviction.last_count; i++) {
-        if (memcmp(eviction.last[i].epoch, author->stored.epoch, GOSSIP_EPOCH_SIZE) != 0)
-            continue;
-        memcpy(ret_hash, eviction.last[i].hash, GOSSIP_HASH_SIZE);
-        return true;
-    }
-    return false;
+    memcpy(ret_hash, proof.a.previous, GOSSIP_HASH_SIZE);
+    return true;
 }
 
 /* Lowers an observer's floor to a cut below it, because no event is left to show there. The record
@@ -338,7 +318,7 @@ static bool may_vouch_better(const struct gossip_node *node, const struct author
 
     return author->proof != NULL && author->stored.cut == cut_told(proof) && !is_complete(author) &&
            memcmp(author->proof->id, proof->id, GOSSIP_HASH_SIZE) != 0 &&
-           read_proof(node, author->proof, &kept) && kept.seq != author->stored.cut;
+           record_proof(node->crypto, author->proof, &kept) && kept.seq != author->stored.cut;
 }
 
 /* Replaces the proof of an author by another one with the same cut. Nodes need not have the same
@@ -414,10 +394,8 @@ enum gossip_verdict cuts_take_proof(struct gossip_node *node, const struct proof
     if (MUSEUM(FIRST_COMES) && author->stored.cut != 0)
         return GOSSIP_DATAGRAM_DUPLICATE;
     record = copy_record(proof->bytes, proof->size, GOSSIP_SIGNED_PROOF, proof->id);
-    if (record == NULL) {
-        *ret_error = GOSSIP_ERR_NOMEM;
-        return GOSSIP_DATAGRAM_NO_ROOM;
-    }
+    if (record == NULL)
+        return no_room(GOSSIP_ERR_NOMEM, ret_error);
     if (is_better) {
         *ret_error = exchange_proof(node, author, record);
         return GOSSIP_DATAGRAM_ACCEPTED;
@@ -597,7 +575,7 @@ int cuts_check_loaded(struct gossip_node *node)
         struct eviction eviction;
         struct certificate issuer;
 
-        if (!read_eviction(node, node->records.items[i], &eviction))
+        if (!record_eviction(node->crypto, node->records.items[i], &eviction))
             continue;
         if (eviction.has_issuer &&
             !members_issuer(node, eviction.issuer, GOSSIP_RIGHT_EVICT, &issuer))

@@ -14,16 +14,10 @@ static bool is_own(const struct gossip_node *node, uint32_t author)
     return members_is_self(node, node->authors.items[author]->stored.key);
 }
 
-static void confirm(struct author *author, uint64_t seq)
-{
-    if (author->in_run.confirmed < seq)
-        author->in_run.confirmed = seq;
-}
-
 int holdings_note_all(struct gossip_node *node, struct peer *peer)
 {
     for (size_t i = 0; i < node->have.count; i++)
-        confirm(node->authors.items[node->have.authors[i]], node->have.counters[i]);
+        author_note_confirmed(node->authors.items[node->have.authors[i]], node->have.counters[i]);
     peer->holdings.is_known = true;
     peer->holdings.differs.seq = 0;
     lacks_end(peer);
@@ -54,7 +48,7 @@ int holdings_note(struct gossip_node *node, struct peer *peer, const uint8_t *ex
             return GOSSIP_OK;
         }
     }
-    confirm(node->authors.items[number], entry->have);
+    author_note_confirmed(node->authors.items[number], entry->have);
     peer->holdings.advanced_ms = node->now_ms;
     return gossip_vclock_set(&peer->holdings.clock, number, entry->have);
 }

@@ -131,14 +131,11 @@ const struct certificate *members_certificate(const struct gossip_node *node, co
 bool members_issuer(const struct gossip_node *node, const uint8_t *key, uint32_t right,
                     struct certificate *ret_issuer)
 {
-    struct wire_arena arena;
-
     for (size_t i = 0; i < node->records.count; i++) {
         const struct signed_record *record = node->records.items[i];
 
-        if (certificate_read(node->crypto, &arena, record->bytes, record->size, ret_issuer) &&
-            !ret_issuer->has_issuer && (ret_issuer->rights & right) != 0 &&
-            memcmp(ret_issuer->key, key, GOSSIP_KEY_SIZE) == 0)
+        if (record_certificate(node->crypto, record, ret_issuer) && !ret_issuer->has_issuer &&
+            (ret_issuer->rights & right) != 0 && memcmp(ret_issuer->key, key, GOSSIP_KEY_SIZE) == 0)
             return true;
     }
     return false;
@@ -173,10 +170,8 @@ enum gossip_verdict members_admit(struct gossip_node *node, struct wire_bytes by
         if (has_issuer) {
             int takes = budget_takes_certificate(node, certificate.issuer, certificate.id);
 
-            if (takes <= 0) {
-                *ret_error = takes;
-                return GOSSIP_DATAGRAM_NO_ROOM;
-            }
+            if (takes <= 0)
+                return no_room(takes, ret_error);
         }
         if (!certificate_verify(node->crypto, &node->keyring, &certificate,
                                 has_issuer ? &issuer : NULL))

@@ -10,7 +10,6 @@
 #include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
 #include "gossip/members/standing.h"
-#include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 
 /* Meta records: the ids of the fresh revocations, or 0 for none and 1 for too many; how many all
@@ -102,10 +101,9 @@ static bool is_revoked_node(const struct gossip_node *node, const uint8_t *key)
         return true;
     for (size_t i = 0; (alarm = revocations_alarm(node, i)) != NULL; i++) {
         struct certificate certificate;
-        struct wire_arena arena;
 
-        if (certificate_read(node->crypto, &arena, alarm->bytes, alarm->size, &certificate) &&
-            !certificate.has_issuer && memcmp(certificate.key, key, GOSSIP_KEY_SIZE) == 0)
+        if (record_certificate(node->crypto, alarm, &certificate) && !certificate.has_issuer &&
+            memcmp(certificate.key, key, GOSSIP_KEY_SIZE) == 0)
             return true;
     }
     return false;
@@ -167,10 +165,7 @@ static bool is_late_renewal(const struct gossip_node *node, const struct signed_
 static bool read_dismissal(const struct gossip_node *node, const struct signed_record *record,
                            struct eviction *ret_eviction)
 {
-    struct wire_arena arena;
-
-    return !record->is_alarm &&
-           eviction_read(node->crypto, &arena, record->bytes, record->size, ret_eviction) &&
+    return !record->is_alarm && record_eviction(node->crypto, record, ret_eviction) &&
            memcmp(ret_eviction->key, node->identity->cluster, GOSSIP_KEY_SIZE) == 0 &&
            (!ret_eviction->has_issuer || members_may_evict(node, ret_eviction->issuer)) &&
            !is_late_eviction(node, record, ret_eviction);
@@ -209,12 +204,11 @@ static bool is_late(const struct gossip_node *node, const struct signed_record *
 {
     struct certificate certificate;
     struct eviction eviction;
-    struct wire_arena arena;
     struct renewal renewal;
 
-    if (certificate_read(node->crypto, &arena, record->bytes, record->size, &certificate))
+    if (record_certificate(node->crypto, record, &certificate))
         return is_late_certificate(node, record, &certificate);
-    if (eviction_read(node->crypto, &arena, record->bytes, record->size, &eviction))
+    if (record_eviction(node->crypto, record, &eviction))
         return is_late_eviction(node, record, &eviction);
     return renewal_read(node->crypto, record->bytes, record->size, &renewal) &&
            is_late_renewal(node, record, &renewal);

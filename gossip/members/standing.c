@@ -38,12 +38,11 @@ static const struct signed_record *find_eviction(const struct gossip_node *node,
 {
     for (size_t i = 0; i < node->records.eviction_count; i++) {
         const struct signed_record *record = node->records.evictions[i];
-        struct wire_arena arena;
         struct eviction eviction;
 
         if (!(is_settled && record->is_fresh) &&
             eviction_may_name(record->bytes, record->size, key) &&
-            eviction_read(node->crypto, &arena, record->bytes, record->size, &eviction) &&
+            record_eviction(node->crypto, record, &eviction) &&
             (spared == NULL ? excludes(node, &eviction, key) : voids(&eviction, key, spared)))
             return record;
     }
@@ -76,11 +75,9 @@ static const struct signed_record *all_void_by(const struct gossip_node *node, c
 
     for (size_t i = 0; i < node->records.count; i++) {
         const struct signed_record *record = node->records.items[i];
-        struct wire_arena arena;
         struct certificate certificate;
 
-        if (record->type != GOSSIP_SIGNED_CERTIFICATE ||
-            !certificate_read(node->crypto, &arena, record->bytes, record->size, &certificate) ||
+        if (!record_certificate(node->crypto, record, &certificate) ||
             memcmp(certificate.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
         end = void_by(node, &certificate, is_settled);

@@ -273,17 +273,14 @@ static int walk_run(struct gossip_node *node, const struct chain_owner *owner,
 
     *ret_is_run = false;
     for (uint64_t seq = run->first; seq <= run->last; seq++) {
-        uint64_t size = read_varint(&reader);
-        const uint8_t *body = NULL;
+        size_t size;
+        const uint8_t *body = stream_read_body(&reader, &size);
         struct frame frame;
         int error = GOSSIP_OK;
 
-        if (!reader.failed && size <= GOSSIP_BODY_MAX)
-            body = read_bytes(&reader, (size_t)size);
-        if (body == NULL || !frame_read(body, (size_t)size, &frame))
+        if (body == NULL || !frame_read(body, size, &frame))
             return GOSSIP_OK;
-        if (chain_advance(chain, node->crypto, owner, body, (size_t)size, &frame) &&
-            seq != run->last)
+        if (chain_advance(chain, node->crypto, owner, body, size, &frame) && seq != run->last)
             return GOSSIP_OK;
         if (lineage != NULL)
             error = originals_note(node, lineage, seq, chain->hash, &frame);
@@ -354,4 +351,10 @@ int branch_fetches_go_on(struct gossip_node *node)
             return error;
     }
     return GOSSIP_OK;
+}
+
+void branch_fetches_repeat(struct reissue *reissue)
+{
+    for (size_t i = 0; i < reissue->fetch_count; i++)
+        reissue->fetches[i].cut = 0;
 }

@@ -15,4 +15,7 @@ int branch_fetches_begin(struct gossip_node *node);
 /* Asks again where that is due, and gives up peers that do not answer. */
 int branch_fetches_go_on(struct gossip_node *node);
 
+/* Lets branch_fetches_begin() fetch all branches again. */
+void branch_fetches_repeat(struct reissue *reissue);
+
 #endif

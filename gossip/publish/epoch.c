@@ -4,8 +4,6 @@
  */
 #include "gossip/publish/epoch.h"
 
-#include <string.h>
-
 #include "gossip/history/deliver.h"
 #include "gossip/state/museum.h"
 #include "gossip/publish/publish.h"

@@ -6,6 +6,7 @@
 #include "gossip/base/array.h"
 #include "gossip/history/issued.h"
 #include "gossip/members/members.h"
+#include "gossip/publish/branch_fetch.h"
 #include "gossip/values/kept.h"
 
 void original_clear(struct original *original)
@@ -245,6 +246,5 @@ void originals_forget(struct gossip_node *node)
         original_clear(&reissue->waiting[--reissue->waiting_count]);
     reissue->waiting_bytes = 0;
     reissue->is_full = false;
-    for (size_t i = 0; i < reissue->fetch_count; i++)
-        reissue->fetches[i].cut = 0;
+    branch_fetches_repeat(reissue);
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/history/issued.h"
 #include "gossip/members/cuts.h"
 #include "gossip/publish/branch_fetch.h"
@@ -105,8 +106,7 @@ static bool has_learnt(const struct gossip_node *node, bool *ret_is_alone)
         if (is_alive && has_shown(node, peer))
             continue;
         waits = true;
-        if (until_ms < peer_until_ms)
-            until_ms = peer_until_ms;
+        until_ms = most(until_ms, peer_until_ms);
     }
     if (*ret_is_alone || waits_for_past(node, &reissue->waiting[0]))
         return false;
@@ -185,8 +185,7 @@ static void begin_anew(struct reissue *reissue)
     reissue->is_full = false;
     reissue->is_due = true;
     reissue->seeks = true;
-    for (size_t i = 0; i < reissue->fetch_count; i++)
-        reissue->fetches[i].cut = 0;
+    branch_fetches_repeat(reissue);
 }
 
 static int write_waiting(struct gossip_node *node)
@@ -295,14 +294,12 @@ uint64_t reissue_deadline(const struct gossip_node *node)
                        : silent_ms(node) > node->now_ms ? silent_ms(node)
                                                         : reissue->learn_ms;
 
-        if (due < deadline)
-            deadline = due;
+        deadline = least(deadline, due);
     }
     for (size_t i = 0; i < node->peers.count; i++) {
         uint64_t due = ask_list_ms(node, node->peers.items[i]);
 
-        if (due < deadline)
-            deadline = due;
+        deadline = least(deadline, due);
     }
     return deadline;
 }

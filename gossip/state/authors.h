@@ -157,6 +157,13 @@ bool author_has_mentioned(const struct author *author, uint32_t mentioned);
 /* Notes that an event of by had seen the events of author up to seq. */
 void author_note_named(struct author *author, const struct author *by, uint64_t seq);
 
+/* Notes that a member has the events of author up to seq. */
+static inline void author_note_confirmed(struct author *author, uint64_t seq)
+{
+    if (author->in_run.confirmed < seq)
+        author->in_run.confirmed = seq;
+}
+
 /* The number under which author has named other; 0 if it has not. */
 uint64_t author_mention_number(const struct author *author, uint32_t other);
 

@@ -35,4 +35,11 @@ bool node_saves_nothing(const struct gossip_node *node);
 /* A number that is the same at nodes that know the same cuts. */
 uint64_t cuts_sum(const struct gossip_node *node);
 
+/* The verdict on a datagram that was not taken in. error may be GOSSIP_OK. */
+static inline enum gossip_verdict no_room(int error, int *ret_error)
+{
+    *ret_error = error;
+    return GOSSIP_DATAGRAM_NO_ROOM;
+}
+
 #endif

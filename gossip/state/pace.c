@@ -11,31 +11,16 @@ enum {
     TELL_APART_MS = 20,
 };
 
-/* Peers that hear of events only from this node are due soon. */
-static void stir_leaning(struct peers *peers)
-{
-    bool has_leaning = false;
-
-    for (size_t i = 0; i < peers->count; i++) {
-        if (!peer_leans(peers->items[i]))
-            continue;
-        peer_stir(peers, peers->items[i]);
-        has_leaning = true;
-    }
-    peers->has_leaning = has_leaning;
-}
-
 void node_wake(struct gossip_node *node)
 {
     uint64_t soon = node->now_ms + node->options.period_ms;
 
     node->pace.interval_ms = node->options.period_ms;
-    if (node->pace.exchange_ms > soon)
-        node->pace.exchange_ms = soon;
+    node->pace.exchange_ms = least(node->pace.exchange_ms, soon);
     if (node->turns.watched != NO_PEER)
         peer_stir(&node->peers, node->peers.items[node->turns.watched]);
     if (node->peers.has_leaning)
-        stir_leaning(&node->peers);
+        peers_stir_leaning(&node->peers);
 }
 
 uint64_t pace_jitter(struct gossip_node *node, uint64_t interval_ms)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "gossip/base/array.h"
+#include "gossip/base/least.h"
 
 bool peer_has_open_exchange(const struct peer *peer)
 {
@@ -86,8 +87,7 @@ void peers_note_firewall(struct peers *peers, struct peer *peer)
     if (peer->quiet_ms < KEEP_LEAST_MS || kept >= KEPT_OPEN_MAX)
         return;
     peer->keep_ms = peer->keep_ms == 0 ? KEEP_FIRST_MS : peer->keep_ms / 2;
-    if (peer->keep_ms < KEEP_LEAST_MS)
-        peer->keep_ms = KEEP_LEAST_MS;
+    peer->keep_ms = most(peer->keep_ms, KEEP_LEAST_MS);
 }
 
 uint64_t peer_keep_due(const struct peer *peer)
@@ -110,6 +110,19 @@ void peers_note_opening(struct peers *peers, struct peer *peer, uint64_t now_ms)
 bool peer_leans(const struct peer *peer)
 {
     return peer->leaned >= LEANS_AFTER;
+}
+
+void peers_stir_leaning(struct peers *peers)
+{
+    bool has_leaning = false;
+
+    for (size_t i = 0; i < peers->count; i++) {
+        if (!peer_leans(peers->items[i]))
+            continue;
+        peer_stir(peers, peers->items[i]);
+        has_leaning = true;
+    }
+    peers->has_leaning = has_leaning;
 }
 
 uint64_t peer_key_digits(const struct certificate *certificate)
@@ -407,8 +420,7 @@ void target_allow_one(struct peers *peers, struct target *target, uint64_t soon_
     if (target->configured || target->kept)
         return;
     target->tries = GOSSIP_HELLOS_TOLD - 1;
-    if (target->due_ms > soon_ms)
-        target->due_ms = soon_ms;
+    target->due_ms = least(target->due_ms, soon_ms);
     targets_stir(peers);
 }
 

@@ -364,6 +364,9 @@ void peers_note_opening(struct peers *peers, struct peer *peer, uint64_t now_ms)
  * KEEP_LEAST_MS when idle. A node with more peers asks them in turn, so less often. */
 bool peer_leans(const struct peer *peer);
 
+/* Peers that hear of events only from this node are due soon. */
+void peers_stir_leaning(struct peers *peers);
+
 /* The first 64 bits of a member's key. They tell members of the same name apart. */
 uint64_t peer_key_digits(const struct certificate *certificate);
 

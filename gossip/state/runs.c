@@ -1,6 +1,5 @@
 #include "gossip/state/runs.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 

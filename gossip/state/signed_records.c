@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/array.h"
 #include "gossip/gossip.h"
 
 void records_clear(struct records *records)
@@ -16,22 +17,16 @@ void records_clear(struct records *records)
     memset(records, 0, sizeof(*records));
 }
 
+static int compare_id(const void *item, const void *key)
+{
+    return memcmp((*(struct signed_record *const *)item)->id, key, GOSSIP_ID_SIZE);
+}
+
 /* items has count records, ascending by id. Returns the place of the first one whose id is not
  * below id. */
 static size_t find_place(struct signed_record *const *items, size_t count, const uint8_t *id)
 {
-    size_t low = 0;
-    size_t high = count;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (memcmp(items[middle]->id, id, GOSSIP_ID_SIZE) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return array_place(items, count, sizeof(*items), id, compare_id);
 }
 
 size_t records_place(const struct records *records, const uint8_t id[GOSSIP_ID_SIZE])
@@ -112,4 +107,28 @@ void records_hash(struct records *records, const struct gossip_crypto *crypto)
         pieces[count++] = (struct gossip_piece){records->items[i]->id, GOSSIP_HASH_SIZE};
     }
     crypto->hash(records->hash, pieces, count);
+}
+
+bool record_certificate(const struct gossip_crypto *crypto, const struct signed_record *record,
+                        struct certificate *ret_certificate)
+{
+    struct wire_arena arena;
+
+    return certificate_read(crypto, &arena, record->bytes, record->size, ret_certificate);
+}
+
+bool record_eviction(const struct gossip_crypto *crypto, const struct signed_record *record,
+                     struct eviction *ret_eviction)
+{
+    struct wire_arena arena;
+
+    return eviction_read(crypto, &arena, record->bytes, record->size, ret_eviction);
+}
+
+bool record_proof(const struct gossip_crypto *crypto, const struct signed_record *record,
+                  struct proof *ret_proof)
+{
+    struct wire_arena arena;
+
+    return proof_read(crypto, &arena, record->bytes, record->size, ret_proof);
 }

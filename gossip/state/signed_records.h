@@ -6,6 +6,8 @@
 #define GOSSIP_RECORDS_H
 
 #include "gossip/format/certificate.h"
+#include "gossip/format/eviction.h"
+#include "gossip/format/proof.h"
 
 struct signed_record {
     uint8_t id[GOSSIP_HASH_SIZE];
@@ -42,5 +44,13 @@ int records_add(struct records *records, const struct gossip_crypto *crypto, con
 
 /* Computes the hash over all certificates, evictions and renewals. Proofs are left out. */
 void records_hash(struct records *records, const struct gossip_crypto *crypto);
+
+/* Read a record as what it is. False if it is of another type. */
+bool record_certificate(const struct gossip_crypto *crypto, const struct signed_record *record,
+                        struct certificate *ret_certificate);
+bool record_eviction(const struct gossip_crypto *crypto, const struct signed_record *record,
+                     struct eviction *ret_eviction);
+bool record_proof(const struct gossip_crypto *crypto, const struct signed_record *record,
+                  struct proof *ret_proof);
 
 #endif

@@ -152,10 +152,8 @@ static enum gossip_verdict take_entry(struct gossip_node *node, struct peer *tel
     if (peer != NO_PEER)
         suspicion_refute(node, node->peers.items[peer]);
     *ret_error = addresses_try(node, peer, &address);
-    if (*ret_error == GOSSIP_ERR_LIMIT) {
-        *ret_error = GOSSIP_OK;
-        return GOSSIP_DATAGRAM_NO_ROOM;
-    }
+    if (*ret_error == GOSSIP_ERR_LIMIT)
+        return no_room(GOSSIP_OK, ret_error);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
@@ -194,10 +192,8 @@ enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t
             continue;
         *ret_error = targets_add(&node->peers, &address, peer, node->now_ms,
                                  node->options.period_ms, &target);
-        if (*ret_error == GOSSIP_ERR_LIMIT) {
-            *ret_error = GOSSIP_OK;
-            return GOSSIP_DATAGRAM_NO_ROOM;
-        }
+        if (*ret_error == GOSSIP_ERR_LIMIT)
+            return no_room(GOSSIP_OK, ret_error);
         if (*ret_error < 0)
             return GOSSIP_DATAGRAM_NO_ROOM;
         target->is_hearsay = true;

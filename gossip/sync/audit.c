@@ -116,6 +116,22 @@ static int was_compared(struct gossip_node *node, const struct peer *peer, const
     return error < 0 ? error : is_same;
 }
 
+/* NULL: nothing speaks against it. */
+static const char *why_not_compare(const struct gossip_node *node, const struct peer *peer)
+{
+    if (node->audits.present != NULL || floor_is_taking(&node->floor))
+        return "we are busy with pages";
+    if (node->space.is_read_only)
+        return "we could save nothing";
+    if (peer->audit_ms > node->now_ms)
+        return "we have just compared";
+    if ((peer->holdings.flags & RECEIPT_SHOWS_VALUES) == 0 || !audit_concerns(node, peer))
+        return "neither can give the other anything";
+    if (peer->holdings.cuts != cuts_sum(node))
+        return "other events count there";
+    return has_our_floor(node, peer) ? NULL : "it lacks events below our floor";
+}
+
 int audit_review(struct gossip_node *node, uint32_t number)
 {
     const struct peer *peer = node->peers.items[number];
@@ -123,10 +139,7 @@ int audit_review(struct gossip_node *node, uint32_t number)
     uint8_t stamp[AUDIT_STAMP_SIZE];
     int result;
 
-    if (node->audits.present != NULL || floor_is_taking(&node->floor) || node->space.is_read_only ||
-        peer->audit_ms > node->now_ms || (peer->holdings.flags & RECEIPT_SHOWS_VALUES) == 0 ||
-        !audit_concerns(node, peer) || peer->holdings.cuts != cuts_sum(node) ||
-        !has_our_floor(node, peer))
+    if (why_not_compare(node, peer) != NULL)
         return GOSSIP_OK;
     put_fixed(stamp, node->floor.marks.taken, 8);
     put_fixed(stamp + 8, peer->holdings.revision, 8);

@@ -17,7 +17,6 @@
 #include "gossip/sync/flow.h"
 #include "gossip/sync/gap.h"
 #include "gossip/sync/goals.h"
-#include "gossip/sync/greet.h"
 #include "gossip/sync/pull.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/sync/records_first.h"

@@ -309,10 +309,8 @@ enum gossip_verdict flow_receive_ack(struct gossip_node *node, uint32_t number,
     if (ack.greatest > peer->counter)
         return GOSSIP_DATAGRAM_UNASKED;
     flow = flow_of(node, peer);
-    if (flow == NULL) {
-        *ret_error = GOSSIP_ERR_NOMEM;
-        return GOSSIP_DATAGRAM_NO_ROOM;
-    }
+    if (flow == NULL)
+        return no_room(GOSSIP_ERR_NOMEM, ret_error);
     if (ack.asks && peer->acks)
         flow->asked_ms = node->now_ms;
     peer->acks = true;

@@ -115,10 +115,8 @@ enum gossip_verdict forks_receive(struct gossip_node *node, uint32_t peer,
         if (seq <= low || seq >= high)
             continue;
         result = branch_hash(node, number, seq, own);
-        if (result < 0) {
-            *ret_error = result;
-            return GOSSIP_DATAGRAM_NO_ROOM;
-        }
+        if (result < 0)
+            return no_room(result, ret_error);
         if (result == 0)
             continue;
         if (memcmp(own, hashes->entries.data + i + SEQ_SIZE, GOSSIP_HASH_SIZE) == 0)
@@ -166,15 +164,11 @@ static enum gossip_verdict prove(struct gossip_node *node, uint32_t number,
     if (!proof_half_verify(node->crypto, node->identity->cluster, half, hashes[0]))
         return GOSSIP_DATAGRAM_FORGED;
     result = own_branch(node, number, half->seq, &branch);
-    if (result <= 0) {
-        *ret_error = result;
-        return GOSSIP_DATAGRAM_NO_ROOM;
-    }
+    if (result <= 0)
+        return no_room(result, ret_error);
     proof_half_make(node->crypto, &owner, half->seq, &branch, &own);
-    if (!proof_half_verify(node->crypto, node->identity->cluster, &own, hashes[1])) {
-        *ret_error = GOSSIP_ERR_DAMAGED; /* This seal was valid when it came. */
-        return GOSSIP_DATAGRAM_NO_ROOM;
-    }
+    if (!proof_half_verify(node->crypto, node->identity->cluster, &own, hashes[1]))
+        return no_room(GOSSIP_ERR_DAMAGED, ret_error); /* This seal was valid when it came. */
     if (memcmp(hashes[0], hashes[1], GOSSIP_HASH_SIZE) == 0)
         return GOSSIP_DATAGRAM_DUPLICATE;
     proof_make(node->crypto, &owner, half->seq, &half->branch, &branch, &proof);

@@ -122,10 +122,8 @@ enum gossip_verdict gap_receive(struct gossip_node *node, uint32_t number, struc
     if (message.failed || message.offset != message.size || seq == 0 || seq > GOSSIP_COUNTER_MAX)
         return GOSSIP_DATAGRAM_MALFORMED;
     result = authors_lack(&node->authors, author, seq) ? open_gap(node, peer, seq) : 0;
-    if (result < 0)
-        *ret_error = result;
     if (result <= 0)
-        return result < 0 ? GOSSIP_DATAGRAM_NO_ROOM : GOSSIP_DATAGRAM_DUPLICATE;
+        return result < 0 ? no_room(result, ret_error) : GOSSIP_DATAGRAM_DUPLICATE;
     memcpy(peer->holdings.gap.author, author, GOSSIP_ID_SIZE);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }

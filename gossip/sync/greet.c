@@ -10,7 +10,6 @@
 
 #include "gossip/base/least.h"
 #include "gossip/members/absence.h"
-#include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
 #include "gossip/members/standing.h"
 #include "gossip/state/outbox.h"
@@ -567,8 +566,7 @@ static const struct peer *absent_at(const struct gossip_node *node, const struct
 
 static int hello_due(struct gossip_node *node, struct target *target)
 {
-    uint64_t limit = node->options.period_ms > GOSSIP_HELLO_MAX_MS ? node->options.period_ms
-                                                                   : GOSSIP_HELLO_MAX_MS;
+    uint64_t limit = most(node->options.period_ms, GOSSIP_HELLO_MAX_MS);
     int error = send_hello(node, target, door_choose(node, target->tries));
 
     if (error < 0)
@@ -688,8 +686,7 @@ int greet_time(struct gossip_node *node)
 
 uint64_t greet_deadline(const struct gossip_node *node)
 {
-    return node->greeter.addresses_ms < node->peers.target_due_ms ? node->greeter.addresses_ms
-                                                                  : node->peers.target_due_ms;
+    return least(node->greeter.addresses_ms, node->peers.target_due_ms);
 }
 
 void greet_check(const struct gossip_node *node, const struct sample *sample)

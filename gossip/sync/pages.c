@@ -169,10 +169,8 @@ enum gossip_verdict fetch_receive(struct gossip_node *node, struct fetch *fetch,
         fetch->missing = chunks_of(size);
         memcpy(fetch->hash, hash, PAGE_HASH_SIZE);
     }
-    if (fetch->bytes == NULL) {
-        *ret_error = GOSSIP_ERR_NOMEM;
-        return GOSSIP_DATAGRAM_NO_ROOM;
-    }
+    if (fetch->bytes == NULL)
+        return no_room(GOSSIP_ERR_NOMEM, ret_error);
     if (size != fetch->size || memcmp(hash, fetch->hash, PAGE_HASH_SIZE) != 0) {
         fetch->state = FETCH_FAILED; /* The peer has written the page again, and it has changed. */
         return GOSSIP_DATAGRAM_ACCEPTED;
@@ -306,10 +304,8 @@ enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct
         return GOSSIP_DATAGRAM_LIMITED;
     if (node->pages == NULL)
         node->pages = calloc(OFFERED_MAX, sizeof(*node->pages));
-    if (node->pages == NULL) {
-        *ret_error = GOSSIP_ERR_NOMEM;
-        return GOSSIP_DATAGRAM_NO_ROOM;
-    }
+    if (node->pages == NULL)
+        return no_room(GOSSIP_ERR_NOMEM, ret_error);
     offered = place_for(node, peer);
     if (offered->page.size == 0 || offered->peer != peer || offered->request != request) {
         free(offered->page.data);

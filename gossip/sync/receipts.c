@@ -103,6 +103,28 @@ static bool take_poll(struct gossip_node *node)
     return true;
 }
 
+/* Why to ask peer for a receipt now; NULL: there is no reason. */
+static const char *why_ask(struct gossip_node *node, const struct peer *peer, bool is_long_ago)
+{
+    const struct holdings *holdings = &peer->holdings;
+
+    if (needs_flags(node, peer) || needs_version(node, holdings, is_long_ago))
+        return "we do not know what it can do";
+    if (audit_concerns(node, peer)) {
+        if (is_in_doubt(node, holdings) ||
+            (holdings->has_receipt && holdings->cuts != cuts_sum(node)))
+            return "values cannot be compared yet";
+        return is_long_ago && take_poll(node) ? "its values may have changed" : NULL;
+    }
+    if (node->lasting.start.wants_receipts)
+        return (is_long_ago && !holdings->has_receipt) || is_in_doubt(node, holdings)
+                   ? "the program waits"
+                   : NULL;
+    if (!is_long_ago || peer->in_step || node->authors.count <= AUTHORS_MAX)
+        return NULL;
+    return is_in_doubt(node, holdings) ? "digests do not show all authors" : NULL;
+}
+
 int receipts_review(struct gossip_node *node, uint32_t number, bool is_old)
 {
     struct peer *peer = node->peers.items[number];
@@ -111,25 +133,14 @@ int receipts_review(struct gossip_node *node, uint32_t number, bool is_old)
         node->now_ms -
         (holdings->asking.asked_ms == 0 ? node->lasting.start.ms : holdings->asking.asked_ms);
     bool is_long_ago = passed_ms >= absence_hour_ms(node) / 12; /* Five minutes by default. */
-    bool is_due;
 
     if (is_old || holdings->asking.unanswered >= UNANSWERED_MAX)
         holdings_note_old(peer, is_old);
     if (peer->state != GOSSIP_PEER_ALIVE ||
         (holdings->asking.asked_ms != 0 && passed_ms < node->options.period_ms))
         return GOSSIP_OK;
-    if (needs_flags(node, peer) || needs_version(node, holdings, is_long_ago))
-        is_due = true;
-    else if (audit_concerns(node, peer))
-        is_due = is_in_doubt(node, holdings) ||
-                 (holdings->has_receipt && holdings->cuts != cuts_sum(node)) ||
-                 (is_long_ago && take_poll(node));
-    else if (node->lasting.start.wants_receipts)
-        is_due = (is_long_ago && !holdings->has_receipt) || is_in_doubt(node, holdings);
-    else
-        is_due = is_long_ago && !peer->in_step && node->authors.count > AUTHORS_MAX &&
-                 is_in_doubt(node, holdings);
-    return is_due ? receipts_ask(node, number) : audit_review(node, number);
+    return why_ask(node, peer, is_long_ago) != NULL ? receipts_ask(node, number)
+                                                    : audit_review(node, number);
 }
 
 /* A store that was copied or restored may hold other values with the same counts. So the revision

@@ -42,20 +42,18 @@ static enum run_outcome walk_stream(const struct gossip_node *node, const struct
     struct reader reader = {run->data, run->size, 0, false};
 
     for (uint64_t seq = run->first; seq <= run->last; seq++) {
-        uint64_t size = read_varint(&reader);
-        const uint8_t *body = NULL;
+        size_t size;
+        const uint8_t *body = stream_read_body(&reader, &size);
         struct frame frame;
         bool requires_seal;
 
-        if (!reader.failed && size <= GOSSIP_BODY_MAX)
-            body = read_bytes(&reader, (size_t)size);
         if (body == NULL)
             return RUN_MALFORMED;
         if (seq <= chain->seq)
             continue;
-        if (!frame_read(body, (size_t)size, &frame))
+        if (!frame_read(body, size, &frame))
             return RUN_MALFORMED;
-        requires_seal = chain_advance(chain, node->crypto, owner, body, (size_t)size, &frame);
+        requires_seal = chain_advance(chain, node->crypto, owner, body, size, &frame);
         if (requires_seal && (seq != run->last || !run->has_seal))
             return RUN_MALFORMED;
         if (links != NULL)
@@ -169,13 +167,11 @@ static int note_witness(struct gossip_node *node, struct author *author, const s
 static uint64_t stamp_of(const struct run *run)
 {
     struct reader reader = {run->data, run->size, 0, false};
-    uint64_t size = read_varint(&reader);
-    const uint8_t *body = NULL;
+    size_t size;
+    const uint8_t *body = stream_read_body(&reader, &size);
     struct frame frame;
 
-    if (!reader.failed && size <= GOSSIP_BODY_MAX)
-        body = read_bytes(&reader, (size_t)size);
-    return body != NULL && frame_read(body, (size_t)size, &frame) ? frame_time_ms(&frame) : 0;
+    return body != NULL && frame_read(body, size, &frame) ? frame_time_ms(&frame) : 0;
 }
 
 /* Judges a run whose author is not known yet, by its introduction. */

@@ -1,7 +1,5 @@
 #include "gossip/sync/refuse.h"
 
-#include <string.h>
-
 #include "gossip/format/eviction.h"
 #include "gossip/members/members.h"
 #include "gossip/sync/door.h"
@@ -30,7 +28,6 @@ int refuse_tell(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
     const struct signed_record *end = peer->end;
-    struct wire_arena arena;
     struct eviction eviction;
     int error = GOSSIP_OK;
 
@@ -38,7 +35,7 @@ int refuse_tell(struct gossip_node *node, uint32_t number)
         return GOSSIP_OK;
     peer->has_been_told = true;
     peer->told_ms = node->now_ms;
-    if (eviction_read(node->crypto, &arena, end->bytes, end->size, &eviction))
+    if (record_eviction(node->crypto, end, &eviction))
         error = tell_signers(node, number, &eviction);
     return error < 0 ? error : serve_record(node, number, end->id, end->bytes, end->size);
 }

@@ -1,7 +1,6 @@
 #include "gossip/sync/round.h"
 
 #include <assert.h>
-#include <string.h>
 
 #include "gossip/base/least.h"
 #include "gossip/members/revocations.h"
@@ -36,30 +35,20 @@ static void find_watched(struct gossip_node *node)
     node->turns.watched = watched;
 }
 
-/* When we last heard the peer, or last began an exchange with it. */
-static uint64_t last_sign(const struct peer *peer)
-{
-    return peer->asked_ms > peer->heard_ms ? peer->asked_ms : peer->heard_ms;
-}
-
 /* When the next exchange with an alive peer is due for one of these reasons: to check that the peer
  * is there, to keep the way through a firewall open, or to tell it of new events that it may not
  * hear of from any other node. */
 static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t due = peer_keep_due(peer);
-    uint64_t pause = node->pace.interval_ms < WATCH_MS ? node->pace.interval_ms : WATCH_MS;
+    uint64_t pause = most(least(node->pace.interval_ms, WATCH_MS), node->options.period_ms);
 
-    if (pause < node->options.period_ms)
-        pause = node->options.period_ms;
-    if (node->turns.watched != NO_PEER && peer == node->peers.items[node->turns.watched] &&
-        last_sign(peer) + pause < due)
-        due = last_sign(peer) + pause;
-
-    if (peer_leans(peer) && peer->in_step_number != node->delivery &&
-        peer->asked_ms + node->options.period_ms < due)
-        due = peer->asked_ms + node->options.period_ms;
-    return due > flow_busy_until(node, peer) ? due : flow_busy_until(node, peer);
+    /* The pause begins when we last heard the peer, or last began an exchange with it. */
+    if (peer->number == node->turns.watched)
+        due = least(due, most(peer->asked_ms, peer->heard_ms) + pause);
+    if (peer_leans(peer) && peer->in_step_number != node->delivery)
+        due = least(due, peer->asked_ms + node->options.period_ms);
+    return most(due, flow_busy_until(node, peer));
 }
 
 /* Whether a's turn comes before b's. */
@@ -179,8 +168,7 @@ static uint64_t find_due(const struct gossip_node *node, const struct peer *peer
     uint64_t turn;
 
     if (peer->pull.open)
-        due = peer->pull.deadline_ms < peer->pull.promise_ms ? peer->pull.deadline_ms
-                                                             : peer->pull.promise_ms;
+        due = least(peer->pull.deadline_ms, peer->pull.promise_ms);
     if (peer->state != GOSSIP_PEER_ALIVE)
         return due;
     if (peer->check_ms != 0 && peer->check_ms < due)
@@ -214,9 +202,7 @@ int round_time(struct gossip_node *node)
 
 uint64_t round_deadline(const struct gossip_node *node)
 {
-    uint64_t due = deadlines_first(&node->peers.due);
-
-    return node->pace.exchange_ms < due ? node->pace.exchange_ms : due;
+    return least(node->pace.exchange_ms, deadlines_first(&node->peers.due));
 }
 
 void round_check(const struct gossip_node *node, const struct sample *sample)

@@ -8,13 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossip/base/arena.h"
-#include "gossip/base/array.h"
 #include "gossip/base/bytes.h"
 #include "gossip/base/least.h"
 #include "gossip/history/branch.h"
 #include "gossip/history/departure.h"
-#include "gossip/history/witness.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"

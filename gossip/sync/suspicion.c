@@ -75,8 +75,7 @@ static int ask_others(struct gossip_node *node, enum suspicion suspicion, unsign
 static void plan_verdict(struct gossip_node *node, struct peer *peer, uint64_t due_ms)
 {
     peer->verdict_ms = due_ms;
-    if (node->peers.verdict_ms > due_ms)
-        node->peers.verdict_ms = due_ms;
+    node->peers.verdict_ms = least(node->peers.verdict_ms, due_ms);
 }
 
 void suspicion_begin(struct gossip_node *node, struct peer *peer)
@@ -185,8 +184,7 @@ int suspicion_time(struct gossip_node *node)
 
         if (error < 0)
             return error;
-        if (peer->verdict_ms < node->peers.verdict_ms)
-            node->peers.verdict_ms = peer->verdict_ms;
+        node->peers.verdict_ms = least(node->peers.verdict_ms, peer->verdict_ms);
     }
     return ask_about_all(node);
 }

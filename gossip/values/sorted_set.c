@@ -96,17 +96,7 @@ static int compare_recent(const void *a, const void *b)
 /* The place of the first sorted item in memory that is not less than from. */
 static size_t place_of(const struct sorted_set *set, const struct recent *from)
 {
-    size_t low = 0;
-
-    for (size_t high = set->sorted; low < high;) {
-        size_t middle = low + (high - low) / 2;
-
-        if (compare_recent(&set->recent[middle], from) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return array_place(set->recent, set->sorted, sizeof(*from), from, compare_recent);
 }
 
 static void sort_recent(struct sorted_set *set)

@@ -28,6 +28,7 @@ programs = {
   'runs': {'wrap': allocations},
   'senders': {},
   'sorted_set': {'with': fast_lab},
+  'state': {'with': support, 'sources': files('halted.c')},
   'values': {'with': fast_lab, 'wrap': allocations},
   'vclock': {'wrap': allocations},
   'vclock_text': {'wrap': allocations},

@@ -62,7 +62,7 @@ static void test_merge(void **state)
         bool ahead;
     } cases[] = {
 #define HLC(ms, counter) ((uint64_t)(ms) << 16 | (counter))
-        {"S12: does not go back", HLC(100, 5), HLC(99, 7), 90, HLC(100, 6), false},
+        {"does not go back", HLC(100, 5), HLC(99, 7), 90, HLC(100, 6), false},
         {"theirs is greater", HLC(100, 5), HLC(101, 7), 90, HLC(101, 8), false},
         {"both in one millisecond, ours", HLC(100, 7), HLC(100, 5), 100, HLC(100, 8), false},
         {"both in one millisecond, theirs", HLC(100, 5), HLC(100, 7), 100, HLC(100, 8), false},

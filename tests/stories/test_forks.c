@@ -719,7 +719,7 @@ static void clock_after_eviction(void **state)
     evil_author_clear(&named);
 }
 
-/* B7: a hundred branches, of which each node holds one, and knows that of the others there are. */
+/* A hundred branches, of which each node holds one, and knows that of the others there are. */
 static void a_hundred_branches(void **state)
 {
     struct stage *stage = *state;
@@ -858,7 +858,7 @@ static int copy_event(void *context, const struct gossip_record *record)
     return 0;
 }
 
-/* T11: what follows an event of this boot is of another process with our key, or could have been
+/* What follows an event of this boot is of another process with our key, or could have been
  * written by an earlier boot, to the last bit. The node goes on as another author. */
 static void own_event_is_followed(struct stage *stage, bool is_ahead)
 {

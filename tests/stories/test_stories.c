@@ -1,6 +1,6 @@
 /*
  * Small causal scenarios, each with its one right outcome. All of them have been got wrong by
- * published code. (S12, that a hybrid logical clock does not go back, is in test_hlc.c.)
+ * published code. (That a hybrid logical clock does not go back is in test_hlc.c.)
  */
 #include "tests/support/story.h"
 
@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-/* S1: two carts, filled apart. A second exchange changes nothing. */
+/* Two carts, filled apart. A second exchange changes nothing. */
 static void two_carts(struct story *story)
 {
     struct world *world = story_begin(story, 2);
@@ -37,7 +37,7 @@ static void two_carts(struct story *story)
     story_end(story);
 }
 
-/* S3: three friends chat. */
+/* Three friends chat. */
 static void three_friends_chat(struct story *story)
 {
     struct world *world = story_begin(story, 3);
@@ -65,7 +65,7 @@ static void three_friends_chat(struct story *story)
     story_end(story);
 }
 
-/* S5: a customer cancels while the restaurant, which has not seen it, prepares. */
+/* A customer cancels while the restaurant, which has not seen it, prepares. */
 static void order_states(struct story *story)
 {
     struct world *world = story_begin(story, 2);
@@ -91,7 +91,7 @@ static void order_states(struct story *story)
     story_end(story);
 }
 
-/* S6: a delivery round. */
+/* A delivery round. */
 static void delivery_round(struct story *story)
 {
     struct world *world = story_begin(story, 3);
@@ -117,7 +117,7 @@ static void delivery_round(struct story *story)
     story_end(story);
 }
 
-/* S7: a delay is announced, and cascades. */
+/* A delay is announced, and cascades. */
 static void delay_cascade(struct story *story)
 {
     struct world *world = story_begin(story, 3);
@@ -142,7 +142,7 @@ static void delay_cascade(struct story *story)
     story_end(story);
 }
 
-/* S8: wall clocks are in the wrong order; the relation and the displayed order are not. */
+/* Wall clocks are in the wrong order; the relation and the displayed order are not. */
 static void skewed_wall_clocks(struct story *story)
 {
     struct world *world = story_begin(story, 2);
@@ -159,7 +159,7 @@ static void skewed_wall_clocks(struct story *story)
     story_end(story);
 }
 
-/* S9: a flood cuts three stations off from each other. */
+/* A flood cuts three stations off from each other. */
 static void flood(struct story *story)
 {
     struct world *world = story_begin(story, 3);
@@ -184,7 +184,7 @@ static void flood(struct story *story)
     story_end(story);
 }
 
-/* S10: four services, each acting on what it has seen. */
+/* Four services, each acting on what it has seen. */
 static void four_services(struct story *story)
 {
     struct world *world = story_begin(story, 4);
@@ -213,7 +213,7 @@ static void four_services(struct story *story)
     story_end(story);
 }
 
-/* S11: five regions write apart, sync, and sync again. */
+/* Five regions write apart, sync, and sync again. */
 static void five_regions(struct story *story)
 {
     struct world *world = story_begin(story, 5);
@@ -259,7 +259,7 @@ static void five_regions(struct story *story)
     story_end(story);
 }
 
-/* S13: the comment arrives before the post it answers. */
+/* The comment arrives before the post it answers. */
 static void post_and_comment(struct story *story)
 {
     struct world *world = story_begin(story, 3);
@@ -288,7 +288,7 @@ static void post_and_comment(struct story *story)
     story_end(story);
 }
 
-/* S14: a later event arrives first. It waits, and nobody sees a half-merged clock. */
+/* A later event arrives first. It waits, and nobody sees a half-merged clock. */
 static void later_first(struct story *story)
 {
     struct world *world = story_begin(story, 2);
@@ -314,7 +314,7 @@ static void later_first(struct story *story)
     story_end(story);
 }
 
-/* S15: a node is killed and started again. */
+/* A node is killed and started again. */
 static void restart(struct story *story)
 {
     struct world *world = story_begin(story, 2);
@@ -334,7 +334,7 @@ static void restart(struct story *story)
     story_end(story);
 }
 
-/* S16: what was published before a restart is served after it. */
+/* What was published before a restart is served after it. */
 static void restart_with_events(struct story *story)
 {
     struct world *world = story_begin(story, 2);
@@ -352,7 +352,7 @@ static void restart_with_events(struct story *story)
     story_end(story);
 }
 
-/* S17: a sync one way, then both write apart. */
+/* A sync one way, then both write apart. */
 static void one_way_sync(struct story *story)
 {
     struct world *world = story_begin(story, 2);
@@ -368,7 +368,7 @@ static void one_way_sync(struct story *story)
     story_end(story);
 }
 
-/* S20: the same event twice is one event, and equal is not concurrent. */
+/* The same event twice is one event, and equal is not concurrent. */
 static void equal_is_not_concurrent(struct story *story)
 {
     static const struct virtual_link twice = {.jitter_ms = 30, .duplicate_ppm = 1000000};
@@ -387,7 +387,7 @@ static void equal_is_not_concurrent(struct story *story)
     story_end(story);
 }
 
-/* S25: any one datagram is lost, the first of what follows or a later one, in either direction. */
+/* Any one datagram is lost, the first of what follows or a later one, in either direction. */
 static void lost_delta(struct story *story)
 {
     for (unsigned which = 0; which < 12; which++) {

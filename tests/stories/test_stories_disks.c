@@ -387,7 +387,7 @@ static struct gossip_start start_of(struct world *world, unsigned node)
     return start;
 }
 
-/* S27, D13: a node is set back to its backup, by somebody who copies files or as a whole machine,
+/* D13: a node is set back to its backup, by somebody who copies files or as a whole machine,
  * which nothing on it can tell. What it had published since comes back from its peers under the old
  * epoch, and what it publishes next is in a new one. Riak's issue 679: a node that counts on from
  * what it remembers makes others' data disappear. */
@@ -1225,7 +1225,7 @@ static void evidence_outlives_a_crash(struct story *story)
     story_end(story);
 }
 
-/* S28, D14: somebody starts a copy of a node's files beside it, before it or after it, joined to it
+/* D14: somebody starts a copy of a node's files beside it, before it or after it, joined to it
  * or to others. The copy tells by itself that it is one, hears of the node in use, and stops before
  * it writes; the other goes on, as the author that it was. */
 static void cloned(struct story *story)

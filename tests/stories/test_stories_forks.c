@@ -103,7 +103,7 @@ static void go_back_and_fork(struct world *world, const char *text)
     story_tells(world, 0, text);
 }
 
-/* B7, T11: a peer that alone holds some of a branch comes when the fork is long since repaired. The
+/* A peer that alone holds some of a branch comes when the fork is long since repaired. The
  * owner has started again meanwhile, alone, and knows of nothing that would be left to do. */
 static void holder_comes_late(struct story *story)
 {
@@ -279,7 +279,7 @@ static uint64_t count_runs(struct world *world)
     return stats.steps;
 }
 
-/* T11: more is to be written again than waits at a time, and all of it is at a peer. */
+/* More is to be written again than waits at a time, and all of it is at a peer. */
 static void more_than_waits_at_a_time(struct story *story)
 {
     static const char *const all[] = {"trunk", "mine", NULL};
@@ -308,7 +308,7 @@ static void more_than_waits_at_a_time(struct story *story)
     story_end(story);
 }
 
-/* T11: the branch at a peer is one run of a MiB, and the link to it carries 100 kB a second and
+/* The branch at a peer is one run of a MiB, and the link to it carries 100 kB a second and
  * keeps no more than 64 waiting: it is fetched piece by piece, and no piece for ever. */
 static void branch_over_a_slow_link(struct story *story)
 {
@@ -402,7 +402,7 @@ static void owner_lost_the_trunk(struct story *story)
     story_end(story);
 }
 
-/* B7, T11: what it writes is to the last bit what it had written before: the same text, a stamp
+/* What it writes is to the last bit what it had written before: the same text, a stamp
  * that is counted on from a clock that was ahead, and a clock that was set back with the machine.
  * What follows that is its own too, and no sign of another process: it takes it in, and goes on
  * under a new epoch. */

@@ -68,7 +68,7 @@ static struct world *talk_over(struct story *story, const struct virtual_link *l
     return world;
 }
 
-/* N1: a tenth, a third, half of all datagrams is lost. */
+/* A tenth, a third, half of all datagrams is lost. */
 static void loss(struct story *story)
 {
     static const uint32_t percents[] = {10, 33, 50};
@@ -82,7 +82,7 @@ static void loss(struct story *story)
     }
 }
 
-/* N1: for seconds nothing passes. */
+/* For seconds nothing passes. */
 static void bursts_of_loss(struct story *story)
 {
     struct virtual_link link = {
@@ -92,7 +92,7 @@ static void bursts_of_loss(struct story *story)
     story_end(story);
 }
 
-/* N2: of each datagram come up to a hundred copies. None is answered twice. */
+/* Of each datagram come up to a hundred copies. None is answered twice. */
 static void copies(struct story *story)
 {
     struct virtual_link once = {.latency_ms = 5, .jitter_ms = 35};
@@ -110,7 +110,7 @@ static void copies(struct story *story)
     story_end(story);
 }
 
-/* N3: half of all datagrams are overtaken by what was sent up to ten seconds later. */
+/* Half of all datagrams are overtaken by what was sent up to ten seconds later. */
 static void disorder(struct story *story)
 {
     struct virtual_link link = {
@@ -120,7 +120,7 @@ static void disorder(struct story *story)
     story_end(story);
 }
 
-/* N3: one in five takes a second, one in ten two, one in twenty three ... */
+/* One in five takes a second, one in ten two, one in twenty three ... */
 static void heavy_tail(struct story *story)
 {
     struct virtual_link link = {
@@ -130,7 +130,7 @@ static void heavy_tail(struct story *story)
     story_end(story);
 }
 
-/* N4: bits are flipped and bytes overwritten. Whatever was touched is refused, and counted. */
+/* Bits are flipped and bytes overwritten. Whatever was touched is refused, and counted. */
 static void corruption(struct story *story)
 {
     struct virtual_link link = {.latency_ms = 5, .jitter_ms = 35, .corrupt_ppm = 30 * PERCENT};
@@ -141,7 +141,7 @@ static void corruption(struct story *story)
     story_end(story);
 }
 
-/* N5: datagrams end early, or go on with bytes of somebody else. */
+/* Datagrams end early, or go on with bytes of somebody else. */
 static void truncation(struct story *story)
 {
     struct virtual_link link = {.latency_ms = 5, .jitter_ms = 35, .truncate_ppm = 30 * PERCENT};
@@ -152,7 +152,7 @@ static void truncation(struct story *story)
     story_end(story);
 }
 
-/* N6: one is cut off from four. Both sides go on. */
+/* One is cut off from four. Both sides go on. */
 static void one_against_four(struct story *story)
 {
     struct world *world = story_begin(story, 5);
@@ -167,7 +167,7 @@ static void one_against_four(struct story *story)
     story_end(story);
 }
 
-/* N6: three parts of two each. */
+/* Three parts of two each. */
 static void thirds(struct story *story)
 {
     struct world *world = story_begin(story, 6);
@@ -184,7 +184,7 @@ static void thirds(struct story *story)
     story_end(story);
 }
 
-/* N6: where the network is split changes all the time. */
+/* Where the network is split changes all the time. */
 static void rotating_split(struct story *story)
 {
     struct world *world = story_begin(story, 5);
@@ -198,7 +198,7 @@ static void rotating_split(struct story *story)
     story_end(story);
 }
 
-/* N7: n1 is not heard by n2. It is by n3, and n3 by n2. */
+/* n1 is not heard by n2. It is by n3, and n3 by n2. */
 static void one_way_cut(struct story *story)
 {
     struct world *world = story_begin(story, 3);
@@ -210,7 +210,7 @@ static void one_way_cut(struct story *story)
     story_end(story);
 }
 
-/* N7: all talk to n1, and nobody else to anybody. */
+/* All talk to n1, and nobody else to anybody. */
 static void hub(struct story *story)
 {
     struct world *world = story_begin(story, 5);
@@ -224,7 +224,7 @@ static void hub(struct story *story)
     story_end(story);
 }
 
-/* N7: each hears only the one before it. An address is proven by an answer, so in such a ring
+/* Each hears only the one before it. An address is proven by an answer, so in such a ring
  * nobody is: what holds is that nothing false comes of it, and that it is over when it is over. */
 static void ring_of_one_way_links(struct story *story)
 {
@@ -243,7 +243,7 @@ static void ring_of_one_way_links(struct story *story)
     story_end(story);
 }
 
-/* N7: one node after another is clogged, and then each is free again in another order. */
+/* One node after another is clogged, and then each is free again in another order. */
 static void clogged_one_by_one(struct story *story)
 {
     static const unsigned order[] = {2, 0, 3, 1};
@@ -266,7 +266,7 @@ static void clogged_one_by_one(struct story *story)
     story_end(story);
 }
 
-/* N8: every link is up for a second and down for a second. Nothing piles up. */
+/* Every link is up for a second and down for a second. Nothing piles up. */
 static void flapping(struct story *story)
 {
     struct virtual_link link = {
@@ -293,7 +293,7 @@ static uint16_t port_of(struct world *world, unsigned node, unsigned other)
     return 0;
 }
 
-/* N11: one after another is started again at another address. It says hello from there, and the
+/* One after another is started again at another address. It says hello from there, and the
  * others follow. */
 static void moves(struct story *story)
 {
@@ -315,7 +315,7 @@ static void moves(struct story *story)
     story_end(story);
 }
 
-/* N11: a router forgets, and a running node is seen at another address from then on. It does not
+/* A router forgets, and a running node is seen at another address from then on. It does not
  * know; the others prove the new address and follow. */
 static void address_changes_unnoticed(struct story *story)
 {
@@ -351,7 +351,7 @@ static uint64_t last_stamp(struct world *world, unsigned node)
     return last_event(world, node).hlc;
 }
 
-/* C1: the wall clock of n1 jumps while it runs, and again while it is down. Its events go on by
+/* The wall clock of n1 jumps while it runs, and again while it is down. Its events go on by
  * one, its stamps never back, and its timers do not care. */
 static void wall_clock_jumps(struct story *story)
 {
@@ -381,7 +381,7 @@ static void wall_clock_jumps(struct story *story)
     }
 }
 
-/* C2: the wall clocks are apart. What was seen is before what was written after it, nothing is
+/* The wall clocks are apart. What was seen is before what was written after it, nothing is
  * refused, and who hears from the future does not follow it there. */
 static void skewed_clocks(struct story *story)
 {
@@ -414,7 +414,7 @@ static void skewed_clocks(struct story *story)
     }
 }
 
-/* C3: a wall clock at 0, and at ends of what numbers can tell. Events are as good as any, and the
+/* A wall clock at 0, and at ends of what numbers can tell. Events are as good as any, and the
  * stamps of the others stay where they are. */
 static void absurd_clocks(struct story *story)
 {
@@ -444,7 +444,7 @@ static void absurd_clocks(struct story *story)
     }
 }
 
-/* C1: a wall clock that was eight hours ahead is put right while the node runs, or while it is
+/* A wall clock that was eight hours ahead is put right while the node runs, or while it is
  * down. From then on its events bear the right time, at every node, though their stamps count on;
  * the node tells how far those are ahead, until the clock has come there. */
 static void clock_that_was_ahead(struct story *story)
@@ -491,7 +491,7 @@ static bool count_said(void *context, unsigned from, unsigned to,
     return false;
 }
 
-/* C4, D20: a process stands still for a minute, and so does its clock's use. Then it catches up
+/* D20: a process stands still for a minute, and so does its clock's use. Then it catches up
  * once; no timer makes up for what it has missed. */
 static void pause_of_a_minute(struct story *story)
 {
@@ -513,7 +513,7 @@ static void pause_of_a_minute(struct story *story)
     story_end(story);
 }
 
-/* C5: a node comes back after more than a year. It is welcome, and so is what it has. */
+/* A node comes back after more than a year. It is welcome, and so is what it has. */
 static void year_away(struct story *story)
 {
     struct world *world = story_begin(story, 3);

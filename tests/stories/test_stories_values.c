@@ -114,7 +114,7 @@ static struct world *begin_with_value(struct story *story, unsigned nodes, const
 
 /* ---- Scenarios. ---- */
 
-/* S2: the add stays, though the remove is newer. A gets the add first, B the remove. */
+/* The add stays, though the remove is newer. A gets the add first, B the remove. */
 static void add_against_remove(struct story *story)
 {
     struct world *world = begin_with_value(story, 2, "one");
@@ -133,7 +133,7 @@ static void add_against_remove(struct story *story)
 }
 STORY(add_against_remove)
 
-/* S4: both values stay, all nodes agree which is the newest, and a union replaces both. */
+/* Both values stay, all nodes agree which is the newest, and a union replaces both. */
 static void two_devices(struct story *story)
 {
     struct world *world = story_begin(story, 3);
@@ -155,7 +155,7 @@ static void two_devices(struct story *story)
 }
 STORY(two_devices)
 
-/* S5: the customer A cancels while the restaurant B prepares. */
+/* The customer A cancels while the restaurant B prepares. */
 static void order_states(struct story *story)
 {
     struct world *world = begin_with_value(story, 2, "placed");
@@ -203,7 +203,7 @@ static bool catch_datagram(void *context, unsigned from, unsigned to,
     return true;
 }
 
-/* S18: three versions reach C in each of the six orders. Book waits for Pen, which it replaces. */
+/* Three versions reach C in each of the six orders. Book waits for Pen, which it replaces. */
 static void three_versions(struct story *story)
 {
     enum { PEN, BOOK, LAMP, VERSIONS };
@@ -249,7 +249,7 @@ static void three_versions(struct story *story)
 }
 LONG_STORY(three_versions, 4)
 
-/* S19: of two puts at one node the second stays, also if they share a commit. */
+/* Of two puts at one node the second stays, also if they share a commit. */
 static void put_twice(struct story *story)
 {
     struct world *world = begin_with_value(story, 2, "first");
@@ -266,7 +266,7 @@ static void put_twice(struct story *story)
 }
 STORY(put_twice)
 
-/* S21: the item comes back neither from a node that still shows it, nor after a restart. */
+/* The item comes back neither from a node that still shows it, nor after a restart. */
 static void stays_removed(struct story *story)
 {
     struct world *world = begin_with_value(story, 2, "pen");
@@ -287,7 +287,7 @@ static void stays_removed(struct story *story)
 }
 STORY(stays_removed)
 
-/* S22: B reads the old value until the network has healed. */
+/* B reads the old value until the network has healed. */
 static void read_apart(struct story *story)
 {
     struct world *world = begin_with_value(story, 2, "5");
@@ -303,7 +303,7 @@ static void read_apart(struct story *story)
 }
 STORY(read_apart)
 
-/* S26: each editor reads the version before, and replaces it. */
+/* Each editor reads the version before, and replaces it. */
 static void fifty_one_editors(struct story *story)
 {
     enum { EDITORS = 51 };

@@ -27,6 +27,7 @@ rules = {
   'core_symbols': [gossip_static],
   'rooms': [meson.project_build_root()],
   'documented': [],
+  'fields': [],
   'headers': [compiler],
   'layout': [],
   'lengths': [],

@@ -99,6 +99,92 @@ OTHER_USERS = {
     "store/virtual/virtual_vfs.c": r"sqlite3\.h",  # What SQLite stands on, where the store stands on SQLite.
 }
 
+NODE_FIELDS_MAX = 50
+# Who assigns the fields of a node: for each module of gossip/, its structs, and single fields as
+# STRUCT.FIELD. The innermost row counts, so the owner of a struct may set a struct in it as a whole.
+# What has no row but stands in a node belongs to node.c.
+FIELD_OWNERS = {
+    "node": ["gossip_node"],
+    "start": ["boot", "since_start.has_begun", "since_start.ms", "since_start.was_away"],
+    "library/service": ["lasting.without", "lasting.has_waited", "lasting.start"],
+    "state/authors": ["authors"],
+    "state/batch": ["batch"],
+    "state/budget": ["budgets", "peer_budget", "lasting.above"],
+    "state/contexts": ["contexts"],
+    "state/assembly": ["assemblies"],
+    "state/held": ["held"],
+    "state/pace": ["pace"],
+    "state/peers": ["peers", "peer.holdings"],
+    "state/runs": ["runs"],
+    "state/senders": ["senders"],
+    "state/signed_records": ["records"],
+    "format/keyring": ["keyring"],
+    "values/key_index": ["gossip_node.keys"],
+    "values/stretches": ["gossip_node.stretches"],
+    "history/deliver": ["deliveries", "gossip_node.have", "gossip_node.delivery"],
+    "history/departure": ["gossip_node.has_left"],
+    "history/issued": ["reissue.issued", "reissue.issued_count"],
+    "members/absence": ["absence", "gossip_node.absences_ms"],
+    "members/holdings": ["holdings"],
+    "members/lacks": ["lack", "holdings.ours", "holdings.theirs"],
+    "members/renewals": ["keyring.cluster", "keyring.missed_generation"],
+    "members/revocations": ["revocations", "holdings.records", "holdings.revocations"],
+    "members/standing": ["own_standing", "peers.out_count"],
+    "publish/branch_fetch": ["branch_fetch", "reissue.fetches", "reissue.fetch_count", "reissue.fetching",
+                             "reissue.seeks", "reissue.seek_ms"],
+    "publish/epoch": ["gossip_node.self"],
+    "publish/lineage": ["reissue.branches", "reissue.branch_count"],
+    "publish/originals": ["reissue.waiting", "reissue.waiting_count", "reissue.waiting_bytes", "reissue.is_full",
+                          "reissue.has_forgotten_put", "reissue.has_issued"],
+    "publish/reissue": ["reissue"],
+    "floors/diverged": ["reissue.has_diverged"],
+    "floors/floor_store": ["floor"],
+    "floors/prune": ["floor.still_ms"],
+    "floors/take": ["floor.stage"],
+    "sync/amnesia": ["amnesia", "reboot.noted", "since_start.was_set_back"],
+    "sync/audit": ["audits", "holdings.is_audited", "holdings.audit_stamp"],
+    "sync/door": ["since_start.refused", "strangers"],
+    "sync/double": ["doubling", "gossip_node.doubling"],
+    "sync/flow": ["flows"],
+    "sync/forks": ["inquiries", "inquiry"],
+    "sync/gap": ["peer_gap", "gossip_node.gap", "lasting.floor_reason"],
+    "sync/goals": ["goals", "goal", "lasting.marks"],
+    "sync/greet": ["greeter", "peers.target_due_ms", "peers.absent_due_ms", "peers.next_woken"],
+    "sync/pages": ["gossip_node.pages"],
+    "sync/pull": ["pulls", "pull"],
+    "sync/reboot": ["reboot", "amnesia.reboot"],
+    "sync/receipts": ["receipts", "asking", "since_start.wants_receipts"],
+    "sync/records_first": ["records_first"],
+    "sync/reports": ["reports", "reporter", "reported"],
+    "sync/round": ["turns"],
+    "sync/spread": ["spread_gathered"],
+    "sync/suspicion": ["peers.verdict_ms"],
+}
+# Every module adds to the counters, and to the stamp when it has seen or written an event. A target,
+# like an author and the loose fields of a peer, has no single owner.
+SHARED_FIELDS = {"gossip_node.stats", "gossip_node.hlc", "target"}
+# Who still assigns what another owns. Add nothing: call a function of the owner. The check also
+# fails for an entry that is not needed any more.
+FOREIGN_WRITES = {
+    "node": ["authors.dirty_end"],
+    "start": ["deliveries.last_ttl", "gossip_node.delivery", "gossip_node.have", "gossip_node.self"],
+    "state/pace": ["reports.absent_ms", "reports.absent_pause_ms", "reports.due_ms", "reports.round_ms"],
+    "state/peers": ["peers.target_due_ms", "pull.fails", "pull.open", "reporter.surveyed_ms", "reporter.unanswered"],
+    "history/issued": ["reissue.has_issued", "reissue.is_due", "reissue.learn_ms", "reissue.seeks"],
+    "members/cuts": ["gossip_node.have"],
+    "publish/epoch": ["amnesia.began_with_evidence", "amnesia.evidence", "amnesia.is_minted", "amnesia.known_boot",
+                      "reboot.may_lack_events"],
+    "publish/originals": ["reissue.issued_count"],
+    "publish/reissue": ["reissue.has_forgotten_put", "reissue.is_full", "reissue.seek_ms", "reissue.seeks",
+                        "reissue.waiting", "reissue.waiting_bytes", "reissue.waiting_count"],
+    "sync/comparison": ["gossip_node.have"],  # Only as an exhibit of the museum.
+    "sync/door": ["keyring.missed_generation"],
+    "sync/records_first": ["pull.again"],
+    "sync/refuse": ["own_standing.has_untold"],
+    "sync/suspicion": ["reported.fresh_ms"],
+    "library/intake": ["reissue.is_due"],
+}
+
 
 class Fault(Exception):
     """What breaks a rule."""
@@ -168,6 +254,75 @@ def owners(root):
                     users.append(path)
         if len(users) > 1:
             yield f"{pattern}: has {len(users)} owners: {' '.join(map(str, users))}"
+
+
+def without_comments(text):
+    return re.sub(r'/\*.*?\*/|"(?:\\.|[^"\\\n])*"', lambda match: "\n" * match[0].count("\n"), text, flags=re.S)
+
+
+def struct_fields(texts):
+    """For each named struct, the struct that each of its fields is or points to, or None."""
+    structs = {}
+    for text in texts:
+        count = 1
+        while count:  # The innermost braces first.
+            def note(match):
+                if match[2]:
+                    structs.setdefault(match[2], {}).update(
+                        (name, struct or None) for struct, name in re.findall(
+                            r"(?:struct (\w+)|\w)[\s*]*?\(?\**\s*\b(\w+)\)?(?:\[[^;]*\])?;", match[3]))
+                return f"struct {match[2]}" if match[1] == "struct" and match[2] else "int"
+            text, count = re.subn(r"\b(struct|enum|union) ?(\w*) \{([^{}]*)\}", note, text)
+    return structs
+
+
+PLACE = r"(?<![\w.>])(\w+)((?:(?:->|\.)\w+|\[(?:[^][]|\[[^]]*\])*\])+)"
+WRITES = [re.compile(pattern) for pattern in (
+    PLACE + r"\s*(?:(?:[-+*/%|&^]|<<|>>)?=(?!=)|\+\+|--)",
+    r"(?:\+\+|--)" + PLACE,
+    r"\b(?:mem(?:cpy|set|move)|put_fixed|gossip_vclock_(?:set|raise|merge|copy))\(\s*&?" + PLACE)]
+
+
+def assignments(text, structs):
+    """(line, [(struct, field)...]) for each field that a function assigns, from the outermost struct
+    behind the last pointer to the field itself."""
+    for function in re.finditer(r"^\w[^;{}]*\)\n\{\n.*?^\}", text, re.M | re.S):
+        variables = {name: struct for struct, name in re.findall(r"\bstruct (\w+) \*(\w+)", function[0])}
+        for write in (match for pattern in WRITES for match in pattern.finditer(function[0])):
+            struct, way = variables.get(write[1]), []
+            for arrow, field in re.findall(r"(->|\.)(\w+)", re.sub(r"\[(?:[^][]|\[[^]]*\])*\]", "", write[2])):
+                way = [*(way if arrow == "." else []), (struct, field)]
+                struct = structs.get(struct, {}).get(field)
+            yield text.count("\n", 0, function.start() + write.start()) + 1, way
+
+
+def fields(root, owned=None, excepted=None):
+    """A node has few fields of its own, and only its owner assigns a field."""
+    owner_of = {row: module for module, rows in (owned or FIELD_OWNERS).items() for row in rows}
+    unused = {(module, row) for module, rows in (FOREIGN_WRITES if excepted is None else excepted).items()
+              for row in rows}
+    allowed = set(unused)
+    texts = {path: without_comments(text) for path, text in sources(root, ["gossip"])}
+    structs = struct_fields(texts.values())
+    if len(structs["gossip_node"]) > NODE_FIELDS_MAX:
+        yield f"struct gossip_node: has {len(structs['gossip_node'])} fields; gather some in their module's struct"
+    for row in owner_of:
+        struct, _, field = row.partition(".")
+        if struct not in structs or (field and field not in structs[struct]):
+            yield f"FIELD_OWNERS: there is no {row}"
+    for path, text in texts.items():
+        module = path.with_suffix("").as_posix()[len("gossip/"):]
+        for line, way in assignments(text, structs) if module != "state/museum" else ():
+            rows = [row for struct, field in way[::-1] for row in (f"{struct}.{field}", struct)]
+            row = next((row for row in rows if row in owner_of or row in SHARED_FIELDS), None)
+            if owner_of.get(row, module) == module:
+                continue
+            name = rows[rows.index(row) // 2 * 2]
+            unused.discard((module, name))
+            if (module, name) not in allowed:
+                yield f"{path}:{line}: assigns {name}, which belongs to {owner_of[row]}.c"
+    for module, row in sorted(unused):
+        yield f"FOREIGN_WRITES: {module} does not assign {row} any more; take it out"
 
 
 def core_symbols(root, archive, nm="nm"):
@@ -560,7 +715,7 @@ def tests(root):
 
 
 CHECKS = {check.__name__: check
-          for check in (arrows, rooms, mapped, links, lengths, owners, core_symbols, museum, limits, said, printed_json,
+          for check in (arrows, rooms, mapped, links, lengths, owners, fields, core_symbols, museum, limits, said, printed_json,
                         symbols, server_symbols, sim_symbols, documented, headers, cplusplus, layout, tests)}
 
 

@@ -142,6 +142,38 @@ class Structure(unittest.TestCase):
                 found = list(structure.core_symbols(ROOT, archive))
                 self.assertEqual(len(found), count, found)
 
+    def test_fields(self):
+        def node(more=""):
+            return ("struct floor {\n    int stage;\n    struct marks {\n        int side[2];\n    } marks;\n};\n"
+                    "struct gossip_node {\n    struct floor floor;\n    struct floor **others;\n"
+                    f"    int now_ms; /* a; b; */\n{more}}};\n")
+
+        def code(statement):
+            return f"void f(struct gossip_node *node)\n{{\n    struct floor *floor = &node->floor;\n\n    {statement}\n}}\n"
+
+        def check(excepted=(), rows=("floor",)):
+            return lambda root: structure.fields(
+                root, {"node": ["gossip_node"], "floor": rows, "take": ["floor.stage"]}, {"gap": excepted})
+
+        good = {"gossip/state.h": node(), "gossip/node.c": code("node->floor = (struct floor){0};"),
+                "gossip/floor.c": code("floor->marks.side[0] = 1;"), "gossip/take.c": code("node->floor.stage++;"),
+                "gossip/gap.c": code("g(node->now_ms == 1, floor->stage <= 1); /* floor->stage = 1; */")}
+        self.check(check(), good)
+        for statement, piece in [
+                ("node->floor.stage = 1;", "gap.c:5: assigns floor.stage, which belongs to take.c"),
+                ("floor->marks.side[node->now_ms] |= 1;", "floor.marks, which belongs to floor.c"),
+                ("--node->others[0]->stage;", "floor.stage"),
+                ("memset(&floor->marks, 0, 1);", "floor.marks"),
+                ("node->now_ms += 1;", "belongs to node.c"),
+        ]:
+            with self.subTest(statement=statement):
+                self.check(check(), {**good, "gossip/gap.c": code(statement)}, piece)
+        self.check(check(["floor.stage"]), {**good, "gossip/gap.c": code("floor->stage = 1;")})
+        self.check(check(["floor.stage"]), good, "take it out")
+        self.check(check(rows=["floor", "floor.gone"]), good, "there is no floor.gone")
+        for count, expected in [(47, []), (48, ["has 51 fields"])]:
+            self.check(check(), {**good, "gossip/state.h": node("".join(f"int a{i};" for i in range(count)))}, *expected)
+
     def test_rooms(self):
         """A call and an include from a lower room to a higher one, and the other way round."""
         for top, high, room, count in [

@@ -1,4 +1,4 @@
-#include "gossip/library/saving.h"
+#include "gossip/library/floor_export.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -11,8 +11,8 @@
 
 enum { SLICE_BYTES = 262144 };
 
-int saving_find_dropped(struct gossip_node *node, const struct take *take, struct query *query,
-                        dropped_visit *visit, void *context)
+int floor_export_find_dropped(struct gossip_node *node, const struct take *take,
+                              struct query *query, dropped_visit *visit, void *context)
 {
     struct writer page = {0};
     int result = give_page(node, query, &page);
@@ -128,66 +128,66 @@ static int is_retained(struct gossip *gossip, const struct take *take, uint64_t 
 static int begin(struct gossip *gossip)
 {
     const struct gossip_node *node = gossip->node;
-    struct saving *saving = &gossip->saving;
+    struct floor_export *state = &gossip->floor_export;
 
-    *saving = (struct saving){.until = node->delivery};
+    *state = (struct floor_export){.until = node->delivery};
     for (size_t i = 0; i < node->authors.count; i++) {
         const struct author *author = node->authors.items[i];
 
         if (author_have(author) > author->stored.floor)
-            saving->events += author_have(author) - author->stored.floor;
+            state->events += author_have(author) - author->stored.floor;
     }
-    return gossip_export_open(gossip, GOSSIP_ALL_AUTHORS, &saving->archive);
+    return gossip_export_open(gossip, GOSSIP_ALL_AUTHORS, &state->archive);
 }
 
 static int write_slice(struct gossip *gossip)
 {
     struct gossip_saver *saver = gossip->options.saver;
-    struct saving *saving = &gossip->saving;
+    struct floor_export *state = &gossip->floor_export;
     const char *name = "";
     size_t size = 0;
     int more = 1;
 
-    for (size_t done = 0; done < SLICE_BYTES && more > 0 && saving->refused >= 0; done += size) {
+    for (size_t done = 0; done < SLICE_BYTES && more > 0 && state->refused >= 0; done += size) {
         const uint8_t *bytes;
 
-        more = gossip_export_next(saving->archive, &bytes, &size);
+        more = gossip_export_next(state->archive, &bytes, &size);
         if (more >= 0)
-            saving->refused =
+            state->refused =
                 more > 0 ? saver->ops->write(saver, bytes, size) : saver->ops->finish(saver, &name);
     }
-    if (more != 0 || saving->refused < 0)
-        return more < 0 ? more : saving->refused;
-    gossip_export_close(saving->archive);
-    saving->archive = NULL;
-    saving->is_done = true;
+    if (more != 0 || state->refused < 0)
+        return more < 0 ? more : state->refused;
+    gossip_export_close(state->archive);
+    state->archive = NULL;
+    state->is_done = true;
     notice_push_text(
-        gossip, &(struct gossip_notice){.kind = GOSSIP_NOTICE_EXPORTED, .number = saving->events},
+        gossip, &(struct gossip_notice){.kind = GOSSIP_NOTICE_EXPORTED, .number = state->events},
         name);
     return GOSSIP_OK;
 }
 
-int saving_work(struct gossip *gossip, const struct take *take)
+int floor_export_work(struct gossip *gossip, const struct take *take)
 {
     struct gossip_node *node = gossip->node;
-    struct saving *saving = &gossip->saving;
+    struct floor_export *state = &gossip->floor_export;
     uint64_t last_gone;
     int result;
 
     if (gossip->options.saver == NULL || !node_keeps_events(node) || MUSEUM(DROP_UNSAVED))
         return 0;
-    if (saving->archive != NULL) {
+    if (state->archive != NULL) {
         result = write_slice(gossip);
         return result < 0 ? result : 1;
     }
-    if (saving->query.kind != 0) {
-        result = saving_find_dropped(node, take, &saving->query, name_dropped,
-                                     &(struct naming){gossip, take});
+    if (state->query.kind != 0) {
+        result = floor_export_find_dropped(node, take, &state->query, name_dropped,
+                                           &(struct naming){gossip, take});
         return result < 0 && result != GOSSIP_ERR_INDEXING ? result : 1;
     }
     /* Another peer may have brought more events below the floor during the export. */
     result = take_last_gone(node, take, &last_gone);
-    if (result < 0 || (saving->is_done && last_gone <= saving->until))
+    if (result < 0 || (state->is_done && last_gone <= state->until))
         return result < 0 ? result : 0;
     result = may_drop_values(node, take) && (last_gone > 0 || node->floor.marks.kept > 0);
     if (result == 0 && last_gone > 0)
@@ -198,15 +198,15 @@ int saving_work(struct gossip *gossip, const struct take *take)
         return result;
     result = begin(gossip);
     if (may_drop_values(node, take))
-        saving->query.kind = QUERY_PLACES;
+        state->query.kind = QUERY_PLACES;
     return result < 0 ? result : 1;
 }
 
-void saving_end(struct gossip *gossip)
+void floor_export_end(struct gossip *gossip)
 {
-    if (gossip->saving.archive != NULL) {
-        gossip_export_close(gossip->saving.archive);
+    if (gossip->floor_export.archive != NULL) {
+        gossip_export_close(gossip->floor_export.archive);
         gossip->options.saver->ops->discard(gossip->options.saver);
     }
-    gossip->saving = (struct saving){0};
+    gossip->floor_export = (struct floor_export){0};
 }
