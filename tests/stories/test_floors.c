@@ -113,6 +113,7 @@ static void prunes_wrongly(struct world *world, unsigned node)
 {
     struct gossip_node *liar = world_gossip(world, node)->node;
 
+    world_gossip(world, node)->checks = 0; /* No receipt has told these flags. */
     for (size_t i = 0; i < liar->peers.count; i++) {
         struct holdings *holdings = &liar->peers.items[i]->holdings;
 
@@ -397,6 +398,7 @@ static void claims_too_much(struct story *story)
     story_tells(world, 0, "one");
     settle(world);
     author = liar->authors.items[story_author(world, 1, 0)];
+    world_gossip(world, 1)->checks = 0;
     author->stored.have = author->tail.seq = 2;
     author_stir(&liar->authors, author);
     liar->space.is_read_only = true;

@@ -168,6 +168,8 @@ static void add_known(struct world *world, size_t count, struct splitmix *lots)
     for (unsigned i = 0; i < NODES; i++) {
         struct authors *authors = &inside(world, i)->authors;
 
+        if (count > 0)
+            world_gossip(world, i)->checks = 0; /* These authors are made up. */
         for (size_t j = 0; j < count; j++) {
             struct gossip_author_record record = {
                 .number = (uint32_t)authors->count, .have = 1, .floor = 1};
