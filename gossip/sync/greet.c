@@ -398,6 +398,7 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
             target->urgent = false;
             target->interval_ms = GOSSIP_HELLO_MAX_MS;
             target->due_ms = node->now_ms + GOSSIP_HELLO_MAX_MS;
+            node->peers.target_due_ms = least(node->peers.target_due_ms, target->due_ms);
         } else if (greeting->message.boot_id != node->boot.id &&
                    greeting_verify(node->crypto, node->identity->cluster, DATAGRAM_HELLO, greeting,
                                    certificate.key, NULL)) {

@@ -419,6 +419,7 @@ static bool goes_on(struct gossip_node *node, uint32_t number)
     if (peer->pull.dropped != node->stats.dropped || node->space.is_read_only)
         return false;
     peer->pull.promise_ms = promise_end(node, peer);
+    peer_stir(&node->peers, peer);
     for (size_t i = 0; i < peer->pull.want_count; i++) {
         struct pull_want *want = &peer->pull.wants[i];
         struct author *author;
