@@ -214,7 +214,9 @@ void round_check(const struct gossip_node *node, const struct sample *sample)
         return;
     if (peer->state != GOSSIP_PEER_ALIVE)
         assert(!peer->in_step && !peer_has_open_exchange(peer));
-    else if (peer->exchange != EXCHANGE_NONE || peer->check_ms != 0)
+    else if (peer->exchange != EXCHANGE_NONE)
         assert(peers_next_due(&node->peers, peer->number,
                               most(find_due(node, peer), node->now_ms)) == peer->number);
+    else if (peer->check_ms != 0)
+        assert(peers_next_due(&node->peers, peer->number, peer->check_ms) == peer->number);
 }
