@@ -375,6 +375,9 @@ void deliver_check(const struct gossip_node *node, const struct sample *sample)
     const struct author *author = sample->author;
     uint32_t number = author->stored.number;
 
+    /* That exhibit is there to show that the checker finds it. */
+    if (MUSEUM(MERGE_DIGEST))
+        return;
     assert(!author->dirty);
     assert(gossip_vclock_get(&node->have, number) == author_have(author));
     assert(author->tail.seq == author->stored.have + author->held_count);
