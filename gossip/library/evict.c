@@ -79,12 +79,10 @@ static void add_admitted(const struct gossip_node *node, const uint8_t *key,
     for (size_t i = 0; i < node->records.count; i++) {
         const struct signed_record *record = node->records.items[i];
         struct eviction_last last = {.seq = GOSSIP_COUNTER_MAX};
-        struct wire_arena arena;
         struct certificate certificate;
 
-        if (record->type != GOSSIP_SIGNED_CERTIFICATE ||
-            !certificate_read(node->crypto, &arena, record->bytes, record->size, &certificate) ||
-            !certificate.has_issuer || memcmp(certificate.issuer, key, GOSSIP_KEY_SIZE) != 0 ||
+        if (!record_certificate(node->crypto, record, &certificate) || !certificate.has_issuer ||
+            memcmp(certificate.issuer, key, GOSSIP_KEY_SIZE) != 0 ||
             standing_is_void(node, &certificate))
             continue;
         memcpy(last.epoch, certificate.id, GOSSIP_EPOCH_SIZE);
@@ -139,7 +137,7 @@ static int check_right(const struct gossip_node *node, const struct gossip_clust
         return GOSSIP_ERR_LEFT;
     if (cluster != NULL)
         return renewals_check(node, cluster);
-    if (node->end != NULL)
+    if (node->standing.end != NULL)
         return GOSSIP_ERR_EVICTED;
     return certificate_may_evict(own) ||
                    (!own->has_issuer && (own->rights & GOSSIP_RIGHT_EVICT) != 0 && is_removal &&

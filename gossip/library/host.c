@@ -40,12 +40,12 @@ bool host_is_restorable(const struct gossip *gossip)
 
 uint64_t host_period_ms(const struct gossip *gossip)
 {
-    return gossip->node->period_ms;
+    return gossip->node->options.period_ms;
 }
 
 uint64_t host_running_ms(const struct gossip *gossip)
 {
-    return gossip->node->now_ms - gossip->node->start_ms;
+    return gossip->node->now_ms - gossip->node->lasting.start.ms;
 }
 
 bool host_outruns_budget(struct gossip *gossip)
@@ -56,7 +56,8 @@ bool host_outruns_budget(struct gossip *gossip)
 const struct gossip_address *host_sender(const struct gossip *gossip, uint64_t delivery,
                                          bool *ret_is_pulled)
 {
-    return senders_find(&gossip->node->senders, &gossip->node->peers, delivery, ret_is_pulled);
+    return senders_find(&gossip->node->deliveries.senders, &gossip->node->peers, delivery,
+                        ret_is_pulled);
 }
 
 bool host_hears_most(const struct gossip *gossip)

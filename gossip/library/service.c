@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/base/options.h"
 #include "gossip/floors/floor_store.h"
 #include "gossip/library/consumer.h"
@@ -40,61 +41,47 @@ uint64_t service_now_ms(const struct gossip *gossip)
     return gossip->options.time->ops->monotonic_ms(gossip->options.time);
 }
 
+int store_save_number(struct gossip_store *store, const char *name, uint64_t number)
+{
+    struct gossip_record record = {.kind = GOSSIP_RECORD_META,
+                                   .as.meta = {.name = name, .number = number}};
+
+    return store->ops->save(store, &record, 1);
+}
+
 static uint64_t wall_ms(struct gossip *gossip)
 {
     return gossip->options.time->ops->wall_ms(gossip->options.time);
 }
 
-/* Makes the node from the store. boot_count is as in struct gossip_node_config. */
-static int make_node(struct gossip *gossip, uint64_t boot_count)
+/* Makes the node from the store. The arguments are as in struct gossip_node_config. */
+static int make_node(struct gossip *gossip, uint64_t boot_count, const struct lasting *lasting)
 {
-    const struct gossip_options *options = &gossip->options;
+    struct gossip_time *time = gossip->options.time;
     struct gossip_node_config config = {
-        .crypto = options->crypto,
-        .identity = options->identity,
-        .store = options->store,
+        .options = gossip->options,
+        .lasting = lasting,
         .now_ms = service_now_ms(gossip),
         .wall_ms = wall_ms(gossip),
-        .period_ms = options->period_ms,
-        .payload_max = options->payload_max,
-        .fanout = options->fanout,
-        .choice = options->choice,
-        .joins = gossip->joins,
-        .join_count = options->join_count,
-        .awaits_joins = options->joins_awaited > 0,
         .boot_count = boot_count,
-        .is_offline = options->transport == NULL,
+        .is_offline = gossip->options.transport == NULL,
         .is_read_only = gossip->read_only,
-        .alone_after_ms = options->alone_after_ms,
-        .budgets = options->budgets,
-        .table = options->table,
+        .is_uncounted = gossip->is_uncounted,
         .index_every = gossip->index_every,
-        .absent_ms = options->absent_ms,
-        .rate_max = options->rate_max,
-        .advertised = options->advertised,
-        .asks_versions = (options->flags & GOSSIP_ASK_VERSIONS) != 0,
-        .machine_boot = (options->flags & GOSSIP_RESTORABLE) != 0 ? options->machine_boot : NULL,
-        /* A node that cannot write need not ask its peers before it writes. */
-        .has_waited = gossip->has_waited || gossip->is_uncounted,
-        .has_dated = gossip->has_dated,
     };
-    int error = options->time->ops->random(options->time, config.seed, sizeof(config.seed));
+    int error = time->ops->random(time, config.seed, sizeof(config.seed));
 
     if (error >= 0)
         error = gossip_node_create(&config, &gossip->node);
     gossip_wipe(config.seed, sizeof(config.seed));
-    if (error < 0)
-        return error;
-    gossip_node_set_read_only(gossip->node, gossip->read_only);
-    gossip->node->marks = gossip->marks;
-    gossip->node->without = gossip->without;
-    room_brief(gossip);
-    return GOSSIP_OK;
+    if (error >= 0)
+        room_brief(gossip);
+    return error;
 }
 
 void service_switch_off(struct gossip *gossip, unsigned without)
 {
-    gossip->without = gossip->node->without = without;
+    gossip->node->lasting.without = without;
 }
 
 static int check_options(const struct gossip_options *options)
@@ -140,6 +127,10 @@ static int copy_options(struct gossip *gossip, const struct gossip_options *opti
             return GOSSIP_ERR_INVALID;
         gossip->options.retention = &gossip->retention;
     }
+    if (options->advertised != NULL) {
+        gossip->advertised = *options->advertised;
+        gossip->options.advertised = &gossip->advertised;
+    }
     gossip->after = options->after;
     if (gossip->options.poison_crashes == 0)
         gossip->options.poison_crashes = GOSSIP_POISON_NEVER;
@@ -148,7 +139,7 @@ static int copy_options(struct gossip *gossip, const struct gossip_options *opti
         return GOSSIP_ERR_NOMEM;
     if (options->join_count > 0)
         memcpy(gossip->joins, options->joins, options->join_count * sizeof(*gossip->joins));
-    gossip->options.joins = NULL;
+    gossip->options.joins = gossip->joins;
     return GOSSIP_OK;
 }
 
@@ -174,14 +165,15 @@ static void tell_of_disk(struct gossip *gossip, bool is_full)
 static int write_side(struct gossip *gossip, bool is_saved)
 {
     struct gossip_store *store = gossip->options.store;
-    struct gossip_side side = {.boot = gossip_node_boot(gossip->node)};
-    uint64_t have;
+    struct gossip_side side = {.boot = gossip->node->boot.count};
+    const struct gossip_author_record *own = gossip_node_own(gossip->node);
+    uint64_t have = own->have;
     bool same_epoch;
     int error;
 
     if ((store->ops->abilities & GOSSIP_STORE_SIDE) == 0)
         return GOSSIP_OK;
-    gossip_node_own(gossip->node, side.epoch, &have);
+    memcpy(side.epoch, own->epoch, GOSSIP_EPOCH_SIZE);
     /* Without a network, the first batch saves the boot. The side file must not name the boot
      * earlier. */
     if (!gossip->has_side && !is_saved)
@@ -194,8 +186,7 @@ static int write_side(struct gossip *gossip, bool is_saved)
     /* The lease counts from what is saved. A mark further ahead would show a store that was set
      * back, if the process ended before this batch is saved. */
     side.mark = gossip->saved_have + GOSSIP_LEASE < have ? have : gossip->saved_have + GOSSIP_LEASE;
-    if (side.mark > GOSSIP_COUNTER_MAX)
-        side.mark = GOSSIP_COUNTER_MAX;
+    side.mark = least(side.mark, GOSSIP_COUNTER_MAX);
     error = store->ops->write_side(store, &side);
     if (error < 0)
         return error;
@@ -232,7 +223,7 @@ static int count_start(struct gossip *gossip)
     if (error < 0)
         return error;
     gossip->saved = gossip->node->stats;
-    gossip->counted_boot = gossip_node_boot(gossip->node);
+    gossip->counted_boot = gossip->node->boot.count;
     notices_push_all(gossip, &effects);
     /* A process that only reads must not change the side file. */
     return gossip->options.transport != NULL || effects.record_count > 0 ? write_side(gossip, true)
@@ -247,7 +238,7 @@ static int count_start(struct gossip *gossip)
  */
 static int start_uncounted(struct gossip *gossip)
 {
-    uint64_t boot = gossip->options.transport == NULL ? 0 : gossip_node_boot(gossip->node);
+    uint64_t boot = gossip->options.transport == NULL ? 0 : gossip->node->boot.count;
 
     gossip_node_destroy(gossip->node);
     gossip->node = NULL;
@@ -256,7 +247,7 @@ static int start_uncounted(struct gossip *gossip)
     gossip->retry_after_ms = RETRY_MS;
     gossip->retry_ms = service_now_ms(gossip) + RETRY_MS;
     tell_of_disk(gossip, true);
-    return make_node(gossip, boot);
+    return make_node(gossip, boot, NULL);
 }
 
 int gossip_create(const struct gossip_options *options, struct gossip **ret_gossip)
@@ -282,7 +273,7 @@ int service_create(const struct gossip_options *given, size_t index_every,
     gossip->read_only = options.identity->is_public;
     error = copy_options(gossip, &options);
     if (error >= 0)
-        error = make_node(gossip, 0);
+        error = make_node(gossip, 0, NULL);
     if (error >= 0)
         error = room_start(gossip);
     if (error >= 0)
@@ -322,7 +313,7 @@ void gossip_destroy(struct gossip *gossip)
     if (gossip == NULL)
         return;
     send_rest(gossip);
-    saving_end(gossip);
+    floor_export_end(gossip);
     poison_take_back(gossip); /* If this fails, the event counts as the reason for one more end. */
     poison_clear(gossip);
     gossip_node_destroy(gossip->node);
@@ -395,10 +386,8 @@ int gossip_timeout_ms(struct gossip *gossip)
         deadline = UINT64_MAX; /* There is nobody to ask. */
     if (gossip->read_only && gossip->retry_ms < deadline)
         deadline = gossip->retry_ms;
-    if (ttl_deadline_ms(gossip) < deadline)
-        deadline = ttl_deadline_ms(gossip);
-    if (unconfirmed_deadline_ms(gossip) < deadline)
-        deadline = unconfirmed_deadline_ms(gossip);
+    deadline = least(deadline, ttl_deadline_ms(gossip));
+    deadline = least(deadline, unconfirmed_deadline_ms(gossip));
     if (deadline == UINT64_MAX)
         return -1;
     if (deadline <= now)
@@ -483,8 +472,7 @@ static void keep_run(struct gossip_node *node, const struct gossip_node *stale)
         author->in_run = stale->authors.items[i]->in_run;
         if (author->in_run.first_written > author->stored.have)
             author->in_run.first_written = 0;
-        if (author->in_run.confirmed > author->stored.have)
-            author->in_run.confirmed = author->stored.have;
+        author->in_run.confirmed = least(author->in_run.confirmed, author->stored.have);
     }
 }
 
@@ -495,22 +483,14 @@ int service_make_again(struct gossip *gossip)
     int error;
 
     gossip_stats(gossip, &past);
-    saving_end(gossip);
+    floor_export_end(gossip);
     gossip->is_stale = true;
-    error = make_node(gossip, gossip_node_boot(stale));
-    if (error < 0) {
-        gossip->node = stale;
+    error = make_node(gossip, stale->boot.count, &stale->lasting);
+    if (error < 0)
         return error;
-    }
-    gossip->node->start_ms = stale->start_ms; /* It is as old as the process: see double.c. */
-    gossip->past = past;                      /* Counters go on. */
-    memcpy(gossip->node->budgets.above, stale->budgets.above, sizeof(stale->budgets.above));
-    gossip->node->receipts.are_wanted = stale->receipts.are_wanted;
-    gossip->node->was_away = stale->was_away;
-    gossip->node->refused = stale->refused;
+    gossip->past = past; /* Counters go on. */
     keep_run(gossip->node, stale);
     absence_keep(gossip->node, stale);
-    gossip->node->amnesia.was_set_back = stale->amnesia.was_set_back;
     gossip->saved = (struct gossip_stats){0};
     gossip_node_destroy(stale);
     gossip->is_stale = false;
@@ -529,12 +509,12 @@ static uint64_t later(uint64_t retry_after_ms)
     return retry_after_ms * 2 < RETRY_MAX_MS ? retry_after_ms * 2 : RETRY_MAX_MS;
 }
 
-int service_fall_read_only(struct gossip *gossip)
+int service_fall_read_only(struct gossip *gossip, bool is_floor)
 {
     /* The deletes among the batch's publications get another try, with the reserve. */
-    if (!gossip->read_only && gossip->node->has_reserve)
+    if (!gossip->read_only && gossip->node->space.has_reserve)
         gossip->next = gossip->first;
-    room_note_full(gossip);
+    room_note_full(gossip, is_floor);
     gossip->falls++;
     if (!gossip->read_only) {
         bool soon =
@@ -557,6 +537,7 @@ int service_fall_read_only(struct gossip *gossip)
 static int count_late(struct gossip *gossip)
 {
     struct gossip_node *uncounted = gossip->node;
+    struct lasting lasting = uncounted->lasting;
     struct gossip_stats saved = gossip->saved;
     struct gossip_stats past;
     int error;
@@ -564,7 +545,8 @@ static int count_late(struct gossip *gossip)
     gossip_stats(gossip, &past);
     gossip->read_only = false;
     gossip->is_uncounted = false;
-    error = make_node(gossip, gossip->counted_boot);
+    lasting.start = (struct since_start){0};
+    error = make_node(gossip, gossip->counted_boot, &lasting);
     if (error >= 0) {
         error = count_start(gossip);
         if (error < 0)
@@ -578,7 +560,6 @@ static int count_late(struct gossip *gossip)
         return error;
     }
     gossip->past = past; /* Counters go on. */
-    memcpy(gossip->node->budgets.above, uncounted->budgets.above, sizeof(uncounted->budgets.above));
     gossip_node_destroy(uncounted);
     return GOSSIP_OK;
 }
@@ -586,16 +567,15 @@ static int count_late(struct gossip *gossip)
 /* Tries whether there is room again, by saving something that is saved already. */
 static int try_writing(struct gossip *gossip)
 {
-    struct gossip_record record = {
-        .kind = GOSSIP_RECORD_META,
-        .as.meta = {.name = "boot", .number = gossip_node_known_boot(gossip->node)}};
     struct gossip_store *store = gossip->options.store;
     int error;
 
     if (!gossip->read_only || gossip->retry_ms > service_now_ms(gossip))
         return GOSSIP_OK;
     floor_need(gossip->node, GOSSIP_NEED_WRITE);
-    error = gossip->is_uncounted ? count_late(gossip) : store->ops->save(store, &record, 1);
+    error = gossip->is_uncounted
+                ? count_late(gossip)
+                : store_save_number(store, "boot", gossip->node->amnesia.known_boot);
     if (error == GOSSIP_ERR_FULL) {
         gossip->retry_after_ms = later(gossip->retry_after_ms);
         gossip->retry_ms = service_now_ms(gossip) + gossip->retry_after_ms;
@@ -605,17 +585,19 @@ static int try_writing(struct gossip *gossip)
         return error;
     gossip->read_only = false;
     gossip->freed_ms = service_now_ms(gossip);
-    gossip_node_set_read_only(gossip->node, false);
     room_brief(gossip);
     return GOSSIP_OK;
 }
 
 /* Handles a batch for which the disk is too full. A node that has a double stops all the same; its
  * next start has to discover the double again. */
-static int run_out_of_room(struct gossip *gossip, const struct gossip_effects *effects)
+static int run_out_of_room(struct gossip *gossip, const struct gossip_effects *effects,
+                           bool *ret_more)
 {
-    return gossip_node_is_cloned(gossip->node) ? stop_as_clone(gossip, effects)
-                                               : service_fall_read_only(gossip);
+    *ret_more = false;
+    return gossip_node_is_cloned(gossip->node)
+               ? stop_as_clone(gossip, effects)
+               : service_fall_read_only(gossip, floor_is_taking(&gossip->node->floor));
 }
 
 /* Sends requests for events before the batch is saved. No crash can make them false, and the
@@ -664,7 +646,7 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
     int error = step_waiting(gossip, ret_more);
 
     /* Without a transport there may be nothing to step. The last batch is saved and shown. */
-    if (error >= 0 && gossip->node->taken)
+    if (error >= 0 && gossip->node->step.is_taken)
         return GOSSIP_OK;
     if (error >= 0)
         error = gossip_node_take(gossip->node, &effects);
@@ -682,20 +664,16 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
     error = effects.record_count > 0 ? consumer_note(gossip) : GOSSIP_OK;
     if (error >= 0 && effects.record_count > 0)
         error = write_side(gossip, false);
-    if (error == GOSSIP_ERR_FULL) {
-        *ret_more = false;
-        return run_out_of_room(gossip, &effects);
-    }
+    if (error == GOSSIP_ERR_FULL)
+        return run_out_of_room(gossip, &effects, ret_more);
     if (error < 0)
         return error;
     if (effects.record_count > 0) {
         error = MUSEUM(CLOCK_APART)
                     ? museum_save_apart(store, &effects)
                     : store->ops->save(store, effects.records, effects.record_count);
-        if (error == GOSSIP_ERR_FULL) {
-            *ret_more = false;
-            return run_out_of_room(gossip, &effects);
-        }
+        if (error == GOSSIP_ERR_FULL)
+            return run_out_of_room(gossip, &effects, ret_more);
         if (error < 0 && !MUSEUM(GO_ON))
             return error;
         if (!gossip->read_only && gossip->node->batch.event_count > 0)
@@ -706,15 +684,15 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
         if (error < 0)
             return error == GOSSIP_ERR_FULL || error == GOSSIP_ERR_NOMEM ? GOSSIP_ERR_IO : error;
     }
-    if (!gossip->is_uncounted) {
-        gossip->has_waited = gossip_node_may_publish(gossip->node);
-        gossip->has_dated = gossip_node_has_dated(gossip->node);
-    }
+    if (!gossip->is_uncounted)
+        gossip->node->lasting.has_waited = gossip_node_may_publish(gossip->node);
     if (gossip_node_is_cloned(gossip->node))
         return stop_as_clone(gossip, &effects);
     gossip->deadline_ms = effects.deadline_ms;
     if (!MUSEUM(SEND_EARLY))
         show(gossip, &effects);
+    if (gossip->checks > 0)
+        gossip_node_check(gossip->node, gossip->checks++);
     return GOSSIP_OK;
 }
 

@@ -28,15 +28,6 @@
 
 /* ---- What records tell. ---- */
 
-static bool read_eviction(const struct gossip_node *node, const struct signed_record *record,
-                          struct eviction *ret_eviction)
-{
-    struct wire_arena arena;
-
-    return record->type == GOSSIP_SIGNED_EVICTION &&
-           eviction_read(node->crypto, &arena, record->bytes, record->size, ret_eviction);
-}
-
 /* Finds the eviction with the lowest cut for this key and epoch, and that cut. NULL: there is
  * none. epoch is NULL: any eviction of the key. */
 static const struct signed_record *find_eviction(const struct gossip_node *node, const uint8_t *key,
@@ -51,7 +42,7 @@ static const struct signed_record *find_eviction(const struct gossip_node *node,
         uint64_t cut;
 
         if (!eviction_may_name(record->bytes, record->size, key) ||
-            !read_eviction(node, record, &eviction) ||
+            !record_eviction(node->crypto, record, &eviction) ||
             memcmp(eviction.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
         cut = epoch == NULL ? 1 : eviction_cut(&eviction, epoch);
@@ -91,30 +82,32 @@ const struct signed_record *cuts_record(const struct gossip_node *node, const st
                : find_eviction(node, author->stored.key, author->stored.epoch, &cut);
 }
 
-static bool read_proof(const struct gossip_node *node, const struct signed_record *record,
-                       struct proof *ret_proof)
-{
-    struct wire_arena arena;
-
-    return proof_read(node->crypto, &arena, record->bytes, record->size, ret_proof);
-}
-
-/* Whether the eviction names hash as that of the last event that counts. */
-static bool eviction_vouches(const struct gossip_node *node, const struct author *author,
-                             const uint8_t *hash)
+/* Finds the hash that the eviction names as that of the last event that counts. */
+static bool hash_in_eviction(const struct gossip_node *node, const struct author *author,
+                             uint8_t ret_hash[GOSSIP_HASH_SIZE])
 {
     uint64_t cut;
     const struct signed_record *record =
         find_eviction(node, author->stored.key, author->stored.epoch, &cut);
     struct eviction eviction;
 
-    if (record == NULL || !read_eviction(node, record, &eviction))
+    if (record == NULL || !record_eviction(node->crypto, record, &eviction))
         return false;
     for (size_t i = 0; i < eviction.last_count; i++) {
-        if (memcmp(eviction.last[i].epoch, author->stored.epoch, GOSSIP_EPOCH_SIZE) == 0)
-            return memcmp(eviction.last[i].hash, hash, GOSSIP_HASH_SIZE) == 0;
+        if (memcmp(eviction.last[i].epoch, author->stored.epoch, GOSSIP_EPOCH_SIZE) != 0)
+            continue;
+        memcpy(ret_hash, eviction.last[i].hash, GOSSIP_HASH_SIZE);
+        return true;
     }
     return false;
+}
+
+static bool eviction_vouches(const struct gossip_node *node, const struct author *author,
+                             const uint8_t *hash)
+{
+    uint8_t named[GOSSIP_HASH_SIZE];
+
+    return hash_in_eviction(node, author, named) && memcmp(named, hash, sizeof(named)) == 0;
 }
 
 bool cuts_vouch(const struct gossip_node *node, const struct author *author,
@@ -128,7 +121,7 @@ bool cuts_vouch(const struct gossip_node *node, const struct author *author,
         return false;
     if (author->proof == NULL)
         return eviction_vouches(node, author, hash);
-    if (!read_proof(node, author->proof, &proof))
+    if (!record_proof(node->crypto, author->proof, &proof))
         return false;
     if (memcmp(proof.a.previous, proof.b.previous, GOSSIP_HASH_SIZE) == 0)
         return memcmp(proof.a.previous, hash, GOSSIP_HASH_SIZE) == 0;
@@ -155,15 +148,6 @@ int cuts_link(struct gossip_node *node, uint32_t number, uint8_t ret_link[WIRE_L
 
 /* ---- Cutting. ---- */
 
-static int forget_record(struct gossip_node *node, const struct signed_record *signed_record)
-{
-    struct gossip_record record = {.kind = GOSSIP_RECORD_SIGNED};
-
-    record.as.signed_record.type = signed_record->type;
-    memcpy(record.as.signed_record.id, signed_record->id, GOSSIP_HASH_SIZE);
-    return batch_save(&node->batch, &record);
-}
-
 /* Events that wait for a dot behind the cut now wait only for the last event before it. */
 static void lower_waits(struct gossip_node *node, const struct author *author)
 {
@@ -183,31 +167,18 @@ static void lower_waits(struct gossip_node *node, const struct author *author)
 static bool hash_before_cut(const struct gossip_node *node, const struct author *author,
                             uint8_t ret_hash[GOSSIP_HASH_SIZE])
 {
-    uint64_t cut;
-    const struct signed_record *record;
-    struct eviction eviction;
     struct proof proof;
 
     memset(ret_hash, 0, GOSSIP_HASH_SIZE);
     if (author->stored.cut == 1)
         return true;
-    if (author->proof != NULL) {
-        if (!read_proof(node, author->proof, &proof) ||
-            memcmp(proof.a.previous, proof.b.previous, GOSSIP_HASH_SIZE) != 0)
-            return false;
-        memcpy(ret_hash, proof.a.previous, GOSSIP_HASH_SIZE);
-        return true;
-    }
-    record = find_eviction(node, author->stored.key, author->stored.epoch, &cut);
-    if (record == NULL || !read_eviction(node, record, &eviction))
+    if (author->proof == NULL)
+        return hash_in_eviction(node, author, ret_hash);
+    if (!record_proof(node->crypto, author->proof, &proof) ||
+        memcmp(proof.a.previous, proof.b.previous, GOSSIP_HASH_SIZE) != 0)
         return false;
-    for (size_t i = 0; i < eviction.last_count; i++) {
-        if (memcmp(eviction.last[i].epoch, author->stored.epoch, GOSSIP_EPOCH_SIZE) != 0)
-            continue;
-        memcpy(ret_hash, eviction.last[i].hash, GOSSIP_HASH_SIZE);
-        return true;
-    }
-    return false;
+    memcpy(ret_hash, proof.a.previous, GOSSIP_HASH_SIZE);
+    return true;
 }
 
 /* Lowers an observer's floor to a cut below it, because no event is left to show there. The record
@@ -267,9 +238,8 @@ static int cut_author(struct gossip_node *node, struct author *author, uint64_t 
 
     assert(cut >= 1 && (author->stored.cut == 0 || cut <= author->stored.cut));
     if (author->proof != NULL) {
-        error = forget_record(node, author->proof);
+        error = batch_save_signed(&node->batch, GOSSIP_SIGNED_PROOF, author->proof->id, NULL, 0);
         free(author->proof);
-        author->proof = NULL;
     }
     author->proof = proof;
     if (error >= 0 && proof != NULL)
@@ -285,10 +255,8 @@ static int cut_author(struct gossip_node *node, struct author *author, uint64_t 
     if (author->has_left)
         departure_review(node, author->stored.key);
     author->asked_until = 0;
-    if (proof != NULL && memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0) {
-        node->reissue.has_issued = false; /* An event written again may now be cut off. */
+    if (proof != NULL && memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
         issued_look_again(node);
-    }
     node->stats.contested += counted - author_have(author);
     lower_waits(node, author);
     error = node_notice(node, GOSSIP_NOTICE_CUT, peers_find_key(&node->peers, author->stored.key),
@@ -319,18 +287,12 @@ int cuts_review(struct gossip_node *node, uint32_t number)
 int cuts_add_author(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE],
                     const uint8_t epoch[GOSSIP_EPOCH_SIZE], uint32_t *ret_author)
 {
-    struct gossip_author_record record = {.number = (uint32_t)node->authors.count};
-    int error;
+    int error = authors_add_new(&node->authors, node->crypto, key, epoch);
 
-    memcpy(record.key, key, GOSSIP_KEY_SIZE);
-    memcpy(record.epoch, epoch, GOSSIP_EPOCH_SIZE);
-    author_id(node->crypto, key, epoch, record.id);
-    error = authors_add(&node->authors, &record);
     if (error < 0)
         return error;
-    authors_mark_dirty(&node->authors, record.number);
-    *ret_author = record.number;
-    return cuts_review(node, record.number);
+    *ret_author = (uint32_t)node->authors.count - 1;
+    return cuts_review(node, *ret_author);
 }
 
 /* Whether all events of an author that count are here, delivered or held back. */
@@ -356,7 +318,7 @@ static bool may_vouch_better(const struct gossip_node *node, const struct author
 
     return author->proof != NULL && author->stored.cut == cut_told(proof) && !is_complete(author) &&
            memcmp(author->proof->id, proof->id, GOSSIP_HASH_SIZE) != 0 &&
-           read_proof(node, author->proof, &kept) && kept.seq != author->stored.cut;
+           record_proof(node->crypto, author->proof, &kept) && kept.seq != author->stored.cut;
 }
 
 /* Replaces the proof of an author by another one with the same cut. Nodes need not have the same
@@ -364,7 +326,7 @@ static bool may_vouch_better(const struct gossip_node *node, const struct author
 static int exchange_proof(struct gossip_node *node, struct author *author,
                           struct signed_record *proof)
 {
-    int error = forget_record(node, author->proof);
+    int error = batch_save_signed(&node->batch, GOSSIP_SIGNED_PROOF, author->proof->id, NULL, 0);
 
     free(author->proof);
     author->proof = proof;
@@ -408,7 +370,7 @@ enum gossip_verdict cuts_take_proof(struct gossip_node *node, const struct proof
         return GOSSIP_DATAGRAM_DUPLICATE;
     if (!proof_verify(node->crypto, node->identity->cluster, proof, &cut))
         return GOSSIP_DATAGRAM_FORGED;
-    if (node->read_only || members_certificate(node, proof->key) == NULL)
+    if (node->space.is_read_only || members_certificate(node, proof->key) == NULL)
         return GOSSIP_DATAGRAM_NO_ROOM; /* We ask again; certificates come by themselves. */
     if (number == NO_AUTHOR) {
         struct budget_origin origin = {.key = proof->key,
@@ -432,10 +394,8 @@ enum gossip_verdict cuts_take_proof(struct gossip_node *node, const struct proof
     if (MUSEUM(FIRST_COMES) && author->stored.cut != 0)
         return GOSSIP_DATAGRAM_DUPLICATE;
     record = copy_record(proof->bytes, proof->size, GOSSIP_SIGNED_PROOF, proof->id);
-    if (record == NULL) {
-        *ret_error = GOSSIP_ERR_NOMEM;
-        return GOSSIP_DATAGRAM_NO_ROOM;
-    }
+    if (record == NULL)
+        return no_room(GOSSIP_ERR_NOMEM, ret_error);
     if (is_better) {
         *ret_error = exchange_proof(node, author, record);
         return GOSSIP_DATAGRAM_ACCEPTED;
@@ -478,7 +438,7 @@ enum gossip_verdict cuts_take_eviction(struct gossip_node *node, struct wire_byt
         *ret_error = node_save_record(node, record);
     if (*ret_error >= 0)
         *ret_error = revocations_judge(node, record);
-    records_hash(&node->records, node->crypto, node->set);
+    records_hash(&node->records, node->crypto);
     for (uint32_t i = 0; i < node->authors.count && *ret_error >= 0; i++) {
         const struct author *author = node->authors.items[i];
 
@@ -519,8 +479,8 @@ enum gossip_verdict cuts_take_introduction(struct gossip_node *node,
      * known by its events. */
     if (!cuts_is_waited_for(node, id))
         return GOSSIP_DATAGRAM_UNASKED;
-    if (cuts_of_key(node, introduction->key, introduction->epoch) != 1 || node->read_only ||
-        members_certificate(node, introduction->key) == NULL)
+    if (cuts_of_key(node, introduction->key, introduction->epoch) != 1 ||
+        node->space.is_read_only || members_certificate(node, introduction->key) == NULL)
         return GOSSIP_DATAGRAM_NO_ROOM; /* Wait until the eviction is here. */
     *ret_error = cuts_add_author(node, introduction->key, introduction->epoch, &number);
     return GOSSIP_DATAGRAM_ACCEPTED;
@@ -530,29 +490,21 @@ static const char link_prefix[] = "link ";
 
 void cuts_link_name(const uint8_t id[GOSSIP_ID_SIZE], char ret_name[CUT_LINK_NAME_SIZE])
 {
-    memcpy(ret_name, link_prefix, sizeof(link_prefix) - 1);
-    hex_write(id, GOSSIP_ID_SIZE, ret_name + sizeof(link_prefix) - 1);
+    hex_write_after(link_prefix, id, GOSSIP_ID_SIZE, ret_name);
 }
 
 int cuts_keep_link(struct gossip_node *node, struct author *author,
                    const uint8_t link[WIRE_LINK_SIZE])
 {
-    struct gossip_record record = {.kind = GOSSIP_RECORD_META};
     char name[CUT_LINK_NAME_SIZE];
     uint8_t value[CUT_LINK_VALUE_SIZE];
 
     cuts_link_name(author->stored.id, name);
     put_fixed(value, author->stored.cut, 8);
     memcpy(value + 8, link, WIRE_LINK_SIZE);
-    record.as.meta.name =
-        (const char *)arena_copy(&node->batch.arena, (const uint8_t *)name, sizeof(name));
-    record.as.meta.bytes = arena_copy(&node->batch.arena, value, sizeof(value));
-    record.as.meta.size = sizeof(value);
-    if (record.as.meta.name == NULL || record.as.meta.bytes == NULL)
-        return GOSSIP_ERR_NOMEM;
     memcpy(author->cut_link, link, WIRE_LINK_SIZE);
     author->has_cut_link = true;
-    return batch_save(&node->batch, &record);
+    return batch_save_bytes(&node->batch, name, value, sizeof(value));
 }
 
 /* ---- Starting. ---- */
@@ -623,7 +575,7 @@ int cuts_check_loaded(struct gossip_node *node)
         struct eviction eviction;
         struct certificate issuer;
 
-        if (!read_eviction(node, node->records.items[i], &eviction))
+        if (!record_eviction(node->crypto, node->records.items[i], &eviction))
             continue;
         if (eviction.has_issuer &&
             !members_issuer(node, eviction.issuer, GOSSIP_RIGHT_EVICT, &issuer))

@@ -1,5 +1,6 @@
 #include "gossip/sync/flow.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -220,8 +221,8 @@ int flow_note_arrival(struct gossip_node *node, struct peer *peer, size_t size, 
     if (flow == NULL)
         return GOSSIP_ERR_NOMEM;
     flow->unacked += size + BOX_OVERHEAD;
-    if (flow->oldest[0] == 0 || node->box_counter < flow->oldest[0])
-        flow->oldest[0] = node->box_counter;
+    if (flow->oldest[0] == 0 || node->step.box_counter < flow->oldest[0])
+        flow->oldest[0] = node->step.box_counter;
     if (!peer->acks)
         return GOSSIP_OK;
     if (flow->unacked >= ACK_BYTES_MOST)
@@ -296,9 +297,10 @@ static int end_idle_pull(struct gossip_node *node, struct flow *flow, uint64_t r
     return is_again ? serve_nothing(node, flow->peer->number, request) : GOSSIP_OK;
 }
 
-enum gossip_verdict flow_receive_ack(struct gossip_node *node, struct peer *peer,
+enum gossip_verdict flow_receive_ack(struct gossip_node *node, uint32_t number,
                                      struct reader message, int *ret_error)
 {
+    struct peer *peer = node->peers.items[number];
     struct flow *flow;
     struct ack ack;
 
@@ -307,17 +309,15 @@ enum gossip_verdict flow_receive_ack(struct gossip_node *node, struct peer *peer
     if (ack.greatest > peer->counter)
         return GOSSIP_DATAGRAM_UNASKED;
     flow = flow_of(node, peer);
-    if (flow == NULL) {
-        *ret_error = GOSSIP_ERR_NOMEM;
-        return GOSSIP_DATAGRAM_NO_ROOM;
-    }
+    if (flow == NULL)
+        return no_room(GOSSIP_ERR_NOMEM, ret_error);
     if (ack.asks && peer->acks)
         flow->asked_ms = node->now_ms;
     peer->acks = true;
     flow->must_ack = flow->must_ack || ack.asks;
     stir(node, flow);
     if (flow->request != 0 && ack.request != flow->request &&
-        node->box_counter > flow->pull_counter) {
+        node->step.box_counter > flow->pull_counter) {
         end_answer(node, flow); /* The peer has all, or has given up. */
         peer_stir(&node->peers, peer);
     }
@@ -387,10 +387,10 @@ static int transmit(struct gossip_node *node, struct flow *flow, struct packet *
                 (is_push(packet) && flow->congestion.caution == 0)
             ? now_us
             : most(flow->send_us, now_us) + congestion_pace_us(&flow->congestion, packet->bytes);
-    if (flows->rate_max != 0)
+    if (node->options.rate_max != 0)
         flows->rate_us = most(flows->rate_us, now_us) +
                          (packet->bytes + (packet->last - packet->first) * BOX_OVERHEAD) * 1000000 /
-                             flows->rate_max;
+                             node->options.rate_max;
     if (error >= 0 && !flow->peer->acks && flow->invitations == 0 &&
         flow->flying.bytes >= (flow->peer->near_ms > FAST_MS ? ACK_BYTES : ACK_BYTES_PUSHED))
         error = ask(node, flow);
@@ -475,7 +475,7 @@ int flow_add_chunk(struct gossip_node *node, struct peer *peer, uint64_t name,
 
     if (flow == NULL)
         return GOSSIP_ERR_NOMEM;
-    if (!peer->acks && node->flows.rate_max == 0)
+    if (!peer->acks && node->options.rate_max == 0)
         return send_once(node, flow, &model, message);
     for (const struct packet *packet = flow->waiting.first; packet != NULL; packet = packet->next) {
         bytes += packet->kind == MESSAGE_PAGE ? packet->bytes : 0;
@@ -501,7 +501,7 @@ int flow_begin_answer(struct gossip_node *node, struct peer *peer, uint64_t requ
     drop(node, &flow->waiting, is_push);
     flow->pushes = 0;
     flow->request = request;
-    flow->pull_counter = node->box_counter;
+    flow->pull_counter = node->step.box_counter;
     flow->index = 0;
     peer->acks = true;
     return is_first ? send_ack(node, flow, false) : GOSSIP_OK; /* It learns that we repeat. */
@@ -522,8 +522,7 @@ bool flow_takes_push(struct gossip_node *node, struct peer *peer)
     }
     if (!will_pull) {
         flow->hold_ms = node->now_ms + 3 * peer_patience(peer);
-        peer_want_exchange(peer);
-        peer_stir(&node->peers, peer);
+        peer_want_exchange(&node->peers, peer);
     }
     if (flow->pushes > 0)
         drop(node, &flow->waiting, is_push);
@@ -545,12 +544,13 @@ uint64_t flow_busy_until(const struct gossip_node *node, const struct peer *peer
 {
     bool sends = peer->flow != NULL && peer->flow->open > 0 && peer->flow->probes < 2;
     bool gets = peer->acks && peer->pull.open && peer->pull.brought;
-    uint64_t until_ms = peer->asked_ms + BUSY_PERIODS * (uint64_t)node->period_ms;
+    uint64_t until_ms = peer->asked_ms + node_periods(node, BUSY_PERIODS);
 
     if (gets || !sends)
         return gets ? until_ms : 0;
     /* Pushes put off probes, so these alone do not show that the peer is gone. */
-    return least(until_ms, peer->heard_ms + node->period_ms + 2 * peer->flow->congestion.peak_ms);
+    return least(until_ms,
+                 peer->heard_ms + node->options.period_ms + 2 * peer->flow->congestion.peak_ms);
 }
 
 /* The place of the first part that the peer still lacks. */
@@ -579,10 +579,8 @@ static int probe(struct gossip_node *node, struct flow *flow, uint64_t *ret_due_
     struct peer *peer = flow->peer;
     int error = GOSSIP_OK;
 
-    if (!peer->acks && peer->exchange == EXCHANGE_NONE) {
-        peer_want_exchange(peer);
-        peer_stir(&node->peers, peer);
-    }
+    if (!peer->acks && peer->exchange == EXCHANGE_NONE)
+        peer_want_exchange(&node->peers, peer);
     if (probe_due(flow) <= node->now_ms) {
         error = ask(node, flow);
         flow->stirred_ms = node->now_ms;
@@ -681,5 +679,30 @@ int flows_time(struct gossip_node *node)
 
 uint64_t flows_deadline(const struct gossip_node *node)
 {
-    return node->flows.first == NULL || node->end != NULL ? UINT64_MAX : node->flows.due_ms;
+    return node->flows.first == NULL || node->standing.end != NULL ? UINT64_MAX
+                                                                   : node->flows.due_ms;
+}
+
+void flows_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct flow *flow = sample->peer == NULL ? NULL : sample->peer->flow;
+    size_t open = 0;
+    size_t pushes = 0;
+
+    if (flow == NULL)
+        return;
+    assert(flow->is_listed || (flow->open == 0 && flow->waiting.first == NULL && !flow->must_ack));
+    assert(flow->request != 0 || (flow->open == 0 && flow->rest_count == 0));
+    assert(!flow->is_listed || node->flows.first != NULL);
+    if (!sample->is_whole)
+        return;
+    for (size_t i = 0; i < 3; i++) {
+        const struct packets *list = i == 0 ? &flow->waiting : i == 1 ? &flow->lost : &flow->flying;
+
+        for (const struct packet *packet = list->first; packet != NULL; packet = packet->next) {
+            open += is_answer(packet);
+            pushes += list == &flow->waiting && is_push(packet) ? packet->bytes : 0;
+        }
+    }
+    assert(open == flow->open && pushes == flow->pushes);
 }

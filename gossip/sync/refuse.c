@@ -1,7 +1,5 @@
 #include "gossip/sync/refuse.h"
 
-#include <string.h>
-
 #include "gossip/format/eviction.h"
 #include "gossip/members/members.h"
 #include "gossip/sync/door.h"
@@ -30,15 +28,14 @@ int refuse_tell(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
     const struct signed_record *end = peer->end;
-    struct wire_arena arena;
     struct eviction eviction;
     int error = GOSSIP_OK;
 
-    if (peer->has_been_told && node->now_ms - peer->told_ms < node->period_ms)
+    if (peer->has_been_told && node->now_ms - peer->told_ms < node->options.period_ms)
         return GOSSIP_OK;
     peer->has_been_told = true;
     peer->told_ms = node->now_ms;
-    if (eviction_read(node->crypto, &arena, end->bytes, end->size, &eviction))
+    if (record_eviction(node->crypto, end, &eviction))
         error = tell_signers(node, number, &eviction);
     return error < 0 ? error : serve_record(node, number, end->id, end->bytes, end->size);
 }
@@ -47,9 +44,9 @@ int refuse_time(struct gossip_node *node)
 {
     int error = GOSSIP_OK;
 
-    if (!node->has_untold)
+    if (!node->standing.has_untold)
         return GOSSIP_OK;
-    node->has_untold = false;
+    node->standing.has_untold = false;
     for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
         struct peer *peer = node->peers.items[i];
 

@@ -554,16 +554,16 @@ static void waiting_ends_only_with_fresh_word(struct story *story)
     for (size_t i = 0; i < COUNT_OF(lines); i++)
         assert_true(is_met(&waits[i]));
 
-    gossip->node->floor.is_taking = true;
+    gossip->node->floor.stage = FLOOR_FILLING;
     assert_false(is_met(&waits[0]));
     assert_int_equal(ask("GET /readyz"), 503);
-    gossip->node->floor.is_taking = false;
+    gossip->node->floor.stage = FLOOR_RESTING;
     put(gossip, "c", 0);
     assert_false(is_met(&waits[1]));
     /* After a start, a silent member has three periods to answer. */
-    gossip->node->start_ms = gossip->node->now_ms - 2999;
+    gossip->node->lasting.start.ms = gossip->node->now_ms - 2999;
     assert_false(is_met(&waits[0]));
-    gossip->node->start_ms--;
+    gossip->node->lasting.start.ms--;
     assert_true(is_met(&waits[0]));
     for (size_t i = 0; i < COUNT_OF(lines); i++)
         api_response_clear(&waits[i]);
@@ -613,7 +613,7 @@ static void nobody_is_put_out_by_mistake(struct story *story)
     gossip_identity_destroy(identity);
     hex_write(stranger.key, 8, admit + strlen(admit));
     require_no_record(admit, cluster_key, 404);
-    gossip->node->refused = (struct strangers){{stranger}, 1};
+    gossip->node->lasting.start.refused = (struct strangers){{stranger}, 1};
     for (size_t i = 0; i < COUNT_OF(changes); i++) {
         const char *line = changes[i];
 
