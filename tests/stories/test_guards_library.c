@@ -699,6 +699,7 @@ static void floor_waits_for_its_export(struct story *story)
     assert_int_equal(save_before(gossip, &take), 0);
 
     /* One more event comes below the floor. */
+    gossip->checks = 0; /* No peer gives this floor. */
     gossip->node->floor.stage = FLOOR_FILLING;
     put(gossip, "c", 0);
     assert_int_equal(save_before(gossip, &take), 1);
