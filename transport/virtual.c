@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/array.h"
 #include "gossip/base/splitmix.h"
 #include "transport/virtual_flights.h"
 #include "transport/virtual_links.h"
@@ -16,13 +17,14 @@ enum {
     QUEUE_DEFAULT = 65536,
     SLOTS_MIN = 16,
     NOBODY = -1,
+    NAT_PORT_FIRST = 32768,
 };
 
 struct virtual_transport {
     struct gossip_transport base;
     struct virtual_network *network;
     unsigned host;
-    struct gossip_address address; /* The address that others see. */
+    struct gossip_address address; /* The address that others see, if there is no NAT. */
     struct gossip_address bound;   /* The address at which it was opened. */
     struct gossip_transport_stats stats;
     struct flights inbox;
@@ -31,7 +33,22 @@ struct virtual_transport {
     bool is_held;
 };
 
+/* An address to which a host behind a NAT has sent. Answers get in until end_ms. */
+struct flow {
+    struct gossip_address to;
+    uint64_t end_ms;
+};
+
+struct nat {
+    uint32_t timeout_ms; /* 0: there is no NAT. */
+    uint16_t mappings;   /* How many there were. It decides the port. */
+    struct flow *flows;
+    size_t count;
+    size_t capacity;
+};
+
 struct host {
+    struct nat nat;
     struct virtual_transport *transport; /* NULL if closed. */
     struct gossip_address address;       /* Its address, or the last one if closed; port 0: none. */
     unsigned part;
@@ -118,6 +135,48 @@ static void give_address(struct virtual_network *network, unsigned host,
         if (network->hosts[i].address.port != 0)
             network->addresses[address_slot(network, &network->hosts[i].address)] = (int)i;
     }
+}
+
+/* Drops the flows that have ended. Returns the one to this address; NULL if there is none. */
+static struct flow *find_flow(struct nat *nat, uint64_t now_ms, const struct gossip_address *to)
+{
+    struct flow *found = NULL;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < nat->count; i++) {
+        if (nat->flows[i].end_ms <= now_ms)
+            continue;
+        nat->flows[kept] = nat->flows[i];
+        if (addresses_equal(&nat->flows[kept].to, to))
+            found = &nat->flows[kept];
+        kept++;
+    }
+    nat->count = kept;
+    return found;
+}
+
+/* Lets a datagram out through the NAT of its host, if there is one. False without memory. */
+static bool map(struct virtual_network *network, const struct virtual_transport *from,
+                const struct gossip_address *to)
+{
+    struct nat *nat = &network->hosts[from->host].nat;
+    struct flow *flow = find_flow(nat, network->now_ms, to);
+    struct gossip_address outside = from->address;
+
+    if (nat->timeout_ms == 0)
+        return true;
+    nat->mappings += nat->count == 0;
+    outside.port = (uint16_t)(NAT_PORT_FIRST | nat->mappings);
+    give_address(network, from->host, &outside);
+    if (flow == NULL) {
+        flow = array_reserve(nat->flows, &nat->capacity, nat->count + 1, sizeof(*flow));
+        if (flow == NULL)
+            return false;
+        nat->flows = flow;
+        flow += nat->count++;
+    }
+    *flow = (struct flow){*to, network->now_ms + nat->timeout_ms};
+    return true;
 }
 
 static void deliver(struct virtual_network *network, unsigned number, struct flight *flight)
@@ -355,7 +414,7 @@ static void travel(struct virtual_network *network, struct virtual_transport *fr
     }
     network->stats.duplicated += more;
     for (uint64_t i = 0; i <= more; i++)
-        fly(network, &link->does, &from->address, datagram, wait_ms);
+        fly(network, &link->does, &network->hosts[from->host].address, datagram, wait_ms);
 }
 
 static int virtual_poll_fd(struct gossip_transport *transport)
@@ -387,7 +446,9 @@ static void leave(struct virtual_network *network, struct virtual_transport *fro
 {
     int to = host_at(network, &datagram->address);
 
-    if (to == NOBODY)
+    if (!map(network, from, &datagram->address))
+        network->failures++;
+    else if (to == NOBODY)
         network->stats.astray++;
     else
         travel(network, from, (unsigned)to, datagram);
@@ -494,8 +555,10 @@ void virtual_network_destroy(struct virtual_network *network)
 {
     if (network == NULL)
         return;
-    for (unsigned i = 0; network->hosts != NULL && i < network->host_max; i++)
+    for (unsigned i = 0; network->hosts != NULL && i < network->host_max; i++) {
         assert(network->hosts[i].transport == NULL);
+        free(network->hosts[i].nat.flows);
+    }
     sky_clear(&network->sky);
     links_clear(&network->links);
     free(network->addresses);
@@ -519,7 +582,11 @@ struct gossip_transport *virtual_network_open(struct virtual_network *network, u
     virtual->host = host;
     virtual->address = *address;
     virtual->bound = *address;
-    give_address(network, host, address);
+    if (network->hosts[host].nat.timeout_ms == 0 ||
+        memcmp(network->hosts[host].address.ip, address->ip, sizeof(address->ip)) != 0) {
+        network->hosts[host].nat.count = 0;
+        give_address(network, host, address);
+    }
     network->hosts[host].transport = virtual;
     return &virtual->base;
 }
@@ -530,7 +597,17 @@ void virtual_network_rebind(struct virtual_network *network, unsigned host,
     assert(host < network->host_max && network->hosts[host].transport != NULL);
     assert(address->port != 0);
     network->hosts[host].transport->address = *address;
+    network->hosts[host].nat.count = 0;
     give_address(network, host, address);
+}
+
+void virtual_network_set_nat(struct virtual_network *network, unsigned host, uint32_t timeout_ms)
+{
+    assert(host < network->host_max);
+    network->hosts[host].nat.timeout_ms = timeout_ms;
+    network->hosts[host].nat.count = 0;
+    if (network->hosts[host].transport != NULL)
+        give_address(network, host, &network->hosts[host].transport->address);
 }
 
 void virtual_network_hold(struct virtual_network *network, unsigned host)
@@ -601,6 +678,10 @@ void virtual_network_advance(struct virtual_network *network, uint64_t now_ms)
         if (host == NOBODY || network->hosts[host].transport == NULL) {
             sky_put(&network->sky, flight);
             network->stats.astray++;
+        } else if (network->hosts[host].nat.timeout_ms > 0 &&
+                   find_flow(&network->hosts[host].nat, now_ms, &flight->from) == NULL) {
+            sky_put(&network->sky, flight);
+            network->stats.lost_at_nats++;
         } else {
             deliver(network, (unsigned)host, flight);
         }

@@ -51,6 +51,7 @@ struct virtual_network_stats {
     uint64_t lost_in_cuts;  /* At links that are cut, and between parts. */
     uint64_t lost_in_flaps; /* At links that are down in a flap. */
     uint64_t lost_in_queues;
+    uint64_t lost_at_nats;
     uint64_t duplicated; /* Copies made. */
     uint64_t reordered;
     uint64_t corrupted;
@@ -76,9 +77,15 @@ struct gossip_transport *virtual_network_open(struct virtual_network *network, u
                                               const struct gossip_address *address);
 
 /* Changes the address at which others see host, without telling the host: like a router that
- * forgets its NAT table. The transport of host must be open. The old address leads nowhere. */
+ * gets a new one. The transport of host must be open. The old address leads nowhere. */
 void virtual_network_rebind(struct virtual_network *network, unsigned host,
                             const struct gossip_address *address);
+
+/* Puts host behind a new NAT, which has forgotten all that an earlier one knew; timeout_ms 0:
+ * behind none. Others see the host at another port. A datagram gets in only from an address to
+ * which the host has sent within timeout_ms. Once there is no such address, the next mapping has a
+ * new port. The NAT stays when the transport is closed. */
+void virtual_network_set_nat(struct virtual_network *network, unsigned host, uint32_t timeout_ms);
 
 /* Holds back what host sends from now on, until virtual_network_release(). The simulator uses this
  * while the host's process waits for its disk. The tap sees held datagrams at once. Closing the

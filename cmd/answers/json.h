@@ -100,13 +100,17 @@ bool json_read_logged(const char *data, size_t size, json_clock_entry *visit, vo
 bool json_read_clock(const char *data, size_t size, json_clock_entry *visit, void *context);
 bool json_read_traffic(const char *data, size_t size, uint64_t *ret_datagrams, uint64_t *ret_bytes);
 
-/* The floor of json_status(); the number and the reason of json_pruned(); a member's state in lines
- * of json_member() or json_peer(), empty if it is not there. Words are cut to capacity. */
+/* The size of the files in json_status(); UINT64_MAX if it has none. */
+uint64_t json_read_files(const char *data, size_t size);
+
+/* The floor of json_status(); the number and the reason of json_pruned(); the state of the member
+ * with this key (in hex) in lines of json_member() or json_peer(), empty if it is not there. Words
+ * are cut to capacity. */
 bool json_read_floor(const char *data, size_t size, json_clock_entry *visit, void *context,
                      bool *ret_is_taken);
 bool json_read_pruned(const char *data, size_t size, uint64_t *ret_events, char *ret_why,
                       size_t capacity);
-void json_read_member(const char *data, size_t size, const char *name, char *ret_state,
+void json_read_member(const char *data, size_t size, const char *key, char *ret_state,
                       size_t capacity, uint64_t *ret_heard_ms);
 
 /* token may be NULL. */

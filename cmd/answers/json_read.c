@@ -178,7 +178,7 @@ bool json_read_pruned(const char *data, size_t size, uint64_t *ret_events, char 
     return is_there;
 }
 
-void json_read_member(const char *data, size_t size, const char *name, char *ret_state,
+void json_read_member(const char *data, size_t size, const char *key, char *ret_state,
                       size_t capacity, uint64_t *ret_heard_ms)
 {
     const char *end;
@@ -189,8 +189,8 @@ void json_read_member(const char *data, size_t size, const char *name, char *ret
         const char *found;
         const char *state;
 
-        if (json_unpack(object, "{ss ss}", "name", &found, "state", &state) == 0 &&
-            strcmp(found, name) == 0) {
+        if (json_unpack(object, "{ss ss}", "key", &found, "state", &state) == 0 &&
+            strcmp(found, key) == 0) {
             snprintf(ret_state, capacity, "%s", state);
             *ret_heard_ms = (uint64_t)json_integer_value(json_object_get(object, "heard_ms"));
         }
@@ -214,6 +214,16 @@ bool json_read_traffic(const char *data, size_t size, uint64_t *ret_datagrams, u
     }
     json_decref(object);
     return is_there;
+}
+
+uint64_t json_read_files(const char *data, size_t size)
+{
+    json_t *object = json_loadb(data, size, 0, NULL);
+    json_int_t files = -1;
+
+    (void)json_unpack(object, "{s{sI}}", "disk", "files", &files);
+    json_decref(object);
+    return (uint64_t)files;
 }
 
 static char *copy_string(const json_t *object, const char *name)

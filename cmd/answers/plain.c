@@ -8,6 +8,7 @@
 #include "cmd/answers/health.h"
 #include "cmd/answers/members.h"
 #include "cmd/answers/plain_retention.h"
+#include "cmd/answers/problems.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/units.h"
 #include "gossip/base/hex.h"
@@ -549,38 +550,6 @@ static void add_budgets(const struct subject *subject, struct text *ret_text)
     }
 }
 
-void plain_start(const struct gossip_start *start, struct text *ret_text)
-{
-    uint64_t seconds = (start->left_ms + 999) / 1000;
-
-    text_add(ret_text, start_words[start->state]);
-    switch (start->state) {
-    case GOSSIP_START_READY:
-        break;
-    case GOSSIP_START_ASKING:
-        if (start->asked == 0)
-            text_print(ret_text,
-                       ": no other node has answered yet which of this node's events it has; in "
-                       "%" PRIu64 " s this node goes on without an answer",
-                       seconds);
-        else if (start->answered == start->asked)
-            text_add(ret_text, ": other nodes have answered; this node still listens for another "
-                               "process with its key");
-        else
-            text_print(ret_text,
-                       ": %u of %u nodes have answered which of this node's events they have; in "
-                       "%" PRIu64 " s this node goes on without the others",
-                       start->answered, start->asked, seconds);
-        break;
-    case GOSSIP_START_FETCHING:
-        text_print(ret_text,
-                   ": this node gets events that its store has lost from other nodes; in "
-                   "%" PRIu64 " s it goes on without the rest",
-                   seconds);
-        break;
-    }
-}
-
 /* Adds the signs that the store was set back, if there are any. */
 static void add_evidence(const struct subject *subject, const struct gossip_start *start,
                          struct text *ret_text)
@@ -632,7 +601,7 @@ static void add_writing(const struct subject *subject, const struct gossip_autho
     } else if (start.state != GOSSIP_START_READY) {
         colour_add(ret_text, subject->colour, COLOUR_UNSURE, "not yet", 0);
         text_add(ret_text, "; ");
-        plain_start(&start, ret_text);
+        problems_explain_start(&start, ret_text);
     } else {
         colour_add(ret_text, subject->colour, COLOUR_GOOD, "yes", 0);
     }

@@ -33,8 +33,6 @@ void plain_evicted(const struct subject *subject, const uint8_t key[GOSSIP_KEY_S
 /* subject is NULL if the proof comes from a file and there is no node. */
 void plain_proof(const struct subject *subject, const struct shown_proof *proof,
                  struct text *ret_text);
-/* Why the node does not write yet, or "ready"; without a newline. */
-void plain_start(const struct gossip_start *start, struct text *ret_text);
 void plain_status(const struct subject *subject, struct text *ret_text);
 
 #endif

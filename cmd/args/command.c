@@ -26,7 +26,7 @@ void command_line_refuse(struct command_line *line, const char *format, ...)
     va_start(arguments, format);
     vsnprintf(message, sizeof(message), format, arguments);
     va_end(arguments);
-    if (line->file)
+    if (line->file && *line->file)
         text_print(&escaped, "%s, line %zu: ", line->file, line->line_number);
     text_add_escaped(&escaped, message, strlen(message), TEXT_ESCAPE_TERMINAL);
     complain("%s: %s; see `gossip %s --help`", line->command->name,

@@ -83,7 +83,7 @@ struct command_line {
     const struct command_option *option; /* The last one, and its value; NULL for a flag. */
     char *value;
     const char *values[COMMAND_OPTIONS_MAX + 1]; /* The last value of each row, and of --dir. */
-    const char *file; /* The configuration file that it is in, or NULL. */
+    const char *file; /* The configuration file that it is in, or NULL. Empty: it has no name. */
     size_t line_number;
 
     bool ended; /* Do nothing more: exit with code, after the help if it is wanted. */

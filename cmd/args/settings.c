@@ -162,24 +162,19 @@ static bool read_line(struct command_line *line, char *text)
     return !line->ended;
 }
 
-static int read_file(struct settings *settings, struct command_line *line, const char *path)
+/* Cuts text up. */
+static int read_text(struct settings *settings, struct command_line *line, char *text,
+                     size_t length)
 {
-    struct text text = {0};
     struct typed typed;
     const char *start;
     size_t size;
-    int error = text_file_read(path, FILE_MAX, "name a configuration file", &text);
+    int error = GOSSIP_OK;
 
-    if (error == GOSSIP_OK &&
-        (text.size > FILE_MAX || (text.size > 0 && strlen(text.data) < text.size))) {
-        complain("%s is not a text of at most 64 KiB; name a configuration file", input_name(path));
-        error = GOSSIP_ERR_INVALID;
-    }
     memset(line->values, 0, sizeof(line->values));
-    line->file = input_name(path);
-    typed_begin(&typed, text.data, text.size);
+    typed_begin(&typed, text, length);
     while (error == GOSSIP_OK && typed_next(&typed, &start, &size)) {
-        char *own = text.data + (start - text.data);
+        char *own = text + (start - text);
 
         own[size] = '\0';
         line->line_number = typed.line;
@@ -189,6 +184,22 @@ static int read_file(struct settings *settings, struct command_line *line, const
             error = GOSSIP_ERR_INVALID;
     }
     memset(line->values, 0, sizeof(line->values));
+    return error;
+}
+
+static int read_file(struct settings *settings, struct command_line *line, const char *path)
+{
+    struct text text = {0};
+    int error = text_file_read(path, FILE_MAX, "name a configuration file", &text);
+
+    if (error == GOSSIP_OK &&
+        (text.size > FILE_MAX || (text.size > 0 && strlen(text.data) < text.size))) {
+        complain("%s is not a text of at most 64 KiB; name a configuration file", input_name(path));
+        error = GOSSIP_ERR_INVALID;
+    }
+    line->file = input_name(path);
+    if (error == GOSSIP_OK)
+        error = read_text(settings, line, text.data, text.size);
     text_clear(&text);
     return error == GOSSIP_ERR_DAMAGED ? GOSSIP_ERR_INVALID : error;
 }
@@ -272,6 +283,18 @@ int settings_read(struct settings *settings, struct command_line *line, void *fi
     return error;
 }
 
+int settings_read_text(struct settings *settings, struct command_line *line, char *text,
+                       void *fields, size_t size)
+{
+    int error;
+
+    line->has_settings = true;
+    line->file = "";
+    error = read_text(settings, line, text, strlen(text));
+    choose(settings, line->command);
+    return error < 0 ? error : apply(settings, line, fields, size);
+}
+
 static void print_line(const char *name, const char *value, struct text *text)
 {
     const char *quote = !strpbrk(value, " \t#\"'") ? "" : strchr(value, '"') ? "'" : "\"";
@@ -321,6 +344,14 @@ void settings_print(const struct settings *settings, const struct command_line *
         text_add(text, "# default\n");
         text_clear(&value);
     }
+}
+
+bool settings_mention(const struct settings *settings, const char *name)
+{
+    for (size_t i = 0; i < settings->count; i++)
+        if (strcmp(settings->items[i].option->name, name) == 0)
+            return true;
+    return false;
 }
 
 void settings_clear(struct settings *settings)

@@ -34,9 +34,16 @@ option_reader settings_read_file;
  * it: INVALID (also for --help), PERMISSION, IO, NOMEM. Clear settings in any case. */
 int settings_read(struct settings *settings, struct command_line *line, void *fields, size_t size);
 
+/* The same for a text in place of the words, which has the lines of one file and is cut up. */
+int settings_read_text(struct settings *settings, struct command_line *line, char *text,
+                       void *fields, size_t size);
+
 /* Adds the settings that hold, and where each comes from, as a configuration file. */
 void settings_print(const struct settings *settings, const struct command_line *line,
                     const void *fields, struct text *text);
+
+/* Whether any setting has this name, even one that brings the default back. */
+bool settings_mention(const struct settings *settings, const char *name);
 
 void settings_clear(struct settings *settings);
 

@@ -1,4 +1,4 @@
-# All that `gossip node` does.
+# All that `gossip node` does, besides node_sources.
 server_sources = files(
   'api/accept.c',
   'api/api.c',
@@ -27,7 +27,6 @@ server_sources = files(
   'api/named.c',
   'api/openapi.c',
   'api/page.c',
-  'api/problems.c',
   'api/proof.c',
   'api/prune.c',
   'api/publish.c',
@@ -49,14 +48,10 @@ server_sources = files(
   'invite/line.c',
   'invite/new_node.c',
   'node/inviter.c',
-  'node/joins.c',
-  'node/log.c',
-  'node/messages.c',
   'node/notify.c',
-  'node/options.c',
   'node/own_addresses.c',
   'node/process.c',
-  'node/troubles.c',
+  'node/surroundings.c',
   'library.c',
   'server.c',
 )

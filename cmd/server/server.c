@@ -259,7 +259,6 @@ static int open_gossip(struct gossip_server *server, const struct node_options *
     node.joins = joins_addresses(server->joins, &node.join_count);
     node.joins_awaited = joins_awaited(server->joins);
     node.advertised = options->advertise ? &server->advertised : NULL;
-    node.flags |= GOSSIP_ASK_VERSIONS;
     gossip_system_boot(node.machine_boot);
     error =
         directory_start(server->directory.path, node, &complaint, &server->saver, &server->gossip);
@@ -314,13 +313,7 @@ static int open_api(struct gossip_server *server, const struct node_options *opt
     return error;
 }
 
-static int find_peer(void *context, const struct gossip_record *record)
-{
-    (void)context;
-    return record->kind == GOSSIP_RECORD_PEER;
-}
-
-/* Reads the address at which the node was admitted, if it has not met any node since. */
+/* Reads the address at which the node was admitted, if it joins that. */
 static int find_inviter(struct gossip_server *server)
 {
     struct file_path path = directory_path(&server->directory, DIRECTORY_INVITER);
@@ -330,9 +323,8 @@ static int find_inviter(struct gossip_server *server)
     size_t size;
     int error;
 
-    /* gossip_create() reports a store that cannot be loaded. */
     if ((access(path.text, F_OK) < 0 && errno == ENOENT) ||
-        (server->store && server->store->ops->load(server->store, find_peer, NULL) != 0))
+        !joins_need_inviter(server->options.join_count, server->store))
         return GOSSIP_OK;
     error =
         text_file_read(path.text, INVITER_FILE_MAX, "remove it, and name a node with --join", text);
@@ -344,13 +336,14 @@ static int find_inviter(struct gossip_server *server)
     return error;
 }
 
-/* Without --join, a node that was invited first joins its inviter. */
 static int open_joins(struct gossip_server *server, struct node_options *options)
 {
-    int error = options->join_count == 0 ? find_inviter(server) : GOSSIP_OK;
+    int error = find_inviter(server);
 
     if (error == GOSSIP_OK)
-        error = joins_open(options->joins, options->join_count, &server->joins);
+        error = surroundings_open(&server->around);
+    if (error == GOSSIP_OK)
+        error = joins_open(options->joins, options->join_count, server->around, &server->joins);
     if (error == GOSSIP_OK &&
         faccessat(server->directory.descriptor, DIRECTORY_CLUSTER, F_OK, 0) == 0)
         joins_note_founder(server->joins);
@@ -470,6 +463,7 @@ static void close_node(struct gossip_server *server)
         server->store->ops->close(server->store);
     troubles_clear(&server->troubles);
     joins_close(server->joins);
+    surroundings_close(server->around);
     text_clear(&server->inviter_address);
     gossip_identity_destroy(server->identity);
     api_response_clear(&server->answer);
@@ -589,7 +583,7 @@ static int run_gossip(struct gossip_server *server, bool is_last)
                      (struct subject){.gossip = server->gossip,
                                       .identity = server->identity,
                                       .transport = server->transport},
-                     server->log);
+                     gossip_system_time(), server->log);
     return error;
 }
 
@@ -635,7 +629,7 @@ static void list_waits(struct gossip_server *server, struct pollfd ret_waits[WAI
     ret_waits[WAIT_PROBES].fd = http_tcp_poll_fd(server->probes.server);
     ret_waits[WAIT_PAGE].fd = http_tcp_poll_fd(server->page.server);
     ret_waits[WAIT_GOSSIP].fd = gossip_poll_fd(server->gossip);
-    ret_waits[WAIT_JOINS].fd = joins_poll_fd(server->joins);
+    ret_waits[WAIT_JOINS].fd = server->around->poll_fd;
     ret_waits[WAIT_OWN].fd = server->own;
 }
 

@@ -36,6 +36,7 @@ struct gossip_server {
     struct gossip_store *store; /* Counts and times the calls of the real store. */
     bool is_running;            /* A check has found the node running. */
     struct text inviter_address;
+    struct surroundings *around;
     struct joins *joins;
     struct gossip_transport *transport;
     struct gossip_address advertised;

@@ -28,11 +28,12 @@ lab_sources = virtual_sources + files(
   'world/world_process.c',
   'world/world_program.c',
   'world/world_retention.c',
+  'world/world_server.c',
   'world/world_values.c',
   'world/world_watch.c',
 )
 lab_static = static_library('gossip-lab', lab_sources, dependencies: gossip_internal)
-lab_internal = declare_dependency(link_with: lab_static, dependencies: gossip_internal)
+lab_internal = declare_dependency(link_with: lab_static, dependencies: node_internal)
 
 # What it takes to read a script.
 script_sources = files(
@@ -41,6 +42,7 @@ script_sources = files(
   'script/script.c',
   'script/script_characters.c',
   'script/script_check.c',
+  'script/script_config.c',
   'script/script_expect.c',
   'script/script_keys.c',
   'script/script_running.c',
@@ -57,6 +59,7 @@ sim_sources = script_sources + files(
   'judge/figures.c',
   'judge/journal.c',
   'judge/judge.c',
+  'judge/omissions.c',
   'judge/reading.c',
   'play/lines.c',
   'play/play.c',

@@ -771,7 +771,7 @@ const struct command command_lab = {
     .offers = OFFER_WORDS_AND_FILES,
     .words = "run new list check up status wait down publish load link partition cut heal kill "
              "stop start pause resume backup restore clone put delete get prune leave remove evict "
-             "renew admit take-floor expect "
+             "renew admit take-floor config invite gossip reboot nat move name expect "
              "topology every report",
     .summary = "run experiments: crashes, partitions, bad links",
     .usage =

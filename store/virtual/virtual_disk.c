@@ -281,6 +281,38 @@ bool virtual_disk_copy_back(struct virtual_disk *disk, const struct virtual_disk
     return restore(disk, image, AS_OTHERS, NULL);
 }
 
+int virtual_disk_back_up(struct virtual_disk *disk, struct gossip_store *store,
+                         struct virtual_disk_image **ret_image)
+{
+    struct virtual_name name = {.text = "backup.db"};
+    struct virtual_disk_image *image = calloc(1, sizeof(*image));
+    uint64_t room = disk->room;
+    int result;
+
+    disk->room = UINT64_MAX;
+    result = image == NULL ? GOSSIP_ERR_NOMEM : store->ops->backup_begin(store, name.text);
+    while (result == 0)
+        result = store->ops->backup_step(store);
+    disk->room = room;
+    name.file = virtual_files_find(&disk->files, name.text);
+    if (result > 0 && !add_to_image(image, &name, &name.file->shown))
+        result = GOSSIP_ERR_NOMEM;
+    if (name.file != NULL && virtual_files_delete(&disk->files, name.text) == 0)
+        virtual_files_sync(&disk->files, NULL);
+    if (result < 0) {
+        virtual_disk_image_destroy(image);
+        return result;
+    }
+    *ret_image = image;
+    return GOSSIP_OK;
+}
+
+bool virtual_disk_add(struct virtual_disk *disk, const struct virtual_disk_image *image,
+                      const char *name)
+{
+    return virtual_files_put(&disk->files, name, image->files[0].bytes, image->files[0].size);
+}
+
 bool virtual_disk_remove(struct virtual_disk *disk, const char *name)
 {
     assert_closed(disk);

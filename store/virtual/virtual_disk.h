@@ -149,6 +149,15 @@ bool virtual_disk_restore_but(struct virtual_disk *disk, const struct virtual_di
 /* The same as by a person who copies: every file is a new one. */
 bool virtual_disk_copy_back(struct virtual_disk *disk, const struct virtual_disk_image *image);
 
+/* Makes the backup of a store that is open on disk, as if to another disk with room. *ret_image has
+ * that file alone. Returns the errors of backup_begin() and backup_step(). */
+int virtual_disk_back_up(struct virtual_disk *disk, struct gossip_store *store,
+                         struct virtual_disk_image **ret_image);
+
+/* Adds the file of such an image under a name that is free. False without memory. */
+bool virtual_disk_add(struct virtual_disk *disk, const struct virtual_disk_image *image,
+                      const char *name);
+
 /* Removes a file, as a person would; false if there is none. Counts nothing. */
 bool virtual_disk_remove(struct virtual_disk *disk, const char *name);
 

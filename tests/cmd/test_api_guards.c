@@ -329,8 +329,8 @@ static void pruning_waits_for_the_slowest(struct story *story)
     assert_int_equal(prune_by_request(), 1);
     for (size_t i = 0; i < COUNT_OF(streams); i++)
         api_response_clear(&streams[i]);
-    assert_int_equal(api->keeping.rules.alone_ms, GOSSIP_ALONE_MS);
-    assert_int_equal(api->keeping.rules.flags, GOSSIP_KEEP_AFTER_ARRIVAL);
+    assert_int_equal(api->pruner.keeping.rules.alone_ms, GOSSIP_ALONE_MS);
+    assert_int_equal(api->pruner.keeping.rules.flags, GOSSIP_KEEP_AFTER_ARRIVAL);
     close_api(story);
 }
 GUARD(pruning_waits_for_the_slowest, WORLD_MEMORY)

@@ -2,7 +2,7 @@
 # take the place of the usual ones. What is built elsewhere has none, with or without this option.
 museum_defines = '-DGOSSIP_MUSEUM'
 museum_sources = files('../../gossip/state/museum.c', 'choose.c')
-foreach source : library_sources + cmd_sources + lab_sources + campaign_sources
+foreach source : library_sources + cmd_sources + node_sources + lab_sources + campaign_sources
   if import('fs').read(source).contains('MUSEUM')
     museum_sources += source
   endif

@@ -94,7 +94,7 @@ static bool remove_entry(int from, int to, const char *name)
             unlinkat(from, name, AT_REMOVEDIR) == 0);
 }
 
-static bool remove_files(const char *path)
+bool local_remove_files(const char *path)
 {
     return each_entry(AT_FDCWD, path, AT_FDCWD, path, remove_entry);
 }
@@ -112,13 +112,13 @@ bool local_put_files(struct local *local, const char *from, const char *to)
     int error;
 
     /* The directory itself must stay: it is open here. */
-    is_copied = make_directory(fresh) && remove_files(fresh) &&
+    is_copied = make_directory(fresh) && local_remove_files(fresh) &&
                 each_entry(AT_FDCWD, from, AT_FDCWD, fresh, copy_entry) && make_directory(to);
-    is_done =
-        is_copied && remove_files(to) && each_entry(AT_FDCWD, fresh, AT_FDCWD, to, move_entry);
+    is_done = is_copied && local_remove_files(to) &&
+              each_entry(AT_FDCWD, fresh, AT_FDCWD, to, move_entry);
     error = errno;
     if (!is_done)
-        remove_files(fresh);
+        local_remove_files(fresh);
     rmdir(fresh);
     free(fresh);
     return is_done || stage_explain(&local->base, !is_copied, "cannot copy %s to %s: %s", from, to,

@@ -1,12 +1,17 @@
-/* Pruning, evictions, members and floors of real processes. */
+/* Pruning, keys, backups, members, floors and health of real processes. */
 #include "cmd/lab/local/local_state.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cmd/answers/json.h"
+#include "cmd/args/rights.h"
+#include "cmd/base/allocate.h"
+#include "gossip/base/hex.h"
+#include "gossip/format/certificate.h"
 #include "gossip/renewal.h"
 
 bool local_prune(struct stage *stage, unsigned number, const struct gossip_retention *rules,
@@ -54,24 +59,155 @@ static bool read_key(struct local *local, bool is_next, char ret_text[GOSSIP_IDE
     return is_good || local_refuse(local, "cannot read the cluster's key");
 }
 
-static bool add_target(struct local *local, enum statement_kind kind, unsigned number,
-                       struct text *target)
+bool local_read_key(struct local *local, unsigned number)
 {
     struct gossip_identity *identity;
 
+    if (directory_identity(&local->nodes[number].home, &identity) < 0)
+        return local_fail(local, "cannot read the key of %s", local_name(local, number));
+    hex_write(gossip_identity_key(identity), GOSSIP_KEY_SIZE, local->nodes[number].key);
+    gossip_identity_destroy(identity);
+    return true;
+}
+
+static bool add_target(struct local *local, enum statement_kind kind, unsigned number,
+                       struct text *target)
+{
     text_print(target, "/v1/%s?", statement_name(kind));
-    if (kind == STATEMENT_RENEW) {
+    if (kind == STATEMENT_RENEW)
         text_add(target, "force=1");
-    } else if (kind != STATEMENT_ADMIT) {
+    else if (kind == STATEMENT_ADMIT)
+        text_print(target, "key=%s", local->nodes[number].key);
+    else
         text_print(target, "name=%s", local->nodes[number].certified);
-    } else if (directory_identity(&local->nodes[number].home, &identity) == GOSSIP_OK) {
-        text_add(target, "key=");
-        text_add_hex(target, gossip_identity_key(identity), GOSSIP_KEY_SIZE);
-        gossip_identity_destroy(identity);
-    } else {
-        return local_refuse(local, "cannot read the key of %s", local_name(local, number));
-    }
     return !target->failed || local_refuse(local, "no memory");
+}
+
+/* The new backup replaces the old one only when it is complete. */
+static bool back_up_store(struct local *local, unsigned number, const char *path)
+{
+    struct local_node *node = &local->nodes[number];
+    char *fresh = room_print("%s.new", path);
+    bool is_done =
+        local_run(local, number,
+                  (const char *[]){"gossip", "backup", "--dir", node->path, fresh, NULL}) &&
+        (rename(fresh, path) == 0 || local_fail(local, "cannot replace %s", path));
+
+    free(fresh);
+    if (!is_done)
+        return false;
+    text_clear(&node->kept_cursor);
+    text_add(&node->kept_cursor, room_text(&node->cursor));
+    return true;
+}
+
+bool local_verb(struct stage *stage, enum statement_kind kind, unsigned number)
+{
+    struct local *local = local_of(stage);
+    struct local_node *node = &local->nodes[number];
+    char *path = kind == STATEMENT_RENEW_NODE ? local_path(local, 0, "/" DIRECTORY_CLUSTER)
+                                              : local_path(local, number, "+store");
+    bool is_done;
+
+    if (kind == STATEMENT_RENEW_NODE) {
+        is_done = local_run(local, number,
+                            (const char *[]){"gossip", "renew", "node", "--dir", node->path,
+                                             "--cluster", path, NULL}) &&
+                  local_read_key(local, number);
+    } else if (kind == STATEMENT_BACKUP_STORE) {
+        is_done = back_up_store(local, number, path);
+    } else if ((is_done = local_run(
+                    local, number,
+                    (const char *[]){"gossip", "restore", "--dir", node->path, path, NULL}))) {
+        text_clear(&node->cursor);
+        text_add(&node->cursor, room_text(&node->kept_cursor));
+    }
+    free(path);
+    return is_done;
+}
+
+/* The inviter gets the cluster's key only if it cannot admit by itself. */
+static bool ask_invitation(struct local *local, unsigned by, unsigned rights, struct text *ret_line)
+{
+    char key[GOSSIP_IDENTITY_TEXT_MAX] = "";
+    struct text target = {0};
+    bool is_good;
+
+    text_print(&target, "/v1/invitations?rights=%s&address=", rights_text(rights));
+    local_add_name(local, by, &target);
+    if (rights_expiry_ms(rights) > 0)
+        text_print(&target, "&expire_after_ms=%" PRIu64, rights_expiry_ms(rights));
+    is_good = local_ask(local, by, "POST", room_text(&target), NULL, ret_line);
+    if (!is_good && read_key(local, false, key)) {
+        text_clear(ret_line);
+        is_good = local_ask(local, by, "POST", target.data,
+                            &(struct text){.data = key, .size = strlen(key)}, ret_line);
+        local->base.is_unchanged = true;
+    }
+    text_clear(&target);
+    return is_good;
+}
+
+bool local_invite(struct stage *stage, unsigned number, unsigned by, unsigned rights)
+{
+    struct local *local = local_of(stage);
+    struct local_node *node = &local->nodes[number];
+    struct text answer = {0};
+    bool is_good = local_tell_links(local) &&
+                   (!local->network->prepare || local->network->prepare(local, number, true)) &&
+                   ask_invitation(local, by, rights, &answer);
+    char *line = is_good ? strstr(answer.data, "gossip1_") : NULL;
+
+    if (is_good && (!line || !local_remove_files(node->path)))
+        is_good = local_fail(local, "%s cannot be made a guest", local_name(local, number));
+    if (is_good) {
+        line[strcspn(line, "\"")] = '\0';
+        node->is_guest = true;
+        is_good = local_run(local, number,
+                            (const char *[]){"gossip", "join", line, "--dir", node->path, "--name",
+                                             node->certified, NULL}) &&
+                  local_read_key(local, number);
+        stage->is_unchanged = false;
+    }
+    text_clear(&answer);
+    return is_good;
+}
+
+/* Adds the answer to ret_reason, without its last line end, if it has a reason. */
+static bool read_reason(struct local *local, unsigned number, bool is_of_health,
+                        struct text *ret_reason)
+{
+    struct text answer = {0};
+    bool is_ok =
+        local_ask(local, number, "GET", is_of_health ? "/v1/problems" : "/readyz", NULL, &answer);
+    const char *said = room_text(&answer);
+    const char *list = strchr(said, '[');
+
+    if (is_of_health && is_ok && list)
+        text_print(ret_reason, "%.*s", (int)strcspn(list + 1, "]"), list + 1);
+    else if (!is_of_health && !is_ok && *said != '{')
+        text_print(ret_reason, "%.*s", (int)strcspn(said, "\n"), said);
+    text_clear(&answer);
+    return is_ok || ret_reason->size > 0;
+}
+
+bool local_read_state(struct stage *stage, unsigned number)
+{
+    struct local *local = local_of(stage);
+    struct journal_state *state = journal_new_state(stage->journal, number);
+    struct text answer = {0};
+    uint64_t bytes;
+    bool is_good =
+        local_tell_links(local) && read_reason(local, number, false, &state->unready) &&
+        read_reason(local, number, true, &state->problems) &&
+        local_ask(local, number, "GET", "/v1/status", NULL, &answer) &&
+        (json_read_traffic(answer.data, answer.size, &state->sent, &bytes) ||
+         local_fail(local, "%s does not say what it has sent", local_name(local, number)));
+
+    if (is_good)
+        state->store_bytes = json_read_files(answer.data, answer.size);
+    text_clear(&answer);
+    return is_good || local_has_ended(local, number);
 }
 
 bool local_order(struct stage *stage, enum statement_kind kind, unsigned number, unsigned by)
@@ -117,15 +253,23 @@ bool local_read_floor(struct local *local, unsigned number)
 
 bool local_read_silence(struct local *local, unsigned number)
 {
+    struct journal_node *known = &local->base.journal->nodes[number];
     struct text answer = {0};
     bool is_good = local_ask(local, number, "GET", "/v1/peers", NULL, &answer);
 
+    known->alive = known->heard = (struct node_set){0};
     for (unsigned i = 0; i < local->count && is_good; i++) {
         uint64_t heard_ms = 0;
         char state[16];
 
-        json_read_member(answer.data, answer.size, local_name(local, i), state, sizeof(state),
+        json_read_member(answer.data, answer.size, local->nodes[i].key, state, sizeof(state),
                          &heard_ms);
+        if (strcmp(local->nodes[i].certified, local_name(local, i)) != 0)
+            continue; /* A clone counts as its original. */
+        if (strcmp(state, reach_words[REACH_ALIVE]) == 0)
+            node_set_add(&known->alive, i);
+        if (node_set_has(&known->alive, i) || strcmp(state, reach_words[REACH_INDIRECT]) == 0)
+            node_set_add(&known->heard, i);
         journal_silence(local->base.journal, local_now(&local->base), number, i,
                         member_of_word(state) == MEMBER_SILENT, heard_ms);
     }
@@ -146,7 +290,7 @@ bool local_read_members(struct stage *stage, unsigned number)
         char state[16];
         uint64_t heard_ms;
 
-        json_read_member(answer.data, answer.size, local->nodes[i].certified, state, sizeof(state),
+        json_read_member(answer.data, answer.size, local->nodes[i].key, state, sizeof(state),
                          &heard_ms);
         states[i] = member_of_word(state);
     }

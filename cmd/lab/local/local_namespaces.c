@@ -7,6 +7,9 @@
  * The kernel cuts links and loses datagrams at the receiver's end. So cuts are also tested without
  * the fault transport in our nodes. At the sender's end, sendto() would return an error for a
  * dropped datagram, which no real network does.
+ *
+ * Host names and reboots come from files that this process mounts over those of the system, in a
+ * mount namespace of its own.
  */
 #include "cmd/lab/local/local_state.h"
 
@@ -18,14 +21,30 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <unistd.h>
 
 #include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
 
-enum { PORT = 7777, PPM = 1000000 };
+enum { PPM = 1000000, NAT_PORT_FIRST = 20000, NAT_PORTS = 10000, NETWORKS = 250 };
 
-#define FENCED_ADDRESS "10.77.1.%u"
+#define HOSTS   "/etc/hosts"
+#define BOOT_ID "/proc/sys/kernel/random/boot_id"
+
+/* The address of a node without its port, as arguments for %.*s. */
+#define IP_OF(node) (int)strcspn((node)->address, ":"), (node)->address
+
+static void set_address(struct local *local, unsigned number)
+{
+    struct local_node *node = &local->nodes[number];
+    char port[8] = LOCAL_PORT;
+
+    if (node->nat_ms > 0)
+        snprintf(port, sizeof(port), "%u", NAT_PORT_FIRST + node->nats % NAT_PORTS);
+    snprintf(node->address, sizeof(node->address), "10.77.%u.%u:%s", 1 + node->moves % NETWORKS,
+             number + 1, port);
+}
 
 /* ---- Programs of the system. ---- */
 
@@ -131,16 +150,16 @@ static enum exit_code make_space(struct local *local, int hub, unsigned number)
 {
     struct local_node *node = &local->nodes[number];
 
-    snprintf(node->address, sizeof(node->address), FENCED_ADDRESS ":%u", number + 1, PORT);
+    set_address(local, number);
     if (unshare(CLONE_NEWNET) != 0 || (node->space = present_space()) < 0 ||
         setns(hub, CLONE_NEWNET) != 0)
         return complain_of_spaces();
     if (!run_ip(local, node->space,
                 "link set lo up\n"
                 "link add eth0 type veth peer name n%u netns %d\n"
-                "addr add " FENCED_ADDRESS "/24 dev eth0\n"
+                "addr add %.*s/16 dev eth0\n"
                 "link set eth0 up\n",
-                number + 1, (int)getpid(), number + 1) ||
+                number + 1, (int)getpid(), IP_OF(node)) ||
         !run_ip(local, hub, "link set n%u master hub up\n", number + 1))
         return complain_of_programs(local);
     return EXIT_OK;
@@ -202,11 +221,10 @@ static bool fence(struct local *local, unsigned number)
         uint32_t loss_ppm = local->links[i][number].loss_ppm;
 
         if (local->is_cut[i][number] || loss_ppm >= PPM)
-            text_print(&text, "  ip saddr " FENCED_ADDRESS " drop\n", i + 1);
+            text_print(&text, "  ip saddr %.*s drop\n", IP_OF(&local->nodes[i]));
         else if (loss_ppm > 0)
-            text_print(&text,
-                       "  ip saddr " FENCED_ADDRESS " numgen random mod %d < %" PRIu32 " drop\n",
-                       i + 1, PPM, loss_ppm);
+            text_print(&text, "  ip saddr %.*s numgen random mod %d < %" PRIu32 " drop\n",
+                       IP_OF(&local->nodes[i]), PPM, loss_ppm);
     }
     text_add(&text, " }\n}\n");
     is_good = carry_out(local, local->nodes[number].space, "nft", "-f", &text);
@@ -214,4 +232,162 @@ static bool fence(struct local *local, unsigned number)
     return is_good || fail_to_fence(local, number);
 }
 
-const struct local_network local_namespaces = {.open = open_namespaces, .fence = fence};
+/* The rules of other nodes name this one by its address. */
+static void readdress(struct local *local, unsigned number)
+{
+    set_address(local, number);
+    for (unsigned i = 0; i < local->count; i++)
+        local->nodes[i].is_stale = local->nodes[i].is_fence_stale = true;
+}
+
+/* The NAT is in the node's own namespace. It rewrites the port, and keeps a set of the addresses
+ * that may answer. A new table has forgotten them. */
+bool local_nat(struct stage *stage, unsigned number, uint32_t timeout_ms)
+{
+    struct local *local = local_of(stage);
+    struct local_node *node = &local->nodes[number];
+    struct text text = {0};
+    const char *port;
+    bool is_good;
+
+    node->nat_ms = timeout_ms;
+    node->nats++;
+    readdress(local, number);
+    port = strchr(node->address, ':') + 1;
+    text_add(&text, "table ip router {}\ndelete table ip router\n");
+    if (timeout_ms > 0)
+        text_print(
+            &text,
+            "table ip router {\n"
+            " set flows { type ipv4_addr . inet_service; flags dynamic, timeout; timeout %" PRIu32
+            "ms; }\n"
+            " chain output {\n"
+            "  type filter hook output priority 0;\n"
+            "  udp sport " LOCAL_PORT " update @flows { ip daddr . udp dport } udp sport set %s\n"
+            " }\n"
+            " chain input {\n"
+            "  type filter hook prerouting priority 0;\n"
+            "  udp dport " LOCAL_PORT " drop\n"
+            "  udp dport %s ip saddr . udp sport @flows udp dport set " LOCAL_PORT "\n"
+            "  udp dport %d-%d drop\n"
+            " }\n}\n",
+            timeout_ms, port, port, NAT_PORT_FIRST, NAT_PORT_FIRST + NAT_PORTS);
+    is_good = carry_out(local, node->space, "nft", "-f", &text);
+    text_clear(&text);
+    return is_good || fail_to_fence(local, number);
+}
+
+/* ---- Names and boots. ---- */
+
+static struct local_mount *mount_of(struct local *local, const char *target)
+{
+    return strcmp(target, HOSTS) == 0 ? &local->hosts : &local->boot;
+}
+
+/* From now on target has this text; with keeps, after its own. */
+static bool replace(struct local *local, const char *target, bool keeps, const char *lines)
+{
+    struct local_mount *state = mount_of(local, target);
+    char *path = room_print("%s/+%s", local->place, strrchr(target, '/') + 1);
+    struct text text = {0};
+    bool is_good;
+
+    if (!state->is_mounted && state->original.size == 0)
+        local_read_file(target, SIZE_MAX, &state->original);
+    text_print(&text, "%s%s", keeps ? room_text(&state->original) : "", lines);
+    is_good =
+        local_write_file(path, &text) &&
+        (state->is_mounted ||
+         ((local->hosts.is_mounted || local->boot.is_mounted ||
+           (unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0)) &&
+          mount(path, target, NULL, MS_BIND, NULL) == 0));
+    if (!is_good)
+        local_refuse(local, "cannot give the nodes their own %s: %s; play it --on sim", target,
+                     strerror(errno));
+    state->is_mounted = state->is_mounted || is_good;
+    text_clear(&text);
+    free(path);
+    return is_good;
+}
+
+void local_unmount(struct local *local)
+{
+    if (local->hosts.is_mounted)
+        umount2(HOSTS, MNT_DETACH);
+    if (local->boot.is_mounted)
+        umount2(BOOT_ID, MNT_DETACH);
+    text_clear(&local->hosts.original);
+    text_clear(&local->boot.original);
+}
+
+void local_add_name(const void *context, unsigned number, struct text *ret_text)
+{
+    const struct local *local = context;
+
+    if (local->network->prepare)
+        text_print(ret_text, "node%u.invalid:" LOCAL_PORT, number + 1);
+    else
+        text_add(ret_text, local->nodes[number].address);
+}
+
+static bool write_names(struct local *local)
+{
+    struct text lines = {0};
+    bool is_good;
+
+    text_add(&lines, "\n");
+    for (unsigned i = 0; i < local->count; i++)
+        for (unsigned j = 0; j < local->count; j++)
+            if (node_set_is_empty(local->nodes[i].named) ? i == j
+                                                         : node_set_has(&local->nodes[i].named, j))
+                text_print(&lines, "%.*s node%u.invalid\n", IP_OF(&local->nodes[j]), i + 1);
+    is_good = replace(local, HOSTS, true, room_text(&lines));
+    text_clear(&lines);
+    return is_good;
+}
+
+bool local_point_name(struct stage *stage, unsigned number, struct node_set others)
+{
+    local_of(stage)->nodes[number].named = others;
+    return write_names(local_of(stage));
+}
+
+/* The others learn the new address first, so that no datagram slips through a cut. */
+bool local_move(struct stage *stage, unsigned number)
+{
+    struct local *local = local_of(stage);
+    struct local_node *node = &local->nodes[number];
+
+    if (node->pid != 0 && node->is_bound)
+        return local_refuse(local, "%s listens on its present address: stop it first",
+                            local_name(local, number));
+    if (!run_ip(local, node->space, "addr del %.*s/16 dev eth0\n", IP_OF(node)))
+        return local_fail(local, "ip cannot take the address of %s away",
+                          local_name(local, number));
+    node->moves++;
+    readdress(local, number);
+    return local_tell_links(local) &&
+           (run_ip(local, node->space, "addr add %.*s/16 dev eth0\n", IP_OF(node)) ||
+            local_fail(local, "ip cannot give %s its new address", local_name(local, number))) &&
+           (!local->hosts.is_mounted || write_names(local));
+}
+
+void local_reboot(struct stage *stage, unsigned number)
+{
+    local_of(stage)->nodes[number].reboots++;
+}
+
+/* A node reads the id of its boot only while it starts, and nodes start one after the other. */
+static bool prepare(struct local *local, unsigned number, bool needs_names)
+{
+    unsigned reboots = local->nodes[number].reboots;
+    char id[48] = "";
+
+    if (reboots > 0)
+        snprintf(id, sizeof(id), "%08x-0000-4000-8000-%012x\n", number + 1, reboots);
+    return (!needs_names || local->hosts.is_mounted || write_names(local)) &&
+           ((reboots == 0 && !local->boot.is_mounted) || replace(local, BOOT_ID, reboots == 0, id));
+}
+
+const struct local_network local_namespaces = {
+    .open = open_namespaces, .fence = fence, .prepare = prepare};

@@ -2,7 +2,6 @@
 #include "cmd/lab/local/local_state.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,11 +12,11 @@
 
 #include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
+#include "cmd/server/node/options.h"
 #include "cmd/sim/script/topology.h"
 
 enum {
     JOINS = 2,
-    WORDS_MAX = 40 + 2 * (JOINS + TOPOLOGY_JOINS_MAX),
     COMMAND_MS = 60000,
     LOOK_MS = 2,
 };
@@ -26,76 +25,92 @@ enum {
 #define SHELL_BEGINS "export GOSSIP_DIR=\"$1\" GOSSIP_NAME=\"$2\"; exec </dev/null; "
 
 struct words {
-    const char *items[WORDS_MAX];
+    char **items; /* NULL ends them. */
     size_t count;
-    char period[16];
-    char absent[24];
-    char fanout[24];
-    char keep[24];
+    size_t capacity;
 };
 
 static void add(struct words *words, const char *first, const char *second)
 {
-    words->items[words->count++] = first;
+    words->items =
+        room_for(words->items, &words->capacity, words->count + 3, sizeof(*words->items));
+    words->items[words->count++] = room_string(first);
     if (second)
-        words->items[words->count++] = second;
+        words->items[words->count++] = room_string(second);
 }
 
-/* Older programs do not know all options, so only those of the script's settings are given. */
-static void add_settings(const struct script *script, unsigned number, struct words *words)
+/* Starts a program, and clears words. Returns as child_start_program(). */
+static pid_t start(const char *program, struct words *words, int space, const char *log)
 {
-    const struct statement *fanout = script_setting(script, STATEMENT_FANOUT);
-    const struct statement *choice = script_setting(script, STATEMENT_CHOICE);
-    const struct statement *keep = script_setting(script, STATEMENT_KEEP);
+    pid_t pid = child_start_program(program, (const char *const *)words->items, space, log);
+    int error = errno;
 
-    snprintf(words->period, sizeof(words->period), "%" PRIu32, script->period_ms);
-    add(words, "--period", words->period);
-    if (script->absent_ms > 0) {
-        snprintf(words->absent, sizeof(words->absent), "%" PRIu64 "ms", script->absent_ms);
-        add(words, "--absent-after", words->absent);
-    }
-    if (script_is_restorable(script, number))
-        add(words, "--restorable", NULL);
-    if (script_is_off(script, STATEMENT_PUSH))
-        add(words, "--without", "push");
-    if (script_is_off(script, STATEMENT_EXCHANGE))
-        add(words, "--without", "exchange");
-    if (fanout) {
-        snprintf(words->fanout, sizeof(words->fanout), "%" PRIu64, fanout->number);
-        add(words, "--fanout", words->fanout);
-    }
-    if (choice)
-        add(words, "--choice", choice_word(choice->choice));
-    if (keep && keep->keep.size > 0) {
-        const struct gossip_retention *rule = &keep->keep;
+    while (words->count > 0)
+        free(words->items[--words->count]);
+    free(words->items);
+    errno = error;
+    return pid;
+}
 
-        snprintf(words->keep, sizeof(words->keep), "%" PRIu64 "%s",
-                 rule->keep_ms + rule->keep_bytes + rule->keep_events,
-                 rule->keep_ms > 0      ? "ms"
-                 : rule->keep_bytes > 0 ? "B"
-                                        : "");
-        add(words, "--keep", words->keep);
+/* Older programs read no configuration file and do not know all options. So they get the settings
+ * of the script as words, and no others. */
+static void add_settings(const struct settings *settings, struct words *words)
+{
+    for (size_t i = 0; i < settings->count; i++) {
+        const struct setting *setting = &settings->items[i];
+        bool is_joined = setting->value && !setting->option->value;
+        char *word;
+
+        if (!setting->holds)
+            continue;
+        word = room_print("--%s%s%s", setting->option->name, is_joined ? "=" : "",
+                          is_joined ? setting->value : "");
+        add(words, word, is_joined ? NULL : setting->value);
+        free(word);
     }
 }
 
-static void add_options(const struct local *local, unsigned number, struct words *words)
+/* Each node but the first is told the first two addresses, and hears of the others from them. */
+static void add_usual_joins(const struct local *local, unsigned number, struct words *words)
 {
-    const struct local_node *node = &local->nodes[number];
     unsigned neighbours[TOPOLOGY_JOINS_MAX];
     unsigned neighbour_count = topology_joins(local->script, number, neighbours);
 
-    add(words, "--dir", node->path);
-    add(words, "--listen", node->address);
-    add(words, "--allow-faults", NULL);
-    add(words, "--faults", node->faults);
-    add_settings(local->script, number, words);
-    /* Each node but the first is told the first two addresses, and hears of the others from
-     * them. */
     for (unsigned i = 0; i < JOINS && i < local->count && number > 0; i++)
         if (i != number)
             add(words, "--join", local->nodes[i].address);
     for (unsigned i = 0; i < neighbour_count; i++)
         add(words, "--join", local->nodes[neighbours[i]].address);
+}
+
+static bool may_move(const struct local *local, unsigned number)
+{
+    for (size_t i = 0; i < local->script->count; i++)
+        if (local->script->statements[i].kind == STATEMENT_MOVE &&
+            node_set_has(&local->script->statements[i].nodes, number))
+            return true;
+    return false;
+}
+
+static void add_options(struct local *local, unsigned number, const struct settings *settings,
+                        struct words *words)
+{
+    struct local_node *node = &local->nodes[number];
+    int port = (int)strcspn(node->address, ":");
+    char *listen;
+
+    node->is_bound = !may_move(local, number);
+    listen =
+        room_print("%.*s%s", node->is_bound ? port : 7, node->is_bound ? node->address : "0.0.0.0",
+                   node->nat_ms > 0 ? ":" LOCAL_PORT : node->address + port);
+    add(words, "--dir", node->path);
+    add(words, "--listen", listen);
+    add(words, "--allow-faults", NULL);
+    add(words, "--faults", node->faults);
+    add_settings(settings, words);
+    if (!node->is_guest && !settings_mention(settings, "join"))
+        add_usual_joins(local, number, words);
+    free(listen);
 }
 
 static void add_shell(const struct local *local, unsigned number, const char *lines,
@@ -107,30 +122,67 @@ static void add_shell(const struct local *local, unsigned number, const char *li
     add(words, local->nodes[number].path, local_name(local, number));
 }
 
-bool local_spawn(struct local *local, unsigned number)
+static bool spawn_with(struct local *local, unsigned number, const struct settings *settings)
 {
     const struct statement *program = script_setting(local->script, STATEMENT_PROGRAM);
     struct local_node *node = &local->nodes[number];
+    bool has_shell = program && !node->program;
     struct words words = {0};
-    char *lines = NULL;
-    int error;
 
-    if (program && !node->program) {
+    if (has_shell) {
         /* With exec the process is the program itself. env allows NAME=VALUE before it. */
-        lines = room_print(SHELL_BEGINS "shift 2; exec env %s \"$@\"", program->text);
+        char *lines = room_print(SHELL_BEGINS "shift 2; exec env %s \"$@\"", program->text);
+
         add_shell(local, number, lines, &words);
+        free(lines);
     } else {
         add(&words, "gossip", "node");
     }
-    add_options(local, number, &words);
-    node->pid =
-        child_start_program(lines ? "/bin/sh" : node->program, words.items, node->space, node->log);
-    error = errno;
-    free(lines);
+    add_options(local, number, settings, &words);
+    node->pid = start(has_shell ? "/bin/sh" : node->program, &words, node->space, node->log);
     if (node->pid >= 0)
         return true;
     node->pid = 0;
-    return local_refuse(local, "cannot start a process: %s", strerror(error));
+    return local_refuse(local, "cannot start a process: %s", strerror(errno));
+}
+
+bool local_spawn(struct local *local, unsigned number)
+{
+    char error[SCRIPT_ERROR_MAX];
+    struct node_options options;
+    struct text lines = {0};
+    bool is_good;
+
+    script_config(local->script, number, local->base.configured, local_add_name, local, &lines);
+    is_good = node_options_read_text(room_text(&lines), &options, error, sizeof(error)) >= 0 ||
+              local_refuse(local, "%s", error);
+    if (is_good && local->network->prepare)
+        is_good =
+            local->network->prepare(local, number, options.join_count > 0 || options.advertise);
+    is_good = is_good && spawn_with(local, number, &options.settings);
+    settings_clear(&options.settings);
+    text_clear(&lines);
+    return is_good;
+}
+
+bool local_run(struct local *local, unsigned number, const char *const *words)
+{
+    const struct local_node *node = &local->nodes[number];
+    char *path = local_path(local, number, "+said");
+    pid_t pid = child_start_program(node->program, words, node->space, path);
+    struct text said = {0};
+    bool is_done = pid > 0 && child_wait(pid) == EXIT_OK;
+
+    if (pid < 0)
+        text_add(&said, strerror(errno));
+    local_read_file(path, STAGE_EXPLANATION_MAX, &said);
+    if (!is_done)
+        local_refuse(local, "gossip %s fails at %s: %.*s", words[1], local_name(local, number),
+                     (int)strcspn(room_text(&said), "\n"), room_text(&said));
+    text_clear(&said);
+    unlink(path);
+    free(path);
+    return is_done;
 }
 
 void local_signal(pid_t pid, int signal)
@@ -198,12 +250,12 @@ bool local_command(struct stage *stage, struct reading *reading)
     bool is_good = local_tell_links(local);
     int code = 0;
 
-    add_shell(local, reading->node, SHELL_BEGINS "exec sh -c \"$4\" >\"$3\"", &words);
-    add(&words, out, reading->key);
     if (is_good) {
-        pid_t pid =
-            child_start_program("/bin/sh", words.items, local->nodes[reading->node].space, errors);
+        pid_t pid;
 
+        add_shell(local, reading->node, SHELL_BEGINS "exec sh -c \"$4\" >\"$3\"", &words);
+        add(&words, out, reading->key);
+        pid = start("/bin/sh", &words, local->nodes[reading->node].space, errors);
         is_good = pid < 0 ? local_refuse(local, "cannot start a process: %s", strerror(errno))
                           : await_command(local, pid, &code);
     }

@@ -16,6 +16,8 @@
 #include <sys/types.h>
 #include <time.h>
 
+#define LOCAL_PORT "7777" /* Of all nodes in namespaces. */
+
 struct local;
 
 /* The network between the nodes. */
@@ -30,25 +32,53 @@ struct local_network {
     /* Gives an address to a node that was added later. False if that address is not free; NULL: no
      * node can be added. */
     bool (*add)(struct local *local, unsigned node);
+
+    /* Makes the machine of node ready for its start: its boot, and with needs_names the host names
+     * of all nodes. NULL: all nodes share this machine, and there are no names. */
+    bool (*prepare)(struct local *local, unsigned node, bool needs_names);
 };
 
 extern const struct local_network local_loopback;   /* On 127.77.1.1 and so on. */
 extern const struct local_network local_namespaces; /* Each node in its own namespace. */
 
+/* As in stage_ops, for local_namespaces. local_unmount() is for the end of any stage. */
+void local_reboot(struct stage *stage, unsigned node);
+bool local_nat(struct stage *stage, unsigned node, uint32_t timeout_ms);
+bool local_move(struct stage *stage, unsigned node);
+bool local_point_name(struct stage *stage, unsigned node, struct node_set others);
+void local_unmount(struct local *local);
+
+/* A script_address for a struct local: the host name of node, or else its address. */
+void local_add_name(const void *context, unsigned node, struct text *ret_text);
+
+/* A file of the system that this process and its children see replaced. */
+struct local_mount {
+    bool is_mounted;
+    struct text original;
+};
+
 struct publication {
     struct publication *next;
-    struct text target; /* The request for a put, a delete or leaving; empty for any other event. */
+    struct text target; /* Of its request; empty for a plain event. */
     const char *method; /* Of that request. */
     struct text body;
 };
 
 struct local_node {
-    char *path;    /* Its directory. */
-    char *log;     /* What it prints. */
-    char *faults;  /* The faults of its links at its start. */
-    char *kept;    /* The backup of its files. */
-    char *program; /* The path of its program; NULL: this program. */
-    char address[GOSSIP_ADDRESS_TEXT_MAX];
+    char *path;                            /* Its directory. */
+    char *log;                             /* What it prints. */
+    char *faults;                          /* The faults of its links at its start. */
+    char *kept;                            /* The backup of its files. */
+    char *program;                         /* The path of its program; NULL: this program. */
+    char address[GOSSIP_ADDRESS_TEXT_MAX]; /* Where others see it. */
+    char key[2 * GOSSIP_KEY_SIZE + 1];     /* In hex. */
+    bool is_guest;
+    bool is_bound; /* Its process listens on one address, so it cannot move. */
+    unsigned moves;
+    unsigned reboots;
+    unsigned nats;         /* How many it has been behind. */
+    uint32_t nat_ms;       /* 0: it is behind none now. */
+    struct node_set named; /* The nodes whose addresses its name has; empty: its own. */
     char certified[SCRIPT_NAME_MAX + 1]; /* In its certificate; a clone has its original's. */
     pid_t pid;                           /* 0: it does not run. */
     bool is_paused;
@@ -86,6 +116,8 @@ struct local {
     char *place;
     int place_lock; /* Held while place is in use. */
     unsigned count;
+    struct local_mount hosts;
+    struct local_mount boot;
     int signals;
     int wake; /* During advance(), the stage's; else -1. */
     bool is_awake;
@@ -159,7 +191,13 @@ void local_drop_publications(struct local_node *node);
 bool local_prune(struct stage *stage, unsigned number, const struct gossip_retention *rules,
                  uint32_t patience_ms, struct stage_pruned *pruned);
 bool local_order(struct stage *stage, enum statement_kind kind, unsigned number, unsigned by);
+bool local_verb(struct stage *stage, enum statement_kind kind, unsigned number);
+bool local_invite(struct stage *stage, unsigned number, unsigned by, unsigned rights);
+bool local_read_state(struct stage *stage, unsigned number);
 bool local_read_members(struct stage *stage, unsigned number);
+
+/* Reads the key in the directory of a node. */
+bool local_read_key(struct local *local, unsigned number);
 
 /* Write to the journal the floor of a running node, and the peers that it calls silent. */
 bool local_read_floor(struct local *local, unsigned number);
@@ -169,6 +207,10 @@ bool local_read_silence(struct local *local, unsigned number);
 
 /* Starts the process of a node. */
 bool local_spawn(struct local *local, unsigned number);
+
+/* Runs the node's program with these words on its machine, and waits for its end. If it fails,
+ * refuses with what it has said. */
+bool local_run(struct local *local, unsigned number, const char *const *words);
 
 /* Sends a signal to a process and to those that it has started. */
 void local_signal(pid_t pid, int signal);
@@ -211,6 +253,9 @@ bool local_tell_links(struct local *local);
  * Complains on an error. */
 enum exit_code local_make_place(char **ret_path, int *ret_lock);
 void local_remove_place(char *path, int lock);
+
+/* Removes all that is in a directory. */
+bool local_remove_files(const char *path);
 
 /* Replaces the files in the directory `to` by copies of those in `from`. If there is no room for
  * the copies, `to` stays as it was. */

@@ -5,6 +5,7 @@
 #include "cmd/lab/local/local_state.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -309,9 +310,14 @@ void local_queue(struct local_node *node, const struct gossip_publication *given
 {
     struct publication *publication = room_new(sizeof(*publication));
 
-    publication->method = given->deletes ? "DELETE" : "PUT";
+    publication->method = given->deletes ? "DELETE" : given->key ? "PUT" : "POST";
     if (given->key)
         start_value_target(given->key, &publication->target);
+    if (given->ttl_ms > 0)
+        text_print(&publication->target, "&ttl_ms=%" PRIu64, given->ttl_ms);
+    if (given->received_by > 0)
+        text_print(&publication->target, "%sreceived_by=%" PRIu64, given->key ? "&" : "/v1/events?",
+                   given->received_by);
     if (given->context) { /* It can be too long for an argument. */
         text_print(&publication->target, "&context_size=%zu", strlen(given->context));
         text_add(&publication->body, given->context);
@@ -329,7 +335,6 @@ void local_queue(struct local_node *node, const struct gossip_publication *given
 void local_queue_leave(struct local_node *node)
 {
     local_queue(node, &(struct gossip_publication){0});
-    node->last->method = "POST";
     text_add(&node->last->target, "/v1/leave");
 }
 
@@ -384,9 +389,8 @@ static bool send_one(struct local_node *node)
 {
     const struct publication *first = node->first;
     const char *target = room_text(&first->target);
-    bool is_sent =
-        client_send(&node->post, *target ? first->method : "POST", *target ? target : "/v1/events",
-                    false, room_text(&first->body), first->body.size);
+    bool is_sent = client_send(&node->post, first->method, *target ? target : "/v1/events", false,
+                               room_text(&first->body), first->body.size);
 
     drop_first(node);
     node->asked++;
@@ -409,14 +413,7 @@ bool local_post(struct local *local, unsigned number)
            local_fail(local, "%s does not take an event", local_name(local, number));
 }
 
-static void see_refusal(struct local *local, unsigned number, const char *reason)
-{
-    char line[STAGE_EXPLANATION_MAX];
-
-    snprintf(line, sizeof(line), "a write was refused: %s", reason);
-    journal_notice(local->base.journal, local_now(&local->base), number, line);
-}
-
+/* A request ends at its first refusal, which holds for all its later lines too. */
 void local_read_post(struct local *local, unsigned number)
 {
     struct local_node *node = &local->nodes[number];
@@ -424,16 +421,22 @@ void local_read_post(struct local *local, unsigned number)
     struct text fault = {0};
 
     read_answer(&node->post, &answer);
-    node->asked = 0;
-    for (const char *line = answer.data; line && *line;) {
+    for (const char *line = answer.data; line && *line && node->asked > 0;) {
         size_t length = strcspn(line, "\n");
+        bool has_error = !fault.data && json_read_error(line, length, &fault);
 
-        if (strncmp(line, "{\"dot\":", 7) == 0)
+        if (strncmp(line, "{\"dot\":", 7) == 0) {
             node->answered += !memmem(line, length, "\"repeated\"", 10);
-        else if (!fault.data && json_read_error(line, length, &fault))
-            see_refusal(local, number, fault.data);
+            node->asked--;
+            journal_result(local->base.journal, local_now(&local->base), number,
+                           has_error ? GOSSIP_ERR_UNCONFIRMED : GOSSIP_OK, fault.data);
+        }
         line += length + (line[length] == '\n');
     }
+    for (; node->asked > 0; node->asked--)
+        if (fault.data)
+            journal_result(local->base.journal, local_now(&local->base), number, GOSSIP_ERR_INVALID,
+                           fault.data);
     text_clear(&fault);
     text_clear(&answer);
 }

@@ -180,8 +180,6 @@ static bool end_by(struct local *local, unsigned number, unsigned line, int sign
     uint64_t end_ms = local_now(&local->base) + END_MS;
     int status;
 
-    journal_unanswered(local->base.journal, local_now(&local->base), number,
-                       node->queued + node->asked);
     local_signal(node->pid, signal);
     while (waitpid(node->pid, &status, WNOHANG) != node->pid) {
         if (local_now(&local->base) >= end_ms)
@@ -329,7 +327,7 @@ static bool local_restore(struct stage *stage, unsigned number, bool is_machine)
     if (!local_put_files(local, node->kept, node->path))
         return false;
     copy_text(&node->cursor, &node->kept_cursor);
-    return true;
+    return local_read_key(local, number);
 }
 
 static bool open_home(struct local *local, unsigned number)
@@ -337,7 +335,7 @@ static bool open_home(struct local *local, unsigned number)
     struct local_node *node = &local->nodes[number];
 
     if (directory_open(node->path, EXIT_CONFIGURATION, &node->home) == EXIT_OK)
-        return true;
+        return local_read_key(local, number);
     node->home.descriptor = -1;
     return local_fail(local, "cannot open %s", node->path);
 }
@@ -351,6 +349,7 @@ static bool local_clone(struct stage *stage, unsigned number, unsigned copy)
         return false;
     copy_text(&local->nodes[copy].cursor, &node->cursor);
     memcpy(local->nodes[copy].certified, node->certified, sizeof(node->certified));
+    local->nodes[copy].is_guest = node->is_guest;
     local_install(stage, copy, node->program ? node->program : "");
     journal_cloned(stage->journal, number, copy);
     return true;
@@ -583,6 +582,7 @@ static void local_close(struct stage *stage)
         free(node->program);
         forget_names(node);
     }
+    local_unmount(local);
     local_remove_place(local->place, local->place_lock);
     if (local->signals >= 0)
         close(local->signals);
@@ -665,9 +665,13 @@ static struct stage *open_stage(const struct stage_ops *ops, const struct local_
 
 /* Both places run the same processes and differ only in the network. The seed decides nothing. */
 
+enum {
+    OF_BOTH = 1U << ABILITY_PROCESSES | 1U << ABILITY_LINKS | 1U << ABILITY_FILES |
+              1U << ABILITY_PROGRAMS | 1U << ABILITY_COMMANDS | 1U << ABILITY_SERVERS,
+};
+
 #define PROCESSES                                                                                  \
-    .abilities = 1U << ABILITY_PROCESSES | 1U << ABILITY_LINKS | 1U << ABILITY_FILES |             \
-                 1U << ABILITY_PROGRAMS | 1U << ABILITY_COMMANDS,                                  \
+    .verb = local_verb, .invite = local_invite, .read_state = local_read_state,                    \
     .command = local_command, .install = local_install, .now_ms = local_now,                       \
     .advance = local_advance, .start = local_start, .stop = local_stop, .kill = local_kill,        \
     .pause = local_pause, .resume = local_resume, .publish = local_publish,                        \
@@ -678,8 +682,15 @@ static struct stage *open_stage(const struct stage_ops *ops, const struct local_
     .leave = local_leave, .order = local_order, .read_members = local_read_members,                \
     .close = local_close
 
-static const struct stage_ops local_ops = {.name = "local", PROCESSES, .add = local_add};
-static const struct stage_ops netns_ops = {.name = "netns", PROCESSES};
+static const struct stage_ops local_ops = {
+    .name = "local", PROCESSES, .abilities = OF_BOTH, .add = local_add};
+static const struct stage_ops netns_ops = {.name = "netns",
+                                           PROCESSES,
+                                           .abilities = OF_BOTH | 1U << ABILITY_HOSTS,
+                                           .reboot = local_reboot,
+                                           .nat = local_nat,
+                                           .move = local_move,
+                                           .point_name = local_point_name};
 
 static struct stage *open_local(const struct script *script, uint64_t seed, struct journal *journal)
 {

@@ -81,6 +81,7 @@ static void print_summary(const struct study *study, struct text *text)
         text_print(text, "  alone:  %s\n", report->repeat);
     }
     text_add(text, "\n");
+    omissions_print(&study->series.omissions, text);
     if (study->results.directory)
         print_path(study, "results: ", "", text);
     if (study->results.directory && study->has_figure)

@@ -246,6 +246,7 @@ static enum exit_code take(struct series *series, struct answer *answer)
 {
     series->passed += answer->played.passed;
     series->failed += !answer->played.passed;
+    omissions_merge(&series->omissions, &answer->played.figures.omissions);
     text_add_bytes(&series->verdicts.lines, answer->saved.data, answer->saved.size);
     series->note(series->context, &answer->played);
     return output_print(&answer->shown);

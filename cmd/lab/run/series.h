@@ -34,6 +34,7 @@ struct series {
 
     uint64_t passed;
     uint64_t failed;
+    struct omissions omissions; /* Of all runs together. */
     struct verdicts verdicts;
     struct trial *first; /* That failed; NULL: none. */
 };

@@ -32,7 +32,8 @@ bool way_can_wait(const struct statement *statement)
  * too, so the same wrong one must be seen. */
 static bool expects_amount(const struct statement *statement)
 {
-    return way_can_wait(statement) && !statement_has(statement, TRAIT_AGREEMENT) &&
+    return way_can_wait(statement) &&
+           (statement->is_negated || !statement_has(statement, TRAIT_AGREEMENT)) &&
            statement->comparison != COMPARE_AT_MOST;
 }
 

@@ -38,7 +38,8 @@ function headline(title, picture, verdict, heals) {
     heals.length > 0 && lastHealInWords(heals, verdict),
   ];
   return [element('h1', '', element('span', tone, failed ? '✗' : '✓'), ` ${title} `, element('span', tone, outcome)),
-          element('p', '', sentences.filter(Boolean).join(' '))];
+          element('p', '', sentences.filter(Boolean).join(' ')),
+          ...[verdict.warnings ?? []].flat().map(warning => element('p', 'bad', `Warning: ${warning?.text}: ${warning?.count}.`))];
 }
 
 function figures(verdict) {

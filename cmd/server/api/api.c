@@ -17,12 +17,11 @@ int api_create(const struct api_options *options, struct api **ret_api)
 
     if (!api)
         return GOSSIP_ERR_NOMEM;
-    *api = (struct api){.options = *options,
-                        .keeping = {.rules = options->keep, .kept = GOSSIP_KEPT_FOR_NOW},
-                        .start_ms = now_wall_ms(),
-                        .live = live_create()};
-    api->keeping.rules.alone_ms = GOSSIP_ALONE_MS;
-    api->keeping.rules.flags = GOSSIP_KEEP_AFTER_ARRIVAL;
+    *api =
+        (struct api){.options = *options,
+                     .pruner = pruner_make(options->gossip, gossip_system_time(), &options->keep),
+                     .start_ms = now_wall_ms(),
+                     .live = live_create()};
     if (!api->live) {
         free(api);
         return GOSSIP_ERR_NOMEM;
@@ -213,7 +212,8 @@ struct subject api_subject(const struct api *api)
                             .identity = api->options.identity,
                             .transport = api->options.transport,
                             .joins = api->options.joins,
-                            .pruning = api_keeping(api),
+                            .pruning =
+                                pruner_timeout_ms(&api->pruner) >= 0 ? &api->pruner.keeping : NULL,
                             .unheard_ms = api->options.unheard_ms};
 }
 

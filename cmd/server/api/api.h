@@ -45,7 +45,7 @@ struct api_options {
     /* A transport made by faults_open(). NULL: requests for faults are refused. */
     struct gossip_transport *faults;
     struct gossip_retention keep; /* The rules of --keep. All 0: prune only on request. */
-    uint32_t period_ms;           /* How often to apply them. */
+    uint32_t period_ms;           /* As in gossip_options. */
     uint64_t unheard_ms;          /* A member that is unheard for so long is a problem; 0: never. */
 };
 

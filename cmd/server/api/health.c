@@ -1,8 +1,8 @@
-/* /healthz and /readyz, for programs that start and watch processes. */
+/* /healthz, /readyz and /v1/problems, for programs that start and watch processes. */
 #include "cmd/server/api/state.h"
 
-#include "cmd/answers/health.h"
-#include "cmd/server/api/problems.h"
+#include "cmd/answers/problems.h"
+#include "cmd/base/json_writer.h"
 
 /* Unless it is well, the body has the reason. */
 static void answer(struct api_response *response, bool is_well, const char *word)
@@ -32,27 +32,12 @@ void api_handle_healthz(struct api *api, struct api_response *response)
 static bool is_ready(const struct api *api, struct text *ret_reason)
 {
     const struct subject subject = api_subject(api);
-    struct gossip_stats stats;
-    struct gossip_start start;
 
     if (has_failed(api, ret_reason))
         return false;
-    gossip_stats(subject.gossip, &stats);
-    gossip_start_state(subject.gossip, &start);
-    if (api->stop_asked || api->refuses_publications)
-        text_add(ret_reason, "stopping: the node ends");
-    else if (subject_has_left(&subject))
-        problem_text(PROBLEM_LEFT, ret_reason);
-    else if (stats.read_only)
-        problem_text(PROBLEM_READ_ONLY, ret_reason);
-    else if (subject_is_out(&subject, gossip_identity_key(subject.identity)))
-        problem_text(PROBLEM_EVICTED, ret_reason);
-    else if (start.state != GOSSIP_START_READY)
-        plain_start(&start, ret_reason);
-    else if (health_of_self(&subject).lacks_values)
-        problem_text(PROBLEM_NO_VALUES, ret_reason);
-    else
-        return true;
+    if (!api->stop_asked && !api->refuses_publications)
+        return problems_is_ready(&subject, ret_reason);
+    text_add(ret_reason, "stopping: the node ends");
     return false;
 }
 
@@ -64,4 +49,31 @@ bool api_is_ready(const struct api *api)
 void api_handle_readyz(struct api *api, struct api_response *response)
 {
     answer(response, is_ready(api, &response->body), "ready");
+}
+
+void api_handle_problems(struct api *api, const struct subject *subject,
+                         const struct api_request *request, struct api_response *response)
+{
+    struct text *body = &response->body;
+    bool has[PROBLEMS];
+
+    (void)api;
+    problems_look(subject, has);
+    if (!request->plain) {
+        json_open(body, NULL);
+        json_open_list(body, "problems");
+    }
+    for (enum problem_kind i = 0; i < PROBLEMS; i++) {
+        if (has[i] && request->plain) {
+            problem_text(i, body);
+            text_add(body, "\n");
+        } else if (has[i]) {
+            json_put_string(body, NULL, problem_word(i));
+        }
+    }
+    if (!request->plain) {
+        json_close_list(body);
+        json_close(body);
+    }
+    api_answer(response, request->plain);
 }

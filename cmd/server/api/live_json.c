@@ -3,7 +3,7 @@
 
 #include "cmd/base/json_fields.h"
 #include "cmd/base/json_writer.h"
-#include "cmd/server/api/problems.h"
+#include "cmd/answers/problems.h"
 
 static void add_problems(const struct subject *subject, struct text *text)
 {

@@ -7,7 +7,7 @@
 
 #include "cmd/answers/health.h"
 #include "cmd/base/colour.h"
-#include "cmd/server/api/problems.h"
+#include "cmd/answers/problems.h"
 
 enum { STATE_WIDTH = 9, CELL_SIZE = 128 };
 

@@ -11,7 +11,7 @@
 #include "cmd/answers/health.h"
 #include "cmd/client/directory.h"
 #include "cmd/server/api/exposition.h"
-#include "cmd/server/api/problems.h"
+#include "cmd/answers/problems.h"
 #include "cmd/server/node/process.h"
 #include "gossip/base/hex.h"
 #include "gossip/base/least.h"

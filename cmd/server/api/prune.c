@@ -9,85 +9,26 @@
 #include "cmd/base/now.h"
 #include "cmd/server/api/wait.h"
 
-enum {
-    PATIENCE_MS = 2000,
-    LOOK_MS = 20,
-    /* Between two slices. A request takes several turns of the loop: without a pause, it would wait
-     * for a slice in each. */
-    PAUSE_MS = 2,
-    /* Values that one slice keeps: as many as writers have earned, between these. */
-    BUSY_VALUES = 24,
-    IDLE_VALUES = 512,
-    BUSY_MS = 1000,
-    DEBT_MAX = 8192,
-};
-
-/* Prunes one slice of the events before the delivery number end. Returns whether it got on. */
-static bool prune_some(struct api *api, struct shown_pruning *pruning, uint64_t end)
-{
-    struct gossip_retention rules = pruning->rules;
-    struct gossip_pruned pruned = {.size = sizeof(pruned)};
-    uint64_t unread = api_first_unread(api);
-    uint64_t arrived = gossip_last_delivery(api->options.gossip) - api->prune_seen;
-
-    api->prune_seen += arrived;
-    api->prune_debt += arrived < DEBT_MAX ? 2 * arrived : DEBT_MAX;
-    if (api->prune_debt > DEBT_MAX)
-        api->prune_debt = DEBT_MAX;
-    if (arrived > 0)
-        api->prune_busy_ms = now_ms() + BUSY_MS;
-    rules.values_max = api->prune_debt > BUSY_VALUES ? api->prune_debt : BUSY_VALUES;
-    if (api->prune_busy_ms <= now_ms() || rules.values_max > IDLE_VALUES)
-        rules.values_max = IDLE_VALUES;
-    rules.size = sizeof(rules);
-    rules.prunes_unread = true; /* unread has them. */
-    rules.keep_from = unread < end ? unread : end;
-    pruning->error = gossip_prune(api->options.gossip, &rules, &pruned);
-    if (pruning->error < 0)
-        return false;
-    api->prune_debt -= pruned.kept == GOSSIP_KEPT_FOR_NOW && pruned.events < api->prune_debt
-                           ? pruned.events
-                           : api->prune_debt;
-    pruning->events += pruned.events;
-    pruning->bytes += pruned.bytes;
-    pruning->kept =
-        pruned.kept == GOSSIP_KEPT_UNREAD && end <= unread ? GOSSIP_KEPT_RETAINED : pruned.kept;
-    return pruned.events > 0 || pruned.kept == GOSSIP_KEPT_FOR_NOW;
-}
-
-/* While more is to be pruned, each event that arrives earns two that go without a pause. */
-static uint64_t pause_ms(const struct api *api)
-{
-    return api->prune_debt > 0 ? 0 : PAUSE_MS;
-}
+enum { PATIENCE_MS = 2000, LOOK_MS = 20 };
 
 static void serve_request(struct api *api, struct prune_request *request)
 {
     const struct shown_pruning *pruning = &request->pruning;
 
-    if (prune_some(api, &request->pruning, request->end))
+    if (pruner_slice(&api->pruner, &request->pruning, api_first_unread(api), request->end))
         request->moved_ms = now_ms();
     request->is_running =
         pruning->error == GOSSIP_OK &&
         (pruning->kept == GOSSIP_KEPT_FOR_NOW ||
          (pruning->kept != GOSSIP_KEPT_NOTHING && pruning->kept != GOSSIP_KEPT_RETAINED &&
           now_ms() - request->moved_ms < request->patience_ms));
-    api->prune_due_ms = now_ms() + (pruning->kept == GOSSIP_KEPT_FOR_NOW ? pause_ms(api) : LOOK_MS);
-}
-
-const struct shown_pruning *api_keeping(const struct api *api)
-{
-    return amount_has_rule(&api->keeping.rules) ? &api->keeping : NULL;
+    pruner_pause(&api->pruner, pruning->kept == GOSSIP_KEPT_FOR_NOW, LOOK_MS);
 }
 
 int api_prune_timeout_ms(const struct api *api)
 {
-    uint64_t now;
-
-    if (!api->prune.is_running && !api_keeping(api))
-        return -1;
-    now = now_ms();
-    return api->prune_due_ms > now ? (int)(api->prune_due_ms - now) : 0;
+    return api->prune.is_running ? timeout_until(api->pruner.due_ms)
+                                 : pruner_timeout_ms(&api->pruner);
 }
 
 void api_prune(struct api *api)
@@ -96,11 +37,8 @@ void api_prune(struct api *api)
         return;
     if (api->prune.is_running)
         serve_request(api, &api->prune);
-    else if (!prune_some(api, &api->keeping, UINT64_MAX) ||
-             api->keeping.kept != GOSSIP_KEPT_FOR_NOW)
-        api->prune_due_ms = now_ms() + api->options.period_ms;
     else
-        api->prune_due_ms = now_ms() + pause_ms(api);
+        pruner_keep(&api->pruner, api_first_unread(api));
 }
 
 static bool is_pruned(const struct subject *subject, const struct api_wait *wait)
@@ -182,7 +120,7 @@ void api_handle_prune(struct api *api, const struct subject *subject,
         return;
     wait->condition = &pruned;
     api->prune = asked;
-    api->prune_due_ms = 0;
+    api->pruner.due_ms = 0;
     gossip_members_ask(subject->gossip);
     api_wait_begin(wait, subject, API_WAIT_LAST_MS, response);
 }

@@ -6,6 +6,7 @@
 #include "cmd/answers/fields.h"
 #include "cmd/answers/json.h"
 #include "cmd/answers/plain_retention.h"
+#include "cmd/answers/problems.h"
 #include "gossip/reader.h"
 
 void api_answer_clock(const struct subject *subject, const char *token, bool plain,
@@ -132,7 +133,7 @@ void api_handle_start(struct api *api, const struct subject *subject,
     (void)subject;
     gossip_start_state(api->options.gossip, &start);
     if (request->plain) {
-        plain_start(&start, &response->body);
+        problems_explain_start(&start, &response->body);
         text_add(&response->body, "\n");
     } else {
         json_put_start(&response->body, NULL, &start);

@@ -8,6 +8,7 @@
 #include "cmd/answers/plain.h"
 #include "cmd/answers/subject.h"
 #include "cmd/server/api/api.h"
+#include "cmd/server/node/pruner.h"
 #include "cmd/server/api/census.h"
 #include "gossip/values.h"
 
@@ -35,11 +36,7 @@ struct api {
     struct api_options options;
     struct backup backup;
     struct prune_request prune;
-    struct shown_pruning keeping; /* By --keep. */
-    uint64_t prune_due_ms;
-    uint64_t prune_busy_ms;     /* Until then, slices are small. */
-    uint64_t prune_seen;        /* The last delivery at the last slice, */
-    uint64_t prune_debt;        /* and by how many events pruning has fallen behind the writers. */
+    struct pruner pruner;
     struct api_stream *streams; /* The list of open logs, keys, watches and exports. */
     enum api_asker asker;       /* Of the request that is being handled. */
     /* Requests without an end: watches, views and waits. At most WATCHERS_MAX for each socket. */
@@ -55,9 +52,6 @@ struct api {
 
 /* The node, without names and colours. */
 struct subject api_subject(const struct api *api);
-
-/* What --keep does; NULL without it. */
-const struct shown_pruning *api_keeping(const struct api *api);
 
 /* The first delivery number that an open stream needs; UINT64_MAX: none. */
 uint64_t api_first_unread(const struct api *api);

@@ -1,15 +1,10 @@
 #include "cmd/server/node/joins.h"
 
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
-#include <unistd.h>
 
 #include "cmd/base/now.h"
-#include "cmd/server/node/own_addresses.h"
-#include "cmd/base/resolver.h"
 #include "gossip/format/datagram.h"
 #include "transport/address.h"
 
@@ -57,9 +52,7 @@ struct joins {
     size_t count;
     struct gossip_address *addresses; /* Of all items. */
     size_t address_count;
-    struct resolver *resolver; /* NULL: no item is a name. */
-    struct own_addresses own;
-    int poll; /* An epoll descriptor for resolver and own. */
+    struct surroundings *around;
     uint64_t moved_ms;
     bool has_moved;
     bool is_founder;
@@ -67,6 +60,11 @@ struct joins {
     uint64_t check_ms;
     bool is_unchecked; /* joins_run() was called since the last check. */
 };
+
+static uint64_t now(const struct joins *joins)
+{
+    return now_of(joins->around->time);
+}
 
 static bool has_address(const struct join *join, const struct gossip_address *address)
 {
@@ -98,7 +96,7 @@ static void take_addresses(struct joins *joins, struct join *join,
         return;
     memcpy(join->addresses, addresses, count * sizeof(*addresses));
     join->count = count;
-    join->alone_ms = now_ms();
+    join->alone_ms = now(joins);
     join->is_told = false;
     join->reason = NULL;
     joins->is_changed = true;
@@ -123,12 +121,12 @@ static void take_answers(struct joins *joins, struct log *log)
 {
     struct resolver_answer answer;
 
-    while (joins->resolver && resolver_take(joins->resolver, &answer)) {
+    while (joins->around->take(joins->around, &answer)) {
         struct join *join = &joins->items[answer.number];
 
         join->is_asked = false;
-        join->found_ms = now_ms();
-        join->due_ms = now_ms() + join->interval_ms;
+        join->found_ms = now(joins);
+        join->due_ms = now(joins) + join->interval_ms;
         if (join->interval_ms < LOOKUP_MAX_MS)
             join->interval_ms *= 2;
         if (answer.count > 0)
@@ -144,14 +142,14 @@ static void ask(struct joins *joins, struct join *join)
 {
     size_t number = (size_t)(join - joins->items);
 
-    join->is_asked = resolver_ask(joins->resolver, number, join->text) == GOSSIP_OK;
+    join->is_asked = joins->around->ask(joins->around, number, join->text) == GOSSIP_OK;
     if (!join->is_asked)
-        join->due_ms = now_ms() + LOOKUP_MAX_MS; /* No memory or no thread now. */
+        join->due_ms = now(joins) + LOOKUP_MAX_MS; /* No memory or no thread now. */
 }
 
 static uint64_t look_up_ms(const struct joins *joins, const struct join *join)
 {
-    bool has_moved = joins->has_moved && now_ms() - joins->moved_ms < MOVED_MS;
+    bool has_moved = joins->has_moved && now(joins) - joins->moved_ms < MOVED_MS;
 
     if (!join->is_name || join->is_asked)
         return UINT64_MAX;
@@ -163,7 +161,7 @@ static uint64_t look_up_ms(const struct joins *joins, const struct join *join)
 static void look_up_due(struct joins *joins)
 {
     for (size_t i = 0; i < joins->count; i++) {
-        if (look_up_ms(joins, &joins->items[i]) <= now_ms())
+        if (look_up_ms(joins, &joins->items[i]) <= now(joins))
             ask(joins, &joins->items[i]);
     }
 }
@@ -194,7 +192,7 @@ static void look_for_answers(struct joins *joins, const struct gossip *gossip)
         bool is_answered = answers_now(join, gossip);
 
         if (join->is_answered && !is_answered) {
-            join->alone_ms = now_ms();
+            join->alone_ms = now(joins);
             join->due_ms = 0;
             join->interval_ms = LOOKUP_MS;
         }
@@ -263,7 +261,7 @@ static void tell_all_alone(struct joins *joins, const struct gossip *gossip,
     for (size_t i = 0; i < joins->count; i++) {
         struct join *join = &joins->items[i];
 
-        if (join->is_told || join->count == 0 || now_ms() - join->alone_ms < ALONE_MS)
+        if (join->is_told || join->count == 0 || now(joins) - join->alone_ms < ALONE_MS)
             continue;
         join->is_told = true;
         tell_alone(join, joins->is_founder, gossip, transport, log);
@@ -272,10 +270,10 @@ static void tell_all_alone(struct joins *joins, const struct gossip *gossip,
 
 static void note_move(struct joins *joins)
 {
-    if (!own_addresses_changed(&joins->own))
+    if (!joins->around->has_moved(joins->around))
         return;
     joins->has_moved = true;
-    joins->moved_ms = now_ms();
+    joins->moved_ms = now(joins);
     joins->is_changed = true; /* Say hello to all addresses, so that peers learn our new one. */
     for (size_t i = 0; i < joins->count; i++) {
         joins->items[i].due_ms = 0;
@@ -299,9 +297,9 @@ int joins_run(struct joins *joins, bool is_ready, struct gossip *gossip,
             return error;
         joins->is_changed = error < 0;
     }
-    if (now_ms() < joins->check_ms)
+    if (now(joins) < joins->check_ms)
         return GOSSIP_OK;
-    joins->check_ms = now_ms() + CHECK_MS;
+    joins->check_ms = now(joins) + CHECK_MS;
     joins->is_unchecked = false;
     look_for_answers(joins, gossip);
     look_up_due(joins);
@@ -325,7 +323,7 @@ int joins_timeout_ms(const struct joins *joins)
         return joins->is_changed ? CHECK_MS : -1;
     if (joins->is_unchecked || (due != UINT64_MAX && due < joins->check_ms))
         due = joins->check_ms;
-    return timeout_until(due);
+    return timeout_of(joins->around->time, due);
 }
 
 /* ---- Opening. ---- */
@@ -338,7 +336,7 @@ static int read_text(struct joins *joins, const char *text)
     const char *reason;
     int count;
 
-    *join = (struct join){.text = text, .interval_ms = LOOKUP_MS, .alone_ms = now_ms()};
+    *join = (struct join){.text = text, .interval_ms = LOOKUP_MS, .alone_ms = now(joins)};
     joins->count++;
     if (address_parse(text, &parts, &reason) == GOSSIP_OK && parts.host == ADDRESS_HOST_NAME &&
         parts.port != 0) {
@@ -364,35 +362,15 @@ static bool is_asking(const struct joins *joins)
     return false;
 }
 
-static int ask_all(struct joins *joins)
+static void ask_all(struct joins *joins)
 {
-    uint64_t end_ms = now_ms() + START_WAIT_MS;
-    int error = GOSSIP_OK;
+    uint64_t end_ms = now(joins) + START_WAIT_MS;
 
-    for (size_t i = 0; i < joins->count && error == GOSSIP_OK; i++) {
-        if (!joins->items[i].is_name)
-            continue;
-        if (!joins->resolver)
-            error = resolver_open(&joins->resolver);
-        if (error == GOSSIP_OK)
-            ask(joins, &joins->items[i]);
-    }
-    while (error == GOSSIP_OK && is_asking(joins) && now_ms() < end_ms) {
-        struct pollfd wait = {.fd = resolver_poll_fd(joins->resolver), .events = POLLIN};
-
-        poll(&wait, 1, (int)(end_ms - now_ms()));
+    look_up_due(joins);
+    while (is_asking(joins) && now(joins) < end_ms) {
+        joins->around->wait(joins->around, timeout_of(joins->around->time, end_ms));
         take_answers(joins, NULL);
     }
-    return error;
-}
-
-static int watch(struct joins *joins, int descriptor)
-{
-    struct epoll_event event = {.events = EPOLLIN};
-
-    return descriptor < 0 || epoll_ctl(joins->poll, EPOLL_CTL_ADD, descriptor, &event) == 0
-               ? GOSSIP_OK
-               : GOSSIP_ERR_IO;
 }
 
 static bool get_join(const struct join_list *list, const struct gossip *gossip, size_t index,
@@ -417,40 +395,41 @@ void joins_note_founder(struct joins *joins)
     joins->is_founder = true;
 }
 
-int joins_open(const char *const *texts, size_t count, struct joins **ret_joins)
+static int find_peer(void *context, const struct gossip_record *record)
+{
+    (void)context;
+    return record->kind == GOSSIP_RECORD_PEER;
+}
+
+/* gossip_create() reports a store that cannot be loaded. */
+bool joins_need_inviter(size_t count, struct gossip_store *store)
+{
+    return count == 0 && (!store || store->ops->load(store, find_peer, NULL) == 0);
+}
+
+int joins_open(const char *const *texts, size_t count, struct surroundings *around,
+               struct joins **ret_joins)
 {
     struct joins *joins = calloc(1, sizeof(*joins));
-    int error = GOSSIP_ERR_NOMEM;
+    int error = GOSSIP_OK;
 
     if (joins) {
         joins->list.get = get_join;
-        joins->poll = epoll_create1(EPOLL_CLOEXEC);
-        joins->own.events = -1;
+        joins->around = around;
         joins->items = calloc(count + 1, sizeof(*joins->items));
         joins->addresses = calloc(count * RESOLVER_ADDRESSES_MAX + 1, sizeof(*joins->addresses));
-        if (joins->items && joins->addresses)
-            error = joins->poll < 0 ? GOSSIP_ERR_IO : GOSSIP_OK;
     }
-    for (size_t i = 0; i < count && error == GOSSIP_OK; i++) {
-        if ((error = read_text(joins, texts[i])) < 0) {
-            joins_close(joins);
-            return error;
-        }
+    if (!joins || !joins->items || !joins->addresses) {
+        complain("no memory for the nodes to join; free some and try again");
+        error = GOSSIP_ERR_NOMEM;
     }
-    if (error == GOSSIP_OK) {
-        own_addresses_open(&joins->own);
-        error = watch(joins, joins->own.events);
-        if (error == GOSSIP_OK)
-            error = ask_all(joins);
-        if (error == GOSSIP_OK && joins->resolver)
-            error = watch(joins, resolver_poll_fd(joins->resolver));
-    }
+    for (size_t i = 0; i < count && error == GOSSIP_OK; i++)
+        error = read_text(joins, texts[i]);
     if (error < 0) {
-        complain("cannot look after the nodes to join: %s; close something and try again",
-                 gossip_strerror(error));
         joins_close(joins);
         return error;
     }
+    ask_all(joins);
     gather(joins);
     joins->is_changed = false; /* The caller passes them to gossip_create(). */
     *ret_joins = joins;
@@ -461,10 +440,6 @@ void joins_close(struct joins *joins)
 {
     if (!joins)
         return;
-    resolver_close(joins->resolver);
-    own_addresses_close(&joins->own);
-    if (joins->poll >= 0)
-        close(joins->poll);
     free(joins->addresses);
     free(joins->items);
     free(joins);
@@ -478,7 +453,10 @@ const struct gossip_address *joins_addresses(const struct joins *joins, size_t *
 
 bool joins_have_names(const struct joins *joins)
 {
-    return joins->resolver != NULL;
+    for (size_t i = 0; i < joins->count; i++)
+        if (joins->items[i].is_name)
+            return true;
+    return false;
 }
 
 size_t joins_awaited(const struct joins *joins)
@@ -488,11 +466,6 @@ size_t joins_awaited(const struct joins *joins)
     for (size_t i = 0; i < joins->count; i++)
         awaited += joins->items[i].count == 0;
     return awaited;
-}
-
-int joins_poll_fd(const struct joins *joins)
-{
-    return joins->poll;
 }
 
 const struct join_list *joins_list(const struct joins *joins)

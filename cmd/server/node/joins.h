@@ -9,14 +9,20 @@
 #include "cmd/answers/subject.h"
 #include "cmd/base/exit.h"
 #include "cmd/server/node/log.h"
+#include "cmd/server/node/surroundings.h"
 #include "gossip/gossip.h"
 #include "gossip/transport.h"
 
 struct joins;
 
-/* Reads texts, which must live as long as the joins. Waits up to two seconds for the addresses of
- * names. Prints an error if a text can never be an address: CONFIGURATION. Also MEMORY. */
-int joins_open(const char *const *texts, size_t count, struct joins **ret_joins);
+/* Whether a node that was invited joins its inviter: if it has no --join, count being their number,
+ * and has not met any node since. store may be NULL. */
+bool joins_need_inviter(size_t count, struct gossip_store *store);
+
+/* Reads texts, which must live as long as the joins, like around. Waits up to two seconds for the
+ * addresses of names. Prints an error if a text can never be an address: INVALID. Also NOMEM. */
+int joins_open(const char *const *texts, size_t count, struct surroundings *around,
+               struct joins **ret_joins);
 void joins_close(struct joins *joins); /* NULL is allowed. */
 
 /* This node has started a cluster of its own. That changes the advice if nobody answers. */
@@ -29,12 +35,10 @@ const struct gossip_address *joins_addresses(const struct joins *joins, size_t *
 bool joins_have_names(const struct joins *joins);
 size_t joins_awaited(const struct joins *joins);
 
-/* The descriptor is readable if a look-up has ended or this machine's addresses have changed. The
- * timeout is the longest time to wait before joins_run(); -1: no limit. */
-int joins_poll_fd(const struct joins *joins);
+/* The longest time to wait before joins_run(); -1: no limit. */
 int joins_timeout_ms(const struct joins *joins);
 
-/* Call this in each turn of the loop; is_ready: joins_poll_fd() is readable. Takes the results of
+/* Call this in each turn of the loop; is_ready: the surroundings have news. Takes the results of
  * look-ups, starts those that are due, passes new addresses to the gossip, and logs where no node
  * answers. Returns an error of gossip_joins_set(). */
 int joins_run(struct joins *joins, bool is_ready, struct gossip *gossip,

@@ -202,19 +202,44 @@ static bool check_options(struct command_line *line, struct node_options *option
     return !line->ended;
 }
 
+static int finish(struct command_line *line, struct node_options *options, int error)
+{
+    if (error < 0 || !check_options(line, options))
+        return error < 0 ? error : GOSSIP_ERR_INVALID;
+    options->directory = line->directory;
+    options->is_check = line->given >> ROW_CHECK & 1;
+    options->node.retention = amount_has_rule(&options->keep) ? &options->keep : NULL;
+    options->node.flags = GOSSIP_ASK_VERSIONS | (options->is_restorable ? GOSSIP_RESTORABLE : 0);
+    return GOSSIP_OK;
+}
+
 int node_options_read(struct command_line *line, struct node_options *ret_options)
 {
-    int error;
+    *ret_options = defaults;
+    return finish(line, ret_options,
+                  settings_read(&ret_options->settings, line, ret_options, sizeof(*ret_options)));
+}
+
+int node_options_read_text(const char *text, struct node_options *ret_options, char *ret_error,
+                           size_t size)
+{
+    static const struct command node = {.name = "node", .options = node_option_table};
+    struct command_line line = {.command = &node, .directory = "."};
+    char *copy = strdup(text);
+    int error = GOSSIP_ERR_NOMEM;
 
     *ret_options = defaults;
-    error = settings_read(&ret_options->settings, line, ret_options, sizeof(*ret_options));
-    if (error < 0 || !check_options(line, ret_options))
-        return error < 0 ? error : GOSSIP_ERR_INVALID;
-    ret_options->directory = line->directory;
-    ret_options->is_check = line->given >> ROW_CHECK & 1;
-    ret_options->node.retention = amount_has_rule(&ret_options->keep) ? &ret_options->keep : NULL;
-    ret_options->node.flags = ret_options->is_restorable ? GOSSIP_RESTORABLE : 0;
-    return GOSSIP_OK;
+    ret_options->listen = "";
+    ret_options->allow_faults = true;
+    snprintf(ret_error, size, "%s", gossip_strerror(error));
+    complain_into(ret_error, size);
+    if (copy)
+        error = settings_read_text(&ret_options->settings, &line, copy, ret_options,
+                                   sizeof(*ret_options));
+    error = finish(&line, ret_options, error);
+    complain_into(NULL, 0);
+    free(copy);
+    return error;
 }
 
 const struct command_option node_option_table[] = {

@@ -89,14 +89,15 @@ static void look_at_alarms(struct troubles *troubles, const struct subject *subj
     text_clear(&reason);
 }
 
-void troubles_run(struct troubles *troubles, struct subject subject, struct log *log)
+void troubles_run(struct troubles *troubles, struct subject subject, struct gossip_time *time,
+                  struct log *log)
 {
     size_t count = gossip_peer_count(subject.gossip);
 
     look_at_alarms(troubles, &subject, log);
-    if (now_ms() < troubles->due_ms)
+    if (now_of(time) < troubles->due_ms)
         return;
-    troubles->due_ms = now_ms() + LOOK_MS;
+    troubles->due_ms = now_of(time) + LOOK_MS;
     if (troubles->capacity <= count) {
         uint8_t *told = realloc(troubles->told, count + 1);
 

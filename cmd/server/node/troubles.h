@@ -19,7 +19,8 @@ struct troubles {
 
 /* Call this in each turn of the loop, and after troubles_timeout_ms() at the latest; -1: no limit.
  */
-void troubles_run(struct troubles *troubles, struct subject subject, struct log *log);
+void troubles_run(struct troubles *troubles, struct subject subject, struct gossip_time *time,
+                  struct log *log);
 int troubles_timeout_ms(const struct troubles *troubles);
 void troubles_clear(struct troubles *troubles);
 

@@ -326,8 +326,7 @@ static uint32_t make_author(struct checker *checker, unsigned number,
     unsigned owner = owner_of(checker, record->key);
     uint32_t author;
 
-    if (owner == UINT_MAX || (owner != number && memcmp(checker->nodes[number].identity->key,
-                                                        record->key, GOSSIP_KEY_SIZE) != 0)) {
+    if (owner == UINT_MAX || !identity_had_key(checker->nodes[number].identity, record->key)) {
         checker_report(checker, INVARIANT_DURABLE,
                        "n%u saves an author that %s has not saved itself", number + 1,
                        owner == UINT_MAX ? "nobody's key is of, and its owner" : "its owner");
@@ -420,10 +419,12 @@ void checker_learn_author(struct checker *checker, unsigned number,
     node->numbers = room_for(node->numbers, &node->number_capacity, node->number_count + 1,
                              sizeof(*node->numbers));
     node->numbers[node->number_count++] = author;
-    if (!checker_is_own(checker, number, author))
-        return;
-    /* A store can name the epoch that the node writes in. If it does not, that is the last one. */
+    /* A store can name the epoch that the node writes in. If it does not, that is the last one.
+     * After a renewal of the node's key, it still names an epoch of the old key. */
     is_named = node->has_epoch && memcmp(node->epoch, record->epoch, GOSSIP_EPOCH_SIZE) == 0;
+    if (!checker_is_own(checker, number, author) &&
+        (is_saved || !is_named || !identity_had_key(node->identity, record->key)))
+        return;
     if (is_saved && (is_new || is_named))
         open_epoch(checker, number, author);
     else if (!is_saved && (is_named || !node->has_epoch))

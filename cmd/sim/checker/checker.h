@@ -135,6 +135,11 @@ void checker_begin_at(struct checker *checker, uint64_t delivered_before);
 void checker_add_node(struct checker *checker, unsigned node,
                       const struct gossip_identity *identity);
 
+/* node, which is down, has this new identity, lent like the old one. The old key goes on as a
+ * member that never runs, under a new number. */
+void checker_rekeyed(struct checker *checker, unsigned node,
+                     const struct gossip_identity *identity);
+
 /* The disk of node, which is down, has been copied to a backup, with what was not synced. */
 void checker_backed_up(struct checker *checker, unsigned node);
 
@@ -210,11 +215,12 @@ void checker_set_wall(struct checker *checker, unsigned node, uint64_t wall_ms);
 /* A publication, and the dot that its node gives it. */
 struct checker_request {
     struct gossip_dot dot;
-    const struct gossip_publication *publication;
+    const struct gossip_publication *publication; /* NULL: the node deletes by itself ... */
+    struct gossip_dot expired;                    /* ... this value, whose ttl is over. */
 };
 
-/* Call this before a save that has publications with a key or a cursor. requests is lent until the
- * next call. */
+/* Call this before a save that has publications with a key, a cursor or received_by. requests is
+ * lent until the next call. */
 void checker_set_requests(struct checker *checker, const struct checker_request *requests,
                           size_t count);
 
@@ -229,8 +235,8 @@ void checker_committed(struct checker *checker, unsigned node, const struct goss
 /* Call this before gossip_prune(), and with NULL after it. */
 void checker_set_retention(struct checker *checker, const struct gossip_retention *retention);
 
-/* Sets gossip_options.absent_ms of all nodes. */
-void checker_set_absence(struct checker *checker, uint64_t absent_ms);
+/* Sets gossip_options.absent_ms of node, before it starts. */
+void checker_set_absence(struct checker *checker, unsigned node, uint64_t absent_ms);
 
 /* Call this before each run: for how long all processes of node have run, by its own clock. */
 void checker_set_running(struct checker *checker, unsigned node, uint64_t running_ms);
@@ -253,6 +259,10 @@ void checker_stepped(struct checker *checker, unsigned node, struct gossip *goss
 void checker_result(struct checker *checker, unsigned node, const struct gossip_result *result,
                     const void *payload, size_t size);
 void checker_notice(struct checker *checker, unsigned node, const struct gossip_notice *notice);
+
+/* A publication has the result that so many other members have its event. */
+void checker_received(struct checker *checker, unsigned node, struct gossip_dot dot,
+                      uint64_t count);
 
 /* Whether node holds all events that the cursor and the context of a publication name. */
 bool checker_holds_seen(struct checker *checker, unsigned node,

@@ -3,8 +3,10 @@
  */
 #include "cmd/sim/checker/checker_state.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "cmd/base/allocate.h"
 #include "gossip/membership.h"
 #include "gossip/node.h"
 
@@ -16,9 +18,19 @@ static struct pair *pair_of(const struct checker *checker, unsigned number, unsi
     return &checker->pairs[number * checker->node_max + member];
 }
 
-void checker_set_absence(struct checker *checker, uint64_t absent_ms)
+void checker_set_absence(struct checker *checker, unsigned number, uint64_t absent_ms)
 {
-    checker->absent_ms = absent_ms == 0 ? ABSENT_MS : absent_ms;
+    checker->nodes[number].absent_ms = absent_ms == 0 ? ABSENT_MS : absent_ms;
+}
+
+/* A member that expires holds nothing back after that time either. */
+static uint64_t present_until(const struct checker *checker, unsigned number, unsigned member)
+{
+    const struct node_record *node = &checker->nodes[number];
+    uint64_t expiry_ms = rights_expiry_ms(checker->nodes[member].identity->certificate.rights);
+
+    return node->running_ms +
+           (expiry_ms > 0 && expiry_ms < node->absent_ms ? expiry_ms : node->absent_ms);
 }
 
 void checker_set_running(struct checker *checker, unsigned number, uint64_t running_ms)
@@ -30,7 +42,7 @@ void checker_note_heard(struct checker *checker, unsigned number, unsigned membe
 {
     struct pair *pair = pair_of(checker, number, member);
 
-    pair->present_ms = checker->nodes[number].running_ms + checker->absent_ms;
+    pair->present_ms = present_until(checker, number, member);
     pair->heard_ms = checker->time_ms;
 }
 
@@ -45,10 +57,39 @@ void checker_learn_member(struct checker *checker, unsigned number,
             memcmp(identity->certificate.id, record->as.signed_record.id, GOSSIP_HASH_SIZE) != 0)
             continue;
         if (is_saved && !pair->is_member)
-            pair->present_ms = checker->nodes[number].running_ms + checker->absent_ms;
+            pair->present_ms = present_until(checker, number, i);
         pair->is_member = true;
         return;
     }
+}
+
+void checker_rekeyed(struct checker *checker, unsigned number,
+                     const struct gossip_identity *identity)
+{
+    size_t capacity = checker->node_max;
+    unsigned former = checker->node_max;
+    struct pair *pairs = checker->pairs;
+    struct node_record *old = ROOM_ADD(checker->nodes, checker->node_max, capacity);
+    struct node_record *node = &checker->nodes[number];
+
+    *old = (struct node_record){.identity = node->identity,
+                                .own = HISTORY_NONE,
+                                .boot_most = node->boot_most,
+                                .is_away = true};
+    event_set_copy(&old->delivered, &node->delivered);
+    counts_copy(&old->durable, &node->have);
+    node->identity = identity;
+    node->reasons++;
+    checker->pairs = room_new((size_t)checker->node_max * checker->node_max * sizeof(*pairs));
+    for (unsigned i = 0; i < former; i++)
+        for (unsigned j = 0; j < former; j++)
+            *pair_of(checker, i, j == number ? former : j) = pairs[i * former + j];
+    for (unsigned j = 0; j <= former; j++)
+        pair_of(checker, number, j)->is_known = false;
+    for (size_t i = 0; i < checker->history.author_count; i++)
+        if (checker->history.authors[i].node == number)
+            checker->history.authors[i].node = former;
+    free(pairs);
 }
 
 void checker_note_losses(const struct checker *checker, struct node_record *node)
@@ -195,30 +236,35 @@ void checker_check_holders(struct checker *checker, unsigned number, uint32_t ev
                        checker_event_text(checker, event, text));
 }
 
+void checker_received(struct checker *checker, unsigned number, struct gossip_dot dot,
+                      uint64_t count)
+{
+    const struct node_record *node = &checker->nodes[number];
+    uint32_t event = checker_held_event(node, checker_author(node, dot.author), dot.seq);
+    char text[HISTORY_TEXT_MAX];
+    uint64_t holders = 0;
+
+    if (event == HISTORY_NONE)
+        return;
+    for (unsigned i = 0; i < checker->node_max && holders < count; i++)
+        holders += checker->nodes[i].identity != NULL &&
+                   checker->nodes[i].identity != node->identity &&
+                   may_believe(checker, number, i, event);
+    checker->stats.checks++;
+    if (count != holders)
+        checker_report(checker, INVARIANT_RETENTION,
+                       "n%u says that %d members have an event, and %d have\n  %s", number + 1,
+                       (int)count, (int)holders, checker_event_text(checker, event, text));
+}
+
 /* Asks about the newest event of an author, which members are most likely to lack. */
 static void check_received(struct checker *checker, unsigned number, struct gossip *gossip,
                            uint32_t local)
 {
     const struct node_record *node = &checker->nodes[number];
-    uint32_t author = checker_author(node, local);
-    struct gossip_dot dot = {local, checker_have(node, author)};
-    uint32_t event = checker_held_event(node, author, dot.seq);
-    char text[HISTORY_TEXT_MAX];
-    int holders = 0;
-    int said;
+    struct gossip_dot dot = {local, checker_have(node, checker_author(node, local))};
 
-    if (event == HISTORY_NONE)
-        return;
-    said = gossip_received_by(gossip, dot);
-    for (unsigned i = 0; i < checker->node_max && holders < said; i++)
-        holders += checker->nodes[i].identity != NULL &&
-                   checker->nodes[i].identity != node->identity &&
-                   may_believe(checker, number, i, event);
-    checker->stats.checks++;
-    if (said != holders)
-        checker_report(checker, INVARIANT_RETENTION,
-                       "n%u says that %d members have an event, and %d have\n  %s", number + 1,
-                       said, holders, checker_event_text(checker, event, text));
+    checker_received(checker, number, dot, (uint64_t)gossip_received_by(gossip, dot));
 }
 
 void checker_ask_members(struct checker *checker, unsigned number, struct gossip *gossip)

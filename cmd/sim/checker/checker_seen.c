@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/format/frame.h"
+
 /* Some events and their past. The two differ only where events are contested: there the result
  * depends on the branch that a clock means, and on when the node has learnt of the cut. */
 struct past {
@@ -238,32 +240,75 @@ void checker_set_requests(struct checker *checker, const struct checker_request 
     checker->request_count = count;
 }
 
-static const struct gossip_publication *publication_of(const struct checker *checker,
-                                                       struct gossip_dot dot)
+static struct checker_request request_of(const struct checker *checker, struct gossip_dot dot)
 {
     static const struct gossip_publication plain;
 
     for (size_t i = 0; i < checker->request_count; i++) {
         if (checker->requests[i].dot.author == dot.author &&
             checker->requests[i].dot.seq == dot.seq)
-            return checker->requests[i].publication;
+            return checker->requests[i];
     }
-    return &plain;
+    return (struct checker_request){.publication = &plain};
+}
+
+static uint64_t ttl_of(const struct history_event *event)
+{
+    struct frame frame;
+
+    return event->payload != NULL && frame_read(event->body, event->size, &frame)
+               ? frame_ttl_ms(&frame)
+               : 0;
+}
+
+/* A node deletes by itself only a value with a ttl, and spares the other values of its key. */
+static void check_expiry(struct checker *checker, unsigned number,
+                         const struct history_event *event, struct gossip_dot dot)
+{
+    const struct node_record *node = &checker->nodes[number];
+    uint32_t held = checker_held_event(node, checker_author(node, dot.author), dot.seq);
+    const struct history_event *value =
+        held == HISTORY_NONE ? event : &checker->history.events[held];
+    struct event_list writes;
+
+    checker->stats.checks++;
+    if (ttl_of(value) == 0 || event->payload != NULL || !history_has_key(event, value->key) ||
+        !history_replaces(event, value)) {
+        checker_report_pair(checker, number, "writes an event that does not end the second's ttl",
+                            event, value);
+        return;
+    }
+    writes = checker_writes_of(checker, number, event->key);
+    for (size_t i = 0; i < writes.count; i++) {
+        const struct history_event *other = writes.events[i];
+
+        if (other != value && other->payload != NULL && history_replaces(event, other) &&
+            checker_is_sibling(&writes, i) && !checker_may_forget(checker, number, &writes, i))
+            checker_report_pair(checker, number, "deletes the second with a value that has expired",
+                                event, other);
+    }
+    free(writes.events);
 }
 
 void checker_check_request(struct checker *checker, unsigned number, uint32_t written,
                            struct gossip_dot dot)
 {
-    const struct gossip_publication *publication = publication_of(checker, dot);
-    const struct history_event *event = &checker->history.events[written];
+    const struct checker_request request = request_of(checker, dot);
+    const struct gossip_publication *publication = request.publication;
+    struct history_event *event = &checker->history.events[written];
     char text[HISTORY_TEXT_MAX];
 
+    event->is_apart = publication == NULL || publication->received_by > 0;
+    if (publication == NULL) {
+        check_expiry(checker, number, event, request.expired);
+        return;
+    }
     checker->stats.puts += publication->key != NULL && !publication->deletes;
     checker->stats.deletes += publication->deletes;
     checker->stats.with_context += publication->context != NULL;
     checker->stats.with_seen += publication->seen != NULL;
     checker->stats.with_beside += event->beside_count > 0;
-    if (!history_has_key(event, publication->key) ||
+    if (!history_has_key(event, publication->key) || ttl_of(event) != publication->ttl_ms ||
         (event->key != NULL && publication->deletes != (event->payload == NULL)))
         checker_report(checker, INVARIANT_VALUES,
                        "n%u writes another put or delete than it was asked to\n  %s", number + 1,

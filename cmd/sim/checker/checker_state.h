@@ -103,6 +103,7 @@ struct node_record {
     bool keeps_all;             /* It has a saver and no retention. */
     uint64_t starts;
     uint64_t running_ms;
+    uint64_t absent_ms;
     bool is_liar;
 };
 
@@ -141,7 +142,6 @@ struct checker {
     uint8_t (*gates)[GOSSIP_CLUSTER_SECRET_SIZE]; /* The secrets of renewals. */
     size_t gate_count;
     size_t gate_capacity;
-    uint64_t absent_ms;
     struct violation violation;
     struct checker_stats stats;
     struct wire_arena arena;

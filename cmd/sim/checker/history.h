@@ -81,8 +81,9 @@ struct history_event {
     bool is_overlooked; /* A floor has replaced it at its writer, who had no sign of the fork. */
     bool is_yielded_to; /* Its writer has taken a floor that ends here, in place of a longer branch.
                          */
-    bool is_withheld;   /* A floor has left it out. */
-    bool is_damaged;    /* A recovery has lost it. */
+    bool is_apart;    /* It has no result, or one that waits for members: others may overtake it. */
+    bool is_withheld; /* A floor has left it out. */
+    bool is_damaged;  /* A recovery has lost it. */
 };
 
 struct history {

@@ -86,7 +86,7 @@ static uint64_t next_answered(const struct checker *checker, const struct node_r
         uint32_t number = checker_held_event(node, node->own, seq);
         const struct history_event *event = &checker->history.events[number];
 
-        if (seq < below && event_set_has(&node->regained, number))
+        if (event->is_apart || (seq < below && event_set_has(&node->regained, number)))
             continue;
         if (event->kind == GOSSIP_EVENT_LEAVE ||
             (event->kind == GOSSIP_EVENT_APPLICATION && event->supersedes == NULL))
@@ -180,7 +180,8 @@ void checker_result(struct checker *checker, unsigned number, const struct gossi
                        "n%u returns %s as written, and its disk would forget it", number + 1, dot);
         return;
     }
-    if (author == node->own && !result->repeated) {
+    event = checker_held_event(node, author, result->dot.seq);
+    if (author == node->own && !result->repeated && !checker->history.events[event].is_apart) {
         uint64_t next = next_answered(checker, node, result->dot.seq);
 
         if (result->dot.seq != next) {
@@ -192,7 +193,6 @@ void checker_result(struct checker *checker, unsigned number, const struct gossi
         }
         node->answered = result->dot.seq;
     }
-    event = checker_held_event(node, author, result->dot.seq);
     checker->history.events[event].is_shown = true;
     if (!history_has_payload(&checker->history.events[event], payload, size))
         checker_report(checker, INVARIANT_BYTES,

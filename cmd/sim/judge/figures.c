@@ -333,6 +333,7 @@ void figures_take(const struct journal *journal, const struct script *script, ui
     free(take(journal, script, end_ms, ret_figures));
     thousandths = ret_figures->convergence_ms * 1000 / script->period_ms;
     ret_figures->rounds = (double)thousandths / 1000;
+    ret_figures->omissions = journal->omissions;
     ret_figures->detection = detection_take(journal, script);
     for (uint32_t i = 0; i < journal->event_count; i++)
         ret_figures->reused += journal_first_of(journal, i) != i;

@@ -59,6 +59,7 @@ struct figures {
     uint64_t pulled; /* or by an exchange. */
     uint64_t reused; /* Events that have the name of an earlier one. */
     struct detection detection;
+    struct omissions omissions;
 };
 
 void figures_take(const struct journal *journal, const struct script *script, uint64_t end_ms,

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cmd/base/allocate.h"
+#include "gossip/gossip.h"
 
 void journal_start(struct journal *journal, unsigned node_count)
 {
@@ -55,6 +56,7 @@ void journal_clear(struct journal *journal)
         counts_clear(&node->clock);
         counts_clear(&node->counted);
         counts_clear(&node->skipped);
+        journal_new_state(journal, i);
     }
     journal_forget_readings(journal);
     free(journal->readings);
@@ -175,6 +177,7 @@ void journal_asked(struct journal *journal, uint64_t time_ms, unsigned line, uns
                    const char *key)
 {
     add(journal, JOURNAL_ASKED, time_ms, line, node)->text = room_string(key);
+    journal->nodes[node].owed++;
 }
 
 static uint32_t find_seq(const struct journal *journal, uint32_t author, uint64_t seq)
@@ -345,11 +348,29 @@ void journal_started(struct journal *journal, uint64_t time_ms, unsigned node)
     journal->version++;
 }
 
+/* line is the statement that ends the process of node. */
+static void give_up_writes(struct journal *journal, uint64_t time_ms, unsigned line, unsigned node)
+{
+    uint64_t count = journal->nodes[node].owed;
+    char text[160];
+
+    omissions_add(&journal->omissions, OMISSION_UNANSWERED, count, line);
+    journal->nodes[node].owed = 0;
+    if (count == 0 || line == 0)
+        return;
+    snprintf(text, sizeof(text),
+             "it ends before %" PRIu64 " %s acknowledged, which may be lost; `at +1s` would wait",
+             count, count == 1 ? "write is" : "writes are");
+    journal_notice(journal, time_ms, node, text);
+}
+
 void journal_ended(struct journal *journal, uint64_t time_ms, unsigned line, unsigned node,
                    int code, const char *text)
 {
-    struct journal_entry *entry = add(journal, JOURNAL_ENDED, time_ms, line, node);
+    struct journal_entry *entry;
 
+    give_up_writes(journal, time_ms, line, node);
+    entry = add(journal, JOURNAL_ENDED, time_ms, line, node);
     entry->code = code;
     entry->text = room_string(text);
     journal->nodes[node].is_up = false;
@@ -360,16 +381,32 @@ void journal_ended(struct journal *journal, uint64_t time_ms, unsigned line, uns
     journal->version++;
 }
 
-void journal_unanswered(struct journal *journal, uint64_t time_ms, unsigned node, size_t count)
+void journal_result(struct journal *journal, uint64_t time_ms, unsigned number, int error,
+                    const char *reason)
 {
-    char line[160];
+    struct journal_node *node = &journal->nodes[number];
+    bool is_written = error == GOSSIP_ERR_UNCONFIRMED;
+    char *line;
 
-    if (count == 0)
+    node->owed -= node->owed > 0;
+    if (error == GOSSIP_OK)
         return;
-    snprintf(line, sizeof(line),
-             "it ends before %zu %s acknowledged, which may be lost; `at +1s` would wait", count,
-             count == 1 ? "write is" : "writes are");
-    journal_notice(journal, time_ms, node, line);
+    line = room_print("a write was %s: %s", is_written ? "not confirmed" : "refused", reason);
+    journal_notice(journal, time_ms, number, line);
+    free(line);
+    omissions_add(&journal->omissions, is_written ? OMISSION_UNCONFIRMED : OMISSION_REFUSED, 1, 0);
+    node->refused++;
+    journal->version++;
+}
+
+struct journal_state *journal_new_state(struct journal *journal, unsigned node)
+{
+    struct journal_state *state = &journal->nodes[node].state;
+
+    text_clear(&state->unready);
+    text_clear(&state->problems);
+    *state = (struct journal_state){0};
+    return state;
 }
 
 void journal_forgot(struct journal *journal, uint64_t time_ms, unsigned number)
@@ -444,13 +481,13 @@ void journal_paused(struct journal *journal, unsigned node, bool is_paused)
     journal->version++;
 }
 
-void journal_backed_up(struct journal *journal, unsigned number)
+void journal_backed_up(struct journal *journal, unsigned number, enum statement_kind kind)
 {
     struct journal_node *node = &journal->nodes[number];
 
     event_set_copy(&node->kept, &node->shown);
     counts_copy(&node->kept_seen, &node->seen);
-    node->has_backup = true;
+    node->backup = kind;
 }
 
 void journal_cloned(struct journal *journal, unsigned number, unsigned copy)

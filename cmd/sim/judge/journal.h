@@ -11,6 +11,7 @@
 
 #include "cmd/base/counts.h"
 #include "cmd/base/event_set.h"
+#include "cmd/sim/judge/omissions.h"
 #include "cmd/sim/judge/reading.h"
 #include "cmd/sim/script/script.h"
 #include "gossip/limits.h"
@@ -121,20 +122,31 @@ struct journal_event {
     uint32_t next_copy; /* From an original on, the events with its content; 0 ends them. */
 };
 
+/* What a node has last said of itself. */
+struct journal_state {
+    struct text unready;  /* Why it is not ready; empty: it is. */
+    struct text problems; /* One a line. */
+    uint64_t store_bytes; /* UINT64_MAX: it cannot tell. */
+    uint64_t sent;
+};
+
 /* What the journal knows of a node. */
 struct journal_node {
     bool is_up;
     bool is_paused; /* It answers nobody. */
     bool has_run;
     unsigned starts;
-    int code;                /* The exit code of its last process. */
-    bool ended_by_itself;    /* No statement has ended that process. */
-    struct event_set shown;  /* Events that it has shown and still has. */
-    struct event_set ever;   /* Events that it should not show again. */
-    struct counts seen;      /* The last seq that it has shown of each author. */
-    struct event_set kept;   /* shown at the time of its backup. */
-    struct counts kept_seen; /* seen at the time of its backup. */
-    bool has_backup;
+    int code;                   /* The exit code of its last process. */
+    bool ended_by_itself;       /* No statement has ended that process. */
+    struct event_set shown;     /* Events that it has shown and still has. */
+    struct event_set ever;      /* Events that it should not show again. */
+    struct counts seen;         /* The last seq that it has shown of each author. */
+    struct event_set kept;      /* shown at the time of its backup. */
+    struct counts kept_seen;    /* seen at the time of its backup. */
+    enum statement_kind backup; /* What has made that; 0: there is none. */
+    uint64_t owed;              /* Writes that have no answer yet. */
+    uint64_t refused;           /* Also unconfirmed ones. */
+    struct journal_state state;
     struct counts clock; /* As last read. */
     bool has_clock;      /* clock was read since the last start. */
 
@@ -146,6 +158,8 @@ struct journal_node {
     uint64_t pruned;       /* Events below its floor, as last read. */
     enum script_member members[SCRIPT_NODES_MAX]; /* What it knows of each node, as last read. */
     struct node_set silent;
+    struct node_set alive; /* These two are read with members. */
+    struct node_set heard;
 };
 
 /* An event that a node shows. */
@@ -188,6 +202,7 @@ struct journal {
     size_t exchange_count; /* Also those past the limit. */
     size_t exchange_capacity;
     bool may_have_floors; /* Some node was told to prune. */
+    struct omissions omissions;
 };
 
 void journal_start(struct journal *journal, unsigned node_count);
@@ -220,8 +235,12 @@ void journal_started(struct journal *journal, uint64_t time_ms, unsigned node);
 /* line: the statement that ended the process; 0: it has ended by itself. */
 void journal_ended(struct journal *journal, uint64_t time_ms, unsigned line, unsigned node,
                    int code, const char *text);
-/* A statement ends the process of node before so many of its writes have an answer. */
-void journal_unanswered(struct journal *journal, uint64_t time_ms, unsigned node, size_t count);
+/* node has answered a write: GOSSIP_OK, UNCONFIRMED, or any other error for a refusal, with its
+ * reason. */
+void journal_result(struct journal *journal, uint64_t time_ms, unsigned node, int error,
+                    const char *reason);
+/* Empties the state of node, for the caller to fill in. */
+struct journal_state *journal_new_state(struct journal *journal, unsigned node);
 /* node starts without its events and its clock, and does not know that it ever had any. */
 void journal_forgot(struct journal *journal, uint64_t time_ms, unsigned node);
 /* Whether node calls peer silent now. It has last heard it so many milliseconds ago. */
@@ -235,7 +254,7 @@ void journal_paused(struct journal *journal, unsigned node, bool is_paused);
 void journal_network(struct journal *journal, uint64_t time_ms, struct journal_network *network);
 /* node has left or was evicted, as its struct journal_node says by now. */
 void journal_out(struct journal *journal, uint64_t time_ms, unsigned node);
-void journal_backed_up(struct journal *journal, unsigned node);
+void journal_backed_up(struct journal *journal, unsigned node, enum statement_kind kind);
 /* copy is a new machine with the files of node, and shows only events that node had not shown. Do
  * not call this if it shows all of them again, as on the simulator. */
 void journal_cloned(struct journal *journal, unsigned node, unsigned copy);

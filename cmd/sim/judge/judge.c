@@ -25,6 +25,7 @@ struct bench {
     const struct statement *statement;
     struct text *witness;
     unsigned shown;
+    bool is_undecided; /* It can be neither true nor false, so its `not` fails too. */
 };
 
 /* Adds a line to the witness. After SHOWN_MAX lines it only counts. */
@@ -43,6 +44,8 @@ static void tell(struct bench *bench, const char *format, ...)
     va_end(arguments);
     text_print(bench->witness, "%s\n", line);
 }
+
+#define tell_undecided(bench, ...) ((bench)->is_undecided = true, tell(bench, __VA_ARGS__))
 
 static bool finish(struct bench *bench)
 {
@@ -107,10 +110,10 @@ static void require_up(struct bench *bench)
     for (unsigned i = 0; i < bench->journal->node_count; i++) {
         asked += is_asked(bench, i);
         if (!bench->statement->is_all && is_meant(bench, i) && !is_asked(bench, i))
-            tell(bench, "%s does not run", name_of(bench, i));
+            tell_undecided(bench, "%s does not run", name_of(bench, i));
     }
     if (asked == 0)
-        tell(bench, "no node runs");
+        tell_undecided(bench, "no node runs");
 }
 
 /* ---- Nodes. ---- */
@@ -251,16 +254,25 @@ static bool compare(const struct statement *statement, uint64_t number)
     return number == statement->number;
 }
 
-static void judge_events(struct bench *bench)
+/* The journal knows these counts also of a node that does not run. */
+static void judge_count(struct bench *bench)
 {
+    bool is_of_events = bench->statement->expectation == EXPECT_EVENTS;
+
     if (bench->statement->is_all)
         require_up(bench);
     for (unsigned i = 0; i < bench->journal->node_count; i++) {
-        uint64_t count = journal_count_shown(bench->journal, i);
+        uint64_t count;
 
-        if ((bench->statement->is_all ? is_asked(bench, i) : is_meant(bench, i)) &&
-            !compare(bench->statement, count))
-            tell(bench, "%s has shown %" PRIu64 " events", name_of(bench, i), count);
+        if (!(bench->statement->is_all ? is_asked(bench, i) : is_meant(bench, i)))
+            continue;
+        count = is_of_events ? journal_count_shown(bench->journal, i)
+                             : bench->journal->nodes[i].refused;
+        if (!compare(bench->statement, count))
+            tell(bench,
+                 is_of_events ? "%s has shown %" PRIu64 " events"
+                              : "%s has refused %" PRIu64 " writes",
+                 name_of(bench, i), count);
     }
 }
 
@@ -292,7 +304,7 @@ static void judge_latency(struct bench *bench)
     uint64_t ms;
 
     if (!figures_latency(bench->journal, bench->script, percent, &ms))
-        tell(bench, "no event was delivered yet");
+        tell_undecided(bench, "no event was delivered yet");
     else if (!compare(bench->statement, ms))
         tell(bench, "deliveries took up to %s at p%u", units_write_exactly(ms).text, percent);
 }
@@ -309,7 +321,7 @@ static void judge_datagrams(struct bench *bench)
     if (statement->per != PER_RUN)
         count = statement->per == PER_EVENT ? figures.published : figures.deliveries;
     if (count == 0) {
-        tell(bench, "no %s to divide by yet", what);
+        tell_undecided(bench, "no %s to divide by yet", what);
         return;
     }
     share =
@@ -334,23 +346,60 @@ static void judge_pruned(struct bench *bench)
                  bench->journal->nodes[i].pruned);
 }
 
+static bool is_in_state(const struct journal_node *node, unsigned member, enum script_member state)
+{
+    if (state < MEMBER_SILENT)
+        return node->members[member] == state;
+    return node_set_has(state == MEMBER_SILENT  ? &node->silent
+                        : state == MEMBER_ALIVE ? &node->alive
+                                                : &node->heard,
+                        member);
+}
+
 static void judge_member(struct bench *bench)
 {
-    unsigned member = node_set_first(&bench->statement->others);
+    const struct statement *statement = bench->statement;
+
+    require_up(bench);
+    for (unsigned member = 0; member < bench->journal->node_count; member++) {
+        for (unsigned i = 0;
+             i < bench->journal->node_count && node_set_has(&statement->others, member); i++) {
+            const struct journal_node *node = &bench->journal->nodes[i];
+            bool is_of_hearing = statement->member >= MEMBER_SILENT;
+
+            if (!is_asked(bench, i) || (is_of_hearing && i == member && statement->is_all) ||
+                is_in_state(node, member, statement->member))
+                continue;
+            tell(bench, "%s shows %s as %s", name_of(bench, i), name_of(bench, member),
+                 member_word(is_of_hearing && node_set_has(&node->silent, member)
+                                 ? MEMBER_SILENT
+                                 : node->members[member]));
+        }
+    }
+}
+
+static void judge_state(struct bench *bench)
+{
+    const struct statement *statement = bench->statement;
+    enum expectation asked = statement->expectation;
 
     require_up(bench);
     for (unsigned i = 0; i < bench->journal->node_count; i++) {
-        enum script_member state = bench->journal->nodes[i].members[member];
+        const struct journal_state *state = &bench->journal->nodes[i].state;
+        const char *name = name_of(bench, i);
 
-        if (bench->statement->member == MEMBER_SILENT) {
-            if (i == member && bench->statement->is_all)
-                continue;
-            if (node_set_has(&bench->journal->nodes[i].silent, member))
-                state = MEMBER_SILENT;
-        }
-        if (is_asked(bench, i) && state != bench->statement->member)
-            tell(bench, "%s shows %s as %s", name_of(bench, i), name_of(bench, member),
-                 member_word(state));
+        if (!is_asked(bench, i))
+            continue;
+        if (asked == EXPECT_READY && state->unready.size > 0)
+            tell(bench, "%s is not ready: %s", name, state->unready.data);
+        else if (asked == EXPECT_HEALTHY && state->problems.size > 0)
+            tell(bench, "%s is not healthy: %s", name, state->problems.data);
+        else if (asked == EXPECT_STORE && state->store_bytes == UINT64_MAX)
+            tell_undecided(bench, "%s cannot tell how large its store is", name);
+        else if (asked == EXPECT_STORE && !compare(statement, state->store_bytes))
+            tell(bench, "%s has a store of %" PRIu64 " bytes", name, state->store_bytes);
+        else if (asked == EXPECT_SENT && !compare(statement, state->sent))
+            tell(bench, "%s has sent %" PRIu64 " datagrams since its start", name, state->sent);
     }
 }
 
@@ -494,10 +543,10 @@ static uint32_t find_dot(struct bench *bench, struct script_dot dot)
     uint32_t found = journal_find(bench->journal, dot);
 
     if (found == JOURNAL_NONE && dot.epoch == 1)
-        tell(bench, "%s:%" PRIu64 " was never shown", name_of(bench, dot.node), dot.seq);
+        tell_undecided(bench, "%s:%" PRIu64 " was never shown", name_of(bench, dot.node), dot.seq);
     else if (found == JOURNAL_NONE)
-        tell(bench, "%s'%u:%" PRIu64 " was never shown", name_of(bench, dot.node), dot.epoch,
-             dot.seq);
+        tell_undecided(bench, "%s'%u:%" PRIu64 " was never shown", name_of(bench, dot.node),
+                       dot.epoch, dot.seq);
     return found;
 }
 
@@ -567,8 +616,8 @@ static void judge_concurrent(struct bench *bench)
     for (uint32_t i = 0; i < journal->event_count; i++)
         events += journal->events[i].is_payload && journal->events[i].is_published;
     if (events > PAIRS_EVENTS) {
-        tell(bench, "there are %" PRIu64 " events; pairs are counted of at most %d", events,
-             PAIRS_EVENTS);
+        tell_undecided(bench, "there are %" PRIu64 " events; pairs are counted of at most %d",
+                       events, PAIRS_EVENTS);
         return;
     }
     for (uint32_t i = 0; i < journal->event_count; i++) {
@@ -591,6 +640,7 @@ static void tell_reading(struct bench *bench, const struct reading *reading, boo
 {
     static const char *const verbs[2][2] = {{"has", "cannot show"}, {"prints", "fails at"}};
 
+    bench->is_undecided = bench->is_undecided || reading->problem;
     if (bench->shown++ >= SHOWN_MAX)
         return;
     text_print(bench->witness, "%s %s ", name_of(bench, reading->node),
@@ -618,7 +668,7 @@ static void judge_values(struct bench *bench)
                          ? reading_starts_with(reading, statement->values, 1)
                          : reading_has(reading, statement->values, statement->value_count);
 
-        if (reading->problem || !holds)
+        if (is_asked(bench, reading->node) && (reading->problem || !holds))
             tell_reading(bench, reading, false);
     }
 }
@@ -668,7 +718,7 @@ static void (*const judges[EXPECTATIONS])(struct bench *bench) = {
     [EXPECT_MONOTONIC] = judge_entries,
     [EXPECT_CLOCK] = judge_clock,
     [EXPECT_RELATION] = judge_relation,
-    [EXPECT_EVENTS] = judge_events,
+    [EXPECT_EVENTS] = judge_count,
     [EXPECT_DELIVERIES] = judge_deliveries,
     [EXPECT_CONCURRENT] = judge_concurrent,
     [EXPECT_VALUES] = judge_values,
@@ -679,15 +729,66 @@ static void (*const judges[EXPECTATIONS])(struct bench *bench) = {
     [EXPECT_DATAGRAMS] = judge_datagrams,
     [EXPECT_OUTPUT] = judge_output,
     [EXPECT_EXIT] = judge_exit,
+    [EXPECT_READY] = judge_state,
+    [EXPECT_HEALTHY] = judge_state,
+    [EXPECT_STORE] = judge_state,
+    [EXPECT_SENT] = judge_state,
+    [EXPECT_REFUSED] = judge_count,
 };
+
+/* Tells if part, which is the statement or a part of it, holds or cannot be decided. */
+static void refute(struct bench *bench, const struct statement *part, const char *where)
+{
+    struct text seen = {0};
+    struct bench inner = {bench->journal, bench->script, part, .witness = &seen};
+
+    judges[part->expectation](&inner);
+    if (inner.is_undecided)
+        tell(bench, "%.*s", (int)strcspn(room_text(&seen), "\n"), seen.data);
+    else if (inner.shown == 0)
+        tell(bench, "it holds%s%s", *where ? " at " : "", where);
+    text_clear(&seen);
+}
+
+/* `not` must not pass for one node of many, so it is judged for each node, and for each member. */
+static void judge_not(struct bench *bench)
+{
+    const struct statement *statement = bench->statement;
+    struct statement part = *statement;
+    bool is_any = false;
+
+    if (!statement_has(statement, TRAIT_EACH)) {
+        refute(bench, statement, "");
+        return;
+    }
+    part.is_all = false;
+    for (unsigned i = 0; i < bench->journal->node_count; i++) {
+        if (!(statement->is_all && statement->expectation != EXPECT_EXIT ? is_asked(bench, i)
+                                                                         : is_meant(bench, i)))
+            continue;
+        part.nodes = node_set_of(i);
+        for (unsigned j = 0; j < bench->journal->node_count; j++) {
+            if (statement->expectation != EXPECT_MEMBER
+                    ? j != i
+                    : !node_set_has(&statement->others, j) ||
+                          (j == i && statement->is_all && statement->member >= MEMBER_SILENT))
+                continue;
+            part.others = node_set_of(j);
+            refute(bench, &part, name_of(bench, i));
+            is_any = true;
+        }
+    }
+    if (!is_any)
+        tell(bench, "no node runs");
+}
 
 bool judge(const struct journal *journal, const struct script *script,
            const struct statement *statement, struct text *ret_witness)
 {
-    struct bench bench = {journal, script, statement, ret_witness, 0};
+    struct bench bench = {journal, script, statement, .witness = ret_witness};
 
     assert(judges[statement->expectation]);
-    judges[statement->expectation](&bench);
+    (statement->is_negated ? judge_not : judges[statement->expectation])(&bench);
     return finish(&bench);
 }
 
@@ -698,7 +799,8 @@ static bool is_expected(const struct script *script, unsigned node)
         const struct statement *statement = &script->statements[i];
 
         if (!statement->is_dropped && statement->kind == STATEMENT_EXPECT &&
-            statement->expectation == EXPECT_EXIT && node_set_has(&statement->nodes, node))
+            statement->expectation == EXPECT_EXIT && !statement->is_negated &&
+            node_set_has(&statement->nodes, node))
             return true;
     }
     return false;
@@ -739,7 +841,7 @@ static bool is_disk_to_blame(const struct journal *journal, const struct script 
 bool judge_ends(const struct journal *journal, const struct script *script,
                 struct text *ret_witness)
 {
-    struct bench bench = {journal, script, NULL, ret_witness, 0};
+    struct bench bench = {journal, script, .witness = ret_witness};
 
     for (size_t i = 0; i < journal->entry_count; i++) {
         const struct journal_entry *entry = &journal->entries[i];

@@ -336,6 +336,7 @@ void lines_verdict(const struct report *report, struct text *ret_text)
     add_parameters(report->parameters, ret_text);
     json_put_number(ret_text, "end_ms", report->outcome->end_ms);
     add_checks(report->outcome, ret_text);
+    omissions_put_json(&report->figures->omissions, ret_text);
     add_figures(report, ret_text);
     if (report->directory)
         json_put_string(ret_text, "results", report->directory);

@@ -51,6 +51,22 @@ bool play_is_at(const struct play *play, const struct statement *statement, unsi
            !(statement->is_all && play->stage->journal->nodes[node].is_out);
 }
 
+bool play_fits(const struct play *play, const struct statement *statement, unsigned node)
+{
+    const struct journal_node *known = &play->stage->journal->nodes[node];
+
+    if (statement_has(statement, TRAIT_WRITES) || statement->kind == STATEMENT_RUN)
+        return play_is_at(play, statement, node);
+    return statement_fits(statement->kind, journal_process(play->stage->journal, node)) &&
+           !(statement->kind == STATEMENT_INVITE && known->has_run) &&
+           !(statement->kind == STATEMENT_RESTORE_STORE && known->backup != STATEMENT_BACKUP_STORE);
+}
+
+void play_omit(struct play *play, enum omission kind, unsigned line)
+{
+    omissions_add(&play->stage->journal->omissions, kind, 1, line);
+}
+
 void play_note(struct play *play, const struct statement *statement)
 {
     char line[512];
@@ -71,6 +87,24 @@ static uint64_t next_due(const struct play *play, const struct repeated *repeate
     else
         due = repeated->began_ms + repeated->count * statement->every_ms;
     return due <= repeated->until_ms ? due : UINT64_MAX;
+}
+
+void play_note_check(struct play *play, const struct statement *statement)
+{
+    bool is_early = false;
+    bool is_down = false;
+
+    for (size_t i = 0; i < play->repeated_count; i++)
+        is_early = is_early ||
+                   (play->repeated[i].is_fresh && next_due(play, &play->repeated[i]) != UINT64_MAX);
+    for (unsigned i = 0; i < play->script->node_count; i++)
+        is_down = is_down || (node_set_has(&statement->others, i) && !play_runs(play, i));
+    if (is_early)
+        play_omit(play, OMISSION_EARLY_CHECK, statement->line);
+    if (is_down && statement->member == MEMBER_ACTIVE && !statement->is_negated &&
+        play->outcome->checks[play->outcome->count - 1].passed)
+        play_omit(play, OMISSION_ACTIVE_BUT_DOWN, statement->line);
+    play->unchecked = (struct omissions){0};
 }
 
 /* A user at the keyboard is told of the first turn that was left out. The journal tells of each. */
@@ -96,6 +130,8 @@ static void do_due(struct play *play)
 
         while (next_due(play, repeated) <= play_now(play) && !play->failed) {
             play_end_faults(play, next_due(play, repeated));
+            if (play_now(play) - next_due(play, repeated) >= LATE_MS)
+                play_omit(play, OMISSION_LATE, statement->line);
             if (statement->kind == STATEMENT_LOAD) {
                 play_publish_in_turn(play, repeated);
             } else {
@@ -162,11 +198,30 @@ static void begin_repeating(struct play *play, size_t index, uint64_t began_ms)
     *ROOM_ADD(play->repeated, play->repeated_count, play->repeated_capacity) =
         (struct repeated){.index = index,
                           .began_ms = began_ms,
+                          .is_fresh = statement->kind == STATEMENT_LOAD ||
+                                      statement_has(statement, TRAIT_WRITES | TRAIT_FAULT),
                           .until_ms = statement->until_ms + (statement->is_lasting ? began_ms : 0)};
     if (statement->kind == STATEMENT_LOAD)
         play_note(play, statement);
     do_due(play);
     play->is_refused = false; /* The journal tells it of a single turn; the others still come. */
+}
+
+/* Counts what the end of the run cuts short. */
+static void sum_up_omissions(struct play *play)
+{
+    struct journal *journal = play->stage->journal;
+
+    for (size_t i = 0; i < play->repeated_count; i++)
+        for (struct repeated *left = &play->repeated[i]; next_due(play, left) != UINT64_MAX;
+             left->count++)
+            play_omit(play, OMISSION_LEFT_OUT, play->script->statements[left->index].line);
+    for (unsigned i = 0; i < journal->node_count; i++) {
+        omissions_add(&journal->omissions, OMISSION_UNANSWERED, journal->nodes[i].owed, 0);
+        omissions_add(&journal->omissions, OMISSION_UNREAD_CONFIG, play->unread[i] > 0,
+                      play->unread[i]);
+    }
+    omissions_merge(&journal->omissions, &play->unchecked);
 }
 
 static void finish(struct play *play)
@@ -226,6 +281,8 @@ static void carry_out(struct play *play, size_t index, uint64_t script_ms)
 {
     const struct statement *statement = &play->script->statements[index];
 
+    for (size_t i = 0; i < play->repeated_count && statement->is_at; i++)
+        play->repeated[i].is_fresh = false;
     if (statement_has(statement, TRAIT_SETTLES) && statement->every_ms == 0) {
         uint64_t began_ms = play_now(play);
 
@@ -303,6 +360,7 @@ void play_end(struct play *play)
         play_require(play, 0, play->stage->ops->read_clocks(play->stage));
         play_require(play, 0, play->stage->ops->count_traffic(play->stage));
     }
+    sum_up_omissions(play);
     finish(play);
     outcome->end_ms = play_now(play);
     outcome->passed = outcome_failure(outcome) == NULL;
@@ -325,7 +383,7 @@ static uint64_t wait_for(struct play *play, const struct statement *statement)
     return play_now(play) < at_ms ? play_now(play) : at_ms;
 }
 
-/* A script assumes that its statements take no time, except expectations that are waited for. */
+/* A script assumes that its statements take no time, except what is waited for. */
 void play_from(struct play *play, size_t first)
 {
     const struct script *script = play->script;
@@ -347,7 +405,10 @@ void play_from(struct play *play, size_t first)
             play_pass(play, UINT64_MAX);
         if (statement->needs == ABILITY_COMMANDS && !statement_has(statement, TRAIT_SETTING))
             do_due(play); /* A command takes real time. */
-        if (statement_has(statement, TRAIT_ASKS) && play_now(play) - began_ms >= MOMENT_MS)
+        if (statement->received_by > 0 && statement->every_ms == 0)
+            settle(play);
+        if ((statement_has(statement, TRAIT_ASKS) || statement->received_by > 0) &&
+            play_now(play) - began_ms >= MOMENT_MS)
             script_ms += play_now(play) - began_ms;
     }
     play->late_ms = play_now(play) - script_ms;
@@ -360,6 +421,8 @@ void play_out(struct play *play)
         wait_until(play, play->repeated[i].until_ms);
     while (play->ending_count > 0 && !play->failed)
         wait_until(play, play->endings[0].due_ms);
+    if (play->stage->journal->omissions.counts[OMISSION_LATE] > 0)
+        settle(play); /* The nodes have had no time for the last turns. */
 }
 
 void play(const struct script *script, uint64_t seed, struct stage *stage,

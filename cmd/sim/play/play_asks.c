@@ -106,17 +106,23 @@ static bool judge_now(struct play *play, const struct statement *statement, stru
         play_require(play, statement->line, play->stage->ops->read_clocks(play->stage));
         return !play->failed;
     }
-    if (statement_has(statement, TRAIT_OF_MEMBERS)) {
+    if (statement_has(statement, TRAIT_OF_MEMBERS | TRAIT_OF_STATE)) {
+        const struct stage_ops *ops = play->stage->ops;
+
         for (unsigned i = 0; i < play->script->node_count && !play->failed; i++)
             if (node_set_has(&statement->nodes, i) && play_runs(play, i))
-                play_require(play, statement->line, play->stage->ops->read_members(play->stage, i));
+                play_require(play, statement->line,
+                             (statement_has(statement, TRAIT_OF_STATE)
+                                  ? ops->read_state
+                                  : ops->read_members)(play->stage, i));
         play->asked.is_unanswered = true; /* No event shows a change. */
     }
     if (statement_has(statement, TRAIT_OF_OUTPUT)) {
         play_read_outputs(play, statement);
         play->asked.is_unanswered = true;
     }
-    if (statement_has(statement, TRAIT_OF_OUTPUT) || statement->member == MEMBER_SILENT)
+    if (statement_has(statement, TRAIT_OF_OUTPUT | TRAIT_OF_STATE) ||
+        statement->member >= MEMBER_SILENT)
         play->asked.again_ms = play_now(play) + SLOW_LOOK_MS;
     if (statement_has(statement, TRAIT_OF_TRAFFIC))
         play_require(play, statement->line, play->stage->ops->count_traffic(play->stage));
@@ -145,6 +151,7 @@ static void add_judgement(struct play *play, bool passed, const struct text *wit
     snprintf(line, sizeof(line), "%s: %s", passed ? "ok" : "FAILED", check->title);
     journal_checked(play->stage->journal, play_now(play), statement->line, line,
                     !passed || check->took_ms > 0);
+    play_note_check(play, statement);
 }
 
 void play_look(struct play *play)

@@ -68,7 +68,7 @@ bool play_run(struct play *play, const struct statement *statement, unsigned nod
 
     if (!play_is_at(play, statement, node))
         return true;
-    command = play_fill(play, statement->text, statement->size, &statement->text_marks);
+    command = play_fill(play, statement->text, statement->size, &statement->text_marks, node);
     reading = command_at(play, statement, node, command.data);
     if (reading->problem && !play->failed)
         tell_failure(play, statement, reading);

@@ -22,7 +22,7 @@ static struct node_set draw(struct play *play, const struct statement *statement
 
     for (unsigned i = 0; i < play->script->node_count; i++)
         if (node_set_has(&statement->nodes, i) && !play->stage->journal->nodes[i].is_out &&
-            statement_fits(statement->kind, journal_process(play->stage->journal, i)))
+            play_fits(play, statement, i))
             candidates[count++] = i;
     if (wanted == 0)
         wanted = count > 1 ? (unsigned)splitmix_between(&lots, 1, count / 2) : 1;
@@ -99,7 +99,7 @@ static bool takes_over(const struct statement *statement, enum process process)
         return false;
     if (statement_fits(statement->kind, process))
         return true;
-    if (!statement_has(statement, TRAIT_FAULT))
+    if (!statement_has(statement, TRAIT_FAULT) || statement->kind == STATEMENT_REBOOT)
         return false;
     if (statement->kind == STATEMENT_STOP && process == PROCESS_PAUSED)
         return true;
@@ -111,14 +111,23 @@ static bool takes_over(const struct statement *statement, enum process process)
 static void change_nodes(struct play *play, const struct deed *deed)
 {
     const struct statement *statement = statement_of(play, deed);
+    unsigned fitting = 0;
 
     for (unsigned i = 0; i < play->script->node_count && !play->failed && !play->is_refused; i++) {
+        bool fits;
+
         if (!node_set_has(&deed->nodes, i))
             continue;
-        if (takes_over(statement, journal_process(play->stage->journal, i)))
+        fits = play_fits(play, statement, i);
+        fitting += fits;
+        if ((fits || statement->kind != STATEMENT_INVITE) &&
+            takes_over(statement, journal_process(play->stage->journal, i)))
             play->holders[i] = deed->number;
         play_at_node(play, statement, i);
     }
+    if (!play->failed && !play->is_refused &&
+        fitting < (statement->is_all || statement->every_ms > 0 ? 1 : node_set_count(deed->nodes)))
+        play_omit(play, OMISSION_LEFT_OUT, statement->line);
     if (statement_has(statement, TRAIT_MACHINES)) {
         *ROOM_ADD(play->settings, play->setting_count, play->setting_capacity) = *deed;
     }
@@ -149,6 +158,9 @@ void play_perform(struct play *play, size_t index, uint64_t script_ms)
         change_links(play, &deed);
     else
         change_nodes(play, &deed);
+    if (!statement_has(statement, TRAIT_WRITES) && statement->kind != STATEMENT_CONFIG)
+        omissions_add(&play->unchecked, OMISSION_UNCHECKED_CHANGE, !play->is_refused,
+                      statement->line);
     if (play->is_refused && statement->every_ms == 0) {
         play->stage->journal->entries[noted].line = 0; /* The next statement gets this line. */
         play->lots[statement->kind] = lots;

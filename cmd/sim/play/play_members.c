@@ -1,4 +1,4 @@
-/* Carries out prune, leave, and the orders that one member gives about others. */
+/* Carries out prune, leave, invite, and the orders that one member gives about others. */
 #include "cmd/sim/play/play_state.h"
 
 #include <inttypes.h>
@@ -55,9 +55,28 @@ bool play_order(struct play *play, const struct statement *statement, unsigned n
     return true;
 }
 
+bool play_invite(struct play *play, const struct statement *statement, unsigned node)
+{
+    struct stage *stage = play->stage;
+    const struct script_node *nodes = play->script->nodes;
+    unsigned by = node_set_first(&statement->others);
+
+    if (stage->journal->nodes[node].has_run)
+        return statement->is_all || statement->every_ms > 0 ||
+               stage_refuse(stage, "%s has run already", nodes[node].name);
+    if (!play_runs(play, by))
+        return stage_refuse(stage, "%s does not run: start or resume it first", nodes[by].name);
+    if (!wiring_passes(play->wiring, node, by) || !wiring_passes(play->wiring, by, node) ||
+        node_set_has(&play->hidden, by))
+        return stage_refuse(stage, "%s cannot reach %s", nodes[node].name, nodes[by].name);
+    return stage->ops->invite(stage, node, by, statement->rights) &&
+           stage->ops->start(stage, statement->line, node);
+}
+
 bool play_leave(struct play *play, const struct statement *statement, unsigned node)
 {
     (void)statement;
+    play->stage->journal->nodes[node].owed++;
     play->stage->journal->nodes[node].is_out = true;
     journal_out(play->stage->journal, play_now(play), node);
     return play->stage->ops->leave(play->stage, node);

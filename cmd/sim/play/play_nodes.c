@@ -30,9 +30,47 @@ static bool stop(struct play *play, const struct statement *statement, unsigned 
 
 static bool start(struct play *play, const struct statement *statement, unsigned node)
 {
+    play->unread[node] = 0;
     if (statement->program && play->stage->ops->install)
         play->stage->ops->install(play->stage, node, statement->program);
     return play->stage->ops->start(play->stage, statement->line, node);
+}
+
+/* With `for`, the end of that time starts the node. */
+static bool reboot(struct play *play, const struct statement *statement, unsigned node)
+{
+    if (!stop(play, statement, node))
+        return false;
+    play->stage->ops->reboot(play->stage, node);
+    return statement->for_ms > 0 || start(play, statement, node);
+}
+
+/* Any setting may make a node prune. */
+static bool configure(struct play *play, const struct statement *statement, unsigned node)
+{
+    if (play->stage->journal->nodes[node].has_run)
+        play->unread[node] = statement->line;
+    play->stage->configured = (size_t)(statement - play->script->statements) + 1;
+    play->stage->journal->may_have_floors = true;
+    return true;
+}
+
+static bool set_nat(struct play *play, const struct statement *statement, unsigned node)
+{
+    play->hidden = (statement->time_ms > 0 ? node_set_union : node_set_without)(play->hidden,
+                                                                                node_set_of(node));
+    return play->stage->ops->nat(play->stage, node, (uint32_t)statement->time_ms);
+}
+
+static bool move(struct play *play, const struct statement *statement, unsigned node)
+{
+    (void)statement;
+    return play->stage->ops->move(play->stage, node);
+}
+
+static bool point_name(struct play *play, const struct statement *statement, unsigned node)
+{
+    return play->stage->ops->point_name(play->stage, node, statement->others);
 }
 
 static bool pause_or_resume(struct play *play, const struct statement *statement, unsigned node)
@@ -66,22 +104,32 @@ static bool set_disk(struct play *play, const struct statement *statement, unsig
 
 /* ---- Files. ---- */
 
+static bool run_verb(struct play *play, const struct statement *statement, unsigned node)
+{
+    return play->stage->ops->verb(play->stage, statement->kind, node);
+}
+
 static bool back_up(struct play *play, const struct statement *statement, unsigned node)
 {
-    (void)statement;
-    if (!play->stage->ops->backup(play->stage, node))
+    if (!(statement->kind == STATEMENT_BACKUP ? play->stage->ops->backup(play->stage, node)
+                                              : run_verb(play, statement, node)))
         return false;
-    journal_backed_up(play->stage->journal, node);
+    journal_backed_up(play->stage->journal, node, statement->kind);
     return true;
 }
 
 static bool restore(struct play *play, const struct statement *statement, unsigned node)
 {
-    if (statement->is_all && !play->stage->journal->nodes[node].has_backup)
-        return true;
-    if (!play->stage->ops->restore(play->stage, node, statement->is_machine))
+    struct stage *stage = play->stage;
+    bool is_of_files = statement->kind == STATEMENT_RESTORE;
+
+    if (stage->journal->nodes[node].backup !=
+        (is_of_files ? STATEMENT_BACKUP : STATEMENT_BACKUP_STORE))
+        return statement->is_all || stage_refuse(stage, "there is no backup of it");
+    if (!(is_of_files ? stage->ops->restore(stage, node, statement->is_machine)
+                      : run_verb(play, statement, node)))
         return false;
-    journal_restored(play->stage->journal, play_now(play), statement->line, node);
+    journal_restored(stage->journal, play_now(play), statement->line, node);
     return true;
 }
 
@@ -108,9 +156,9 @@ static bool spare_files(struct play *play, const struct statement *statement, un
 /* ---- Writes. ---- */
 
 struct script_text play_fill(struct play *play, const char *text, size_t size,
-                             const struct script_marks *marks)
+                             const struct script_marks *marks, unsigned node)
 {
-    struct script_text filled = {room_new(size + marks->count * SCRIPT_MARK_SIZE + 1), 0};
+    struct script_text filled = {room_new(size + marks->count * SCRIPT_NAME_MAX + 1), 0};
     uint64_t number = 0; /* The same for each \# of a text. */
     size_t done = 0;
 
@@ -123,6 +171,12 @@ struct script_text play_fill(struct play *play, const char *text, size_t size,
         done = end;
         if (i == marks->count)
             break;
+        if (most == MARK_NAME) {
+            filled.size =
+                (size_t)(stpcpy(filled.data + filled.size, play->script->nodes[node].name) -
+                         filled.data);
+            continue;
+        }
         if (most == 0 && number == 0)
             number = ++play->marked;
         filled.size += (size_t)snprintf(
@@ -152,18 +206,24 @@ static bool publish(struct play *play, const struct statement *statement, unsign
         .size = sizeof(publication),
         .deletes = statement->kind == STATEMENT_DELETE,
         .context = statement->read > 0 ? play_reading(play, statement->read)->context : NULL,
+        .ttl_ms = statement->ttl_ms,
+        .received_by = statement->received_by,
     };
 
     if (!play_is_at(play, statement, node))
         return true;
+    if ((play->written += count) > SCRIPT_EVENTS_MAX)
+        return stage_fail(stage, "a run writes at most %d events", SCRIPT_EVENTS_MAX);
+    omissions_add(&play->unchecked, OMISSION_UNCHECKED_WRITE, count, statement->line);
     for (uint64_t i = 0; i < count && !play->failed; i++) {
         struct script_text key = {0};
         struct script_text text = {0};
 
         if (statement->key)
-            key = play_fill(play, statement->key, strlen(statement->key), &statement->key_marks);
+            key = play_fill(play, statement->key, strlen(statement->key), &statement->key_marks,
+                            node);
         if (statement->text)
-            text = play_fill(play, statement->text, statement->size, &statement->text_marks);
+            text = play_fill(play, statement->text, statement->size, &statement->text_marks, node);
         else if (!publication.deletes)
             text = make_up(play, statement->size);
         publication.key = key.data;
@@ -186,14 +246,16 @@ void play_publish_in_turn(struct play *play, const struct repeated *repeated)
 
     for (unsigned i = 0; i < count; i++)
         able += play_is_at(play, statement, i);
-    if (able == 0)
+    if (able == 0) {
+        play_omit(play, OMISSION_LEFT_OUT, statement->line);
         return;
+    }
     wanted = (unsigned)(repeated->count % able);
     for (unsigned i = 0; i < count; i++) {
         if (!play_is_at(play, statement, i))
             continue;
         if (wanted-- == 0) {
-            publish(play, statement, i);
+            play_require(play, statement->line, publish(play, statement, i));
             return;
         }
     }
@@ -233,6 +295,15 @@ static const struct action {
     [STATEMENT_RENEW] = {play_order},
     [STATEMENT_ADMIT] = {play_order},
     [STATEMENT_TAKE_FLOOR] = {play_order},
+    [STATEMENT_CONFIG] = {configure},
+    [STATEMENT_REBOOT] = {reboot},
+    [STATEMENT_NAT] = {set_nat},
+    [STATEMENT_MOVE] = {move},
+    [STATEMENT_NAME] = {point_name},
+    [STATEMENT_INVITE] = {play_invite},
+    [STATEMENT_BACKUP_STORE] = {back_up},
+    [STATEMENT_RESTORE_STORE] = {restore, spare_files},
+    [STATEMENT_RENEW_NODE] = {run_verb, spare_files},
 };
 
 void play_at_node(struct play *play, const struct statement *statement, unsigned node)
@@ -247,7 +318,10 @@ void play_at_node(struct play *play, const struct statement *statement, unsigned
         journal_notice(stage->journal, play_now(play), node, action->notice);
     if (!act || act(play, statement, node))
         return;
-    if (play->script->by_hand && stage->is_unchanged) {
+    if (stage->is_unchanged && statement->every_ms > 0 && statement_has(statement, TRAIT_ERRAND)) {
+        journal_notice(stage->journal, play_now(play), node, stage->explanation);
+        play_omit(play, OMISSION_LEFT_OUT, statement->line);
+    } else if (play->script->by_hand && stage->is_unchanged) {
         journal_notice(stage->journal, play_now(play), node, stage->explanation);
         play->is_refused = true;
     } else {

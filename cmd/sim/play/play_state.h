@@ -18,6 +18,7 @@ enum {
     /* An expectation that took less than this was not waited for: a real place needs a moment to
      * judge it, a virtual one does not. */
     MOMENT_MS = 100,
+    LATE_MS = 1000,
 };
 
 /* A repeated statement or a load, which goes on while later statements are carried out. */
@@ -27,6 +28,7 @@ struct repeated {
     uint64_t until_ms;
     uint64_t count; /* How often it has happened. */
     bool is_told;   /* Its user was told that a turn was left out. */
+    bool is_fresh;  /* No statement since has had a time. */
 };
 
 /* The present expectation or get, until it is judged or answered. */
@@ -62,10 +64,12 @@ struct play {
     uint64_t sample_ms; /* When to read the clocks next. */
     uint64_t late_ms;   /* How far the run is behind the script's time. */
     struct wiring *wiring;
-    struct splitmix lots[STATEMENTS]; /* By kind, so that shrinking changes few choices. */
-    struct splitmix mark_lots;        /* For \{N} in texts. */
-    uint64_t marked;                  /* The last number for \#. */
-    struct node_set chosen;           /* By the last deed. */
+    struct splitmix lots[STATEMENTS];  /* By kind, so that shrinking changes few choices. */
+    struct splitmix mark_lots;         /* For \{N} in texts. */
+    uint64_t marked;                   /* The last number for \#. */
+    struct node_set chosen;            /* By the last deed. */
+    struct node_set hidden;            /* Behind a NAT. */
+    unsigned unread[SCRIPT_NODES_MAX]; /* The line of a config that no start has read; 0: none. */
     uint64_t deed_count;
     struct ending *endings;
     size_t ending_count;
@@ -75,6 +79,8 @@ struct play {
     size_t setting_capacity;
     uint64_t holders[SCRIPT_NODES_MAX]; /* The deed that has last changed each process. */
     uint64_t published;                 /* How many made-up events were published. */
+    uint64_t written;                   /* How many writes were asked for. */
+    struct omissions unchecked;         /* Writes and changes since the last expectation. */
     bool has_started;                   /* play_start() was called. */
     bool failed;                        /* The run cannot go on; a check says why. */
     bool is_refused;   /* The last statement was not carried out, and the run can go on. */
@@ -94,6 +100,14 @@ bool play_runs(const struct play *play, unsigned node);
 /* Whether a statement writes or reads at node. A star leaves out nodes that are no members now. */
 bool play_is_at(const struct play *play, const struct statement *statement, unsigned node);
 
+/* Whether a statement makes sense for node now. */
+bool play_fits(const struct play *play, const struct statement *statement, unsigned node);
+
+void play_omit(struct play *play, enum omission kind, unsigned line);
+
+/* Notes how an expectation that has been judged may mislead. */
+void play_note_check(struct play *play, const struct statement *statement);
+
 /* Writes a load or a get to the journal. */
 void play_note(struct play *play, const struct statement *statement);
 
@@ -110,13 +124,13 @@ void play_end_faults(struct play *play, uint64_t script_ms);
 /* Carries out a statement at one of its nodes. Returns as the stage's calls do. */
 typedef bool play_action(struct play *play, const struct statement *statement, unsigned node);
 
-play_action play_prune, play_leave, play_order; /* play_members.c */
+play_action play_prune, play_leave, play_order, play_invite; /* play_members.c */
 
 void play_at_node(struct play *play, const struct statement *statement, unsigned node);
 
-/* A text with new numbers for its marks, the caller's to free. */
+/* A text with new numbers and the name of node for its marks, the caller's to free. */
 struct script_text play_fill(struct play *play, const char *text, size_t size,
-                             const struct script_marks *marks);
+                             const struct script_marks *marks, unsigned node);
 
 /* A load publishes at one node after the other; those that do not run are left out. */
 void play_publish_in_turn(struct play *play, const struct repeated *repeated);

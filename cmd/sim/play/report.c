@@ -245,10 +245,12 @@ static void add_end(const struct report *report, struct text *text)
 
     for (size_t i = 0; i < outcome->count; i++)
         failed += !outcome->checks[i].passed;
+    text_add(text, "\n");
+    omissions_print(&report->figures->omissions, text);
     if (failed == 0)
-        text_print(text, "\nok: all %zu checks passed\n", outcome->count);
+        text_print(text, "ok: all %zu checks passed\n", outcome->count);
     else
-        text_print(text, "\nFAILED: %zu of %zu checks did not pass\n", failed, outcome->count);
+        text_print(text, "FAILED: %zu of %zu checks did not pass\n", failed, outcome->count);
     if (report->directory) {
         text_add(text, "results: ");
         text_add_escaped(text, report->directory, strlen(report->directory), TEXT_ESCAPE_SCRIPT);

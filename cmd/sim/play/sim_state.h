@@ -10,7 +10,7 @@
 
 /* A peer of a node, as it was after that node's last run. */
 struct sim_peer {
-    const uint8_t *key; /* NULL: not seen yet. */
+    uint8_t key[8]; /* The beginning of it; all zero: not seen yet. */
     unsigned node;
     bool is_silent;
     uint64_t exchanges;
@@ -26,7 +26,6 @@ struct sim {
     unsigned numbers[SCRIPT_NODES_MAX]; /* To the world's nodes; UINT_MAX: none yet. */
     unsigned nodes[SCRIPT_NODES_MAX];   /* From the world's nodes. */
     bool is_up[SCRIPT_NODES_MAX];       /* As the journal has it. */
-    size_t owed[SCRIPT_NODES_MAX]; /* Publications that each node has neither shown nor refused. */
     struct sim_peers {
         struct sim_peer *items;
         size_t capacity;
@@ -58,7 +57,6 @@ void sim_copy_clock(struct sim *sim, struct gossip *gossip, const struct gossip_
                     struct counts *ret_counts);
 void sim_see_floor(struct sim *sim, unsigned number);
 void sim_see_ends(struct sim *sim, unsigned line);
-void sim_see_refusals(struct sim *sim);
 bool sim_goes_on(struct sim *sim);
 
 /* ---- sim_program.c ---- */

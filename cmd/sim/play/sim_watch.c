@@ -1,6 +1,8 @@
 /* Writes to the journal what happens in a virtual world. */
 #include "cmd/sim/play/sim_state.h"
 
+#include <assert.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,10 +14,10 @@
 
 static unsigned node_of_key(const struct sim *sim, const uint8_t key[GOSSIP_KEY_SIZE])
 {
-    for (unsigned i = 0; i < world_nodes(sim->world); i++)
-        if (memcmp(gossip_identity_key(world_identity(sim->world, i)), key, GOSSIP_KEY_SIZE) == 0)
-            return sim->nodes[i];
-    abort(); /* Only nodes of this world have a certificate. */
+    unsigned number = world_find_key(sim->world, key);
+
+    assert(number != UINT_MAX); /* Only nodes of this world have a certificate. */
+    return sim->nodes[number];
 }
 
 static uint32_t journal_number(struct sim *sim, struct gossip *gossip, uint32_t number,
@@ -64,13 +66,13 @@ void sim_see_floor(struct sim *sim, unsigned number)
     counts_clear(&counts);
 }
 
-/* As in struct journal_shown. */
+/* As in struct journal_shown. Behind a NAT the port is another one. */
 static unsigned find_sender(const struct sim *sim, const struct gossip_address *from)
 {
     for (unsigned i = 0; from && i < world_nodes(sim->world); i++) {
         struct gossip_address address = world_address(sim->world, i);
 
-        if (address_equal(&address, from))
+        if (memcmp(address.ip, from->ip, sizeof(from->ip)) == 0)
             return sim->nodes[i] + 1;
     }
     return 0;
@@ -123,13 +125,9 @@ static void see_popped(void *context, unsigned number, const struct gossip_event
 {
     struct sim *sim = context;
     struct gossip *gossip = world_gossip(sim->world, number);
-    size_t *owed = &sim->owed[sim->nodes[number]];
     const struct gossip_dot dot = popped->dot;
     struct gossip_event event = *popped;
 
-    if (dot.author == gossip_self(gossip) && !event.supersedes &&
-        *owed > world_asked(sim->world, number))
-        (*owed)--;
     if (dot.seq == 2) {
         if (gossip_event_get(gossip, (struct gossip_dot){dot.author, 1}, &event) == GOSSIP_OK &&
             event.kind == GOSSIP_EVENT_EPOCH_OPEN)
@@ -160,15 +158,17 @@ static void see_peers(void *context, unsigned number)
                          peer->verdict_ms == UINT64_MAX && !gossip_peer_is_indirect(gossip, i);
 
         /* A node that has taken a floor makes its peers anew. */
-        if (!last->key || peer->exchanges < last->exchanges ||
-            memcmp(last->key, peer->certificate.key, sizeof(uint64_t)) != 0) {
+        if (peer->exchanges < last->exchanges ||
+            memcmp(last->key, peer->certificate.key, sizeof(last->key)) != 0) {
             unsigned other = node_of_key(sim, peer->certificate.key);
 
-            *last = (struct sim_peer){
-                .node = other,
-                .key = gossip_identity_key(world_identity(sim->world, sim->numbers[other])),
-                .is_silent = !is_silent};
+            *last = (struct sim_peer){.node = other, .is_silent = !is_silent};
+            memcpy(last->key, peer->certificate.key, sizeof(last->key));
         }
+        if (memcmp(last->key,
+                   gossip_identity_key(world_identity(sim->world, sim->numbers[last->node])),
+                   sizeof(last->key)) != 0)
+            continue; /* That node has a new key. */
         if (peer->answers > last->answers)
             journal_answered(journal, now_ms, last->exchange, peer->in_step);
         if (peer->exchanges > last->exchanges)
@@ -226,24 +226,13 @@ void sim_see_ends(struct sim *sim, unsigned line)
     }
 }
 
-/* A publication that has a result but no event was refused. The world keeps only the last result,
- * so the reason is not always known. */
-void sim_see_refusals(struct sim *sim)
+static void see_result(void *context, unsigned number, const struct gossip_result *result)
 {
-    for (unsigned i = 0; i < sim->node_count; i++) {
-        while (sim->is_up[i] && sim->owed[i] > world_asked(sim->world, sim->numbers[i])) {
-            int error = world_last_result(sim->world, sim->numbers[i]).error;
-            char line[256] = "a write was refused";
+    struct sim *sim = context;
 
-            sim->owed[i]--;
-            if (error < 0)
-                snprintf(line, sizeof(line), "a write was refused: %s",
-                         error == GOSSIP_ERR_NOT_FOUND ? "what its read has shown is not here yet"
-                                                       : gossip_strerror(error));
-            if (sim->has_keys)
-                journal_notice(sim->base.journal, world_now(sim->world), i, line);
-        }
-    }
+    journal_result(sim->base.journal, world_now(sim->world), sim->nodes[number], result->error,
+                   result->error == GOSSIP_ERR_NOT_FOUND ? "what its read has shown is not here yet"
+                                                         : gossip_strerror(result->error));
 }
 
 /* Whether time still moves. After a violated invariant the run goes on, so that the expectations
@@ -271,6 +260,7 @@ bool sim_goes_on(struct sim *sim)
 void sim_watch(struct sim *sim)
 {
     world_set_application(sim->world, see_popped, sim);
+    world_set_listener(sim->world, see_result, sim);
     world_set_observer(sim->world, see_peers, sim);
     world_set_tap(sim->world, see_datagram, sim);
     world_set_narrator(sim->world, see_line, sim);

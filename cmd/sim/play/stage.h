@@ -1,6 +1,7 @@
 /*
  * A stage is the place where a script is played: real processes or a virtual world. It does what it
- * is told and writes what it sees to the journal; it does not read the script's statements.
+ * is told and writes what it sees to the journal; of the script's statements it reads only
+ * settings.
  *
  * All times are in milliseconds since the stage was opened.
  */
@@ -24,6 +25,7 @@ struct stage {
     char explanation[STAGE_EXPLANATION_MAX];
     bool is_unchanged; /* The call that set explanation has changed nothing: the run can go on. */
     int signal;        /* The signal that ended the run; 0: none. */
+    size_t configured; /* Nodes start with the config statements before this index. */
     int wake;          /* In real time: advance() returns when this can be read from; -1: none. */
 };
 
@@ -74,8 +76,15 @@ struct stage_ops {
     bool (*drift)(struct stage *stage, unsigned node, int32_t ppm);
     void (*install)(struct stage *stage, unsigned node, const char *program);
 
-    /* Asks for an event, a put or a delete; once and seen are not set. If the node refuses a put or
-     * a delete, the journal gets a notice. */
+    /* These need ABILITY_HOSTS. reboot() is for a node that is down. nat() is as world_set_nat().
+     */
+    void (*reboot)(struct stage *stage, unsigned node);
+    bool (*nat)(struct stage *stage, unsigned node, uint32_t timeout_ms);
+    bool (*move)(struct stage *stage, unsigned node);
+    bool (*point_name)(struct stage *stage, unsigned node, struct node_set others);
+
+    /* Asks for an event, a put or a delete; once and seen are not set. journal_result() gets the
+     * answer. */
     bool (*publish)(struct stage *stage, unsigned node,
                     const struct gossip_publication *publication);
 
@@ -100,6 +109,12 @@ struct stage_ops {
     bool (*restore)(struct stage *stage, unsigned node, bool is_machine);
     bool (*clone)(struct stage *stage, unsigned node, unsigned copy);
 
+    /* Does what the verb of STATEMENT_BACKUP_STORE, RESTORE_STORE or RENEW_NODE does. */
+    bool (*verb)(struct stage *stage, enum statement_kind kind, unsigned node);
+
+    /* Makes node, which has never run, a guest of the running node by. It does not start it. */
+    bool (*invite)(struct stage *stage, unsigned node, unsigned by, unsigned rights);
+
     /* The node that acts must run. prune() has one rule at most, waits up to patience_ms while it
      * is held back, and leaves *pruned alone if the node fails. leave() asks like publish(). */
     bool (*prune)(struct stage *stage, unsigned node, const struct gossip_retention *rules,
@@ -110,6 +125,9 @@ struct stage_ops {
 
     /* Writes the floor of a running node to the journal, and what it knows of the others. */
     bool (*read_members)(struct stage *stage, unsigned node);
+
+    /* Writes to the journal what a running node says of itself. */
+    bool (*read_state)(struct stage *stage, unsigned node);
 
     /* Writes the clocks of all running nodes to the journal. */
     bool (*read_clocks)(struct stage *stage);

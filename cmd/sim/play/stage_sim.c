@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/answers/subject.h"
 #include "cmd/base/allocate.h"
 #include "cmd/base/exit.h"
 #include "cmd/base/kept.h"
@@ -53,25 +54,32 @@ static bool sim_advance(struct stage *stage, uint64_t until_ms)
 
         world_run(sim->world, left < STEP_MS ? left : STEP_MS);
         sim_see_ends(sim, 0);
-        sim_see_refusals(sim);
         if (!sim_goes_on(sim))
             return false;
     }
     return sim_goes_on(sim);
 }
 
+static void add_name(const void *context, unsigned node, struct text *ret_text)
+{
+    text_add(ret_text, world_name(((const struct sim *)context)->numbers[node]).text);
+}
+
 static bool sim_start(struct stage *stage, unsigned line, unsigned node)
 {
     struct sim *sim = sim_of(stage);
     bool has_run = stage->journal->nodes[node].has_run;
+    struct text config = {0};
 
+    script_config(sim->script, node, stage->configured, add_name, sim, &config);
+    world_configure(sim->world, sim->numbers[node], room_text(&config));
+    text_clear(&config);
     journal_started(stage->journal, world_now(sim->world), node);
     if (has_run && script_is_off(sim->script, STATEMENT_PERSISTENCE))
         journal_forgot(stage->journal, world_now(sim->world), node);
     free(sim->peers[node].items);
     sim->peers[node] = (struct sim_peers){0};
     sim->is_up[node] = true;
-    sim->owed[node] = 0;
     world_start(sim->world, sim->numbers[node]);
     sim_see_ends(sim, line);
     return sim_goes_on(sim);
@@ -81,8 +89,6 @@ static bool sim_stop(struct stage *stage, unsigned line, unsigned node)
 {
     struct sim *sim = sim_of(stage);
 
-    journal_unanswered(stage->journal, world_now(sim->world), node,
-                       world_asked(sim->world, sim->numbers[node]));
     world_stop(sim->world, sim->numbers[node]);
     sim->is_up[node] = false;
     journal_ended(stage->journal, world_now(sim->world), line, node, EXIT_OK, NULL);
@@ -109,7 +115,6 @@ static bool sim_lose_power(struct stage *stage, unsigned line, unsigned node,
         sim_see_ends(sim, 0);
         return sim_goes_on(sim);
     }
-    journal_unanswered(stage->journal, world_now(sim->world), node, sim->owed[node]);
     sim->is_up[node] = false;
     journal_ended(stage->journal, world_now(sim->world), line, node, KILLED, NULL);
     return sim_goes_on(sim);
@@ -141,8 +146,13 @@ static bool sim_publish(struct stage *stage, unsigned node,
 {
     struct sim *sim = sim_of(stage);
 
+    if (publication->data_size >
+        world_gossip(sim->world, sim->numbers[node])->options.payload_max) {
+        journal_result(stage->journal, world_now(sim->world), node, GOSSIP_ERR_LIMIT,
+                       "it is larger than payload-max");
+        return true;
+    }
     if (world_publish_with(sim->world, sim->numbers[node], publication)) {
-        sim->owed[node]++;
         sim->has_keys = sim->has_keys || publication->key;
         return true;
     }
@@ -245,17 +255,72 @@ static bool sim_restore(struct stage *stage, unsigned node, bool is_machine)
     return is_done ? sim_goes_on(sim) : stage_fail(stage, "there is no backup of it");
 }
 
-/* As `gossip node --keep` does it. */
-static void set_keep(struct sim *sim, unsigned node)
+/* Waits until the node is between two runs, if it is up. False if the run cannot go on. */
+static bool await_disk(struct sim *sim, unsigned node)
 {
-    const struct statement *keep = script_setting(sim->script, STATEMENT_KEEP);
-    struct gossip_retention rules;
+    if (sim->is_up[node] && world_begin_call(sim->world, sim->numbers[node]))
+        world_end_call(sim->world, sim->numbers[node]);
+    sim_see_ends(sim, 0);
+    return sim_goes_on(sim);
+}
 
-    if (!keep || keep->keep.size == 0)
-        return;
-    rules = keep->keep;
-    rules.alone_ms = GOSSIP_ALONE_MS;
-    world_keep(sim->world, sim->numbers[node], &rules, sim->script->period_ms);
+static bool sim_verb(struct stage *stage, enum statement_kind kind, unsigned node)
+{
+    struct sim *sim = sim_of(stage);
+    int error;
+
+    if (!await_disk(sim, node))
+        return false;
+    error = (kind == STATEMENT_BACKUP_STORE    ? world_back_up_store
+             : kind == STATEMENT_RESTORE_STORE ? world_restore_store
+                                               : world_renew_node)(sim->world, sim->numbers[node]);
+    return error >= 0 ||
+           stage_refuse(stage, "the verb fails at %s: %s", sim->script->nodes[node].name,
+                        error == GOSSIP_ERR_NOT_FOUND ? "it has no store yet"
+                                                      : gossip_strerror(error));
+}
+
+static bool sim_invite(struct stage *stage, unsigned node, unsigned by, unsigned rights)
+{
+    struct sim *sim = sim_of(stage);
+    int error;
+
+    if (!await_disk(sim, by))
+        return false;
+    error = world_invite(sim->world, sim->numbers[node], sim->numbers[by], rights);
+    sim_see_ends(sim, 0);
+    return error >= 0 || stage_refuse(stage, "%s admits nobody: %s", sim->script->nodes[by].name,
+                                      gossip_strerror(error));
+}
+
+static void sim_reboot(struct stage *stage, unsigned node)
+{
+    world_reboot(sim_of(stage)->world, sim_of(stage)->numbers[node]);
+}
+
+static bool sim_nat(struct stage *stage, unsigned node, uint32_t timeout_ms)
+{
+    world_set_nat(sim_of(stage)->world, sim_of(stage)->numbers[node], timeout_ms);
+    return true;
+}
+
+static bool sim_move(struct stage *stage, unsigned node)
+{
+    world_relocate(sim_of(stage)->world, sim_of(stage)->numbers[node]);
+    return true;
+}
+
+static bool sim_point_name(struct stage *stage, unsigned node, struct node_set others)
+{
+    struct sim *sim = sim_of(stage);
+    unsigned numbers[SCRIPT_NODES_MAX];
+    size_t count = 0;
+
+    for (unsigned i = 0; i < sim->node_count; i++)
+        if (node_set_has(&others, i))
+            numbers[count++] = sim->numbers[i];
+    world_point_name(sim->world, sim->numbers[node], numbers, count);
+    return true;
 }
 
 static bool sim_clone(struct stage *stage, unsigned node, unsigned copy)
@@ -267,7 +332,6 @@ static bool sim_clone(struct stage *stage, unsigned node, unsigned copy)
         return stage_fail(stage, "it cannot be copied");
     sim->numbers[copy] = number;
     sim->nodes[number] = copy;
-    set_keep(sim, copy);
     return sim_goes_on(sim);
 }
 
@@ -419,9 +483,38 @@ static bool sim_order(struct stage *stage, enum statement_kind kind, unsigned no
 static bool sim_read_members(struct stage *stage, unsigned node)
 {
     struct sim *sim = sim_of(stage);
+    struct journal_node *known = &stage->journal->nodes[node];
+    const struct subject subject = {.gossip = world_gossip(sim->world, sim->numbers[node])};
+    struct gossip_peer peer;
 
     sim_see_floor(sim, sim->numbers[node]);
-    read_states(sim, node, stage->journal->nodes[node].members);
+    read_states(sim, node, known->members);
+    known->alive = known->heard = (struct node_set){0};
+    for (size_t i = 0; gossip_peer(subject.gossip, i, &peer) == GOSSIP_OK; i++) {
+        unsigned number = world_find_key(sim->world, peer.key);
+        enum reach reach = subject_reach(&subject, i, &peer);
+
+        if (memcmp(peer.key, gossip_identity_key(world_identity(sim->world, number)),
+                   GOSSIP_KEY_SIZE) != 0)
+            continue; /* That node has a new key. */
+        if (reach == REACH_ALIVE)
+            node_set_add(&known->alive, sim->nodes[number]);
+        if (reach == REACH_ALIVE || reach == REACH_INDIRECT)
+            node_set_add(&known->heard, sim->nodes[number]);
+    }
+    return true;
+}
+
+static bool sim_read_state(struct stage *stage, unsigned node)
+{
+    struct world *world = sim_of(stage)->world;
+    unsigned number = sim_of(stage)->numbers[node];
+    struct journal_state *state = journal_new_state(stage->journal, node);
+
+    world_is_ready(world, number, &state->unready);
+    world_is_healthy(world, number, &state->problems);
+    state->store_bytes = world_store_size(world, number);
+    state->sent = world_sent(world, number);
     return true;
 }
 
@@ -513,9 +606,13 @@ static void sim_close(struct stage *stage)
     .backup = sim_backup, .restore = sim_restore, .clone = sim_clone, .skew = sim_skew,            \
     .disk = sim_disk, .prune = sim_prune, .leave = sim_leave, .order = sim_order,                  \
     .read_members = sim_read_members, .read_clocks = sim_read_clocks,                              \
-    .count_traffic = sim_count_traffic, .verdict = sim_verdict, .close = sim_close
+    .count_traffic = sim_count_traffic, .verdict = sim_verdict, .reboot = sim_reboot,              \
+    .nat = sim_nat, .move = sim_move, .point_name = sim_point_name, .verb = sim_verb,              \
+    .invite = sim_invite, .read_state = sim_read_state, .close = sim_close
 
-enum { ALL_BUT_PROGRAMS = ((1U << ABILITIES) - 1) & ~(1U << ABILITY_PROGRAMS) };
+enum {
+    ALL_BUT_PROGRAMS = ((1U << ABILITIES) - 1) & ~(1U << ABILITY_PROGRAMS | 1U << ABILITY_SERVERS)
+};
 
 static const struct stage_ops sim_ops = {VIRTUAL,
                                          .abilities = ALL_BUT_PROGRAMS & ~(1U << ABILITY_COMMANDS)};
@@ -533,24 +630,27 @@ static void introduce_neighbours(struct sim *sim, const struct script *script)
     }
 }
 
+/* Whether the script has only words that 0.3.0 had. Its nodes then send what they sent there. */
+static bool is_released(const struct script *script)
+{
+    for (size_t i = 0; i < script->count; i++)
+        if (script->statements[i].kind > STATEMENT_TIME ||
+            script->statements[i].expectation > EXPECT_EXIT)
+            return false;
+    return true;
+}
+
 struct stage *stage_sim_open(const struct script *script, uint64_t seed, struct journal *journal,
                              const struct gossip_sim_program *program)
 {
     static const struct virtual_link plain = {.latency_ms = LATENCY_MS};
-    const struct statement *fanout = script_setting(script, STATEMENT_FANOUT);
-    const struct statement *choice = script_setting(script, STATEMENT_CHOICE);
     struct sim *sim = room_new(sizeof(*sim));
     struct world_options options = {
         .seed = seed,
         .nodes_max = script->node_count,
         .store = WORLD_SQLITE,
         .crypto = seed % REAL_EVERY == 0 ? WORLD_SODIUM : WORLD_STANDIN,
-        .period_ms = script->period_ms,
-        .absent_ms = script->absent_ms,
-        .fanout = fanout ? (uint32_t)fanout->number : 0,
-        .choice = choice ? choice->choice : GOSSIP_CHOOSE_RANDOM,
-        .without = (script_is_off(script, STATEMENT_PUSH) ? WITHOUT_PUSH : 0U) |
-                   (script_is_off(script, STATEMENT_EXCHANGE) ? WITHOUT_EXCHANGE : 0U),
+        .incurious = is_released(script),
         .forgets = script_is_off(script, STATEMENT_PERSISTENCE),
         /* The checker must be told of each write, and holds nodes to the promises of gossip. */
         .unchecked = program || script_is_off(script, STATEMENT_PERSISTENCE),
@@ -572,12 +672,6 @@ struct stage *stage_sim_open(const struct script *script, uint64_t seed, struct 
     }
     sim->world = world_create(&options);
     introduce_neighbours(sim, script);
-    for (unsigned i = 0; i < script->node_count; i++) {
-        if (script_is_restorable(script, i))
-            world_set_restorable(sim->world, sim->numbers[i]);
-        if (sim->numbers[i] != UINT_MAX)
-            set_keep(sim, i);
-    }
     virtual_network_set_default(world_network(sim->world), &plain);
     sim_watch(sim);
     if (program)

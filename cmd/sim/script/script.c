@@ -29,7 +29,8 @@ const char *const relation_words[RELATIONS] = {
 
 const char *const member_words[MEMBER_STATES] = {
     [MEMBER_UNKNOWN] = "unknown", [MEMBER_ACTIVE] = "active", [MEMBER_LEFT] = "left",
-    [MEMBER_EVICTED] = "evicted", [MEMBER_SILENT] = "silent",
+    [MEMBER_EVICTED] = "evicted", [MEMBER_SILENT] = "silent", [MEMBER_ALIVE] = "alive",
+    [MEMBER_HEARD] = "heard",
 };
 
 const char *const choice_words[CHOICES] = {
@@ -71,8 +72,7 @@ const struct statement *script_setting(const struct script *script, enum stateme
 {
     const struct statement *last = NULL;
 
-    for (size_t i = 0; i < script->count && statement_has(&script->statements[i], TRAIT_SETTING);
-         i++)
+    for (size_t i = 0; i < script->count && statement_has(&script->statements[i], TRAIT_EARLY); i++)
         if (script->statements[i].kind == kind)
             last = &script->statements[i];
     return last;
@@ -85,21 +85,10 @@ bool script_is_off(const struct script *script, enum statement_kind kind)
     return setting && setting->is_off;
 }
 
-bool script_is_restorable(const struct script *script, unsigned node)
-{
-    for (size_t i = 0; i < script->count && statement_has(&script->statements[i], TRAIT_SETTING);
-         i++) {
-        if (script->statements[i].kind == STATEMENT_RESTORABLE &&
-            node_set_has(&script->statements[i].nodes, node))
-            return true;
-    }
-    return false;
-}
-
 static bool draws(const struct script_marks *marks)
 {
     for (size_t i = 0; i < marks->count; i++)
-        if (marks->items[i].most > 0)
+        if (marks->items[i].most > 0 && marks->items[i].most != MARK_NAME)
             return true;
     return false;
 }
@@ -189,7 +178,7 @@ static void read_line(struct reader *reader, struct statement *time)
         if (reader->tokens[i].marks.count > 0)
             reader_refuse(
                 reader, &reader->tokens[i],
-                "a text without \\# and \\{N}: only publish, put, delete and run take them");
+                "a text without \\#, \\@ and \\{N}: only publish, put, delete and run take them");
     add_statement(reader, &statement);
 }
 
@@ -281,15 +270,13 @@ static void shorten(struct script *script, size_t size, size_t count, unsigned n
 struct script_extent script_extent(const struct script *script)
 {
     return (struct script_extent){script->size,        script->count,     script->node_count,
-                                  count_lines(script), script->period_ms, script->absent_ms,
-                                  script->end_ms};
+                                  count_lines(script), script->period_ms, script->end_ms};
 }
 
 void script_go_back(struct script *script, const struct script_extent *extent)
 {
     shorten(script, extent->size, extent->count, extent->node_count);
     script->period_ms = extent->period_ms;
-    script->absent_ms = extent->absent_ms;
     script->end_ms = extent->end_ms;
 }
 

@@ -30,6 +30,7 @@ enum {
     SCRIPT_ERROR_MAX = 768,
     SCRIPT_MARKS_MAX = 8,      /* In one text. */
     SCRIPT_MARK_SIZE = 10,     /* The most digits that stand in for one. */
+    SCRIPT_CONFIG_MAX = 256,   /* Statements with config. */
     SCRIPT_OUTPUT_MAX = 65536, /* Of a command. */
 };
 
@@ -79,6 +80,16 @@ enum statement_kind {
     STATEMENT_RUN,
     STATEMENT_TIME, /* A time alone at the end of script_add_lines(). It has no word. */
     /* New kinds come last: the order decides what a seed draws. */
+    STATEMENT_CONFIG,
+    STATEMENT_REBOOT,
+    STATEMENT_NAT,
+    STATEMENT_MOVE,
+    STATEMENT_NAME,
+    STATEMENT_INVITE,
+    STATEMENT_VERB, /* Its reader makes it one of the next three, which have no word. */
+    STATEMENT_BACKUP_STORE,
+    STATEMENT_RESTORE_STORE,
+    STATEMENT_RENEW_NODE,
     STATEMENTS,
 };
 
@@ -99,6 +110,7 @@ enum trait {
     TRAIT_LINKS = 1 << 12,     /* It is about links, and does nothing to a node. */
     TRAIT_WIRES = 1 << 13,     /* It changes the wiring (wiring.h). */
     TRAIT_SEPARATES = 1 << 14, /* It keeps nodes apart, so its end counts as a heal. */
+    TRAIT_ERRAND = 1 << 22,    /* If a node refuses one of its turns, that is left out. */
 
     /* Of expectations. */
     TRAIT_FINAL = 1 << 15,     /* Waiting cannot make it true, so it takes no `within`. */
@@ -108,6 +120,8 @@ enum trait {
     TRAIT_OF_MEMBERS = 1 << 19, /* ... and with members for floors. */
     TRAIT_OF_TRAFFIC = 1 << 20,
     TRAIT_OF_OUTPUT = 1 << 21,
+    TRAIT_OF_STATE = 1 << 23,
+    TRAIT_EACH = 1 << 24, /* It is about each of its nodes alone, and so is its `not`. */
 };
 
 /* What is known of a node's process. */
@@ -133,6 +147,8 @@ enum ability {
     ABILITY_PROGRAMS,   /* Run another program as a node. */
     ABILITY_COMMANDS,   /* Run the user's program, and commands beside it. */
     ABILITY_FORGETTING, /* Start nodes without their clocks. */
+    ABILITY_HOSTS,      /* Give each node a machine with its own boot, NAT, address and name. */
+    ABILITY_SERVERS,    /* Honour the settings of sockets and logs. */
     ABILITIES,
 };
 
@@ -194,11 +210,16 @@ enum expectation {
     EXPECT_VALUES,        /* Each of the nodes shows these values of key. */
     EXPECT_SAME_VALUES,   /* They show the same values of every key that was written. */
     EXPECT_PRUNED,        /* Each of the nodes has `number` events below its floor. */
-    EXPECT_MEMBER,        /* Each of them knows the node in others in this state. */
+    EXPECT_MEMBER,        /* Each of them knows the nodes in others in this state. */
     EXPECT_LATENCY,       /* This percentile of all deliveries took `number` ms. */
     EXPECT_DATAGRAMS,     /* `number` thousandths of a datagram were sent. */
     EXPECT_OUTPUT,        /* The command in key prints values[0]; without one, the same at each. */
     EXPECT_EXIT,          /* The last process of each node has ended with `number`. */
+    EXPECT_READY,
+    EXPECT_HEALTHY,
+    EXPECT_STORE,   /* The files of each node take `number` bytes. */
+    EXPECT_SENT,    /* The process of each has sent `number` datagrams. */
+    EXPECT_REFUSED, /* Each has refused `number` writes, or left them unconfirmed. */
     EXPECTATIONS,
 };
 
@@ -208,7 +229,9 @@ enum script_member {
     MEMBER_ACTIVE,
     MEMBER_LEFT,
     MEMBER_EVICTED,
-    MEMBER_SILENT, /* Only in expectations: such a member is also active. */
+    MEMBER_SILENT, /* The last three are only in expectations: such a member is also active. */
+    MEMBER_ALIVE,  /* The node hears it. */
+    MEMBER_HEARD,  /* The node hears it, or knows that others do. */
     MEMBER_STATES,
 };
 
@@ -240,11 +263,13 @@ struct script_text {
     size_t size;
 };
 
-/* The places in a text at which each turn puts in a number. */
+#define MARK_NAME UINT32_MAX
+
+/* The places in a text at which each turn puts in a number, or the name of the node. */
 struct script_marks {
     struct script_mark {
         uint16_t at;
-        uint32_t most; /* A number from 1 to this is drawn. 0: the number is a new one. */
+        uint32_t most; /* A number from 1 to this is drawn. 0: a new number. Or MARK_NAME. */
     } items[SCRIPT_MARKS_MAX];
     size_t count;
 };
@@ -297,7 +322,11 @@ struct statement {
     uint32_t drift_ppm;
     char *program; /* The path after `with`; "": this program; NULL: the same as before. */
 
-    char *key;   /* NULL: the statement is not about one key. */
+    uint64_t ttl_ms; /* These two are as in struct gossip_publication. */
+    uint64_t received_by;
+    unsigned rights; /* Of an invitation, with its expiry. */
+
+    char *key;   /* NULL: the statement is not about one key. Of config: the setting. */
     char *name;  /* Of a get; NULL: none. */
     size_t read; /* The index of the get whose context a put or delete uses; 0: none. */
     struct script_text *values; /* Those that are expected. */
@@ -305,6 +334,7 @@ struct statement {
     bool is_newest; /* Only the newest value is compared. */
 
     enum expectation expectation;
+    bool is_negated;
     bool is_within;
     uint64_t within_ms;
     struct script_dot dots[2]; /* seq 0: not given. */
@@ -327,8 +357,9 @@ struct deed {
 
 struct script_node {
     char name[SCRIPT_NAME_MAX + 1];
-    bool is_down; /* Not started at first. */
-    bool is_copy; /* A clone statement makes this node. */
+    bool is_down;      /* Not started at first. */
+    bool is_copy;      /* A clone statement makes this node, */
+    unsigned original; /* of this one. */
 };
 
 struct script {
@@ -338,7 +369,6 @@ struct script {
     struct script_node nodes[SCRIPT_NODES_MAX];
     unsigned node_count;
     uint32_t period_ms; /* Between a node's exchanges. */
-    uint64_t absent_ms; /* As in gossip_options. */
     struct statement *statements;
     size_t count;
     size_t capacity;
@@ -364,8 +394,11 @@ const struct statement *script_setting(const struct script *script, enum stateme
 /* Whether the script switches off push, exchange or persistence. */
 bool script_is_off(const struct script *script, enum statement_kind kind);
 
-/* Whether a restorable statement names the node. */
-bool script_is_restorable(const struct script *script, unsigned node);
+/* Adds the configuration file of node, as the statements before the index end have left it.
+ * add_address adds what stands there for a node to join or to advertise. */
+typedef void script_address(const void *context, unsigned node, struct text *ret_text);
+void script_config(const struct script *script, unsigned node, size_t end,
+                   script_address *add_address, const void *context, struct text *ret_text);
 
 /* Whether the seed chooses nodes for any statement. */
 bool script_is_random(const struct script *script);
@@ -387,7 +420,6 @@ struct script_extent {
     unsigned node_count;
     unsigned line_count;
     uint32_t period_ms;
-    uint64_t absent_ms;
     uint64_t end_ms;
 };
 

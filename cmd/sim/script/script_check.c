@@ -17,7 +17,10 @@ struct check {
     const struct script *script;
     enum process processes[SCRIPT_NODES_MAX]; /* As far as the script itself tells. */
     unsigned changed[SCRIPT_NODES_MAX];       /* The line that last changed it; 0: none. */
-    bool has_backup[SCRIPT_NODES_MAX];
+    enum statement_kind
+        backups[SCRIPT_NODES_MAX]; /* What has made the last one; 0: there is none. */
+    struct node_set started;       /* These have run for certain. */
+    struct node_set pool;          /* The seed chooses guests from these, and few run at once. */
     bool has_double[SCRIPT_NODES_MAX]; /* Two nodes have this key, so one of them will end. */
     uint64_t earliest_ms;              /* Earliest time of the present statement. */
     uint64_t latest_ms;
@@ -89,8 +92,12 @@ static uint64_t times(const struct check *check, const struct statement *stateme
 
 static bool check_amount(struct check *check, const struct statement *statement)
 {
-    uint64_t nodes = statement->is_random ? statement->any : node_set_count(statement->nodes);
+    uint64_t nodes = statement->is_random
+                         ? statement->any
+                         : node_set_count(node_set_without(statement->nodes, check->pool));
 
+    if (!statement->is_random && nodes < node_set_count(statement->nodes))
+        nodes++; /* The player counts the others. */
     if (statement->every_ms > 0 && times(check, statement) > SCRIPT_EVENTS_MAX)
         return fail(check, statement->line,
                     "found what happens %" PRIu64 " times, expected at most "
@@ -136,6 +143,8 @@ static const char *needed_text(enum statement_kind kind)
     switch (statement_rows[kind].fits) {
     case 1 << PROCESS_UP | 1 << PROCESS_PAUSED:
         return "one that runs or is paused";
+    case 1 << PROCESS_UP | 1 << PROCESS_DOWN:
+        return "one that is not paused";
     case 1 << PROCESS_PAUSED:
         return "one that is paused";
     case 1 << PROCESS_DOWN:
@@ -153,6 +162,37 @@ static bool fail_process(const struct check *check, const struct statement *stat
                 needed_text(statement->kind));
 }
 
+/* Whether the lines before have done what the statement needs at this node. */
+static bool check_past(struct check *check, const struct statement *statement, unsigned node)
+{
+    enum statement_kind backup =
+        statement->kind == STATEMENT_RESTORE ? STATEMENT_BACKUP : STATEMENT_BACKUP_STORE;
+    const char *name = check->script->nodes[node].name;
+
+    if (statement->is_all)
+        return true;
+    if (statement->kind == STATEMENT_INVITE &&
+        (node_set_has(&check->started, node) || check->has_double[node]))
+        return fail(
+            check, statement->line,
+            "found %s, which has run or been cloned, expected a new node: name it after down",
+            name);
+    if (statement->kind == STATEMENT_RENEW_NODE && check->has_double[node])
+        return fail(check, statement->line,
+                    "found %s, which shares its key with a clone, expected another node", name);
+    if ((statement->kind != STATEMENT_RESTORE && statement->kind != STATEMENT_RESTORE_STORE) ||
+        check->backups[node] == backup)
+        return true;
+    if (check->backups[node] == 0)
+        return fail(
+            check, statement->line,
+            "found %s, of which there is no backup, expected one that a line before backs up",
+            name);
+    return fail(check, statement->line,
+                "found %s, whose last backup is of another kind, expected %s", name,
+                backup == STATEMENT_BACKUP ? "gossip restore" : "restore");
+}
+
 static bool check_processes(struct check *check, const struct statement *statement)
 {
     const struct script *script = check->script;
@@ -164,19 +204,20 @@ static bool check_processes(struct check *check, const struct statement *stateme
         if (statement_has(statement, TRAIT_ORDER) && node_set_has(&statement->others, i) &&
             process != PROCESS_UP && process != PROCESS_UNKNOWN)
             return fail_process(check, statement, i, process, "");
+        if (process == PROCESS_UP)
+            node_set_add(&check->started, i);
         if (!node_set_has(&statement->nodes, i))
             continue;
+        if (statement->kind == STATEMENT_INVITE && !check_past(check, statement, i))
+            return false;
         if (!statement->is_all && process != PROCESS_UNKNOWN && statement->every_ms == 0 &&
             !statement_fits(statement->kind, process)) {
             if (check->changed[i] > 0)
                 snprintf(since, sizeof(since), " since line %u", check->changed[i]);
             return fail_process(check, statement, i, process, since);
         }
-        if (statement->kind == STATEMENT_RESTORE && !check->has_backup[i] && !statement->is_all)
-            return fail(check, statement->line,
-                        "found %s, of which there is no backup, expected "
-                        "one that a line before backs up",
-                        script->nodes[i].name);
+        if (!check_past(check, statement, i))
+            return false;
         if (process == PROCESS_ABSENT ||
             (statement->is_all && !statement_fits(statement->kind, process)))
             continue;
@@ -184,8 +225,8 @@ static bool check_processes(struct check *check, const struct statement *stateme
             check->processes[i] = after(statement, process);
             check->changed[i] = statement->line;
         }
-        if (statement->kind == STATEMENT_BACKUP)
-            check->has_backup[i] = true;
+        if (statement->kind == STATEMENT_BACKUP || statement->kind == STATEMENT_BACKUP_STORE)
+            check->backups[i] = statement->kind;
         /* Two processes have one key now, so either may end by itself. */
         check->has_double[i] = check->has_double[i] || statement->kind == STATEMENT_CLONE;
         if (check->has_double[i])
@@ -255,6 +296,9 @@ bool script_check(struct script *script, char ret_error[SCRIPT_ERROR_MAX])
                              : script->nodes[i].is_down ? PROCESS_DOWN
                                                         : PROCESS_UP;
     }
+    for (size_t i = 0; i < script->count; i++)
+        if (script->statements[i].kind == STATEMENT_INVITE && script->statements[i].is_random)
+            check.pool = node_set_union(check.pool, script->statements[i].nodes);
     for (size_t i = 0; i < script->count; i++) {
         const struct statement *statement = &script->statements[i];
 
@@ -264,7 +308,9 @@ bool script_check(struct script *script, char ret_error[SCRIPT_ERROR_MAX])
             !check_time(&check, statement) || !check_amount(&check, statement) ||
             !check_processes(&check, statement) || !check_read(&check, statement))
             return false;
-        has_begun = has_begun || !statement_has(statement, TRAIT_SETTING);
+        has_begun =
+            has_begun || statement->is_at ||
+            (!statement_has(statement, TRAIT_SETTING) && statement->kind != STATEMENT_CONFIG);
     }
     script->end_ms = check.end_ms;
     return true;
@@ -285,6 +331,8 @@ static const char *const ability_names[ABILITIES] = {
     [ABILITY_PROGRAMS] = "real processes for the program after with",
     [ABILITY_COMMANDS] = "real processes or libgossip-sim",
     [ABILITY_FORGETTING] = "nodes that forget their clocks",
+    [ABILITY_HOSTS] = "a machine for each node",
+    [ABILITY_SERVERS] = "real processes",
 };
 
 static bool check_program(const struct check *check, const struct statement *statement)
@@ -312,9 +360,11 @@ bool script_check_place(const struct script *script, const char *place, unsigned
     for (size_t i = 0; i < script->count; i++) {
         const struct statement *statement = &script->statements[i];
         enum ability ability = statement->needs;
-        const char *hint = ability == ABILITY_PROGRAMS || ability == ABILITY_COMMANDS
-                               ? ": play it with --on local"
-                               : ": play it with --on sim";
+        const char *hint =
+            ability == ABILITY_PROGRAMS || ability == ABILITY_COMMANDS || ability == ABILITY_SERVERS
+                ? ": play it with --on local"
+            : ability == ABILITY_HOSTS ? ": play it with --on sim or netns"
+                                       : ": play it with --on sim";
         bool is_done = script->by_hand && i + 1 < script->count;
 
         if (statement->is_dropped)
@@ -322,8 +372,9 @@ bool script_check_place(const struct script *script, const char *place, unsigned
         if ((abilities >> ability & 1) == 0)
             return fail(&check, statement->line,
                         "found %s, which needs %s, expected what --on %s can do%s",
-                        statement_name(statement->kind), ability_names[ability], place,
-                        script->by_hand ? "" : hint);
+                        statement->kind == STATEMENT_CONFIG ? statement->key
+                                                            : statement_name(statement->kind),
+                        ability_names[ability], place, script->by_hand ? "" : hint);
         if (ability == ABILITY_PROGRAMS && !is_done && !check_program(&check, statement))
             return false;
     }

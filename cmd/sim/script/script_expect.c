@@ -31,6 +31,13 @@ static void read_count(struct reader *reader, struct statement *statement)
         reader_need_number(reader, "another node, >=, <= or how many", 0, COUNT_MAX);
 }
 
+static void read_store(struct reader *reader, struct statement *statement)
+{
+    reader_need_subject(reader, statement);
+    read_bound(reader, statement);
+    statement->number = reader_need_size(reader, 0, UINT32_MAX);
+}
+
 static void read_pairs(struct reader *reader, struct statement *statement)
 {
     read_sign(reader, statement);
@@ -82,9 +89,13 @@ static void read_datagrams(struct reader *reader, struct statement *statement)
 
 static void read_member(struct reader *reader, struct statement *statement)
 {
-    statement->others = node_set_of(reader_need_node(reader));
-    statement->member = reader_need_one_of(reader, member_words, MEMBER_STATES,
-                                           "active, silent, left, evicted or unknown");
+    do
+        reader_add_nodes(reader, &statement->others);
+    while (!reader->failed && reader_names_node(reader, reader_peek(reader)) &&
+           token_find_word(reader_peek(reader), member_words, MEMBER_STATES) < 0);
+    statement->member =
+        reader_need_one_of(reader, member_words, MEMBER_STATES,
+                           "active, alive, heard, silent, left, evicted or unknown");
     if (reader_take_word(reader, "on"))
         reader_need_subject(reader, statement);
 }
@@ -104,10 +115,12 @@ static void read_among(struct reader *reader, struct statement *statement)
 static void read_clock(struct reader *reader, struct statement *statement)
 {
     statement->is_all = false;
-    if (token_looks_like_dot(reader_peek(reader)))
+    if (token_looks_like_dot(reader_peek(reader))) {
         statement->dots[0] = reader_need_dot(reader);
-    else
+    } else {
+        statement->traits |= TRAIT_EACH;
         reader_need_subject(reader, statement);
+    }
     reader_need_clock(reader, statement);
 }
 
@@ -134,17 +147,22 @@ const struct script_row expectation_rows[EXPECTATIONS] = {
     [EXPECT_MONOTONIC] = {"monotonic", NULL, TRAIT_FINAL},
     [EXPECT_CLOCK] = {"clock", read_clock, TRAIT_OF_CLOCKS},
     [EXPECT_RELATION] = {"relation", read_relation},
-    [EXPECT_EVENTS] = {"events", read_count},
+    [EXPECT_EVENTS] = {"events", read_count, TRAIT_EACH},
     [EXPECT_DELIVERIES] = {"deliveries", read_count},
     [EXPECT_CONCURRENT] = {"concurrent", read_pairs},
-    [EXPECT_VALUES] = {"values", reader_read_values, TRAIT_OF_VALUES},
+    [EXPECT_VALUES] = {"values", reader_read_values, TRAIT_EACH | TRAIT_OF_VALUES},
     [EXPECT_SAME_VALUES] = {"same-values", read_among, TRAIT_AGREEMENT | TRAIT_OF_VALUES},
-    [EXPECT_PRUNED] = {"pruned", read_count, TRAIT_OF_MEMBERS},
-    [EXPECT_MEMBER] = {"member", read_member, TRAIT_OF_MEMBERS},
+    [EXPECT_PRUNED] = {"pruned", read_count, TRAIT_EACH | TRAIT_OF_MEMBERS},
+    [EXPECT_MEMBER] = {"member", read_member, TRAIT_EACH | TRAIT_OF_MEMBERS},
     [EXPECT_LATENCY] = {"latency", read_latency, TRAIT_FINAL},
     [EXPECT_DATAGRAMS] = {"datagrams", read_datagrams, TRAIT_FINAL | TRAIT_OF_TRAFFIC},
     [EXPECT_OUTPUT] = {"output", reader_read_output, TRAIT_OF_OUTPUT, ABILITY_COMMANDS},
-    [EXPECT_EXIT] = {"exit", read_exit},
+    [EXPECT_EXIT] = {"exit", read_exit, TRAIT_EACH},
+    [EXPECT_READY] = {"ready", read_among, TRAIT_EACH | TRAIT_OF_STATE},
+    [EXPECT_HEALTHY] = {"healthy", read_among, TRAIT_EACH | TRAIT_OF_STATE},
+    [EXPECT_STORE] = {"store", read_store, TRAIT_EACH | TRAIT_OF_STATE},
+    [EXPECT_SENT] = {"sent", read_count, TRAIT_EACH | TRAIT_OF_STATE},
+    [EXPECT_REFUSED] = {"refused", read_count, TRAIT_EACH},
 };
 
 static void refuse_name(struct reader *reader, const struct token *token)
@@ -160,9 +178,12 @@ static void refuse_name(struct reader *reader, const struct token *token)
 
 void reader_read_expectation(struct reader *reader, struct statement *statement)
 {
-    const struct token *token = reader_take(reader);
-    int found = token_find_row(token, expectation_rows, EXPECTATIONS);
+    const struct token *token;
+    int found;
 
+    statement->is_negated = reader_take_word(reader, "not");
+    token = reader_take(reader);
+    found = token_find_row(token, expectation_rows, EXPECTATIONS);
     reader_assume_all(reader, statement);
     if (found < 0) {
         refuse_name(reader, token);

@@ -5,7 +5,7 @@
 
 #include "cmd/base/allocate.h"
 #include "gossip/base/utf8.h"
-#include "gossip/limits.h"
+#include "gossip/values.h"
 
 static void need_key(struct reader *reader, struct statement *statement)
 {
@@ -16,6 +16,9 @@ static void need_key(struct reader *reader, struct statement *statement)
                          statement_has(statement, TRAIT_WRITES) ? &statement->key_marks : NULL);
     size_t most = key.size + SCRIPT_MARK_SIZE * statement->key_marks.count;
 
+    for (size_t i = 0; i < statement->key_marks.count; i++)
+        most += statement->key_marks.items[i].most == MARK_NAME ? SCRIPT_NAME_MAX - SCRIPT_MARK_SIZE
+                                                                : 0;
     statement->key = key.data;
     if (key.data && (most == 0 || most > GOSSIP_VALUE_KEY_MAX || strlen(key.data) != key.size ||
                      !utf8_is_valid(key.data, key.size)))
@@ -42,16 +45,25 @@ static void need_read(struct reader *reader, struct statement *statement)
     reader_refuse(reader, token, "the name of an earlier read: get NODE \"KEY\" as NAME");
 }
 
-/* Whether the line goes on with word. If not, it must end. */
-static bool goes_on_with(struct reader *reader, const char *word)
+void reader_read_terms(struct reader *reader, struct statement *statement)
 {
-    if (reader->failed || reader_peek(reader)->kind == TOKEN_END)
-        return false;
-    if (reader_take_word(reader, word))
-        return true;
-    reader_refuse(reader, reader_peek(reader), "%s and the name of a read, or the end of the line",
-                  word);
-    return false;
+    static const char *const terms[] = {[STATEMENT_PUBLISH] = "received-by N",
+                                        [STATEMENT_PUT] = "after READ, ttl TIME, received-by N",
+                                        [STATEMENT_DELETE] = "after READ, received-by N"};
+
+    while (!reader->failed && !reader_is_at_end(reader)) {
+        if (statement->key && statement->read == 0 && reader_take_word(reader, "after"))
+            need_read(reader, statement);
+        else if (statement->kind == STATEMENT_PUT && statement->ttl_ms == 0 &&
+                 reader_take_word(reader, "ttl"))
+            statement->ttl_ms = reader_need_time(reader, "how long it lives", 1, GOSSIP_TTL_MAX_MS);
+        else if (statement->received_by == 0 && reader_take_word(reader, "received-by"))
+            statement->received_by =
+                reader_need_number(reader, "how many other members", 1, SCRIPT_NODES_MAX);
+        else
+            reader_refuse(reader, reader_peek(reader), "%s, or the end of the line",
+                          terms[statement->kind]);
+    }
 }
 
 void reader_read_write(struct reader *reader, struct statement *statement)
@@ -66,8 +78,7 @@ void reader_read_write(struct reader *reader, struct statement *statement)
         statement->text = value.data;
         statement->size = value.size;
     }
-    if (statement->key && goes_on_with(reader, "after"))
-        need_read(reader, statement);
+    reader_read_terms(reader, statement);
 }
 
 void reader_read_get(struct reader *reader, struct statement *statement)
@@ -76,8 +87,11 @@ void reader_read_get(struct reader *reader, struct statement *statement)
 
     statement->nodes = node_set_of(reader_need_node(reader));
     need_key(reader, statement);
-    if (!goes_on_with(reader, "as"))
+    if (reader_peek(reader)->kind == TOKEN_END)
         return;
+    if (!reader_take_word(reader, "as"))
+        reader_refuse(reader, reader_peek(reader),
+                      "as and the name of a read, or the end of the line");
     token = reader_take(reader);
     if (reader_check_name(reader, token, "a read"))
         statement->name = room_copy(token->start, token->length);

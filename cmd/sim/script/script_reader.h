@@ -127,6 +127,10 @@ struct node_set script_everybody(const struct script *script);
 /* Whether token can be a name. what is for the error: "a node". */
 bool reader_check_name(struct reader *reader, const struct token *token, const char *what);
 
+/* Reads a range such as n1..n15 or pod01..pod20, unless a node has that name. If token is none,
+ * returns 0. Else returns how many nodes it has, and writes the name of the one at index. */
+unsigned token_range(const struct token *token, unsigned index, char ret_name[SCRIPT_NAME_MAX + 1]);
+
 /* Adds a node with this name; returns its number. */
 unsigned reader_add_node(struct reader *reader, const struct token *token);
 
@@ -136,6 +140,9 @@ bool reader_take_free_word(struct reader *reader, const char *word);
 bool reader_names_node(const struct reader *reader, const struct token *token);
 void reader_refuse_node(struct reader *reader, const struct token *token);
 unsigned reader_need_node(struct reader *reader);
+
+/* Reads a node or a range, and adds it to *nodes. */
+void reader_add_nodes(struct reader *reader, struct node_set *nodes);
 
 /* Reads one or more nodes, or *. Sets *ret_is_all for *, unless it is NULL. */
 struct node_set reader_need_nodes(struct reader *reader, bool *ret_is_all);
@@ -156,7 +163,7 @@ bool token_looks_like_dot(const struct token *token);
 struct script_dot reader_need_dot(struct reader *reader);
 void reader_need_clock(struct reader *reader, struct statement *statement);
 
-/* ---- Statements (script_statements.c, script_expect.c, script_keys.c, script_running.c). ---- */
+/* ---- Statements (script_statements.c, and script_*.c for some of them). ---- */
 
 /* A statement or an expectation. */
 struct script_row {
@@ -189,6 +196,9 @@ void reader_read_statement(struct reader *reader, struct statement *statement);
 
 void reader_read_expectation(struct reader *reader, struct statement *statement);
 void reader_read_write(struct reader *reader, struct statement *statement); /* put, delete */
+void reader_read_terms(struct reader *reader,
+                       struct statement *statement); /* The end of a write. */
+void reader_read_config(struct reader *reader, struct statement *statement);
 void reader_read_get(struct reader *reader, struct statement *statement);
 void reader_read_values(struct reader *reader, struct statement *statement); /* expect values */
 void reader_read_program(struct reader *reader, struct statement *statement);

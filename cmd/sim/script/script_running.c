@@ -41,6 +41,7 @@ void reader_read_output(struct reader *reader, struct statement *statement)
     statement->key = need_command(reader, "another node, or a command", NULL).data;
     if (reader_take_word(reader, "same"))
         return;
+    statement->traits |= TRAIT_EACH;
     statement->values = room_new(sizeof(*statement->values));
     statement->values[statement->value_count++] =
         reader_need_text(reader, "same, or what it prints", "17", NULL);

@@ -5,7 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cmd/args/rights.h"
 #include "cmd/base/allocate.h"
+#include "gossip/format/certificate.h"
+#include "gossip/membership.h"
 
 enum {
     PERIOD_MIN_MS = 10,
@@ -13,10 +16,11 @@ enum {
     LATENCY_MAX_MS = 60000,
     REORDER_DEFAULT_MS = 100,
     DRIFT_MAX_PPM = 900000,
+    NAT_DEFAULT_MS = 30000,
 };
 
-/* Whether token is a range such as n1-n5 or n1..n5. Its writer means five nodes, but it would be
- * the name of one. */
+/* Whether token looks like a range, as n1-n5 does. Its writer means five nodes, but it would be the
+ * name of one. */
 static bool is_range(const struct token *token)
 {
     size_t stem = 0;
@@ -41,11 +45,18 @@ static bool is_range(const struct token *token)
 
 static void add_named(struct reader *reader, const struct token *token)
 {
-    if (is_range(token))
+    char name[SCRIPT_NAME_MAX + 1];
+    unsigned count = token_range(token, 0, name);
+
+    if (count == 0 && is_range(token))
         reader_refuse(reader, token,
-                      "how many nodes (5 makes n1 to n5), or the name of each: n1 n2 n3");
-    else
+                      "how many nodes (5 makes n1 to n5), their names, or a range such as n1..n5");
+    else if (count == 0)
         reader_add_node(reader, token);
+    for (unsigned i = 0; i < count && !reader->failed; i++) {
+        token_range(token, i, name);
+        reader_add_node(reader, &(struct token){.start = name, .length = strlen(name)});
+    }
 }
 
 static void read_nodes(struct reader *reader, struct statement *statement)
@@ -90,7 +101,6 @@ static void read_period(struct reader *reader, struct statement *statement)
 static void read_absence(struct reader *reader, struct statement *statement)
 {
     statement->time_ms = reader_need_time(reader, "the limit of absence", 1, SCRIPT_TIME_MAX);
-    reader->script->absent_ms = statement->time_ms;
 }
 
 /* Only off needs what its row says. */
@@ -211,26 +221,22 @@ static void read_publish(struct reader *reader, struct statement *statement)
     reader_need_choice(reader, statement);
     statement->number = 1;
     token = reader_peek(reader);
-    if (token->kind == TOKEN_END)
-        return;
     if (token->kind == TOKEN_STRING) {
         struct script_text text = reader_need_text(reader, "", "", &statement->text_marks);
 
         statement->text = text.data;
         statement->size = text.size;
-        return;
-    }
-    if (!token_is_word(token, "of")) {
-        if (token->kind != TOKEN_WORD || !isdigit((unsigned char)token->start[0])) {
-            reader_refuse(reader, token, "a text such as %s, how many events, or a node",
-                          /* By hand, the shell removes the outer quotes. */
-                          reader->script->by_hand ? "'\"hello\"'" : "\"hello\"");
-            return;
-        }
+    } else if (token->kind == TOKEN_WORD && isdigit((unsigned char)token->start[0])) {
         statement->number = reader_need_number(reader, "how many events", 1, SCRIPT_EVENTS_MAX);
+    } else if (token->kind != TOKEN_END && !token_is_word(token, "of") &&
+               !token_is_word(token, "received-by")) {
+        reader_refuse(reader, token, "a text such as %s, how many events, or a node",
+                      /* By hand, the shell removes the outer quotes. */
+                      reader->script->by_hand ? "'\"hello\"'" : "\"hello\"");
     }
-    if (reader_take_word(reader, "of"))
+    if (!statement->text && reader_take_word(reader, "of"))
         statement->size = reader_need_size(reader, 1, SCRIPT_PAYLOAD_MAX);
+    reader_read_terms(reader, statement);
 }
 
 static void read_load(struct reader *reader, struct statement *statement)
@@ -389,10 +395,13 @@ static void read_renew(struct reader *reader, struct statement *statement)
 /* Only remove takes several nodes. */
 static void read_order(struct reader *reader, struct statement *statement)
 {
-    do
-        node_set_add(&statement->nodes, reader_need_node(reader));
-    while (statement->kind == STATEMENT_REMOVE && reader_names_node(reader, reader_peek(reader)) &&
-           !token_is_word(reader_peek(reader), "by"));
+    if (statement->kind != STATEMENT_REMOVE)
+        statement->nodes = node_set_of(reader_need_node(reader));
+    else
+        do
+            reader_add_nodes(reader, &statement->nodes);
+        while (!reader->failed && reader_names_node(reader, reader_peek(reader)) &&
+               !token_is_word(reader_peek(reader), "by"));
     read_by(reader, statement);
     if (!node_set_has(&statement->nodes, node_set_first(&statement->others)))
         return;
@@ -478,9 +487,68 @@ static void read_clone(struct reader *reader, struct statement *statement)
     if (reader->failed)
         return;
     reader->script->nodes[statement->copy].is_copy = true;
+    reader->script->nodes[statement->copy].original = node_set_first(&statement->nodes);
     reader->script->nodes[statement->copy].is_down = true;
     if (statement->copy >= SCRIPT_PROCESSES_MAX)
         statement->needs = ABILITY_MANY;
+}
+
+static void read_nat(struct reader *reader, struct statement *statement)
+{
+    reader_need_choice(reader, statement);
+    if (reader_peek(reader)->kind == TOKEN_END)
+        statement->time_ms = NAT_DEFAULT_MS;
+    else if (!reader_take_word(reader, "off"))
+        statement->time_ms = reader_need_time(
+            reader, "another node, off, or how long a mapping lasts", 1, SCRIPT_TIME_MAX);
+}
+
+static void read_name(struct reader *reader, struct statement *statement)
+{
+    statement->nodes = node_set_of(reader_need_node(reader));
+    if (reader_peek(reader)->kind != TOKEN_ARROW)
+        reader_refuse(reader, reader_peek(reader),
+                      "-> and the nodes whose addresses the name gets");
+    reader_take(reader);
+    statement->others = reader_need_nodes(reader, NULL);
+}
+
+static void read_invite(struct reader *reader, struct statement *statement)
+{
+    reader_need_choice(reader, statement);
+    read_by(reader, statement);
+    if (!statement->is_all && node_set_has(&statement->nodes, 0))
+        reader_fail(reader, "found %s, which founds the cluster, expected another node",
+                    reader->script->nodes[0].name);
+    statement->nodes = node_set_without(statement->nodes, node_set_of(0));
+    if (reader_take_word(reader, "rights")) {
+        const struct token *token = reader_take(reader);
+        char list[32];
+
+        snprintf(list, sizeof(list), "%.*s", (int)token->length, token->start);
+        if (!rights_read(list, &statement->rights))
+            reader_refuse(reader, token, "admit, evict, remove, admit,evict or admit,remove");
+    }
+    if (reader_take_word(reader, "expire-after"))
+        statement->rights |=
+            GOSSIP_EXPIRE_AFTER((reader_need_time(reader, "after how long a silence", 1,
+                                                  EXPIRY_MAX_S * UINT64_C(1000)) +
+                                 999) /
+                                1000);
+    if (reader_peek(reader)->kind != TOKEN_END)
+        reader_refuse(reader, reader_peek(reader),
+                      "rights LIST, then expire-after TIME, or the end of the line");
+}
+
+static void read_verb(struct reader *reader, struct statement *statement)
+{
+    static const char *const verbs[] = {"backup", "restore", "renew"};
+
+    statement->kind = STATEMENT_BACKUP_STORE + reader_need_one_of(reader, verbs, COUNT_OF(verbs),
+                                                                  "backup, restore or renew node");
+    if (statement->kind == STATEMENT_RENEW_NODE)
+        reader_need_word(reader, "node");
+    reader_read_row(reader, &statement_rows[statement->kind], statement);
 }
 
 /* What several rows share. */
@@ -554,6 +622,19 @@ const struct script_row statement_rows[STATEMENTS] = {
     [STATEMENT_ADMIT] = {"admit", read_order, ORDER},
     [STATEMENT_TAKE_FLOOR] = {"take-floor", read_order, ORDER},
 
+    [STATEMENT_CONFIG] = {"config", reader_read_config, TRAIT_EARLY | TRAIT_ONCE},
+    [STATEMENT_REBOOT] = {"reboot", reader_need_choice, PROCESS_FAULT, ABILITY_HOSTS, .fits = UP,
+                          .leaves = PROCESS_UP},
+    [STATEMENT_NAT] = {"nat", read_nat, TRAIT_EARLY, ABILITY_HOSTS},
+    [STATEMENT_MOVE] = {"move", reader_need_choice, .needs = ABILITY_HOSTS},
+    [STATEMENT_NAME] = {"name", read_name, TRAIT_EARLY, ABILITY_HOSTS},
+    [STATEMENT_INVITE] = {"invite", read_invite, TRAIT_ORDER | TRAIT_PROCESSES | TRAIT_ERRAND,
+                          .fits = DOWN, .leaves = PROCESS_UP},
+    [STATEMENT_VERB] = {"gossip", read_verb, TRAIT_ERRAND},
+    [STATEMENT_BACKUP_STORE] = {"", reader_need_choice, TRAIT_SETTLES, .fits = UP | DOWN},
+    [STATEMENT_RESTORE_STORE] = {"", reader_need_choice, .fits = DOWN},
+    [STATEMENT_RENEW_NODE] = {"", reader_need_choice, .fits = DOWN},
+
     [STATEMENT_TIME] = {""},
 };
 
@@ -580,7 +661,7 @@ void reader_read_statement(struct reader *reader, struct statement *statement)
             "start, pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, "
             "leave, remove, evict, renew, admit, take-floor, topology, power-loss, drift, "
             "absent-after, restorable, push, exchange, persistence, fanout, choice, keep, program, "
-            "run or expect");
+            "run, config, reboot, nat, move, name, invite, gossip or expect");
         return;
     }
     statement->kind = (enum statement_kind)kind;

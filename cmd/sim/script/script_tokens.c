@@ -82,22 +82,22 @@ static size_t read_escape(const char *at, const char *end, char *ret_byte)
     return 0;
 }
 
-/* Reads the # or {N} that follows a backslash; returns its length, 0 if it is neither. */
+/* Reads the #, @ or {N} that follows a backslash; returns its length, 0 if it is none of them. */
 static size_t read_mark(struct reader *reader, const char *at, const char *end, struct token *token)
 {
     size_t digits = at < end && *at == '{' ? strspn(at + 1, "0123456789") : 0;
     uint32_t most =
         digits > 0 && digits < SCRIPT_MARK_SIZE ? (uint32_t)strtoul(at + 1, NULL, 10) : 0;
 
-    if (at == end || (*at != '#' && (most == 0 || at[1 + digits] != '}')))
+    if (at == end || (*at != '#' && *at != '@' && (most == 0 || at[1 + digits] != '}')))
         return 0;
     if (token->marks.count == SCRIPT_MARKS_MAX)
         reader_fail(reader, "found more than %d of \\# and \\{N} in a text, expected fewer",
                     SCRIPT_MARKS_MAX);
     else
         token->marks.items[token->marks.count++] =
-            (struct script_mark){(uint16_t)token->size, most};
-    return *at == '#' ? 1 : digits + 2;
+            (struct script_mark){(uint16_t)token->size, *at == '@' ? MARK_NAME : most};
+    return *at == '{' ? digits + 2 : 1;
 }
 
 /* at is after the opening quote. Returns the place after the closing one; NULL on an error. */
@@ -119,7 +119,7 @@ static const char *read_string(struct reader *reader, const char *at, const char
             length = read_escape(at + 1, end, &byte);
             if (length == 0) {
                 reader_fail(reader, "found a backslash in a text, expected one of \\\" \\\\ \\n "
-                                    "\\t \\xNN \\# \\{N}");
+                                    "\\t \\xNN \\# \\@ \\{N}");
                 return NULL;
             }
             length++;

@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -271,9 +272,37 @@ void script_names(const struct script *script, struct node_set nodes, char *ret_
     }
 }
 
+unsigned token_range(const struct token *token, unsigned index, char ret_name[SCRIPT_NAME_MAX + 1])
+{
+    const char *dots = token->kind == TOKEN_WORD && !token->is_node
+                           ? memmem(token->start, token->length, "..", 2)
+                           : NULL;
+    size_t left = dots ? (size_t)(dots - token->start) : 0;
+    size_t stem = left;
+    size_t right = token->length - left - 2;
+    uint64_t first;
+    uint64_t last;
+
+    while (stem > 0 && isdigit((unsigned char)token->start[stem - 1]))
+        stem--;
+    if (stem == 0 || stem == left || right < left || right > SCRIPT_NAME_MAX ||
+        memcmp(token->start, dots + 2, stem) != 0 ||
+        strspn(dots + 2 + stem, "0123456789") != right - stem ||
+        !units_read_own(token->start + stem, left - stem, no_units, 1, INT_MAX, &first) ||
+        !units_read_own(dots + 2 + stem, right - stem, no_units, 1, INT_MAX, &last) || last < first)
+        return 0;
+    snprintf(ret_name, SCRIPT_NAME_MAX + 1, "%.*s%0*u", (int)stem, token->start, (int)(left - stem),
+             (unsigned)first + index);
+    return (unsigned)(last - first + 1);
+}
+
 bool reader_names_node(const struct reader *reader, const struct token *token)
 {
-    return token->kind == TOKEN_WORD && find_node(reader->script, token->start, token->length) >= 0;
+    char name[SCRIPT_NAME_MAX + 1];
+
+    return token->kind == TOKEN_WORD &&
+           (find_node(reader->script, token->start, token->length) >= 0 ||
+            token_range(token, 0, name) > 0);
 }
 
 bool reader_take_free_word(struct reader *reader, const char *word)
@@ -329,6 +358,28 @@ struct node_set script_everybody(const struct script *script)
     return node_set_below(script->node_count);
 }
 
+void reader_add_nodes(struct reader *reader, struct node_set *nodes)
+{
+    const struct token *token = reader_peek(reader);
+    char name[SCRIPT_NAME_MAX + 1];
+    unsigned count = token_range(token, 0, name);
+
+    if (count == 0)
+        node_set_add(nodes, reader_need_node(reader));
+    else
+        reader_take(reader);
+    for (unsigned i = 0; i < count && !reader->failed; i++) {
+        int node;
+
+        token_range(token, i, name);
+        node = find_node(reader->script, name, strlen(name));
+        if (node < 0)
+            reader_refuse(reader, token, "a range of nodes: there is no %s", name);
+        else
+            node_set_add(nodes, (unsigned)node);
+    }
+}
+
 /* One or more nodes, or *. */
 struct node_set reader_need_nodes(struct reader *reader, bool *ret_is_all)
 {
@@ -345,11 +396,12 @@ struct node_set reader_need_nodes(struct reader *reader, bool *ret_is_all)
     }
     do {
         const struct token *token = reader_peek(reader);
-        unsigned node = reader_need_node(reader);
+        struct node_set more = {0};
 
-        if (!reader->failed && node_set_has(&nodes, node))
+        reader_add_nodes(reader, &more);
+        if (!node_set_is_empty(node_set_common(nodes, more)))
             reader_refuse(reader, token, "each node once");
-        node_set_add(&nodes, node);
+        nodes = node_set_union(nodes, more);
     } while (!reader->failed && reader_names_node(reader, reader_peek(reader)));
     return nodes;
 }

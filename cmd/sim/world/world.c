@@ -47,10 +47,17 @@ void world_set_narrator(struct world *world, world_narrator *narrator, void *con
 
 /* ---- A heap of nodes by when they wake, so that a thousand sleeping nodes cost nothing. ---- */
 
+static uint64_t due_of(const struct world *world, unsigned number)
+{
+    const struct world_node *node = &world->nodes[number];
+
+    return node->chores_ms < node->wake_ms ? node->chores_ms : node->wake_ms;
+}
+
 static bool wakes_before(const struct world *world, unsigned a, unsigned b)
 {
-    uint64_t wake_a = world->nodes[a].wake_ms;
-    uint64_t wake_b = world->nodes[b].wake_ms;
+    uint64_t wake_a = due_of(world, a);
+    uint64_t wake_b = due_of(world, b);
 
     return wake_a < wake_b || (wake_a == wake_b && a < b);
 }
@@ -144,9 +151,7 @@ struct world_node *world_add_node(struct world *world, struct gossip_identity *i
         node->watched.base.ops = &world_watched_observer_ops;
     node->watched.node = node;
     node->table = (struct watched_table){{&world_watched_table_ops}, node};
-    if (world->options.store == WORLD_SQLITE &&
-        (world->options.store_max > 0 || world->options.has_reserve))
-        node->table.base.ops = &world_limited_table_ops;
+    node->has_cluster_key = node->number == 0;
     node->lots = splitmix_split(&world->lots);
     node->clock.since_ms = world->now_ms;
     node->clock.passed_ms = world->now_ms; /* So the wall clock of a late node is right too. */
@@ -166,7 +171,7 @@ struct world_node *world_add_node(struct world *world, struct gossip_identity *i
             abort();
     }
     world_take_address(world, node);
-    node->wake_ms = UINT64_MAX;
+    node->wake_ms = node->chores_ms = UINT64_MAX;
     world->count++;
     world->heap_count++;
     heap_set(world, world->heap_count - 1, node->number);
@@ -210,10 +215,8 @@ struct world *world_create(const struct world_options *options)
         virtual_disk_install(splitmix_next(&world->lots));
     if (!options->unchecked)
         world->checker = checker_create(world->crypto, splitmix_next(&world->lots), hosts);
-    if (world->checker != NULL) {
+    if (world->checker != NULL)
         checker_begin_at(world->checker, options->counted);
-        checker_set_absence(world->checker, options->absent_ms);
-    }
     if (options->rogue != NULL)
         world->rogue = options->rogue->create(world, world->options.nodes_max);
     for (unsigned i = 0; i < options->nodes; i++)
@@ -235,6 +238,12 @@ void world_destroy(struct world *world)
             node->store->ops->close(node->store);
         world_destroy_disk(node);
         virtual_disk_image_destroy(node->backup);
+        virtual_disk_image_destroy(node->store_backup);
+        while (node->former_count > 0)
+            gossip_identity_destroy(node->former[--node->former_count]);
+        free(node->former);
+        free(node->config);
+        free(node->named);
         if (node->owns_identity)
             gossip_identity_destroy(node->identity);
     }
@@ -360,17 +369,36 @@ void world_drop_asked(struct world_node *node)
     free(asked);
 }
 
+/* Results overtake those that wait for members. Makes the publication of this one the first. */
+static struct publication_asked *bring_forward(struct world_node *node, uint64_t ticket)
+{
+    struct publication_asked *before = NULL;
+    struct publication_asked *asked = node->asked_first;
+
+    for (; asked != NULL && asked->ticket != ticket; asked = asked->next) {
+        assert(asked->publication.received_by > 0);
+        before = asked;
+    }
+    assert(asked != NULL);
+    if (before == NULL)
+        return asked;
+    if (node->asked_last == asked)
+        node->asked_last = before;
+    before->next = asked->next;
+    asked->next = node->asked_first;
+    return node->asked_first = asked;
+}
+
 static void take_results(struct world_node *node)
 {
     struct world *world = node->world;
     struct gossip_result result;
 
     while (publication_pop_result(node->gossip, world_asker(world), &result) == 1) {
-        struct publication_asked *asked = node->asked_first;
+        struct publication_asked *asked = bring_forward(node, result.ticket);
 
-        assert(asked != NULL && asked->ticket == result.ticket);
         trace_number(&world->trace, result.dot.seq);
-        if (result.error == GOSSIP_OK)
+        if (result.error == GOSSIP_OK || result.error == GOSSIP_ERR_UNCONFIRMED)
             world->stats.published++;
         else
             world->stats.refused++;
@@ -380,9 +408,21 @@ static void take_results(struct world_node *node)
         else if (world_checker_of(node) != NULL)
             checker_refused(world->checker, node->number, &asked->publication, result.error,
                             asked->held_seen);
+        if (world_checker_of(node) != NULL && result.error == GOSSIP_OK &&
+            asked->publication.received_by > 0)
+            checker_received(world->checker, node->number, result.dot,
+                             asked->publication.received_by);
         node->last_result = result;
         world_drop_asked(node);
+        if (world->listener != NULL)
+            world->listener(world->listener_context, node->number, &result);
     }
+}
+
+void world_set_listener(struct world *world, world_listener *listener, void *context)
+{
+    world->listener = listener;
+    world->listener_context = context;
 }
 
 void world_set_application(struct world *world, world_application *application, void *context)
@@ -423,6 +463,8 @@ static void take_notices(struct world_node *node)
     while (notices_pop(notices, &notice) == 1) {
         if (world_checker_of(node) != NULL)
             checker_notice(node->world->checker, node->number, &notice);
+        if (notice.kind == GOSSIP_NOTICE_EXPIRED && node->server != NULL)
+            world_note_expired(node);
         world_narrate(node->world, "n%u notices: %s %s", node->number + 1,
                       gossip_notice_name(notice.kind),
                       notice.name[0] ? notice.name : notices_text(notices));
@@ -567,6 +609,7 @@ static void run_node(struct world_node *node)
     world_set_deadline(node);
     if (world->stats.steps % world->options.examine_every == 0)
         examine(world, false);
+    world_serve(node);
 }
 
 static bool has_crashed(struct world *world)
@@ -611,8 +654,14 @@ static void run_due(struct world *world)
             world->options.rogue->hear(world->rogue);
     }
     while (!world_stands_still(world) && world->heap_count > 0 &&
-           world->nodes[world->heap[0]].wake_ms <= world->now_ms)
-        run_node(&world->nodes[world->heap[0]]);
+           due_of(world, world->heap[0]) <= world->now_ms) {
+        struct world_node *node = &world->nodes[world->heap[0]];
+
+        if (node->wake_ms <= world->now_ms)
+            run_node(node);
+        else
+            world_serve(node);
+    }
 }
 
 /* When something is due next. */
@@ -620,8 +669,8 @@ static uint64_t next_due(const struct world *world)
 {
     uint64_t due = virtual_network_due(world->network);
 
-    if (world->heap_count > 0 && world->nodes[world->heap[0]].wake_ms < due)
-        due = world->nodes[world->heap[0]].wake_ms;
+    if (world->heap_count > 0 && due_of(world, world->heap[0]) < due)
+        due = due_of(world, world->heap[0]);
     if (world->rogue != NULL && world->options.rogue->due(world->rogue) < due)
         due = world->options.rogue->due(world->rogue);
     return due;
@@ -677,7 +726,9 @@ static struct publication_asked *copy_publication(const struct gossip_publicatio
                                                      .seen = asked->seen,
                                                      .key = asked->key,
                                                      .deletes = given->deletes,
-                                                     .context = asked->context};
+                                                     .context = asked->context,
+                                                     .ttl_ms = given->ttl_ms,
+                                                     .received_by = given->received_by};
     return asked;
 }
 
@@ -780,7 +831,7 @@ int world_tell_with(struct world *world, unsigned number,
         struct gossip_start start;
 
         gossip_start_state(node->gossip, &start);
-        if (start.state == GOSSIP_START_READY)
+        if (start.state == GOSSIP_START_READY && node->gossip->unconfirmed.first == NULL)
             run_node(node);
         else
             world_run(world, 1);

@@ -8,6 +8,7 @@
 #ifndef GOSSIP_LAB_WORLD_H
 #define GOSSIP_LAB_WORLD_H
 
+#include "cmd/base/text.h"
 #include "cmd/sim/checker/checker.h"
 #include "gossip/gossip.h"
 #include "store/virtual/virtual_disk.h"
@@ -83,6 +84,8 @@ struct world_options {
     unsigned without;     /* Bits of enum without. */
     bool forgets; /* Nodes start without their clocks and events, and write at once. Needs unchecked
                      and WORLD_SQLITE. */
+    bool incurious; /* Nodes of world_configure() neither ask for versions nor watch their own
+ health. Both cost datagrams. */
     const struct rogue_ops *rogue; /* NULL: there is no rogue beside the nodes. */
     struct world_budget budget;
 };
@@ -174,6 +177,10 @@ void world_set_application(struct world *world, world_application *application, 
 typedef void world_observer(void *context, unsigned node);
 void world_set_observer(struct world *world, world_observer *observer, void *context);
 
+/* listener gets the result of each publication of the world. NULL: nobody does. */
+typedef void world_listener(void *context, unsigned node, const struct gossip_result *result);
+void world_set_listener(struct world *world, world_listener *listener, void *context);
+
 /* A program that runs at each node. It has the node's results, notices and gossip_event_pop() for
  * itself. If start or turn fails, the process ends. end is called for each start that succeeded. */
 struct world_program {
@@ -251,6 +258,56 @@ void world_read_all(struct world *world);
 /* The end check of checker_finality(), at each node that takes part. Call it when they agree. */
 void world_judge_finality(struct world *world);
 
+/* From its next start on, node runs as `gossip node` does with these lines in its configuration
+ * file, and world_options has no say in its options. The code of a real node then decides whom it
+ * joins, when it looks names up, and when it prunes. The first node has the cluster's key in its
+ * directory. Without a line for join, a node that was not invited joins the same addresses as all
+ * others. A line that node_options_read_text() refuses is asserted, and so is a setting for which
+ * world_honours() is false. */
+void world_configure(struct world *world, unsigned node, const char *lines);
+struct command_option;
+bool world_honours(const struct command_option *setting);
+
+/* Each node has a host name, for join and advertise. It has that node's present address, or from
+ * world_point_name() on those of count others. */
+struct world_name {
+    char text[24];
+};
+struct world_name world_name(unsigned node);
+void world_point_name(struct world *world, unsigned node, const unsigned *others, size_t count);
+
+/* What /readyz and `gossip status --exit-code` say of a node that is not down. If false, they add
+ * the reasons. */
+bool world_is_ready(struct world *world, unsigned node, struct text *ret_reason);
+bool world_is_healthy(struct world *world, unsigned node, struct text *ret_reason);
+
+/* The bytes in the files of its store, UINT64_MAX if that cannot tell; and the datagrams that its
+ * process has sent. */
+uint64_t world_store_size(struct world *world, unsigned node);
+uint64_t world_sent(const struct world *world, unsigned node);
+
+/* What `gossip invite` and `gossip join` do, without their datagrams. rights is as for
+ * gossip_identity_create(). The inviter signs if it has the right; else the cluster's key does.
+ * guest, which is not started, then knows the inviter's name. EXISTS (guest has run), STOPPED (the
+ * inviter cannot be told now), and the errors of admit_check() and admit_take(). */
+int world_invite(struct world *world, unsigned guest, unsigned inviter, unsigned rights);
+
+/* What `gossip renew node` does at a node that is down. world_identity() is the new one afterwards.
+ * INVALID (it is up, or has a clone), and the errors of gossip_renew_identity(). */
+int world_renew_node(struct world *world, unsigned node);
+
+/* The first node that has or had this key; UINT_MAX: there is none. */
+unsigned world_find_key(const struct world *world, const uint8_t key[GOSSIP_KEY_SIZE]);
+
+/* What `gossip backup` does, at a node that runs or is down, and `gossip restore`, at one that is
+ * down. There is one such backup of each node. NOT_FOUND (there is no store, or no backup), and the
+ * errors of the store. */
+int world_back_up_store(struct world *world, unsigned node);
+int world_restore_store(struct world *world, unsigned node);
+
+/* Stops node, if it is not down, and boots its machine again. It does not start the node. */
+void world_reboot(struct world *world, unsigned node);
+
 /* Ends the process at once. damage says what happens to writes that are not synced: NONE if only
  * the process dies, the others if the machine loses power. */
 void world_kill(struct world *world, unsigned node, enum virtual_damage damage);
@@ -326,6 +383,13 @@ void world_introduce(struct world *world, unsigned node, unsigned other);
 /* Gives node another address. If node runs, it does not notice, as behind a router that forgets. */
 void world_move(struct world *world, unsigned node);
 
+/* The machine of node gets another IP address, and its name follows. A process of world_configure()
+ * notices that. */
+void world_relocate(struct world *world, unsigned node);
+
+/* As virtual_network_set_nat(). */
+void world_set_nat(struct world *world, unsigned node, uint32_t timeout_ms);
+
 /* Evicts the key of node with the cluster's key, and tells the node told. lot decides from which
  * events on the key's authors no longer count. False if told cannot be told now. */
 bool world_evict(struct world *world, unsigned node, unsigned told, uint64_t lot);
@@ -381,8 +445,10 @@ bool world_takes_part(const struct world *world, unsigned node);
 /* Tells every node that is up of every eviction: the node that was told first may have lost it. */
 void world_tell_evictions(struct world *world);
 
-/* Adds a node and starts it. UINT_MAX if there are nodes_max nodes. */
+/* Adds a node and starts it; the second does not start it. UINT_MAX if there are nodes_max nodes.
+ */
 unsigned world_add(struct world *world);
+unsigned world_add_stopped(struct world *world);
 
 /* Links: world_cut() cuts one direction, and world_mend() resets it to the default. world_split()
  * makes two parts. world_heal() undoes all cuts and splits. */

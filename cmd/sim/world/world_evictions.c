@@ -1,12 +1,14 @@
-/* What is done with the cluster's key: evictions, removals, renewals. */
+/* What is done with the cluster's key: evictions, removals, renewals, invitations. */
 #include "cmd/sim/world/world_state.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cmd/base/allocate.h"
 #include "gossip/format/archive.h"
+#include "gossip/library/admit.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "gossip/renewal.h"
@@ -92,7 +94,7 @@ static void tell_eviction(struct world_node *node, const struct eviction *evicti
     world_wake(node->world, node);
 }
 
-static const struct gossip_cluster *newest_key(const struct world *world)
+const struct gossip_cluster *world_newest_key(const struct world *world)
 {
     return world->renewed != NULL ? world->renewed : world->cluster;
 }
@@ -128,44 +130,47 @@ bool world_evict(struct world *world, unsigned number, unsigned told, uint64_t l
     return true;
 }
 
-/* Finds the eviction of key that node holds and the world does not know yet. */
-static bool find_new(const struct world_node *node, const uint8_t *key,
-                     struct eviction *ret_eviction)
+static bool is_known(const struct world *world, const struct signed_record *record)
 {
-    const struct gossip_node *inner = node->gossip->node;
-    struct wire_arena arena;
-
-    for (size_t i = 0; i < inner->records.count; i++) {
-        const struct signed_record *record = inner->records.items[i];
-        size_t known = 0;
-
-        if (!eviction_read(inner->crypto, &arena, record->bytes, record->size, ret_eviction) ||
-            !eviction_excludes(ret_eviction, inner->identity->cluster, key))
-            continue;
-        while (known < node->world->eviction_count &&
-               memcmp(node->world->evictions[known].id, record->id, GOSSIP_HASH_SIZE) != 0)
-            known++;
-        if (known == node->world->eviction_count)
+    for (size_t i = 0; i < world->eviction_count; i++)
+        if (memcmp(world->evictions[i].id, record->id, GOSSIP_HASH_SIZE) == 0)
             return true;
-    }
     return false;
 }
 
-/* Notes all records by which the node has just put key out. */
-static bool note_new(struct world_node *witness, const uint8_t *key)
+/* Notes all records by which a node has just put key out; with NULL, any key. */
+static bool note_records(struct world *world, const struct gossip_node *inner, const uint8_t *key)
 {
-    struct world *world = witness->world;
+    struct wire_arena arena;
     struct eviction eviction;
     bool is_any = false;
 
-    for (; find_new(witness, key, &eviction); is_any = true) {
+    for (size_t i = 0; i < inner->records.count; i++) {
+        const struct signed_record *record = inner->records.items[i];
+
+        if (record->type == GOSSIP_SIGNED_CERTIFICATE || is_known(world, record) ||
+            !eviction_read(inner->crypto, &arena, record->bytes, record->size, &eviction) ||
+            (key != NULL && !eviction_excludes(&eviction, inner->identity->cluster, key)))
+            continue;
         if (world->checker != NULL)
             checker_evicted(world->checker, eviction.bytes, eviction.size);
         *add_eviction(world) = eviction;
+        is_any = true;
     }
-    if (is_any)
-        world_wake(world, witness);
     return is_any;
+}
+
+static bool note_new(struct world_node *witness, const uint8_t *key)
+{
+    if (!note_records(witness->world, witness->gossip->node, key))
+        return false;
+    world_wake(witness->world, witness);
+    return true;
+}
+
+void world_note_expired(struct world_node *node)
+{
+    note_records(node->world, node->gossip->node, NULL);
 }
 
 bool world_evict_by(struct world *world, unsigned number, unsigned told)
@@ -173,7 +178,7 @@ bool world_evict_by(struct world *world, unsigned number, unsigned told)
     struct world_node *witness = &world->nodes[told];
     const uint8_t *key = world->nodes[number].identity->key;
 
-    if (!can_be_told(witness) || gossip_evict(witness->gossip, key, newest_key(world)) < 0 ||
+    if (!can_be_told(witness) || gossip_evict(witness->gossip, key, world_newest_key(world)) < 0 ||
         !note_new(witness, key))
         return false;
     world_narrate(world, "n%u evicts n%u", told + 1, number + 1);
@@ -184,10 +189,11 @@ bool world_remove(struct world *world, unsigned number, unsigned told, bool is_c
 {
     struct world_node *witness = &world->nodes[told];
     const uint8_t *key = world->nodes[number].identity->key;
-    struct signer signer = cluster_signer(newest_key(world));
+    struct signer signer = cluster_signer(world_newest_key(world));
     struct eviction *removal;
 
-    if (can_be_told(witness) && gossip_remove(witness->gossip, key, 1, newest_key(world)) >= 0 &&
+    if (can_be_told(witness) &&
+        gossip_remove(witness->gossip, key, 1, world_newest_key(world)) >= 0 &&
         note_new(witness, key)) {
         world_narrate(world, "n%u removes n%u", told + 1, number + 1);
         return true;
@@ -210,7 +216,8 @@ bool world_renew(struct world *world, unsigned told)
 
     node->time.ops->random(&node->time, seed, sizeof(seed));
     if (!can_be_told(node) ||
-        cluster_renew(world->crypto, newest_key(world), seed, seed + GOSSIP_SEED_SIZE, &next) < 0 ||
+        cluster_renew(world->crypto, world_newest_key(world), seed, seed + GOSSIP_SEED_SIZE,
+                      &next) < 0 ||
         gossip_renew_cluster(node->gossip, next, true) < 0) {
         gossip_cluster_destroy(next);
         return false;
@@ -228,10 +235,85 @@ bool world_admit(struct world *world, unsigned number, unsigned told)
     struct world_node *node = &world->nodes[told];
 
     if (!can_be_told(node) ||
-        gossip_admit(node->gossip, world->nodes[number].identity->key, newest_key(world)) < 0)
+        gossip_admit(node->gossip, world->nodes[number].identity->key, world_newest_key(world)) < 0)
         return false;
     world_wake(world, node);
     return true;
+}
+
+int world_invite(struct world *world, unsigned number, unsigned inviter, unsigned rights)
+{
+    struct world_node *guest = &world->nodes[number];
+    struct world_node *node = &world->nodes[inviter];
+    const struct gossip_cluster *cluster = world_newest_key(world);
+    struct grant grant;
+    int error;
+
+    if (guest->has_run || guest->has_double)
+        return GOSSIP_ERR_EXISTS;
+    if (!can_be_told(node))
+        return GOSSIP_ERR_STOPPED;
+    if (!node->has_cluster_key && admit_check(node->gossip, NULL, rights) >= 0)
+        cluster = NULL;
+    error = admit_check(node->gossip, cluster, rights);
+    if (error < 0)
+        return error;
+    admit_grant(node->gossip, cluster, guest->identity->key, gossip_identity_name(guest->identity),
+                rights, &grant);
+    error = admit_take(node->gossip, cluster, &grant);
+    world_wake(world, node);
+    if (error < 0)
+        return error;
+    if (!admit_accept(world->crypto, &grant, guest->identity))
+        return GOSSIP_ERR_FORGED;
+    guest->inviter = world_name(inviter);
+    world_narrate(world, "n%u invites n%u", inviter + 1, number + 1);
+    world_run(world, 0); /* The inviter saves the certificate before it answers. */
+    return GOSSIP_OK;
+}
+
+int world_renew_node(struct world *world, unsigned number)
+{
+    struct world_node *node = &world->nodes[number];
+    struct gossip_options options = {.size = sizeof(options),
+                                     .time = &node->time,
+                                     .identity = node->identity,
+                                     .crypto = world->crypto};
+    struct gossip_identity *identity = NULL;
+    struct gossip *gossip = NULL;
+    int error = node->state != WORLD_DOWN || node->has_double
+                    ? GOSSIP_ERR_INVALID
+                    : world_open_files(node, &options.store);
+
+    if (error >= 0)
+        error = gossip_create(&options, &gossip);
+    if (error >= 0)
+        error = gossip_renew_identity(gossip, world_newest_key(world), &identity);
+    if (error >= 0)
+        note_records(world, gossip->node, node->identity->key);
+    gossip_destroy(gossip);
+    gossip_store_close(options.store);
+    if (error < 0)
+        return error;
+    *ROOM_ADD(node->former, node->former_count, node->former_capacity) = node->identity;
+    node->identity = identity;
+    if (world->checker != NULL)
+        checker_rekeyed(world->checker, number, identity);
+    world_narrate(world, "n%u has a new key", number + 1);
+    return GOSSIP_OK;
+}
+
+unsigned world_find_key(const struct world *world, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    for (unsigned i = 0; i < world->count; i++) {
+        const struct world_node *node = &world->nodes[i];
+
+        for (size_t j = 0; j <= node->former_count; j++)
+            if (memcmp((j == 0 ? node->identity : node->former[j - 1])->key, key,
+                       GOSSIP_KEY_SIZE) == 0)
+                return i;
+    }
+    return UINT_MAX;
 }
 
 bool world_is_evicted(const struct world *world, unsigned number)

@@ -109,6 +109,59 @@ void world_backup(struct world *world, unsigned number)
     world_narrate(world, "n%u is backed up", number + 1);
 }
 
+int world_open_files(struct world_node *node, struct gossip_store **ret_store)
+{
+    if (node->disk == NULL || node->is_observer)
+        return GOSSIP_ERR_NOT_FOUND;
+    world_mend_crash(node);
+    return virtual_disk_open_store(node->disk, WORLD_STORE_NAME, GOSSIP_SQLITE_OPEN, NULL, 0,
+                                   ret_store);
+}
+
+int world_back_up_store(struct world *world, unsigned number)
+{
+    struct world_node *node = &world->nodes[number];
+    struct gossip_store *store = node->disk == NULL || node->is_observer ? NULL : node->store;
+    struct virtual_disk_image *image;
+    int error = store != NULL ? GOSSIP_OK : world_open_files(node, &store);
+
+    if (error < 0)
+        return error;
+    error = virtual_disk_back_up(node->disk, store, &image);
+    if (store != node->store)
+        store->ops->close(store);
+    if (error < 0)
+        return error;
+    virtual_disk_image_destroy(node->store_backup);
+    node->store_backup = image;
+    if (world_checker_of(node) != NULL)
+        checker_backed_up(world->checker, number);
+    world->stats.backups++;
+    world_narrate(world, "the store of n%u is backed up", number + 1);
+    return GOSSIP_OK;
+}
+
+int world_restore_store(struct world *world, unsigned number)
+{
+    static const char *const names[] = {WORLD_STORE_NAME, WORLD_STORE_NAME "-wal", WORLD_SIDE_NAME,
+                                        WORLD_STORE_NAME "-journal", WORLD_STORE_NAME ".marker"};
+    struct world_node *node = &world->nodes[number];
+
+    if (node->store_backup == NULL || node->state != WORLD_DOWN)
+        return node->store_backup == NULL ? GOSSIP_ERR_NOT_FOUND : GOSSIP_ERR_LOCKED;
+    world_mend_crash(node);
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+        virtual_disk_remove(node->disk, names[i]);
+    if (!virtual_disk_add(node->disk, node->store_backup, WORLD_STORE_NAME))
+        abort();
+    node->disk_is = CHECKER_SET_BACK_SEEN;
+    node->is_flipped = false;
+    memset(node->joined, 0, sizeof(node->joined));
+    world->stats.copied_back++;
+    world_narrate(world, "the store of n%u is restored", number + 1);
+    return GOSSIP_OK;
+}
+
 enum way_back {
     IN_PLACE,
     WRITTEN_OVER,
@@ -200,6 +253,8 @@ unsigned world_clone(struct world *world, unsigned number)
     clone->disk_is = CHECKER_SET_BACK_SEEN;
     clone->is_flipped = node->is_flipped;
     clone->is_copy = true;
+    clone->has_cluster_key = node->has_cluster_key;
+    clone->inviter = node->inviter;
     clone->has_double = true;
     node->has_double = true;
     if (world_checker_of(clone) != NULL)
@@ -211,7 +266,7 @@ unsigned world_clone(struct world *world, unsigned number)
 
 void world_tell_names(struct world *world)
 {
-    struct gossip_address joins[JOINS + 1 + INTRODUCED_MAX];
+    struct gossip_address joins[USUAL_JOINS_MAX];
     unsigned member = world_first_member(world);
 
     for (unsigned i = 1; i < world->count && !world->options.unconnected; i++) {
@@ -220,7 +275,7 @@ void world_tell_names(struct world *world)
         int error;
 
         node->has_old_names = node->state == WORLD_PAUSED;
-        if (node->gossip == NULL || node->state != WORLD_UP)
+        if (node->gossip == NULL || node->state != WORLD_UP || node->server != NULL)
             continue;
         for (unsigned j = 0; j < JOINS && j < world->count; j++)
             if (j != i)
@@ -257,15 +312,39 @@ void world_move(struct world *world, unsigned number)
         world_tell_names(world);
 }
 
+void world_relocate(struct world *world, unsigned number)
+{
+    struct world_node *node = &world->nodes[number];
+
+    node->address.ip[13]++;
+    if (node->transport != NULL)
+        virtual_network_rebind(world->network, number, &node->address);
+    world_note_move(node);
+    world->stats.moves++;
+    world_narrate(world, "n%u moves to another network", number + 1);
+    if (number < JOINS)
+        world_tell_names(world);
+}
+
+void world_set_nat(struct world *world, unsigned number, uint32_t timeout_ms)
+{
+    virtual_network_set_nat(world->network, number, timeout_ms);
+    world_narrate(world, "n%u is behind a NAT of %" PRIu32 " ms", number + 1, timeout_ms);
+}
+
+unsigned world_add_stopped(struct world *world)
+{
+    return world->count == world->options.nodes_max ? UINT_MAX
+                                                    : world_add_node(world, NULL)->number;
+}
+
 unsigned world_add(struct world *world)
 {
-    struct world_node *node;
+    unsigned number = world_add_stopped(world);
 
-    if (world->count == world->options.nodes_max)
-        return UINT_MAX;
-    node = world_add_node(world, NULL);
-    world_start(world, node->number);
-    return node->number;
+    if (number != UINT_MAX)
+        world_start(world, number);
+    return number;
 }
 
 /* ---- Links. ---- */

@@ -21,6 +21,7 @@ void world_end_process(struct world_node *node)
     if (node->state != WORLD_DOWN)
         node->ended_ms = world_passed(node);
     world_end_program(node);
+    world_close_server(node);
     gossip_destroy(node->gossip);
     node->gossip = NULL;
     if (node->transport != NULL)
@@ -273,39 +274,91 @@ void world_set_restorable(struct world *world, unsigned number)
     world->nodes[number].is_restorable = true;
 }
 
+void world_reboot(struct world *world, unsigned number)
+{
+    world_stop(world, number);
+    world->nodes[number].reboots++;
+    world_narrate(world, "the machine of n%u boots", number + 1);
+}
+
+size_t world_usual_joins(const struct world_node *node,
+                         struct gossip_address ret_joins[USUAL_JOINS_MAX])
+{
+    const struct world *world = node->world;
+    unsigned member = world_first_member(world);
+    size_t count = 0;
+
+    for (unsigned i = 0; i < JOINS && i < world->count && !world->options.unconnected; i++) {
+        if (i != node->number && node->number > 0 && !has_stored(node, i))
+            ret_joins[count++] = world->nodes[i].address;
+    }
+    if (member >= JOINS && member != node->number && !world->options.unconnected)
+        ret_joins[count++] = world->nodes[member].address;
+    for (unsigned i = 0; i < node->introduced_count; i++)
+        ret_joins[count++] = world->nodes[node->introduced[i]].address;
+    return count;
+}
+
+static struct gossip_options bare_options(const struct world_node *node)
+{
+    const struct world_options *all = &node->world->options;
+    struct gossip_options options = {
+        .period_ms = all->period_ms,
+        .absent_ms = all->absent_ms,
+        .rate_max = all->rate_max,
+        .store_max = node->is_observer ? 0 : all->store_max,
+        .payload_max = all->payload_max,
+        .fanout = all->fanout,
+        .choice = all->choice,
+        .flags = node->is_restorable || all->restorable ? GOSSIP_RESTORABLE : 0,
+        .retention = node->retention.size > 0 ? &node->retention : NULL,
+    };
+
+    memcpy(options.budgets, all->budgets, sizeof(options.budgets));
+    return options;
+}
+
+/* Adds the parts of the node's machine to its options, and tells the checker what they allow. */
+static void add_machine(struct world_node *node, struct gossip_options *options)
+{
+    struct world *world = node->world;
+
+    options->size = sizeof(*options);
+    options->store = &node->watched.base;
+    options->table = node->is_observer ? NULL : &node->table.base;
+    options->time = &node->time;
+    options->identity = node->identity;
+    options->crypto = world->crypto;
+    options->saver = &node->saver.base;
+    options->poison_crashes =
+        GOSSIP_POISON_NEVER; /* If a process ends here, no event is to blame. */
+    node->store_max = options->store_max;
+    if (world->options.store == WORLD_SQLITE && (node->store_max > 0 || world->options.has_reserve))
+        node->table.base.ops = &world_limited_table_ops;
+    put_fixed(options->machine_boot, node->reboots + 1, 8);
+    put_fixed(options->machine_boot + 8, node->number, 8);
+    if (world_checker_of(node) == NULL)
+        return;
+    checker_set_absence(world->checker, node->number, options->absent_ms);
+    checker_set_keeps_all(world->checker, node->number,
+                          options->retention == NULL && options->store_max == 0);
+    if ((options->flags & GOSSIP_RESTORABLE) != 0 && node->reboots != node->reboots_told)
+        checker_rebooted(world->checker, node->number);
+}
+
 void world_start(struct world *world, unsigned number)
 {
     struct world_node *node = &world->nodes[number];
-    struct gossip_address joins[JOINS + 1 + INTRODUCED_MAX];
-    struct gossip_options options = {
-        .size = sizeof(options),
-        .store = &node->watched.base,
-        .table = node->is_observer ? NULL : &node->table.base,
-        .time = &node->time,
-        .identity = node->identity,
-        .crypto = world->crypto,
-        .joins = joins,
-        .period_ms = world->options.period_ms,
-        .absent_ms = world->options.absent_ms,
-        .rate_max = world->options.rate_max,
-        .store_max = node->is_observer ? 0 : world->options.store_max,
-        .payload_max = world->options.payload_max,
-        .fanout = world->options.fanout,
-        .choice = world->options.choice,
-        .after = node->cursor,
-        .flags = node->is_restorable || world->options.restorable ? GOSSIP_RESTORABLE : 0,
-        .saver = &node->saver.base,
-        .retention = node->retention.size > 0 ? &node->retention : NULL,
-        .poison_crashes = GOSSIP_POISON_NEVER, /* If a process ends here, no event is to blame. */
-    };
+    struct gossip_address joins[USUAL_JOINS_MAX];
+    struct gossip_options options = bare_options(node);
+    unsigned without = world->options.without;
     char explanation[NARRATION_MAX] = "";
-    unsigned member;
     int error;
 
-    memcpy(options.budgets, world->options.budgets, sizeof(options.budgets));
     if (node->state != WORLD_DOWN || node->is_retired || world_stands_still(world))
         return;
     world->stats.starts++;
+    node->has_run = true;
     node->end_error = GOSSIP_OK;
     world_narrate(world, "n%u starts", number + 1);
     error = open_store(node, explanation, sizeof(explanation));
@@ -344,32 +397,21 @@ void world_start(struct world *world, unsigned number)
             return;
         }
     }
+    node->clock.monotonic_ms = splitmix_below(&node->lots, UINT64_C(1) << 40);
+    options.joins = joins;
+    options.join_count = world_usual_joins(node, joins);
+    if (node->config != NULL)
+        world_open_server(node, &options, &without);
+    add_machine(node, &options);
     options.after = world->program.start != NULL ? 0 : node->cursor;
     node->saver = (struct world_saver){.base.ops = &world_saver_ops, .node = node};
-    put_fixed(options.machine_boot, node->reboots + 1, 8);
-    put_fixed(options.machine_boot + 8, number, 8);
-    if (world_checker_of(node) != NULL)
-        checker_set_keeps_all(world->checker, number,
-                              options.retention == NULL && options.store_max == 0);
-    if (world_checker_of(node) != NULL && options.flags != 0 && node->reboots != node->reboots_told)
-        checker_rebooted(world->checker, number);
     node->reboots_told = node->reboots;
     memset(node->has_met, 0, sizeof(node->has_met));
     node->disk_is = CHECKER_AS_IT_WAS;
-    node->clock.monotonic_ms = splitmix_below(&node->lots, UINT64_C(1) << 40);
     node->transport = virtual_network_open(world->network, number, &node->address);
     if (node->transport == NULL)
         abort();
     options.transport = node->transport;
-    for (unsigned i = 0; i < JOINS && i < world->count && !world->options.unconnected; i++) {
-        if (i != number && number > 0 && !has_stored(node, i))
-            joins[options.join_count++] = world->nodes[i].address;
-    }
-    member = world_first_member(world);
-    if (member >= JOINS && member != number && !world->options.unconnected)
-        joins[options.join_count++] = world->nodes[member].address;
-    for (unsigned i = 0; i < node->introduced_count; i++)
-        joins[options.join_count++] = world->nodes[node->introduced[i]].address;
     if (world_stands_still(world))
         return;
     error = service_create(&options, index_every(world), &node->gossip);
@@ -386,7 +428,8 @@ void world_start(struct world *world, unsigned number)
     }
     node->down_ms += world_passed(node) - node->ended_ms;
     node->state = WORLD_UP;
-    service_switch_off(node->gossip, world->options.without);
+    service_switch_off(node->gossip, without);
+    world_begin_serving(node);
     if (world->options.forgets) { /* It does not ask its peers what it has written before. */
         node->gossip->has_waited = true;
         node->gossip->node->amnesia.start = START_OVER;

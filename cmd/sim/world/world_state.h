@@ -3,7 +3,8 @@
  * world_agreement.c, world_age.c (counts that do not begin at 1), world_clock.c, world_process.c
  * (starts and ends), world_faults.c (disks, addresses and links), world_evictions.c, world_flips.c
  * (flipped bits, and the repair), world_forget.c, world_program.c, world_retention.c (pruning),
- * world_values.c (reads) and world_watch.c (what nodes save and send).
+ * world_server.c (what `gossip node` does around the library), world_values.c (reads) and
+ * world_watch.c (what nodes save and send).
  */
 #ifndef GOSSIP_LAB_WORLD_STATE_H
 #define GOSSIP_LAB_WORLD_STATE_H
@@ -18,6 +19,7 @@ enum {
     NARRATION_MAX = 512,
     JOINS = 2, /* All nodes are told to join these first nodes. */
     INTRODUCED_MAX = 8,
+    USUAL_JOINS_MAX = JOINS + 1 + INTRODUCED_MAX,
     PROGRAM_TURN_MS = 100,
 };
 
@@ -75,12 +77,17 @@ struct world_node {
     enum world_state state;
     struct gossip_identity *identity;
     bool owns_identity;
+    struct gossip_identity **former; /* Its identities before renewals. */
+    size_t former_count;
+    size_t former_capacity;
+    bool has_run;
     bool is_observer;
     struct gossip_address address;
     struct gossip_transport *transport;
     struct gossip_store *store; /* With WORLD_MEMORY it outlives the process. */
     struct virtual_disk *disk;
     struct virtual_disk_image *backup;
+    struct virtual_disk_image *store_backup;
     bool is_backup_flipped; /* Bits had been flipped when the backup was made. */
     struct gossip *gossip;
     struct splitmix lots;
@@ -115,7 +122,8 @@ struct world_node {
     uint64_t held_read; /* Its events at that time, and when it last verified its store. */
     uint64_t held_verified;
     uint64_t busy_until_ms;
-    uint64_t wake_ms;
+    uint64_t wake_ms;   /* When its gossip runs next, */
+    uint64_t chores_ms; /* and when its server does. */
     size_t heap_place;
     uint64_t ran_ms; /* When it last ran, and (runs) how often within that millisecond. */
     unsigned runs;
@@ -138,7 +146,14 @@ struct world_node {
     bool is_restored;                  /* It has had a restore that it may not notice. */
     struct gossip_retention retention; /* As in world_keep(); size 0: none. */
     uint64_t prune_every_ms;
-    uint64_t prune_ms; /* It does not prune before then. */
+    uint64_t prune_ms;           /* It does not prune before then. */
+    uint64_t store_max;          /* Of its process. */
+    char *config;                /* As in world_configure(); NULL: it is a bare node. */
+    struct world_server *server; /* Of its process; NULL if that is a bare node. */
+    bool has_cluster_key;
+    struct world_name inviter; /* Empty: it was not invited. */
+    unsigned *named;           /* As in world_point_name(); NULL: its name is its own. */
+    size_t named_count;
     uint64_t ended_ms; /* By world_passed(): when its last process ended, */
     uint64_t down_ms;  /* and for how long none has run, in all. */
 };
@@ -174,6 +189,8 @@ struct world {
     world_application *application;
     void *application_context;
     struct world_node *awaited; /* By world_kill_at_work() or world_begin_call(). */
+    world_listener *listener;
+    void *listener_context;
     world_observer *observer;
     void *observer_context;
     struct world_program program; /* start is NULL: there is none. */
@@ -226,6 +243,20 @@ int world_follow_events(struct world_node *node);
 /* Who the world is when it publishes. */
 enum asker world_asker(const struct world *world);
 
+/* world_server.c. world_open_server() fills in the options of a configured node, whose store is
+ * open. *ret_without gets bits of enum without. The others do nothing at a bare node. world_serve()
+ * does what a real node does between runs of its gossip; the process may end. */
+void world_open_server(struct world_node *node, struct gossip_options *options,
+                       unsigned *ret_without);
+void world_begin_serving(struct world_node *node);
+void world_serve(struct world_node *node);
+void world_close_server(struct world_node *node);
+void world_note_move(struct world_node *node);
+
+/* world_evictions.c: the key that the cluster has now; and a node has removed expired members. */
+const struct gossip_cluster *world_newest_key(const struct world *world);
+void world_note_expired(struct world_node *node);
+
 /* world_retention.c: prunes a slice if world_keep() says so. The process may end. */
 void world_go_on_pruning(struct world_node *node);
 
@@ -265,7 +296,14 @@ const char *world_damage_name(enum virtual_damage damage);
  * are told to join the first two nodes; if both are gone, they are told to join this one too. */
 unsigned world_first_member(const struct world *world);
 
-/* Tells all nodes the present addresses of the nodes that they were told to join. */
+/* The addresses that node is told at its start, unless it has its own. Returns how many. */
+size_t world_usual_joins(const struct world_node *node,
+                         struct gossip_address ret_joins[USUAL_JOINS_MAX]);
+
+/* world_faults.c: opens the SQLite store of a node that is down, as a verb does. */
+int world_open_files(struct world_node *node, struct gossip_store **ret_store);
+
+/* Tells all bare nodes the present addresses of the nodes that they were told to join. */
 void world_tell_names(struct world *world);
 
 #endif

@@ -141,25 +141,32 @@ static bool would_outlive_a_crash(const struct world_node *node,
     return is_held;
 }
 
-/* Finds the publications with a key or a cursor in the batch that node saves. Their results come
- * too late for the checker, or never, so this looks into the batch. The caller frees them. */
+/* Finds the publications with a key, a cursor or received_by in the batch that node saves, and the
+ * deletes of values that have expired. Their results come too late for the checker, or never, so
+ * this looks into the batch. The caller frees them. */
 static struct checker_request *find_requests(const struct world_node *node, size_t *ret_count)
 {
     const struct publication_asked *asked = node->asked_first;
+    const struct publication *waiting = node->gossip == NULL ? NULL : node->gossip->first;
     struct checker_request *requests = NULL;
     size_t capacity = 0;
     size_t count = 0;
 
-    for (size_t i = 0; asked != NULL && i < node->gossip->node->batch.result_count; i++) {
+    for (size_t i = 0; waiting != NULL && i < node->gossip->node->batch.result_count;
+         i++, waiting = waiting->next) {
         const struct gossip_result *result = &node->gossip->node->batch.results[i];
 
-        while (asked->next != NULL && asked->ticket < result->ticket)
+        while (asked != NULL && asked->ticket < result->ticket)
             asked = asked->next;
-        if (asked->ticket != result->ticket || result->error != GOSSIP_OK || result->repeated ||
-            (asked->key == NULL && asked->seen == NULL))
+        if (result->error != GOSSIP_OK || result->repeated)
             continue;
-        requests = room_for(requests, &capacity, count + 1, sizeof(*requests));
-        requests[count++] = (struct checker_request){result->dot, &asked->publication};
+        if (waiting->asker == ASKER_TTL)
+            *ROOM_ADD(requests, count, capacity) =
+                (struct checker_request){result->dot, .expired = waiting->terms->expires};
+        else if (asked != NULL && asked->ticket == result->ticket &&
+                 (asked->key != NULL || asked->seen != NULL || waiting->received_by > 0))
+            *ROOM_ADD(requests, count, capacity) =
+                (struct checker_request){result->dot, .publication = &asked->publication};
     }
     *ret_count = count;
     return requests;
@@ -385,7 +392,7 @@ const struct gossip_table_ops world_watched_table_ops = {
 static int watched_table_measure(struct gossip_table *table, struct gossip_usage *ret_usage)
 {
     struct world_node *node = ((struct watched_table *)table)->node;
-    uint64_t limit = node->world->options.store_max;
+    uint64_t limit = node->store_max;
 
     if (world_checker_of(node) != NULL && limit > 0 && virtual_disk_used(node->disk) > limit)
         checker_report(node->world->checker, INVARIANT_BOUNDS,

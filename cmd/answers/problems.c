@@ -1,9 +1,9 @@
-#include "cmd/server/api/problems.h"
+#include "cmd/answers/problems.h"
+
+#include <inttypes.h>
 
 #include "cmd/answers/health.h"
 #include "cmd/base/full_disk.h"
-#include "cmd/base/json_writer.h"
-#include "cmd/server/api/state.h"
 #include "gossip/library/host.h"
 
 static const struct {
@@ -119,27 +119,56 @@ void problems_look(const struct subject *subject, bool ret_has[PROBLEMS])
     look_at_members(subject, ret_has);
 }
 
-void api_handle_problems(struct api *api, const struct subject *subject,
-                         const struct api_request *request, struct api_response *response)
+void problems_explain_start(const struct gossip_start *start, struct text *ret_text)
 {
-    struct text *body = &response->body;
-    bool has[PROBLEMS];
+    uint64_t seconds = (start->left_ms + 999) / 1000;
 
-    (void)api;
-    problems_look(subject, has);
-    if (!request->plain) {
-        json_open(body, NULL);
-        json_open_list(body, "problems");
+    text_add(ret_text, start_words[start->state]);
+    switch (start->state) {
+    case GOSSIP_START_READY:
+        break;
+    case GOSSIP_START_ASKING:
+        if (start->asked == 0)
+            text_print(ret_text,
+                       ": no other node has answered yet which of this node's events it has; in "
+                       "%" PRIu64 " s this node goes on without an answer",
+                       seconds);
+        else if (start->answered == start->asked)
+            text_add(ret_text, ": other nodes have answered; this node still listens for another "
+                               "process with its key");
+        else
+            text_print(ret_text,
+                       ": %u of %u nodes have answered which of this node's events they have; in "
+                       "%" PRIu64 " s this node goes on without the others",
+                       start->answered, start->asked, seconds);
+        break;
+    case GOSSIP_START_FETCHING:
+        text_print(ret_text,
+                   ": this node gets events that its store has lost from other nodes; in "
+                   "%" PRIu64 " s it goes on without the rest",
+                   seconds);
+        break;
     }
-    for (enum problem_kind i = 0; i < PROBLEMS; i++) {
-        if (has[i] && request->plain)
-            text_print(body, "%s: %s\n", problems[i].word, problems[i].sentence);
-        else if (has[i])
-            json_put_string(body, NULL, problems[i].word);
-    }
-    if (!request->plain) {
-        json_close_list(body);
-        json_close(body);
-    }
-    api_answer(response, request->plain);
+}
+
+bool problems_is_ready(const struct subject *subject, struct text *ret_reason)
+{
+    struct gossip_stats stats;
+    struct gossip_start start;
+
+    gossip_stats(subject->gossip, &stats);
+    gossip_start_state(subject->gossip, &start);
+    if (subject_has_left(subject))
+        problem_text(PROBLEM_LEFT, ret_reason);
+    else if (stats.read_only)
+        problem_text(PROBLEM_READ_ONLY, ret_reason);
+    else if (subject_is_out(subject, gossip_identity_key(subject->identity)))
+        problem_text(PROBLEM_EVICTED, ret_reason);
+    else if (start.state != GOSSIP_START_READY)
+        problems_explain_start(&start, ret_reason);
+    else if (health_of_self(subject).lacks_values)
+        problem_text(PROBLEM_NO_VALUES, ret_reason);
+    else
+        return true;
+    return false;
 }

@@ -1,5 +1,6 @@
 /*
- * The problems that a node can find in itself, for `gossip status --exit-code` and for metrics.
+ * The problems that a node can find in itself, and whether it is ready: for a running node, and for
+ * one in a virtual world.
  */
 #ifndef CMD_PROBLEMS_H
 #define CMD_PROBLEMS_H
@@ -33,5 +34,11 @@ const char *problem_word(enum problem_kind kind);
 
 /* Tells for every possible problem whether the node has it. */
 void problems_look(const struct subject *subject, bool ret_has[PROBLEMS]);
+
+/* Whether the node can serve. If not, adds the first reason. */
+bool problems_is_ready(const struct subject *subject, struct text *ret_reason);
+
+/* Adds why the node does not write yet, or "ready"; without a newline. */
+void problems_explain_start(const struct gossip_start *start, struct text *ret_text);
 
 #endif

@@ -1,0 +1,77 @@
+#include "cmd/server/node/pruner.h"
+
+#include "cmd/args/amount.h"
+#include "cmd/base/now.h"
+#include "gossip/library/host.h"
+
+enum {
+    /* Between two slices. A request takes several turns of the loop: without a pause, it would wait
+     * for a slice in each. */
+    PAUSE_MS = 2,
+    /* Values that one slice keeps: as many as writers have earned, between these. */
+    BUSY_VALUES = 24,
+    IDLE_VALUES = 512,
+    BUSY_MS = 1000,
+    DEBT_MAX = 8192,
+};
+
+struct pruner pruner_make(struct gossip *gossip, struct gossip_time *time,
+                          const struct gossip_retention *keep)
+{
+    struct pruner pruner = {gossip, time, .keeping = {.rules = *keep, .kept = GOSSIP_KEPT_FOR_NOW}};
+
+    pruner.keeping.rules.alone_ms = GOSSIP_ALONE_MS;
+    pruner.keeping.rules.flags = GOSSIP_KEEP_AFTER_ARRIVAL;
+    return pruner;
+}
+
+bool pruner_slice(struct pruner *pruner, struct shown_pruning *pruning, uint64_t unread,
+                  uint64_t end)
+{
+    struct gossip_retention rules = pruning->rules;
+    struct gossip_pruned pruned = {.size = sizeof(pruned)};
+    uint64_t arrived = gossip_last_delivery(pruner->gossip) - pruner->seen;
+
+    pruner->seen += arrived;
+    pruner->debt += arrived < DEBT_MAX ? 2 * arrived : DEBT_MAX;
+    if (pruner->debt > DEBT_MAX)
+        pruner->debt = DEBT_MAX;
+    if (arrived > 0)
+        pruner->busy_ms = now_of(pruner->time) + BUSY_MS;
+    rules.values_max = pruner->debt > BUSY_VALUES ? pruner->debt : BUSY_VALUES;
+    if (pruner->busy_ms <= now_of(pruner->time) || rules.values_max > IDLE_VALUES)
+        rules.values_max = IDLE_VALUES;
+    rules.size = sizeof(rules);
+    rules.prunes_unread = true; /* unread has them. */
+    rules.keep_from = unread < end ? unread : end;
+    pruning->error = gossip_prune(pruner->gossip, &rules, &pruned);
+    if (pruning->error < 0)
+        return false;
+    pruner->debt -= pruned.kept == GOSSIP_KEPT_FOR_NOW && pruned.events < pruner->debt
+                        ? pruned.events
+                        : pruner->debt;
+    pruning->events += pruned.events;
+    pruning->bytes += pruned.bytes;
+    pruning->kept =
+        pruned.kept == GOSSIP_KEPT_UNREAD && end <= unread ? GOSSIP_KEPT_RETAINED : pruned.kept;
+    return pruned.events > 0 || pruned.kept == GOSSIP_KEPT_FOR_NOW;
+}
+
+/* While more is to be pruned, each event that arrives earns two that go without a pause. */
+void pruner_pause(struct pruner *pruner, bool has_more, uint64_t idle_ms)
+{
+    pruner->due_ms = now_of(pruner->time) + (!has_more ? idle_ms : pruner->debt > 0 ? 0 : PAUSE_MS);
+}
+
+int pruner_timeout_ms(const struct pruner *pruner)
+{
+    return amount_has_rule(&pruner->keeping.rules) ? timeout_of(pruner->time, pruner->due_ms) : -1;
+}
+
+void pruner_keep(struct pruner *pruner, uint64_t unread)
+{
+    bool has_more = pruner_slice(pruner, &pruner->keeping, unread, UINT64_MAX) &&
+                    pruner->keeping.kept == GOSSIP_KEPT_FOR_NOW;
+
+    pruner_pause(pruner, has_more, host_period_ms(pruner->gossip));
+}

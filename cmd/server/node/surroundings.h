@@ -1,0 +1,28 @@
+/*
+ * What the joins of a node need of its machine: a clock, look-ups of names, and word of new
+ * addresses. surroundings.c has those of this machine; a virtual world has its own.
+ */
+#ifndef CMD_SURROUNDINGS_H
+#define CMD_SURROUNDINGS_H
+
+#include "cmd/base/resolver.h"
+#include "gossip/gossip.h"
+
+struct surroundings {
+    struct gossip_time *time;
+    int poll_fd; /* Readable if a look-up has ended, or the machine's addresses may have changed. */
+
+    /* As resolver_ask() and resolver_take(). wait() returns once there is an answer, or after ms.
+     */
+    int (*ask)(struct surroundings *around, size_t number, const char *text);
+    bool (*take)(struct surroundings *around, struct resolver_answer *ret_answer);
+    void (*wait)(struct surroundings *around, int ms);
+
+    bool (*has_moved)(struct surroundings *around); /* As own_addresses_changed(). */
+};
+
+/* Prints an error: NOMEM, IO. Close *ret_around in either case; NULL is allowed. */
+int surroundings_open(struct surroundings **ret_around);
+void surroundings_close(struct surroundings *around);
+
+#endif

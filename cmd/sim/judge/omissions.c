@@ -1,0 +1,71 @@
+#include "cmd/sim/judge/omissions.h"
+
+#include <inttypes.h>
+
+#include "cmd/base/json_writer.h"
+
+static const struct {
+    const char *word;
+    const char *text;
+} kinds[OMISSIONS] = {
+    [OMISSION_REFUSED] = {"refused", "writes that were refused"},
+    [OMISSION_UNCONFIRMED] = {"unconfirmed", "writes that too few members received in time"},
+    [OMISSION_UNANSWERED] = {"unanswered", "writes whose node or run ended before their answer"},
+    [OMISSION_LEFT_OUT] = {"left-out", "statements and turns that were left out"},
+    [OMISSION_LATE] = {"late", "turns that were a second or more behind their time"},
+    [OMISSION_UNREAD_CONFIG] = {"unread-config", "nodes that were not started after a `config`"},
+    [OMISSION_EARLY_CHECK] =
+        {"early-check", "checks without `at` that did not wait for a `load` or `every` above them"},
+    [OMISSION_ACTIVE_BUT_DOWN] =
+        {"active-but-down", "checks that found a stopped member `active`, which is not `heard`"},
+    [OMISSION_UNCHECKED_WRITE] = {"unchecked-write", "writes that no `expect` came after"},
+    [OMISSION_UNCHECKED_CHANGE] = {"unchecked-change",
+                                   "faults and other changes that no `expect` came after"},
+};
+
+void omissions_add(struct omissions *omissions, enum omission kind, uint64_t count, unsigned line)
+{
+    if (omissions->counts[kind] == 0)
+        omissions->lines[kind] = line;
+    omissions->counts[kind] += count;
+}
+
+void omissions_merge(struct omissions *sum, const struct omissions *more)
+{
+    for (enum omission i = 0; i < OMISSIONS; i++)
+        omissions_add(sum, i, more->counts[i], more->lines[i]);
+}
+
+void omissions_print(const struct omissions *omissions, struct text *ret_text)
+{
+    for (enum omission i = 0; i < OMISSIONS; i++) {
+        if (omissions->counts[i] == 0)
+            continue;
+        text_print(ret_text, "warning: %s: %" PRIu64, kinds[i].text, omissions->counts[i]);
+        if (omissions->lines[i] > 0)
+            text_print(ret_text, ", first in line %u", omissions->lines[i]);
+        text_add(ret_text, "\n");
+    }
+}
+
+void omissions_put_json(const struct omissions *omissions, struct text *ret_text)
+{
+    bool has_any = false;
+
+    for (enum omission i = 0; i < OMISSIONS; i++) {
+        if (omissions->counts[i] == 0)
+            continue;
+        if (!has_any)
+            json_open_list(ret_text, "warnings");
+        has_any = true;
+        json_open(ret_text, NULL);
+        json_put_string(ret_text, "what", kinds[i].word);
+        json_put_number(ret_text, "count", omissions->counts[i]);
+        if (omissions->lines[i] > 0)
+            json_put_number(ret_text, "line", omissions->lines[i]);
+        json_put_string(ret_text, "text", kinds[i].text);
+        json_close(ret_text);
+    }
+    if (has_any)
+        json_close_list(ret_text);
+}

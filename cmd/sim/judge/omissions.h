@@ -1,0 +1,39 @@
+/*
+ * What a run did not do, or did not judge. Its checks may all have passed for that very reason, so
+ * its results warn of each kind.
+ */
+#ifndef GOSSIP_LAB_OMISSIONS_H
+#define GOSSIP_LAB_OMISSIONS_H
+
+#include <stdint.h>
+
+#include "cmd/base/text.h"
+
+enum omission {
+    OMISSION_REFUSED,
+    OMISSION_UNCONFIRMED,
+    OMISSION_UNANSWERED,
+    OMISSION_LEFT_OUT,
+    OMISSION_LATE,
+    OMISSION_UNREAD_CONFIG,
+    OMISSION_EARLY_CHECK,
+    OMISSION_ACTIVE_BUT_DOWN,
+    OMISSION_UNCHECKED_WRITE,
+    OMISSION_UNCHECKED_CHANGE,
+    OMISSIONS,
+};
+
+/* All zero is empty. */
+struct omissions {
+    uint64_t counts[OMISSIONS];
+    unsigned lines[OMISSIONS]; /* Of the first one; 0: it is not known. */
+};
+
+void omissions_add(struct omissions *omissions, enum omission kind, uint64_t count, unsigned line);
+void omissions_merge(struct omissions *sum, const struct omissions *more);
+
+/* Add a line for each kind that there is; or the list "warnings" of JSON, unless it is empty. */
+void omissions_print(const struct omissions *omissions, struct text *ret_text);
+void omissions_put_json(const struct omissions *omissions, struct text *ret_text);
+
+#endif

@@ -1,0 +1,328 @@
+/* What `gossip node` does around the library. Its own code decides; this gives it a machine. */
+#include "cmd/sim/world/world_state.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/answers/problems.h"
+#include "cmd/base/allocate.h"
+#include "cmd/server/node/joins.h"
+#include "cmd/server/node/options.h"
+#include "cmd/server/node/pruner.h"
+#include "cmd/server/node/troubles.h"
+#include "gossip/library/host.h"
+
+struct world_server {
+    struct surroundings around;
+    struct world_node *node;
+    struct node_options options;
+    char usual[USUAL_JOINS_MAX][GOSSIP_ADDRESS_TEXT_MAX];
+    struct world_name inviter;
+    struct gossip_address advertised;
+    struct joins *joins;
+    struct log *log; /* To nowhere. */
+    struct troubles troubles;
+    struct pruner pruner;
+    uint64_t pruned_ms; /* Slices take no virtual time, so there is one in a millisecond. */
+    uint64_t asked;     /* A bit for each join whose name is being looked up. */
+    bool has_moved;
+};
+
+static_assert(JOINS_MAX <= 64, "each join has a bit");
+
+void world_configure(struct world *world, unsigned number, const char *lines)
+{
+    free(world->nodes[number].config);
+    world->nodes[number].config = room_string(lines);
+}
+
+bool world_honours(const struct command_option *setting)
+{
+    static const char *const names[] = {"join",       "advertise",     "keep",
+                                        "restorable", "unheard-after", "without"};
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+        if (strcmp(setting->name, names[i]) == 0)
+            return true;
+    /* All that only goes to the library. */
+    return setting->size > 0 &&
+           setting->offset - offsetof(struct node_options, node) < sizeof(struct gossip_options);
+}
+
+/* ---- Names. ---- */
+
+struct world_name world_name(unsigned number)
+{
+    struct world_name name;
+
+    snprintf(name.text, sizeof(name.text), "n%u:7001", number + 1);
+    return name;
+}
+
+void world_point_name(struct world *world, unsigned number, const unsigned *others, size_t count)
+{
+    struct world_node *node = &world->nodes[number];
+
+    free(node->named);
+    node->named = memcpy(room_new((count + 1) * sizeof(*others)), others, count * sizeof(*others));
+    node->named_count = count;
+    world_narrate(world, "the name of n%u has the addresses of %zu nodes", number + 1, count);
+}
+
+static struct resolver_answer look_up(const struct world *world, const char *text)
+{
+    unsigned long number = strtoul(text + 1, NULL, 10) - 1;
+    struct resolver_answer answer = {.explanation = "there is no such name"};
+    const struct world_node *node;
+
+    if (number >= world->count || strcmp(world_name((unsigned)number).text, text) != 0)
+        return answer;
+    node = &world->nodes[number];
+    if (node->named == NULL)
+        answer.addresses[answer.count++] = node->address;
+    for (size_t i = 0; i < node->named_count && i < RESOLVER_ADDRESSES_MAX; i++)
+        answer.addresses[answer.count++] = world->nodes[node->named[i]].address;
+    return answer;
+}
+
+static int ask(struct surroundings *around, size_t number, const char *text)
+{
+    (void)text;
+    ((struct world_server *)around)->asked |= UINT64_C(1) << number;
+    return GOSSIP_OK;
+}
+
+static bool take(struct surroundings *around, struct resolver_answer *ret_answer)
+{
+    struct world_server *server = (struct world_server *)around;
+    size_t number;
+
+    if (server->asked == 0)
+        return false;
+    number = (size_t)__builtin_ctzll(server->asked);
+    server->asked &= server->asked - 1;
+    *ret_answer = look_up(server->node->world, server->options.joins[number]);
+    ret_answer->number = number;
+    return true;
+}
+
+static void await(struct surroundings *around, int ms)
+{
+    (void)around; /* Answers are there at once. */
+    (void)ms;
+}
+
+static bool has_moved(struct surroundings *around)
+{
+    struct world_server *server = (struct world_server *)around;
+    bool has = server->has_moved;
+
+    server->has_moved = false;
+    return has;
+}
+
+/* ---- Starting and ending. ---- */
+
+static void choose_joins(struct world_server *server, const struct gossip_options *bare)
+{
+    struct node_options *options = &server->options;
+
+    server->inviter = server->node->inviter;
+    if (*server->inviter.text) {
+        if (joins_need_inviter(options->join_count, server->node->store))
+            options->joins[options->join_count++] = server->inviter.text;
+        return;
+    }
+    for (size_t i = 0; i < bare->join_count && !settings_mention(&options->settings, "join"); i++) {
+        gossip_address_to_text(&bare->joins[i], server->usual[i]);
+        options->joins[options->join_count++] = server->usual[i];
+    }
+}
+
+void world_open_server(struct world_node *node, struct gossip_options *options,
+                       unsigned *ret_without)
+{
+    struct world_server *server = room_new(sizeof(*server));
+    char error[NARRATION_MAX];
+    int result = node_options_read_text(node->config, &server->options, error, sizeof(error));
+
+    assert(result == GOSSIP_OK);
+    for (size_t i = 0; i < server->options.settings.count; i++)
+        assert(world_honours(server->options.settings.items[i].option));
+    node->server = server;
+    server->node = node;
+    server->around = (struct surroundings){&node->time, -1, ask, take, await, has_moved};
+    choose_joins(server, options);
+    if (log_open(-1, LOG_LOGFMT, &node->time, &server->log) < 0 ||
+        joins_open(server->options.joins, server->options.join_count, &server->around,
+                   &server->joins) < 0)
+        abort(); /* No memory, or a join that can never be an address. */
+    if (node->has_cluster_key)
+        joins_note_founder(server->joins);
+    *options = server->options.node;
+    options->joins = joins_addresses(server->joins, &options->join_count);
+    options->joins_awaited = joins_awaited(server->joins);
+    if (node->world->options.incurious)
+        options->flags &= ~(uint64_t)GOSSIP_ASK_VERSIONS;
+    if (server->options.advertise != NULL) {
+        server->advertised = look_up(node->world, server->options.advertise).addresses[0];
+        assert(server->advertised.port != 0);
+        options->advertised = &server->advertised;
+    }
+    *ret_without = server->options.without;
+}
+
+static struct gossip_cluster *copy_key(void *world)
+{
+    struct gossip_cluster *copy = gossip_secret_alloc(sizeof(*copy));
+
+    if (copy != NULL)
+        *copy = *world_newest_key(world);
+    return copy;
+}
+
+void world_begin_serving(struct world_node *node)
+{
+    if (node->server == NULL)
+        return;
+    node->server->pruner = pruner_make(node->gossip, &node->time, &node->server->options.keep);
+    if (node->has_cluster_key)
+        host_lend_key(node->gossip, copy_key, node->world);
+}
+
+void world_close_server(struct world_node *node)
+{
+    if (node->server == NULL)
+        return;
+    joins_close(node->server->joins);
+    troubles_clear(&node->server->troubles);
+    log_close(node->server->log);
+    settings_clear(&node->server->options.settings);
+    free(node->server);
+    node->server = NULL;
+    node->chores_ms = UINT64_MAX;
+}
+
+/* ---- Running. ---- */
+
+static struct subject subject_of(const struct world_node *node)
+{
+    const struct world_server *server = node->server;
+
+    return (struct subject){.gossip = node->gossip,
+                            .identity = node->identity,
+                            .transport = node->transport,
+                            .joins = server == NULL ? NULL : joins_list(server->joins),
+                            .unheard_ms = server == NULL ? 0 : server->options.unheard_ms};
+}
+
+static void set_chores(struct world_node *node, uint64_t due_ms)
+{
+    node->chores_ms = due_ms;
+    world_set_wake(node->world, node, node->wake_ms);
+}
+
+void world_note_move(struct world_node *node)
+{
+    if (node->server == NULL)
+        return;
+    node->server->has_moved = true;
+    set_chores(node, node->world->now_ms);
+}
+
+static void keep(struct world_node *node)
+{
+    struct checker *checker = world_checker_of(node);
+    struct pruner *pruner = &node->server->pruner;
+
+    node->server->pruned_ms = node->world->now_ms;
+    if (checker != NULL)
+        checker_set_retention(checker, &pruner->keeping.rules);
+    pruner_keep(pruner, host_first_unread(node->gossip));
+    if (checker != NULL)
+        checker_set_retention(checker, NULL);
+    world_wake(node->world, node);
+}
+
+void world_serve(struct world_node *node)
+{
+    struct world_server *server = node->server;
+    struct world *world = node->world;
+    unsigned wait_ms; /* No limit is the longest. */
+    int error;
+
+    if (server == NULL)
+        return;
+    if (node->state == WORLD_PAUSED || virtual_network_is_held(world->network, node->number)) {
+        set_chores(node, UINT64_MAX); /* Its next run comes back here. */
+        return;
+    }
+    if (pruner_timeout_ms(&server->pruner) == 0 && server->pruned_ms != world->now_ms)
+        keep(node);
+    error = node->gossip->failed < 0
+                ? node->gossip->failed
+                : joins_run(server->joins, true, node->gossip, node->transport, server->log);
+    if (error < 0) {
+        world_died(node, "ends", error, node->store->ops->explain(node->store));
+        return;
+    }
+    if (!world->options.incurious)
+        troubles_run(&server->troubles, subject_of(node), &node->time, server->log);
+    if (gossip_timeout_ms(node->gossip) == 0 && !node->is_called)
+        world_wake(world, node);
+    wait_ms = server->asked != 0 ? 0 : (unsigned)joins_timeout_ms(server->joins);
+    if ((unsigned)pruner_timeout_ms(&server->pruner) < wait_ms)
+        wait_ms = (unsigned)pruner_timeout_ms(&server->pruner);
+    if ((unsigned)troubles_timeout_ms(&server->troubles) < wait_ms)
+        wait_ms = (unsigned)troubles_timeout_ms(&server->troubles);
+    set_chores(node, (int)wait_ms < 0
+                         ? UINT64_MAX
+                         : world->now_ms + world_time_of(node, wait_ms > 0 ? wait_ms : 1));
+}
+
+/* ---- Questions. ---- */
+
+bool world_is_ready(struct world *world, unsigned number, struct text *ret_reason)
+{
+    const struct subject subject = subject_of(&world->nodes[number]);
+
+    return problems_is_ready(&subject, ret_reason);
+}
+
+bool world_is_healthy(struct world *world, unsigned number, struct text *ret_reason)
+{
+    const struct subject subject = subject_of(&world->nodes[number]);
+    bool has[PROBLEMS];
+    bool is_healthy = true;
+
+    problems_look(&subject, has);
+    for (enum problem_kind i = 0; i < PROBLEMS; i++) {
+        if (!has[i])
+            continue;
+        text_add(ret_reason, is_healthy ? "" : "\n");
+        problem_text(i, ret_reason);
+        is_healthy = false;
+    }
+    return is_healthy;
+}
+
+uint64_t world_store_size(struct world *world, unsigned number)
+{
+    struct gossip_table *table = gossip_store_table(world->nodes[number].store);
+    struct gossip_usage usage;
+
+    return table != NULL && table->ops->measure != NULL && table->ops->measure(table, &usage) >= 0
+               ? usage.files
+               : UINT64_MAX;
+}
+
+uint64_t world_sent(const struct world *world, unsigned number)
+{
+    struct gossip_transport *transport = world->nodes[number].transport;
+    struct gossip_transport_stats stats;
+
+    transport->ops->stats(transport, &stats);
+    return stats.sent;
+}
