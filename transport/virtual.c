@@ -165,7 +165,8 @@ static bool map(struct virtual_network *network, const struct virtual_transport 
 
     if (nat->timeout_ms == 0)
         return true;
-    nat->mappings += nat->count == 0;
+    if (nat->count == 0)
+        nat->mappings++;
     outside.port = (uint16_t)(NAT_PORT_FIRST | nat->mappings);
     give_address(network, from->host, &outside);
     if (flow == NULL) {

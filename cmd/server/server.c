@@ -228,7 +228,9 @@ static int open_shared(struct gossip_server *server, const struct node_options *
                                      "make it with `install -d -m 2750 -o USER -g GROUP`");
         server->doors[i].directory = (struct directory){.path = path, .descriptor = descriptor};
         error = check_shared(server, &server->doors[i]);
-        if (error == GOSSIP_OK && !options->is_check)
+        if (error == GOSSIP_OK && options->is_check)
+            error = listener_check(&server->doors[i].directory);
+        else if (error == GOSSIP_OK)
             error = listener_open(&server->doors[i].directory, true, &server->doors[i].listener);
     }
     return error;
@@ -336,9 +338,10 @@ static int find_inviter(struct gossip_server *server)
     return error;
 }
 
+/* A check does not open the store, so it cannot tell whether the node joins its inviter. */
 static int open_joins(struct gossip_server *server, struct node_options *options)
 {
-    int error = find_inviter(server);
+    int error = options->is_check ? GOSSIP_OK : find_inviter(server);
 
     if (error == GOSSIP_OK)
         error = surroundings_open(&server->around);
@@ -421,7 +424,7 @@ static int open_node(struct gossip_server *server, struct node_options *options)
     if (error == GOSSIP_OK && !server->is_running)
         error = open_tcp(server, options);
     if (error < 0 || options->is_check)
-        return error;
+        return error < 0 ? error : listener_check(&server->directory);
     /* This counts a start of the node, so do it after all other checks. */
     error = open_gossip(server, options);
     if (error == GOSSIP_OK)

@@ -404,7 +404,7 @@ static int find_peer(void *context, const struct gossip_record *record)
 /* gossip_create() reports a store that cannot be loaded. */
 bool joins_need_inviter(size_t count, struct gossip_store *store)
 {
-    return count == 0 && (!store || store->ops->load(store, find_peer, NULL) == 0);
+    return count == 0 && store->ops->load(store, find_peer, NULL) == 0;
 }
 
 int joins_open(const char *const *texts, size_t count, struct surroundings *around,

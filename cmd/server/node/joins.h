@@ -16,7 +16,7 @@
 struct joins;
 
 /* Whether a node that was invited joins its inviter: if it has no --join, count being their number,
- * and has not met any node since. store may be NULL. */
+ * and has not met any node since. */
 bool joins_need_inviter(size_t count, struct gossip_store *store);
 
 /* Reads texts, which must live as long as the joins, like around. Waits up to two seconds for the
