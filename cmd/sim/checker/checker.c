@@ -113,6 +113,8 @@ void checker_add_node(struct checker *checker, unsigned node,
                       const struct gossip_identity *identity)
 {
     assert(node < checker->node_max);
+    for (unsigned i = 0; i < checker->node_max; i++)
+        checker->has_clones = checker->has_clones || checker->nodes[i].identity == identity;
     checker->nodes[node].identity = identity;
     checker->nodes[node].own = HISTORY_NONE;
     checker->nodes[node].closed = HISTORY_NONE;

@@ -186,7 +186,7 @@ static bool may_believe(struct checker *checker, unsigned number, unsigned membe
 {
     const struct history_event *asked = &checker->history.events[event];
 
-    for (unsigned i = member; i < checker->node_max; i++) {
+    for (unsigned i = member; i < (checker->has_clones ? checker->node_max : member + 1); i++) {
         const struct node_record *other = &checker->nodes[i];
 
         if (other->identity != checker->nodes[member].identity)

@@ -127,6 +127,7 @@ struct checker {
     struct history history;
     struct node_record *nodes;
     unsigned node_max;
+    bool has_clones;            /* Some nodes have one identity. */
     bool has_away;              /* Some node never starts again. */
     uint64_t delivered_before;  /* For new nodes, as in checker_begin_at(). */
     struct pair *pairs;         /* The keys of boxes: node_max * node_max. */

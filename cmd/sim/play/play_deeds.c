@@ -125,7 +125,8 @@ static void change_nodes(struct play *play, const struct deed *deed)
             play->holders[i] = deed->number;
         play_at_node(play, statement, i);
     }
-    if (!play->failed && !play->is_refused &&
+    /* A start of a node that runs has nothing left to do. */
+    if (!play->failed && !play->is_refused && statement->kind != STATEMENT_START &&
         fitting < (statement->is_all || statement->every_ms > 0 ? 1 : node_set_count(deed->nodes)))
         play_omit(play, OMISSION_LEFT_OUT, statement->line);
     if (statement_has(statement, TRAIT_MACHINES)) {

@@ -8,6 +8,8 @@
 #include "cmd/sim/world/world.h"
 #include "gossip/base/splitmix.h"
 
+enum { SIM_HINTS = 16384 };
+
 /* A peer of a node, as it was after that node's last run. */
 struct sim_peer {
     uint8_t key[8]; /* The beginning of it; all zero: not seen yet. */
@@ -30,7 +32,8 @@ struct sim {
         struct sim_peer *items;
         size_t capacity;
     } peers[SCRIPT_NODES_MAX];
-    bool has_keys; /* A put or a delete was asked for. */
+    uint32_t authors[SIM_HINTS]; /* By the beginning of an id: the journal's number, perhaps. */
+    bool has_keys;               /* A put or a delete was asked for. */
     uint64_t datagrams;
     uint64_t bytes;
     struct splitmix lots; /* For the moments at which power is lost. */

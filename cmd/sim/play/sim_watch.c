@@ -20,12 +20,21 @@ static unsigned node_of_key(const struct sim *sim, const uint8_t key[GOSSIP_KEY_
     return sim->nodes[number];
 }
 
+/* Clocks are read each second, and a search for each author would cost the square of their number.
+ */
 static uint32_t journal_number(struct sim *sim, struct gossip *gossip, uint32_t number,
                                struct gossip_author *ret_author)
 {
+    struct journal *journal = sim->base.journal;
+    uint32_t *hint;
+
     if (gossip_author(gossip, number, ret_author) < 0)
         abort(); /* The number is from a clock of this node, so it is known. */
-    return journal_author(sim->base.journal, ret_author->id, node_of_key(sim, ret_author->key));
+    hint = &sim->authors[(ret_author->id[0] << 8 | ret_author->id[1]) % SIM_HINTS];
+    if (*hint >= journal->author_count ||
+        memcmp(journal->authors[*hint].id, ret_author->id, GOSSIP_ID_SIZE) != 0)
+        *hint = journal_author(journal, ret_author->id, node_of_key(sim, ret_author->key));
+    return *hint;
 }
 
 uint32_t sim_author(struct sim *sim, struct gossip *gossip, uint32_t number)
