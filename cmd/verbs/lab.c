@@ -814,6 +814,7 @@ const struct command command_lab = {
     .options = lab_options,
     .json =
         "run: one object a line for each seed: passed, script, on, seed, set, end_ms, checks, "
+        "warnings, "
         "latency, latency_same_part, latency_other_part, heals, longest_gap, convergence_ms, "
         "events, deliveries, datagrams, bytes, by_push, by_exchange, reused_names, false_alarms, "
         "first_detection_ms, detection_ms, results, again; and after --seeds one of seeds, "

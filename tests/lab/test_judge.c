@@ -220,7 +220,7 @@ static void test_restored(void **state)
     show(&tale, 1, 0, 0, 1, CLOCK(1, 0, 0));
     show(&tale, 2, 1, 0, 1, CLOCK(1, 0, 0));
     show(&tale, 2, 2, 0, 1, CLOCK(1, 0, 0));
-    journal_backed_up(&tale.journal, 1);
+    journal_backed_up(&tale.journal, 1, STATEMENT_BACKUP);
     show(&tale, 3, 0, 0, 2, CLOCK(2, 0, 0));
     show(&tale, 4, 1, 0, 2, CLOCK(2, 0, 0));
     show(&tale, 4, 2, 0, 2, CLOCK(2, 0, 0));
@@ -344,7 +344,7 @@ static void test_monotonic(void **state)
     end(&tale);
     begin(&tale, "expect monotonic");
     read_clock(&tale, 0, CLOCK(1, 3, 0));
-    journal_backed_up(&tale.journal, 0);
+    journal_backed_up(&tale.journal, 0, STATEMENT_BACKUP);
     journal_restored(&tale.journal, 0, 2, 0);
     read_clock(&tale, 0, CLOCK(1, 2, 0)); /* a backup is. */
     expect_witness(&tale, "");
@@ -609,7 +609,7 @@ static void test_figures_of_restarts(void **state)
 
     (void)state;
     begin(&tale, "heal");
-    journal_backed_up(&tale.journal, 1);
+    journal_backed_up(&tale.journal, 1, STATEMENT_BACKUP);
     journal_ended(&tale.journal, 500, 2, 2, 137, NULL);
     show(&tale, 1000, 0, 0, 1, CLOCK(1, 0, 0));
     show(&tale, 1010, 1, 0, 1, CLOCK(1, 0, 0));

@@ -27,7 +27,8 @@
     "pause, resume, backup, restore, clone, skew, disk, put, delete, get, prune, leave, remove, "  \
     "evict, renew, admit, take-floor, topology, power-loss, drift, absent-after, restorable, "     \
     "push, "                                                                                       \
-    "exchange, persistence, fanout, choice, keep, program, run or expect"
+    "exchange, persistence, fanout, choice, keep, program, run, config, reboot, nat, move, name, " \
+    "invite, gossip or expect"
 
 static const struct {
     const char *text;
@@ -46,7 +47,7 @@ static const struct {
     {BYTES("nodes 2\ndelete n1 \"\\xff\"\n"),
      "2: found \"\\\\xff\", expected a key: 1 to 256 bytes of UTF-8, without \\x00"},
     {BYTES("nodes 2\ndelete n1 \"k\" \"v\"\n"),
-     "2: found \"v\", expected after and the name of a read, or the end of the line"},
+     "2: found \"v\", expected after READ, received-by N, or the end of the line"},
     {BYTES("nodes 2\nput n1 \"k\" \"v\" after r\n"),
      "2: found r, expected the name of an earlier read: get NODE \"KEY\" as NAME"},
     {BYTES("nodes 2\nget n1 \"j\" as r\ndelete n1 \"k\" after r\n"),
@@ -82,7 +83,7 @@ static const struct {
     {BYTES("nodes 2\nleave n1\nabsent-after 1s\n"),
      "3: found absent-after, expected it before all that happens"},
     {BYTES("nodes 2\nexpect member n1 gone\n"),
-     "2: found gone, expected active, silent, left, evicted or unknown"},
+     "2: found gone, expected active, alive, heard, silent, left, evicted or unknown"},
     {BYTES("nodes 2\npush maybe\n"), "2: found maybe, expected on or off"},
     {BYTES("nodes 2\nkill n1\npush off\n"), "3: found push, expected it before all that happens"},
     {BYTES("nodes 2\nevery 1s for 2s fanout 2\n"),
@@ -99,12 +100,13 @@ static const struct {
      "2: found n1, which does not run, expected one that runs: start or resume it first"},
     {BYTES("nodes 2\nexpect output * \"x\" 17\n"),
      "2: found 17, expected same, or what it prints in quotes, such as \"17\""},
-    {BYTES("nodes 2\nget n1 \"k\\#\"\n"), "2: found \"k\\\\#\", expected a text without \\# and "
-                                          "\\{N}: only publish, put, delete and run take them"},
+    {BYTES("nodes 2\nget n1 \"k\\#\"\n"),
+     "2: found \"k\\\\#\", expected a text without \\#, \\@ and "
+     "\\{N}: only publish, put, delete and run take them"},
     {BYTES("nodes 2\npublish n1 \"\\#\\#\\#\\#\\#\\#\\#\\#\\#\"\n"),
      "2: found more than 8 of \\# and \\{N} in a text, expected fewer"},
     {BYTES("nodes 2\npublish n1 \"\\{0}\"\n"),
-     "2: found a backslash in a text, expected one of \\\" \\\\ \\n \\t \\xNN \\# \\{N}"},
+     "2: found a backslash in a text, expected one of \\\" \\\\ \\n \\t \\xNN \\# \\@ \\{N}"},
     {BYTES("nodes 3\nload 5/s until +0s\n"),
      "2: found 0s, expected until when, a time such as 500ms, 10s, 2m or 1h, at most 24h, and not "
      "0"},
@@ -125,12 +127,11 @@ static const struct {
     {BYTES("nodes n1 n2,n3\n"),
      "1: found n2,n3, expected a name for a node: a letter, then letters, digits and . _ -, at "
      "most 32, and no word of the language"},
-    {BYTES("nodes n1-n5\n"),
-     "1: found n1-n5, expected how many nodes (5 makes n1 to n5), or the name "
-     "of each: n1 n2 n3"},
-    {BYTES("nodes a web1..web3\n"),
-     "1: found web1..web3, expected how many nodes (5 makes n1 to n5), "
-     "or the name of each: n1 n2 n3"},
+    {BYTES("nodes n1-n5\n"), "1: found n1-n5, expected how many nodes (5 makes n1 to n5), their "
+                             "names, or a range such as n1..n5"},
+    {BYTES("nodes a web3..web1\n"),
+     "1: found web3..web1, expected how many nodes (5 makes n1 to n5), "
+     "their names, or a range such as n1..n5"},
     {BYTES("nodes 1x\n"), "1: found 1x, expected how many nodes, a number from 1 to 300"},
     {BYTES("nodes kill\n"), "1: found kill, expected a name for a node: a letter, then letters, "
                             "digits and . _ -, at most 32, and no word of the language"},
@@ -206,7 +207,7 @@ static const struct {
     {BYTES("nodes 3\npublish n1 \"hello\n"),
      "2: found the end of the line in a text, expected \" behind it"},
     {BYTES("nodes 3\npublish n1 \"a\\q\"\n"),
-     "2: found a backslash in a text, expected one of \\\" \\\\ \\n \\t \\xNN \\# \\{N}"},
+     "2: found a backslash in a text, expected one of \\\" \\\\ \\n \\t \\xNN \\# \\@ \\{N}"},
     {BYTES("nodes 3\npublish n1 0\n"),
      "2: found 0, expected how many events, a number from 1 to 100000"},
     {BYTES("nodes 3\npublish n1 100001\n"),
@@ -291,11 +292,11 @@ static const struct {
     {BYTES("nodes 3\nexpect\n"),
      "2: found the end of the line, expected converged, no-loss, no-duplicates, causal, monotonic, "
      "clock, relation, events, deliveries, concurrent, values, same-values, pruned, member, "
-     "latency, datagrams, output or exit"},
+     "latency, datagrams, output, exit, ready, healthy, store, sent or refused"},
     {BYTES("nodes 3\nexpect happiness\n"),
      "2: found happiness, expected converged, no-loss, no-duplicates, causal, monotonic, clock, "
      "relation, events, deliveries, concurrent, values, same-values, pruned, member, latency, "
-     "datagrams, output or exit"},
+     "datagrams, output, exit, ready, healthy, store, sent or refused"},
     {BYTES("nodes 3\nexpect converged in 5s\n"),
      "2: found in, expected within, a node, or the end of the line"},
     {BYTES("nodes 3\nexpect converged within\n"),

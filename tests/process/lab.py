@@ -110,15 +110,14 @@ class LabTest(unittest.TestCase):
                     self.lab("run", name, "--seed", seed)
 
     def test_scenarios(self):
-        """Of each of the twenty-eight the page names a script that there is, or what it waits for."""
-        with open(os.path.join(EXAMPLES, "../../docs/reference/lab.md"), encoding="utf-8") as file:
-            part = file.read().split("\n## Scenarios\n")[1].split("\n## ")[0]
-        names = self.names()
-        for row in re.findall(r"(?m)^\| S\d.*$", part):
-            scripts = re.findall(r"`([a-z-]+)`", row)
-            self.assertTrue(scripts and set(scripts) <= set(names), row)
+        """Each of the twenty-eight is named by a script that there is, or the page names its test."""
+        part = self.read(EXAMPLES, "../../docs/reference/lab.md").split("\n## Scenarios\n")[1]
+        texts = [self.read(EXAMPLES, name + ".lab") for name in self.names()]
+        for number, path in re.findall(r"\b(S\d+)\b[^.;]*`(tests/[^`]+)`", part):
+            self.assertTrue(os.path.exists(os.path.join(EXAMPLES, "../..", path)), path)
+            texts.append(number)
         for number in range(1, 29):
-            self.assertRegex(part, rf"\bS{number}\b")
+            self.assertRegex("\n".join(texts), rf"\bS{number}\b")
 
     def test_slow_disk(self):
         """Who waits for its disk has told nobody; killed then, it has the event after its next start, as

@@ -80,6 +80,15 @@ class LocalTest(LabTest):
             counts = [sample["datagrams"] for sample in samples if "datagrams" in sample]
             self.assertGreater(counts[-1], counts[0] + 5, place)
 
+    def test_expectations(self):
+        self.assert_expectations("local")
+
+    def test_writes(self):
+        self.assert_writes("local")
+
+    def test_operations(self):
+        self.assert_operations("local")
+
     def test_values(self):
         for place in "sim", "local":
             with self.subTest(place=place):

@@ -48,6 +48,18 @@ class NetnsTest(LabTest):
     def test_same_clocks(self):
         self.assert_same_clocks("netns")
 
+    def test_expectations(self):
+        self.assert_expectations("netns")
+
+    def test_writes(self):
+        self.assert_writes("netns")
+
+    def test_operations(self):
+        self.assert_operations("netns")
+
+    def test_hosts(self):
+        self.assert_hosts("netns")
+
     def test_values(self):
         self.assert_values("netns")
 

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -13,6 +14,79 @@ GOSSIP = None
 EXAMPLES = None
 PATIENCE = 240
 OK, NO, USAGE, DAMAGED = 0, 1, 2, 65
+
+# After this n1 and n2 agree, n3 has written apart, n4 has stopped, and n5 has never heard anybody.
+STORY = """nodes 5 down n5
+    period 100ms
+    config n2 payload-max = 1KiB
+    config n3 unheard-after = 1s
+    put n1 "k" "old"
+    expect no-loss within 60s
+    expect ready within 60s
+    every 100ms for 1s prune n1
+    expect pruned n1 1 within 60s
+    stop n4
+    partition n3 | n5 | *
+    start n5
+    put n1 "k" "new"
+    publish n3 "apart"
+    publish n2 of 2KiB
+    expect converged n1 n2 within 60s
+    expect not healthy n3 within 60s
+    expect member n4 silent on n1 within 60s
+    """
+# What is true then, and what is false.
+EXPECTATIONS = {
+    "converged n1 n2": "converged n1 n3",
+    "same-values n1 n2": "same-values n1 n3",
+    "clock n1 {n1:2}": "clock n3 {n1:2}",
+    "clock n3:1 {n1:1 n3:1}": "clock n3:1 {n1:2 n3:1}",
+    "relation n1:2 n3:1 concurrent": "relation n1:2 n3:1 before",
+    "events n1..n3 2": "events n1 >= 3",
+    "deliveries n1..n3 6": "deliveries n1..n3 <= 5",
+    "concurrent 1": "concurrent 0",
+    'values n1 n2 "k" "new"': 'values n3 "k" "new"',
+    "pruned n1 1": "pruned n2 1",
+    "member n4 active on n1": "member n4 left on n1",
+    "member n3 n4 unknown on n5": "member n4 unknown on n1",
+    "member n2 alive on n1": "member n4 alive on n1",
+    "member n2 heard on n1": "member n4 heard on n1",
+    "latency max <= 1h": "latency max >= 1h",
+    "datagrams >= 1": "datagrams <= 1",
+    "exit n4 0": "exit n4 137",
+    "ready n1..n3": "ready n5",
+    "healthy n1": "healthy n3",
+    "store n1 <= 100MiB": "store n1 <= 1KiB",
+    "sent n1 >= 1": "sent n1 0",
+    "refused n2 1": "refused n1 1",
+}
+# These are true before anything goes wrong, and false after a node has lost its past.
+OF_HISTORY = ["no-loss", "no-duplicates", "causal", "monotonic"]
+FORGOTTEN = """nodes 2
+    persistence off
+    publish *
+    at 3s expect clock n1 {n1:1 n2:1}
+    kill n1
+    partition n1 | n2
+    start n1
+    publish n1
+    at 6s """
+SET_BACK_UNSEEN = """nodes 2
+    period 100ms
+    publish n1
+    expect no-loss within 60s
+    stop n2
+    run n1 "cp -a $GOSSIP_DIR/../n2 old"
+    start n2
+    publish n1
+    expect clock * {n1:2} within 60s
+    stop n2
+    run n1 "rm -r $GOSSIP_DIR/../n2 && mv old $GOSSIP_DIR/../n2"
+    partition n1 | n2
+    start n2
+    publish n2
+    expect clock n2 {n1:1 n2:1} within 60s
+    """
 
 
 def processes_of(place):
@@ -197,6 +271,134 @@ class LabTest(unittest.TestCase):
                          [None, None, key, None, None] + [key] * 6)
         self.assertEqual([line["node"] for line in lines
                           if line["what"] == "notice" and "refused" in line["text"]], ["n2"])
+
+    def verdict(self, script, place, *options, code=OK):
+        return json.loads(self.lab("run", self.write(script), "--on", place, "--json", *options, code=code)[0])
+
+    def warnings(self):
+        """Of the last run."""
+        verdict = json.loads(self.read("verdict.json"))
+        return {warning["what"]: warning["count"] for warning in verdict.get("warnings", [])}
+
+    def assert_judged(self, place, story, true, false):
+        """After the story, each of these is judged as said, and its `not` the other way."""
+        def lines(plain, negated):
+            return ["expect " + line for line in plain] + ["expect not " + line for line in negated]
+
+        self.verdict(story + "\n".join(lines(true, false)), place)
+        checks = self.verdict(story + "\n".join(lines(false, true)), place, code=NO)["checks"]
+        self.assertEqual([check["check"] for check in checks if not check["passed"]], lines(false, true))
+
+    def assert_expectations(self, place):
+        """Each kind of expectation can pass, and can fail."""
+        pairs = dict(EXPECTATIONS)
+        if place != "sim":  # There `output` needs a program: test_sim.c.
+            pairs['output n1 "echo a" "a"'] = 'output n1 "echo a" "b"'
+        self.assert_judged(place, STORY, pairs, pairs.values())
+        self.assert_judged(place, "nodes 2\npublish *\nexpect events * 2 within 60s\n", OF_HISTORY, [])
+        story = FORGOTTEN if place == "sim" else SET_BACK_UNSEEN
+        checks = self.verdict(story + "".join(f"expect {kind}\nexpect not {kind}\n" for kind in OF_HISTORY),
+                              place, code=NO)["checks"]
+        self.assertEqual([check["check"] for check in checks if not check["passed"]],
+                         ["expect " + kind for kind in OF_HISTORY])
+        error = self.lab("check", self.write("nodes 1\nexpect luck\n"), code=DAMAGED)[1]
+        self.assertCountEqual(re.split(", | or ", error.strip().split(": ")[-1]),
+                              {line.split()[0] for line in [*pairs, *OF_HISTORY, "output"]})
+
+    def assert_writes(self, place):
+        """A ttl, copies, and settings that hold for one node and from its next start."""
+        self.verdict(r"""nodes 3
+            period 100ms
+            config n1 payload-max = 1KiB
+            put n1..n2 "up/\@" "\@" ttl 1s received-by 2
+            expect events * >= 2
+            expect values n1..n3 "up/n2" none within 60s
+            put n1 "kept" "v" ttl 1h received-by 2
+            expect values * "kept" "v"
+            config n2 payload-max = 1KiB
+            publish n1 n2 of 2KiB
+            expect refused n1 1
+            expect refused n2 0
+            stop n2
+            start n2
+            publish n2 of 2KiB
+            expect refused n2 1
+            """, place)
+        self.assertEqual(self.warnings(), {"refused": 2})
+
+    def assert_operations(self, place):
+        """Invitations, and the verbs for backups and keys."""
+        self.verdict("""nodes hub desk pod1..pod3 down desk pod1..pod3
+            period 100ms
+            publish hub
+            invite desk by hub rights admit,remove
+            invite any 1 of pod1 by desk expire-after 5s
+            invite pod2 by desk
+            expect events desk pod1 pod2 1 within 60s
+            expect member pod1 pod2 alive on desk within 60s
+            expect member pod3 unknown
+            kill pod1 pod2
+            expect not member pod1 active on hub desk within 120s
+            expect member pod2 active
+            stop desk
+            gossip renew node desk
+            start desk
+            expect member desk alive on hub within 60s
+            gossip backup desk
+            publish desk
+            expect events hub 2 within 60s
+            stop desk
+            cut desk <-> hub
+            gossip restore desk
+            start desk
+            expect events desk 1
+            heal
+            expect converged within 60s
+            expect no-loss
+            """, place)
+        self.assertEqual(self.warnings(), {"active-but-down": 1})
+
+    def assert_hosts(self, place):
+        """Nobody calls a node behind a NAT first; names are looked up; a reboot begins an epoch."""
+        self.verdict("""nodes a b c d down b d
+            period 100ms
+            config a c join =
+            config b join = a
+            config d join = c
+            nat a
+            start b
+            at 2s expect member b unknown on a
+            nat a off
+            expect member b alive on a within 120s
+            nat b
+            publish b
+            expect events a 1 within 60s
+            nat b
+            publish a
+            expect events b 2 within 120s
+            name c -> a
+            start d
+            expect member d alive on a within 60s
+            expect member d unknown on c
+            stop d
+            move a
+            publish a
+            expect events b 3 within 120s
+            """, place)
+        self.verdict("""nodes a b gone
+            period 100ms
+            config b restorable
+            publish b
+            expect events * 1 within 60s
+            kill gone
+            stop b
+            start b
+            publish b
+            expect clock a {b:2} within 60s
+            reboot b
+            publish b
+            expect clock a {b:2 b'2:2} within 60s
+            """, place)
 
     def assert_ends(self, place, phases):
         """Ctrl-C in any phase leaves no process and no file behind, and no results."""

@@ -40,6 +40,7 @@ scripts = {
   'lab_studies': {'args': with_scripts, 'timeout': 900},
   'lab_suites': {'args': with_scripts, 'timeout': 600},
   'lab_sweeps': {'args': with_scripts, 'timeout': 600},
+  'lab_verdicts': {'args': with_scripts, 'quick': true},
   'network': {'timeout': 300},
   'system_faults': {'alone': true},
 }

@@ -277,7 +277,9 @@ static bool sim_verb(struct stage *stage, enum statement_kind kind, unsigned nod
     return error >= 0 ||
            stage_refuse(stage, "the verb fails at %s: %s", sim->script->nodes[node].name,
                         error == GOSSIP_ERR_NOT_FOUND ? "it has no store yet"
-                                                      : gossip_strerror(error));
+                        : error == GOSSIP_ERR_SET_BACK
+                            ? "it may lack events of its own: publish one there first"
+                            : gossip_strerror(error));
 }
 
 static bool sim_invite(struct stage *stage, unsigned node, unsigned by, unsigned rights)

@@ -17,10 +17,10 @@ struct check {
     const struct script *script;
     enum process processes[SCRIPT_NODES_MAX]; /* As far as the script itself tells. */
     unsigned changed[SCRIPT_NODES_MAX];       /* The line that last changed it; 0: none. */
-    enum statement_kind
-        backups[SCRIPT_NODES_MAX]; /* What has made the last one; 0: there is none. */
-    struct node_set started;       /* These have run for certain. */
-    struct node_set pool;          /* The seed chooses guests from these, and few run at once. */
+    /* What has made the last backup; 0: there is none. */
+    enum statement_kind backups[SCRIPT_NODES_MAX];
+    struct node_set started; /* These have run for certain. */
+    struct node_set pool;    /* The seed chooses guests from these, and few run at once. */
     bool has_double[SCRIPT_NODES_MAX]; /* Two nodes have this key, so one of them will end. */
     uint64_t earliest_ms;              /* Earliest time of the present statement. */
     uint64_t latest_ms;

@@ -1,6 +1,4 @@
-/* The settings of nodes. Each becomes a line of a configuration file, which the node's own rows
- * read.
- */
+/* The settings of nodes. Each becomes a line of a configuration file, which a node's rows read. */
 #include "cmd/sim/script/script_reader.h"
 
 #include <inttypes.h>

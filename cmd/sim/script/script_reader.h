@@ -196,8 +196,7 @@ void reader_read_statement(struct reader *reader, struct statement *statement);
 
 void reader_read_expectation(struct reader *reader, struct statement *statement);
 void reader_read_write(struct reader *reader, struct statement *statement); /* put, delete */
-void reader_read_terms(struct reader *reader,
-                       struct statement *statement); /* The end of a write. */
+void reader_read_terms(struct reader *reader, struct statement *statement); /* of a write */
 void reader_read_config(struct reader *reader, struct statement *statement);
 void reader_read_get(struct reader *reader, struct statement *statement);
 void reader_read_values(struct reader *reader, struct statement *statement); /* expect values */

@@ -84,8 +84,9 @@ struct world_options {
     unsigned without;     /* Bits of enum without. */
     bool forgets; /* Nodes start without their clocks and events, and write at once. Needs unchecked
                      and WORLD_SQLITE. */
-    bool incurious; /* Nodes of world_configure() neither ask for versions nor watch their own
- health. Both cost datagrams. */
+    /* Nodes of world_configure() neither ask for versions nor watch their own health. Both cost
+     * datagrams. */
+    bool incurious;
     const struct rogue_ops *rogue; /* NULL: there is no rogue beside the nodes. */
     struct world_budget budget;
 };
@@ -445,8 +446,7 @@ bool world_takes_part(const struct world *world, unsigned node);
 /* Tells every node that is up of every eviction: the node that was told first may have lost it. */
 void world_tell_evictions(struct world *world);
 
-/* Adds a node and starts it; the second does not start it. UINT_MAX if there are nodes_max nodes.
- */
+/* Add a node, and the first also starts it. UINT_MAX if there are nodes_max nodes. */
 unsigned world_add(struct world *world);
 unsigned world_add_stopped(struct world *world);
 

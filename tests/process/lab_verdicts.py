@@ -1,0 +1,134 @@
+#!/usr/bin/env python3
+"""Verdicts that can be trusted, and scripts about what operators do, in the virtual world.
+
+usage: lab_verdicts.py GOSSIP EXAMPLES [NAME]...    EXAMPLES is the directory of scripts; NAMEs choose
+                                                    tests
+"""
+
+import os
+import re
+
+import labs
+from labs import DAMAGED, NO
+
+
+class VerdictTest(labs.LabTest):
+    def play(self, script, code=labs.OK):
+        return self.verdict(script, "sim", code=code)
+
+    def failed(self, script):
+        return [(check["line"], check["witness"]) for check in self.play(script, NO)["checks"]
+                if not check["passed"]]
+
+    def refusal(self, script, *options):
+        return self.lab("check", self.write(script), *options, code=DAMAGED)[1]
+
+    def test_expectations(self):
+        self.assert_expectations("sim")
+
+    def test_writes(self):
+        self.assert_writes("sim")
+
+    def test_operations(self):
+        self.assert_operations("sim")
+
+    def test_hosts(self):
+        self.assert_hosts("sim")
+
+    def test_not_holds_at_each_node(self):
+        self.assertEqual(self.failed("nodes 3\npartition n1 | *\npublish n1\nexpect not events * 1\n"
+                                     "expect not events n2 n3 1\n"), [(4, ["it holds at n1"])])
+
+    def test_not_fails_where_nothing_can_be_judged(self):
+        lines = ["ready n2", "converged n1 n2", 'values n2 "k" "v"', "latency max <= 1s", "clock n1:1 {n1:1}",
+                 "relation n1:1 n1:2 before", "datagrams <= 1 per event", "member n1 active on n2"]
+        failed = self.failed("nodes 2\nkill any 1 of n2\n" + "".join(f"expect not {line}\n" for line in lines))
+        self.assertEqual(len(failed), len(lines), failed)
+
+    def test_heard_through_another(self):
+        self.play("nodes 3\nat 9s cut n1 <-> n3\nat 2m expect member n3 heard on n1\n"
+                  "expect not member n3 alive on n1\nkill n3\nexpect not member n3 heard within 9m\n")
+
+    def test_warnings(self):
+        for script, expected in {
+                "publish n1\nkill n2\nexpect events n1 1": {},
+                "load 1/s for 9s\nat 20s expect events * 10": {},
+                "load 1/s for 9s\nexpect events * <= 5\nat 20s expect causal": {"early-check": 1},
+                "expect causal\npublish n1 3\nat 9s heal": {"unchecked-write": 3, "unchecked-change": 1},
+                "expect causal\ncut n1 -> n2\nkill n1": {"unchecked-change": 2},
+                "at 5s disk n1 full\npublish n1 3 of 60KiB\nat 1m expect refused n1 3": {"refused": 3},
+                "at 5s kill n2\npublish n1 received-by 1\nexpect refused n1 1": {"unconfirmed": 1},
+                "at 5s disk n1 slow 5s\npublish n1\nkill n1\nexpect causal": {"unanswered": 1},
+                "kill n1\nload 1/s on n1 for 2s\nevery 1s for 1s publish n1\nat 9s expect causal": {"left-out": 5},
+                "kill *\nkill any 1\nexpect causal": {"left-out": 1},
+                "at 1s config n1 keep = 5\nexpect causal": {"unread-config": 1},
+                "at 5s kill n2\nexpect member n2 active": {"active-but-down": 1}}.items():
+            with self.subTest(script=script):
+                self.play("nodes 2\n" + script + "\n")
+                self.assertEqual(self.warnings(), expected)
+
+    def test_warnings_are_shown_everywhere(self):
+        name = self.write("nodes 2\nconfig * payload-max = 1KiB\npublish * of 2KiB\nexpect no-loss\n")
+        for arguments, count in ((name,), 2), ((name, "--seeds", "1..3"), 6), ((name, name), 2):
+            self.assertIn(f"warning: writes that were refused: {count}\n", self.lab("run", *arguments)[0])
+
+    def test_each_setting_is_honoured_or_refused(self):
+        """All options of a node, so that a new one cannot be ignored."""
+        with open(os.path.join(labs.EXAMPLES, "../../docs/reference/cli.md"), encoding="utf-8") as file:
+            page = file.read().split("\n## node\n")[1].split("\n## ")[0]
+        names = set(re.findall(r"(?m)^- `--([a-z-]+)", page))
+        self.assertLessEqual({"store-max", "http", "listen"}, names)
+        for name in names:
+            out, err = self.start("check", self.write(f"nodes 2\nconfig n1 {name} = ?\n")).communicate()
+            self.assertRegex(err, f":2: found .*({name}|\\?)", out)
+        self.assertRegex(self.refusal("nodes 1\nconfig n1 http = 127.0.0.1:0\n"),
+                         ":2: found http, which needs real processes.*--on local")
+
+    def test_settings_decide(self):
+        self.play("nodes 3\nconfig n1 keep = 2\nat 5s publish n1 9\n"
+                  "expect pruned n1 >= 7 within 5m\nexpect pruned n2 n3 0\n")
+        self.play("nodes 2\nconfig n1 store-max = 8MiB\nevery 1s for 199s publish n1 of 60KiB\n"
+                  "at 4m expect store n1 <= 8MiB\nexpect store n2 >= 11MiB\n")
+
+    def test_refused(self):
+        for line, error in {
+                "config n1": "nodes and a setting", "config n1 luck = 7": "luck",
+                "config n1 listen = 1": "the lab chooses", "config n1 join = n9": "expected a node",
+                "config n1 period = soon": "n1 refuses", "kill n1..n4": "there is no n4",
+                "kill n1 n1..n2": "each node once", "invite n1 by n2": "founds the cluster",
+                "invite n2 by n1": "expected a new node", "invite n3 by n1 rights all": "admit,remove",
+                "gossip restore n3": "no backup", "gossip backup n3\nrestore n3": "expected gossip restore",
+                "gossip renew node n1": "does not run", "gossip compact n1": "backup, restore or renew",
+                "publish n1 \"a\" ttl 1s": "received-by N", "name n1 n2": "-> and the nodes",
+                "nat n1 always": "how long a mapping", "expect store n1 5": "<= or >="}.items():
+            self.assertIn(error, self.refusal(f"nodes 3 down n3\n{line}\n"))
+        for line in "reboot n1", "nat n1", "move n1", "name n1 -> n1":
+            self.assertIn("--on sim or netns", self.refusal(f"nodes 1\n{line}\n", "--on", "local"))
+
+    def test_new_words_are_names(self):
+        self.play("""nodes config reboot nat move name invite gossip not ready heard ttl received-by keep node
+            config keep nat keep = 5
+            config ready restorable
+            nat nat
+            publish ttl received-by
+            at 9s reboot reboot
+            stop node
+            gossip renew node node
+            expect not events not 0
+            expect ready ready
+            expect member heard heard on not within 1m
+            """)
+
+    def test_ranges(self):
+        self.play("nodes a pod08..pod11\npublish pod09..pod10\nexpect clock a {pod09:1 pod10:1} within 1m\n")
+
+    def test_keys_and_backups_in_any_order(self):
+        """The checker follows a node through two new keys, and back to a backup under an old one."""
+        self.play("nodes 3\npublish *\nat 5s gossip backup n2\n" + "".join(
+            f"publish n2\nat +5s stop n2\n{verb} n2\nstart n2\n"
+            for verb in ("gossip renew node", "gossip renew node", "gossip restore")) +
+            "publish n2\nexpect events * 7 within 1m\nexpect converged within 1m\n")
+
+
+if __name__ == "__main__":
+    labs.main()
