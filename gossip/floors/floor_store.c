@@ -1,5 +1,6 @@
 #include "gossip/floors/floor_store.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,7 +10,9 @@
 #include "gossip/history/branch.h"
 #include "gossip/history/departure.h"
 #include "gossip/history/first_epoch.h"
+#include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
+#include "gossip/values/stretches.h"
 
 enum {
     MARKS = sizeof(struct floor_marks) / sizeof(uint64_t),
@@ -130,6 +133,17 @@ static int load_base(struct gossip_node *node, struct author *author)
     return GOSSIP_OK;
 }
 
+void floor_start(struct gossip_node *node)
+{
+    struct gossip_table *table = node->options.table;
+
+    if (table != NULL &&
+        table->ops->size >=
+            offsetof(struct gossip_table_ops, commit) + sizeof(table->ops->commit) &&
+        table->ops->commit != NULL && node_keeps_events(node))
+        node->floor.table = table;
+}
+
 int floor_load(struct gossip_node *node)
 {
     int error = GOSSIP_OK;
@@ -140,7 +154,6 @@ int floor_load(struct gossip_node *node)
     }
     if (error >= 0 && node->floor.exists)
         error = floor_read_marks(node->floor.table, SPACE_MARKS, &node->floor.marks);
-    node->delivery = node->floor.marks.last_gone;
     return error;
 }
 
@@ -212,17 +225,13 @@ int floor_commit_base(struct gossip_node *node, struct floor_commit *commit,
     struct gossip_record saved = {.kind = GOSSIP_RECORD_AUTHOR, .as.author = *record};
     int error = batch_save(&commit->records, &saved);
 
-    if (error >= 0 && last->frame.kind == GOSSIP_EVENT_LEAVE) {
-        error = departure_record(author, last->seq, &commit->records.arena, &saved);
-        if (error >= 0)
-            error = batch_save(&commit->records, &saved);
-    }
+    if (error >= 0 && last->frame.kind == GOSSIP_EVENT_LEAVE)
+        error = departure_save(&commit->records, author, last->seq);
     if (error < 0)
         return error;
     if (node_keeps_events(node))
         return add_entries(node, commit, author, base, last, mentions);
-    error = first_epoch_record(author, base->is_first_epoch, &commit->records.arena, &saved);
-    return error < 0 ? error : batch_save(&commit->records, &saved);
+    return first_epoch_save(&commit->records, author, base->is_first_epoch);
 }
 
 int floor_commit_raise(struct gossip_node *node, struct floor_commit *commit, struct gossip_dot dot)
@@ -269,7 +278,8 @@ int floor_commit_save(struct gossip_node *node, struct floor_commit *commit)
     int error;
 
     if (table == NULL)
-        return node->store->ops->save(node->store, records->records, records->record_count);
+        return node->options.store->ops->save(node->options.store, records->records,
+                                              records->record_count);
     if (commit->changes.kept.side == commit->marks.side) {
         commit->marks.kept += (uint64_t)commit->changes.growth;
         commit->marks.sum += commit->changes.sum;
@@ -287,6 +297,11 @@ int floor_commit_save(struct gossip_node *node, struct floor_commit *commit)
     if (error >= 0)
         node->floor.marks = commit->marks;
     return error;
+}
+
+void floor_note_marks(struct gossip_node *node, const struct floor_marks *marks)
+{
+    node->floor.marks = *marks;
 }
 
 bool floor_has_reserve(const struct gossip_node *node)
@@ -316,8 +331,7 @@ int floor_commit_apply(struct gossip_node *node, const struct floor_commit *comm
 {
     int error = GOSSIP_OK;
 
-    free(node->stretches); /* They may reach below the floor. */
-    node->stretches = NULL;
+    stretches_forget(node); /* They may reach below the floor. */
     for (size_t i = 0; i < commit->records.record_count && error >= 0; i++) {
         const struct gossip_record *record = &commit->records.records[i];
         struct author *author;
@@ -355,9 +369,9 @@ static int sweep_events(struct gossip_node *node, struct floor_commit *commit, u
         int result;
 
         litter.last = (struct gossip_dot){*number, 0};
-        result = floor == 0
-                     ? 0
-                     : node->store->ops->read(node->store, *number, 1, floor, note_litter, &litter);
+        result = floor == 0 ? 0
+                            : node->options.store->ops->read(node->options.store, *number, 1, floor,
+                                                             note_litter, &litter);
         if (result >= 0 && litter.last.seq > 0 && floor_commit_remove(commit, litter.last) < 0)
             return GOSSIP_ERR_NOMEM;
         if (result != 0)
@@ -388,4 +402,17 @@ int floor_sweep(struct gossip_node *node)
         node->floor.swept = swept;
     floor_commit_clear(&commit);
     return result;
+}
+
+void floor_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct author *author = sample->author;
+    uint64_t floor = author->stored.floor;
+
+    assert(floor <= author->stored.have);
+    assert((author->base != NULL) == (floor > 0 && node_keeps_events(node)));
+    assert(author->base == NULL || (author->base->chain.seq == floor && node->floor.exists));
+    assert(!node->reissue.has_diverged || floor_is_taking(&node->floor));
+    assert(author->diverged == 0 || (node->reissue.has_diverged && author->diverged > floor &&
+                                     members_is_self(node, author->stored.key)));
 }

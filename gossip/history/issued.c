@@ -1,6 +1,5 @@
 #include "gossip/history/issued.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "gossip/format/frame.h"
@@ -8,6 +7,7 @@
 
 void issued_look_again(struct gossip_node *node)
 {
+    node->reissue.has_issued = false; /* An event written again may now be cut off. */
     node->reissue.is_due = true;
     node->reissue.seeks = true;
     node->reissue.learn_ms = 0;
@@ -22,18 +22,8 @@ static int compare_hashes(const void *a, const void *b)
 
 static size_t issued_place(const struct reissue *reissue, const uint8_t *hash)
 {
-    size_t low = 0;
-    size_t high = reissue->issued_count;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (compare_hashes(reissue->issued[middle], hash) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return array_place(reissue->issued, reissue->issued_count, GOSSIP_HASH_SIZE, hash,
+                       compare_hashes);
 }
 
 bool issued_has(const struct reissue *reissue, const uint8_t *hash)
@@ -46,20 +36,17 @@ bool issued_has(const struct reissue *reissue, const uint8_t *hash)
 int issued_add(struct reissue *reissue, const uint8_t *hash)
 {
     size_t place = issued_place(reissue, hash);
+    void *issued;
 
     if (issued_has(reissue, hash))
         return GOSSIP_OK;
-    if (reissue->issued_count == reissue->issued_capacity) {
-        void *wider = array_reserve(reissue->issued, &reissue->issued_capacity,
-                                    reissue->issued_count + 1, GOSSIP_HASH_SIZE);
-
-        if (wider == NULL)
-            return GOSSIP_ERR_NOMEM;
-        reissue->issued = wider;
-    }
-    if (place < reissue->issued_count)
-        memmove(reissue->issued + place + 1, reissue->issued + place,
-                (reissue->issued_count - place) * GOSSIP_HASH_SIZE);
+    issued = array_reserve(reissue->issued, &reissue->issued_capacity, reissue->issued_count + 1,
+                           GOSSIP_HASH_SIZE);
+    if (issued == NULL)
+        return GOSSIP_ERR_NOMEM;
+    reissue->issued = issued;
+    memmove(reissue->issued + place + 1, reissue->issued + place,
+            (reissue->issued_count - place) * GOSSIP_HASH_SIZE);
     memcpy(reissue->issued[place], hash, GOSSIP_HASH_SIZE);
     reissue->issued_count++;
     return GOSSIP_OK;

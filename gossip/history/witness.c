@@ -44,26 +44,13 @@ static const char prefix[] = "seal ";
 
 enum { NAME_SIZE = sizeof(prefix) + 2 * GOSSIP_ID_SIZE };
 
-static void name_of(const struct author *author, char ret_name[NAME_SIZE])
-{
-    memcpy(ret_name, prefix, sizeof(prefix) - 1);
-    hex_write(author->stored.id, GOSSIP_ID_SIZE, ret_name + sizeof(prefix) - 1);
-}
-
 static int save(struct gossip_node *node, const struct author *author)
 {
-    struct gossip_record record = {.kind = GOSSIP_RECORD_META};
     const struct proof_half *half = author->stored_witness;
     char name[NAME_SIZE];
 
-    name_of(author, name);
-    record.as.meta.name =
-        (const char *)arena_copy(&node->batch.arena, (const uint8_t *)name, sizeof(name));
-    record.as.meta.bytes = arena_copy(&node->batch.arena, half->bytes, half->size);
-    record.as.meta.size = half->size;
-    if (record.as.meta.name == NULL || record.as.meta.bytes == NULL)
-        return GOSSIP_ERR_NOMEM;
-    return batch_save(&node->batch, &record);
+    hex_write_after(prefix, author->stored.id, GOSSIP_ID_SIZE, name);
+    return batch_save_bytes(&node->batch, name, half->bytes, half->size);
 }
 
 int witness_save(struct gossip_node *node)
@@ -106,7 +93,7 @@ int witness_load(struct gossip_node *node, const struct gossip_meta_record *meta
         struct author *author = node->authors.items[i];
         char name[NAME_SIZE];
 
-        name_of(author, name);
+        hex_write_after(prefix, author->stored.id, GOSSIP_ID_SIZE, name);
         if (strcmp(meta->name, name) != 0)
             continue;
         /* Ignore a witness that does not follow the last stored event: it is out of date. */
@@ -125,9 +112,9 @@ const struct proof_half *witness_of_run(const struct gossip_node *node, uint32_t
                                         const struct chain_owner *owner, const struct chain *chain)
 {
     if (peer == NO_PEER)
-        return node->imported_witness != NULL &&
-                       proof_half_follows(node->imported_witness, owner, chain)
-                   ? node->imported_witness
+        return node->step.imported_witness != NULL &&
+                       proof_half_follows(node->step.imported_witness, owner, chain)
+                   ? node->step.imported_witness
                    : NULL;
     for (size_t i = 0; i < WITNESSES_OF_PEER; i++) {
         const struct proof_half *half = node->peers.items[peer]->witnesses[i];
@@ -146,7 +133,7 @@ enum gossip_verdict witness_receive(struct gossip_node *node, uint32_t number,
 
     if (number == NO_PEER)
         return GOSSIP_DATAGRAM_UNASKED;
-    if (node->read_only)
+    if (node->space.is_read_only)
         return GOSSIP_DATAGRAM_NO_ROOM;
     peer = node->peers.items[number];
     if (!proof_half_verify(node->crypto, node->identity->cluster, half, hash))

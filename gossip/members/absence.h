@@ -41,6 +41,12 @@ void absence_note_saved(struct gossip_node *node);
 /* node was made again from the store: it takes the times of stale, which are newer. */
 void absence_keep(struct gossip_node *node, const struct gossip_node *stale);
 
+/* An exchange has shown that peer has the same as we. */
+void absence_note_in_step(struct peer *peer);
+
+/* Plans the first save. */
+void absence_start(struct gossip_node *node);
+
 /* At a start: whether a meta record holds the times, and loading it after the peers. */
 bool absence_is_in(const struct gossip_meta_record *meta);
 void absence_load(struct gossip_node *node, const struct gossip_meta_record *meta);

@@ -5,6 +5,7 @@
  */
 #include "gossip/members/standing.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "gossip/members/members.h"
@@ -37,12 +38,11 @@ static const struct signed_record *find_eviction(const struct gossip_node *node,
 {
     for (size_t i = 0; i < node->records.eviction_count; i++) {
         const struct signed_record *record = node->records.evictions[i];
-        struct wire_arena arena;
         struct eviction eviction;
 
         if (!(is_settled && record->is_fresh) &&
             eviction_may_name(record->bytes, record->size, key) &&
-            eviction_read(node->crypto, &arena, record->bytes, record->size, &eviction) &&
+            record_eviction(node->crypto, record, &eviction) &&
             (spared == NULL ? excludes(node, &eviction, key) : voids(&eviction, key, spared)))
             return record;
     }
@@ -64,7 +64,7 @@ static const struct signed_record *void_by(const struct gossip_node *node,
 
 bool standing_is_void(const struct gossip_node *node, const struct certificate *certificate)
 {
-    return node->has_evictions && void_by(node, certificate, false) != NULL;
+    return node->standing.has_evictions && void_by(node, certificate, false) != NULL;
 }
 
 /* Finds an eviction because of which no certificate admits key; NULL if one does. */
@@ -75,11 +75,9 @@ static const struct signed_record *all_void_by(const struct gossip_node *node, c
 
     for (size_t i = 0; i < node->records.count; i++) {
         const struct signed_record *record = node->records.items[i];
-        struct wire_arena arena;
         struct certificate certificate;
 
-        if (record->type != GOSSIP_SIGNED_CERTIFICATE ||
-            !certificate_read(node->crypto, &arena, record->bytes, record->size, &certificate) ||
+        if (!record_certificate(node->crypto, record, &certificate) ||
             memcmp(certificate.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
         end = void_by(node, &certificate, is_settled);
@@ -95,7 +93,7 @@ static const struct signed_record *find_end(const struct gossip_node *node, cons
     const struct certificate *known = members_certificate(node, key);
     const struct signed_record *end;
 
-    if (!node->has_evictions)
+    if (!node->standing.has_evictions)
         return NULL;
     end = find_eviction(node, key, NULL, is_settled);
     /* Most members have only one certificate, signed by the cluster's key. */
@@ -134,11 +132,7 @@ static void let_go(struct gossip_node *node, uint32_t number)
     forget_targets(node, number);
     if (peer->state == GOSSIP_PEER_ALIVE)
         node_hearing_changed(node);
-    peer->state = GOSSIP_PEER_UNREACHED;
-    peer->exchange = EXCHANGE_NONE;
-    peer->in_step = false;
-    peer->check_ms = 0;
-    peer->pull.open = false;
+    peer_note_lost(peer, GOSSIP_PEER_UNREACHED);
     peers_stir(&node->peers);
 }
 
@@ -152,7 +146,7 @@ int standing_review(struct gossip_node *node, uint32_t number)
     if (peer->end == NULL || was_out)
         return GOSSIP_OK;
     if (peer->state == GOSSIP_PEER_ALIVE)
-        peer->is_untold = node->has_untold = true;
+        peer->is_untold = node->standing.has_untold = true;
     let_go(node, number);
     return GOSSIP_OK;
 }
@@ -160,10 +154,10 @@ int standing_review(struct gossip_node *node, uint32_t number)
 /* If this node is out itself, it stops talking: no peer would listen. */
 static int review_self(struct gossip_node *node)
 {
-    bool was_out = node->end != NULL;
+    bool was_out = node->standing.end != NULL;
 
-    node->end = standing_end(node, node->identity->key);
-    if (node->end == NULL || was_out)
+    node->standing.end = standing_end(node, node->identity->key);
+    if (node->standing.end == NULL || was_out)
         return GOSSIP_OK;
     for (uint32_t i = 0; i < node->peers.count; i++)
         let_go(node, i);
@@ -174,7 +168,7 @@ int standing_evicted(struct gossip_node *node, const struct eviction *eviction)
 {
     int error = GOSSIP_OK;
 
-    node->has_evictions = true;
+    node->standing.has_evictions = true;
     for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
         const struct certificate *certificate = &node->peers.items[i]->certificate;
 
@@ -189,8 +183,8 @@ int standing_evicted(struct gossip_node *node, const struct eviction *eviction)
 
 int standing_start(struct gossip_node *node)
 {
-    node->has_evictions = node->records.eviction_count > 0;
-    if (!node->has_evictions)
+    node->standing.has_evictions = node->records.eviction_count > 0;
+    if (!node->standing.has_evictions)
         return GOSSIP_OK;
     for (uint32_t i = 0; i < node->peers.count; i++) {
         int error = standing_review(node, i);
@@ -199,4 +193,27 @@ int standing_start(struct gossip_node *node)
             return error;
     }
     return review_self(node);
+}
+
+int standing_note_right(struct gossip_node *node, struct peer *peer,
+                        const struct certificate *certificate)
+{
+    bool *may_evict = peer == NULL ? &node->standing.may_evict : &peer->may_evict;
+
+    if (*may_evict || !certificate_may_evict(certificate))
+        return GOSSIP_OK;
+    *may_evict = true;
+    return node->standing.has_evictions ? standing_start(node) : GOSSIP_OK;
+}
+
+void standing_check(const struct gossip_node *node, const struct sample *sample)
+{
+    size_t out = 0;
+
+    assert(node->standing.has_evictions == (node->records.eviction_count > 0));
+    if (sample->peer != NULL && sample->peer->state == GOSSIP_PEER_ALIVE)
+        assert(sample->peer->end == NULL && node->standing.end == NULL);
+    for (size_t i = 0; i < node->peers.count && sample->is_whole; i++)
+        out += node->peers.items[i]->end != NULL;
+    assert(out == node->peers.out_count || !sample->is_whole);
 }

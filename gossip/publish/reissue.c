@@ -1,8 +1,10 @@
 #include "gossip/publish/reissue.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/history/issued.h"
 #include "gossip/members/cuts.h"
 #include "gossip/publish/branch_fetch.h"
@@ -53,7 +55,7 @@ static bool has_forked(const struct gossip_node *node)
 /* Until when to wait for peers that are not alive. */
 static uint64_t silent_ms(const struct gossip_node *node)
 {
-    uint64_t patience = (uint64_t)SILENT_PERIODS * node->period_ms;
+    uint64_t patience = (uint64_t)SILENT_PERIODS * node->options.period_ms;
 
     return node->reissue.learn_ms - LEARN_MS + (patience < LEARN_MS ? patience : LEARN_MS);
 }
@@ -104,8 +106,7 @@ static bool has_learnt(const struct gossip_node *node, bool *ret_is_alone)
         if (is_alive && has_shown(node, peer))
             continue;
         waits = true;
-        if (until_ms < peer_until_ms)
-            until_ms = peer_until_ms;
+        until_ms = most(until_ms, peer_until_ms);
     }
     if (*ret_is_alone || waits_for_past(node, &reissue->waiting[0]))
         return false;
@@ -118,7 +119,7 @@ static uint64_t ask_list_ms(const struct gossip_node *node, const struct peer *p
     if (peer->state != GOSSIP_PEER_ALIVE || has_shown(node, peer) ||
         peer->exchange != EXCHANGE_NONE)
         return UINT64_MAX;
-    return peer->exchanges == 0 ? 0 : peer->asked_ms + node->period_ms;
+    return peer->exchanges == 0 ? 0 : peer->asked_ms + node->options.period_ms;
 }
 
 /* Asks the peers for lists of what they hold. */
@@ -135,8 +136,7 @@ static void learn(struct gossip_node *node, bool is_alone)
 
         if (ask_list_ms(node, peer) > node->now_ms)
             continue;
-        peer_want_exchange(peer);
-        peer_stir(&node->peers, peer);
+        peer_want_exchange(&node->peers, peer);
     }
 }
 
@@ -185,8 +185,7 @@ static void begin_anew(struct reissue *reissue)
     reissue->is_full = false;
     reissue->is_due = true;
     reissue->seeks = true;
-    for (size_t i = 0; i < reissue->fetch_count; i++)
-        reissue->fetches[i].cut = 0;
+    branch_fetches_repeat(reissue);
 }
 
 static int write_waiting(struct gossip_node *node)
@@ -221,9 +220,10 @@ static int write_waiting(struct gossip_node *node)
 static bool may_write(const struct gossip_node *node)
 {
     /* A floor may bring copies that we have forgotten, and values that a copy must spare. */
-    if (node->floor.is_taking && !(node->floor.is_turning && node->reissue.has_diverged))
+    if (floor_is_taking(&node->floor) &&
+        !(node->floor.stage == FLOOR_TURNING && node->reissue.has_diverged))
         return false;
-    return node_keeps_events(node) && !node->has_left && !node->read_only &&
+    return node_keeps_events(node) && !node->has_left && !node->space.is_read_only &&
            epoch_may_write(node) && !cuts_key_is_evicted(node, node->identity->key);
 }
 
@@ -282,7 +282,7 @@ uint64_t reissue_deadline(const struct gossip_node *node)
     for (size_t i = 0; i < reissue->fetch_count && reissue->fetching > 0; i++) {
         const struct branch_fetch *fetch = &reissue->fetches[i];
 
-        if (!fetch->is_done && fetch->due_ms < deadline)
+        if (fetch->stage != BRANCH_DONE && fetch->due_ms < deadline)
             deadline = fetch->due_ms;
     }
     if (reissue->fetching > 0 || reissue->waiting_count == 0)
@@ -294,14 +294,30 @@ uint64_t reissue_deadline(const struct gossip_node *node)
                        : silent_ms(node) > node->now_ms ? silent_ms(node)
                                                         : reissue->learn_ms;
 
-        if (due < deadline)
-            deadline = due;
+        deadline = least(deadline, due);
     }
     for (size_t i = 0; i < node->peers.count; i++) {
         uint64_t due = ask_list_ms(node, node->peers.items[i]);
 
-        if (due < deadline)
-            deadline = due;
+        deadline = least(deadline, due);
     }
     return deadline;
+}
+
+void reissue_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct reissue *reissue = &node->reissue;
+    size_t fetching = 0;
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < reissue->fetch_count; i++) {
+        assert((reissue->fetches[i].stage == BRANCH_DONE) == (reissue->fetches[i].lineage == NULL));
+        fetching += reissue->fetches[i].stage != BRANCH_DONE;
+    }
+    assert(fetching == reissue->fetching && fetching <= REISSUE_FETCHES_MAX);
+    for (size_t i = 0; i < reissue->waiting_count && sample->is_whole; i++) {
+        assert(i == 0 || reissue->waiting[i - 1].hlc <= reissue->waiting[i].hlc);
+        bytes += reissue->waiting[i].bytes;
+    }
+    assert(bytes == reissue->waiting_bytes || !sample->is_whole);
 }

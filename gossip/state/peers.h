@@ -49,7 +49,8 @@ enum {
     KEPT_OPEN_MAX = 4,
 };
 
-/* What we have asked a peer for and not yet received completely. */
+/* What we have asked a peer for and not yet received completely: pull.c. While it is open, the peer
+ * is alive, some part is missing, and the peer is due by both deadlines. */
 struct pull {
     bool open;
     uint64_t request;
@@ -62,8 +63,7 @@ struct pull {
         uint64_t had;  /* The author's cut here when we asked. */
     } wants[GOSSIP_WANTS_MAX];
     size_t want_count;
-    bool known_count;  /* Whether count is known: a part has told it. */
-    uint32_t count;    /* Parts of the answer. */
+    uint32_t count;    /* Parts of the answer; 0: no part has told that yet. */
     uint32_t received; /* Parts that have arrived. */
     uint8_t *seen;     /* A bit for each part that has arrived. */
     size_t seen_size;
@@ -157,7 +157,10 @@ enum peer_shown {
     SHOWN_ALL, /* It has no event at all that is missing here. */
 };
 
-/* Another member of the cluster. Below, "it" is this peer, and "we" are this node. */
+/* Another member of the cluster. Below, "it" is this peer, and "we" are this node.
+ *
+ * An alive peer has a proven boot and address, and is not out. It is due in time for the exchange
+ * that is open, wanted or planned. Any other peer is not in step and has no open exchange. */
 struct peer {
     uint32_t number;
     struct certificate certificate;
@@ -289,6 +292,7 @@ struct target {
     uint64_t interval_ms;  /* From that hello to the next; it grows each time. */
 };
 
+/* peers.c. No target is due before target_due_ms. */
 struct peers {
     struct peer **items;
     uint32_t *by_node; /* Peer numbers, ascending by node id. */
@@ -304,6 +308,7 @@ struct peers {
     struct deadlines due;
     uint64_t target_due_ms; /* When the next target is due; 0: compute it again. */
     uint64_t absent_due_ms; /* When the last hello is planned that goes to an absent member. */
+    uint64_t verdict_ms;    /* No peer's verdict_ms is earlier. */
     size_t next_woken;      /* The target that an own event wakes first. */
     bool has_leaning;       /* Some peer hears of events only from us, or did. */
 };
@@ -327,14 +332,16 @@ static inline void targets_stir(struct peers *peers)
 bool peer_has_open_exchange(const struct peer *peer);
 bool peer_wants_exchange(const struct peer *peer);
 
-void peer_want_exchange(struct peer *peer);
-void peer_want_no_exchange(struct peer *peer);
+void peer_want_exchange(struct peers *peers, struct peer *peer);
 void peer_begin_exchange(struct peer *peer);
 void peer_end_exchange(struct peer *peer); /* It was answered, or we wait no longer. */
 
 /* Notes that something valid has come from peer. So the peer is there: it has missed nothing, and
  * nobody need be asked about it any more. */
 void peer_note_heard(struct peer *peer, uint64_t now_ms);
+
+/* Notes that peer is silent, or out. We wait for nothing of it any more. */
+void peer_note_lost(struct peer *peer, enum gossip_peer_state state);
 
 /* Notes how long peer took to answer. */
 void peer_note_rtt(struct peer *peer, uint64_t rtt_ms);
@@ -356,6 +363,9 @@ void peers_note_opening(struct peers *peers, struct peer *peer, uint64_t now_ms)
 /* Whether peer seems to hear of events only from us. A node with one peer asks it every
  * KEEP_LEAST_MS when idle. A node with more peers asks them in turn, so less often. */
 bool peer_leans(const struct peer *peer);
+
+/* Peers that hear of events only from this node are due soon. */
+void peers_stir_leaning(struct peers *peers);
 
 /* The first 64 bits of a member's key. They tell members of the same name apart. */
 uint64_t peer_key_digits(const struct certificate *certificate);

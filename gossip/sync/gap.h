@@ -23,6 +23,9 @@ enum gossip_verdict gap_receive_page(struct gossip_node *node, uint32_t peer, st
  */
 int gap_review(struct gossip_node *node, uint32_t peer);
 
+/* An exchange has shown that peer has the same as we. */
+void gap_note_in_step(struct peer *peer);
+
 /* Lets the node take the floor of this peer. False if there is no gap that this would close. */
 bool gap_trust(struct gossip_node *node, struct peer *peer);
 
@@ -35,6 +38,7 @@ enum gossip_gap gap_state(const struct gossip_node *node, const struct peer *pee
 
 int gap_time(struct gossip_node *node);
 uint64_t gap_deadline(const struct gossip_node *node);
+void gap_check(const struct gossip_node *node, const struct sample *sample);
 
 /* For the driver, between two batches: saves a part of the floor. Returns 1 and a notice when all
  * is saved; then the node must be made again. Errors as in floor_store.h. */

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/members/lacks.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
@@ -68,7 +69,7 @@ static void narrow(struct peer *peer)
     uint32_t missing = peer->pull.count - peer->pull.received;
     bool is_probe = peer->window_limit != 0 && peer->window_bytes >= peer->window_limit;
 
-    if (peer->pull.known_count &&
+    if (peer->pull.count > 0 &&
         (missing < CROWDED_MIN || missing < peer->pull.count / CROWDED_PART)) {
         widen(peer);
         return;
@@ -78,7 +79,7 @@ static void narrow(struct peer *peer)
         peer->patience = WHOLES_MAX;
     peer->window_bytes = peer->window_bytes / 2 > GOSSIP_WINDOW_BYTES_MIN ? peer->window_bytes / 2
                                                                           : GOSSIP_WINDOW_BYTES_MIN;
-    if (peer->pull.known_count)
+    if (peer->pull.count > 0)
         peer->window_limit = peer->window_bytes;
     peer->wholes = 0;
 }
@@ -166,7 +167,7 @@ static uint64_t promise_end(const struct gossip_node *node, const struct peer *p
 static uint64_t pull_patience(const struct peer *peer)
 {
     unsigned fails = peer->pull.fails > FAILS_FREE ? peer->pull.fails - FAILS_FREE : 0;
-    uint64_t patience = peer_patience(peer) << (fails + (peer->acks && peer->pull.known_count));
+    uint64_t patience = peer_patience(peer) << (fails + (peer->acks && peer->pull.count > 0));
 
     return patience < PATIENCE_MAX_MS ? patience : PATIENCE_MAX_MS;
 }
@@ -180,7 +181,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     bool is_waiting;
     size_t size;
 
-    if (node->read_only || peer->state != GOSSIP_PEER_ALIVE)
+    if (node->space.is_read_only || peer->state != GOSSIP_PEER_ALIVE)
         return GOSSIP_OK;
     if (peer->pull.open) {
         peer->pull.again = true;
@@ -204,7 +205,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
         uint32_t author = authors_find(&node->authors, needs[i].author);
         size_t before = plan.message.want_count;
 
-        if ((node->without & WITHOUT_EXCHANGE) != 0 && author != node->self)
+        if ((node->lasting.without & WITHOUT_EXCHANGE) != 0 && author != node->self)
             continue;
         if ((needs[i].cut == 0 || author == NO_AUTHOR) &&
             budget_postpones_author(node, number, needs[i].author,
@@ -249,7 +250,6 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
 
     peer->pull.open = true;
     peer->pull.request = plan.message.request;
-    peer->pull.known_count = false;
     peer->pull.count = 0;
     peer->pull.received = 0;
     peer->pull.more = false;
@@ -268,16 +268,22 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
     return node_send(node, number, MESSAGE_PULL, message, size);
 }
 
+bool pull_takes_long_range(struct gossip_node *node, const struct peer *peer)
+{
+    if (peer->pull.open || node->pulls.records_from_ms > node->now_ms)
+        return false;
+    node->pulls.records_from_ms = node->now_ms + node->options.period_ms + 2 * peer_patience(peer);
+    return true;
+}
+
 /* We did not ask some peers because this one was to send the events. We ask them now. */
 static void ask_others(struct gossip_node *node, uint32_t number)
 {
     for (size_t i = 0; i < node->peers.count; i++) {
         struct peer *other = node->peers.items[i];
 
-        if (other->passed_over && i != number) {
-            peer_want_exchange(other);
-            peer_stir(&node->peers, other);
-        }
+        if (other->passed_over && i != number)
+            peer_want_exchange(&node->peers, other);
         other->passed_over = false;
     }
 }
@@ -322,12 +328,12 @@ static int window_whole(struct gossip_node *node, uint32_t number)
     if (peer->pull.records != 0)
         records_first_note_answer(peer, node->records.count > peer->pull.records);
     if (peer->pull.again)
-        peer_want_exchange(peer);
+        peer_want_exchange(&node->peers, peer);
     widen(peer);
     if (!peer->pull.brought)
         return GOSSIP_OK; /* The peer has no more than we do, whatever it claims. */
     if (!peer->pull.more) {
-        peer_want_exchange(peer); /* The next exchange shows whether that was all. */
+        peer_want_exchange(&node->peers, peer); /* The next exchange shows whether that was all. */
         return GOSSIP_OK;
     }
     for (size_t i = 0; i < count; i++) {
@@ -385,8 +391,9 @@ static void prolong_promise(struct gossip_node *node, uint32_t number,
     uint64_t end;
 
     if (tail_of(node, run->author) >= run->last)
-        pull->proven_ms = node->pulled_ms = node->now_ms;
-    lacks_note_part(node, peer, run);
+        pull->proven_ms = node->pulls.pulled_ms = node->now_ms;
+    if (lacks_note_part(node, peer, run))
+        node->pulls.pulled_ms = node->now_ms;
     end = pull->proven_ms + GOSSIP_PROMISES_MAX * (uint64_t)GOSSIP_PROMISE_MS;
     if (pull->promise_ms == UINT64_MAX || pull->promise_ms >= end)
         return;
@@ -409,9 +416,10 @@ static bool goes_on(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
 
-    if (peer->pull.dropped != node->stats.dropped || node->read_only)
+    if (peer->pull.dropped != node->stats.dropped || node->space.is_read_only)
         return false;
     peer->pull.promise_ms = promise_end(node, peer);
+    peer_stir(&node->peers, peer);
     for (size_t i = 0; i < peer->pull.want_count; i++) {
         struct pull_want *want = &peer->pull.wants[i];
         struct author *author;
@@ -443,7 +451,6 @@ static int expect_parts(struct pull *pull, uint32_t count)
         pull->seen_size = size;
     }
     memset(pull->seen + used, 0, size - used);
-    pull->known_count = true;
     pull->count = count;
     return GOSSIP_OK;
 }
@@ -457,7 +464,7 @@ int pull_note_part(struct gossip_node *node, uint32_t number, const struct wire_
                     (part->run.present || part->record.present || part->has_introduction);
 
     /* The answer may wait in a queue behind this part. */
-    if (pull->open && !pull->known_count && new_data && peer->acks)
+    if (pull->open && pull->count == 0 && new_data && peer->acks)
         postpone(node, number);
     /* No answer has more parts. */
     if (!pull->open || !part->has_request || part->request != pull->request ||
@@ -470,10 +477,10 @@ int pull_note_part(struct gossip_node *node, uint32_t number, const struct wire_
     /* Further windows would lie behind a run that we have not taken. */
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED && verdict != GOSSIP_DATAGRAM_DUPLICATE)
         pull->has_refused = true;
-    if (pull->known_count && part->count > pull->count &&
+    if (pull->count > 0 && part->count > pull->count &&
         (pull->has_refused || !goes_on(node, number))) {
         end_pull(node, number);
-        peer_want_exchange(peer);
+        peer_want_exchange(&node->peers, peer);
         return GOSSIP_OK;
     }
     if (part->count > pull->count) {
@@ -543,30 +550,32 @@ static size_t find_needs(struct gossip_node *node, uint32_t peer, struct need *n
 
 void pull_plan_repair(struct gossip_node *node)
 {
-    uint64_t soon_ms = node->now_ms + (node->has_new_wait ? WAIT_PATIENCE_MS : GAP_PATIENCE_MS);
+    uint64_t soon_ms =
+        node->now_ms + (node->held.has_new_wait ? WAIT_PATIENCE_MS : GAP_PATIENCE_MS);
 
-    if (node->repair_ms == UINT64_MAX || (node->has_new_wait && node->repair_ms > soon_ms))
-        node->repair_ms = soon_ms;
+    if (node->pulls.repair_ms == UINT64_MAX ||
+        (node->held.has_new_wait && node->pulls.repair_ms > soon_ms))
+        node->pulls.repair_ms = soon_ms;
 }
 
 /* Held-back events may depend on an event that no node has any more, because its author lost it. So
  * we ask less and less often while nothing is delivered. */
 static uint64_t repair_delay(struct gossip_node *node)
 {
-    uint64_t delay_ms = node->repair_delay_ms * 2;
+    uint64_t delay_ms = node->pulls.repair_delay_ms * 2;
 
-    if (node->repair_delay_ms == 0 || node->stats.delivered != node->repair_delivered)
+    if (node->pulls.repair_delay_ms == 0 || node->stats.delivered != node->pulls.repair_delivered)
         delay_ms = REPAIR_MS;
-    node->repair_delivered = node->stats.delivered;
-    node->repair_delay_ms = delay_ms < REPAIR_MAX_MS ? delay_ms : REPAIR_MAX_MS;
-    return node->repair_delay_ms;
+    node->pulls.repair_delivered = node->stats.delivered;
+    node->pulls.repair_delay_ms = delay_ms < REPAIR_MAX_MS ? delay_ms : REPAIR_MAX_MS;
+    return node->pulls.repair_delay_ms;
 }
 
 static int repair(struct gossip_node *node)
 {
     bool is_waiting = false;
 
-    node->has_new_wait = false;
+    held_note_wait(&node->held, false);
     if (node->now_ms > RUN_PATIENCE_MS)
         node->stats.dropped += runs_expire(&node->runs, node->now_ms - RUN_PATIENCE_MS);
     for (uint32_t i = 0; i < node->peers.count; i++) {
@@ -585,11 +594,11 @@ static int repair(struct gossip_node *node)
     }
     /* The peer that sent an event may not have what the event depends on. Then exchanges find it at
      * any other peer. After a while those of an idle node are enough. */
-    node->repair_ms = UINT64_MAX;
+    node->pulls.repair_ms = UINT64_MAX;
     if (is_waiting) {
         uint64_t delay_ms = repair_delay(node);
 
-        node->repair_ms = node->now_ms + delay_ms;
+        node->pulls.repair_ms = node->now_ms + delay_ms;
         if (delay_ms < REPAIR_MAX_MS)
             node_wake(node);
     } else if (node->runs.count > 0) {
@@ -613,9 +622,9 @@ int pull_time(struct gossip_node *node)
         end_pull(node, i);
         narrow(peer);
         peer->pull.fails += !peer->pull.brought && peer->pull.fails < FAILS_MAX;
-        peer_want_exchange(peer);
+        peer_want_exchange(&node->peers, peer);
     }
-    if (node->repair_ms <= node->now_ms)
+    if (node->pulls.repair_ms <= node->now_ms)
         return repair(node);
     return GOSSIP_OK;
 }
@@ -623,5 +632,19 @@ int pull_time(struct gossip_node *node)
 uint64_t pull_deadline(const struct gossip_node *node)
 {
     /* The deadlines of single pulls are those of their peers. */
-    return node->repair_ms;
+    return node->pulls.repair_ms;
+}
+
+void pull_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct peer *peer = sample->peer;
+
+    if (peer == NULL || !peer->pull.open)
+        return;
+    assert(peer->state == GOSSIP_PEER_ALIVE);
+    assert(peer->pull.count == 0 || peer->pull.received < peer->pull.count);
+    assert(peer->window_bytes >= GOSSIP_WINDOW_BYTES_MIN &&
+           peer->window_bytes <= GOSSIP_WINDOW_BYTES);
+    assert(peers_next_due(&node->peers, peer->number,
+                          least(peer->pull.deadline_ms, peer->pull.promise_ms)) == peer->number);
 }

@@ -432,10 +432,49 @@ static void test_budget(void **state)
     }
 }
 
+/* What a campaign does without a script: a guest behind a NAT finds its hub by name. */
+static void test_operators(void **state)
+{
+    struct world *world = world_create(&(struct world_options){
+        .seed = 1, .nodes = 1, .nodes_max = 2, .store = WORLD_SQLITE, .unconnected = true});
+    unsigned guest = world_add_stopped(world);
+    struct text reason = {0};
+
+    (void)state;
+    world_configure(world, guest, "unheard-after = 1min\n");
+    world_set_nat(world, guest, 30000);
+    assert_int_equal(world_invite(world, guest, 0, 0), GOSSIP_OK);
+    world_start(world, guest);
+    assert_false(world_is_ready(world, guest, &reason));
+    world_publish(world, 0, "first", 5);
+    world_run(world, 60000);
+    assert_true(world_is_ready(world, guest, &reason) && world_is_healthy(world, guest, &reason));
+    assert_int_equal(world_invite(world, guest, 0, 0), GOSSIP_ERR_EXISTS);
+
+    world_relocate(world, 0);
+    world_publish(world, 0, "second", 6);
+    assert_true(world_run_until(world, world_in_step, 300000));
+
+    assert_int_equal(world_restore_store(world, guest), GOSSIP_ERR_INVALID);
+    assert_int_equal(world_back_up_store(world, guest), GOSSIP_OK);
+    world_reboot(world, guest);
+    assert_int_equal(world_renew_node(world, guest), GOSSIP_OK);
+    assert_int_equal(world_restore_store(world, guest), GOSSIP_OK);
+    world_start(world, guest);
+    world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
+    world_run(world, 300000);
+    assert_false(world_is_healthy(world, guest, &reason));
+    assert_true(world_sent(world, guest) > 0 && world_store_size(world, guest) < 1 << 20);
+    require_sound(world);
+    text_clear(&reason);
+    world_destroy(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_budget),
+        cmocka_unit_test(test_operators),
         cmocka_unit_test(test_minute_over_memory),
         cmocka_unit_test(test_minute_over_sqlite),
         cmocka_unit_test(test_minute_with_sodium),

@@ -85,7 +85,7 @@ SET_BACK_UNSEEN = """nodes 2
     partition n1 | n2
     start n2
     publish n2
-    expect clock n2 {n1:1 n2:1} within 60s
+    expect clock n2 {n1:1 n2:2} within 60s
     """
 
 
@@ -302,7 +302,7 @@ class LabTest(unittest.TestCase):
         self.assertEqual([check["check"] for check in checks if not check["passed"]],
                          ["expect " + kind for kind in OF_HISTORY])
         error = self.lab("check", self.write("nodes 1\nexpect luck\n"), code=DAMAGED)[1]
-        self.assertCountEqual(re.split(", | or ", error.strip().split(": ")[-1]),
+        self.assertCountEqual(re.split(", | or ", error.strip().split("expected ")[-1]),
                               {line.split()[0] for line in [*pairs, *OF_HISTORY, "output"]})
 
     def assert_writes(self, place):

@@ -99,9 +99,9 @@ static void who_deletes_nothing(struct story *story)
 
         put(gossip, "a", TTL_MS);
         gossip->node->has_left = i == 0;
-        gossip->node->end = i == 1 ? &some_end : NULL;
+        gossip->node->standing.end = i == 1 ? &some_end : NULL;
         gossip->is_uncounted = i == 2;
-        gossip->node->read_only = i == 3;
+        gossip->node->space.is_read_only = i == 3;
         if (i == 4)
             gossip->options.transport = NULL;
         assert_int_equal(wait_for_delete(world, gossip, NULL), NEVER_MS);
@@ -461,16 +461,16 @@ static void full_disk_is_no_reason_to_prune(struct story *story)
 {
     struct gossip *gossip = begin_limited(story);
 
-    room_note_full(gossip);
+    room_note_full(gossip, false);
     assert_int_equal(use(gossip, PRUNES_AT), 0);
     usage.was_limited = gossip->room.is_full = true;
-    room_note_full(gossip);
+    room_note_full(gossip, false);
     assert_int_equal(use(gossip, PRUNES_AT), 0);
-    room_note_full(gossip);
+    room_note_full(gossip, false);
     assert_int_equal(use(gossip, PRUNES_AT - STEP), 0);
     pass(story->world, gossip, 10 * STORY_MINUTE_MS);
     assert_int_equal(use(gossip, PRUNES_AT), 0);
-    room_note_full(gossip);
+    room_note_full(gossip, false);
     assert_int_equal(use(gossip, PRUNES_AT - STEP + 1), 2);
     story_end(story);
 }
@@ -530,11 +530,11 @@ static void ordinary_batch_leaves_the_reserve(struct story *story)
     gossip->retry_ms = UINT64_MAX;
     assert_int_equal(need_of_run(gossip), GOSSIP_NEED_DELETE);
 
-    room_note_full(gossip); /* Not even the reserve was enough. */
+    room_note_full(gossip, false); /* Not even the reserve was enough. */
     room_brief(gossip);
-    assert_false(gossip->node->has_reserve);
+    assert_false(gossip->node->space.has_reserve);
     room_note_freed(gossip);
-    assert_true(gossip->node->has_reserve);
+    assert_true(gossip->node->space.has_reserve);
     story_end(story);
 }
 GUARD(ordinary_batch_leaves_the_reserve, WORLD_SQLITE)
@@ -586,19 +586,19 @@ static void floor_that_is_being_taken_is_left_alone(struct story *story)
     use(gossip, 0);
     floor->marks.is_littered = 1;
     assert_true(retention_has_work(gossip));
-    floor->is_taking = true; /* Its values gather on the side that a sweep empties. */
+    floor->stage = FLOOR_FILLING; /* Its values gather on the side that a sweep empties. */
     assert_false(retention_has_work(gossip));
-    floor->is_taking = false;
-    room_note_full(gossip);
-    floor->is_taking = true;
+    floor->stage = FLOOR_RESTING;
+    room_note_full(gossip, false);
+    floor->stage = FLOOR_FILLING;
     for (unsigned i = 1; i <= 5; i++) {
         assert_int_equal(gossip->room.floor_ms, 0);
-        room_note_full(gossip);
+        room_note_full(gossip, true);
     }
     gossip->options.store_max = GOSSIP_STORE_MAX_LEAST;
     room_brief(gossip);
-    assert_int_equal(floor->room_ms, gossip->node->now_ms + 2 * STORY_MINUTE_MS);
-    assert_int_equal(gossip->node->batch_bytes, GOSSIP_STORE_MAX_LEAST / 32);
+    assert_int_equal(gossip->node->space.floor_ms, gossip->node->now_ms + 2 * STORY_MINUTE_MS);
+    assert_int_equal(gossip->node->space.batch_bytes, GOSSIP_STORE_MAX_LEAST / 32);
     story_end(story);
 }
 GUARD(floor_that_is_being_taken_is_left_alone, WORLD_SQLITE)
@@ -646,7 +646,7 @@ static int save_before(struct gossip *gossip, const struct take *take)
 
     saver.finished = 0;
     for (unsigned i = 0; i < 100 && result == 1; i++)
-        result = saving_work(gossip, take);
+        result = floor_export_work(gossip, take);
     assert_int_not_equal(result, 1);
     return result < 0 ? result : (int)saver.finished;
 }
@@ -674,7 +674,7 @@ static void floor_waits_for_its_export(struct story *story)
             shown.last.hash = event.hash;
         assert_int_equal(gossip_vclock_set(&take.floors, gossip_self(gossip), rows[i].floor), 0);
         assert_int_equal(save_before(gossip, &take), rows[i].exports);
-        saving_end(gossip);
+        floor_export_end(gossip);
     }
     gossip->options.retention = NULL;
     gossip->options.saver = NULL;
@@ -685,12 +685,12 @@ static void floor_waits_for_its_export(struct story *story)
     others = 0;
     saver.write_error = GOSSIP_ERR_IO;
     assert_int_equal(save_before(gossip, &take), GOSSIP_ERR_IO);
-    saving_end(gossip);
+    floor_export_end(gossip);
     assert_int_equal(saver.finished, 0);
     saver.write_error = GOSSIP_OK;
     saver.finish_error = GOSSIP_ERR_FULL;
     assert_int_equal(save_before(gossip, &take), GOSSIP_ERR_FULL);
-    saving_end(gossip);
+    floor_export_end(gossip);
     assert_int_equal(saver.discarded, 2);
     saver.finish_error = GOSSIP_OK;
     count_notices(gossip, GOSSIP_NOTICE_EXPORTED);
@@ -699,7 +699,7 @@ static void floor_waits_for_its_export(struct story *story)
     assert_int_equal(save_before(gossip, &take), 0);
 
     /* One more event comes below the floor. */
-    gossip->node->floor.is_taking = true;
+    gossip->node->floor.stage = FLOOR_FILLING;
     put(gossip, "c", 0);
     assert_int_equal(save_before(gossip, &take), 1);
     gossip_vclock_clear(&take.floors);
@@ -740,7 +740,7 @@ static void floor_over_a_cut_names_values(struct story *story)
         put_fixed(mention + GOSSIP_ID_SIZE, rows[i].seen, 8);
         assert_int_equal(save_before(gossip, &take), rows[i].named > 0);
         assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_VALUE_DROPPED), rows[i].named);
-        saving_end(gossip);
+        floor_export_end(gossip);
     }
 
     /* The same for kept values. One that the floor does not cover stays. */
@@ -1450,13 +1450,14 @@ static void node_that_is_made_again_remembers(struct story *story)
     for (uint64_t unsaved = 0; unsaved < 2; unsaved++) {
         struct author *own = author_of(story->world, 0);
 
-        gossip->node->was_away = gossip->node->amnesia.was_set_back = true;
-        gossip->node->refused.count = 1;
+        gossip->node->lasting.start.was_away = gossip->node->lasting.start.was_set_back = true;
+        gossip->node->lasting.start.refused.count = 1;
         own->in_run.first_written = own->in_run.confirmed = 2 + unsaved;
         assert_int_equal(service_make_again(gossip), GOSSIP_OK);
         own = author_of(story->world, 0);
-        assert_true(gossip->node->was_away && gossip->node->amnesia.was_set_back);
-        assert_int_equal(gossip->node->refused.count, 1);
+        assert_true(gossip->node->lasting.start.was_away &&
+                    gossip->node->lasting.start.was_set_back);
+        assert_int_equal(gossip->node->lasting.start.refused.count, 1);
         assert_int_equal(own->in_run.first_written, unsaved ? 0 : 2);
         assert_int_equal(own->in_run.confirmed, 2);
     }

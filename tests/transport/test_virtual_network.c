@@ -1288,6 +1288,61 @@ static void test_held(void **state)
     end(&world);
 }
 
+/* Host 0 sends to host 1. Returns where that has seen it. */
+static struct gossip_address call_out(struct world *world)
+{
+    struct gossip_datagram datagram;
+
+    send_number(world, 0, 1, 7);
+    advance(world, 1);
+    assert_true(receive_one(world, 1, &datagram));
+    return datagram.address;
+}
+
+static bool gets_in(struct world *world, unsigned from, struct gossip_address to)
+{
+    struct gossip_datagram datagram = {to, (const uint8_t *)"x", 1};
+
+    world->transports[from]->ops->send(world->transports[from], &datagram, 1);
+    advance(world, 1);
+    return receive_one(world, 0, &datagram);
+}
+
+static void test_nat(void **state)
+{
+    struct world world = begin(&(struct virtual_link){.latency_ms = 1});
+    struct gossip_address first;
+    struct gossip_address second;
+
+    (void)state;
+    virtual_network_set_nat(world.network, 0, 1000);
+    assert_false(gets_in(&world, 1, address_of(0)));
+    first = call_out(&world);
+    assert_true(gets_in(&world, 1, first));
+    assert_false(gets_in(&world, 2, first));
+    assert_false(gets_in(&world, 1, address_of(0)));
+
+    advance(&world, 900); /* Only what goes out keeps a mapping, also across a restart. */
+    close_host(&world, 0);
+    open_host(&world, 0, 0);
+    assert_int_equal(call_out(&world).port, first.port);
+    advance(&world, 900);
+    assert_true(gets_in(&world, 1, first));
+    advance(&world, 100);
+    assert_false(gets_in(&world, 1, first));
+
+    second = call_out(&world);
+    assert_int_not_equal(second.port, first.port);
+    assert_false(gets_in(&world, 1, first));
+    virtual_network_set_nat(world.network, 0, 1000);
+    assert_false(gets_in(&world, 1, second));
+    assert_int_not_equal(call_out(&world).port, second.port);
+
+    virtual_network_set_nat(world.network, 0, 0);
+    assert_true(gets_in(&world, 2, address_of(0)));
+    end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1313,6 +1368,7 @@ int main(void)
         cmocka_unit_test(test_parts),
         cmocka_unit_test(test_close_and_open),
         cmocka_unit_test(test_moves),
+        cmocka_unit_test(test_nat),
         cmocka_unit_test(test_tap),
         cmocka_unit_test(test_tap_that_loses),
         cmocka_unit_test(test_inject),

@@ -11,6 +11,7 @@
 #include "cmd/base/text.h"
 #include "cmd/sim/checker/checker.h"
 #include "gossip/gossip.h"
+#include "gossip/state/floor.h"
 #include "store/virtual/virtual_disk.h"
 #include "transport/virtual.h"
 
@@ -126,7 +127,8 @@ struct world_stats {
     uint64_t published;
     uint64_t table_saves;
     uint64_t table_saves_failed;
-    uint64_t absence_saves; /* Saves of nothing but how long members are away. */
+    uint64_t floors[FLOOR_REASONS]; /* Floors that were taken, by their reason. */
+    uint64_t absence_saves;         /* Saves of nothing but how long members are away. */
 };
 
 /* Creates the nodes and starts them; each but the first joins the first two. Ends the process if
