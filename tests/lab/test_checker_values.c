@@ -176,7 +176,7 @@ static struct history_event *put_with_ttl(struct scene *scene)
 
 static void expire_another_key(struct scene *scene)
 {
-    put_with_ttl(scene)->key = "another";
+    put_with_ttl(scene)->key[0]++;
 }
 
 /* n1 forks with a put, and is about to learn of it. Returns the record of that put. */

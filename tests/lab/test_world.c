@@ -455,8 +455,8 @@ static void test_operators(void **state)
     world_publish(world, 0, "second", 6);
     assert_true(world_run_until(world, world_in_step, 300000));
 
-    assert_int_equal(world_restore_store(world, guest), GOSSIP_ERR_INVALID);
     assert_int_equal(world_back_up_store(world, guest), GOSSIP_OK);
+    assert_int_equal(world_restore_store(world, guest), GOSSIP_ERR_LOCKED);
     world_reboot(world, guest);
     assert_int_equal(world_renew_node(world, guest), GOSSIP_OK);
     assert_int_equal(world_restore_store(world, guest), GOSSIP_OK);

@@ -128,7 +128,8 @@ static void check_ends(const struct world *world, uint64_t injected)
     assert_int_equal(virtual_network_due(world->network), UINT64_MAX);
     assert_int_equal(stats.sent + stats.duplicated + injected,
                      stats.delivered + stats.astray + stats.lost + stats.lost_in_bursts +
-                         stats.lost_in_cuts + stats.lost_in_flaps + stats.lost_in_queues);
+                         stats.lost_in_cuts + stats.lost_in_flaps + stats.lost_in_queues +
+                         stats.lost_at_nats);
 }
 
 /* Sends many numbers from 0 to 1, one a millisecond, and lets them arrive. */
@@ -1340,6 +1341,7 @@ static void test_nat(void **state)
 
     virtual_network_set_nat(world.network, 0, 0);
     assert_true(gets_in(&world, 2, address_of(0)));
+    check_ends(&world, 0);
     end(&world);
 }
 

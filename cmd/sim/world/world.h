@@ -303,8 +303,8 @@ int world_renew_node(struct world *world, unsigned node);
 unsigned world_find_key(const struct world *world, const uint8_t key[GOSSIP_KEY_SIZE]);
 
 /* What `gossip backup` does, at a node that runs or is down, and `gossip restore`, at one that is
- * down. There is one such backup of each node. NOT_FOUND (there is no store, or no backup), and the
- * errors of the store. */
+ * down. There is one such backup of each node. NOT_FOUND (there is no store, or no backup),
+ * LOCKED (the node is up), and the errors of the store. */
 int world_back_up_store(struct world *world, unsigned node);
 int world_restore_store(struct world *world, unsigned node);
 
