@@ -69,7 +69,7 @@ static const struct {
     {BYTES("nodes 2\nexpect values * \"k\" within 1s\n"),
      "2: found within, expected none, newest, or values in quotes, such as \"pen\""},
     {BYTES("nodes 2\nexpect values * \"k\" newest \"a\" \"b\"\n"),
-     "2: found \"b\", expected received-by N, or the end of the line"},
+     "2: found \"b\", expected the end of the line"},
     {BYTES("nodes 2\nexpect same-values \"k\"\n"),
      "2: found \"k\", expected within, a node, or the end of the line"},
     {BYTES("nodes 2\nprune n1 5\n"),
