@@ -6,7 +6,9 @@
 
 #include "gossip/state/state.h"
 
-/* Loads the store, or prepares an empty one for a new node. Errors as gossip_node_create(). */
-int start_load(struct gossip_node *node, const struct gossip_node_config *config);
+/* Loads the store, or prepares an empty one for a new node. Sets *ret_saved_hlc to the stamp that
+ * needs no saving. Errors as gossip_node_create(). */
+int start_load(struct gossip_node *node, const struct gossip_node_config *config,
+               uint64_t *ret_saved_hlc);
 
 #endif
