@@ -464,7 +464,8 @@ static void test_operators(void **state)
     world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
     world_run(world, 300000);
     assert_false(world_is_healthy(world, guest, &reason));
-    assert_true(world_sent(world, guest) > 0 && world_store_size(world, guest) < 1 << 20);
+    assert_in_range(world_sent(world, guest), 1, 1000);
+    assert_in_range(world_store_size(world, guest), 4096, 1 << 20);
     require_sound(world);
     text_clear(&reason);
     world_destroy(world);
