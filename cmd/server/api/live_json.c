@@ -1,9 +1,9 @@
 /* GET /v1/live for programs. */
 #include "cmd/server/api/live.h"
 
+#include "cmd/answers/problems.h"
 #include "cmd/base/json_fields.h"
 #include "cmd/base/json_writer.h"
-#include "cmd/answers/problems.h"
 
 static void add_problems(const struct subject *subject, struct text *text)
 {

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "cmd/answers/health.h"
-#include "cmd/base/colour.h"
 #include "cmd/answers/problems.h"
+#include "cmd/base/colour.h"
 
 enum { STATE_WIDTH = 9, CELL_SIZE = 128 };
 

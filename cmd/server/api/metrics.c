@@ -9,9 +9,9 @@
 
 #include "cmd/answers/fields.h"
 #include "cmd/answers/health.h"
+#include "cmd/answers/problems.h"
 #include "cmd/client/directory.h"
 #include "cmd/server/api/exposition.h"
-#include "cmd/answers/problems.h"
 #include "cmd/server/node/process.h"
 #include "gossip/base/hex.h"
 #include "gossip/base/least.h"

@@ -8,8 +8,8 @@
 #include "cmd/answers/plain.h"
 #include "cmd/answers/subject.h"
 #include "cmd/server/api/api.h"
-#include "cmd/server/node/pruner.h"
 #include "cmd/server/api/census.h"
+#include "cmd/server/node/pruner.h"
 #include "gossip/values.h"
 
 /* A backup of the store, made while the node runs. */
