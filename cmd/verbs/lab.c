@@ -771,7 +771,7 @@ const struct command command_lab = {
     .offers = OFFER_WORDS_AND_FILES,
     .words = "run new list check up status wait down publish load link partition cut heal kill "
              "stop start pause resume backup restore clone put delete get prune leave remove evict "
-             "renew admit take-floor expect "
+             "renew admit take-floor config invite gossip reboot nat move name expect "
              "topology every report",
     .summary = "run experiments: crashes, partitions, bad links",
     .usage =
@@ -814,6 +814,7 @@ const struct command command_lab = {
     .options = lab_options,
     .json =
         "run: one object a line for each seed: passed, script, on, seed, set, end_ms, checks, "
+        "warnings, "
         "latency, latency_same_part, latency_other_part, heals, longest_gap, convergence_ms, "
         "events, deliveries, datagrams, bytes, by_push, by_exchange, reused_names, false_alarms, "
         "first_detection_ms, detection_ms, results, again; and after --seeds one of seeds, "

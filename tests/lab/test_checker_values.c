@@ -77,6 +77,11 @@ static void delete_instead(struct scene *scene)
     ask(scene, NULL, NULL)->deletes = true;
 }
 
+static void invent_ttl(struct scene *scene)
+{
+    ask(scene, NULL, NULL)->ttl_ms = 1000;
+}
+
 static void write_too_early(struct scene *scene)
 {
     char *context;
@@ -158,6 +163,22 @@ static void show_deleted_key(struct scene *scene)
     assert_true(world_read(scene->world, 0, &all, NULL));
 }
 
+/* n1 puts a value with a ttl beside n2's. Returns the record of that put. */
+static struct history_event *put_with_ttl(struct scene *scene)
+{
+    struct gossip_publication put = story_put_of("mine", scene->context);
+
+    put.ttl_ms = 10000;
+    assert_true(world_publish_with(scene->world, 0, &put));
+    world_run(scene->world, 1000);
+    return last_event(scene);
+}
+
+static void expire_another_key(struct scene *scene)
+{
+    put_with_ttl(scene)->key[0]++;
+}
+
 /* n1 forks with a put, and is about to learn of it. Returns the record of that put. */
 static struct history_event *fork_with_put(struct scene *scene, const char *context)
 {
@@ -200,6 +221,8 @@ static void test_crimes(void **state)
         {replace_beyond_cursor, INVARIANT_VALUES, "which its writer had not seen"},
         {change_key, INVARIANT_VALUES, "than it was asked to"},
         {delete_instead, INVARIANT_VALUES, "than it was asked to"},
+        {invent_ttl, INVARIANT_VALUES, "than it was asked to"},
+        {expire_another_key, INVARIANT_VALUES, "does not end the second's ttl"},
         {write_too_early, INVARIANT_VALUES, "lacks one that its writer had seen"},
         {refuse_as_missing, INVARIANT_VALUES, "without reason"},
         {refuse_as_foreign, INVARIANT_VALUES, "without reason"},

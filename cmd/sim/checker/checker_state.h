@@ -103,6 +103,7 @@ struct node_record {
     bool keeps_all;             /* It has a saver and no retention. */
     uint64_t starts;
     uint64_t running_ms;
+    uint64_t absent_ms;
     bool is_liar;
 };
 
@@ -126,6 +127,7 @@ struct checker {
     struct history history;
     struct node_record *nodes;
     unsigned node_max;
+    bool has_clones;            /* Some nodes have one identity. */
     bool has_away;              /* Some node never starts again. */
     uint64_t delivered_before;  /* For new nodes, as in checker_begin_at(). */
     struct pair *pairs;         /* The keys of boxes: node_max * node_max. */
@@ -141,7 +143,6 @@ struct checker {
     uint8_t (*gates)[GOSSIP_CLUSTER_SECRET_SIZE]; /* The secrets of renewals. */
     size_t gate_count;
     size_t gate_capacity;
-    uint64_t absent_ms;
     struct violation violation;
     struct checker_stats stats;
     struct wire_arena arena;

@@ -8,9 +8,11 @@
 #include "cmd/sim/world/world.h"
 #include "gossip/base/splitmix.h"
 
+enum { SIM_HINTS = 16384 };
+
 /* A peer of a node, as it was after that node's last run. */
 struct sim_peer {
-    const uint8_t *key; /* NULL: not seen yet. */
+    uint8_t key[8]; /* The beginning of it; all zero: not seen yet. */
     unsigned node;
     bool is_silent;
     uint64_t exchanges;
@@ -26,12 +28,12 @@ struct sim {
     unsigned numbers[SCRIPT_NODES_MAX]; /* To the world's nodes; UINT_MAX: none yet. */
     unsigned nodes[SCRIPT_NODES_MAX];   /* From the world's nodes. */
     bool is_up[SCRIPT_NODES_MAX];       /* As the journal has it. */
-    size_t owed[SCRIPT_NODES_MAX]; /* Publications that each node has neither shown nor refused. */
     struct sim_peers {
         struct sim_peer *items;
         size_t capacity;
     } peers[SCRIPT_NODES_MAX];
-    bool has_keys; /* A put or a delete was asked for. */
+    uint32_t authors[SIM_HINTS]; /* By the beginning of an id: the journal's number, perhaps. */
+    bool has_keys;               /* A put or a delete was asked for. */
     uint64_t datagrams;
     uint64_t bytes;
     struct splitmix lots; /* For the moments at which power is lost. */
@@ -58,7 +60,6 @@ void sim_copy_clock(struct sim *sim, struct gossip *gossip, const struct gossip_
                     struct counts *ret_counts);
 void sim_see_floor(struct sim *sim, unsigned number);
 void sim_see_ends(struct sim *sim, unsigned line);
-void sim_see_refusals(struct sim *sim);
 bool sim_goes_on(struct sim *sim);
 
 /* ---- sim_program.c ---- */
