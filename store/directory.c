@@ -81,20 +81,20 @@ static int explain_start(const char *path, bool is_observer, const char *detail,
             "%s/%s belongs to another node than %s/%s, or is damaged; put back the files that "
             "belong together, or if these do, run `gossip recover --dir %s`: it keeps them, "
             "and saves all that can be verified",
-            path, DIRECTORY_STORE, path, DIRECTORY_KEY, path);
+            path, DIRECTORY_STORE, path, DIRECTORY_KEY, shell_word(path).text);
     else if (error == GOSSIP_ERR_DAMAGED)
         return complaint_set(
             complaint, error,
             "what is stored in %s/%s contradicts itself%s%s; leave its files as they are, and "
             "run `gossip recover --dir %s`: it keeps them, and saves all that can be verified",
-            path, DIRECTORY_STORE, colon, detail, path);
+            path, DIRECTORY_STORE, colon, detail, shell_word(path).text);
     else if (error == GOSSIP_ERR_CLONED)
         return complaint_set(
             complaint, error,
             "another process runs with the key of %s, so this one has stopped; if this is the "
             "copy, `gossip recover --dir %s --new-key --name N --cluster KEYFILE` makes it a "
             "node of its own; if it is the original, end the copy, and start this one again",
-            path, path);
+            path, shell_word(path).text);
     else if (error == GOSSIP_ERR_NOMEM)
         return no_memory(path, complaint);
     else if (error == GOSSIP_ERR_PERMISSION && *detail)

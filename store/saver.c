@@ -20,7 +20,8 @@ enum { NAME_SIZE = 64 };
 
 struct file_saver {
     struct gossip_saver base;
-    FILE *file; /* NULL: no export is being written. */
+    FILE *file;    /* NULL: no export is being written. */
+    pid_t process; /* That writes it. */
     char *directory;
     char *part;  /* Its path while it is written. */
     char path[]; /* Of the last export. */
@@ -36,10 +37,14 @@ static int begin(struct file_saver *saver)
     if (descriptor < 0)
         return file_error(errno);
     saver->file = fdopen(descriptor, "w");
-    if (saver->file != NULL)
-        return GOSSIP_OK;
-    close(descriptor);
-    return GOSSIP_ERR_NOMEM;
+    if (saver->file == NULL) {
+        close(descriptor);
+        return GOSSIP_ERR_NOMEM;
+    }
+    /* The exit() of a child of fork() would write a buffer a second time. */
+    setvbuf(saver->file, NULL, _IONBF, 0);
+    saver->process = getpid();
+    return GOSSIP_OK;
 }
 
 static int saver_write(struct gossip_saver *base, const uint8_t *bytes, size_t size)
@@ -89,7 +94,8 @@ static void saver_discard(struct gossip_saver *base)
         return;
     fclose(saver->file);
     saver->file = NULL;
-    unlink(saver->part);
+    if (saver->process == getpid())
+        unlink(saver->part);
 }
 
 static bool is_of_store(const char *name)
@@ -130,14 +136,18 @@ int gossip_saver_open(const char *directory, struct gossip_saver **ret_saver)
 {
     static const struct gossip_saver_ops ops = {sizeof(ops), saver_write, saver_finish,
                                                 saver_discard, saver_measure};
-    struct file_saver *saver = calloc(1, sizeof(*saver) + strlen(directory) + NAME_SIZE);
+    char *whole = file_anchor(file_system_real(), directory);
+    struct file_saver *saver =
+        whole == NULL ? NULL : calloc(1, sizeof(*saver) + strlen(whole) + NAME_SIZE);
 
-    if (saver == NULL)
+    if (saver == NULL) {
+        free(whole);
         return GOSSIP_ERR_NOMEM;
+    }
     saver->base.ops = &ops;
-    saver->directory = strdup(directory);
-    saver->part = file_beside(directory, "/before-floor.part");
-    if (saver->directory == NULL || saver->part == NULL) {
+    saver->directory = whole;
+    saver->part = file_beside(whole, "/before-floor.part");
+    if (saver->part == NULL) {
         gossip_saver_close(&saver->base);
         return GOSSIP_ERR_NOMEM;
     }

@@ -212,6 +212,8 @@ void text_add_quoted(struct text *text, const char *word)
     text_add(text, "'");
 }
 
+_Static_assert(sizeof(time_t) == 8, "times after 2038 need glibc 2.34 or musl 1.2");
+
 void text_add_time(struct text *text, uint64_t time_ms)
 {
     static const uint64_t last_ms = UINT64_C(253402300799999); /* 9999-12-31T23:59:59.999Z */

@@ -411,14 +411,17 @@ static void complain_of_no_socket(const struct directory *directory)
     const char *path = directory->path;
     long pid;
 
-    if (lock_find_holder(lock.text, &pid))
+    if (node_files_are_shared(directory->descriptor))
+        complain("no node is running on %s; wait for it: `gossip wait --dir %s up`", path,
+                 shell_word(path).text);
+    else if (lock_find_holder(lock.text, &pid))
         complain("process %ld has %s open and serves no socket; if it is just starting, run "
                  "`gossip wait --dir %s up`" LINK_SERVER,
-                 pid, path, path);
+                 pid, path, shell_word(path).text);
     else
         complain("no node is running on %s; start it with `gossip node --dir %s --listen "
                  "ADDR:PORT`, or if it is just starting, wait for it: `gossip wait --dir %s up`",
-                 path, path, path);
+                 path, shell_word(path).text, shell_word(path).text);
 }
 
 static enum exit_code ask_once(const struct ask *ask, const char *path, struct tries *tries)
@@ -446,7 +449,7 @@ static enum exit_code ask_once(const struct ask *ask, const char *path, struct t
             break;
         if (!ask->files && ask->quiet)
             break;
-        if (!ask->files) {
+        if (!ask->files || node_files_are_shared(directory.descriptor)) {
             complain_of_no_socket(&directory);
             break;
         }

@@ -16,6 +16,7 @@
 #include "cmd/base/text.h"
 #include "cmd/verbs/ask.h"
 #include "gossip/gossip.h"
+#include "store/base/explanation.h"
 
 enum {
     NODES_DEFAULT = 3,
@@ -206,8 +207,9 @@ static enum exit_code end_all(struct dev *dev)
 
 static void show_start(const struct dev *dev, unsigned index)
 {
-    printf("%s node --dir %s --listen %s%s%s", program_invocation_name, dev->nodes[index].directory,
-           dev->nodes[index].address, dev->count > 1 ? " --join " : "",
+    printf("%s node --dir %s --listen %s%s%s", program_invocation_name,
+           shell_word(dev->nodes[index].directory).text, dev->nodes[index].address,
+           dev->count > 1 ? " --join " : "",
            dev->count > 1 ? dev->nodes[index ? 0 : 1].address : "");
 }
 
@@ -245,9 +247,9 @@ static void show(const struct dev *dev, bool json)
         for (unsigned i = 0; i < dev->count; i++)
             printf("  n%-3u %-18s %s\n", i + 1, dev->nodes[i].address, dev->nodes[i].directory);
         printf("\nIn another terminal:\n");
-        printf("  %s publish --dir %s hello\n", us, dev->nodes[0].directory);
-        printf("  %s log --dir %s\n", us, last->directory);
-        printf("  %s peers --dir %s\n", us, dev->nodes[0].directory);
+        printf("  %s publish --dir %s hello\n", us, shell_word(dev->nodes[0].directory).text);
+        printf("  %s log --dir %s\n", us, shell_word(last->directory).text);
+        printf("  %s peers --dir %s\n", us, shell_word(dev->nodes[0].directory).text);
         printf("  kill -9 %ld   and see what the others do\n", (long)last->pid);
         printf("\nCtrl-C ends all of them and removes what they have stored.\n");
     }

@@ -261,7 +261,7 @@ static enum exit_code refuse_to_lose(const struct recovering *recovering)
                  "and its -wal away, and put a backup there; without one, `gossip recover --dir %s "
                  "--empty` starts an empty store: "
                  "events that only this node had are lost, and the rest comes from its peers",
-                 path, DIRECTORY_STORE, path);
+                 path, DIRECTORY_STORE, shell_word(path).text);
     return EXIT_DAMAGED;
 }
 
@@ -329,12 +329,12 @@ static enum exit_code refuse_sound(const struct recovering *recovering)
             "but the node has stopped because another process ran with its key: if this is the "
             "copy, `gossip recover --dir %s --new-key --name N --cluster KEYFILE` makes it a node "
             "of its own; if it is the original, end the copy, and start this one again",
-            path, DIRECTORY_STORE, path);
+            path, DIRECTORY_STORE, shell_word(path).text);
     else
         complain("recover: %s/%s has no fault that `gossip verify` could find, so nothing was "
                  "changed; start the node; `gossip recover --dir %s --force` builds a new store "
                  "all the same, and the node goes on in a new epoch",
-                 path, DIRECTORY_STORE, path);
+                 path, DIRECTORY_STORE, shell_word(path).text);
     return EXIT_NO;
 }
 
@@ -423,7 +423,8 @@ static void tell_of_waiting(const struct recovering *recovering, struct text *te
     text_print(text,
                " for missing ones; %s holds them. When the node has met its peers, stop it and run "
                "`gossip import --dir %s %s`.\n",
-               recovering->archive, recovering->directory.path, recovering->archive);
+               recovering->archive, shell_word(recovering->directory.path).text,
+               shell_word(recovering->archive).text);
 }
 
 /* Tells what the node will do at its next start. */
@@ -440,7 +441,7 @@ static void tell_of_start(const struct recovering *recovering, struct text *text
                    "The node has stopped because another process ran with its key, and does so "
                    "again while that one runs. If this is the copy, `gossip recover --dir %s "
                    "--new-key --name N --cluster KEYFILE` makes it a node of its own.\n",
-                   path);
+                   shell_word(path).text);
     text_add(text, "At its next start the node asks its peers for what they hold of it, and "
                    "goes on in a new epoch.\n");
 }
@@ -656,7 +657,7 @@ static enum exit_code resume(const struct command_line *line, const struct recov
         complain("recover: in %s a recovery with --new-key was interrupted, so this seems to be "
                  "the copy; `gossip recover --dir %s` completes it; if this is the original, move "
                  "the old key, %s.TIME, and the old store, %s.TIME, back",
-                 path, path, DIRECTORY_KEY, DIRECTORY_STORE);
+                 path, shell_word(path).text, DIRECTORY_KEY, DIRECTORY_STORE);
         return EXIT_CONFIGURATION;
     }
     if (code == EXIT_OK)

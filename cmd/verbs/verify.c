@@ -93,8 +93,8 @@ static void check_mode(struct report *report, int at, const char *name)
         return;
     text_print(&fault, "%s%s%s can be used by others (mode %04o); `chmod %s %s%s%s` repairs it",
                directory, is_directory ? "" : "/", is_directory ? "" : name,
-               (unsigned)status.st_mode & 07777, is_directory ? "700" : "600", directory,
-               is_directory ? "" : "/", is_directory ? "" : name);
+               (unsigned)status.st_mode & 07777, is_directory ? "700" : "600",
+               shell_word(directory).text, is_directory ? "" : "/", is_directory ? "" : name);
     report->modes++;
     if (fault.failed)
         report->code = EXIT_MEMORY;
@@ -119,7 +119,7 @@ static void check_owner(struct report *report, int at, const char *name)
                "%s/%s belongs to user %u, and %s to user %u, as whom the node cannot use it; "
                "`chown %u %s/%s` as root repairs it",
                directory, name, (unsigned)status.st_uid, DIRECTORY_KEY, (unsigned)key.st_uid,
-               (unsigned)key.st_uid, directory, name);
+               (unsigned)key.st_uid, shell_word(directory).text, name);
     if (note.failed)
         report->code = EXIT_MEMORY;
     else
@@ -322,7 +322,7 @@ static enum exit_code summarise(struct report *report, uint64_t events, uint64_t
         complain(
             "%s is damaged; leave its files as they are, and run `gossip recover --dir %s`: it "
             "keeps them, and saves all that can be verified",
-            path, path);
+            path, shell_word(path).text);
         return EXIT_DAMAGED;
     }
     if (report->faults > 0) {

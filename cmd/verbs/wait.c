@@ -73,7 +73,7 @@ static enum exit_code wait_up(const char *path, uint32_t timeout_ms, bool json)
         if (stat(path, &status) < 0)
             complain("no node is up on %s: there is no such directory; `gossip init --dir %s "
                      "--name NAME` makes one",
-                     path, path);
+                     path, shell_word(path).text);
         else
             complain("no node is up on %s; if it was started, its log tells why it has ended",
                      path);

@@ -622,7 +622,7 @@ static enum exit_code run_watch(struct watch *watch)
         } else if (!met && !watch->reconnects) {
             complain("no node is running on %s; start it with `gossip node --dir %s --listen "
                      "ADDR:PORT`, or wait for it with --reconnect",
-                     path, path);
+                     path, shell_word(path).text);
         } else if (!met) {
             complain("no node is running on %s; this waits for it to start", path);
             met = true;

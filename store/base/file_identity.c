@@ -33,7 +33,7 @@ static int statx(int at, const char *path, int flags, unsigned mask, struct stat
 #endif
 
 /* A host name is no id: it changes when a container is made again on the same files. */
-static void identify_machine(struct file_identity *identity)
+static bool identify_machine(struct file_identity *identity)
 {
     char id[sizeof(identity->machine)];
     int descriptor = open("/etc/machine-id", O_RDONLY | O_CLOEXEC);
@@ -41,11 +41,13 @@ static void identify_machine(struct file_identity *identity)
 
     if (descriptor >= 0)
         close(descriptor);
+    else if (errno == EMFILE || errno == ENFILE) /* The machine must not seem to have changed. */
+        return false;
     if (count <= 0) {
         if (gethostname(identity->first_machine, sizeof(identity->first_machine)) < 0)
             identity->first_machine[0] = '\0';
         identity->first_machine[sizeof(identity->first_machine) - 1] = '\0';
-        return;
+        return true;
     }
     id[count] = '\0';
     id[strcspn(id, "\n")] = '\0';
@@ -53,6 +55,7 @@ static void identify_machine(struct file_identity *identity)
     /* An image that gets its id at the first start has this text instead: machine-id(5). */
     if (strcmp(id, "uninitialized") != 0)
         memcpy(identity->machine, id, sizeof(id));
+    return true;
 }
 
 int file_identity_read(const char *path, struct file_identity *ret_identity,
@@ -72,7 +75,8 @@ int file_identity_read(const char *path, struct file_identity *ret_identity,
     } else {
         return file_failed(explanation, path, "look at it");
     }
-    identify_machine(&identity);
+    if (!identify_machine(&identity))
+        return file_failed(explanation, "/etc/machine-id", "open it");
     *ret_identity = identity;
     return GOSSIP_OK;
 }

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,8 @@
 #include "gossip/gossip.h"
 #include "store/base/lock.h"
 #include "store/base/owner.h"
+
+enum { ALLOCATED_AT_ONCE = 1 << 20 };
 
 int file_error(int number)
 {
@@ -28,6 +31,8 @@ int file_error(int number)
         return GOSSIP_ERR_PERMISSION;
     case ENOSPC:
     case EDQUOT:
+    case EMFILE: /* A lack of descriptors passes too, and nothing was changed. */
+    case ENFILE:
         return GOSSIP_ERR_FULL;
     case ENOMEM:
         return GOSSIP_ERR_NOMEM;
@@ -43,6 +48,8 @@ int file_failed(struct explanation *explanation, const char *path, const char *d
 
     if (number == EACCES || number == EPERM)
         next = owner_advice(path, &advice, "");
+    if (number == EMFILE || number == ENFILE)
+        next = FILE_NO_DESCRIPTOR;
     explanation_set(explanation, "%s: cannot %s: %s%s%s", path, doing, strerror(number),
                     *next == '\0' ? "" : "; ", next);
     return file_error(number);
@@ -122,24 +129,29 @@ bool file_sync_names(int directory)
     return fsync(directory) == 0 || errno == EINVAL || errno == EOPNOTSUPP;
 }
 
+int file_sync_directory(const char *path, int *descriptor, struct explanation *explanation)
+{
+    char copy[PATH_MAX + 1];
+    const char *directory;
+
+    snprintf(copy, sizeof(copy), "%s", path);
+    directory = dirname(copy);
+    if (*descriptor < 0)
+        *descriptor = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (*descriptor < 0 || !file_sync_names(*descriptor))
+        return file_failed(explanation, directory, "make its names durable");
+    return GOSSIP_OK;
+}
+
 static int real_sync_directory(struct file_system *files, const char *path,
                                struct explanation *explanation)
 {
-    char *copy = strdup(path);
-    const char *directory;
-    int descriptor;
-    int error = GOSSIP_OK;
+    int descriptor = -1;
+    int error = file_sync_directory(path, &descriptor, explanation);
 
     (void)files;
-    if (copy == NULL)
-        return GOSSIP_ERR_NOMEM;
-    directory = dirname(copy);
-    descriptor = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (descriptor < 0 || !file_sync_names(descriptor))
-        error = file_failed(explanation, directory, "make its names durable");
     if (descriptor >= 0)
         close(descriptor);
-    free(copy);
     return error;
 }
 
@@ -247,8 +259,14 @@ static int real_allocate(struct file_system *files, const char *path, uint64_t s
     off_t before = descriptor < 0 ? -1 : lseek(descriptor, 0, SEEK_END);
     int number = before < 0 ? errno : 0;
 
-    if (number == 0 && (off_t)size > before)
-        number = posix_fallocate(descriptor, before, (off_t)size - before);
+    /* A signal ends the call on some file systems, and takes all its work back. */
+    for (off_t end = before; number == 0 && end < (off_t)size;) {
+        off_t step = (off_t)size - end < ALLOCATED_AT_ONCE ? (off_t)size - end : ALLOCATED_AT_ONCE;
+
+        number = posix_fallocate(descriptor, end, step);
+        end += number == 0 ? step : 0;
+        number = number == EINTR ? 0 : number;
+    }
     /* A file system that cannot allocate has no reserve, and works all the same. */
     if (number == EOPNOTSUPP)
         number = 0;
@@ -308,6 +326,24 @@ struct file_system *file_system_own(struct file_system_owned *files, struct owne
 {
     *files = (struct file_system_owned){.base = {.ops = &real_ops}, .owner = owner};
     return &files->base;
+}
+
+bool file_system_is_real(const struct file_system *files)
+{
+    return files->ops == &real_ops;
+}
+
+char *file_anchor(const struct file_system *files, const char *path)
+{
+    char here[PATH_MAX];
+    char *whole;
+
+    if (!file_system_is_real(files))
+        return strdup(path);
+    whole = realpath(path, NULL);
+    if (whole != NULL || *path == '/' || getcwd(here, sizeof(here)) == NULL)
+        return whole != NULL ? whole : strdup(path);
+    return asprintf(&whole, "%s/%s", here, path) < 0 ? NULL : whole;
 }
 
 char *file_beside(const char *path, const char *ending)

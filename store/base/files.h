@@ -109,7 +109,16 @@ struct file_system_owned {
 
 struct file_system *file_system_own(struct file_system_owned *files, struct owner owner);
 
-/* Returns the enum gossip_error for an errno. */
+bool file_system_is_real(const struct file_system *files);
+
+/* Returns a path that names the same file after chdir(). The file need not exist. The caller frees
+ * the path. NULL: no memory. */
+char *file_anchor(const struct file_system *files, const char *path);
+
+/* Ends the explanation of a FULL that is no full disk. */
+#define FILE_NO_DESCRIPTOR "the process has no free descriptor"
+
+/* Returns the enum gossip_error for an errno. A lack of descriptors is FULL. */
 int file_error(int number);
 
 /* Explains, from errno, that the system refused to do something with path. If another user owns
@@ -119,6 +128,10 @@ int file_failed(struct explanation *explanation, const char *path, const char *d
 /* Makes the names in an open directory durable. Also true if the file system cannot sync
  * directories: SQLite ignores that too. */
 bool file_sync_names(int directory);
+
+/* Like sync_directory() of the real file system. It opens *descriptor if that is negative. The
+ * caller closes it, also after an error. */
+int file_sync_directory(const char *path, int *descriptor, struct explanation *explanation);
 
 /* Returns a new string: path followed by ending. The caller frees it. NULL: no memory. */
 char *file_beside(const char *path, const char *ending);

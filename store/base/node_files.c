@@ -97,7 +97,7 @@ int node_files_open(const char *path, const char *next, struct complaint *compla
         return complaint_of_errno(complaint, "cannot open the directory", path, next);
     return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
                          "there is no directory %s; `gossip init --dir %s --name NAME` makes one",
-                         path, path);
+                         path, shell_word(path).text);
 }
 
 /* A node belongs to the owner of its key, since only that user may read the key. Without a key it
@@ -128,6 +128,13 @@ int node_files_has(int directory, const char *path, const char *name, struct com
                               "check who may read it");
 }
 
+bool node_files_are_shared(int directory)
+{
+    return faccessat(directory, DIRECTORY_SHARED, F_OK, 0) == 0 &&
+           faccessat(directory, DIRECTORY_KEY, F_OK, 0) < 0 &&
+           faccessat(directory, DIRECTORY_STORE, F_OK, 0) < 0;
+}
+
 int node_files_check(int directory, const char *path, struct complaint *complaint)
 {
     int has_key = node_files_has(directory, path, DIRECTORY_KEY, complaint);
@@ -142,11 +149,16 @@ int node_files_check(int directory, const char *path, struct complaint *complain
                              "%s is not a node yet, because `gossip join` has not come to its end "
                              "there; repeat that command, with the same invitation",
                              path);
+    if (node_files_are_shared(directory))
+        return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
+                             "%s only has a socket of --readers or --writers; name the node's own "
+                             "directory",
+                             path);
     if (!has_key && !has_store)
         return complaint_set(
             complaint, GOSSIP_ERR_NOT_FOUND,
             "%s is not the directory of a node; `gossip init --dir %s --name NAME` makes it one",
-            path, path);
+            path, shell_word(path).text);
     if (!has_key)
         return complaint_set(complaint, GOSSIP_ERR_NOT_FOUND,
                              "%s has %s but no %s; restore the key from a copy, or if `init` or "
@@ -157,7 +169,7 @@ int node_files_check(int directory, const char *path, struct complaint *complain
             complaint, GOSSIP_ERR_NOT_FOUND,
             "%s has %s but no %s; run `gossip restore` with a backup, or `gossip "
             "recover --dir %s`: with an empty store the node would use names of events again",
-            path, DIRECTORY_KEY, DIRECTORY_STORE, path);
+            path, DIRECTORY_KEY, DIRECTORY_STORE, shell_word(path).text);
     return GOSSIP_OK;
 }
 
@@ -185,7 +197,7 @@ static int read_open_secret(int file, const char *path, struct complaint *compla
         return complaint_set(complaint, GOSSIP_ERR_PERMISSION,
                              "%s can be used by others (mode %04o); `chmod 600 %s`, and if they "
                              "may have read it, make a new one",
-                             path, (unsigned)status.st_mode & 07777, path);
+                             path, (unsigned)status.st_mode & 07777, shell_word(path).text);
     secret->text = gossip_secret_alloc(KEY_FILE_MAX);
     if (secret->text == NULL)
         return complaint_set(

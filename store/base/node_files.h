@@ -21,6 +21,7 @@
 #define DIRECTORY_STORE       "store.db"
 #define DIRECTORY_CLOCK       "clock.json" /* The store of an observer. */
 #define DIRECTORY_SOCKET      "api.sock"
+#define DIRECTORY_SHARED      "api.shared"  /* Marks a directory of --readers or --writers. */
 #define DIRECTORY_INVITATIONS "invitations" /* Those that the node has given out. */
 #define DIRECTORY_INVITER     "inviter"     /* The address at which the node was admitted. */
 
@@ -46,6 +47,9 @@ struct owner node_files_owner(const char *path);
 
 /* Whether there is a file of any type called name: 1 or 0. */
 int node_files_has(int directory, const char *path, const char *name, struct complaint *complaint);
+
+/* Whether a node has used the directory for --readers or --writers, and it is no node's own. */
+bool node_files_are_shared(int directory);
 
 /* NOT_FOUND unless both the key and the SQLite store are there. */
 int node_files_check(int directory, const char *path, struct complaint *complaint);

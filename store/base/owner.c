@@ -149,6 +149,7 @@ const char *owner_advice(const char *path, struct explanation *buffer, const cha
     char *refused = strdup(path);
     unsigned user = (unsigned)geteuid();
     char whose[32] = "root";
+    char store[512];
     char mend[512];
     struct stat status;
 
@@ -159,8 +160,9 @@ const char *owner_advice(const char *path, struct explanation *buffer, const cha
     if (status.st_uid != 0)
         snprintf(whose, sizeof(whose), "user %u", (unsigned)status.st_uid);
     /* The same user has probably made other files beside the store. */
-    snprintf(mend, sizeof(mend), "`chown %s%u %.*s%s` as root repairs it",
-             S_ISDIR(status.st_mode) ? "-R " : "", user, (int)store_length(refused), refused,
+    snprintf(store, sizeof(store), "%.*s", (int)store_length(refused), refused);
+    snprintf(mend, sizeof(mend), "`chown %s%u %.460s%s` as root repairs it",
+             S_ISDIR(status.st_mode) ? "-R " : "", user, shell_word(store).text,
              refused[store_length(refused)] == '\0' ? "" : "*");
     if (is_elsewhere(path, refused))
         explanation_set(buffer,

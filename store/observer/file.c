@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "gossip/gossip.h"
 #include "store/memory/memory.h"
@@ -20,6 +21,7 @@ struct file_store {
     char *state_new; /* Temporary path of the next state. */
     char *lock_path;
     int lock;                  /* Negative: not held. */
+    int directory;             /* Open from the first sync on: no rename can be taken back. */
     struct file_content clock; /* Size and hash of the clock file. */
     int failure;               /* What every later save returns; GOSSIP_OK: no error. */
     bool busy;
@@ -37,13 +39,19 @@ static int not_yet(int error)
                : GOSSIP_ERR_IO;
 }
 
+static int sync_names(struct file_store *store)
+{
+    if (file_system_is_real(store->files))
+        return file_sync_directory(store->clock_path, &store->directory, &store->explanation);
+    return store->files->ops->sync_directory(store->files, store->clock_path, &store->explanation);
+}
+
 static int rename_durably(struct file_store *store, const char *from, const char *to)
 {
-    const struct file_system_ops *ops = store->files->ops;
-    int error = ops->rename(store->files, from, to, &store->explanation);
+    int error = store->files->ops->rename(store->files, from, to, &store->explanation);
 
     if (error == GOSSIP_OK)
-        error = ops->sync_directory(store->files, to, &store->explanation);
+        error = sync_names(store);
     return error == GOSSIP_OK ? GOSSIP_OK : GOSSIP_ERR_IO;
 }
 
@@ -317,8 +325,7 @@ static int open_files(struct file_store *store)
     }
     /* A killed process may have renamed a file without syncing the directory. */
     if (error == GOSSIP_OK)
-        error =
-            store->files->ops->sync_directory(store->files, store->clock_path, &store->explanation);
+        error = sync_names(store);
     free(clock);
     return error;
 }
@@ -361,6 +368,8 @@ static void destroy(struct file_store *store)
 {
     if (store->lock >= 0)
         store->files->ops->unlock(store->files, store->lock);
+    if (store->directory >= 0)
+        close(store->directory);
     if (store->records != NULL)
         store->records->ops->close(store->records);
     free(store->clock_path);
@@ -394,7 +403,7 @@ static int name_files(struct file_store *store, const char *path)
         store->files->ops->resolve(store->files, path, &store->clock_path, &store->explanation);
 
     if (error == GOSSIP_ERR_NOT_FOUND) {
-        store->clock_path = strdup(path);
+        store->clock_path = file_anchor(store->files, path);
         error = store->clock_path == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
     }
     if (error < 0)
@@ -419,7 +428,7 @@ static int make_store(struct file_system *files, const char *path, struct file_s
         return GOSSIP_ERR_NOMEM;
     store->base.ops = &file_ops;
     store->files = files;
-    store->lock = -1;
+    store->lock = store->directory = -1;
     error = gossip_memory_open(&store->records);
     return error < 0 ? error : name_files(store, path);
 }

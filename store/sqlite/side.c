@@ -143,7 +143,7 @@ int side_prepare(struct file_system *files, const struct side_paths *paths,
 {
     char *next = file_beside(paths->side, ".new");
     uint8_t bytes[SIDE_SIZE];
-    struct explanation ignored;
+    struct explanation failure;
     int error;
 
     if (next == NULL)
@@ -156,8 +156,12 @@ int side_prepare(struct file_system *files, const struct side_paths *paths,
         error = note_file(files, next, ret_note + NOW, explanation);
     if (error >= 0)
         error = note_file(files, paths->database, ret_note + DATABASE, explanation);
-    if (error >= 0 && note_file(files, paths->side, ret_note + BEFORE, &ignored) < 0)
-        memset(ret_note + BEFORE, 0, FILE_NOTE_SIZE); /* There is no side file yet. */
+    /* After another error the zeros stay: there is no side file yet. */
+    if (error >= 0 &&
+        note_file(files, paths->side, ret_note + BEFORE, &failure) == GOSSIP_ERR_FULL) {
+        *explanation = failure;
+        error = GOSSIP_ERR_FULL;
+    }
     free(next);
     if (error < 0)
         side_abandon(files, paths->side);

@@ -370,7 +370,7 @@ static int resolve(struct sqlite_database *database, const char *path, enum goss
     int error;
 
     if (mode == GOSSIP_SQLITE_CREATE) {
-        database->path = strdup(path);
+        database->path = file_anchor(files, path);
         return database->path == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
     }
     error = files->ops->resolve(files, path, &database->path, &database->explanation);

@@ -148,7 +148,8 @@ int sqlite_backup_begin(sqlite3 *db, struct file_system *files, const char *path
     backup->files = files;
     backup->lock = -1;
     backup->db = db;
-    backup->path = strdup(path);
+    backup->path = file_anchor(files, path);
+    path = backup->path != NULL ? backup->path : path;
     backup->copying = file_beside(path, ".copying");
     backup->packing = file_beside(path, ".packing");
     backup->lock_path = file_beside(path, ".copying.lock");

@@ -1,6 +1,7 @@
 #include "store/sqlite/sqlite_database.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <string.h>
@@ -126,7 +127,9 @@ int sqlite_database_failed_with(struct sqlite_database *database, enum sqlite_ph
     assert((code & 0xff) != SQLITE_MISUSE && (code & 0xff) != SQLITE_RANGE);
     explanation_set(&database->explanation, "%s: %s failed: %s%s%s (SQLite %d); %s", database->path,
                     doing[phase], sqlite3_errstr(code), number != 0 ? ": " : "",
-                    number != 0 ? strerror(number) : "", code, sqlite_advice(phase, error));
+                    number != 0 ? strerror(number) : "", code,
+                    number == EMFILE || number == ENFILE ? FILE_NO_DESCRIPTOR
+                                                         : sqlite_advice(phase, error));
     if (error == GOSSIP_ERR_DAMAGED || (error == GOSSIP_ERR_IO && phase != PHASE_OPENING))
         database->failure = error;
     return error;
@@ -194,6 +197,14 @@ int sqlite_database_begin(struct sqlite_database *database, struct file_system *
         .checkpoint_pages = CHECKPOINT_PAGES,
         .checkpoint_at = CHECKPOINT_PAGES,
     };
+    /* An older one takes a sound store for a damaged one. */
+    if (sqlite3_libversion_number() < 3040000) {
+        explanation_set(&database->explanation,
+                        "gossip needs SQLite 3.40, and found %s; install a newer one, or see "
+                        "where LD_LIBRARY_PATH leads",
+                        sqlite3_libversion());
+        return GOSSIP_ERR_INVALID;
+    }
     return sqlite3_initialize() == SQLITE_OK ? GOSSIP_OK : GOSSIP_ERR_NOMEM;
 }
 

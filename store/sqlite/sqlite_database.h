@@ -41,7 +41,7 @@ struct sqlite_database {
     struct explanation explanation;
 };
 
-/* Starts without a path and a connection. NOMEM. */
+/* Starts without a path and a connection. INVALID (SQLite is too old), NOMEM. */
 int sqlite_database_begin(struct sqlite_database *database, struct file_system *files);
 
 /* Connects to the file path and applies all settings. path is database->path, or a temporary one

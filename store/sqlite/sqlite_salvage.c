@@ -20,6 +20,7 @@
 #include "store/sqlite/checksum.h"
 #include "store/sqlite/schema.h"
 #include "store/sqlite/sqlite.h"
+#include "store/sqlite/sqlite_database.h"
 #include "store/sqlite/sqlite_tree.h"
 
 enum { TEXT_MAX = 1024 };
@@ -440,11 +441,17 @@ int sqlite_store_salvage(struct file_system *files, const char *path, gossip_rec
     sqlite3_file *file = NULL;
     struct start start;
     sqlite3 *db;
-    int error = GOSSIP_OK;
-    int code = open_copy(files, path, &db);
+    int error = sqlite_database_begin(&(struct sqlite_database){0}, files);
+    int code;
 
+    if (error < 0)
+        return error;
+    code = open_copy(files, path, &db);
     if ((code & 0xff) == SQLITE_NOMEM)
         error = GOSSIP_ERR_NOMEM;
+    /* That says nothing about the file. */
+    if ((code & 0xff) == SQLITE_CANTOPEN && file_error(sqlite3_system_errno(db)) == GOSSIP_ERR_FULL)
+        error = GOSSIP_ERR_FULL;
     if (code == SQLITE_OK &&
         sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, &file) == SQLITE_OK &&
         file->pMethods != NULL) {

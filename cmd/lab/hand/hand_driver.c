@@ -15,6 +15,7 @@
 
 #include "cmd/sim/judge/judge.h"
 #include "cmd/base/allocate.h"
+#include "store/base/explanation.h"
 
 enum {
     LOOK_MS = 1000,
@@ -158,7 +159,7 @@ static void add_next(const struct hand *hand, struct text *text)
     add_command(text, "down", option, "end it, and show the results");
     if (hand->stage->ops->locate) {
         hand->stage->ops->locate(hand->stage, 0, &place);
-        text_print(text, "  gossip log --dir %s\n", place.directory);
+        text_print(text, "  gossip log --dir %s\n", shell_word(place.directory).text);
     }
 }
 

@@ -62,6 +62,22 @@ void invite_line_write(const struct invite_line *line, struct text *ret_text)
     text_print(ret_text, PREFIX "%s", encoded);
 }
 
+/* Narrows text to an invitation between quotes, as in the JSON of `gossip invite`, if it has
+ * exactly one. */
+static void unquote(const char **text, size_t *size)
+{
+    const char *start = *size > 0 ? memmem(*text, *size, PREFIX, strlen(PREFIX)) : NULL;
+    size_t rest = start ? *size - (size_t)(start - *text) : 0;
+    const char *end = start && start > *text && (start[-1] == '"' || start[-1] == '\'')
+                          ? memchr(start, start[-1], rest)
+                          : NULL;
+
+    if (!end || memmem(start + 1, rest - 1, PREFIX, strlen(PREFIX)))
+        return;
+    *text = start;
+    *size = (size_t)(end - start);
+}
+
 const char *invite_line_read(const char *text, size_t size, struct invite_line *ret_line)
 {
     static const char altered[] = "the invitation was altered or cut off";
@@ -76,6 +92,7 @@ const char *invite_line_read(const char *text, size_t size, struct invite_line *
 
     if (typed_is_utf16(text, size))
         return "the invitation is in UTF-16, and must be in UTF-8";
+    unquote(&text, &size);
     typed_begin(&typed, text, size);
     if (!typed_next(&typed, &word, &size) || size < prefix_size ||
         memcmp(word, PREFIX, prefix_size) != 0)

@@ -37,7 +37,7 @@ static int check_empty(const struct new_node *node)
     else if (has[0] && has[1])
         complain("%s: there is a node in %s already, which was left as it is; start it with "
                  "`gossip node --dir %s`, or name another directory",
-                 verb, directory->path, directory->path);
+                 verb, directory->path, shell_word(directory->path).text);
     else
         complain("%s: %s has %s already, but is not a complete node; if an earlier `%s` was "
                  "interrupted, remove the directory and try again, else name another directory",

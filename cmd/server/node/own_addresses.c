@@ -73,7 +73,6 @@ bool own_addresses_changed(struct own_addresses *addresses)
 {
     uint64_t digest;
     uint8_t event[4096];
-    bool any = false;
     ssize_t size;
 
     if (addresses->events < 0)
@@ -81,9 +80,12 @@ bool own_addresses_changed(struct own_addresses *addresses)
     /* ENOBUFS: the socket had no room for some events. */
     while ((size = recv(addresses->events, event, sizeof(event), 0)) > 0 ||
            (size < 0 && (errno == EINTR || errno == ENOBUFS)))
-        any = true;
+        addresses->is_due = true;
     /* An event need not be a change: routers often renew the lifetimes of IPv6 addresses. */
-    if (!any || !read_all(&digest) || digest == addresses->digest)
+    if (!addresses->is_due || !read_all(&digest))
+        return false;
+    addresses->is_due = false;
+    if (digest == addresses->digest)
         return false;
     addresses->digest = digest;
     return true;

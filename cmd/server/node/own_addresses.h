@@ -14,6 +14,7 @@
 struct own_addresses {
     int events; /* Readable if addresses may have changed; -1: the system does not tell. */
     uint64_t digest;
+    bool is_due; /* They could not be read after the last event. */
 };
 
 void own_addresses_open(struct own_addresses *ret_addresses);
