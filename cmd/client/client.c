@@ -152,8 +152,8 @@ bool client_send(struct client *client, const char *method, const char *target, 
 
     http_reader_start(&client->reader, read_socket, client);
     text_print(&head,
-               "%s %s HTTP/1.1\r\nHost: gossip\r\nAccept: %s\r\nConnection: close\r\n"
-               "Content-Length: %zu\r\n\r\n",
+               "%s %s HTTP/1.1\r\nHost: gossip\r\nUser-Agent: gossip\r\nAccept: %s\r\n"
+               "Connection: close\r\nContent-Length: %zu\r\n\r\n",
                method, target, plain ? "text/plain" : "application/json", size);
     sent = !head.failed && send_all(client, head.data, head.size) && send_all(client, body, size);
     text_clear(&head);

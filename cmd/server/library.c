@@ -83,11 +83,13 @@ int gossip_directory_create(const char *path, const struct gossip_new_node *node
                             char *ret_explanation, size_t size)
 {
     bool is_there = path && has_node(path);
+    locale_t before = server_enter();
     char line[LINE_SIZE] = "";
     int error;
 
     complain_into(line, sizeof(line));
     error = explain(is_there ? GOSSIP_OK : make_node(path, node), line, ret_explanation, size);
+    server_leave(before);
     return error < 0 ? error : !is_there;
 }
 
@@ -122,6 +124,7 @@ int gossip_server_open(char *const options[], char *ret_explanation, size_t size
     char **words = copy_words(options);
     char line[LINE_SIZE] = "";
     struct command_line given = {.command = &node, .words = words, .is_of_program = true};
+    locale_t before = server_enter();
     int error = GOSSIP_ERR_NOMEM;
 
     complain_into(line, sizeof(line));
@@ -140,6 +143,7 @@ int gossip_server_open(char *const options[], char *ret_explanation, size_t size
         free(words);
         free(server);
     }
+    server_leave(before);
     return explain(error, line, ret_explanation, size);
 }
 
@@ -150,9 +154,17 @@ struct gossip *gossip_server_node(const struct gossip_server *server)
 
 void gossip_server_close(struct gossip_server *server)
 {
+    locale_t before;
+
     if (!server)
         return;
+    if (process_is_child(&server->process)) {
+        gossip_server_disown(server);
+        return;
+    }
+    before = server_enter();
     server_end(server);
+    server_leave(before);
     settings_clear(&server->options.settings);
     free(server->words);
     free(server);
@@ -160,6 +172,9 @@ void gossip_server_close(struct gossip_server *server)
 
 void gossip_server_disown(struct gossip_server *server)
 {
+    if (server->is_disowned)
+        return;
+    server->is_disowned = true;
     for (size_t i = 0; i < API_ASKERS; i++) {
         http_disown(server->doors[i].http);
         if (server->doors[i].listener >= 0)
@@ -246,12 +261,17 @@ int gossip_server_ask(struct gossip_server *server, const char *request, bool as
 {
     struct api_argument arguments[ARGUMENTS_MAX];
     struct api_request parts = {.plain = !as_json};
-    char *text = request ? strdup(request) : NULL;
     const struct route *route;
     int result = GOSSIP_ERR_INVALID;
+    locale_t before;
+    char *text;
 
+    if (process_is_child(&server->process))
+        return GOSSIP_ERR_CHILD;
+    text = request ? strdup(request) : NULL;
     if (!text)
         return request ? GOSSIP_ERR_NOMEM : result;
+    before = server_enter();
     api_response_clear(&server->answer);
     if (read_request(text, arguments, &parts)) {
         route = route_find(&parts, false, &server->answer);
@@ -260,6 +280,7 @@ int gossip_server_ask(struct gossip_server *server, const char *request, bool as
         if (!route || !route->is_slow)
             result = server->answer.status;
     }
+    server_leave(before);
     free(text);
     if (result >= 0)
         *ret_answer = server->answer.body.size > 0 ? server->answer.body.data : "";

@@ -477,6 +477,8 @@ static void close_node(struct gossip_server *server)
     gossip_identity_destroy(server->identity);
     api_response_clear(&server->answer);
     directory_close(&server->directory);
+    process_mark_clear(&server->process);
+    free(server->path);
 }
 
 /* ---- Running. ---- */
@@ -535,6 +537,20 @@ static void log_faults(struct gossip_server *server)
     log_end(server->log);
 }
 
+static void log_groups(struct gossip_server *server)
+{
+    for (size_t i = API_WRITER; i < API_ASKERS; i++) {
+        if (!server->doors[i].http || listener_admits_group(&server->doors[i].directory))
+            continue;
+        log_begin(server->log, MESSAGE_GROUP_LOCKED_OUT);
+        log_add(server->log, FIELD_DIR, server->doors[i].directory.path);
+        log_add(server->log, FIELD_NEXT,
+                "open the directory to its group and give it the setgid bit (chmod g+rxs, as "
+                "root), and start the node again");
+        log_end(server->log);
+    }
+}
+
 static void log_notices(struct gossip_server *server)
 {
     struct gossip_notice notice;
@@ -584,6 +600,7 @@ static int run_gossip(struct gossip_server *server, bool is_last)
     if (error == GOSSIP_OK)
         api_note_turn(server->api);
     log_notices(server);
+    shares_tend(server->api, server->log);
     for (size_t i = 0; i < API_ASKERS && error == GOSSIP_OK; i++)
         if (server->doors[i].http)
             http_wake(server->doors[i].http);
@@ -646,6 +663,8 @@ int gossip_server_poll_fd(struct gossip_server *server)
 {
     struct pollfd waits[WAITS];
 
+    if (process_is_child(&server->process))
+        return GOSSIP_ERR_CHILD;
     if (server->epoll >= 0)
         return server->epoll;
     list_waits(server, waits);
@@ -662,8 +681,11 @@ int gossip_server_poll_fd(struct gossip_server *server)
 
 int gossip_server_timeout_ms(struct gossip_server *server)
 {
-    int timeout_ms = earlier(gossip_timeout_ms(server->gossip), http_timeouts_ms(server));
+    int timeout_ms;
 
+    if (process_is_child(&server->process))
+        return 0; /* The run tells. */
+    timeout_ms = earlier(gossip_timeout_ms(server->gossip), http_timeouts_ms(server));
     timeout_ms = earlier(timeout_ms, http_tcp_timeout_ms(server->page.server));
     timeout_ms = earlier(timeout_ms, joins_timeout_ms(server->joins));
     timeout_ms = earlier(timeout_ms, api_prune_timeout_ms(server->api));
@@ -700,10 +722,30 @@ static int run_turn(struct gossip_server *server, int wait_ms)
     return error;
 }
 
+/* Neither glibc nor musl needs memory for this locale. */
+locale_t server_enter(void)
+{
+    return uselocale(newlocale(LC_ALL_MASK, "C", (locale_t)0));
+}
+
+void server_leave(locale_t before)
+{
+    locale_t own = uselocale(before);
+
+    if (own != before)
+        freelocale(own);
+}
+
 int gossip_server_run(struct gossip_server *server, int wait_ms)
 {
+    locale_t before;
+
+    if (process_is_child(&server->process))
+        return GOSSIP_ERR_CHILD;
+    before = server_enter();
     if (server->error == GOSSIP_OK)
         server->error = run_turn(server, wait_ms);
+    server_leave(before);
     if (server->error < 0)
         api_fail(server->api, server->error);
     return server->error < 0 ? server->error : !api_stop_asked(server->api);
@@ -775,13 +817,19 @@ int server_start(struct gossip_server *server)
     server->own = server->epoll = server->probes.listener = server->page.listener = -1;
     for (size_t i = 0; i < API_ASKERS; i++)
         server->doors[i].listener = -1;
-    error = open_node(server, options);
+    process_mark_make(&server->process);
+    server->path = file_anchor(file_system_real(), server->directory.path);
+    if (!server->path)
+        complain("no memory to start a node; free some and try again");
+    error = server->path ? open_node(server, options) : GOSSIP_ERR_NOMEM;
     if (error < 0 || options->is_check) {
         close_node(server);
         return error < 0 ? error : server->is_running;
     }
     log_ready(server);
     log_faults(server);
+    log_groups(server);
+    server->directory.path = server->path; /* Messages have named it as the user did. */
     api_note_turn(server->api);
     return GOSSIP_OK;
 }

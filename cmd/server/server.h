@@ -12,6 +12,9 @@
 #include "cmd/server/node/options.h"
 #include "cmd/server/node/troubles.h"
 #include "gossip/server.h"
+#include "store/base/process.h"
+
+#include <locale.h>
 
 /* A TCP port, of --http or --page. */
 struct port {
@@ -50,7 +53,10 @@ struct gossip_server {
     struct port probes;
     struct port page;
     struct troubles troubles;
-    int error; /* That has stopped it. */
+    int error;  /* That has stopped it. */
+    char *path; /* Of the directory, for after a chdir(). */
+    struct process_mark process;
+    bool is_disowned;
 
     /* For the command. The first is called right before the start is counted, and may set own: one
      * more descriptor that ends a wait. */
@@ -68,6 +74,11 @@ struct gossip_server {
  * gossip_server_open() does, and complains of it. With options.is_check it only tries what needs no
  * write, and closes all again; it returns 1 if the node is running. */
 int server_start(struct gossip_server *server);
+
+/* Between these calls the thread has the locale "C", whatever the program has set. Otherwise
+ * numbers could have a comma, and the capital of i could be another letter than I. */
+locale_t server_enter(void);
+void server_leave(locale_t before);
 
 /* Commits and answers what was accepted, and closes all. Returns the error that has stopped it. */
 int server_end(struct gossip_server *server);

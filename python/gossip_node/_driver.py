@@ -52,7 +52,7 @@ class Request(NamedTuple):
             raise of_answer(f"ask {self}", status, body)
         route = description["paths"].get(self.target.partition("?")[0], {}).get(self.method.lower())
         forms = route["responses"]["200"]["content"] if route else {}
-        if "application/x-ndjson" in forms:
+        if "application/x-ndjson" in forms and ("application/json" not in forms or "lines=" in self.target):
             return [json.loads(line) for line in body.splitlines()]
         if "application/json" in forms:
             return json.loads(body)

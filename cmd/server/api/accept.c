@@ -57,6 +57,7 @@ void accept_add(struct accept *accept, const char *value)
                 quality = read_quality(at + 2);
         }
         match(&accept->text, "text/plain", range, quality);
+        match(&accept->events, "text/event-stream", range, quality);
         match(&accept->json, "application/json", range, quality);
         match(&accept->json, "application/x-ndjson", range, quality);
     }
@@ -67,4 +68,11 @@ bool accept_prefers_text(const struct accept *accept)
     if (accept->text.quality != accept->json.quality)
         return accept->text.quality > accept->json.quality;
     return accept->text.quality > 0 && accept->text.exactness == 3 && accept->json.exactness < 3;
+}
+
+bool accept_prefers_events(const struct accept *accept)
+{
+    int quality = accept->events.exactness == 3 ? accept->events.quality : 0;
+
+    return quality > 0 && quality >= accept->json.quality && quality >= accept->text.quality;
 }

@@ -3,12 +3,14 @@
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
 #include "cmd/base/now.h"
 #include "cmd/server/api/live.h"
 #include "cmd/server/api/routes.h"
+#include "cmd/server/api/stream.h"
 #include "cmd/server/api/wait.h"
 
 int api_create(const struct api_options *options, struct api **ret_api)
@@ -58,10 +60,12 @@ void api_end_streams(struct api *api)
     api->ends = true;
 }
 
-bool api_has_room(const struct api *api, struct api_response *response)
+bool api_has_room(struct api *api, const struct api_request *request, size_t more,
+                  struct api_response *response)
 {
-    if (api->watchers[api->asker] < WATCHERS_MAX)
+    if (api->watchers[api->asker] < WATCHERS_MAX + (request->is_verb ? more : 0))
         return true;
+    api->shares[api->asker].full[SHARE_WATCHERS]++;
     api_answer_error(response, 503, EXIT_NO, "too many requests watch or wait already",
                      "end one of them");
     return false;
@@ -236,16 +240,37 @@ static void handle_subject(struct api *api, api_handler *handle, const struct ap
     names_destroy(names);
 }
 
+/* Turns the lines of an answer into one array of JSON. */
+static void answer_array(struct api_response *response)
+{
+    struct text lines = response->body;
+
+    if (response->stream) {
+        response->stream->is_array = true;
+    } else {
+        response->body = (struct text){0};
+        text_add(&response->body, "[");
+        for (size_t i = 0; i + 1 < lines.size; i++)
+            text_add_char(&response->body, lines.data[i] == '\n' ? ',' : lines.data[i]);
+        text_add(&response->body, "]\n");
+        text_clear(&lines);
+    }
+    api_answer_as(response, API_JSON);
+}
+
 void api_handle(struct api *api, const struct api_request *request,
                 struct api_response *ret_response)
 {
     struct api_request routed = *request;
     struct api_response checked = {0};
+    bool is_array;
 
     *ret_response = (struct api_response){0};
     routed.route = route_find(request, false, ret_response);
     if (!routed.route)
         return;
+    is_array = strcmp(routed.route->path, request->path) != 0;
+    routed.plain = request->plain && !is_array;
     api->asker = request->asker;
     if (request->asker > routed.route->least) {
         api_answer_error(ret_response, 403, EXIT_PERMISSION,
@@ -267,6 +292,8 @@ void api_handle(struct api *api, const struct api_request *request,
     } else {
         api_handle_publish(api, &routed, ret_response);
     }
+    if (is_array && ret_response->status == 200)
+        answer_array(ret_response);
     if (ret_response->notice.size == 0 && checked.notice.size > 0)
         text_add(&ret_response->notice, checked.notice.data);
     api_response_clear(&checked);

@@ -71,7 +71,8 @@ struct api_request {
     const char *condition;     /* The name of a header such as If-Match, if there is one. */
     const struct route *route; /* Set by api_handle(). */
     enum api_asker asker;
-    bool wants_events;   /* It accepts text/event-stream. */
+    bool is_verb;        /* Of the operator's command, for which some room is held back. */
+    bool wants_events;   /* It prefers text/event-stream. */
     const char *last_id; /* The header Last-Event-ID; or NULL. */
 
     const void *body; /* May be NULL if size is above API_BODY_MAX. */

@@ -16,7 +16,11 @@ static bool is_read(const struct api_request *request)
 
 static bool is_at(const struct route *route, const struct api_request *request, bool only_probes)
 {
-    return strcmp(route->path, request->path) == 0 && (!only_probes || route->probe);
+    size_t length = strlen(route->path);
+
+    return strncmp(route->path, request->path, length) == 0 && (!only_probes || route->probe) &&
+           (!request->path[length] ||
+            (route->form == ROUTE_LIST && strcmp(request->path + length, ROUTE_ARRAY) == 0));
 }
 
 /* A put compares names a hundred times, and most differ at once. */

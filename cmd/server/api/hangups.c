@@ -4,15 +4,19 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-/* Room for the event of `also` and for one hangup. */
-enum { AT_ONCE = 2 };
+/* Room for the events of `also` and the listener, and for one hangup. */
+enum { AT_ONCE = 3 };
 
-int hangups_open(int also)
+static char listener_mark;
+
+int hangups_open(int also, int listener)
 {
     struct epoll_event event = {.events = EPOLLIN, .data = {.ptr = NULL}};
+    struct epoll_event arrival = {.events = EPOLLIN | EPOLLET, .data = {.ptr = &listener_mark}};
     int hangups = epoll_create1(EPOLL_CLOEXEC);
 
-    if (hangups >= 0 && epoll_ctl(hangups, EPOLL_CTL_ADD, also, &event) < 0) {
+    if (hangups >= 0 && (epoll_ctl(hangups, EPOLL_CTL_ADD, also, &event) < 0 ||
+                         epoll_ctl(hangups, EPOLL_CTL_ADD, listener, &arrival) < 0)) {
         close(hangups);
         return -1;
     }
@@ -32,13 +36,16 @@ void hangups_remove(int hangups, int descriptor)
     epoll_ctl(hangups, EPOLL_CTL_DEL, descriptor, NULL);
 }
 
-void *hangups_next(int hangups)
+void *hangups_next(int hangups, bool *has_queue)
 {
     struct epoll_event events[AT_ONCE];
     int count = epoll_wait(hangups, events, AT_ONCE, 0);
+    void *owner = NULL;
 
     for (int i = 0; i < count; i++)
-        if (events[i].data.ptr)
-            return events[i].data.ptr;
-    return NULL;
+        if (events[i].data.ptr == &listener_mark)
+            *has_queue = true;
+        else if (events[i].data.ptr)
+            owner = events[i].data.ptr;
+    return owner;
 }

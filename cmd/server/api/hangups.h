@@ -6,16 +6,17 @@
 
 #include <stdbool.h>
 
-/* Returns a descriptor that is readable after a hangup or when `also` is readable.
- * -1: failed, see errno. */
-int hangups_open(int also);
+/* Returns a descriptor that is readable after a hangup, after a client has come to listener, or
+ * when `also` is readable. -1: failed, see errno. */
+int hangups_open(int also, int listener);
 
 /* Watches descriptor until hangups_remove(). Returns false if the system refuses, for
  * example without memory. */
 bool hangups_add(int hangups, int descriptor, void *owner);
 void hangups_remove(int hangups, int descriptor);
 
-/* Returns the owner of a connection that the client has closed; NULL: there is none. */
-void *hangups_next(int hangups);
+/* Returns the owner of a connection that the client has closed; NULL: there is none. Sets
+ * *has_queue if a client has come to the listener. That is told only once. */
+void *hangups_next(int hangups, bool *has_queue);
 
 #endif

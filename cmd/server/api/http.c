@@ -20,10 +20,6 @@
 #include "gossip/transport.h"
 
 enum {
-    /* Well below the usual limit of 1024 descriptors a process. More clients wait in
-     * the listener's queue. */
-    CONNECTIONS_MAX = 512,
-    SHARED_CONNECTIONS_MAX = 160,
     /* We close a connection that is silent for so long. Streams have no such limit, since
      * a reader may be slow. */
     IDLE_SECONDS = 30,
@@ -40,6 +36,7 @@ enum {
 struct caller {
     int descriptor;
     bool is_foreign; /* It was made by a user who may not ask. */
+    bool is_extra;   /* It has a place beyond the share, for one request. */
     struct caller *next;
 };
 
@@ -50,11 +47,14 @@ struct exchange {
     bool waits;   /* Until response is complete. */
     uint64_t run; /* In which it began to wait. */
     bool is_suspended;
+    bool is_extra;        /* As of its caller. */
     bool is_watched;      /* By http.hangups. */
     bool answered;        /* response is ready or pending. */
     bool streamed;        /* The answer is a stream: the idle timeout is off. */
     uint64_t deadline_ms; /* When to answer response.wait at the latest; else when to watch. */
+    struct accept accept;
     bool plain;
+    size_t held; /* What its answer counts in the share of the socket. */
     struct api_response response;
     uint8_t *body;
     size_t size;            /* Of the whole body; if above API_BODY_MAX, the body is not kept. */
@@ -87,11 +87,45 @@ struct http {
     struct reading *idle;   /* Suspended until there are more events to show. */
     int hangups;            /* Reports when clients of suspended connections have gone. */
     bool ends;              /* Suspend no more streams. */
-    bool quiet;             /* Take no new connections. */
+    struct lobby lobby;
     /* A connection has work to do that neither the descriptor nor libmicrohttpd's timeout shows. */
     bool resumed;
     bool has_moved; /* A request has begun or been answered. */
 };
+
+static bool is_probe(const char *head)
+{
+    static const char *const paths[] = {" /healthz", " /readyz", " /metrics"};
+
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+        if (strncmp(head + strcspn(head, " "), paths[i], strlen(paths[i])) == 0)
+            return true;
+    return false;
+}
+
+static bool is_probe_or_verb(const char *head)
+{
+    return is_probe(head) || strstr(head, "\r\nUser-Agent: gossip\r\n");
+}
+
+/* All sockets and ports together stay below the usual limit of 1024 descriptors a process. */
+static const struct lobby_rules own_rules = {512, 24, 2000, is_probe_or_verb};
+static const struct lobby_rules shared_rules = {160, 4, 2000, is_probe};
+
+static unsigned count_connections(struct MHD_Daemon *daemon)
+{
+    return MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_CURRENT_CONNECTIONS)->num_connections;
+}
+
+void http_let_in(void *daemon, struct lobby *lobby)
+{
+    const struct sockaddr unknown = {.sa_family = AF_UNIX};
+    int descriptor;
+
+    /* Without memory, the daemon closes the connection. */
+    while ((descriptor = lobby_next(lobby, count_connections(daemon))) >= 0)
+        MHD_add_connection(daemon, descriptor, &unknown, sizeof(unknown));
+}
 
 /* Only three users may ask: the one who runs this process, the owner of the node's files, and root.
  * The mode of the socket ensures that too, but somebody may have changed it. */
@@ -116,14 +150,6 @@ static enum MHD_Result read_accept(void *context, enum MHD_ValueKind kind, const
     if (value && strcasecmp(name, MHD_HTTP_HEADER_ACCEPT) == 0)
         accept_add(context, value);
     return MHD_YES;
-}
-
-static bool wants_plain(struct MHD_Connection *connection)
-{
-    struct accept accept = {{0}, {0}};
-
-    MHD_get_connection_values(connection, MHD_HEADER_KIND, read_accept, &accept);
-    return accept_prefers_text(&accept);
 }
 
 /* A header that makes a write depend on something, or asks for a part of it. */
@@ -178,6 +204,7 @@ static void notice_caller(void *context, struct MHD_Connection *connection, void
     if (code == MHD_CONNECTION_NOTIFY_STARTED && (caller = malloc(sizeof(*caller))) != NULL) {
         *caller = (struct caller){.descriptor = descriptor_of(connection), .next = http->callers};
         caller->is_foreign = http->asker == API_OPERATOR && is_foreign(http, caller->descriptor);
+        caller->is_extra = http->lobby.share->connections >= http->lobby.rules->places;
         *state = http->callers = caller;
     } else if (code == MHD_CONNECTION_NOTIFY_CLOSED && caller) {
         while (*link != caller)
@@ -284,6 +311,7 @@ static struct MHD_Response *make_stream_response(struct exchange *exchange)
 static enum MHD_Result send_response(struct exchange *exchange)
 {
     struct api_response *from = &exchange->response;
+    struct lobby *lobby = &exchange->http->lobby;
     struct MHD_Response *response;
     enum MHD_Result result;
     char code[16] = "0";
@@ -295,6 +323,9 @@ static enum MHD_Result send_response(struct exchange *exchange)
     } else {
         response = MHD_create_response_from_buffer(from->body.size, from->body.data,
                                                    MHD_RESPMEM_MUST_COPY);
+        exchange->held = from->body.size > SHARE_BYTES_SMALL ? from->body.size : 0;
+        lobby->share->bytes += exchange->held;
+        text_clear(&from->body);
     }
     if (!response)
         return MHD_NO;
@@ -305,6 +336,13 @@ static enum MHD_Result send_response(struct exchange *exchange)
     if (MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, from->type) == MHD_NO ||
         MHD_add_response_header(response, "Gossip-Exit", code) == MHD_NO ||
         (from->error < 0 && MHD_add_response_header(response, "Gossip-Error", error) == MHD_NO) ||
+        /* nginx would hold lines back until its buffer is full. */
+        (exchange->streamed &&
+         (MHD_add_response_header(response, "X-Accel-Buffering", "no") == MHD_NO ||
+          MHD_add_response_header(response, "Cache-Control", "no-store, no-transform") ==
+              MHD_NO)) ||
+        (exchange->is_extra &&
+         MHD_add_response_header(response, "Connection", "close") == MHD_NO) ||
         (from->notice.size > 0 &&
          MHD_add_response_header(response, "Gossip-Notice", from->notice.data) == MHD_NO) ||
         (*from->allow &&
@@ -358,30 +396,49 @@ static enum MHD_Result cut_body(struct exchange *exchange)
     return MHD_NO;
 }
 
+static void forget_body(struct exchange *exchange)
+{
+    if (exchange->body)
+        gossip_wipe(exchange->body, exchange->size); /* The body may contain the cluster's key. */
+    free(exchange->body);
+    exchange->body = NULL;
+}
+
 /* Returns false without memory. */
 static bool answer(struct exchange *exchange, const char *method, const char *path)
 {
     size_t count = 0;
     struct api_argument *arguments = http_arguments(exchange->connection, &count);
-    const char *accept = find_header(exchange->connection, MHD_HTTP_HEADER_ACCEPT);
+    const char *agent = find_header(exchange->connection, MHD_HTTP_HEADER_USER_AGENT);
+    bool is_verb = exchange->http->asker == API_OPERATOR && agent && strcmp(agent, "gossip") == 0;
+    struct share *share = exchange->http->lobby.share;
 
     if (!arguments)
         return false;
-    api_handle(
-        exchange->http->api,
-        &(struct api_request){.method = method,
-                              .path = path,
-                              .arguments = arguments,
-                              .argument_count = count,
-                              .condition = find_condition(exchange->connection),
-                              .asker = exchange->http->asker,
-                              .wants_events = accept && strcasestr(accept, "text/event-stream"),
-                              .last_id = find_header(exchange->connection, "Last-Event-ID"),
-                              .body = exchange->body,
-                              .size = exchange->size,
-                              .plain = exchange->plain},
-        &exchange->response);
+    api_handle(exchange->http->api,
+               &(struct api_request){.method = method,
+                                     .path = path,
+                                     .arguments = arguments,
+                                     .argument_count = count,
+                                     .condition = find_condition(exchange->connection),
+                                     .asker = exchange->http->asker,
+                                     .is_verb = is_verb,
+                                     .wants_events = accept_prefers_events(&exchange->accept),
+                                     .last_id = find_header(exchange->connection, "Last-Event-ID"),
+                                     .body = exchange->body,
+                                     .size = exchange->size,
+                                     .plain = exchange->plain},
+               &exchange->response);
     free(arguments);
+    forget_body(exchange);
+    /* A read can be repeated. The answer to a write is always given. */
+    if (exchange->response.body.size > SHARE_BYTES_SMALL && share->bytes >= SHARE_BYTES_MAX &&
+        strcmp(method, "GET") == 0 && !is_verb) {
+        share->full[SHARE_BYTES]++;
+        api_answer_error(&exchange->response, 503, EXIT_TIMED_OUT,
+                         "too many large answers at this socket are not read yet",
+                         "try again in a moment");
+    }
     return true;
 }
 
@@ -469,7 +526,9 @@ static enum MHD_Result receive(void *context, struct MHD_Connection *connection,
             return MHD_NO;
         exchange->http = http;
         exchange->connection = connection;
-        exchange->plain = wants_plain(connection);
+        exchange->is_extra = caller->is_extra;
+        MHD_get_connection_values(connection, MHD_HEADER_KIND, read_accept, &exchange->accept);
+        exchange->plain = accept_prefers_text(&exchange->accept);
         *state = exchange;
         http->has_moved = true;
         if (!caller->is_foreign)
@@ -512,9 +571,8 @@ static void complete(void *context, struct MHD_Connection *connection, void **st
     end_waiting(exchange);
     api_abandon(exchange->http->api, &exchange->response);
     api_response_clear(&exchange->response);
-    if (exchange->body)
-        gossip_wipe(exchange->body, exchange->size); /* The body may contain the cluster's key. */
-    free(exchange->body);
+    exchange->http->lobby.share->bytes -= exchange->held;
+    forget_body(exchange);
     free(exchange);
     *state = NULL;
 }
@@ -561,17 +619,18 @@ int http_open(int listener, enum api_asker asker, struct api *api, struct log *l
     http->log = log;
     http->owner = geteuid();
     http->waiting_end = &http->waiting;
+    http->lobby = (struct lobby){listener, asker == API_OPERATOR ? &own_rules : &shared_rules,
+                                 shares_serve(api, asker)};
     http->daemon = MHD_start_daemon(
-        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG, 0, NULL, NULL, receive, http,
-        MHD_OPTION_EXTERNAL_LOGGER, log_daemon, http, MHD_OPTION_LISTEN_SOCKET, listener,
+        MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG, 0,
+        NULL, NULL, receive, http, MHD_OPTION_EXTERNAL_LOGGER, log_daemon, http,
         MHD_OPTION_NOTIFY_CONNECTION, notice_caller, http, MHD_OPTION_NOTIFY_COMPLETED, complete,
-        NULL, MHD_OPTION_CONNECTION_LIMIT,
-        (unsigned)(asker == API_OPERATOR ? CONNECTIONS_MAX : SHARED_CONNECTIONS_MAX),
+        NULL, MHD_OPTION_CONNECTION_LIMIT, http->lobby.rules->places + http->lobby.rules->extra,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_SECONDS, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
         (size_t)65536, MHD_OPTION_END);
     if (http->daemon)
-        http->hangups =
-            hangups_open(MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd);
+        http->hangups = hangups_open(
+            MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd, listener);
     if (!http->daemon || http->hangups < 0) {
         if (http->daemon)
             MHD_stop_daemon(http->daemon);
@@ -670,7 +729,7 @@ static void let_go(struct http *http)
 {
     struct MHD_Connection *connection;
 
-    while ((connection = hangups_next(http->hangups)) != NULL) {
+    while ((connection = hangups_next(http->hangups, &http->lobby.has_queue)) != NULL) {
         struct reading *reading = http->idle;
         struct exchange *exchange = http->waiting;
 
@@ -690,11 +749,7 @@ static void let_go(struct http *http)
 
 void http_give_up(struct http *http)
 {
-    if (!http->quiet) {
-        /* This returns the listener. The caller of http_open() closes it. */
-        MHD_quiesce_daemon(http->daemon);
-        http->quiet = true;
-    }
+    lobby_close(&http->lobby);
     while (http->waiting)
         give_up(http->waiting);
     api_end_streams(http->api);
@@ -715,9 +770,12 @@ void http_close(struct http *http)
     free(http);
 }
 
-void http_disown(const struct http *http)
+void http_disown(struct http *http)
 {
-    for (const struct caller *caller = http ? http->callers : NULL; caller; caller = caller->next)
+    if (!http)
+        return;
+    lobby_close(&http->lobby);
+    for (const struct caller *caller = http->callers; caller; caller = caller->next)
         close(caller->descriptor);
 }
 
@@ -729,12 +787,12 @@ int http_poll_fd(struct http *http)
 int http_timeout_ms(struct http *http)
 {
     MHD_UNSIGNED_LONG_LONG timeout;
-    uint64_t due_ms = UINT64_MAX;
+    uint64_t due_ms = lobby_due_ms(&http->lobby);
 
     if (http->resumed)
         return 0;
     if (MHD_get_timeout(http->daemon, &timeout) == MHD_YES)
-        due_ms = now_ms() + least(timeout, INT_MAX);
+        due_ms = least(due_ms, now_ms() + least(timeout, INT_MAX));
     for (const struct exchange *exchange = http->waiting; exchange; exchange = exchange->next)
         due_ms = least(due_ms, exchange->deadline_ms);
     for (const struct reading *reading = http->idle; reading; reading = reading->next)
@@ -742,29 +800,25 @@ int http_timeout_ms(struct http *http)
     return timeout_until(due_ms);
 }
 
-static unsigned count_connections(struct http *http)
-{
-    return MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_CURRENT_CONNECTIONS)->num_connections;
-}
-
 int http_run(struct http *http)
 {
     enum MHD_Result result = MHD_YES;
 
     let_go(http);
+    http_let_in(http->daemon, &http->lobby);
     resume_paused(http);
     http->resumed = false;
     http->runs++;
     /* A run takes each connection only one step further. The clients that it answers may soon write
      * again, and then share the next commit with those that wait. */
     for (unsigned i = 0; i < RUNS_MAX && result == MHD_YES && (i == 0 || http->has_moved); i++) {
-        unsigned before = count_connections(http);
+        unsigned before = count_connections(http->daemon);
 
         http->has_moved = false;
         result = MHD_run(http->daemon);
         http->has_moved = http->has_moved && http->waiting;
-        /* At the limit of connections, only the next run polls the listener again. */
-        if (count_connections(http) < before)
+        /* The next run gives the free places to those who wait. */
+        if (count_connections(http->daemon) < before)
             http->resumed = true;
     }
     return result == MHD_YES ? GOSSIP_OK : GOSSIP_ERR_IO;
@@ -772,5 +826,5 @@ int http_run(struct http *http)
 
 bool http_idle(struct http *http)
 {
-    return count_connections(http) == 0;
+    return count_connections(http->daemon) == 0;
 }

@@ -6,7 +6,7 @@
 #ifndef CMD_HTTP_H
 #define CMD_HTTP_H
 
-#include "cmd/server/api/api.h"
+#include "cmd/server/api/lobby.h"
 #include "cmd/server/node/log.h"
 
 #include <stdbool.h>
@@ -28,7 +28,7 @@ void http_admit(struct http *http, uid_t owner);
 void http_close(struct http *http);
 
 /* In a child of fork(): closes the child's copies of the connections. NULL is allowed. */
-void http_disown(const struct http *http);
+void http_disown(struct http *http);
 
 int http_poll_fd(struct http *http);
 
@@ -54,5 +54,8 @@ bool http_idle(struct http *http);
 /* The arguments of the request on a connection of the HTTP library; the caller frees the array.
  * NULL without memory. */
 struct api_argument *http_arguments(void *connection, size_t *ret_count);
+
+/* Gives a daemon of the HTTP library the connections that the lobby lets in. */
+void http_let_in(void *daemon, struct lobby *lobby);
 
 #endif

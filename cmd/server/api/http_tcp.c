@@ -10,6 +10,7 @@
 
 #include "cmd/base/loopback.h"
 #include "cmd/base/now.h"
+#include "cmd/server/api/hangups.h"
 #include "cmd/server/api/http.h"
 #include "gossip/base/least.h"
 #include "gossip/transport.h"
@@ -24,6 +25,9 @@ enum {
     /* Browsers send the cookies of all programs on localhost. */
     PAGE_GUEST_MEMORY = 65536,
 };
+
+/* A probe has about a second, and every whole request here is as urgent. */
+static const struct lobby_rules rules = {GUESTS_MAX, 4, 100, NULL};
 
 /* The page may load its own files and ask its own node. No other site may embed or read it. */
 static const char *const page_headers[][2] = {
@@ -50,9 +54,11 @@ struct http_tcp {
     struct api *api;
     const char *const *page_hosts; /* NULL: it serves the probes. */
     bool is_open;                  /* To any Host header. */
+    struct lobby lobby;
+    int hangups;
     struct guest *guests;
     unsigned guest_count;
-    bool has_room; /* A place is free, but the daemon has not taken a waiting client yet. */
+    bool has_room; /* A place is free, but no waiting client has got it yet. */
 };
 
 /* Whether host is one of names, with or without a port. */
@@ -203,11 +209,18 @@ int http_tcp_open(int listener, struct api *api, const char *const *page_hosts, 
     http->api = api;
     http->page_hosts = page_hosts;
     http->is_open = is_open;
-    http->daemon = MHD_start_daemon(
-        MHD_USE_EPOLL, 0, NULL, NULL, receive, http, MHD_OPTION_LISTEN_SOCKET, listener,
-        MHD_OPTION_NOTIFY_CONNECTION, notice_guest, http, MHD_OPTION_CONNECTION_LIMIT,
-        (unsigned)GUESTS_MAX, MHD_OPTION_CONNECTION_MEMORY_LIMIT, memory, MHD_OPTION_END);
-    if (!http->daemon) {
+    http->lobby = (struct lobby){listener, &rules,
+                                 shares_serve(api, page_hosts ? SHARE_OF_PAGE : SHARE_OF_PROBES)};
+    http->daemon = MHD_start_daemon(MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET, 0, NULL, NULL,
+                                    receive, http, MHD_OPTION_NOTIFY_CONNECTION, notice_guest, http,
+                                    MHD_OPTION_CONNECTION_LIMIT, rules.places + rules.extra,
+                                    MHD_OPTION_CONNECTION_MEMORY_LIMIT, memory, MHD_OPTION_END);
+    if (http->daemon)
+        http->hangups = hangups_open(
+            MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd, listener);
+    if (!http->daemon || http->hangups < 0) {
+        if (http->daemon)
+            MHD_stop_daemon(http->daemon);
         free(http);
         return GOSSIP_ERR_IO;
     }
@@ -219,21 +232,24 @@ void http_tcp_close(struct http_tcp *http)
 {
     if (!http)
         return;
-    /* Gives the listener back, so that the daemon does not close it. */
-    MHD_quiesce_daemon(http->daemon);
+    lobby_close(&http->lobby);
     MHD_stop_daemon(http->daemon);
+    close(http->hangups);
     free(http);
 }
 
-void http_tcp_disown(const struct http_tcp *http)
+void http_tcp_disown(struct http_tcp *http)
 {
-    for (const struct guest *guest = http ? http->guests : NULL; guest; guest = guest->next)
+    if (!http)
+        return;
+    lobby_close(&http->lobby);
+    for (const struct guest *guest = http->guests; guest; guest = guest->next)
         close(guest->descriptor);
 }
 
 int http_tcp_poll_fd(struct http_tcp *http)
 {
-    return http ? MHD_get_daemon_info(http->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd : -1;
+    return http ? http->hangups : -1;
 }
 
 int http_tcp_timeout_ms(struct http_tcp *http)
@@ -250,7 +266,7 @@ int http_tcp_timeout_ms(struct http_tcp *http)
     for (const struct guest *guest = http->guests; guest; guest = guest->next)
         if (!guest->is_over)
             due_ms = least(due_ms, guest_deadline(http, guest));
-    return timeout_until(due_ms);
+    return timeout_until(least(due_ms, lobby_due_ms(&http->lobby)));
 }
 
 int http_tcp_run(struct http_tcp *http)
@@ -268,6 +284,8 @@ int http_tcp_run(struct http_tcp *http)
         guest->is_over = true;
     }
     http->has_room = false;
+    hangups_next(http->hangups, &http->lobby.has_queue);
+    http_let_in(http->daemon, &http->lobby);
     return MHD_run(http->daemon) == MHD_YES ? GOSSIP_OK : GOSSIP_ERR_IO;
 }
 

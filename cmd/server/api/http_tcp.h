@@ -23,7 +23,7 @@ void http_tcp_close(struct http_tcp *http);
 
 /* The functions below take NULL too, and then do nothing. */
 
-void http_tcp_disown(const struct http_tcp *http); /* Like http_disown(). */
+void http_tcp_disown(struct http_tcp *http); /* Like http_disown(). */
 
 int http_tcp_poll_fd(struct http_tcp *http); /* -1 for NULL; poll() ignores it. */
 

@@ -20,6 +20,25 @@ int listener_check(const struct directory *directory)
     return GOSSIP_ERR_INVALID;
 }
 
+/* The directory's group, and no other user. */
+static struct owner group_of(const struct directory *directory)
+{
+    struct stat status = {0};
+    bool is_known = fstat(directory->descriptor, &status) == 0;
+
+    return (struct owner){.is_known = is_known, .user = (uid_t)-1, .group = status.st_gid};
+}
+
+bool listener_admits_group(const struct directory *directory)
+{
+    struct stat place;
+    struct stat socket;
+
+    return fstat(directory->descriptor, &place) == 0 && (place.st_mode & S_IXGRP) != 0 &&
+           fstatat(directory->descriptor, DIRECTORY_SOCKET, &socket, AT_SYMLINK_NOFOLLOW) == 0 &&
+           socket.st_gid == place.st_gid;
+}
+
 int listener_open(const struct directory *directory, bool is_shared, int *ret_socket)
 {
     struct sockaddr_un address;
@@ -44,8 +63,12 @@ int listener_open(const struct directory *directory, bool is_shared, int *ret_so
         bound = bind(descriptor, (const struct sockaddr *)&address, size);
     if (bound == 0 && is_shared)
         bound = fchmodat(directory->descriptor, UNFINISHED, 0660, AT_SYMLINK_NOFOLLOW);
-    if (bound == 0 && !is_shared)
-        owner_give_socket(directory->descriptor, UNFINISHED, directory->owner);
+    if (bound == 0)
+        owner_give_socket(directory->descriptor, UNFINISHED,
+                          is_shared ? group_of(directory) : directory->owner);
+    /* Verbs then know that no node is missing here, only stopped. They work without it too. */
+    if (bound == 0 && is_shared)
+        (void)mknodat(directory->descriptor, DIRECTORY_SHARED, S_IFREG | 0644, 0);
     /* Rename it only when it listens, so that a client that finds it can connect. */
     if (bound < 0 || listen(descriptor, SOMAXCONN) < 0 ||
         renameat(directory->descriptor, UNFINISHED, directory->descriptor, DIRECTORY_SOCKET) < 0)

@@ -9,9 +9,12 @@
 /* INVALID, with a complaint, if something else has the socket's name. */
 int listener_check(const struct directory *directory);
 
-/* Makes the socket with mode 0600, or 0660 if is_shared, and replaces one from an earlier node. The
- * caller makes sure that no other node listens there. */
+/* Makes the socket with mode 0600, or if is_shared 0660 and the directory's group, and replaces one
+ * from an earlier node. The caller makes sure that no other node listens there. */
 int listener_open(const struct directory *directory, bool is_shared, int *ret_socket);
+
+/* Whether the directory's group can reach the socket. */
+bool listener_admits_group(const struct directory *directory);
 
 /* Closes and removes the socket. */
 void listener_close(const struct directory *directory, int socket);

@@ -36,6 +36,7 @@ struct metric {
     const struct json_field *fields; /* In place of name and help: each of them that is a metric. */
     const struct exposition_durations *durations;
     void (*add)(const struct subject *subject, const char *name, struct text *text);
+    const struct api *shares; /* A series for each of its sockets. */
     bool is_left_out;
 };
 
@@ -216,6 +217,8 @@ static void add_metric(const struct subject *subject, const struct metric *metri
                      metric->help);
     if (metric->durations)
         exposition_add_durations(text, metric->name, metric->durations);
+    else if (metric->shares)
+        shares_add_metric(metric->shares, metric->name, text);
     else if (metric->add)
         metric->add(subject, metric->name, text);
     else if (!metric->words)
@@ -345,9 +348,13 @@ static void add_all(struct api *api, const struct subject *subject, const struct
          all->room.pruned, .is_left_out = !all->has_room},
         {"gossip_members_overtaken", "Members that lack events that --store-max has pruned.",
          all->overtaken, .is_left_out = !all->has_room},
-        {"gossip_api_watchers", "Open requests that watch or wait, at most 128.",
+        {"gossip_api_watchers", "Open requests that watch or wait.",
          .value =
              api->watchers[API_OPERATOR] + api->watchers[API_WRITER] + api->watchers[API_READER]},
+        {"gossip_api_connections", "Open connections.", .shares = api},
+        {"gossip_api_unread_bytes", "Large answers that clients have not read yet.", .shares = api},
+        {"gossip_api_share_full_total", "How often a client has found its socket's share full.",
+         .shares = api},
         /* The process, under the names that all exporters share. */
         {"process_start_time_seconds", "When the process started, in seconds since 1970.",
          .value = api->start_ms * 1000},

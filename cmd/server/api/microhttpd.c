@@ -14,6 +14,8 @@
  * no information that needs further arguments. */
 /* clang-format off */
 #define CALLS(X) \
+    X(return, enum MHD_Result, add_connection, \
+      (struct MHD_Daemon *a, MHD_socket b, const struct sockaddr *c, socklen_t d), (a, b, c, d)) \
     X(return, enum MHD_Result, add_response_header, \
       (struct MHD_Response *a, const char *b, const char *c), (a, b, c)) \
     X(return, struct MHD_Response *, create_response_from_buffer, \
@@ -38,7 +40,6 @@
       (struct MHD_Connection *a, enum MHD_ValueKind b, const char *c), (a, b, c)) \
     X(return, enum MHD_Result, queue_response, \
       (struct MHD_Connection *a, unsigned b, struct MHD_Response *c), (a, b, c)) \
-    X(return, MHD_socket, quiesce_daemon, (struct MHD_Daemon *a), (a)) \
     X(, void, resume_connection, (struct MHD_Connection *a), (a)) \
     X(return, enum MHD_Result, run, (struct MHD_Daemon *a), (a)) \
     X(, void, stop_daemon, (struct MHD_Daemon *a), (a)) \

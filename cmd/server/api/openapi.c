@@ -178,17 +178,25 @@ static void put_parameters(struct text *text, const struct route_parameter *para
     }
 }
 
-/* A request's body, or an answer. shape may be NULL. */
-static void put_content(struct text *text, const char *key, const char *description,
-                        const char *type, const char *shape)
+/* shape may be NULL. */
+static void put_type(struct text *text, const char *type, const char *shape)
 {
-    json_open(text, key);
-    json_put_string(text, "description", description);
-    json_open(text, "content");
     json_open(text, type);
     if (shape)
         put_shape(text, "schema", shape);
     json_close(text);
+}
+
+/* A request's body, or an answer. other_type may be NULL. */
+static void put_content(struct text *text, const char *key, const char *description,
+                        const char *type, const char *shape, const char *other_type)
+{
+    json_open(text, key);
+    json_put_string(text, "description", description);
+    json_open(text, "content");
+    put_type(text, type, shape);
+    if (other_type)
+        put_type(text, other_type, strcmp(other_type, API_LINES) == 0 ? shape : "string");
     json_close(text);
     json_close(text);
 }
@@ -197,6 +205,7 @@ static void put_route(struct text *text, const struct route *route)
 {
     static const char *const types[] = {[ROUTE_JSON] = API_JSON,
                                         [ROUTE_LINES] = API_LINES,
+                                        [ROUTE_LIST] = API_LINES,
                                         [ROUTE_BYTES] = API_BYTES,
                                         [ROUTE_TEXT] = "text/plain"};
     char method[8] = "";
@@ -211,13 +220,34 @@ static void put_route(struct text *text, const struct route *route)
     put_parameters(text, route->probe ? NULL : route_common);
     json_close_list(text);
     if (route->body)
-        put_content(text, "requestBody", route->body, types[ROUTE_BYTES], NULL);
+        put_content(text, "requestBody", route->body, types[ROUTE_BYTES], NULL, NULL);
     json_open(text, "responses");
-    put_content(text, "200", route->form == ROUTE_LINES ? "One object a line." : "The answer.",
-                types[route->form], route->answer);
+    put_content(text, "200",
+                route->form == ROUTE_LINES || route->form == ROUTE_LIST
+                    ? "A stream of one object a line. The schema is that of a line."
+                    : "The answer.",
+                types[route->form], route->answer, route->other_type);
     put_content(text, "default", "What is wrong, and what to do.",
-                types[route->probe ? ROUTE_TEXT : ROUTE_JSON], route->probe ? NULL : "Error");
+                types[route->probe ? ROUTE_TEXT : ROUTE_JSON], route->probe ? NULL : "Error", NULL);
     json_close(text);
+    json_close(text);
+}
+
+/* Generated clients cannot read lines. */
+static void put_array(struct text *text, struct route route)
+{
+    char path[32];
+    char name[32];
+    char shape[64];
+
+    snprintf(path, sizeof(path), "%s" ROUTE_ARRAY, route.path);
+    snprintf(name, sizeof(name), "%sArray", route.name);
+    snprintf(shape, sizeof(shape), "[%s]", route.answer);
+    route.name = name;
+    route.answer = shape;
+    route.form = ROUTE_JSON;
+    json_open(text, path);
+    put_route(text, &route);
     json_close(text);
 }
 
@@ -241,6 +271,9 @@ void api_describe(struct text *ret_text)
         if (route + 1 == routes + route_count || strcmp(route->path, route[1].path) != 0)
             json_close(ret_text);
     }
+    for (const struct route *route = routes; route < routes + route_count; route++)
+        if (route->form == ROUTE_LIST)
+            put_array(ret_text, *route);
     json_close(ret_text);
     json_open(ret_text, "components");
     json_open(ret_text, "schemas");

@@ -26,8 +26,9 @@ struct api_fault api_size_fault(const struct api *api, char message[96])
         "publish less at once, or start the node with a greater --payload-max"};
 }
 
-struct api_fault api_queue_fault(const struct api *api, uint64_t received_by)
+struct api_fault api_queue_fault(struct api *api, uint64_t received_by)
 {
+    api->shares[api->asker].full[SHARE_WRITES]++;
     if (received_by > 0 && unconfirmed_is_full(api->options.gossip))
         return (struct api_fault){
             503, EXIT_NO, "too many events wait for other members; this one was not written",
@@ -216,7 +217,7 @@ static struct api_fault misfit_of(const struct gossip_publication *publication, 
 }
 
 /* Lets the response wait for the ticket, unless the library has refused with error. */
-static void await_result(const struct api *api, const struct api_request *request, int error,
+static void await_result(struct api *api, const struct api_request *request, int error,
                          uint64_t ticket, struct api_response *response)
 {
     if (error == GOSSIP_ERR_LIMIT) {

@@ -72,7 +72,9 @@ void api_answer_revoked(struct api *api, const struct subject *subject,
     response->body = response->notice = (struct text){0};
     gossip_members_ask(subject->gossip);
     /* The change is made. So if the request cannot wait, it is answered at once. */
-    wait = api->ends ? NULL : api_wait_open(api, request, &refusal);
+    wait = api->ends || !api_has_room(api, request, VERB_WAITS_MAX, &refusal)
+               ? NULL
+               : api_wait_open(api, request, &refusal);
     api_response_clear(&refusal);
     if (!wait) {
         answer_revoked(subject, &done, response);

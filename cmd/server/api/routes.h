@@ -25,7 +25,9 @@ struct route_parameter {
     uint64_t maximum; /* Of a number; 0: UNITS_MAX. */
 };
 
-enum route_form { ROUTE_JSON, ROUTE_LINES, ROUTE_BYTES, ROUTE_TEXT };
+/* A list is lines that have an end. With ROUTE_ARRAY after its path, it is one array of JSON. */
+enum route_form { ROUTE_JSON, ROUTE_LINES, ROUTE_LIST, ROUTE_BYTES, ROUTE_TEXT };
+#define ROUTE_ARRAY ".json"
 
 struct route {
     const char *method;
@@ -35,9 +37,10 @@ struct route {
     const struct route_parameter *parameters; /* NULL: none of its own. */
     const char *body;                         /* What it is; NULL: there is none. */
     enum route_form form;
-    enum api_asker least; /* The last who may ask; by default only the operator. */
-    bool is_slow;         /* It streams, waits, or needs its body. */
-    const char *answer;   /* The shape of the JSON, or of each line: see openapi.c. */
+    enum api_asker least;   /* The last who may ask; by default only the operator. */
+    bool is_slow;           /* It streams, waits, or needs its body. */
+    const char *answer;     /* The shape of the JSON, or of each line: see openapi.c. */
+    const char *other_type; /* Of the answer, if the request asks for it; or NULL. */
     /* Without either, the request is a publication. */
     api_handler *handle;
     api_probe_handler *probe;

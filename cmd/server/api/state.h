@@ -9,6 +9,7 @@
 #include "cmd/answers/subject.h"
 #include "cmd/server/api/api.h"
 #include "cmd/server/api/census.h"
+#include "cmd/server/api/shares.h"
 #include "gossip/values.h"
 
 /* A backup of the store, made while the node runs. */
@@ -29,7 +30,9 @@ struct prune_request {
     uint32_t patience_ms; /* It ends if it is held back for so long. */
 };
 
-enum { WATCHERS_MAX = 128 };
+/* Verbs may open a few streams beyond the limit, and more waits, which streams then leave to them.
+ */
+enum { WATCHERS_MAX = 128, VERB_STREAMS_MAX = 8, VERB_WAITS_MAX = 16 };
 
 struct api {
     struct api_options options;
@@ -44,6 +47,7 @@ struct api {
     enum api_asker asker;       /* Of the request that is being handled. */
     /* Requests without an end: watches, views and waits. At most WATCHERS_MAX for each socket. */
     size_t watchers[API_ASKERS];
+    struct share shares[SHARES];
     bool ends;  /* The node ends; see api_end_streams(). */
     int failed; /* The error that has stopped the node. */
     bool stop_asked;
@@ -74,10 +78,11 @@ void api_answer_failure(struct api_response *response, int error);
 /* Answers that the path takes only the methods in allow. */
 void api_refuse_method(const char *allow, struct api_response *response);
 
-#define API_JSON  "application/json"
-#define API_LINES "application/x-ndjson"
-#define API_TEXT  "text/plain; charset=utf-8"
-#define API_BYTES "application/octet-stream"
+#define API_JSON   "application/json"
+#define API_LINES  "application/x-ndjson"
+#define API_TEXT   "text/plain; charset=utf-8"
+#define API_EVENTS "text/event-stream"
+#define API_BYTES  "application/octet-stream"
 
 /* Complete an answer with status 200: one of any type; text, or one object of JSON that still
  * lacks its newline; text, or whole lines of JSON. */
@@ -145,9 +150,10 @@ struct gossip_values *api_open_values(struct api *api, const struct gossip_query
 void api_answer_absent(const struct subject *subject, struct gossip_dot dot,
                        struct api_response *response);
 
-/* Whether there is room for one more watch or wait. Returns false if it has
- * answered with an error. */
-bool api_has_room(const struct api *api, struct api_response *response);
+/* Whether there is room for one more watch or wait; a verb has so many more places. Returns false
+ * if it has answered with an error. */
+bool api_has_room(struct api *api, const struct api_request *request, size_t more,
+                  struct api_response *response);
 
 /* ---- Handlers. ---- */
 
@@ -219,7 +225,7 @@ extern const struct api_fault api_unknown_fault;
 struct api_fault api_publish_fault(const struct api *api, int error);
 
 /* How to answer LIMIT from gossip_publish_with() itself. */
-struct api_fault api_queue_fault(const struct api *api, uint64_t received_by);
+struct api_fault api_queue_fault(struct api *api, uint64_t received_by);
 
 /* How to answer a payload that is too large. Writes the error's text to message. */
 struct api_fault api_size_fault(const struct api *api, char message[96]);

@@ -9,6 +9,41 @@
 /* A stream of another user holds pruning back for so long after it was last read. */
 enum { STALLED_MS = 60000 };
 
+/* A stream may keep the others of its socket waiting for so long after it was last read. */
+enum { UNREAD_MS = 10000 };
+
+static struct share *share_of(const struct api_stream *stream)
+{
+    return &stream->api->shares[stream->asker];
+}
+
+static void drop_part(struct api_stream *stream)
+{
+    if (stream->held > 0)
+        text_clear(&stream->part);
+    share_of(stream)->bytes -= stream->held;
+    stream->held = stream->offset = stream->part.size = 0;
+}
+
+/* Whether it must make no further line until others have read theirs. */
+static bool is_held_back(const struct api_stream *stream)
+{
+    return share_of(stream)->bytes >= SHARE_BYTES_MAX && !stream->is_verb && !stream->ended &&
+           stream->part.size == 0 && !stream->api->ends;
+}
+
+void api_cut_unread(struct api *api, const struct share *share)
+{
+    for (struct api_stream *stream = api->streams; stream; stream = stream->next) {
+        if (share_of(stream) != share || share->bytes < SHARE_BYTES_MAX || stream->held == 0 ||
+            now_ms() - stream->read_ms < UNREAD_MS)
+            continue;
+        drop_part(stream);
+        stream->ended = true;
+        stream->error = GOSSIP_ERR_LIMIT;
+    }
+}
+
 struct gossip_floor api_floor(const struct api *api)
 {
     struct gossip_floor floor = {.size = sizeof(floor)};
@@ -32,7 +67,8 @@ void *api_stream_open(struct api *api, const struct api_request *request,
                                   .due_ms = UINT64_MAX,
                                   .kind = kind,
                                   .next = api->streams,
-                                  .asker = api->asker};
+                                  .asker = api->asker,
+                                  .is_verb = request->is_verb};
     api->streams = stream;
     api->watchers[stream->asker] += kind->is_ready != NULL;
     return stream;
@@ -66,6 +102,7 @@ void api_stream_close(struct api_stream *stream)
     stream->api->watchers[stream->asker] -= stream->kind->is_ready != NULL;
     stream->kind->clear(stream);
     names_destroy(stream->names.names);
+    drop_part(stream);
     text_clear(&stream->part);
     free(stream);
 }
@@ -100,18 +137,34 @@ static bool is_overtaken(const struct api_stream *stream)
     return is_stalled(stream) && api_floor(stream->api).events > stream->pruned;
 }
 
-/* Replaces stream->part with the next one. */
+/* Makes the next part. */
 static int next_part(struct api_stream *stream, bool was_overtaken)
 {
     int result = GOSSIP_ERR_PRUNED;
 
-    stream->offset = 0;
-    stream->part.size = 0;
+    if (is_held_back(stream))
+        return API_STREAM_WAITS;
+    if (stream->is_array)
+        text_add(&stream->part, stream->has_items ? "," : "[");
     if (!was_overtaken)
         result = stream->kind->next(stream, &stream->part);
     else if (stream->kind->overtake)
         result = stream->kind->overtake(stream, &stream->part);
-    return result > 0 && stream->part.failed ? GOSSIP_ERR_NOMEM : result;
+    if (result <= 0)
+        stream->part.size = 0; /* Without memory, it has only a part of the line. */
+    if (result == 0 && stream->is_array) {
+        text_add(&stream->part, stream->has_items ? "]\n" : "[]\n");
+        stream->ended = true;
+        result = 1;
+    }
+    if (result <= 0 || stream->part.failed)
+        return result <= 0 ? result : GOSSIP_ERR_NOMEM;
+    stream->has_items = true;
+    stream->held = stream->part.size > SHARE_BYTES_SMALL ? stream->part.size : 0;
+    share_of(stream)->bytes += stream->held;
+    share_of(stream)->full[SHARE_BYTES] +=
+        stream->held > 0 && share_of(stream)->bytes >= SHARE_BYTES_MAX;
+    return result;
 }
 
 int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity)
@@ -129,18 +182,19 @@ int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity)
         size_t count = left < capacity - size ? left : capacity - size;
 
         if (left == 0) {
-            int result = stream->ended ? stream->error : next_part(stream, was_overtaken);
+            int result;
 
+            drop_part(stream);
+            result = stream->ended ? stream->error : next_part(stream, was_overtaken);
             if (result == API_STREAM_AGAIN || result == API_STREAM_WAITS)
                 return size > 0 ? (int)size : result;
             if (result <= 0) {
                 stream->ended = true;
                 stream->error = result;
-                stream->part.size = 0; /* Without memory, it has only a part of the line. */
-            }
-            /* First hand out what is in the buffer already. */
-            if (stream->ended)
+                stream->part.size = 0;
+                /* First hand out what is in the buffer already. */
                 return size > 0 ? (int)size : stream->error;
+            }
             continue;
         }
         memcpy(out + size, stream->part.data + stream->offset, count);
@@ -152,6 +206,8 @@ int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity)
 
 bool api_stream_is_ready(const struct api_stream *stream)
 {
+    if (is_held_back(stream))
+        return false;
     return stream->ended || stream->offset < stream->part.size || !stream->kind->is_ready ||
            stream->api->ends || stream->api->failed < 0 || stream->kind->is_ready(stream) ||
            is_overtaken(stream);
@@ -159,5 +215,5 @@ bool api_stream_is_ready(const struct api_stream *stream)
 
 uint64_t api_stream_due_ms(const struct api_stream *stream)
 {
-    return stream->due_ms;
+    return is_held_back(stream) ? UINT64_MAX : stream->due_ms;
 }

@@ -10,6 +10,9 @@
  * served. */
 enum { LOOK_AT_ONCE = 256 };
 
+/* Proxies close a connection that is silent for a minute. */
+enum { HEARTBEAT_MS = 15000 };
+
 struct api_stream_kind {
     size_t size; /* Of its struct. */
     /* Returns 1 with the next part, 0 at the end, API_STREAM_AGAIN, _WAITS, or an error. */
@@ -43,6 +46,10 @@ struct api_stream {
     size_t offset;
     int error; /* Why the stream ended; GOSSIP_OK if it is complete. */
     bool ended;
+    bool is_verb;
+    bool is_array; /* Its lines are the items of an array of JSON. */
+    bool has_items;
+    size_t held; /* What part counts in the share of its socket. */
 };
 
 /* Makes the struct of a kind; its own members are zero. Returns NULL if it has answered with an
@@ -54,6 +61,9 @@ void *api_stream_open(struct api *api, const struct api_request *request,
  * already. */
 void api_answer_stream(struct api_stream *stream, int error, const char *type,
                        struct api_response *response);
+
+/* Breaks off the streams of a full share that hold a large line and are not read. */
+void api_cut_unread(struct api *api, const struct share *share);
 
 /* All zero if the node has failed. The next read of a stream reports that. */
 struct gossip_floor api_floor(const struct api *api);

@@ -9,8 +9,8 @@
 #include "gossip/library/host.h"
 #include "gossip/view.h"
 
-/* Without keys before it, "current" comes at most and at least so often. */
-enum { QUIET_MS = 1000, HEARTBEAT_MS = 15000 };
+/* Without keys before it, "current" comes at most so often, and at least with each heartbeat. */
+enum { QUIET_MS = 1000 };
 
 struct api_view {
     struct api_stream stream; /* Its due_ms says when to show the cursor. */
@@ -147,7 +147,8 @@ void api_handle_view(struct api *api, const struct subject *subject,
     struct api_view *view;
     int error;
 
-    if (!api_read_prefix(request, "prefix", &query.key, response) || !api_has_room(api, response))
+    if (!api_read_prefix(request, "prefix", &query.key, response) ||
+        (!api_is_set(request, "dump") && !api_has_room(api, request, VERB_STREAMS_MAX, response)))
         return;
     query.key = query.key ? query.key : "";
     /* So that the answer says why, if there are no values to show yet. */
@@ -168,7 +169,7 @@ void api_handle_view(struct api *api, const struct subject *subject,
         api_answer_error(response, 400, EXIT_USAGE, "this is no cursor of a view",
                          "copy it whole from a line `current`, or start without one");
     api_answer_stream(&view->stream, error,
-                      view->as_events  ? "text/event-stream"
+                      view->as_events  ? API_EVENTS
                       : request->plain ? API_TEXT
                                        : API_LINES,
                       response);

@@ -334,11 +334,8 @@ static bool read_condition(const struct subject *subject, const struct api_reque
 struct api_wait *api_wait_open(struct api *api, const struct api_request *request,
                                struct api_response *response)
 {
-    struct api_wait *wait;
+    struct api_wait *wait = calloc(1, sizeof(*wait));
 
-    if (!api_has_room(api, response))
-        return NULL;
-    wait = calloc(1, sizeof(*wait));
     if (!wait) {
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
         return NULL;
@@ -369,7 +366,10 @@ void api_wait_begin(struct api_wait *wait, const struct subject *subject, uint32
 void api_handle_wait(struct api *api, const struct subject *subject,
                      const struct api_request *request, struct api_response *response)
 {
-    struct api_wait *wait = api_wait_open(api, request, response);
+    /* Once the node has left, `gossip leave` must come to its end. */
+    bool has_room = (request->is_verb && host_departure(subject->gossip).seq > 0) ||
+                    api_has_room(api, request, VERB_WAITS_MAX, response);
+    struct api_wait *wait = has_room ? api_wait_open(api, request, response) : NULL;
     uint32_t timeout_ms = (uint32_t)api_number(request, "timeout_ms", DEFAULT_MS);
 
     if (wait && read_condition(subject, request, wait, response))

@@ -12,6 +12,7 @@
 #include "cmd/answers/json.h"
 #include "cmd/answers/log_filter.h"
 #include "cmd/args/token.h"
+#include "cmd/base/now.h"
 #include "gossip/library/host.h"
 
 /* A notice is an HTTP header, so it must be short. Past this size it only
@@ -198,6 +199,8 @@ static int add_passed(struct api_watch *watch, struct text *ret_line)
     text_add(ret_line, "\n");
     free(cursor);
     watch->has_passed = false;
+    if (watch->stream.due_ms != UINT64_MAX)
+        watch->stream.due_ms = now_ms() + HEARTBEAT_MS;
     return 1;
 }
 
@@ -233,7 +236,7 @@ static bool is_ready(const struct api_stream *stream)
 {
     const struct api_watch *watch = (const struct api_watch *)stream;
 
-    return watch->left == 0 || watch->has_passed ||
+    return watch->left == 0 || watch->has_passed || stream->due_ms <= now_ms() ||
            stream->needs_from <= gossip_last_delivery(stream->api->options.gossip);
 }
 
@@ -251,7 +254,7 @@ static int next_event(struct api_stream *stream, struct text *ret_line)
         stream->needs_from = host_reader_unread(watch->reader);
         if (found == GOSSIP_ERR_PRUNED)
             return overtake(stream, ret_line);
-        if (found == 0 && watch->has_passed)
+        if (found == 0 && (watch->has_passed || stream->due_ms <= now_ms()))
             return add_passed(watch, ret_line);
         if (found <= 0)
             return found < 0 ? found : API_STREAM_WAITS;
@@ -285,7 +288,8 @@ void api_handle_watch(struct api *api, const struct subject *subject,
     const char *prefix;
     int error;
 
-    if (!api_has_room(api, response) || !api_read_prefix(request, "key", &prefix, response) ||
+    if (!api_has_room(api, request, VERB_STREAMS_MAX, response) ||
+        !api_read_prefix(request, "key", &prefix, response) ||
         !api_read_token(request, "after", &after, response) ||
         !(watch = api_stream_open(api, request, &kind, response))) {
         text_clear(&after);
@@ -295,6 +299,8 @@ void api_handle_watch(struct api *api, const struct subject *subject,
     watch->left = api_number(request, "count", UINT64_MAX);
     watch->only_keyed = prefix != NULL;
     watch->is_strict = api_is_set(request, "strict");
+    if (api_is_set(request, "heartbeat"))
+        watch->stream.due_ms = now_ms() + HEARTBEAT_MS;
     watch->all = api_is_set(request, "all");
     watch->senders = api_is_set(request, "senders");
     watch->cursors = api_is_set(request, "cursors");

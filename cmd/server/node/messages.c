@@ -84,6 +84,9 @@ static const struct message_row messages[MESSAGES] = {
     [MESSAGE_NOTIFY_FAILED] = {"notify-failed", LEVEL_WARN, &few, BIT(REASON), 0},
     [MESSAGE_API] = {"api", LEVEL_WARN, &few, BIT(MESSAGE), 0},
     [MESSAGE_API_REFUSED] = {"api-refused", LEVEL_WARN, &few, BIT(REASON), 0},
+    [MESSAGE_SHARE_FULL] = {"share-full", LEVEL_WARN, &few,
+                            BIT(SOCKET) | BIT(KIND) | BIT(COUNT) | BIT(NEXT), 0},
+    [MESSAGE_GROUP_LOCKED_OUT] = {"group-locked-out", LEVEL_WARN, &all, BIT(DIR) | BIT(NEXT), 0},
     [MESSAGE_NOTICES_LOST] = {"notices-lost", LEVEL_WARN, &few, BIT(COUNT), 0},
     [MESSAGE_LINES_LOST] = {"lines-lost", LEVEL_WARN, &all, BIT(KIND) | BIT(COUNT), 0},
 };
@@ -102,6 +105,7 @@ static const struct field_row fields[FIELDS] = {
     [FIELD_JOIN] = {"join", false},         [FIELD_KEY] = {"key", false},
     [FIELD_BUDGET] = {"budget", false},     [FIELD_PAGE] = {"page", false},
     [FIELD_VALUE] = {"value", false},       [FIELD_FILE] = {"file", false},
+    [FIELD_SOCKET] = {"socket", false},
 };
 
 static const struct level_row levels[] = {
