@@ -22,9 +22,9 @@ foreach name, dependencies : example_dependencies
   test(name, example_programs[-1], suite: ['example', 'quick'], timeout: 60)
 endforeach
 
-# These two are services, which tests/process/cli_programs.py runs and checks.
+# These are services, which tests/process/cli_programs.py runs and checks.
 service_programs = []
-foreach name, dependency : {'flags': jansson, 'ledger': sqlite}
+foreach name, dependency : {'flags': jansson, 'ledger': sqlite, 'workers': threads}
   service_programs += executable(name, name + '.c', dependencies: [gossip_server_public, dependency])
 endforeach
 example_programs += service_programs

@@ -12,6 +12,9 @@
  *     if (error < 0)
  *         gossip_mailbox_stop(mailbox, error);
  *
+ * With a server, its calls stand for gossip_poll_fd() and gossip_run(). If other threads read the
+ * copy of a view, read the view before the answers: then each thread finds its own write there.
+ *
  * A thread with an event loop of its own must not wait for a post. It calls
  * gossip_mailbox_submit(), and a descriptor tells it of the results.
  *
@@ -115,11 +118,11 @@ void gossip_mailbox_take(struct gossip_mailbox *mailbox, struct gossip *gossip);
 int gossip_mailbox_answer(struct gossip_mailbox *mailbox, const struct gossip_result *result);
 
 /*
- * Stops a mailbox. Every post without a result gets error, which is negative, and so does every
- * later post. After a gossip_run() that failed, pass its error: then the outcome is unknown, and
- * the next start tells. At an orderly end pass STOPPED, after all results were popped and answered:
- * then a post without a result is not written, unless gossip_run() is called once more. A second
- * call changes nothing.
+ * Stops a mailbox. A post that is written gets its result, or UNCONFIRMED with its dot if it still
+ * waited for members. Every other post gets error, which is negative, and so does every later post.
+ * At an orderly end pass STOPPED: a post with that result is never written, also if the node runs
+ * on. After a gossip_run() that failed, pass its error: then the outcome is unknown, and the next
+ * start tells. Such a post gets IO in place of STOPPED. A second call changes nothing.
  */
 void gossip_mailbox_stop(struct gossip_mailbox *mailbox, int error);
 

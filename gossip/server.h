@@ -67,10 +67,10 @@ struct gossip *gossip_server_node(const struct gossip_server *server);
 
 /* Waits up to wait_ms for work (0: not at all; -1: until there is some, or a signal), and does it
  * with one gossip_run(). Returns 1; or 0 once it was asked to stop, and you decide whether to end.
- * Errors as of gossip_run(); they are final. */
+ * Errors as of gossip_run(); they are final. CHILD. */
 int gossip_server_run(struct gossip_server *server, int wait_ms);
 
-/* For a loop of your own, in place of gossip_poll_fd(). It stays the same. NOMEM. */
+/* For a loop of your own, in place of gossip_poll_fd(). It stays the same. CHILD, NOMEM. */
 int gossip_server_poll_fd(struct gossip_server *server);
 
 /* In place of gossip_timeout_ms(). */
@@ -84,16 +84,18 @@ int gossip_server_timeout_ms(struct gossip_server *server);
  * Where the request takes the cluster's key, it gets the directory's cluster.key, if there is one.
  * Returns the HTTP status. *ret_answer is its body, as JSON or as text for people, lent until the
  * next such call. INVALID, before anything is done, for a request that streams, waits or needs a
- * body; NOMEM.
+ * body; CHILD, NOMEM.
  */
 int gossip_server_ask(struct gossip_server *server, const char *request, bool as_json,
                       const char **ret_answer);
 
 /* Commits what was accepted, gives clients up to a second to read their answers, and closes all.
- * A process that ends without this call loses nothing that was acknowledged. NULL is allowed. */
+ * So a publication without a result may be written: stop mailboxes first. A process that ends
+ * without this call loses nothing that was acknowledged. In a child of fork() it does what
+ * gossip_server_disown() does. NULL is allowed. */
 void gossip_server_close(struct gossip_server *server);
 
-/* In a child of fork(), in place of the close: gives up the child's copies of the lock and the
+/* In a child of fork(): gives up the child's copies of the lock and the
  * sockets, so that the node can start again while the child lives. The parent's server goes on. No
  * call on it may have been running at the fork. Its memory stays. */
 void gossip_server_disown(struct gossip_server *server);

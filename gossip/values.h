@@ -86,7 +86,8 @@ struct gossip_publication {
  *
  * The result UNCONFIRMED is no failure to write: the event is durable here under its dot, and still
  * spreads, but timeout_ms is over. gossip_received_by() tells how many have it. To wait again,
- * repeat a publication that has once. If 16,384 wait for members already, the call returns LIMIT.
+ * repeat a publication that has once. If 16,384 of yours wait for members already, the call returns
+ * LIMIT.
  */
 int gossip_publish_with(struct gossip *gossip, const struct gossip_publication *publication,
                         uint64_t *ret_ticket);

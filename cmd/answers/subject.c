@@ -6,6 +6,7 @@
 #include "cmd/answers/health.h"
 #include "cmd/base/full_disk.h"
 #include "gossip/library/host.h"
+#include "store/base/files.h"
 
 const char *const reach_words[] = {
     [REACH_UNREACHED] = "unreached", [REACH_ALIVE] = "alive", [REACH_SILENT] = "silent",
@@ -329,7 +330,9 @@ struct shown_full subject_full(const struct subject *subject)
     struct gossip_room room;
 
     if (!subject_room(subject, &room) || !room.is_full)
-        return SHOWN_FULL(FULL_DISK, FULL_DISK_REMEDY);
+        return strstr(host_store_explanation(subject->gossip), FILE_NO_DESCRIPTOR)
+                   ? SHOWN_FULL(FILE_NO_DESCRIPTOR, NO_DESCRIPTOR_REMEDY)
+                   : SHOWN_FULL(FULL_DISK, FULL_DISK_REMEDY);
     if (room.kept == GOSSIP_KEPT_ONLY_COPY)
         return SHOWN_FULL("the store is at --store-max, and no other member has its oldest event",
                           "bring another member back, or raise the limit");

@@ -12,6 +12,7 @@
 #include "gossip/base/options.h"
 #include "gossip/format/certificate.h"
 #include "gossip/format/identity.h"
+#include "gossip/library/host.h"
 
 enum {
     LINE_SIZE = 2048,
@@ -175,6 +176,7 @@ void gossip_server_disown(struct gossip_server *server)
     if (server->is_disowned)
         return;
     server->is_disowned = true;
+    host_disown(server->gossip);
     for (size_t i = 0; i < API_ASKERS; i++) {
         http_disown(server->doors[i].http);
         if (server->doors[i].listener >= 0)

@@ -565,7 +565,9 @@ static void log_notices(struct gossip_server *server)
             name = names_get(names, notice.dot.author);
         else if (notice.dot.author == gossip_self(server->gossip))
             name = gossip_identity_name(server->identity);
-        log_notice(server->log, &notice, name, host_notice_text(server->gossip));
+        log_notice(server->log, &notice, name,
+                   notice.kind == GOSSIP_NOTICE_DISK_FULL ? host_store_explanation(server->gossip)
+                                                          : host_notice_text(server->gossip));
         if (named)
             names_destroy(names);
     }
@@ -589,8 +591,10 @@ static int run_gossip(struct gossip_server *server, bool is_last)
     struct gossip_result result;
     int error = gossip_run(server->gossip);
 
-    if (error == GOSSIP_OK && is_last)
+    if (error == GOSSIP_OK && is_last) {
+        publications_stop(server->gossip);
         unconfirmed_settle(server->gossip, true);
+    }
     if (error == GOSSIP_OK)
         inviter_run(server->inviter, server->gossip, server->log);
     while (error == GOSSIP_OK && host_result_pop(server->gossip, &result) == 1)
@@ -634,11 +638,13 @@ static int run_http(struct gossip_server *server)
 {
     int error = GOSSIP_OK;
 
-    host_serve(server->gossip, true);
-    for (size_t i = 0; i < API_ASKERS && error == GOSSIP_OK; i++)
+    _Static_assert(1 + API_ASKERS == HOST_SHARES, "the program and each socket have a share");
+    for (unsigned i = 0; i < API_ASKERS && error == GOSSIP_OK; i++) {
+        host_serve(server->gossip, 1 + i);
         if (server->doors[i].http)
             error = http_run(server->doors[i].http);
-    host_serve(server->gossip, false);
+    }
+    host_serve(server->gossip, 0);
     return error == GOSSIP_OK ? http_tcp_run(server->probes.server) : error;
 }
 

@@ -100,6 +100,11 @@ static enum exit_code open_source(const char *path, struct source *source)
 static enum exit_code complain_of_archive(const struct source *source,
                                           const struct gossip_archive *archive, int error)
 {
+    if (error == GOSSIP_ERR_DAMAGED && strstr(archive->fault, ARCHIVE_COMPRESSED)) {
+        complain("cannot read %s: %s; nothing was imported: unpack it first", source->path,
+                 archive->fault);
+        return EXIT_DAMAGED;
+    }
     if (error == GOSSIP_ERR_DAMAGED) {
         complain("%s is damaged: at byte %" PRIu64 ", %s; nothing was imported: export it again",
                  source->path, archive->offset, archive->fault);

@@ -14,7 +14,7 @@ curl --unix-socket D/api.sock http://node/v1/clock
 
 A running node answers HTTP/1.1 on the Unix socket api.sock in its directory, for its own user and root. Arguments are in the query, percent-encoded. A payload is the body, byte for byte, at most 1 MiB.
 
-Answers are JSON, one object a line, with the fields of the verbs' --json. With "Accept: text/plain" they are the text that the verbs print. The header Gossip-Exit is the exit code that the verb would have. An error is
+Answers are JSON, one object a line, with the fields of the verbs' --json. With .json after its path, a list is one array. With "Accept: text/plain" they are the text that the verbs print. The header Gossip-Exit is the exit code that the verb would have. An error is
 
 ```
 {"error":"what is wrong","hint":"what to do next"}
@@ -47,7 +47,7 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 	All events, each after its causes, streamed. *since*, *author*, *before*, *after*, *concurrent-with*, *key*, *limit*, *all* and *contested* work as the options of *gossip log*.
 
 *GET /v1/watch*
-	Events as they are delivered, streamed. *after*: a cursor, an event or now; *strict=1*: 410 if later events are pruned; *count*: how many; *key*: only puts and deletes of keys that begin with this. If the node takes a floor, the last line is the error "pruned".
+	Events as they are delivered, streamed. *after*: a cursor, an event or now; *strict=1*: 410 if later events are pruned; *heartbeat=1*: a line every 15 s, for proxies; *count*: how many; *key*: only puts and deletes of keys that begin with this. If the node takes a floor, the last line is the error "pruned".
 
 *GET /v1/wait*
 	Waits *for=caught-up*, *for=in-step*, *for=received* (the event *dot*, *by* so many other members), *for=left*, or for *clock=TOKEN*; answers 504 after *timeout\_ms*. A long token may be the body.

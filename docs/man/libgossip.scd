@@ -5,31 +5,31 @@ libgossip - nodes that publish signed events to each other, each with a vector c
 # SYNOPSIS
 
 ```
-#include <gossip/gossip.h>
+#include <gossip/server.h>
 
-cc program.c $(pkg-config --cflags --libs gossip)
+cc program.c $(pkg-config --cflags --libs gossip-server)
 ```
 
 # DESCRIPTION
 
-A *gossip* is a node of a cluster inside your program. It needs a store, a transport, the time and an identity; *gossip\_directory\_open* (gossip/directory.h) opens them all for a directory that *gossip init* has made. A gossip publishes events, each on disk with its clock before anybody sees it. It receives the events of others, and gives all events to your program after their causes.
-
-The library starts no thread, calls no callback and prints nothing. It blocks only while the store commits. A program's loop is
+A *server* (gossip/server.h) is all that *gossip node* is, inside your program. It publishes events, each on disk with its clock before anybody sees it, and receives those of others. A program's loop is
 
 ```
-poll(&(struct pollfd){.fd = gossip_poll_fd(node), .events = POLLIN}, 1,
-     gossip_timeout_ms(node));
-error = gossip_run(node);
-while (gossip_result_pop(node, &result) == 1)
-        ...
-while (gossip_event_pop(node, &event) == 1)
-        ...
+gossip_server_open(options, why, sizeof(why), &server);
+node = gossip_server_node(server);
+while (gossip_server_run(server, -1) == 1) {
+        while (gossip_view_next(view, &change) == 1)
+                ...
+        while (gossip_result_pop(node, &result) == 1)
+                ...
+}
+gossip_server_close(server);
 ```
 
-To go on after a restart, use a reader (gossip/reader.h). Values by key are in gossip/values.h, and a view (gossip/view.h) keeps a copy of them right. What each member has, and leaving, are in gossip/membership.h; pruning is in gossip/retention.h; renewing keys is in gossip/renewal.h.
+Most services need only that, *gossip\_publish\_with* (gossip/values.h) to write, and a view (gossip/view.h) for values or a reader (gossip/reader.h) for events.
 
-For all that *gossip node* does, use gossip/server.h, and the package *gossip-server* of pkg-config in place of *gossip*. To test your program under faults, use gossip/sim.h and the package *gossip-sim*.
+A bare node, a *gossip*, serves no socket and starts no thread: see *gossip\_directory\_open* and *gossip\_run*, and link the package *gossip* of pkg-config. To test your program under faults, use gossip/sim.h and the package *gossip-sim*.
 
 Calls return GOSSIP\_OK, a count, or a negative error; *gossip\_strerror* has a text for each. Below, errors have no prefix: NOMEM is GOSSIP\_ERR\_NOMEM. One thread at a time may use a gossip; other threads publish through a mailbox (gossip/mailbox.h).
 
-docs/reference/library.md in the sources shows how the calls work together, and explains memory, threads and versions. docs/explanation/values.md explains values and their conflicts. There are programs in examples/.
+docs/reference/library.md in the sources shows how the calls work together, and explains memory, threads, versions, and what your program may do to its process. docs/explanation/values.md explains values and their conflicts. There are programs in examples/.

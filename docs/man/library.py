@@ -2,6 +2,7 @@
 """Makes libgossip(3) of the public headers, in the language of scdoc.
 
     library.py VERSION INTRODUCTION HEADER...
+    library.py --names HEADER...                  only lists the functions
 
 INTRODUCTION is the page up to its list of functions. Of each header there is what its first comment
 says, and each function with the comment that stands above it; types stand in the headers.
@@ -69,6 +70,12 @@ def parts_of(header):
 
 
 def main():
+    if sys.argv[1] == "--names":
+        for header in sys.argv[2:]:
+            for kind, text, _ in parts_of(Path(header).read_text(encoding="utf-8")):
+                if kind == "function":
+                    print(re.findall(r"(gossip_\w+)\s*\(", text)[0])
+        return
     version, introduction, *headers = sys.argv[1:]
     print('libgossip(3) "gossip %s" "gossip"\n' % version)
     print(Path(introduction).read_text(encoding="utf-8").rstrip())

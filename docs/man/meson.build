@@ -24,10 +24,15 @@ if scdoc.found()
       command: [make_page, 'cat', files(name + '.scd')],
       install: true, install_dir: get_option('mandir') / 'man7')
   endforeach
+  headers = with_command ? server_header + public_headers + sim_header : public_headers
   man_pages += custom_target('libgossip.3', output: 'libgossip.3', capture: true,
     command: [make_page, find_program('library.py'), meson.project_version(),
-              files('libgossip.scd'), public_headers, with_command ? server_header + sim_header : []],
+              files('libgossip.scd'), headers],
     install: true, install_dir: get_option('mandir') / 'man3')
+  # So that `man gossip_server_open` finds the page.
+  foreach name : run_command(find_program('library.py'), '--names', headers, check: true).stdout().split()
+    install_symlink(name + '.3', pointing_to: 'libgossip.3', install_dir: get_option('mandir') / 'man3')
+  endforeach
 endif
 
 if with_command

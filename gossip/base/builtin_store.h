@@ -13,7 +13,11 @@ struct builtin_store {
     struct gossip_store base;
     struct gossip_table *table; /* NULL: it has none. */
     const char *(*explain)(struct gossip_store *store);
+    int (*check_process)(struct gossip_store *store);
 };
+
+/* CHILD if a built-in store belongs to the parent of this process. */
+int builtin_store_check_process(struct gossip_store *store);
 
 const char *builtin_store_explain(struct gossip_store *store);
 

@@ -21,6 +21,19 @@ bool typed_is_utf16(const char *text, size_t size)
            (size >= 2 && (text[0] == '\0') != (text[1] == '\0'));
 }
 
+const char *typed_compressor(const void *start, size_t size)
+{
+    static const char *const marks[][2] = {{"\x1f\x8b", "gzip"},     {"\x28\xb5\x2f\xfd", "zstd"},
+                                           {"\xfd\x37zXZ", "xz"},    {"BZh", "bzip2"},
+                                           {"\x04\x22M\x18", "lz4"}, {"PK\3\4", "zip"}};
+
+    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
+        if (size >= strlen(marks[i][0]) && memcmp(start, marks[i][0], strlen(marks[i][0])) == 0)
+            return marks[i][1];
+    }
+    return NULL;
+}
+
 void typed_begin(struct typed *typed, const char *text, size_t size)
 {
     *typed = (struct typed){.at = text, .end = text};

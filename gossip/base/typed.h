@@ -32,4 +32,7 @@ bool typed_has_utf16_mark(const char *text, size_t size);
 /* The same, also without a mark, for text that must begin with ASCII. */
 bool typed_is_utf16(const char *text, size_t size);
 
+/* The program that has compressed a file with this beginning, such as "gzip"; NULL: none. */
+const char *typed_compressor(const void *start, size_t size);
+
 #endif

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "gossip/base/bytes.h"
+#include "gossip/base/typed.h"
 
 static const uint8_t magic[ARCHIVE_MAGIC_SIZE] = {'g', 's', 'p', 'a', 'r', 'c', 'h', '1'};
 /* Version 0.1.0 refuses this one before it imports anything. */
@@ -288,6 +289,9 @@ int archive_open(struct archive_reader *reader, const struct gossip_crypto *cryp
     error = read_all(reader, header, sizeof(header));
     if (error < 0)
         return error;
+    if (typed_compressor(header, sizeof(header)) != NULL)
+        return archive_fault(reader, ARCHIVE_COMPRESSED " %s",
+                             typed_compressor(header, sizeof(header)));
     reader->is_pruned = memcmp(header, pruned_magic, sizeof(pruned_magic)) == 0;
     if (!reader->is_pruned && memcmp(header, magic, sizeof(magic)) != 0)
         return archive_fault(reader, "it is no archive of events, or of a later version");

@@ -15,6 +15,9 @@
 #include "gossip/format/wire.h"
 #include "gossip/gossip.h"
 
+/* Begins the fault of an archive that a user has compressed. */
+#define ARCHIVE_COMPRESSED "it is compressed with"
+
 enum archive_kind {
     ARCHIVE_RECORD = 1,
     ARCHIVE_RUN = 2,

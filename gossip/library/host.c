@@ -18,9 +18,25 @@ const char *host_notice_text(const struct gossip *gossip)
     return notices_text(gossip->logged);
 }
 
-void host_serve(struct gossip *gossip, bool is_serving)
+void host_serve(struct gossip *gossip, unsigned share)
 {
-    gossip->asker = is_serving ? ASKER_SERVER : ASKER_PROGRAM;
+    gossip->asker = share > 0 ? ASKER_SERVER : ASKER_PROGRAM;
+    gossip->share = share;
+}
+
+void host_disown(struct gossip *gossip)
+{
+    static const struct gossip_store_ops ops = {.abilities = GOSSIP_STORE_EVENTS};
+    static struct gossip_store closed = {
+        &ops}; /* Some calls ask what it can do before they fail. */
+
+    gossip->options.store = gossip->node->store = &closed;
+    gossip->failed = GOSSIP_ERR_CHILD;
+}
+
+const char *host_store_explanation(const struct gossip *gossip)
+{
+    return gossip->options.store->ops->explain(gossip->options.store);
 }
 
 int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result)

@@ -35,11 +35,19 @@ int notices_copy_from_now(struct gossip *gossip);
 int host_notice_pop(struct gossip *gossip, struct gossip_notice *ret_notice);
 const char *host_notice_text(const struct gossip *gossip);
 
-/* While is_serving, publications are the server's: only host_result_pop() has their results. */
-void host_serve(struct gossip *gossip, bool is_serving);
+/* Says whose publications follow: 0 for the program, else the number of a socket. Each has its own
+ * limits of publications that wait. Only host_result_pop() has the results of sockets. */
+enum { HOST_SHARES = 4 };
+void host_serve(struct gossip *gossip, unsigned share);
 int host_result_pop(struct gossip *gossip, struct gossip_result *ret_result);
 
-/* Whether no further publication may wait for members. */
+/* In a child of fork() that closes its store: all later calls fail with CHILD. */
+void host_disown(struct gossip *gossip);
+
+/* What the store says about its last failure. */
+const char *host_store_explanation(const struct gossip *gossip);
+
+/* Whether no further publication of this share may wait for members. */
 bool unconfirmed_is_full(const struct gossip *gossip);
 
 /* Ends the time of so many tickets, also if they are not saved yet: nobody waits for them. */
@@ -47,6 +55,9 @@ void unconfirmed_abandon(struct gossip *gossip, uint64_t ticket, size_t count);
 
 /* Hands out the results that have their receipts or whose time is over; with gives_up, all. */
 void unconfirmed_settle(struct gossip *gossip, bool gives_up);
+
+/* Gives the result STOPPED to all publications that are not written. Call it after a run. */
+void publications_stop(struct gossip *gossip);
 
 /* Asks members for their receipts without the usual pause. */
 void host_hurry_receipts(struct gossip *gossip);

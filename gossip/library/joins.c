@@ -11,8 +11,8 @@ int gossip_joins_set(struct gossip *gossip, const struct gossip_address *joins, 
     struct gossip_address *copy;
     int error;
 
-    if (gossip->failed < 0)
-        return gossip->failed;
+    if (check_usable(gossip) < 0)
+        return check_usable(gossip);
     if (joins == NULL && count > 0)
         return GOSSIP_ERR_INVALID;
     for (size_t i = 0; i < count; i++) {

@@ -140,8 +140,10 @@ int poison_take_back(struct gossip *gossip)
     error = store->ops->load(store, stop_at_once, NULL);
     if (error < 0)
         return error;
-    gossip->is_handing_out = false;
-    return write_marker(gossip, nothing, 0);
+    /* A marker that stays would count against its event at the next start. So try again. */
+    error = store->ops->write_marker(store, &(struct gossip_marker){.crashes = 0});
+    gossip->is_handing_out = error == GOSSIP_ERR_FULL;
+    return error == GOSSIP_ERR_FULL ? GOSSIP_OK : error;
 }
 
 void poison_clear(struct gossip *gossip)

@@ -8,10 +8,12 @@
 #include <string.h>
 
 #include "gossip/base/options.h"
+#include "gossip/library/fate.h"
 #include "gossip/values.h"
 #include "gossip/membership.h"
 
 enum {
+    /* For each share. */
     WAITING_MAX = 65536,
     WAITING_BYTES_MAX = 64 << 20,
     TIMEOUT_MS = 10000,
@@ -27,6 +29,7 @@ static void publication_destroy(struct publication *publication)
         token_clear(&publication->terms->context);
         free(publication->terms);
     }
+    fate_release(publication->fate);
     free(publication);
 }
 
@@ -74,7 +77,8 @@ static int check(const struct gossip *gossip, const struct gossip_publication *g
     if ((given->once != NULL && (abilities & GOSSIP_STORE_ONCE) == 0) ||
         (given->key != NULL && gossip->options.table == NULL))
         return GOSSIP_ERR_INVALID;
-    if (given->data_size > gossip->options.payload_max || gossip->waiting == WAITING_MAX ||
+    if (given->data_size > gossip->options.payload_max ||
+        gossip->shares[gossip->share].waiting == WAITING_MAX ||
         (given->received_by > 0 && unconfirmed_is_full(gossip)))
         return GOSSIP_ERR_LIMIT;
     return given->data_size > 0 && given->data == NULL ? GOSSIP_ERR_INVALID : GOSSIP_OK;
@@ -114,16 +118,31 @@ static void append(struct gossip *gossip, struct publication *publication)
     if (gossip->next == NULL)
         gossip->next = publication;
     gossip->waiting++;
-    gossip->unconfirmed.count += publication->received_by > 0;
-    gossip->waiting_bytes += bytes_of(publication);
+    gossip->shares[publication->share].waiting++;
+    gossip->shares[publication->share].bytes += bytes_of(publication);
+    gossip->shares[publication->share].unconfirmed += publication->received_by > 0;
+}
+
+/* before is NULL for the first. */
+static void take_out(struct gossip *gossip, struct publication *before,
+                     struct publication *publication)
+{
+    *(before == NULL ? &gossip->first : &before->next) = publication->next;
+    if (gossip->last == publication)
+        gossip->last = before;
+    gossip->waiting--;
+    gossip->shares[publication->share].waiting--;
+    gossip->shares[publication->share].bytes -= bytes_of(publication);
 }
 
 static int publish(struct gossip *gossip, const struct gossip_publication *given, bool leaves,
                    uint64_t *ret_ticket)
 {
     struct publication *publication;
-    int error = check(gossip, given);
+    int error = check_usable(gossip);
 
+    if (error >= 0)
+        error = check(gossip, given);
     if (error < 0)
         return error;
     publication = malloc(sizeof(*publication) + given->data_size + given->once_size);
@@ -131,6 +150,7 @@ static int publish(struct gossip *gossip, const struct gossip_publication *given
         return GOSSIP_ERR_NOMEM;
     *publication =
         (struct publication){.asker = gossip->asker,
+                             .share = gossip->share,
                              .received_by = given->received_by,
                              .timeout_ms = given->timeout_ms > 0 ? given->timeout_ms : TIMEOUT_MS,
                              .size = given->data_size,
@@ -139,7 +159,8 @@ static int publish(struct gossip *gossip, const struct gossip_publication *given
         error = read_terms(gossip, given, publication);
     if (error >= 0 && leaves)
         publication->terms->leaves = true;
-    if (error >= 0 && gossip->waiting_bytes + bytes_of(publication) > WAITING_BYTES_MAX)
+    if (error >= 0 &&
+        gossip->shares[gossip->share].bytes + bytes_of(publication) > WAITING_BYTES_MAX)
         error = GOSSIP_ERR_LIMIT;
     if (error < 0) {
         publication_destroy(publication);
@@ -204,22 +225,34 @@ void publication_hand_out(struct gossip *gossip, struct publication *publication
 {
     struct results *results = &gossip->results[publication->asker];
 
-    gossip->unconfirmed.count -= publication->received_by > 0;
+    gossip->shares[publication->share].unconfirmed -= publication->received_by > 0;
+    fate_note(publication->fate, &publication->result, publication->result.error);
     publication->next = NULL;
     *(results->last == NULL ? &results->first : &results->last->next) = publication;
     results->last = publication;
+}
+
+bool publication_begin(struct gossip *gossip)
+{
+    while (gossip->next != NULL && !fate_begin(gossip->next->fate)) {
+        struct publication *withdrawn = gossip->next;
+        struct publication *before = NULL;
+
+        for (struct publication *at = gossip->first; at != withdrawn; at = at->next)
+            before = at;
+        gossip->next = withdrawn->next;
+        take_out(gossip, before, withdrawn);
+        withdrawn->result.error = GOSSIP_ERR_STOPPED;
+        publication_hand_out(gossip, withdrawn);
+    }
+    return gossip->next != NULL;
 }
 
 void publication_finish(struct gossip *gossip, const struct gossip_result *result)
 {
     struct publication *publication = gossip->first;
 
-    gossip->first = publication->next;
-    if (gossip->first == NULL)
-        gossip->last = NULL;
-    gossip->waiting--;
-    gossip->waiting_bytes -= bytes_of(publication);
-
+    take_out(gossip, NULL, publication);
     assert(publication->result.ticket == result->ticket);
     if (publication->asker == ASKER_TTL) {
         ttl_note_result(gossip, publication->terms, result->error);
@@ -227,10 +260,20 @@ void publication_finish(struct gossip *gossip, const struct gossip_result *resul
         return;
     }
     publication->result = *result;
-    if (result->error == GOSSIP_OK && publication->received_by > 0)
-        unconfirmed_add(gossip, publication);
-    else
+    if (result->error < 0 || publication->received_by == 0) {
         publication_hand_out(gossip, publication);
+        return;
+    }
+    fate_note(publication->fate, result, GOSSIP_ERR_UNCONFIRMED);
+    unconfirmed_add(gossip, publication);
+}
+
+void publications_stop(struct gossip *gossip)
+{
+    gossip->next = NULL;
+    while (gossip->first != NULL)
+        publication_finish(gossip, &(struct gossip_result){.ticket = gossip->first->result.ticket,
+                                                           .error = GOSSIP_ERR_STOPPED});
 }
 
 int publication_pop_result(struct gossip *gossip, enum asker asker,

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/builtin_store.h"
 #include "gossip/library/consumer.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/state/museum.h"
@@ -14,11 +15,16 @@
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
 
+int check_usable(const struct gossip *gossip)
+{
+    return gossip->failed < 0 ? gossip->failed : builtin_store_check_process(gossip->options.store);
+}
+
 int check_readable(const struct gossip *gossip)
 {
-    if (gossip->failed < 0)
-        return gossip->failed;
-    return gossip->is_stale ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+    int error = check_usable(gossip);
+
+    return error >= 0 && gossip->is_stale ? GOSSIP_ERR_NOMEM : error;
 }
 
 int event_copy_take(struct event_copy *copy, const struct gossip_event_record *record)

@@ -7,11 +7,9 @@
 
 int check_writable(const struct gossip *gossip)
 {
-    if (gossip->failed < 0)
-        return gossip->failed;
-    if (gossip->is_stale)
-        return GOSSIP_ERR_NOMEM;
-    return gossip->read_only ? GOSSIP_ERR_FULL : GOSSIP_OK;
+    int error = check_readable(gossip);
+
+    return error >= 0 && gossip->read_only ? GOSSIP_ERR_FULL : error;
 }
 
 int check_reserve(const struct gossip *gossip)

@@ -289,7 +289,7 @@ int service_create(const struct gossip_options *given, size_t index_every,
         error = consumer_start(gossip);
     if (error >= 0 && !gossip->read_only)
         error = count_start(gossip);
-    if (error == GOSSIP_ERR_FULL)
+    if (error == GOSSIP_ERR_FULL && gossip->node != NULL)
         error = start_uncounted(gossip);
     if (error >= 0)
         error = poison_start(gossip);
@@ -388,6 +388,8 @@ int gossip_timeout_ms(struct gossip *gossip)
 
     if (gossip->failed < 0)
         return -1;
+    if (gossip->is_stale && gossip->remake_ms > now)
+        return (int)(gossip->remake_ms - now);
     if ((gossip->next != NULL && gossip_node_may_publish(gossip->node)) || gossip->is_stale ||
         key_index_has_work(gossip->node, may_save_index(gossip)) || retention_has_work(gossip))
         return 0;
@@ -427,7 +429,8 @@ static int step_waiting(struct gossip *gossip, bool *ret_more)
         struct gossip_datagram datagrams[RECEIVED_AT_ONCE];
         int count = 0;
 
-        if (gossip->next != NULL && gossip_node_may_publish(gossip->node)) {
+        if (gossip->next != NULL && gossip_node_may_publish(gossip->node) &&
+            publication_begin(gossip)) {
             input = input_now(gossip, GOSSIP_INPUT_PUBLISH);
             input.ticket = gossip->next->result.ticket;
             input.payload = gossip->next->payload;
@@ -701,10 +704,14 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
         if (!gossip->read_only && gossip->node->batch.event_count > 0)
             tell_of_disk(gossip, false);
         gossip->saved = gossip->node->stats;
-        /* The batch is saved, so it must not be dropped and tried again: any error is final. */
+        /* The batch is saved, so it must not be dropped and tried again. Only the first batch
+         * without a network writes here. After FULL the next one writes the side file first; if the
+         * store is past the old mark, a start before then opens a new epoch. */
         error = write_side(gossip, true);
-        if (error < 0)
-            return error == GOSSIP_ERR_FULL || error == GOSSIP_ERR_NOMEM ? GOSSIP_ERR_IO : error;
+        if (error == GOSSIP_ERR_FULL)
+            gossip->has_side = true;
+        else if (error < 0)
+            return error == GOSSIP_ERR_NOMEM ? GOSSIP_ERR_IO : error;
     }
     if (!gossip->is_uncounted) {
         gossip->has_waited = gossip_node_may_publish(gossip->node);
@@ -720,6 +727,11 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
 
 int service_survive(struct gossip *gossip, int error)
 {
+    /* To make a node that has never had a network, the store opens files. */
+    if (error == GOSSIP_ERR_FULL && gossip->is_stale) {
+        gossip->remake_ms = service_now_ms(gossip) + RETRY_MS;
+        return GOSSIP_OK;
+    }
     if (error == GOSSIP_ERR_NOMEM && ++gossip->no_memory < NO_MEMORY_MAX) {
         gossip->next = gossip->first; /* The dropped publications wait again. */
         push_own_notice(gossip, GOSSIP_NOTICE_NO_MEMORY);
@@ -736,8 +748,9 @@ int gossip_run(struct gossip *gossip)
     bool more = true;
     int error;
 
-    if (gossip->failed < 0)
-        return gossip->failed;
+    error = check_usable(gossip);
+    if (error < 0)
+        return error;
     gossip->runs++;
     error = poison_take_back(gossip);
     if (error >= 0 && gossip->is_stale)

@@ -29,6 +29,8 @@ struct publication {
     struct gossip_result result; /* Has its ticket from the start. */
     struct publish_terms *terms; /* NULL: a plain event. */
     enum asker asker;
+    unsigned share;       /* As of host_serve(). */
+    struct fate *fate;    /* Of a post; else NULL. */
     uint64_t received_by; /* As in struct gossip_publication. */
     uint64_t timeout_ms;
     uint64_t due_ms; /* Once it is saved: the end of that time. */
@@ -64,11 +66,16 @@ struct gossip {
     struct publication *last;
     struct publication *next; /* The first one that is not in a batch yet. */
     size_t waiting;
-    size_t waiting_bytes;
+    struct {
+        size_t waiting;
+        size_t bytes;
+        size_t unconfirmed; /* With those that are not saved yet. */
+    } shares[HOST_SHARES];
     uint64_t ticket;
     struct unconfirmed unconfirmed;
     struct results results[ASKER_TTL];
     enum asker asker; /* Of the publications that come now. */
+    unsigned share;
 
     struct notices notices;
     struct notices *logged; /* A second queue of them, for a server's log; or NULL. */
@@ -80,6 +87,7 @@ struct gossip {
     uint64_t retry_after_ms; /* 0 until the disk is full for the first time. */
     uint64_t freed_ms;       /* When there was room again. */
     bool is_told_full;       /* The last notice about the disk says that it is full. */
+    uint64_t remake_ms;      /* A stale node has found no descriptor: it tries again then. */
     uint64_t falls;          /* Saves that have found no room. */
     bool is_uncounted;       /* This start is not saved, for lack of room: nothing is sent. */
     uint64_t counted_boot;   /* The boot of this start, when it is saved; 0: it is not. */
@@ -164,6 +172,9 @@ bool retention_must_wait(const struct gossip *gossip, bool ignores_exports);
 bool retention_has_work(const struct gossip *gossip);
 int retention_work(struct gossip *gossip);
 
+/* Ends the next publications that are withdrawn. Returns whether one is left to write. */
+bool publication_begin(struct gossip *gossip);
+
 /* Turns the first publication into its result. */
 void publication_finish(struct gossip *gossip, const struct gossip_result *result);
 
@@ -180,6 +191,9 @@ int publication_expire(struct gossip *gossip, const char *key, struct gossip_dot
 
 /* Frees all publications and results. */
 void publications_clear(struct gossip *gossip);
+
+/* The error that has stopped the node for good, or CHILD. */
+int check_usable(const struct gossip *gossip);
 
 /* Whether the node can take records in. FULL, and the errors of check_readable(). */
 int check_writable(const struct gossip *gossip);

@@ -5,7 +5,7 @@
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 
-enum { UNCONFIRMED_MAX = 16384 }; /* Each run looks at all of them. */
+enum { UNCONFIRMED_MAX = 16384 }; /* For each share. Each run looks at all of them. */
 
 static void append(struct unconfirmed *list, struct publication *publication)
 {
@@ -28,7 +28,7 @@ void unconfirmed_add(struct gossip *gossip, struct publication *publication)
 
 bool unconfirmed_is_full(const struct gossip *gossip)
 {
-    return gossip->unconfirmed.count == UNCONFIRMED_MAX;
+    return gossip->shares[gossip->share].unconfirmed == UNCONFIRMED_MAX;
 }
 
 void unconfirmed_abandon(struct gossip *gossip, uint64_t ticket, size_t count)

@@ -12,7 +12,6 @@ struct publication;
 struct unconfirmed {
     struct publication *first;
     struct publication *last;
-    size_t count;    /* With those that are not saved yet. */
     uint64_t due_ms; /* If there is a first: when the time of one is over. */
 };
 

@@ -4,11 +4,11 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "gossip/base/builtin_store.h"
 #include "gossip/gossip.h"
 #include "store/base/explanation.h"
+#include "store/base/process.h"
 #include "store/base/record.h"
 #include "store/memory/memory_table.h"
 
@@ -43,8 +43,8 @@ struct memory_store {
     struct author_events **events; /* By author, ascending. */
     size_t events_count;
     size_t events_capacity;
-    size_t allocations_left; /* SIZE_MAX: not limited. */
-    pid_t process;           /* The process that opened the store. */
+    size_t allocations_left;     /* SIZE_MAX: not limited. */
+    struct process_mark process; /* The process that opened the store. */
     bool busy;
     struct explanation explanation;
 };
@@ -422,18 +422,23 @@ void memory_store_remove(struct gossip_store *base, const struct gossip_removal 
     drop_marked(&store->tables[GOSSIP_RECORD_EVENT], events);
 }
 
-int memory_store_check_process(struct gossip_store *base)
+static int check_process(struct gossip_store *base)
 {
     struct memory_store *store = (struct memory_store *)base;
 
-    assert(!store->busy);
-    if (store->process != getpid()) {
+    if (process_is_child(&store->process)) {
         explanation_set(&store->explanation,
                         "process %ld has opened the store: after fork() open another",
-                        (long)store->process);
+                        (long)store->process.id);
         return GOSSIP_ERR_CHILD;
     }
     return GOSSIP_OK;
+}
+
+int memory_store_check_process(struct gossip_store *base)
+{
+    assert(!((struct memory_store *)base)->busy);
+    return check_process(base);
 }
 
 static int save_all(struct memory_store *store, const struct gossip_record *records, size_t count,
@@ -581,6 +586,7 @@ static void memory_close(struct gossip_store *base)
         free(store->events[i]);
     }
     free(store->events);
+    process_mark_clear(&store->process);
     memory_table_clear(&store->entries);
     clear_table(&store->onces);
     for (size_t kind = 0; kind < KINDS; kind++)
@@ -619,7 +625,8 @@ int gossip_memory_open(struct gossip_store **ret_store)
 
     if (store == NULL)
         return GOSSIP_ERR_NOMEM;
-    store->builtin = (struct builtin_store){{&memory_ops}, &store->entries.base, memory_explain};
+    store->builtin =
+        (struct builtin_store){{&memory_ops}, &store->entries.base, memory_explain, check_process};
     memory_table_start(&store->entries, &store->builtin.base, &store->explanation);
     store->allocations_left = SIZE_MAX;
     store->onces.compare = compare_onces;
@@ -627,7 +634,7 @@ int gossip_memory_open(struct gossip_store **ret_store)
         store->tables[kind].compare = record_compare;
         store->tables[kind].owns = true;
     }
-    store->process = getpid();
+    process_mark_make(&store->process);
     *ret_store = &store->builtin.base;
     return GOSSIP_OK;
 }

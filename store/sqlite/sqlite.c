@@ -361,6 +361,11 @@ static const char *sqlite_explain(struct gossip_store *base)
     return ((struct sqlite_store *)base)->database.explanation.text;
 }
 
+static int sqlite_check_process(struct gossip_store *base)
+{
+    return sqlite_rows_check_process(((struct sqlite_store *)base)->rows);
+}
+
 /* ---- Opening. ---- */
 
 /* Resolves the symbolic links of an existing file, so that a file with two names has one lock. */
@@ -513,7 +518,8 @@ int sqlite_store_open(struct file_system *files, const char *path, enum gossip_s
     int error = store == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 
     if (error == GOSSIP_OK) {
-        store->builtin = (struct builtin_store){{&sqlite_ops}, &store->table, sqlite_explain};
+        store->builtin = (struct builtin_store){
+            {&sqlite_ops}, &store->table, sqlite_explain, sqlite_check_process};
         store->table.ops = &table_ops;
         store->lock = -1;
         error = sqlite_database_begin(&store->database, files);

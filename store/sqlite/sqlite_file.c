@@ -11,6 +11,7 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/base/hex.h"
+#include "gossip/base/typed.h"
 #include "gossip/gossip.h"
 #include "store/sqlite/checksum.h"
 #include "store/sqlite/migration.h"
@@ -211,6 +212,12 @@ int sqlite_file_examine(struct sqlite_database *database)
     error = read_header(database, header);
     if (error < 0)
         return error;
+    if (typed_compressor(header, sizeof(header)) != NULL) {
+        explanation_set(&database->explanation,
+                        "%s: is compressed with %s, and must be unpacked first", database->path,
+                        typed_compressor(header, sizeof(header)));
+        return GOSSIP_ERR_FOREIGN;
+    }
     if (memcmp(header, "SQLite format 3", 16) != 0) {
         explanation_set(&database->explanation,
                         "%s: is not an SQLite database; name a store's file, or restore a backup "

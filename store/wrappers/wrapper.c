@@ -227,6 +227,11 @@ static const char *wrapped_explain(struct gossip_store *store)
     return inner->ops->explain(inner);
 }
 
+static int wrapped_check_process(struct gossip_store *store)
+{
+    return builtin_store_check_process(((struct wrapper *)store)->inner);
+}
+
 static void wrapped_close(struct gossip_store *store)
 {
     struct gossip_store *inner = wrapper_of(store)->inner;
@@ -246,8 +251,8 @@ void wrapper_start(struct wrapper *wrapper, struct gossip_store *inner, wrapper_
                                         .close = wrapped_close},
                                 .inner = inner,
                                 .around = around};
-    wrapper->builtin =
-        (struct builtin_store){{&wrapper->ops}, gossip_store_table(inner), wrapped_explain};
+    wrapper->builtin = (struct builtin_store){
+        {&wrapper->ops}, gossip_store_table(inner), wrapped_explain, wrapped_check_process};
     if (abilities & GOSSIP_STORE_EVENTS) {
         wrapper->ops.read = wrapped_read;
         wrapper->ops.follow = wrapped_follow;

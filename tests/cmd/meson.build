@@ -11,6 +11,8 @@ programs = {
   'epoch_names': {'with': [support, cmd_internal], 'joined': 'command', 'timeout': 300},
   'exposition': {'joined': 'command'},
   'fault_lines': {'joined': 'command'},
+  'host': {'suites': ['processes'], 'wrap': ['gossip_system_time', 'sqlite3_libversion_number', 'open64',
+    'openat64', 'fopen64', 'opendir', 'socket', 'accept4', 'epoll_create1', 'eventfd', 'timerfd_create']},
   'http': {},
   'http_reader': {'joined': 'command'},
   'json_writer': {'joined': 'command'},

@@ -13,6 +13,7 @@
 #include <fcntl.h>
 #include <ftw.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -21,6 +22,7 @@
 #include "gossip/membership.h"
 #include "gossip/renewal.h"
 #include "tests/support/scratch.h"
+#include "tests/support/skipped_time.h"
 #include "transport/address.h"
 
 enum { TURNS_MAX = 6000, TURN_MS = 10, MINUTE_MS = 60000, USER = 54025 };
@@ -29,38 +31,6 @@ static char place[64];
 static char why[768];
 static char answered[4096];
 static struct gossip_server *server;
-static uint64_t skipped_ms;
-
-/* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names. */
-struct gossip_time *__real_gossip_system_time(void);
-struct gossip_time *__wrap_gossip_system_time(void);
-/* NOLINTEND(bugprone-reserved-identifier) */
-
-static uint64_t later_monotonic_ms(struct gossip_time *time)
-{
-    time = __real_gossip_system_time();
-    return time->ops->monotonic_ms(time) + skipped_ms;
-}
-
-static uint64_t later_wall_ms(struct gossip_time *time)
-{
-    time = __real_gossip_system_time();
-    return time->ops->wall_ms(time) + skipped_ms;
-}
-
-static int real_random(struct gossip_time *time, uint8_t *buffer, size_t size)
-{
-    time = __real_gossip_system_time();
-    return time->ops->random(time, buffer, size);
-}
-
-struct gossip_time *__wrap_gossip_system_time(void)
-{
-    static const struct gossip_time_ops ops = {later_monotonic_ms, later_wall_ms, real_random};
-    static struct gossip_time time = {&ops};
-
-    return &time;
-}
 
 static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *walk)
 {
@@ -210,6 +180,221 @@ static void test_readers_cannot_take_all_descriptors(void **state)
     assert_int_equal(hear(late), 200);
 }
 
+/* ---- Shares. ---- */
+
+#define VERB "User-Agent: gossip\r\n"
+
+static int crowd[700];
+static size_t crowd_count;
+
+/* line may be NULL: then they are silent. */
+static void gather(const char *directory, size_t count, const char *line, const char *headers,
+                   const char *body)
+{
+    struct rlimit limit;
+
+    getrlimit(RLIMIT_NOFILE, &limit);
+    limit.rlim_cur = limit.rlim_max;
+    if (limit.rlim_max < 2048 || setrlimit(RLIMIT_NOFILE, &limit) < 0)
+        skip();
+    while (count-- > 0) {
+        crowd[crowd_count] = dial(directory);
+        if (line != NULL)
+            say(crowd[crowd_count], line, headers, body);
+        crowd_count++;
+        pass(0);
+    }
+    pass(0);
+}
+
+static void disperse(void)
+{
+    while (crowd_count > 0)
+        close(crowd[--crowd_count]);
+    for (unsigned i = 0; i < 10; i++)
+        pass(1000);
+}
+
+static uint64_t figure(const char *name)
+{
+    const char *metrics;
+
+    assert_int_equal(gossip_server_ask(server, "GET /metrics", false, &metrics), 200);
+    assert_non_null(strstr(metrics, name));
+    return strtoull(strstr(metrics, name) + strlen(name), NULL, 10);
+}
+
+#define FULL(socket, kind) figure("_share_full_total{socket=\"" socket "\",kind=\"" kind "\"} ")
+
+/* Lets so much time pass in small steps, and tells whether the client has its answer then. */
+static int ask_within(int client, const char *line, const char *headers, unsigned ms)
+{
+    say(client, line, headers, "");
+    for (unsigned i = 0; i < ms && recv(client, answered, 1, MSG_DONTWAIT | MSG_PEEK) < 0; i += 10)
+        pass(10);
+    assert_int_equal(recv(client, answered, 1, MSG_DONTWAIT | MSG_PEEK), 1);
+    return hear(client);
+}
+
+static void test_probes_and_verbs_pass_idle_connections(void **state)
+{
+    char text[4096] = "";
+    int log[2];
+    int late;
+
+    (void)state;
+    assert_int_equal(pipe2(log, O_NONBLOCK), 0);
+    snprintf(text, sizeof(text), "--readers r --log-fd %d", log[1]);
+    assert_int_equal(start(text), GOSSIP_OK);
+    gather("a", 512, NULL, NULL, NULL);
+    assert_int_equal(FULL("own", "connections"), 0);
+    assert_int_equal(ask_within(dial("a"), "GET /v1/clock", VERB, 100), 200);
+    late = dial("a");
+    say(late, "PUT /v1/value?key=k", "", "v");
+    gather("a", 100, NULL, NULL, NULL);
+    assert_int_equal(ask_within(dial("a"), "GET /healthz", "", 3000), 200);
+    assert_int_equal(ask_within(dial("a"), "POST /v1/prune?all", VERB, 100), 200);
+    assert_int_equal(hear(late), 503);
+    assert_non_null(strstr(answered, "nothing was done"));
+    assert_int_equal(strtol(strstr(answered, "Length: ") + 8, NULL, 10),
+                     strlen(strstr(answered, "\r\n\r\n") + 4));
+    assert_int_equal(gossip_last_delivery(server->gossip), 0);
+    assert_int_equal(figure("gossip_api_connections{socket=\"own\"} "), 512);
+    assert_true(FULL("own", "connections") > 100);
+    assert_int_equal(FULL("readers", "connections"), 0);
+    text[read(log[0], text, sizeof(text) - 1)] = '\0';
+    assert_non_null(strstr(text, "event=share-full socket=own kind=connections"));
+    disperse();
+
+    /* An extra place is for one request, and at this socket only for a probe. */
+    gather("r", 160, NULL, NULL, NULL);
+    late = dial("r");
+    assert_true(dprintf(late, "GET /readyz HTTP/1.1\r\nHost: n\r\n\r\n") > 0);
+    assert_int_equal(hear(late), 200);
+    assert_non_null(strstr(answered, "Connection: close"));
+    late = dial("r");
+    say(late, "GET /v1/clock", VERB, "");
+    gather("r", 20, NULL, NULL, NULL);
+    assert_int_equal(ask_within(dial("r"), "GET /healthz", "", 3000), 200);
+    assert_int_equal(hear(late), 503);
+    disperse();
+    assert_int_equal(start(""), GOSSIP_OK);
+    close(log[0]);
+    close(log[1]);
+}
+
+static void test_verbs_pass_watchers(void **state)
+{
+    (void)state;
+    assert_int_equal(start(""), GOSSIP_OK);
+    gather("a", 128, "GET /v1/view", "", "");
+    assert_int_equal(ask("a", "GET /v1/wait?for=in-step&timeout_ms=0"), 503);
+    assert_int_equal(FULL("own", "watchers"), 1);
+    gather("a", 20, "GET /v1/watch", VERB, "");
+    assert_int_equal(figure("\ngossip_api_watchers "), 136);
+    assert_int_equal(ask_over(dial("a"), "GET /v1/wait?for=revocations", VERB, ""), 200);
+    gather("a", 20, "GET /v1/wait?clock=a:9", VERB, "");
+    assert_int_equal(figure("\ngossip_api_watchers "), 144);
+    assert_int_equal(ask("a", "GET /v1/view?dump"), 200);
+    assert_int_equal(ask("a", "POST /v1/prune?all"), 200);
+    assert_int_equal(ask("a", "POST /v1/leave"), 200);
+    assert_int_equal(ask_over(dial("a"), "GET /v1/wait?for=left", VERB, ""), 200);
+    disperse();
+}
+
+static void test_each_socket_has_its_waiting_writes(void **state)
+{
+    static const struct gossip_publication own = {.size = sizeof(own), .received_by = 1};
+    static char lines[4096 + 1];
+
+    (void)state;
+    memset(lines, '\n', sizeof(lines) - 1);
+    assert_int_equal(start("--writers w"), GOSSIP_OK);
+    gather("w", 4, "POST /v1/events?lines&received_by=1&timeout_ms=1h", "", lines);
+    assert_int_equal(ask("w", "PUT /v1/value?key=k&received_by=1"), 503);
+    assert_int_equal(FULL("writers", "writes"), 1);
+    assert_int_equal(ask("a", "PUT /v1/value?key=k&received_by=1&timeout_ms=1"), 504);
+    assert_int_equal(gossip_publish_with(server->gossip, &own, &(uint64_t){0}), GOSSIP_OK);
+    disperse();
+    assert_int_equal(ask("w", "PUT /v1/value?key=k&received_by=1&timeout_ms=1"), 504);
+}
+
+/* Until the next commit, writes wait in memory. */
+static void test_each_socket_has_its_unsaved_writes(void **state)
+{
+    static const char data[1000000];
+    size_t count = 0;
+
+    (void)state;
+    assert_int_equal(start("--payload-max 1000000"), GOSSIP_OK);
+    while (gossip_publish(server->gossip, data, sizeof(data), &(uint64_t){0}) == GOSSIP_OK)
+        count++;
+    while (gossip_publish(server->gossip, data, 0, &(uint64_t){0}) == GOSSIP_OK)
+        count++;
+    assert_int_equal(count, 65536);
+    host_serve(server->gossip, 1);
+    assert_int_equal(gossip_publish(server->gossip, data, sizeof(data), &(uint64_t){0}), GOSSIP_OK);
+    server->error = GOSSIP_ERR_IO; /* Saves the time for that commit. */
+}
+
+static void test_unread_answers_have_a_limit(void **state)
+{
+    static char data[1000000];
+    const struct gossip_publication put = {
+        .size = sizeof(put), .key = "k", .data = data, .data_size = sizeof(data)};
+    const char *unread = "gossip_api_unread_bytes{socket=\"readers\"} ";
+    int late;
+
+    (void)state;
+    memset(data, 'x', sizeof(data));
+    assert_int_equal(start("--readers r --payload-max 1000000"), GOSSIP_OK);
+    assert_int_equal(gossip_publish_with(server->gossip, &put, &(uint64_t){0}), GOSSIP_OK);
+    pass(1);
+    gather("r", 80, "GET /v1/value?key=k", "", "");
+    assert_in_range(figure(unread), 64 << 20, 65 << 20);
+    assert_int_equal(ask("r", "GET /v1/value?key=k"), 503);
+    assert_int_equal(ask("r", "GET /v1/value?key=other"), 200);
+    assert_int_equal(ask("a", "GET /v1/value?key=k"), 200);
+    assert_true(FULL("readers", "bytes") > 0);
+    disperse();
+    assert_int_equal(figure(unread), 0);
+
+    /* Streams wait instead, until those that are not read are broken off. */
+    gather("r", 80, "GET /v1/view", "", "");
+    assert_in_range(figure(unread), 64 << 20, 65 << 20);
+    late = dial("r");
+    say(late, "GET /v1/keys", "", "");
+    for (unsigned i = 0; i < 5; i++)
+        pass(1000);
+    assert_int_not_equal(gossip_server_timeout_ms(server), 0);
+    answered[recv(late, answered, sizeof(answered) - 1, MSG_DONTWAIT)] = '\0';
+    assert_null(strstr(answered, "\"key\""));
+    pass(10000);
+    hear(late);
+    assert_non_null(strstr(answered, "\"key\":\"k\""));
+    disperse();
+    assert_int_equal(figure(unread), 0);
+}
+
+static void test_watch_has_a_heartbeat(void **state)
+{
+    int clients[2];
+
+    (void)state;
+    assert_int_equal(start(""), GOSSIP_OK);
+    for (int i = 0; i < 2; i++)
+        say(clients[i] = dial("a"), i == 0 ? "GET /v1/watch" : "GET /v1/watch?heartbeat", "", "");
+    for (unsigned i = 0; i < 35; i++)
+        pass(1000);
+    assert_int_equal(start(""), GOSSIP_OK);
+    assert_int_equal(hear(clients[0]), 200);
+    assert_null(strstr(answered, "passed"));
+    assert_int_equal(hear(clients[1]), 200);
+    assert_non_null(strstr(answered, "\"}\n{\"passed\":\""));
+}
+
+/* ---- Users and requests. ---- */
+
 /* The node sees the user of the moment of connect(). */
 static int ask_as(uid_t user, const char *directory)
 {
@@ -291,14 +476,19 @@ static void test_body_without_an_end_is_cut_off(void **state)
     assert_int_equal(hear(client), 413);
 }
 
-static int ask_port(const struct port *port, const char *line)
+static int dial_port(const struct port *port)
 {
     union socket_address address;
     socklen_t size = address_to_socket(&port->address, &address);
     int client = socket(address.any.sa_family, SOCK_STREAM, 0);
 
     assert_int_equal(connect(client, &address.any, size), 0);
-    return ask_over(client, line, "Host: other.example\r\n", "");
+    return client;
+}
+
+static int ask_port(const struct port *port, const char *line)
+{
+    return ask_over(dial_port(port), line, "Host: other.example\r\n", "");
 }
 
 static void test_ports_serve_only_whom_they_should(void **state)
@@ -316,6 +506,17 @@ static void test_ports_serve_only_whom_they_should(void **state)
     assert_int_equal(start("--page 0 --page-host other.example"), GOSSIP_OK);
     assert_int_equal(ask_port(&server->page, "GET /v1/live"), 200);
     assert_int_equal(ask("a", "POST /v1/faults"), 403);
+}
+
+static void test_probes_pass_idle_connections_at_a_port(void **state)
+{
+    (void)state;
+    assert_int_equal(start("--http 127.0.0.1:0"), GOSSIP_OK);
+    while (crowd_count < 300)
+        crowd[crowd_count++] = dial_port(&server->probes);
+    assert_int_equal(ask_within(dial_port(&server->probes), "GET /healthz", "", 1000), 200);
+    assert_true(FULL("http", "connections") > 0);
+    disperse();
 }
 
 /* ---- Options and directories. ---- */
@@ -613,6 +814,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_each_socket_has_its_mode_and_rights, enter, leave),
         cmocka_unit_test_setup_teardown(test_readers_cannot_take_all_descriptors, enter, leave),
+        cmocka_unit_test_setup_teardown(test_probes_and_verbs_pass_idle_connections, enter, leave),
+        cmocka_unit_test_setup_teardown(test_probes_pass_idle_connections_at_a_port, enter, leave),
+        cmocka_unit_test_setup_teardown(test_verbs_pass_watchers, enter, leave),
+        cmocka_unit_test_setup_teardown(test_each_socket_has_its_waiting_writes, enter, leave),
+        cmocka_unit_test_setup_teardown(test_each_socket_has_its_unsaved_writes, enter, leave),
+        cmocka_unit_test_setup_teardown(test_unread_answers_have_a_limit, enter, leave),
+        cmocka_unit_test_setup_teardown(test_watch_has_a_heartbeat, enter, leave),
         cmocka_unit_test_setup_teardown(test_own_socket_serves_no_other_user, enter, leave),
         cmocka_unit_test_setup_teardown(test_write_that_is_not_understood_is_refused, enter, leave),
         cmocka_unit_test_setup_teardown(test_body_without_an_end_is_cut_off, enter, leave),

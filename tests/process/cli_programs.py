@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What programs use: views, strict watches, expiry, sockets for other users, and the two examples
+"""What programs use: views, strict watches, expiry, sockets for other users, and the examples
 that contain a whole node. tests/stories/test_services.c has the campaigns.
 
 usage: cli_programs.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
@@ -187,7 +187,8 @@ class UsersTest(Fixture):
         writing = {("post", "/v1/events"), ("put", "/v1/value"), ("delete", "/v1/value")}
         for path, methods in json.load(self.request("a", "GET", "/v1/openapi.json"))["paths"].items():
             for method in methods:
-                reads = method == "get" and path.removeprefix("/v1/") in reading
+                reads = method == "get" and (path.removeprefix("/v1/") in reading or
+                                             path.removeprefix("/v1/").removesuffix(".json") in reading)
                 for name, may in ("r", reads), ("w", reads or (method, path) in writing):
                     self.assertEqual(self.request(name, method.upper(), path).status != 403, may,
                                      (name, method, path))
@@ -215,7 +216,7 @@ class UsersTest(Fixture):
         os.chmod(self.path(""), 0o755)
         os.mkdir(self.path("w"))
         os.chown(self.path("w"), 0, 65534)
-        os.chmod(self.path("w"), 0o2750)
+        os.chmod(self.path("w"), 0o750)
         command = shutil.copy(GOSSIP, self.path("gossip"))
         self.down("a")
         self.up("a", "--writers", self.path("w"))
@@ -230,6 +231,53 @@ class UsersTest(Fixture):
         os.chmod(self.path("a"), 0o755)
         os.chmod(self.path("a/api.sock"), 0o666)
         self.assertIn("--readers or --writers", put("a", 65534).stderr)
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can run a node as another user")
+    def test_group_that_cannot_be_admitted(self):
+        os.chmod(self.path(""), 0o755)
+        command = shutil.copy(GOSSIP, self.path("gossip"))
+        self.down("a")
+        subprocess.run(["chown", "-R", "65534", self.path("a")], check=True)
+        for name, mode in ("w", 0o750), ("r", 0o2750):
+            os.mkdir(self.path(name))
+            os.chown(self.path(name), 65534, 65533)
+            os.chmod(self.path(name), mode)
+        with subprocess.Popen([command, "node", "--dir", self.path("a"), "--listen", "127.0.0.1:0", "--writers",
+                               self.path("w"), "--readers", self.path("r")], user=65534, group=65534,
+                              extra_groups=[], stderr=subprocess.PIPE, text=True, env=environment()) as node:
+            self.assertIn("event=ready", node.stderr.readline())
+            node.terminate()
+            (warning,) = [line for line in node.stderr if "level=warn" in line]
+        self.assertRegex(warning, r"event=group-locked-out dir=\S+/w .*setgid")
+
+    def test_stopped_node(self):
+        self.share()
+        self.down("a")
+        for words in ["get", "k"], ["keys"], ["view"], ["log"], ["clock"], ["members"], ["put", "k", "v"]:
+            self.check(self.call("r", *words), NO_NODE, err="no node is running")
+        self.check(self.call("r", "verify"), CONFIGURATION, err="name the node's own directory")
+
+
+class ProxyTest(Fixture):
+    @unittest.skipUnless(shutil.which("nginx", path="/usr/sbin"), "there is no nginx")
+    def test_streams_pass_nginx(self):
+        place = self.path("front")
+        os.mkdir(place)
+        paths = "".join(f"{kind}_temp_path {place}/{kind};"
+                        for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        with open(place + "/nginx.conf", "w", encoding="utf-8") as file:
+            file.write(f"daemon off; master_process off; pid {place}/pid; events {{}} http {{ access_log off; "
+                       f"{paths} server {{ listen unix:{place}/api.sock; "
+                       f"location / {{ proxy_pass http://unix:{self.path('a')}/api.sock; }} }} }}")
+        self.spawn("/usr/sbin/nginx", "-e", "stderr", "-c", place + "/nginx.conf")
+        wait_until(lambda: os.path.exists(place + "/pid"), "nginx")
+        streams = [self.request("front", "GET", "/v1/view", Accept="text/event-stream"),
+                   self.request("front", "GET", "/v1/view"), self.request("front", "GET", "/v1/watch")]
+        for value in "first", "second":
+            self.do("a", "put", "k", value)
+            for stream in streams:
+                self.assertTrue(any(value.encode() in line for line in stream))
+        self.assertEqual(json.load(self.request("front", "GET", "/v1/keys.json")), [{"key": "k", "count": 1}])
 
 
 class ExamplesTest(Fixture):
@@ -258,6 +306,13 @@ class ExamplesTest(Fixture):
         shows({"flag/new": "1"})
         self.do("b", "stop")
         self.assertEqual(flags.wait(PATIENCE), OK)
+
+    def test_workers(self):
+        self.down("a")
+        workers = self.spawn(os.path.join(EXAMPLES, "workers"), "--dir", self.path("a"), "--listen",
+                             "127.0.0.1:0", "--log-fd", "none")
+        self.assertEqual((workers.wait(PATIENCE), workers.stderr.read()), (OK, ""))
+        self.assertEqual(self.do("a", "get", "count/3"), "25")
 
     def sql(self, name, statement, *values):
         with contextlib.closing(sqlite3.connect(self.path(name + ".db"), timeout=PATIENCE)) as database:

@@ -13,7 +13,7 @@ import sys
 import unittest
 import urllib.parse
 
-from fixture import OK, PATIENCE, USAGE, VERBS, CommandFixture, Connection, environment, gossip
+from fixture import DAMAGED, OK, PATIENCE, USAGE, VERBS, CommandFixture, Connection, environment, gossip
 
 try:
     import jsonschema
@@ -147,6 +147,49 @@ class TablesTest(CommandFixture):
                                 ("TEXT/Plain;charset=utf-8", True), ("text/html", False)):
             body = self.ask("GET", "/v1/clock", headers={"Accept": accept})[2]
             self.assertEqual(body == b"{n1:2}\n", is_text, accept)
+        types = self.description["paths"]["/v1/view"]["get"]["responses"]["200"]["content"]
+        for accept, is_events in (("text/event-stream", True), ("text/event-stream, */*", True),
+                                  ("text/event-stream;q=0", False), ("*/*", False),
+                                  ("application/x-ndjson, text/event-stream;q=0.5", False)):
+            kind = self.ask("GET", "/v1/view?dump", headers={"Accept": accept})[1]["Content-Type"]
+            self.assertEqual(kind, "text/event-stream" if is_events else "application/x-ndjson", accept)
+            self.assertIn(kind, types)
+
+    def test_lists_as_arrays(self):
+        self.member("n2")
+        self.ask("PUT", "/v1/value?key=a%0Ab", b"\n")
+        for path, query, count in (("keys", "", 2), ("keys", "prefix=none", 0), ("log", "", 3), ("log", "limit=1", 1),
+                                   ("members", "", 2), ("proofs", "", 0), ("invitations", "", 0)):
+            lines = [json.loads(line) for line in self.ask("GET", f"/v1/{path}?{query}")[2].splitlines()]
+            _, headers, body = self.ask("GET", f"/v1/{path}.json?{query}", headers={"Accept": "text/plain"})
+            self.assertEqual((headers["Content-Type"], json.loads(body), len(lines)),
+                             ("application/json", lines, count), path)
+        for path in "watch.json", "status.json", "keys.jsonl":
+            self.assertEqual(self.ask("GET", "/v1/" + path)[0], 404)
+
+    def test_advice_can_be_pasted(self):
+        directory = self.path("it's a \\ $(node)")
+
+        def paste(result):
+            command = re.search(r"`(.*?)`", result.err)[1]
+            subprocess.run(["sh", "-c", 'gossip() { "$0" "$@"; }; ' + command, sys.argv[1]], check=True,
+                           capture_output=True, env=environment())
+
+        paste(gossip("status", "--dir", directory))
+        os.chmod(directory + "/node.key", 0o644)
+        paste(gossip("status", "--dir", directory))
+        self.check(gossip("status", "--dir", directory), OK)
+
+    def test_wrapped_input(self):
+        answer = self.ask("POST", "/v1/invitations?uses=3")[2].decode()
+        line = json.loads(answer)["invitation"]
+        self.check(gossip("join", "--dir", self.path("two"), "--name", "two", answer + answer), USAGE)
+        for name, text in ("a", answer), ("b", f'"{line}"'), ("c", f"'{line}'"):
+            self.check(gossip("join", "--dir", self.path(name), "--name", name, text), OK)
+        for verb, reading in ("export", ["import", "--check"]), ("backup", ["restore", "--dir", self.path("a")]):
+            self.check(gossip(verb, "--dir", self.n1, self.path(verb)), OK)
+            subprocess.run(["gzip", self.path(verb)], check=True)
+            self.check(gossip(*reading, self.path(verb + ".gz")), DAMAGED, err="compressed with gzip")
 
     def test_large_body_is_refused_unread(self):
         for expect, status in ("100-continue", b"413"), ("miracles", b"417"):
@@ -172,7 +215,8 @@ class TablesTest(CommandFixture):
             responses = self.description["paths"][path][method.lower()]["responses"]
             kind = headers["Content-Type"].split(";")[0]
             content = self.resolved(responses.get(str(got)) or responses["default"])["content"][kind]
-            lines = [json.loads(line) for line in answer.splitlines()] if "json" in kind else []
+            texts = [answer] if kind == "application/json" else answer.splitlines() if "json" in kind else []
+            lines = [json.loads(text) for text in texts]
             for line in lines:
                 jsonschema.validate(line, closed({**content["schema"],
                                                   "components": self.description["components"]}))
@@ -180,6 +224,7 @@ class TablesTest(CommandFixture):
             return lines
 
         hold("POST", "/v1/events", b"\xff")
+        hold("POST", "/v1/events?lines=1", b"a\nb")
         hold("PUT", "/v1/value?key=gone", b"v")
         hold("DELETE", "/v1/value?key=gone")
         hold("POST", "/v1/backup?file=" + self.path("copy"))
@@ -203,7 +248,8 @@ class TablesTest(CommandFixture):
 
     def test_help_names_all_fields(self):
         for verb, (method, path, *others) in ANSWERS.items():
-            (content,) = self.description["paths"]["/v1/" + path][method]["responses"]["200"]["content"].values()
+            content, *rest = self.description["paths"]["/v1/" + path][method]["responses"]["200"]["content"].values()
+            self.assertEqual(rest, [content] * len(rest))
             schema = self.resolved(content["schema"])
             fields = {name for choice in schema.get("anyOf", [schema])
                       for name in self.resolved(choice)["properties"]}

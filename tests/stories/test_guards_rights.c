@@ -517,8 +517,8 @@ static void too_few_receipts_confirm_nothing(struct story *story)
     assert_int_equal(settled(gossip, true, GOSSIP_ERR_UNCONFIRMED), tickets[3]);
     gossip->failed = GOSSIP_OK;
 
-    assert_int_equal(gossip->unconfirmed.count, 0);
-    gossip->unconfirmed.count = 16383;
+    assert_int_equal(gossip->shares[0].unconfirmed, 0);
+    gossip->shares[0].unconfirmed = 16383;
     assert_int_equal(ask_for_receipts(gossip, 1, &tickets[0]), GOSSIP_OK);
     assert_int_equal(ask_for_receipts(gossip, 1, &tickets[1]), GOSSIP_ERR_LIMIT);
     assert_int_equal(ask_for_receipts(gossip, 0, &tickets[1]), GOSSIP_OK);

@@ -65,6 +65,10 @@ def check_files(prefix, library):
     more = {name for name in found - wanted - versioned if not SHARED.fullmatch(name)}
     if more:
         raise Fault(f"is installed, and should not be: {sorted(more)}")
+    if "NODELETE" not in run("readelf", "--dynamic", library / "libgossip-server.so"):
+        raise Fault("dlclose() would unload libgossip-server, although a look-up may still run")
+    if "share/man/man3/libgossip.3" in found and not (prefix / "share/man/man3/gossip_server_open.3").is_file():
+        raise Fault("`man gossip_server_open` finds nothing")
     for name in ("bin/gossip", *versioned):
         symbols = run("nm", "--portability", prefix / name)
         unwanted = (NOT_SHIPPED if name == "bin/gossip" or "-sim" in name else NOT_IN_LIBRARY).search(symbols)
@@ -173,6 +177,10 @@ def check_other_builds(root, place, compiler, prefix, packages):
         "cmake_minimum_required(VERSION 3.16)\nproject(embed C)\nfind_package(gossip 0.2 REQUIRED)\n"
         + "".join(f"add_executable({name} embed.c)\ntarget_link_libraries({name} gossip::{name})\n"
                   for name in ("gossip", "static", "server", "sim")))
+    with open(place / "CMakeLists.txt", "a", encoding="utf-8") as file:
+        file.write("find_package(gossip 0.2...<9 REQUIRED)\nset(found ${gossip_VERSION})\n"
+                   "foreach(range 0.1...0.2 0.1...<${found})\n  find_package(gossip ${range} QUIET)\n"
+                   "  if(gossip_FOUND)\n    message(FATAL_ERROR ${range})\n  endif()\nendforeach()\n")
     run("cmake", "-S", place, "-B", place / "cmake", f"-DCMAKE_PREFIX_PATH={prefix}")
     run("cmake", "--build", place / "cmake")
     run(place / "cmake/gossip")

@@ -598,6 +598,9 @@ __attribute__((format(printf, 2, 0))) static void log_daemon(void *context, cons
     struct http *http = context;
     char line[256];
 
+    /* It tries the options of TCP on each connection that it has not accepted itself. */
+    if (strstr(format, "option to %s state failed") || strstr(format, "Failed to push the data"))
+        return;
     vsnprintf(line, sizeof(line), format, arguments);
     line[strcspn(line, "\n")] = '\0';
     if (is_departure(line))

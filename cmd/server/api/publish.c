@@ -49,6 +49,8 @@ struct api_fault api_publish_fault(const struct api *api, int error)
     switch (error) {
     case GOSSIP_ERR_FULL:
         return full_fault(api);
+    case GOSSIP_ERR_STOPPED:
+        return stopping;
     case GOSSIP_ERR_EVICTED:
         return (struct api_fault){403, EXIT_PERMISSION,
                                   "the cluster has evicted this node; the event was not written",

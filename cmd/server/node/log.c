@@ -18,6 +18,7 @@
 #include "cmd/base/journal.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/text.h"
+#include "store/base/files.h"
 
 enum {
     /* The longest value of a field, in bytes as shown. At most three fields of a line can be so
@@ -408,11 +409,12 @@ static void add_dot(struct log *log, const char *author, uint64_t seq)
 }
 
 /* What the reader can do; NULL: nothing. */
-static const char *next_of(const struct gossip_notice *notice)
+static const char *next_of(const struct gossip_notice *notice, const char *text)
 {
     switch (notice->kind) {
     case GOSSIP_NOTICE_DISK_FULL:
-        return FULL_DISK_REMEDY;
+        return strstr(text, FILE_NO_DESCRIPTOR) ? FILE_NO_DESCRIPTOR "; " NO_DESCRIPTOR_REMEDY
+                                                : FULL_DISK_REMEDY;
     case GOSSIP_NOTICE_LIMIT_NEAR:
     case GOSSIP_NOTICE_LIMIT_PRUNES:
         return "gossip status shows who lacks old events; to keep more of them, raise --store-max";
@@ -460,7 +462,7 @@ void log_notice(struct log *log, const struct gossip_notice *notice, const char 
 {
     enum message message = message_of_notice(notice->kind);
     const struct message_row *row = message_row(message);
-    const char *next = next_of(notice);
+    const char *next = next_of(notice, text);
     char key[17];
 
     log_begin(log, message);
