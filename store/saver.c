@@ -77,8 +77,7 @@ static int saver_finish(struct gossip_saver *base, const char **ret_name)
     struct explanation ignored;
 
     choose_path(saver);
-    if (fflush(saver->file) != 0 || fsync(fileno(saver->file)) < 0 ||
-        rename(saver->part, saver->path) < 0)
+    if (fsync(fileno(saver->file)) < 0 || rename(saver->part, saver->path) < 0)
         return file_error(errno);
     fclose(saver->file);
     saver->file = NULL;

@@ -175,10 +175,10 @@ class TablesTest(CommandFixture):
             subprocess.run(["sh", "-c", 'gossip() { "$0" "$@"; }; ' + command, sys.argv[1]], check=True,
                            capture_output=True, env=environment())
 
-        paste(gossip("status", "--dir", directory))
+        paste(gossip("clock", "--dir", directory))
         os.chmod(directory + "/node.key", 0o644)
-        paste(gossip("status", "--dir", directory))
-        self.check(gossip("status", "--dir", directory), OK)
+        paste(gossip("clock", "--dir", directory))
+        self.check(gossip("clock", "--dir", directory), OK)
 
     def test_wrapped_input(self):
         answer = self.ask("POST", "/v1/invitations?uses=3")[2].decode()

@@ -458,8 +458,8 @@ static void test_export_that_is_not_durable_is_an_error(void **state)
         failing_sync = fault == 2 ? 1 : fault == 4 ? 2 : 0;
         if (fault == 3)
             unlink("before-floor.part");
-        error = fault == 0 ? saver->ops->write(saver, many, sizeof(many))
-                           : saver->ops->finish(saver, &name);
+        error = fault < 2 ? saver->ops->write(saver, many, fault == 0 ? sizeof(many) : 1)
+                          : saver->ops->finish(saver, &name);
         limit_files(before);
         assert_true(error < 0);
         saver->ops->discard(saver);
