@@ -21,8 +21,9 @@ int diverged_compare(struct gossip_node *node, const struct author *author, uint
 
 bool diverged_may_yield(const struct gossip_node *node, const struct author *author, uint64_t seq)
 {
-    return members_is_self(node, author->stored.key) && node->end == NULL && !node->has_left &&
-           seq > author->stored.floor && seq > author->in_run.confirmed && !MUSEUM(KEEP_BRANCH);
+    return members_is_self(node, author->stored.key) && node->standing.end == NULL &&
+           !node->has_left && seq > author->stored.floor && seq > author->in_run.confirmed &&
+           !MUSEUM(KEEP_BRANCH);
 }
 
 static void lower(struct gossip_node *node, struct author *author, uint64_t seq)
@@ -33,7 +34,6 @@ static void lower(struct gossip_node *node, struct author *author, uint64_t seq)
         return;
     author->diverged = seq;
     node->reissue.has_diverged = true;
-    node->reissue.has_issued = false;
     issued_look_again(node);
 }
 
@@ -44,8 +44,8 @@ static int note_hash(struct gossip_node *node, struct author *author, uint64_t s
 
     if (match == CHAIN_OTHER)
         lower(node, author, seq);
-    if (match == CHAIN_SAME && author->in_run.confirmed < seq)
-        author->in_run.confirmed = seq;
+    if (match == CHAIN_SAME)
+        author_note_confirmed(author, seq);
     return match < 0 ? match : GOSSIP_OK;
 }
 
@@ -107,7 +107,6 @@ void diverged_forget(struct gossip_node *node)
     for (size_t i = 0; i < node->authors.count; i++)
         node->authors.items[i]->diverged = 0;
     node->reissue.has_diverged = false;
-    node->reissue.has_issued = false;
     originals_forget(node);
     issued_look_again(node);
 }
@@ -132,20 +131,6 @@ static void make_proof(const struct gossip_node *node, const struct author *auth
     proof_make(node->crypto, &owner, last->seq + 1, &branches[0], &branches[1], ret_proof);
 }
 
-/* bytes is NULL: removes the proof. */
-static int add_proof(struct floor_commit *commit, const uint8_t *id, const uint8_t *bytes,
-                     size_t size)
-{
-    struct gossip_record record = {.kind = GOSSIP_RECORD_SIGNED};
-    struct gossip_signed_record *proof = &record.as.signed_record;
-
-    *proof = (struct gossip_signed_record){.type = GOSSIP_SIGNED_PROOF, .size = size};
-    memcpy(proof->id, id, GOSSIP_HASH_SIZE);
-    if (bytes != NULL && (proof->bytes = arena_copy(&commit->records.arena, bytes, size)) == NULL)
-        return GOSSIP_ERR_NOMEM;
-    return batch_save(&commit->records, &record);
-}
-
 int diverged_cut(struct gossip_node *node, const struct author *author, const struct excerpt *last,
                  struct floor_commit *commit, struct gossip_author_record *record)
 {
@@ -157,6 +142,9 @@ int diverged_cut(struct gossip_node *node, const struct author *author, const st
     record->cut = last->seq + 1;
     make_proof(node, author, last, &proof);
     if (author->proof != NULL)
-        error = add_proof(commit, author->proof->id, NULL, 0);
-    return error < 0 ? error : add_proof(commit, proof.id, proof.bytes, proof.size);
+        error =
+            batch_save_signed(&commit->records, GOSSIP_SIGNED_PROOF, author->proof->id, NULL, 0);
+    return error < 0 ? error
+                     : batch_save_signed(&commit->records, GOSSIP_SIGNED_PROOF, proof.id,
+                                         proof.bytes, proof.size);
 }

@@ -68,13 +68,11 @@ static int ask(struct gossip_node *node, struct branch_fetch *fetch)
 
     judge_window(fetch);
     fetch->due_ms = node->now_ms + 2 * peer_patience(node->peers.items[fetch->peer]);
-    if (!fetch->knows_have) {
+    if (fetch->stage == BRANCH_ASKING) {
         struct wire_hashes_ask message = {.author = author->stored.id, .seqs = {seq, sizeof(seq)}};
 
         put_fixed(seq, fetch->cut, sizeof(seq));
-        size = wire_encode_hashes_ask(&message, bytes, sizeof(bytes) - 1);
-        assert(size > 0);
-        return node_send(node, fetch->peer, MESSAGE_HASHES_ASK, bytes, size);
+        return node_ask_hashes(node, fetch->peer, &message);
     } else {
         struct wire_pull message = {
             .events = GOSSIP_WINDOW_EVENTS, .size = fetch->window, .want_count = 1};
@@ -101,17 +99,15 @@ static int add_fetch(struct reissue *reissue, uint32_t author, uint32_t peer,
 {
     struct branch_fetch *fetch = find_fetch(reissue, author, peer);
 
-    if (fetch == NULL && reissue->fetch_count == reissue->fetch_capacity) {
+    if (fetch == NULL) {
         void *wider = array_reserve(reissue->fetches, &reissue->fetch_capacity,
                                     reissue->fetch_count + 1, sizeof(*fetch));
 
         if (wider == NULL)
             return GOSSIP_ERR_NOMEM;
         reissue->fetches = wider;
-    }
-    if (fetch == NULL) {
         fetch = &reissue->fetches[reissue->fetch_count++];
-        *fetch = (struct branch_fetch){.is_done = true};
+        *fetch = (struct branch_fetch){.stage = BRANCH_DONE};
     }
     *ret_fetch = fetch;
     return GOSSIP_OK;
@@ -128,7 +124,8 @@ static int begin_fetch(struct gossip_node *node, uint32_t number, uint32_t peer)
 
     if (fetch != NULL && fetch->cut == author->stored.cut)
         return GOSSIP_OK;
-    if (reissue->fetching == REISSUE_FETCHES_MAX && (fetch == NULL || fetch->is_done)) {
+    if (reissue->fetching == REISSUE_FETCHES_MAX &&
+        (fetch == NULL || fetch->stage == BRANCH_DONE)) {
         reissue->seeks = true; /* Try again when one of the fetches is done. */
         return GOSSIP_OK;
     }
@@ -140,11 +137,12 @@ static int begin_fetch(struct gossip_node *node, uint32_t number, uint32_t peer)
     if (error < 0)
         return error;
     lineage_release(fetch->lineage);
-    reissue->fetching += fetch->is_done;
+    reissue->fetching += fetch->stage == BRANCH_DONE;
     *fetch = (struct branch_fetch){.author = number,
                                    .peer = peer,
                                    .cut = author->stored.cut,
                                    .known = fetch->known,
+                                   .stage = BRANCH_ASKING,
                                    .is_settled = fetch->known == author->stored.cut,
                                    .chain = chain,
                                    .lineage = lineage,
@@ -180,7 +178,7 @@ int branch_fetches_begin(struct gossip_node *node)
  * branch stopped growing. */
 static void settle(struct reissue *reissue, struct branch_fetch *fetch)
 {
-    if (!fetch->is_done || fetch->is_settled || fetch->known != fetch->cut)
+    if (fetch->stage != BRANCH_DONE || fetch->is_settled || fetch->known != fetch->cut)
         return;
     fetch->cut = 0;
     reissue->seeks = true;
@@ -190,7 +188,7 @@ static void end_fetch(struct reissue *reissue, struct branch_fetch *fetch)
 {
     lineage_release(fetch->lineage);
     fetch->lineage = NULL;
-    fetch->is_done = true;
+    fetch->stage = BRANCH_DONE;
     reissue->fetching--;
 }
 
@@ -224,7 +222,7 @@ void reissue_shown(struct gossip_node *node, uint32_t peer, uint32_t author, uin
     fetch = find_fetch(&node->reissue, author, peer);
     node->reissue.seeks = true;
     /* The branch has grown at a peer that does not know of the cut: fetch it again. */
-    if (fetch != NULL && fetch->is_done && have > fetch->chain.seq)
+    if (fetch != NULL && fetch->stage == BRANCH_DONE && have > fetch->chain.seq)
         fetch->cut = 0;
 }
 
@@ -232,9 +230,9 @@ bool reissue_receive(struct gossip_node *node, uint32_t peer, uint32_t author, u
 {
     struct branch_fetch *fetch = find_fetch(&node->reissue, author, peer);
 
-    if (fetch == NULL || fetch->is_done || fetch->knows_have)
+    if (fetch == NULL || fetch->stage != BRANCH_ASKING)
         return false;
-    fetch->knows_have = true;
+    fetch->stage = BRANCH_PULLING;
     fetch->have = have;
     fetch->attempts = 0;
     fetch->due_ms = node->now_ms;
@@ -251,7 +249,7 @@ bool reissue_wants(const struct gossip_node *node, uint32_t author, uint32_t pee
         const struct branch_fetch *fetch = &node->reissue.fetches[i];
 
         if (fetch->author == author && fetch->peer == peer)
-            return !fetch->is_done && fetch->knows_have && first > fetch->chain.seq;
+            return fetch->stage == BRANCH_PULLING && first > fetch->chain.seq;
     }
     return false;
 }
@@ -275,17 +273,14 @@ static int walk_run(struct gossip_node *node, const struct chain_owner *owner,
 
     *ret_is_run = false;
     for (uint64_t seq = run->first; seq <= run->last; seq++) {
-        uint64_t size = read_varint(&reader);
-        const uint8_t *body = NULL;
+        size_t size;
+        const uint8_t *body = stream_read_body(&reader, &size);
         struct frame frame;
         int error = GOSSIP_OK;
 
-        if (!reader.failed && size <= GOSSIP_BODY_MAX)
-            body = read_bytes(&reader, (size_t)size);
-        if (body == NULL || !frame_read(body, (size_t)size, &frame))
+        if (body == NULL || !frame_read(body, size, &frame))
             return GOSSIP_OK;
-        if (chain_advance(chain, node->crypto, owner, body, (size_t)size, &frame) &&
-            seq != run->last)
+        if (chain_advance(chain, node->crypto, owner, body, size, &frame) && seq != run->last)
             return GOSSIP_OK;
         if (lineage != NULL)
             error = originals_note(node, lineage, seq, chain->hash, &frame);
@@ -340,7 +335,7 @@ int branch_fetches_go_on(struct gossip_node *node)
         bool is_alive = node->peers.items[fetch->peer]->state == GOSSIP_PEER_ALIVE;
         int error;
 
-        if (fetch->is_done || (is_alive && fetch->due_ms > node->now_ms))
+        if (fetch->stage == BRANCH_DONE || (is_alive && fetch->due_ms > node->now_ms))
             continue;
         if (!is_alive || fetch->attempts >= ATTEMPTS_MAX) {
             /* If the peer is gone, the fetch begins again when we meet the peer; if it does not
@@ -356,4 +351,10 @@ int branch_fetches_go_on(struct gossip_node *node)
             return error;
     }
     return GOSSIP_OK;
+}
+
+void branch_fetches_repeat(struct reissue *reissue)
+{
+    for (size_t i = 0; i < reissue->fetch_count; i++)
+        reissue->fetches[i].cut = 0;
 }

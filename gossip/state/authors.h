@@ -30,7 +30,11 @@ struct base {
     bool is_first_epoch;
 };
 
-/* Below, "it" is this author. */
+/* Below, "it" is this author.
+ *
+ * After a batch it is not dirty, and the node's clock has author_have(). Its held-back events
+ * follow the stored ones without a gap, and the first of them is blocked. Only an own author has
+ * in_run.first_written, and the last own event of a batch has a seal. */
 struct author {
     struct gossip_author_record stored;   /* As on disk once this batch is saved. */
     bool dirty;                           /* stored differs from what is on disk. */
@@ -127,11 +131,18 @@ void author_note_saved(struct author *author);
 /* The number of the author with this id, or NO_AUTHOR. */
 uint32_t authors_find(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE]);
 
+/* The same author itself, or NULL. */
+struct author *authors_get(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE]);
+
 /* The place in by_id of the first author whose id is not below id. */
 size_t authors_place(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE]);
 
 /* Adds an author from its record, which must have the next number and a new id. NOMEM. */
 int authors_add(struct authors *authors, const struct gossip_author_record *record);
+
+/* Adds an author without events, with the next number. The batch then saves it. NOMEM. */
+int authors_add_new(struct authors *authors, const struct gossip_crypto *crypto,
+                    const uint8_t key[GOSSIP_KEY_SIZE], const uint8_t epoch[GOSSIP_EPOCH_SIZE]);
 
 /* Call this when something that digests show of author has changed: how many of its events count,
  * the hash of the last one, or its cut. */
@@ -145,6 +156,13 @@ bool author_has_mentioned(const struct author *author, uint32_t mentioned);
 
 /* Notes that an event of by had seen the events of author up to seq. */
 void author_note_named(struct author *author, const struct author *by, uint64_t seq);
+
+/* Notes that a member has the events of author up to seq. */
+static inline void author_note_confirmed(struct author *author, uint64_t seq)
+{
+    if (author->in_run.confirmed < seq)
+        author->in_run.confirmed = seq;
+}
 
 /* The number under which author has named other; 0 if it has not. */
 uint64_t author_mention_number(const struct author *author, uint32_t other);

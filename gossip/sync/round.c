@@ -1,8 +1,10 @@
 #include "gossip/sync/round.h"
 
-#include <string.h>
+#include <assert.h>
 
+#include "gossip/base/least.h"
 #include "gossip/members/revocations.h"
+#include "gossip/state/pace.h"
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/liveness.h"
@@ -28,15 +30,9 @@ static void find_watched(struct gossip_node *node)
         if (node->peers.items[number]->state == GOSSIP_PEER_ALIVE)
             watched = number;
     }
-    if (watched != NO_PEER && watched != node->watched)
+    if (watched != NO_PEER && watched != node->turns.watched)
         peer_stir(&node->peers, node->peers.items[watched]);
-    node->watched = watched;
-}
-
-/* When we last heard the peer, or last began an exchange with it. */
-static uint64_t last_sign(const struct peer *peer)
-{
-    return peer->asked_ms > peer->heard_ms ? peer->asked_ms : peer->heard_ms;
+    node->turns.watched = watched;
 }
 
 /* When the next exchange with an alive peer is due for one of these reasons: to check that the peer
@@ -45,24 +41,20 @@ static uint64_t last_sign(const struct peer *peer)
 static uint64_t turn_due(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t due = peer_keep_due(peer);
-    uint64_t pause = node->interval_ms < WATCH_MS ? node->interval_ms : WATCH_MS;
+    uint64_t pause = most(least(node->pace.interval_ms, WATCH_MS), node->options.period_ms);
 
-    if (pause < node->period_ms)
-        pause = node->period_ms;
-    if (node->watched != NO_PEER && peer == node->peers.items[node->watched] &&
-        last_sign(peer) + pause < due)
-        due = last_sign(peer) + pause;
-
-    if (peer_leans(peer) && peer->in_step_number != node->delivery &&
-        peer->asked_ms + node->period_ms < due)
-        due = peer->asked_ms + node->period_ms;
-    return due > flow_busy_until(node, peer) ? due : flow_busy_until(node, peer);
+    /* The pause begins when we last heard the peer, or last began an exchange with it. */
+    if (peer->number == node->turns.watched)
+        due = least(due, most(peer->asked_ms, peer->heard_ms) + pause);
+    if (peer_leans(peer) && peer->in_step_number != node->delivery)
+        due = least(due, peer->asked_ms + node->options.period_ms);
+    return most(due, flow_busy_until(node, peer));
 }
 
 /* Whether a's turn comes before b's. */
 static bool comes_before(const struct gossip_node *node, const struct peer *a, const struct peer *b)
 {
-    if (node->choice == GOSSIP_CHOOSE_LEAST_RECENT)
+    if (node->options.choice == GOSSIP_CHOOSE_LEAST_RECENT)
         return a->asked_ms < b->asked_ms;
     /* a.answers / (a.exchanges + 1) > b.answers / (b.exchanges + 1), without division. */
     return a->answers * (b->exchanges + 1) > b->answers * (a->exchanges + 1);
@@ -74,12 +66,12 @@ static uint32_t choose(struct gossip_node *node)
 {
     uint32_t chosen = NO_PEER;
     uint64_t candidates = 0;
-    bool at_random =
-        node->choice == GOSSIP_CHOOSE_RANDOM ||
-        (node->choice == GOSSIP_CHOOSE_MOST_RELIABLE && random_below(&node->random, 4) == 0);
+    bool at_random = node->options.choice == GOSSIP_CHOOSE_RANDOM ||
+                     (node->options.choice == GOSSIP_CHOOSE_MOST_RELIABLE &&
+                      random_below(&node->random, 4) == 0);
 
     for (size_t i = 0; i < node->peers.count; i++) {
-        uint32_t number = (uint32_t)((node->next_peer + i) % node->peers.count);
+        uint32_t number = (uint32_t)((node->turns.next_peer + i) % node->peers.count);
         const struct peer *peer = node->peers.items[number];
 
         if (peer->state != GOSSIP_PEER_ALIVE || peer_has_open_exchange(peer) ||
@@ -87,14 +79,14 @@ static uint32_t choose(struct gossip_node *node)
             continue;
         candidates++;
         if (chosen == NO_PEER || (at_random && random_below(&node->random, candidates) == 0) ||
-            (!at_random && node->choice != GOSSIP_CHOOSE_ROUND_ROBIN &&
+            (!at_random && node->options.choice != GOSSIP_CHOOSE_ROUND_ROBIN &&
              comes_before(node, peer, node->peers.items[chosen])))
             chosen = number;
-        if (node->choice == GOSSIP_CHOOSE_ROUND_ROBIN)
+        if (node->options.choice == GOSSIP_CHOOSE_ROUND_ROBIN)
             break;
     }
     if (chosen != NO_PEER)
-        node->next_peer = (uint32_t)((chosen + 1) % node->peers.count);
+        node->turns.next_peer = (uint32_t)((chosen + 1) % node->peers.count);
     return chosen;
 }
 
@@ -108,7 +100,7 @@ static int review_peers(struct gossip_node *node)
         int error;
 
         if (peer->state == GOSSIP_PEER_ALIVE && turn_due(node, peer) <= node->now_ms)
-            peer_want_exchange(peer);
+            peer_want_exchange(&node->peers, peer);
         error = liveness_review(node, i);
         if (error < 0)
             return error;
@@ -118,11 +110,8 @@ static int review_peers(struct gossip_node *node)
 
 static int begin_period(struct gossip_node *node)
 {
-    uint64_t interval = node->interval_ms;
-
-    node->exchange_ms =
-        node->now_ms + interval - interval / 10 + random_below(&node->random, interval / 5 + 1);
-    for (uint32_t i = 0; i < node->fanout; i++) {
+    pace_note_round(node);
+    for (uint32_t i = 0; i < node->options.fanout; i++) {
         uint32_t peer = choose(node);
         int error;
 
@@ -136,7 +125,7 @@ static int begin_period(struct gossip_node *node)
     return GOSSIP_OK;
 }
 
-void round_check(struct gossip_node *node, struct peer *peer)
+void round_confirm(struct gossip_node *node, struct peer *peer)
 {
     uint64_t due_ms = node->now_ms + peer_patience(peer);
 
@@ -144,8 +133,9 @@ void round_check(struct gossip_node *node, struct peer *peer)
         return;
     if (liveness_is_unheard(node, peer))
         due_ms = node->now_ms;
-    else if (due_ms < peer->in_step_ms + node->period_ms)
-        due_ms = peer->in_step_ms + node->period_ms + random_below(&node->random, node->period_ms);
+    else if (due_ms < peer->in_step_ms + node->options.period_ms)
+        due_ms = peer->in_step_ms + node->options.period_ms +
+                 random_below(&node->random, node->options.period_ms);
     peer->check_ms = due_ms;
     peer_stir(&node->peers, peer);
 }
@@ -159,7 +149,7 @@ static int ask_the_wanted(struct gossip_node *node)
 
         if (peer->check_ms != 0 && peer->check_ms <= node->now_ms) {
             peer->check_ms = 0;
-            peer_want_exchange(peer);
+            peer_want_exchange(&node->peers, peer);
         }
         if (peer->exchange != EXCHANGE_WANTED || peer->state != GOSSIP_PEER_ALIVE)
             continue;
@@ -178,8 +168,7 @@ static uint64_t find_due(const struct gossip_node *node, const struct peer *peer
     uint64_t turn;
 
     if (peer->pull.open)
-        due = peer->pull.deadline_ms < peer->pull.promise_ms ? peer->pull.deadline_ms
-                                                             : peer->pull.promise_ms;
+        due = least(peer->pull.deadline_ms, peer->pull.promise_ms);
     if (peer->state != GOSSIP_PEER_ALIVE)
         return due;
     if (peer->check_ms != 0 && peer->check_ms < due)
@@ -203,7 +192,7 @@ int round_time(struct gossip_node *node)
             error = ask_the_wanted(node);
         find_watched(node); /* The watched peer may have just fallen silent. */
     }
-    if (error >= 0 && node->exchange_ms <= node->now_ms)
+    if (error >= 0 && node->pace.exchange_ms <= node->now_ms)
         error = begin_period(node);
     for (uint32_t i = peers_next_due(peers, 0, node->now_ms); i != NO_PEER;
          i = peers_next_due(peers, i + 1, node->now_ms))
@@ -213,7 +202,21 @@ int round_time(struct gossip_node *node)
 
 uint64_t round_deadline(const struct gossip_node *node)
 {
-    uint64_t due = deadlines_first(&node->peers.due);
+    return least(node->pace.exchange_ms, deadlines_first(&node->peers.due));
+}
 
-    return node->exchange_ms < due ? node->exchange_ms : due;
+void round_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct peer *peer = sample->peer;
+
+    assert(node->pace.interval_ms >= node->options.period_ms);
+    if (peer == NULL)
+        return;
+    if (peer->state != GOSSIP_PEER_ALIVE)
+        assert(!peer->in_step && !peer_has_open_exchange(peer));
+    else if (peer->exchange != EXCHANGE_NONE)
+        assert(peers_next_due(&node->peers, peer->number,
+                              most(find_due(node, peer), node->now_ms)) == peer->number);
+    else if (peer->check_ms != 0)
+        assert(peers_next_due(&node->peers, peer->number, peer->check_ms) == peer->number);
 }

@@ -83,8 +83,8 @@ static void see_event(struct sim *sim, unsigned number, const struct gossip_even
     struct counts clock = {0};
     uint32_t written_by = journal_number(sim, gossip, event->dot.author, &author);
     bool is_pulled = false;
-    const struct gossip_address *sender =
-        senders_find(&gossip->node->senders, &gossip->node->peers, event->delivery, &is_pulled);
+    const struct gossip_address *sender = senders_find(
+        &gossip->node->deliveries.senders, &gossip->node->peers, event->delivery, &is_pulled);
     char key[GOSSIP_VALUE_KEY_MAX + 1];
     struct event_copy other = {0};
     const struct event_copy *copy;

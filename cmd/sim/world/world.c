@@ -423,6 +423,8 @@ static void take_notices(struct world_node *node)
     while (notices_pop(notices, &notice) == 1) {
         if (world_checker_of(node) != NULL)
             checker_notice(node->world->checker, node->number, &notice);
+        if (notice.kind == GOSSIP_NOTICE_FLOOR)
+            node->world->stats.floors[node->gossip->node->lasting.floor_reason]++;
         world_narrate(node->world, "n%u notices: %s %s", node->number + 1,
                       gossip_notice_name(notice.kind),
                       notice.name[0] ? notice.name : notices_text(notices));
@@ -505,7 +507,7 @@ static void examine(struct world *world, bool everything)
         bool is_read;
 
         if (node->gossip == NULL || node->faulted != 0 || node->is_observer ||
-            (node->gossip->node->batch.record_count > 0 && !node->gossip->node->taken))
+            (node->gossip->node->batch.record_count > 0 && !node->gossip->node->step.is_taken))
             continue;
         is_read = everything || (node->compared != node->saves && is_due(node, &node->held_read));
         checker_examine(world->checker, i, node->gossip, is_read ? node->store : NULL);
