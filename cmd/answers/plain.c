@@ -305,7 +305,7 @@ int plain_peers(const struct subject *subject, struct text *ret_text)
     struct widths widths = {strlen("NAME"), strlen("unknown")};
     struct gossip_member member;
     struct gossip_peer peer;
-    size_t former = count - subject_count_peers(subject).known;
+    size_t former = count - (size_t)subject_count_peers(subject).known;
     int error = GOSSIP_OK;
 
     if (count == 0) {

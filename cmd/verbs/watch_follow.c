@@ -619,6 +619,9 @@ static enum exit_code run_watch(struct watch *watch)
                 complain_of_end(watch);
             met = true;
             watch->has_shown = false;
+        } else if (!met && !watch->reconnects &&
+                   node_files_are_shared(watch->directory.descriptor)) {
+            complain("no node is running on %s; wait for it with --reconnect", path);
         } else if (!met && !watch->reconnects) {
             complain("no node is running on %s; start it with `gossip node --dir %s --listen "
                      "ADDR:PORT`, or wait for it with --reconnect",

@@ -294,7 +294,7 @@ static int take_oldest(struct slice *slice, uint32_t author)
         if (causes->counters[i] > floor &&
             !author_is_contested(node->authors.items[causes->authors[i]], floor + 1)) {
             slice->events.record_count = index;
-            slice->events.record_bytes = slice->pruned->bytes;
+            slice->events.record_bytes = (size_t)slice->pruned->bytes;
             return 0;
         }
     }

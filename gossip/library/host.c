@@ -30,7 +30,7 @@ void host_disown(struct gossip *gossip)
     static struct gossip_store closed = {
         &ops}; /* Some calls ask what it can do before they fail. */
 
-    gossip->options.store = gossip->node->store = &closed;
+    gossip->options.store = gossip->node->options.store = &closed;
     gossip->failed = GOSSIP_ERR_CHILD;
 }
 

@@ -104,7 +104,7 @@ static uint64_t next_saved_ms(const struct gossip_node *node, const struct peer 
 
 int absence_record(struct gossip_node *node, struct gossip_record *ret_record)
 {
-    size_t count = least(node->peers.count, ENTRIES_MAX);
+    size_t count = (size_t)least(node->peers.count, ENTRIES_MAX);
     struct writer writer = {.capacity = count * ENTRY_SIZE};
     bool has_changed = false;
 

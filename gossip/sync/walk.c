@@ -116,7 +116,7 @@ static bool write_ranges(struct gossip_node *node, const uint8_t *exchange,
                          size_t *ret_size)
 {
     uint8_t late[ROOM_MAX]; /* Ranges from the start place on; bytes gets those before it. */
-    size_t start = differing->count < 2 ? 0 : random_below(&node->random, differing->count);
+    size_t start = differing->count < 2 ? 0 : (size_t)random_below(&node->random, differing->count);
     size_t early_size = 0;
     size_t late_size = 0;
     size_t count = 0;

@@ -179,11 +179,12 @@ static bool add_to_image(struct virtual_disk_image *image, const struct virtual_
     memcpy(file->name, name->text, strlen(name->text) + 1);
     file->inode = name->file->inode;
     file->size = content->size;
-    file->bytes = malloc(content->size + 1); /* One more, so that no size is of no memory. */
+    file->bytes =
+        malloc((size_t)content->size + 1); /* One more, so that no size is of no memory. */
     if (file->bytes == NULL)
         return false;
     if (content->size > 0)
-        memcpy(file->bytes, content->bytes, content->size);
+        memcpy(file->bytes, content->bytes, (size_t)content->size);
     return true;
 }
 

@@ -25,11 +25,11 @@ static bool reserve(struct virtual_file *file, uint64_t size)
         capacity = size;
     if (capacity > SMALL_FILE && capacity < SMALL_STORE)
         capacity = SMALL_STORE;
-    shown = realloc(file->shown.bytes, capacity);
+    shown = capacity > SIZE_MAX ? NULL : realloc(file->shown.bytes, (size_t)capacity);
     if (shown == NULL)
         return false;
     file->shown.bytes = shown;
-    durable = realloc(file->durable.bytes, capacity);
+    durable = realloc(file->durable.bytes, (size_t)capacity);
     if (durable == NULL)
         return false;
     file->durable.bytes = durable;
@@ -40,7 +40,7 @@ static bool reserve(struct virtual_file *file, uint64_t size)
 static void resize(struct virtual_content *content, uint64_t size)
 {
     if (size > content->size)
-        memset(content->bytes + content->size, 0, size - content->size);
+        memset(content->bytes + content->size, 0, (size_t)(size - content->size));
     content->size = size;
 }
 
@@ -51,14 +51,14 @@ static void put(struct virtual_content *content, uint64_t offset, const uint8_t 
         return;
     if (offset > content->size)
         resize(content, offset);
-    memcpy(content->bytes + offset, bytes, size);
+    memcpy(content->bytes + offset, bytes, (size_t)size);
     if (offset + size > content->size)
         content->size = offset + size;
 }
 
 static bool is_same(const struct virtual_content *a, const struct virtual_content *b)
 {
-    return a->size == b->size && (a->size == 0 || memcmp(a->bytes, b->bytes, a->size) == 0);
+    return a->size == b->size && (a->size == 0 || memcmp(a->bytes, b->bytes, (size_t)a->size) == 0);
 }
 
 /* ---- Names. ---- */
@@ -233,7 +233,7 @@ static struct virtual_change *add_write(struct virtual_files *files, struct virt
                                         uint64_t offset, const uint8_t *bytes, uint64_t size)
 {
     struct virtual_change *change = NULL;
-    uint8_t *copy = malloc(size);
+    uint8_t *copy = malloc((size_t)size);
 
     if (copy != NULL && reserve(file, offset + size))
         change = add_change(files, VIRTUAL_CHANGE_WRITE, file);
@@ -241,7 +241,7 @@ static struct virtual_change *add_write(struct virtual_files *files, struct virt
         free(copy);
         return NULL;
     }
-    memcpy(copy, bytes, size);
+    memcpy(copy, bytes, (size_t)size);
     change->offset = offset;
     change->size = size;
     change->bytes = copy;
@@ -480,7 +480,7 @@ static void tear(struct virtual_files *files, struct splitmix *lots,
 
     if (files->change_count == 0)
         return;
-    cut = splitmix_below(lots, files->change_count);
+    cut = (size_t)splitmix_below(lots, files->change_count);
     for (size_t i = 0; i < cut; i++)
         apply(files, &files->changes[i]);
     if (files->changes[cut].kind == VIRTUAL_CHANGE_WRITE) {
@@ -527,7 +527,7 @@ static void show_durable(struct virtual_files *files)
 {
     for (struct virtual_file *file = files->first; file != NULL; file = file->next) {
         if (file->durable.size > 0)
-            memcpy(file->shown.bytes, file->durable.bytes, file->durable.size);
+            memcpy(file->shown.bytes, file->durable.bytes, (size_t)file->durable.size);
         file->shown.size = file->durable.size;
         file->forsaken = false;
     }
@@ -667,7 +667,7 @@ static uint64_t hash_bytes(uint64_t hash, const uint8_t *bytes, uint64_t size)
         if (left >= sizeof(word))
             memcpy(&word, bytes + done, sizeof(word));
         else
-            memcpy(&word, bytes + done, left);
+            memcpy(&word, bytes + done, (size_t)left);
         sum += mix(done * UINT64_C(0x9e3779b97f4a7c15), word);
     }
     return mix(mix(hash, size), sum);

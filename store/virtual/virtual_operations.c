@@ -92,7 +92,7 @@ int virtual_read(struct virtual_disk *disk, const struct virtual_file *file, uin
     if (there > size)
         there = size;
     if (there > 0)
-        memcpy(ret_bytes, file->shown.bytes + offset, there);
+        memcpy(ret_bytes, file->shown.bytes + offset, (size_t)there);
     *ret_size = there;
     return 0;
 }

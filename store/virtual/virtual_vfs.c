@@ -82,7 +82,7 @@ static int file_read(sqlite3_file *base, void *buffer, int size, sqlite3_int64 o
         return told(file->vfs, number, crashed ? SQLITE_IOERR : SQLITE_IOERR_READ);
     if (there == (uint64_t)size)
         return SQLITE_OK;
-    memset((uint8_t *)buffer + there, 0, (size_t)size - there);
+    memset((uint8_t *)buffer + there, 0, (size_t)size - (size_t)there);
     return SQLITE_IOERR_SHORT_READ;
 }
 

@@ -30,6 +30,7 @@
 #include "gossip/mailbox.h"
 #include "gossip/reader.h"
 #include "gossip/retention.h"
+#include "gossip/view.h"
 #include "tests/support/scratch.h"
 #include "tests/support/skipped_time.h"
 
@@ -301,10 +302,15 @@ static void assert_store_is_locked(void)
 static void have_child(bool disowns)
 {
     struct gossip *node = gossip_server_node(server);
+    const struct gossip_query query = {.size = sizeof(query), .key = "k"};
+    struct gossip_change change = {.size = sizeof(change)};
     struct gossip_reader *reader;
+    struct gossip_values *values;
+    struct gossip_view *view;
     uint64_t ticket;
     pid_t child;
 
+    assert_int_equal(gossip_view_open(node, "", NULL, &view), GOSSIP_OK);
     fflush(NULL);
     if ((child = fork()) == 0) {
         if (disowns)
@@ -312,11 +318,14 @@ static void have_child(bool disowns)
         atexit(close_server);
         exit((gossip_publish(node, "x", 1, &ticket) != GOSSIP_ERR_CHILD) |
              (gossip_reader_open(node, NULL, &reader) != GOSSIP_ERR_CHILD) << 1 |
+             (gossip_values_open(node, &query, &values) != GOSSIP_ERR_CHILD) << 4 |
+             (gossip_view_next(view, &change) != GOSSIP_ERR_CHILD) << 5 |
              (ask("POST /v1/invitations") != GOSSIP_ERR_CHILD) << 2 |
              (gossip_server_run(server, gossip_server_timeout_ms(server)) != GOSSIP_ERR_CHILD)
                  << 3);
     }
     assert_int_equal(end_of(child), 0);
+    gossip_view_close(view);
 }
 
 static void test_rude_program(void **state)
@@ -370,6 +379,8 @@ static void test_rude_program(void **state)
         while (count > 0)
             close(taken[--count]);
         assert_int_equal(hear(client), 200);
+        assert_int_equal(ask("GET /metrics"), 200);
+        assert_null(strstr(answered, "\"own\",kind=\"descriptors\"} 0"));
         assert_int_equal(hear(say("PUT /v1/value?key=k", "v")), 507);
         assert_non_null(strstr(answered, "no free descriptor"));
         pass(MINUTE_MS);

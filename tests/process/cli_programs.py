@@ -253,8 +253,8 @@ class UsersTest(Fixture):
     def test_stopped_node(self):
         self.share()
         self.down("a")
-        for words in ["get", "k"], ["keys"], ["view"], ["log"], ["clock"], ["members"], ["put", "k", "v"]:
-            self.check(self.call("r", *words), NO_NODE, err="no node is running")
+        for words in ["get", "k"], ["keys"], ["view"], ["log"], ["clock"], ["members"], ["watch"], ["put", "k", "v"]:
+            self.check(self.call("r", *words), NO_NODE, err="; wait for it")
         self.check(self.call("r", "verify"), CONFIGURATION, err="name the node's own directory")
 
 

@@ -295,7 +295,7 @@ static size_t local_waiting(struct stage *stage, bool with_disks)
             continue;
         waiting += node->queued + node->asked;
         if (node->answered > node->shown)
-            waiting += node->answered - node->shown;
+            waiting += (size_t)(node->answered - node->shown);
     }
     return waiting;
 }

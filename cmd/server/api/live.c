@@ -5,6 +5,7 @@
 
 #include "cmd/base/now.h"
 #include "cmd/server/api/state.h"
+#include "gossip/base/least.h"
 
 enum {
     MARK_MS = 1000,
@@ -128,7 +129,7 @@ void api_handle_live(struct api *api, const struct subject *subject,
     /* Before a restart the node may have had another store, with other numbers. */
     bool goes_on = api_number(request, "started_ms", 0) == api->start_ms;
     uint64_t after = goes_on ? api_number(request, "from", 1) - 1 : 0;
-    uint64_t limit = api_number(request, "limit", RECENT_KEPT);
+    size_t limit = (size_t)least(api_number(request, "limit", RECENT_KEPT), RECENT_KEPT);
     int error;
 
     if (api_is_set(request, "full")) { /* Readers share one answer, with its names. */
@@ -136,7 +137,6 @@ void api_handle_live(struct api *api, const struct subject *subject,
                          "leave out full=1: each author comes with its id");
         return;
     }
-    limit = limit < RECENT_KEPT ? limit : RECENT_KEPT;
     error = look_if_due(api, subject);
     if (error < 0) {
         api_answer_failure(response, error);

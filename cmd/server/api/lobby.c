@@ -66,8 +66,8 @@ static void take_in(struct lobby *lobby, bool is_full, uint64_t now)
     int descriptor = accept4(lobby->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
     if (descriptor < 0) {
-        lobby->has_queue = errno != EAGAIN;
-        lobby->is_paused = errno != EAGAIN;
+        lobby->has_queue = lobby->is_paused = errno != EAGAIN;
+        lobby->share->full[SHARE_DESCRIPTORS] += errno == EMFILE || errno == ENFILE;
         return;
     }
     lobby->waiting[lobby->count++] = (struct newcomer){descriptor, now, NEWCOMER_SILENT};

@@ -186,9 +186,9 @@ static bool read_shown(const struct api *api, const struct api_request *request,
                          "send the token as an argument, or at the start of the body");
         return false;
     } else {
-        text_add_bytes(ret_text, publication->data, size);
+        text_add_bytes(ret_text, publication->data, (size_t)size);
         publication->data = (const char *)publication->data + size;
-        publication->data_size -= size;
+        publication->data_size -= (size_t)size;
     }
     if (shown->kind == TOKEN_CURSOR && !ret_text->failed &&
         strlen(ret_text->data) == ret_text->size && api_names_events(ret_text->data) &&

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "cmd/base/full_disk.h"
 #include "cmd/base/now.h"
 #include "cmd/server/api/exposition.h"
 #include "cmd/server/api/stream.h"
@@ -9,7 +10,8 @@
 enum { TELL_MS = 60000 };
 
 static const char *const socket_words[SHARES] = {"own", "writers", "readers", "http", "page"};
-static const char *const part_words[SHARE_PARTS] = {"connections", "watchers", "writes", "bytes"};
+static const char *const part_words[SHARE_PARTS] = {"connections", "watchers", "writes", "bytes",
+                                                    "descriptors"};
 
 struct share *shares_serve(struct api *api, unsigned index)
 {
@@ -31,7 +33,9 @@ void shares_tend(struct api *api, struct log *log)
             log_add(log, FIELD_SOCKET, socket_words[i]);
             log_add(log, FIELD_KIND, part_words[part]);
             log_add_number(log, FIELD_COUNT, share->full[part] - share->told[part]);
-            log_add(log, FIELD_NEXT, "look at the programs that use this socket");
+            log_add(log, FIELD_NEXT,
+                    part == SHARE_DESCRIPTORS ? NO_DESCRIPTOR_REMEDY
+                                              : "look at the programs that use this socket");
             log_end(log);
             share->told[part] = share->full[part];
             share->tell_ms[part] = now_ms() + TELL_MS;

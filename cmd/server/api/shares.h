@@ -11,7 +11,14 @@
 /* The sockets come first, by enum api_asker. */
 enum { SHARE_OF_PROBES = API_ASKERS, SHARE_OF_PAGE, SHARES };
 
-enum share_part { SHARE_CONNECTIONS, SHARE_WATCHERS, SHARE_WRITES, SHARE_BYTES, SHARE_PARTS };
+enum share_part {
+    SHARE_CONNECTIONS,
+    SHARE_WATCHERS,
+    SHARE_WRITES,
+    SHARE_BYTES,
+    SHARE_DESCRIPTORS, /* The process had none for a connection. */
+    SHARE_PARTS
+};
 
 enum {
     SHARE_BYTES_MAX = 64 << 20,

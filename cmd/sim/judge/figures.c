@@ -346,7 +346,7 @@ bool figures_latency(const struct journal *journal, const struct script *script,
 
     if (!sorted)
         return false;
-    *ret_ms = percentile(sorted, figures.deliveries, percent);
+    *ret_ms = percentile(sorted, (size_t)figures.deliveries, percent);
     free(sorted);
     return true;
 }
