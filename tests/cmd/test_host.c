@@ -82,6 +82,16 @@ WRAP(int, epoll_create1, -1, (int a), (a))
 WRAP(int, eventfd, -1, (unsigned a, int b), (a, b))
 WRAP(int, timerfd_create, -1, (int a, int b), (a, b))
 
+/* A real signal meets this call too seldom. */
+int __real_posix_fallocate64(int descriptor, off_t offset, off_t size);
+int __wrap_posix_fallocate64(int descriptor, off_t offset, off_t size);
+int __wrap_posix_fallocate64(int descriptor, off_t offset, off_t size)
+{
+    static unsigned count;
+
+    return count++ % 2 == 0 ? EINTR : __real_posix_fallocate64(descriptor, offset, size);
+}
+
 int __real_sqlite3_libversion_number(void);
 int __wrap_sqlite3_libversion_number(void);
 int __wrap_sqlite3_libversion_number(void)
@@ -90,13 +100,10 @@ int __wrap_sqlite3_libversion_number(void)
 }
 /* NOLINTEND(bugprone-reserved-identifier, bugprone-macro-parentheses) */
 
-/* The bytes reach the file, so only the next start can tell what became of them. */
 static ssize_t write_for_sqlite(int descriptor, const void *data, size_t size, off_t offset)
 {
-    ssize_t written = pwrite(descriptor, data, size, offset);
-
-    if (!fails_to_write || size < 4096)
-        return written;
+    if (!fails_to_write)
+        return pwrite(descriptor, data, size, offset);
     errno = EIO;
     return -1;
 }
@@ -438,6 +445,9 @@ static void test_files_stay_in_their_place(void **state)
     assert_int_equal(stat(name, &status), 0);
     assert_int_equal(status.st_size, 4);
     assert_int_equal(rmdir("../r"), 0);
+    first_failing = calls + 1; /* The machine must not seem to be another one. */
+    assert_int_equal(stores[0]->ops->fingerprint(stores[0], (uint8_t[GOSSIP_HASH_SIZE]){0}),
+                     GOSSIP_ERR_FULL);
     gossip_saver_close(saver);
     gossip_store_close(stores[0]);
     gossip_store_close(stores[1]);
@@ -661,6 +671,8 @@ static void write_and_end(enum way way, bool wants_copy, enum moment moment, enu
     told = client < 0 ? told_by_result(&result, wants_copy) : told_by_answer(client);
     gossip_post_destroy(post);
     gossip_mailbox_close(mailbox);
+    if (client < 0 && ending >= FAIL_STOP && (moment == TAKEN || moment == HELD_AT_START))
+        assert_int_equal(told, UNKNOWN); /* It was in the commit that has failed. */
     /* Nobody can tell after a failed commit, or about a request that the node has never read. */
     if (told == UNKNOWN ? (moment >= RUN && client < 0) ||
                               (ending < FAIL_STOP && (client < 0 || moment >= HELD_AT_START))
