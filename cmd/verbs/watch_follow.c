@@ -619,10 +619,13 @@ static enum exit_code run_watch(struct watch *watch)
                 complain_of_end(watch);
             met = true;
             watch->has_shown = false;
+        } else if (!met && !watch->reconnects &&
+                   node_files_are_shared(watch->directory.descriptor)) {
+            complain("no node is running on %s; wait for it with --reconnect", path);
         } else if (!met && !watch->reconnects) {
             complain("no node is running on %s; start it with `gossip node --dir %s --listen "
                      "ADDR:PORT`, or wait for it with --reconnect",
-                     path, path);
+                     path, shell_word(path).text);
         } else if (!met) {
             complain("no node is running on %s; this waits for it to start", path);
             met = true;

@@ -26,8 +26,9 @@ struct api_fault api_size_fault(const struct api *api, char message[96])
         "publish less at once, or start the node with a greater --payload-max"};
 }
 
-struct api_fault api_queue_fault(const struct api *api, uint64_t received_by)
+struct api_fault api_queue_fault(struct api *api, uint64_t received_by)
 {
+    api->shares[api->asker].full[SHARE_WRITES]++;
     if (received_by > 0 && unconfirmed_is_full(api->options.gossip))
         return (struct api_fault){
             503, EXIT_NO, "too many events wait for other members; this one was not written",
@@ -48,6 +49,8 @@ struct api_fault api_publish_fault(const struct api *api, int error)
     switch (error) {
     case GOSSIP_ERR_FULL:
         return full_fault(api);
+    case GOSSIP_ERR_STOPPED:
+        return stopping;
     case GOSSIP_ERR_EVICTED:
         return (struct api_fault){403, EXIT_PERMISSION,
                                   "the cluster has evicted this node; the event was not written",
@@ -183,9 +186,9 @@ static bool read_shown(const struct api *api, const struct api_request *request,
                          "send the token as an argument, or at the start of the body");
         return false;
     } else {
-        text_add_bytes(ret_text, publication->data, size);
+        text_add_bytes(ret_text, publication->data, (size_t)size);
         publication->data = (const char *)publication->data + size;
-        publication->data_size -= size;
+        publication->data_size -= (size_t)size;
     }
     if (shown->kind == TOKEN_CURSOR && !ret_text->failed &&
         strlen(ret_text->data) == ret_text->size && api_names_events(ret_text->data) &&
@@ -216,7 +219,7 @@ static struct api_fault misfit_of(const struct gossip_publication *publication, 
 }
 
 /* Lets the response wait for the ticket, unless the library has refused with error. */
-static void await_result(const struct api *api, const struct api_request *request, int error,
+static void await_result(struct api *api, const struct api_request *request, int error,
                          uint64_t ticket, struct api_response *response)
 {
     if (error == GOSSIP_ERR_LIMIT) {
