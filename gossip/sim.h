@@ -74,6 +74,14 @@ int gossip_sim_do(struct gossip_sim *sim, const char *lines);
  * for a name that no node has. */
 void *gossip_sim_state(struct gossip_sim *sim, const char *name);
 
+/* For the functions of your program: has turn() called within ms, by the machine's clock, for a
+ * timer of yours. It holds until the next turn(). */
+void gossip_sim_wake(const struct gossip_sim_machine *machine, uint32_t ms);
+
+/* Whether the machine's disk is full, fails or has lost power now, so that errors are to be
+ * expected. */
+bool gossip_sim_is_disk_broken(const struct gossip_sim_machine *machine);
+
 /* Plays repeated statements and faults to their end, adds the checks that every run has, and ends
  * all processes. Returns how many checks have failed. Unless out is NULL, makes a directory of
  * results in it as `lab run --out` does, for `lab report`. A later call only writes them. INVALID

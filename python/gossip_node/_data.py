@@ -1,7 +1,8 @@
 """What a node shows."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
+from typing import Any
 
 from ._clock import Clock
 
@@ -39,3 +40,26 @@ class Batch(list[Event]):
     def __init__(self, events: Iterable[Event], cursor: str) -> None:
         super().__init__(events)
         self.cursor = cursor
+
+
+class Keys(set[str]):
+    """A set that is read in sorted order. A plain one has another order in each process."""
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(sorted(super().__iter__()))
+
+    def __repr__(self) -> str:
+        return "{" + repr(list(self))[1:-1] + "}" if self else "set()"
+
+    def pop(self) -> str:
+        self.remove(key := min(super().__iter__(), default=""))
+        return key
+
+
+def _keeping_order(method: Callable[..., Any]) -> Callable[..., Any]:
+    return lambda *sets: found if (found := method(*sets)) is NotImplemented else Keys(found)
+
+
+for _name in ("copy union intersection difference symmetric_difference "
+              "__or__ __and__ __sub__ __xor__ __ror__ __rand__ __rsub__ __rxor__").split():
+    setattr(Keys, _name, _keeping_order(getattr(set, _name)))

@@ -263,7 +263,7 @@ class Engine(Driver):
             reply.fail(of_code(found, "wait for a token"))
         elif found:
             self.answer_once_shown(reply, True, None)
-        elif self.now() >= end:
+        elif self.now() >= end - 1e-6:  # A simulation wakes at that very time, less a rounding.
             reply.set(False)
         else:
             return not reply.is_abandoned

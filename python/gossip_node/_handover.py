@@ -9,7 +9,7 @@ from collections import deque
 from collections.abc import Iterator
 from typing import Generic, Protocol, TypeVar
 
-from ._data import Value
+from ._data import Keys, Value
 from ._errors import Closed, again
 
 T = TypeVar("T")
@@ -114,7 +114,7 @@ class Copy:
     def follow(self, feed: Feed[set[str]]) -> None:
         """Tells feed the keys that there are, and then those that change. In the driver's thread."""
         self._followers = [other for other in self._followers if not other.is_over] + [feed]
-        feed.put(set(self.values))
+        feed.put(Keys(self.values))
         self._end_followers()
 
     def begin(self, is_listing: bool) -> None:
@@ -138,7 +138,7 @@ class Copy:
             try:
                 keys = feed.items.popleft()
             except IndexError:
-                keys = set()
+                keys = Keys()
             keys.update(changes)
             if not feed.is_over:
                 feed.put(keys)

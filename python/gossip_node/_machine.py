@@ -5,7 +5,11 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import ctypes
+import gc
 import heapq
+import inspect
+import itertools
+import math
 import random
 import sqlite3
 import weakref
@@ -21,6 +25,7 @@ from ._handover import Feed, Receiver
 
 # A task that only yields is always ready. After so many steps, time goes on all the same.
 STEPS_MAX = 200
+ROUNDING_S = 1e-6  # A machine's clock counts milliseconds, and a float holds them only nearly.
 
 Handler = Callable[[str], Awaitable[object] | object]
 
@@ -36,7 +41,7 @@ class Machine:
     """Random numbers that the seed decides."""
     on_command: Handler | None = None
     """Set it to answer `run n1 "TEXT"` and `expect output n1 "TEXT" "RESULT"`. It gets the text,
-    and may be async. One that waits, as for a write, goes on later and has no result."""
+    and may be async. One that waits, as for a write, goes on later: its result is "(waits)"."""
 
     def __init__(self, process: Process, name: str) -> None:
         self.name, self._process = name, process
@@ -82,14 +87,43 @@ class _Connection(sqlite3.Connection):
         super().close()
 
 
+class _Numbered:
+    """A future that has its number as its hash. So sets of them, as those of asyncio.wait(), have
+    the same order in each run."""
+
+    _number: int
+
+    def __new__(cls, *arguments: Any, loop: _Loop, **options: Any) -> Any:
+        self = super().__new__(cls)
+        self._number = next(loop.numbers)
+        return self
+
+    def __hash__(self) -> int:
+        return self._number
+
+
+class _Future(_Numbered, asyncio.Future[Any]):
+    pass
+
+
+class _Task(_Numbered, asyncio.Task[Any]):
+    def cancel(self, msg: Any = None) -> bool:
+        return not self.done() and super().cancel(msg)  # asyncio would forget that it has failed.
+
+
 class _Loop(asyncio.SelectorEventLoop):
     """Has a machine's time, never sleeps, and knows whether it has work."""
 
-    def __init__(self, now: Callable[[], float]) -> None:
-        self._now, self._has_calls = now, False
-        self._due: list[float] = []
+    def __init__(self, now: Callable[[], float], note: Callable[[BaseException], None],
+                 weigh: Callable[[BaseException], None]) -> None:
+        self._now, self._note, self._weigh, self._has_calls = now, note, weigh, False
+        self.due: list[float] = []
+        self.numbers = itertools.count(1)
         self.tasks: dict[asyncio.Future[Any], None] = {}  # In order, unlike all_tasks().
         super().__init__()
+        # asyncio adds this to the time. The system's nanosecond is lost in so large a float.
+        self._clock_resolution = 2 * ROUNDING_S
+        self.set_task_factory(self._make_task)
 
     def time(self) -> float:
         return self._now()
@@ -102,22 +136,53 @@ class _Loop(asyncio.SelectorEventLoop):
         return self.call_soon(*arguments, **options)
 
     def call_at(self, when: float, *arguments: Any, **options: Any) -> Any:
-        heapq.heappush(self._due, when)
+        heapq.heappush(self.due, when)
         return super().call_at(when, *arguments, **options)
+
+    def create_future(self) -> Any:
+        return _Future(loop=self)
+
+    @staticmethod
+    def _make_task(loop: Any, coroutine: Any, **options: Any) -> Any:
+        task = _Task(coroutine, loop=loop, **options)
+        task.set_name(options.get("name") or f"Task-{hash(task)}")
+        return task
 
     def create_task(self, *arguments: Any, **options: Any) -> Any:
         task = super().create_task(*arguments, **options)
         self.tasks[task] = None
-        task.add_done_callback(self.tasks.pop)
+        task.add_done_callback(self._forget)
         return task
+
+    def _forget(self, task: Any) -> None:
+        del self.tasks[task]
+        if task._exception is not None:  # exception() would count as catching it.
+            self._weigh(task._exception)
+
+    def uncaught(self) -> list[BaseException]:
+        """Of futures that the program keeps. asyncio tells of them only when they are dropped."""
+        kept: list[Any] = [one for one in gc.get_objects() if issubclass(type(one), asyncio.Future)]
+        return [one.exception() for one in kept if one._loop is self and one._log_traceback]
+
+    def call_exception_handler(self, context: dict[str, Any]) -> None:
+        """A handler of the program may catch anything but a failed assertion."""
+        error = context.get("exception") or RuntimeError(context["message"])
+        if self.get_exception_handler() is not None:
+            super().call_exception_handler(context)
+            if isinstance(error, Exception) and not isinstance(error, AssertionError):
+                return
+        self._note(error)
+
+    def default_exception_handler(self, context: dict[str, Any]) -> None:
+        self._note(context.get("exception") or RuntimeError(context["message"]))
 
     def run_in_executor(self, *arguments: Any) -> Any:
         raise Invalid("a simulation has one thread; call the function directly")
 
     def step(self) -> bool:
         """Runs what is ready. Returns whether there was something."""
-        while self._due and self._due[0] <= self.time():
-            heapq.heappop(self._due)
+        while self.due and self.due[0] <= self.time() + ROUNDING_S:
+            heapq.heappop(self.due)
             self._has_calls = True
         if not self._has_calls:
             return False
@@ -132,14 +197,15 @@ class Process:
 
     def __init__(self, machine: c.gossip_sim_machine,
                  main: Callable[[Machine], Coroutine[Any, Any, object]]) -> None:
-        self._time, self._vfs = machine.time, machine.vfs.decode()
+        self._struct, self._time, self._vfs = machine, machine.time, machine.vfs.decode()
         self.driver = Engine(lambda: self.read_clock("monotonic_ms"))
         self.driver.library, self.driver.node = c.sim(), machine.node
         self.errors: list[BaseException] = []  # That nothing has caught.
-        self._has_work = self._has_ended = False
+        self.told = 0  # The lab has heard of so many of them.
+        self.main = main
+        self.has_begun = self._has_work = self._is_ending = self._has_ended = False
         self._connections: list[sqlite3.Connection] = []
-        self._loop = _Loop(self.driver.now)
-        self._loop.set_exception_handler(self._note)
+        self._loop = _Loop(self.driver.now, self._note, self._weigh)
         self.machine = Machine(self, machine.name.decode())
         self._loop.call_soon(self._spawn, main, self.machine)
 
@@ -188,18 +254,31 @@ class Process:
         connection.execute("PRAGMA temp_store=MEMORY")
         return connection
 
-    def _note(self, _: object, context: dict[str, Any]) -> None:
-        self.errors.append(context.get("exception") or RuntimeError(context["message"]))
+    def _weigh(self, error: BaseException) -> None:
+        """Marks whether a fault can explain error. Only the moment when it is raised can tell."""
+        vars(error).setdefault("_met_fault", self._is_ending or c.sim().sim_is_disk_broken(self._struct))
+
+    def _note(self, error: BaseException) -> None:
+        self._weigh(error)
+        self.errors.append(error)
 
     def _spawn(self, function: Callable[[Any], object], argument: object) -> asyncio.Task[object]:
         async def run() -> object:
+            self.has_begun = True
             try:
                 result = function(argument)
+                if inspect.isasyncgen(result) or inspect.isgenerator(result):
+                    raise TypeError(f"{function!r} has a yield, so it never runs; take that out")
                 return await result if isinstance(result, Awaitable) else result
-            except (asyncio.CancelledError, GeneratorExit):
+            except asyncio.CancelledError as error:
+                # Python 3.10 does not say whether this task was cancelled, or one that it awaited.
+                if not getattr(asyncio.current_task(), "cancelling", lambda: 1)() and not self._is_ending:
+                    self._note(error)
+                raise
+            except GeneratorExit:
                 raise
             except BaseException as error:  # Also those of pytest.fail().
-                self.errors.append(error)
+                self._note(error)
                 return None
 
         task: asyncio.Task[object] = self._loop.create_task(run())
@@ -214,6 +293,8 @@ class Process:
                 self.driver.settle()
             if not self._loop.step() and not self.driver.is_behind:
                 break
+        left_s = min([self.driver.deadline, *self._loop.due[:1]]) - self.driver.now() - ROUNDING_S
+        c.sim().sim_wake(self._struct, math.ceil(min(max(left_s, 0), 3600) * 1000))
 
     def command(self, text: str) -> str | None:
         """None: there is no handler."""
@@ -222,19 +303,21 @@ class Process:
             return None
         task = self._spawn(self.machine.on_command, text)
         self.turn()
-        result = task.result() if task.done() and not task.cancelled() else None
+        result = task.result() if task.done() and not task.cancelled() else "(waits)"
         return "" if result is None else str(result)
 
     def end(self) -> None:
         """Cancels the tasks, and gives them no time."""
+        self._is_ending = True
         with contextlib.ExitStack() as last:
             last.callback(setattr, self, "_has_ended", True)
             last.callback(self._loop.close)
             last.callback(self.driver.close_handles)
             last.callback(self.driver.give_up, advise(Closed, "use a machine after its end"))
             last.callback(self._close_files)
+            last.callback(lambda: self.errors.extend(self._loop.uncaught()))
             for _ in range(STEPS_MAX):
-                for task in list(self._loop.tasks):
+                for task in self._loop.tasks | dict.fromkeys(asyncio.all_tasks(self._loop)):
                     task.cancel()
                 if not self._loop.step():
                     return

@@ -7,7 +7,9 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import gc
 import itertools
+import random
 import signal
 import sqlite3
 import threading
@@ -27,6 +29,23 @@ Main = Callable[[Machine], Coroutine[Any, Any, object]]
 
 # What a broken disk may cause. The lab judges whether the script has broken it.
 _OF_FAULTS = (Error, sqlite3.Error)
+_MISTAKES = (Invalid, sqlite3.IntegrityError, sqlite3.ProgrammingError, sqlite3.InterfaceError)
+
+# Cycles are collected after so many turns. Python's own moments depend on all that ran before.
+COLLECT_EVERY = 5000
+
+
+def _is_mistake(error: BaseException) -> bool:
+    """Whether no disk can cause it. SQLite's code 1 is for wrong SQL, which includes a ROLLBACK
+    after an error that has ended the transaction."""
+    return isinstance(error, _MISTAKES) or (
+        getattr(error, "sqlite_errorcode", 0) == 1 and error.__context__ is None)
+
+
+def _failure(error: BaseException) -> AssertionError:
+    failure = AssertionError(f"nothing has caught {error!r}, and no fault of the disk explains it")
+    failure.__cause__ = error
+    return failure
 
 
 async def _nothing(machine: Machine) -> None:
@@ -36,8 +55,9 @@ async def _nothing(machine: Machine) -> None:
 class Sim:
     """A virtual world, in this thread. A process can have one at a time.
 
-    The seed decides everything, if your code reads no other clock, random number or file, and does
-    not depend on the order of a set. `with` finishes the run and closes it.
+    The seed decides everything, also the module random, if your code reads no other clock, random
+    number or file, and does not depend on the order of a set of its own. as_completed() makes such
+    a set of coroutines: give it tasks. `with` finishes the run and closes it.
     """
 
     def __init__(self, seed: int) -> None:
@@ -46,7 +66,8 @@ class Sim:
         self.seed = seed
         self._main: Main = _nothing
         self._processes: dict[int, Process] = {}
-        self._numbers = itertools.count(1)
+        self._numbers, self._turns = itertools.count(1), itertools.count(1)
+        self._unused: list[Main] = []  # Programs that no node has begun.
         self._failed = 0  # Checks that were reported.
         self._bug: BaseException | None = None  # Of the program: it fails the run in any case.
         self._cause: BaseException | None = None  # The last error that has ended a process.
@@ -58,15 +79,23 @@ class Sim:
         if c.sim().sim_open(seed, self._program, self._sim) < 0:
             raise Locked("another Sim is open in this process; close that one first")
         _open.add(self)
+        self._undo = contextlib.ExitStack()
+        self._undo.callback(random.setstate, random.getstate())
+        self._undo.callback(gc.enable if gc.isenabled() else gc.disable)
+        self._undo.callback(gc.unfreeze)
+        random.seed(seed)
+        gc.disable()
+        gc.freeze()  # Older objects are no part of the run, and would make each search slow.
 
     def program(self, main: Main) -> Main:
         """Runs the async function main as a task at each later start of a node. At the node's end
         all its tasks are cancelled. It can be used as a decorator.
 
         An exception that nothing catches fails the run. One of gossip_node or sqlite3 does so only
-        if the script has not broken that disk.
+        if a broken disk does not explain it. In a task that you keep, it counts at the node's end.
         """
         self._main = main
+        self._unused = [main]
         return main
 
     def do(self, lines: str) -> None:
@@ -86,6 +115,9 @@ class Sim:
         for `gossip lab report` into the directory out, also after a failure."""
         if self._has_played:
             self._play(c.sim().sim_finish, None if out is None else encode_path(out))
+        if self._unused:
+            raise AssertionError(f"no node has run {self._unused.pop()!r}; call program() before "
+                                 "the do() that starts nodes, and let time pass")
 
     def close(self) -> None:
         """Ends all processes, without a check."""
@@ -94,6 +126,7 @@ class Sim:
                 c.sim().sim_close(self._sim)
                 self._sim = ctypes.c_void_p()
                 _open.discard(self)
+                self._undo.close()
 
     def __enter__(self) -> Sim:
         return self
@@ -149,8 +182,10 @@ class Sim:
             self._is_in_program = False
             errors.append(error)
         for found in errors:
-            if not isinstance(found, _OF_FAULTS):
-                self._bug = self._bug or found
+            if self._bug is None and not isinstance(found, _OF_FAULTS):
+                self._bug = found
+            elif self._bug is None and _is_mistake(found) and vars(found).get("_met_fault"):
+                self._bug = _failure(found)  # The lab would excuse it.
 
     def _result(self, errors: list[BaseException]) -> int:
         self._cause = errors[0] if errors else self._cause
@@ -166,11 +201,15 @@ class Sim:
         process = self._processes[number]
         if self._bug is None:
             self._guard(process.errors, process.turn)
+        if next(self._turns) % COLLECT_EVERY == 0:
+            self._guard(process.errors, gc.collect)
+        process.told = len(process.errors)
         return self._result(process.errors)
 
     def _command(self, number: int, text: bytes, ret_output: int, size: int) -> int:
         process, outputs = self._processes[number], list[str | None]()
         self._guard(process.errors, lambda: outputs.append(process.command(text.decode())))
+        process.told = len(process.errors)
         has_failed = bool(process.errors) or outputs[0] is None
         output = (repr(process.errors[0]) if process.errors else
                   "the program has not set machine.on_command" if has_failed else str(outputs[0]))
@@ -180,8 +219,13 @@ class Sim:
 
     def _end(self, number: int) -> None:
         process = self._processes.pop(number)
-        process.errors.clear()
+        del process.errors[:process.told]
         self._guard(process.errors, process.end)
+        if process.has_begun and process.main in self._unused:
+            self._unused.clear()
+        for error in process.errors:  # The lab does not hear of these any more.
+            if self._bug is None and not vars(error).get("_met_fault", isinstance(error, Closed)):
+                self._bug = _failure(error)
 
 
 _open: set[Sim] = set()  # C has its callbacks, so it must not be collected.

@@ -1,8 +1,11 @@
 """Sim, and the fixture of pytest."""
 
 import asyncio
+import gc
+import random
 import re
 import signal
+import sqlite3
 import subprocess
 import sys
 
@@ -147,6 +150,124 @@ def test_an_error_of_sqlite_fails_the_run_only_on_a_sound_disk():
             await asyncio.sleep(0.1)
 
     play(1, writer, "nodes 1\nat +1s disk n1 full for 2s\nat +5s")
+
+
+@pytest.mark.parametrize("step", [1, 0.25, 0.007, 0.0001])
+def test_timers_are_on_time(step):
+    slept = {}
+
+    async def main(machine):
+        now = asyncio.get_running_loop().time
+        for _ in range(50):
+            began = now()
+            await asyncio.sleep(step)
+            slept.setdefault(machine.name, []).append(round(now() - began, 3))
+
+    play(1, main, "nodes 3\nat 51s")
+    assert slept == {name: [max(step, 0.001)] * 50 for name in ("n1", "n2", "n3")}
+
+
+@pytest.mark.parametrize("keep", [asyncio.create_task, asyncio.Task, asyncio.gather])
+@pytest.mark.parametrize("error", [KeyError, pytest.fail.Exception, gossip_node.Limit, sqlite3.OperationalError])
+def test_a_failed_task_that_is_kept_fails_the_run_unless_it_is_awaited(keep, error):
+    async def fail():
+        raise error("broken")
+
+    async def main(machine):
+        machine.task = keep(fail())
+        await asyncio.sleep(1)
+        if keep is asyncio.create_task:
+            machine.task.cancel()
+        await asyncio.sleep(4)
+        with pytest.raises(error):
+            await machine.task
+
+    with pytest.raises((error, AssertionError), match="broken"):
+        play(1, main, "nodes 1\nat 2s kill n1\nat 3s")
+    play(1, main, "nodes 1\nat 6s")
+
+
+@pytest.mark.parametrize("is_kept", [False, True])
+def test_a_broken_disk_excuses_only_what_it_can_cause(is_kept):
+    def writer(statement):
+        async def write(db):
+            await asyncio.sleep(2)
+            db.execute(statement)
+
+        async def main(machine):
+            db = machine.connect("a.db", isolation_level=None)
+            db.execute("CREATE TABLE IF NOT EXISTS t(x NOT NULL)")
+            machine.task = asyncio.create_task(write(db))
+            if not is_kept:
+                await machine.task
+        return main
+
+    lines = "nodes 1\nat 1s disk n1 full for 2s\nat 4s"
+    play(1, writer("INSERT INTO t VALUES (zeroblob(9000))"), lines)
+    for statement in ["INSERT INTO t VALUES (NULL)", *["SELEC"] * (sys.version_info >= (3, 11))]:
+        with pytest.raises(AssertionError, match="no fault of the disk"):
+            play(1, writer(statement), lines)
+
+
+def test_what_has_not_run_does_not_pass():
+    async def generator(machine):
+        yield
+
+    async def waits(machine):
+        machine.on_command = lambda _: asyncio.Event().wait()
+
+    async def logs(machine):
+        asyncio.get_running_loop().set_exception_handler(lambda *_: None)
+        asyncio.get_running_loop().call_soon(pytest.fail, "only logged")
+
+    async def awaits_cancelled(machine):
+        task = asyncio.create_task(asyncio.sleep(1))
+        task.cancel()
+        await task
+
+    for main, kind, said in [(generator, TypeError, "yield"), (waits, AssertionError, "waits"),
+                             (logs, pytest.fail.Exception, "only logged"),
+                             *[(awaits_cancelled, asyncio.CancelledError, None)] * (sys.version_info >= (3, 11))]:
+        with pytest.raises(kind, match=said):
+            play(1, main, 'nodes 1\nat 1s expect output n1 "faults" ""')
+    for before in [], ["nodes 1\nat 1s"]:
+        with pytest.raises(AssertionError, match="no node has run"), Sim(1) as sim:
+            for lines in before:
+                sim.do(lines)
+            sim.program(waits)
+
+
+def test_orders_and_moments_repeat(monkeypatch):
+    monkeypatch.setattr(gossip_node.sim, "COLLECT_EVERY", 70)
+
+    def run(ballast):
+        log, whole = [], []
+
+        class Cycle:
+            def __del__(self):
+                log.append("collected")
+
+        async def main(machine):
+            view = await machine.node.view()
+            await asyncio.gather(*(machine.node.put(key, b"") for key in "qwertzuiop"))
+            keys = await anext(view.changes())
+            assert [*keys] == [*keys.copy()] == sorted(keys) and [*keys - {"q"}] == sorted("wertzuiop")
+            assert keys.pop() == "e"
+            for _ in range(300):
+                tasks = [asyncio.create_task(asyncio.sleep(0.001, i)) for i in range(9)]
+                log.extend(task.result() for task in (await asyncio.wait(tasks))[0])
+                log.append(random.random())
+                cycle = Cycle()
+                cycle.itself = cycle
+            whole.extend(log)
+
+        play(1, main, "nodes 1\nat 10s")
+        assert "collected" in whole
+        return whole
+
+    before = random.getstate()
+    assert run([]) == run([[] for _ in range(333)]) != []
+    assert random.getstate() == before and gc.isenabled()
 
 
 def test_misuse_is_named():

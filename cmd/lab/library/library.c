@@ -9,6 +9,7 @@
 
 #include "cmd/base/allocate.h"
 #include "cmd/sim/play/run_record.h"
+#include "cmd/sim/world/world.h"
 #include "gossip/base/options.h"
 #include "store/virtual/virtual_disk.h"
 
@@ -142,6 +143,16 @@ void *gossip_sim_state(struct gossip_sim *sim, const char *name)
     int node = sim->stage && name ? script_find_node(&sim->script, name, strlen(name)) : -1;
 
     return node < 0 ? NULL : stage_sim_state(sim->stage, (unsigned)node);
+}
+
+void gossip_sim_wake(const struct gossip_sim_machine *machine, uint32_t ms)
+{
+    world_wake_program(machine->time, ms);
+}
+
+bool gossip_sim_is_disk_broken(const struct gossip_sim_machine *machine)
+{
+    return world_is_disk_broken(machine->time);
 }
 
 static void end_run(struct gossip_sim *sim, bool is_played_out)

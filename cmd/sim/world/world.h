@@ -186,6 +186,10 @@ struct world_program {
 /* Call it before any node starts. Needs unchecked and WORLD_SQLITE. program is copied. */
 void world_set_program(struct world *world, const struct world_program *program);
 
+/* For gossip/sim.h. time is what start got. */
+void world_wake_program(struct gossip_time *time, uint32_t ms);
+bool world_is_disk_broken(struct gossip_time *time);
+
 /* Lets time pass until the process of node does not wait for its disk. False if it does not run
  * then. After a call of its program from outside, call world_end_call(). */
 bool world_begin_call(struct world *world, unsigned node);

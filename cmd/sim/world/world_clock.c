@@ -19,28 +19,28 @@ uint64_t world_time_of(const struct world_node *node, uint64_t ms)
     return (ms * 1000000 + rate - 1) / rate;
 }
 
-static struct world_node *node_of_time(struct gossip_time *time)
+struct world_node *world_node_of_time(struct gossip_time *time)
 {
     return (struct world_node *)((char *)time - offsetof(struct world_node, time));
 }
 
 static uint64_t time_monotonic_ms(struct gossip_time *time)
 {
-    const struct world_node *node = node_of_time(time);
+    const struct world_node *node = world_node_of_time(time);
 
     return node->clock.monotonic_ms + world_passed(node);
 }
 
 static uint64_t time_wall_ms(struct gossip_time *time)
 {
-    const struct world_node *node = node_of_time(time);
+    const struct world_node *node = world_node_of_time(time);
 
     return WORLD_BEGAN_MS + world_passed(node) + (uint64_t)node->clock.skew_ms;
 }
 
 static int time_random(struct gossip_time *time, uint8_t *buffer, size_t size)
 {
-    struct world_node *node = node_of_time(time);
+    struct world_node *node = world_node_of_time(time);
 
     for (size_t i = 0; i < size; i++)
         buffer[i] = (uint8_t)(splitmix_next(&node->lots) >> 56);

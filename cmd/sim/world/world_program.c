@@ -23,6 +23,22 @@ enum asker world_asker(const struct world *world)
     return world->program.start != NULL ? ASKER_SERVER : ASKER_PROGRAM;
 }
 
+void world_wake_program(struct gossip_time *time, uint32_t ms)
+{
+    struct world_node *node = world_node_of_time(time);
+    uint64_t due_ms = node->world->now_ms + world_time_of(node, ms > 0 ? ms : 1);
+
+    if (due_ms < node->turn_ms)
+        node->turn_ms = due_ms;
+}
+
+bool world_is_disk_broken(struct gossip_time *time)
+{
+    const struct world_node *node = world_node_of_time(time);
+
+    return node->faulted != 0 || node->is_short_of_room || virtual_disk_is_crashed(node->disk);
+}
+
 /* The next start needs the disk for itself. */
 static void check_closed(struct world_node *node)
 {
@@ -62,6 +78,7 @@ void world_start_program(struct world_node *node)
         node->vfs = virtual_vfs_create(node->disk, &node->time);
     if (node->vfs == NULL || notices_copy_from_now(node->gossip) < 0)
         abort(); /* No memory. */
+    node->turn_ms = node->world->now_ms + PROGRAM_TURN_MS;
     result =
         program->start(program->context, node->number, &node->time, virtual_vfs_name(node->vfs));
     add_delay(node);
@@ -80,6 +97,7 @@ void world_turn_program(struct world_node *node)
 
     if (!node->has_program)
         return;
+    node->turn_ms = world->now_ms + PROGRAM_TURN_MS;
     result = world->program.turn(world->program.context, node->number);
     add_delay(node);
     if (result < 0) {

@@ -130,6 +130,7 @@ struct world_node {
     struct virtual_vfs *vfs; /* Of its program; NULL: that has never started. */
     bool has_program;        /* Which runs now. */
     bool is_called;          /* It begins no new step, because a call of its program waits. */
+    uint64_t turn_ms;        /* When it gets its next turn at the latest. */
     unsigned hurried;        /* Milliseconds in a row in which it had too much to do. */
     bool has_left;
     bool is_restorable;
@@ -207,6 +208,8 @@ void world_age_node(struct world_node *node);
 extern const struct gossip_time_ops world_time_ops;
 uint64_t world_passed(const struct world_node *node);
 uint64_t world_time_of(const struct world_node *node, uint64_t ms);
+
+struct world_node *world_node_of_time(struct gossip_time *time);
 
 /* world_forget.c: replaces the open store of node by one without events and clocks. After an error
  * none may be open. */
