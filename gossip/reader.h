@@ -18,8 +18,9 @@ extern "C" {
 /* A place in the events of a node. */
 struct gossip_reader;
 
-/* Opens a reader. after is a cursor or a token, "now", or NULL for the first event ever written. If
- * it covers events that this node lacks, their authors' events come again. *ret_reader is the
+/* Opens a reader. after is a cursor or a token, "now", or NULL for the first event ever written. It
+ * skips what after covers, also events that arrive later. An author's events come again only if
+ * after means others than this node's, or covers own events that it has lost. *ret_reader is the
  * caller's to close. INVALID, FOREIGN (another cluster or a newer version), OBSERVER, IO, DAMAGED,
  * NOMEM. */
 int gossip_reader_open(struct gossip *gossip, const char *after, struct gossip_reader **ret_reader);

@@ -32,8 +32,8 @@ int gossip_cursor(struct gossip *gossip, char **ret_cursor);
  * Makes gossip_event_pop() show exactly the events that cursor does not cover. Call it after
  * gossip_create(), instead of setting options.after. With "now" it shows only what comes later.
  * reader.h is easier to get right. Returns 0 if the cursor fits. Returns 1 if it
- * covers events that this node does not have, for example after a restore: then all events of their
- * authors are shown again, so that none is missed. Also returns 1, with GOSSIP_NOTICE_PRUNED, if
+ * covers events that this node does not have; events then come again only as for
+ * gossip_reader_open(). Also returns 1, with GOSSIP_NOTICE_PRUNED, if
  * events that it does not cover are pruned. INVALID (not a cursor), FOREIGN (of another cluster or
  * a newer version), OBSERVER, IO, DAMAGED, NOMEM.
  */

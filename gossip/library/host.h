@@ -166,7 +166,8 @@ bool token_is_covered(const struct gossip *gossip, const struct token *token);
 
 /* Where a reader's place does not fit the events that are stored here. */
 enum misfit {
-    MISFIT_LOST,    /* The reader has passed dot, which this node does not have. */
+    MISFIT_AHEAD,   /* The reader has passed dot, which this node does not have yet. */
+    MISFIT_LOST,    /* The same, but dot is of this node's own key. */
     MISFIT_OTHER,   /* The reader has passed another event with this dot. */
     MISFIT_UNKNOWN, /* It has passed events of dot.seq authors that this node does not know. */
     MISFIT_PRUNED,  /* It has not passed the events up to dot, which are no longer held. */
@@ -178,8 +179,8 @@ typedef void progress_report(void *context, enum misfit misfit, struct gossip_do
  * errors of check_readable(). */
 int reader_create(struct gossip *gossip, struct gossip_reader **ret_reader);
 
-/* Passes the events of a cursor, and takes the token over. If an author's entry does not fit,
- * reports it and passes none of that author's events. */
+/* Passes the events of a cursor, and takes the token over. Reports each entry that does not fit.
+ * After MISFIT_LOST and MISFIT_OTHER it passes none of that author's events. */
 int reader_resume(struct gossip_reader *reader, struct token *cursor, progress_report *report,
                   void *context);
 

@@ -11,7 +11,19 @@
 void progress_clear(struct progress *progress)
 {
     free(progress->passed);
+    token_clear(&progress->unknown);
     *progress = (struct progress){0};
+}
+
+/* Returns the entry of an author that was unknown, and leaves a seq of 0 in its place. */
+static struct token_entry take_unknown(struct token *unknown, const struct author *author)
+{
+    const struct token_entry *found = token_find(unknown, author->stored.id);
+    struct token_entry entry = found != NULL ? *found : (struct token_entry){0};
+
+    if (found != NULL)
+        unknown->entries[found - unknown->entries].seq = 0;
+    return entry;
 }
 
 int progress_reserve(struct progress *progress, const struct gossip *gossip)
@@ -24,7 +36,8 @@ int progress_reserve(struct progress *progress, const struct gossip *gossip)
     passed = array_reserve(progress->passed, &progress->capacity, count, sizeof(*passed));
     if (passed == NULL)
         return GOSSIP_ERR_NOMEM;
-    memset(passed + progress->count, 0, (count - progress->count) * sizeof(*passed));
+    for (size_t i = progress->count; i < count; i++)
+        passed[i] = take_unknown(&progress->unknown, gossip->node->authors.items[i]);
     progress->passed = passed;
     progress->count = count;
     return GOSSIP_OK;
@@ -41,6 +54,18 @@ void progress_pass(struct progress *progress, const struct gossip_event *event)
         return;
     progress->passed[event->dot.author].seq = event->dot.seq;
     memcpy(progress->passed[event->dot.author].head, event->hash, TOKEN_HEAD_SIZE);
+}
+
+bool progress_refute(struct progress *progress, const struct gossip_event *event)
+{
+    struct token_entry *passed =
+        progress_has_passed(progress, event->dot) ? &progress->passed[event->dot.author] : NULL;
+
+    if (passed == NULL || passed->seq != event->dot.seq || event->contested ||
+        token_entry_fits(passed, event->hash))
+        return false;
+    *passed = (struct token_entry){0};
+    return true;
 }
 
 /* What is needed here of a stored event. */
@@ -133,7 +158,10 @@ static int check_fit(struct gossip *gossip, const struct author *author,
     struct stored stored;
     int error;
 
-    *ret_misfit = MISFIT_LOST;
+    /* A node that lacks events of its own was set back, and may give their names to others. */
+    *ret_misfit = memcmp(author->stored.key, gossip->node->identity->key, GOSSIP_KEY_SIZE) == 0
+                      ? MISFIT_LOST
+                      : MISFIT_AHEAD;
     if (author_missing(author, entry->seq) > 0)
         return 0;
     if (author_is_contested(author, entry->seq) || entry->seq < author->stored.floor)
@@ -153,25 +181,35 @@ int progress_resume(struct progress *progress, struct gossip *gossip, const stru
 
     if (error < 0)
         return error;
+    if (cursor->count > 0) {
+        progress->unknown.entries = malloc(cursor->count * sizeof(*cursor->entries));
+        if (progress->unknown.entries == NULL)
+            return GOSSIP_ERR_NOMEM;
+        progress->unknown.count = cursor->count;
+        memcpy(progress->unknown.entries, cursor->entries,
+               cursor->count * sizeof(*cursor->entries));
+    }
     for (uint32_t i = 0; i < progress->count; i++) {
         const struct author *author = gossip->node->authors.items[i];
-        const struct token_entry *entry = token_find(cursor, author->stored.id);
+        const struct token_entry entry = take_unknown(&progress->unknown, author);
         enum misfit misfit;
         int fits;
 
-        if (entry == NULL)
+        if (entry.seq == 0)
             continue;
         found++;
-        fits = check_fit(gossip, author, entry, &misfit);
+        fits = check_fit(gossip, author, &entry, &misfit);
         if (fits < 0)
             return fits;
-        if (fits)
-            progress->passed[i] = *entry;
-        else
-            report(context, misfit, (struct gossip_dot){i, entry->seq});
+        if (fits || misfit == MISFIT_AHEAD)
+            progress->passed[i] = entry;
+        if (!fits)
+            report(context, misfit, (struct gossip_dot){i, entry.seq});
     }
     if (found < cursor->count)
         report(context, MISFIT_UNKNOWN, (struct gossip_dot){NO_AUTHOR, cursor->count - found});
+    else
+        token_clear(&progress->unknown);
     return GOSSIP_OK;
 }
 
@@ -197,8 +235,9 @@ int progress_find_start(struct progress *progress, struct gossip *gossip, progre
     return error;
 }
 
-size_t progress_cursor_room(size_t authors)
+size_t progress_cursor_room(const struct progress *progress, size_t authors)
 {
+    authors += progress->unknown.count;
     return authors * sizeof(struct token_entry) + token_room(authors);
 }
 
@@ -215,6 +254,9 @@ char *progress_write_cursor(const struct progress *progress, const struct gossip
         entries[count] = progress->passed[i];
         memcpy(entries[count++].id, node->authors.items[i]->stored.id, TOKEN_ID_SIZE);
     }
+    for (size_t i = 0; i < progress->unknown.count; i++)
+        if (progress->unknown.entries[i].seq > 0)
+            entries[count++] = progress->unknown.entries[i];
     token_encode_into(TOKEN_CURSOR, node->identity->cluster, entries, count,
                       (char *)(entries + count));
     return memmove(room, entries + count, strlen((char *)(entries + count)) + 1);
@@ -222,7 +264,7 @@ char *progress_write_cursor(const struct progress *progress, const struct gossip
 
 char *progress_cursor(const struct progress *progress, const struct gossip *gossip)
 {
-    void *room = malloc(progress_cursor_room(progress->count));
+    void *room = malloc(progress_cursor_room(progress, progress->count));
 
     return room == NULL ? NULL : progress_write_cursor(progress, gossip, room);
 }

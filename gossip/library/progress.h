@@ -14,6 +14,7 @@ struct progress {
     struct token_entry *passed; /* By author number: the last event passed; seq 0: none. */
     size_t count;
     size_t capacity;
+    struct token unknown; /* What its cursor covers of authors that the node has yet to meet. */
 };
 
 void progress_clear(struct progress *progress);
@@ -26,11 +27,17 @@ bool progress_has_passed(const struct progress *progress, struct gossip_dot dot)
 /* Notes that the reader has passed event, unless it has passed a later one of that author. */
 void progress_pass(struct progress *progress, const struct gossip_event *event);
 
+/* A cursor may cover events that arrive only later. If event shows that it meant others, this
+ * forgets that any of the author's were passed, and returns true: read from the first event again.
+ */
+bool progress_refute(struct progress *progress, const struct gossip_event *event);
+
 /* Passes all events up to a delivery number. */
 int progress_pass_until(struct progress *progress, struct gossip *gossip, uint64_t delivery);
 
-/* Passes the events of a cursor. If an author's entry does not fit, reports it and passes none of
- * that author's events: better twice than never. */
+/* Passes the events of a cursor, also those that are still to come. Reports each entry that does
+ * not fit. If it may mean other events than the node's, passes none of that author's: better twice
+ * than never. */
 int progress_resume(struct progress *progress, struct gossip *gossip, const struct token *cursor,
                     progress_report *report, void *context);
 
@@ -52,7 +59,7 @@ struct author;
 struct token_entry progress_floor_of(const struct author *author);
 
 /* Writes the cursor to room, which comes from malloc() and has so many bytes. Returns room. */
-size_t progress_cursor_room(size_t authors);
+size_t progress_cursor_room(const struct progress *progress, size_t authors);
 char *progress_write_cursor(const struct progress *progress, const struct gossip *gossip,
                             void *room);
 

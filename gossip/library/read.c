@@ -150,6 +150,14 @@ int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
         found = event_show(gossip, &gossip->popped, &gossip->clock, &event);
         if (found < 0)
             return found;
+        if (progress_refute(&gossip->progress, &event)) {
+            gossip->after = 0;
+            gossip->popped_floor = (struct floor_marks){0};
+            error = progress_follow_floor(gossip);
+            if (error < 0)
+                return error;
+            continue;
+        }
         is_due =
             event_is_for_applications(&event) && !progress_has_passed(&gossip->progress, event.dot);
         if (is_due && !poison_is(gossip, event.hash)) {

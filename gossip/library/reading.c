@@ -109,16 +109,21 @@ struct resuming {
 };
 
 /* A cursor that names another event than the stored one says nothing of that author. */
+static void drop_claim(struct gossip_reader *reader, uint32_t author)
+{
+    const struct token_entry *claim =
+        token_find(&reader->claimed, reader->gossip->node->authors.items[author]->stored.id);
+
+    if (claim != NULL)
+        reader->claimed.entries[claim - reader->claimed.entries].seq = 0;
+}
+
 static void note_misfit(void *context, enum misfit misfit, struct gossip_dot dot)
 {
     const struct resuming *resuming = context;
-    struct gossip_reader *reader = resuming->reader;
 
-    if (misfit == MISFIT_OTHER) {
-        const uint8_t *id = reader->gossip->node->authors.items[dot.author]->stored.id;
-
-        reader->claimed.entries[token_find(&reader->claimed, id) - reader->claimed.entries].seq = 0;
-    }
+    if (misfit == MISFIT_OTHER)
+        drop_claim(resuming->reader, dot.author);
     resuming->report(resuming->context, misfit, dot);
 }
 
@@ -156,7 +161,7 @@ static int reserve(struct gossip_reader *reader)
 
     if (reader->cursor != NULL && count <= reader->cursor_authors)
         return GOSSIP_OK;
-    room = realloc(reader->cursor, progress_cursor_room(count));
+    room = realloc(reader->cursor, progress_cursor_room(&reader->progress, count));
     if (room == NULL)
         return GOSSIP_ERR_NOMEM;
     reader->cursor = room;
@@ -205,7 +210,11 @@ static uint64_t count_lost(const struct gossip_reader *reader)
         const struct token_entry *claim =
             token_find(&reader->claimed, authors->items[i]->stored.id);
         struct token_entry floor = progress_floor_of(authors->items[i]);
-        uint64_t seq = reader->progress.passed[i].seq;
+        const struct token_entry *passed = &reader->progress.passed[i];
+        /* What it has passed only by its cursor counts only if the floor agrees. */
+        bool is_claimed = claim != NULL && claim->seq == passed->seq &&
+                          memcmp(claim->head, passed->head, TOKEN_HEAD_SIZE) == 0;
+        uint64_t seq = is_claimed ? 0 : passed->seq;
 
         if (claim != NULL && claim->seq > seq &&
             (claim->seq != floor.seq || authors->items[i]->base == NULL ||
@@ -284,6 +293,12 @@ int reader_step(struct gossip_reader *reader, struct gossip_event *ret_event)
     found = event_show(gossip, &reader->copy, &reader->clock, ret_event);
     if (found < 0)
         return found;
+    if (progress_refute(&reader->progress, ret_event)) {
+        drop_claim(reader, ret_event->dot.author);
+        reader->after = reader->shown = reader->keep_from = 0;
+        reader->floor = UINT64_MAX;
+        return READER_PASSED;
+    }
     reader->after = ret_event->delivery;
     if (ret_event->contested || progress_has_passed(&reader->progress, ret_event->dot))
         return READER_PASSED;

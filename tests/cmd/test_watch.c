@@ -221,11 +221,14 @@ static void test_cursor_that_does_not_fit(void **state)
         read_line(response.stream, line);
     read_field(line, "cursor", cursor);
     api_response_clear(&response);
-    /* The second node has not got all of it: as a store that was set back. */
+    /* The second node has not got all of it yet. */
     response = watch(&world->nodes[1], after(cursor), JSON);
     assert_non_null(response.notice.data);
     assert_non_null(strstr(response.notice.data, "past n1:2, which this node does not have"));
-    assert_shows(response.stream, "a");
+    assert_shows(response.stream, "");
+    publish_text(&world->nodes[0], "d");
+    converge(world, 4);
+    assert_shows(response.stream, "d");
     api_response_clear(&response);
     /* The same keys by the same seed, and other events: as a store that was set back unseen. */
     publish_text(&other->nodes[0], "x");
@@ -240,6 +243,25 @@ static void test_cursor_that_does_not_fit(void **state)
     assert_error(request(&world->nodes[0], "GET", "/v1/watch", after(cursor), JSON), 400,
                  EXIT_USAGE, "damaged");
     destroy_world(other);
+    destroy_world(world);
+}
+
+static void test_current_follows_what_was_there(void **state)
+{
+    struct world *world = make_world("n1", "n2");
+    struct node *node = &world->nodes[0];
+    struct api_response response;
+    char line[LINE_SIZE];
+
+    (void)state;
+    publish_text(node, "a");
+    response = watch(node, (struct arguments){{"current", NULL}, {"1", NULL}}, JSON);
+    publish_text(node, "b");
+    read_line(response.stream, line);
+    read_line(response.stream, line);
+    assert_string_equal(line, "{\"current\":true}\n");
+    assert_shows(response.stream, "b");
+    api_response_clear(&response);
     destroy_world(world);
 }
 
@@ -377,6 +399,7 @@ int main(void)
         cmocka_unit_test(test_cursors),
         cmocka_unit_test(test_after_dot),
         cmocka_unit_test(test_cursor_that_does_not_fit),
+        cmocka_unit_test(test_current_follows_what_was_there),
         cmocka_unit_test(test_text),
         cmocka_unit_test(test_wait_clock),
         cmocka_unit_test(test_wait_in_step),

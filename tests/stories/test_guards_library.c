@@ -1150,6 +1150,103 @@ static void reader_shows_only_what_is_new_to_the_program(struct story *story)
 }
 GUARD(reader_shows_only_what_is_new_to_the_program, WORLD_MEMORY)
 
+static const char *seqs_shown(struct gossip *gossip, struct gossip_reader *reader)
+{
+    static char keys[16];
+    struct gossip_event event;
+    size_t count = 0;
+    int found;
+
+    while ((found = reader ? gossip_reader_next(reader, &event)
+                           : gossip_event_pop(gossip, &event)) == 1)
+        keys[count++] = (char)('0' + event.dot.seq);
+    snprintf(keys + count, 2, "%s", found == GOSSIP_ERR_PRUNED ? "P" : found < 0 ? "?" : "");
+    return keys;
+}
+
+/* A cursor covers three events of n2, of which n1 has none or one. Then n1 gets four. */
+static void reader_skips_what_is_still_to_come(struct story *story)
+{
+    for (unsigned i = 0; i < 8; i++) {
+        const bool has_one = i & 1;
+        const bool is_other = i & 2; /* The cursor means another third event. */
+        const bool pops = i & 4;
+        struct world *world = begin(story, 2);
+        struct gossip *gossip = pause_all(world);
+        struct gossip *writer = world_gossip(world, 1);
+        struct gossip_reader *reader = NULL;
+        struct token token;
+        char *cursor;
+        char *kept;
+
+        put(writer, "a", 0);
+        if (has_one) {
+            settle(world);
+            pause_all(world);
+        }
+        put(writer, "b", 0);
+        put(writer, "c", 0);
+        assert_int_equal(gossip_token(writer, &cursor), GOSSIP_OK);
+        assert_int_equal(
+            token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, cursor, &token, NULL),
+            GOSSIP_OK);
+        free(cursor);
+        token.entries[0].head[0] ^= is_other;
+        cursor = token_encode(TOKEN_CURSOR, gossip->node->identity->cluster, token.entries, 1);
+        assert_int_equal(gossip_has(gossip, cursor), 0);
+        if (pops)
+            assert_int_equal(gossip_resume(gossip, cursor), 1);
+        else
+            assert_int_equal(gossip_reader_open(gossip, cursor, &reader), GOSSIP_OK);
+        assert_string_equal(seqs_shown(gossip, reader), "");
+        assert_int_equal(gossip_cursor(gossip, &kept), GOSSIP_OK);
+        assert_string_equal(pops ? kept : gossip_reader_cursor(reader), cursor);
+        put(writer, "d", 0);
+        for (unsigned j = 0; j < 100; j++) { /* By hand, since the world would pop the events. */
+            assert_int_equal(gossip_run(j % 2 ? gossip : writer), GOSSIP_OK);
+            world_run(world, 100);
+        }
+        assert_string_equal(seqs_shown(gossip, reader), is_other ? "1234" : "4");
+        gossip_reader_close(reader);
+        token_clear(&token);
+        free(cursor);
+        free(kept);
+        story_end(story);
+    }
+}
+GUARD(reader_skips_what_is_still_to_come, WORLD_MEMORY)
+
+/* The event that a cursor names arrives, and is pruned before the reader looks. */
+static void floor_judges_what_was_still_to_come(struct story *story)
+{
+    for (uint8_t is_other = 0; is_other < 2; is_other++) {
+        struct world *world = begin(story, 2);
+        struct gossip *gossip = pause_all(world);
+        struct gossip_reader *reader;
+        struct token token;
+        char *cursor;
+
+        put(world_gossip(world, 1), "a", 0);
+        assert_int_equal(gossip_token(world_gossip(world, 1), &cursor), GOSSIP_OK);
+        assert_int_equal(
+            token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, cursor, &token, NULL),
+            GOSSIP_OK);
+        free(cursor);
+        token.entries[0].head[0] ^= is_other;
+        cursor = token_encode(TOKEN_CURSOR, gossip->node->identity->cluster, token.entries, 1);
+        assert_int_equal(gossip_reader_open(gossip, cursor, &reader), GOSSIP_OK);
+        settle(world);
+        reader->keep_ms = 0; /* As at the limit. */
+        assert_int_equal(prune_with(gossip, keep_none), 1);
+        assert_string_equal(seqs_shown(gossip, reader), is_other ? "P" : "");
+        gossip_reader_close(reader);
+        token_clear(&token);
+        free(cursor);
+        story_end(story);
+    }
+}
+GUARD(floor_judges_what_was_still_to_come, WORLD_MEMORY)
+
 /* A program that drops repeated ids must lose no event by that. */
 static void ids_differ_by_writer_and_payload(struct story *story)
 {
@@ -1502,6 +1599,8 @@ int main(void)
         cmocka_unit_test(test_cut_covers_only_what_it_takes),
         STORY_TEST(reader_skips_what_no_longer_counts),
         STORY_TEST(reader_shows_only_what_is_new_to_the_program),
+        STORY_TEST(reader_skips_what_is_still_to_come),
+        STORY_TEST(floor_judges_what_was_still_to_come),
         STORY_TEST(ids_differ_by_writer_and_payload),
         STORY_TEST(cursor_fits_only_its_own_copy),
         STORY_TEST(view_holds_pruning_for_a_minute),

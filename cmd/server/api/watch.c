@@ -23,6 +23,7 @@ struct api_watch {
     struct gossip_reader *reader;
     uint64_t revision; /* Of the values, at the opening. */
     uint64_t left;     /* Events still to show. */
+    uint64_t mark;     /* Say "current" before the event with this delivery number; 0: never. */
     bool is_strict;
     bool has_passed; /* Events that it does not show, since the last cursor that it has. */
     bool all;        /* Also show events that nodes write for themselves. */
@@ -64,6 +65,12 @@ static void tell_misfit(void *context, enum misfit misfit, struct gossip_dot dot
     if (!begin_notice(notice->text))
         return;
     switch (misfit) {
+    case MISFIT_AHEAD:
+        text_print(notice->text,
+                   "the cursor is past %s:%" PRIu64
+                   ", which this node does not have yet. Events up to it are skipped",
+                   names_get(notice->names, dot.author), dot.seq);
+        break;
     case MISFIT_LOST:
     case MISFIT_OTHER:
         text_print(notice->text,
@@ -76,7 +83,7 @@ static void tell_misfit(void *context, enum misfit misfit, struct gossip_dot dot
     case MISFIT_UNKNOWN:
         text_print(notice->text,
                    "the cursor is past events of %" PRIu64 " author%s that this node does not "
-                   "know. They are shown again when they arrive",
+                   "know. They are skipped when they arrive",
                    dot.seq, dot.seq == 1 ? "" : "s");
         break;
     case MISFIT_PRUNED:
@@ -229,11 +236,25 @@ static int overtake(struct api_stream *stream, struct text *ret_line)
     return 1;
 }
 
+static bool is_mark_due(const struct api_watch *watch)
+{
+    return watch->mark != 0 && watch->stream.needs_from >= watch->mark;
+}
+
+static int add_mark(struct api_watch *watch, struct text *ret_line)
+{
+    if (watch->has_passed)
+        return add_passed(watch, ret_line);
+    text_add(ret_line, "{\"current\":true}\n");
+    watch->mark = 0;
+    return 1;
+}
+
 static bool is_ready(const struct api_stream *stream)
 {
     const struct api_watch *watch = (const struct api_watch *)stream;
 
-    return watch->left == 0 || watch->has_passed ||
+    return watch->left == 0 || watch->has_passed || watch->mark != 0 ||
            stream->needs_from <= gossip_last_delivery(stream->api->options.gossip);
 }
 
@@ -246,11 +267,16 @@ static int next_event(struct api_stream *stream, struct text *ret_line)
         return 0;
     for (; watch->looked < LOOK_AT_ONCE; watch->looked++) {
         const char *key = host_reader_notes(watch->reader)->key;
-        int found = reader_step(watch->reader, &event);
+        int found;
 
+        if (is_mark_due(watch))
+            return add_mark(watch, ret_line);
+        found = reader_step(watch->reader, &event);
         stream->needs_from = host_reader_unread(watch->reader);
         if (found == GOSSIP_ERR_PRUNED)
             return overtake(stream, ret_line);
+        if (found == 0 && watch->mark != 0)
+            return add_mark(watch, ret_line);
         if (found == 0 && watch->has_passed)
             return add_passed(watch, ret_line);
         if (found <= 0)
@@ -293,6 +319,7 @@ void api_handle_watch(struct api *api, const struct subject *subject,
     }
     watch->revision = values_revision(subject->gossip);
     watch->left = api_number(request, "count", UINT64_MAX);
+    watch->mark = api_is_set(request, "current") ? gossip_last_delivery(subject->gossip) + 1 : 0;
     watch->only_keyed = prefix != NULL;
     watch->is_strict = api_is_set(request, "strict");
     watch->all = api_is_set(request, "all");
