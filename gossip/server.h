@@ -59,6 +59,11 @@ struct gossip_server;
 int gossip_server_open(char *const options[], char *ret_explanation, size_t size,
                        struct gossip_server **ret_server);
 
+/* Reads options as gossip_server_open() does, and changes nothing. Call it before
+ * gossip_directory_create(), so that a mistake spends no invitation. It does not look at the
+ * directory, or try whether an address is free. INVALID, NOMEM, and errors of a --config file. */
+int gossip_server_check(char *const options[], char *ret_explanation, size_t size);
+
 /* The node, lent until the close, for all calls except gossip_run(), gossip_joins_set() and
  * gossip_destroy(). gossip_result_pop() brings only your own results. You may pop notices or not:
  * the log gets them all the same. --keep waits for readers and views, and for gossip_event_pop()

@@ -1,13 +1,16 @@
 """Builds the package gossip-node for pip (PEP 517): runs Meson, and zips the result.
 
-A wheel has the Python files, libgossip-server, libgossip-sim and the command. They use the system's
-libsodium, SQLite and so on, so a wheel suits machines like the one that built it.
+A wheel has the Python files, libgossip-server, libgossip-sim and the command. With patchelf on
+Debian, it also brings libsodium, SQLite and so on, and is a manylinux wheel. Otherwise it uses the
+system's, and suits machines like the one that built it.
 
     pip install . --config-settings setup-args="-Ddebug=true"     passes options to `meson setup`
+    pip install . --config-settings bundle=no                     uses the system's libraries
 """
 
 import base64
 import hashlib
+import io
 import os
 import re
 import shlex
@@ -25,6 +28,9 @@ ROOT = Path(__file__).resolve().parents[1]
 VERSION = re.findall(r"^  version: '(.*)',", (ROOT / "meson.build").read_text("utf-8"), re.M)[0]
 NAME = f"gossip_node-{VERSION}"
 LIBRARIES = ["cmd/libgossip-server.so", "cmd/lab/library/libgossip-sim.so"]
+SOURCES = ["*.md", ".clang-*", ".ci/*", ".editorconfig", ".gitignore", "LICENSE", "meson*", "pyproject.toml",
+           *(f"{name}/**/*" for name in "cmd debian deploy docs examples gossip python scripts store "
+                                        "tests transport".split())]
 
 METADATA = f"""\
 Metadata-Version: 2.1
@@ -32,12 +38,20 @@ Name: gossip-node
 Version: {VERSION}
 Summary: Nodes that tell each other signed events over UDP, with a vector clock on each
 License: Apache-2.0
+Keywords: gossip,vector-clock,replication,feature-flags,peer-to-peer
 Requires-Python: >=3.10
+Description-Content-Type: text/markdown
+Classifier: Development Status :: 4 - Beta
 Classifier: Framework :: AsyncIO
 Classifier: Framework :: Pytest
+Classifier: Intended Audience :: Developers
+Classifier: License :: OSI Approved :: Apache Software License
 Classifier: Operating System :: POSIX :: Linux
+Classifier: Programming Language :: Python :: 3 :: Only
+Classifier: Topic :: System :: Distributed Computing
 Classifier: Typing :: Typed
-"""
+
+""" + re.sub(r"\[([^]]+)\]\([^)]+\.md[^)]*\)", r"\1", (ROOT / "docs/how-to/python.md").read_text("utf-8"))
 ENTRY_POINTS = "[pytest11]\ngossip = gossip_node.pytest_plugin\n"
 
 # What a build needs, and its package in Debian. Meson judges the versions.
@@ -46,6 +60,18 @@ PROGRAMS = {"meson": "meson", "ninja": "ninja-build", "pkg-config": "pkg-config"
 MODULES = {"libsodium": "libsodium-dev", "libprotobuf-c": "libprotobuf-c-dev",
            "sqlite3": "libsqlite3-dev", "libmicrohttpd": "libmicrohttpd-dev",
            "jansson": "libjansson-dev"}
+
+# What every manylinux system has. cmd/server/api/microhttpd.c loads its library by this name.
+OF_SYSTEM = re.compile(r"(libc|libm|libdl|librt|libpthread|libgcc_s|ld-linux[\w-]*|ld64)\.so")
+HTTP, SQLITE = "libmicrohttpd.so.12", "libsqlite3.so.0"
+
+# A program in bin/ cannot know the way to site-packages, where its libraries are.
+LAUNCHER = b"""#!python
+import importlib.util, os, signal, sys
+for number in signal.SIGPIPE, signal.SIGXFSZ:
+    signal.signal(number, signal.SIG_DFL)
+os.execv(os.path.join(os.path.dirname(importlib.util.find_spec("gossip_node").origin), "gossip"), sys.argv)
+"""
 
 Settings = Mapping[str, str | list[str]] | None
 
@@ -75,20 +101,60 @@ def run(*words: str | Path) -> None:
         sys.exit(f"gossip-node: {words[0]} has failed; the reason is above")
 
 
-def compile_c(settings: Settings) -> dict[str, bytes]:
-    """Returns the files by their names in the wheel."""
+def output(*words: str | Path) -> str:
+    return subprocess.run(words, capture_output=True, text=True, check=False).stdout
+
+
+def bundle(files: dict[str, Path], place: Path) -> tuple[dict[str, bytes], str]:
+    """Adds the libraries that files need, under names of their own, so that they take the place of
+    no other in the process. Returns their notices, and the platform's tag."""
+    folder = Path(output("pkg-config", "--variable=libdir", "libmicrohttpd").strip())
+    found = {HTTP: str(folder / HTTP)}
+    for path in [*files.values(), folder / HTTP]:
+        found |= re.findall(r"(\S+) => (/.*) \(", output("ldd", path))
+    found = {name: path for name, path in found.items() if not OF_SYSTEM.match(name)}
+    own = {name: name.replace(".so", "-gossip.so", 1) for name in found}
+    # The simulator must share SQLite with Python, so it keeps the usual name.
+    for name, file in [*(own | {HTTP: HTTP}).items(), (SQLITE, SQLITE)]:
+        files[f"gossip_node/{file}"] = Path(shutil.copyfile(found[name], place / file))
+        run("patchelf", "--set-soname", own[name], place / file)
+    for file, path in files.items():
+        for name in output("patchelf", "--print-needed", path).split():
+            if name in own and (name != SQLITE or "libgossip-sim" not in file):
+                run("patchelf", "--replace-needed", name, own[name], path)
+            elif name not in own and not OF_SYSTEM.match(name):
+                sys.exit(f"gossip-node: ldd does not find {name}, which {file} needs")
+        run("patchelf", "--set-rpath", "$ORIGIN", path)
+    notices = {}
+    for name in found:
+        package = output("dpkg-query", "--search", f"*/{name}").partition(":")[0]
+        source = output("dpkg-query", "--show", "--showformat=${Source} ${Version}", package).strip()
+        notice = Path("/usr/share/doc", package, "copyright")
+        notices[f"{NAME}.dist-info/licenses/{package or name}"] = (
+            f"{name} is from the Debian package {package} {source}.\n\n".encode()
+            + (notice.read_bytes() if notice.is_file() else b""))
+    minor = max(map(int, re.findall(r"GLIBC_2\.(\d+)", output("readelf", "-V", *files.values()))))
+    return notices, f"manylinux_2_{minor}_{os.uname().machine}"
+
+
+def compile_c(settings: Settings) -> tuple[dict[str, bytes], str]:
+    """Returns the files by their names in the wheel, and the platform's tag."""
     given = (settings or {}).get("setup-args", [])
     options = shlex.split(given if isinstance(given, str) else " ".join(given))
     targets = {f"gossip_node/{Path(path).name}.0": f"{path}.{VERSION}" for path in LIBRARIES}
-    targets[f"{NAME}.data/scripts/gossip"] = "cmd/gossip"
+    script = f"{NAME}.data/scripts/gossip"
+    bundles = (settings or {}).get("bundle") != "no" and all(map(shutil.which, ["patchelf", "dpkg-query"]))
+    targets["gossip_node/gossip" if bundles else script] = "cmd/gossip"
     check_needs()
     # Beside the sources, the compiler's command lines are the same each time, so ccache can help.
     parent = ROOT if os.access(ROOT, os.W_OK) else None
     with tempfile.TemporaryDirectory(prefix="build-wheel-", dir=parent) as build:
         run("meson", "setup", build, ROOT, "-Doptimization=3", "-Ddebug=false", *options)
         run("ninja", "-C", build, *targets.values())
-        run("strip", "--strip-debug", *(Path(build, target) for target in targets.values()))
-        return {name: Path(build, target).read_bytes() for name, target in targets.items()}
+        files = {name: Path(build, target) for name, target in targets.items()}
+        run("strip", "--strip-debug", *files.values())
+        more, tag = bundle(files, Path(build)) if bundles else ({}, sysconfig.get_platform())
+        return {script: LAUNCHER} | more | {name: path.read_bytes() for name, path in files.items()}, tag
 
 
 def metadata() -> dict[str, bytes]:
@@ -105,11 +171,12 @@ def prepare_metadata_for_build_wheel(metadata_directory: str, config_settings: S
 
 def build_wheel(wheel_directory: str, config_settings: Settings = None,
                 metadata_directory: str | None = None) -> str:
-    tag = "py3-none-" + re.sub(r"[-.]", "_", sysconfig.get_platform())
+    compiled, platform = compile_c(config_settings)
+    tag = "py3-none-" + re.sub(r"[-.]", "_", platform)
     files = {f"gossip_node/{path.name}": path.read_bytes()
              for path in sorted((ROOT / "python/gossip_node").iterdir())
              if path.suffix in (".py", ".typed")}
-    files |= compile_c(config_settings) | metadata()
+    files |= compiled | metadata()
     files[f"{NAME}.dist-info/LICENSE"] = (ROOT / "LICENSE").read_bytes()
     files[f"{NAME}.dist-info/WHEEL"] = (
         f"Wheel-Version: 1.0\nGenerator: gossip\nRoot-Is-Purelib: false\nTag: {tag}\n".encode())
@@ -118,7 +185,7 @@ def build_wheel(wheel_directory: str, config_settings: Settings = None,
     with zipfile.ZipFile(Path(wheel_directory, f"{NAME}-{tag}.whl"), "w") as wheel:
         for name, content in files.items():
             entry = zipfile.ZipInfo(name)
-            entry.external_attr = (0o100755 if "/scripts/" in name else 0o100644) << 16
+            entry.external_attr = (0o100755 if name.endswith("/gossip") else 0o100644) << 16
             wheel.writestr(entry, content, zipfile.ZIP_DEFLATED)
     return f"{NAME}-{tag}.whl"
 
@@ -127,13 +194,24 @@ def digest(content: bytes) -> str:
     return base64.urlsafe_b64encode(hashlib.sha256(content).digest()).decode().rstrip("=")
 
 
+def sources() -> list[str]:
+    """The files that git knows. Without git: all but what a build or a run leaves in the tree."""
+    if (ROOT / ".git").exists() and shutil.which("git"):
+        listed = subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, stdout=subprocess.PIPE, check=True)
+        return os.fsdecode(listed.stdout).split("\0")[:-1]
+    paths = [path for pattern in SOURCES for path in ROOT.glob(pattern) if path.is_file()]
+    return sorted(str(path.relative_to(ROOT)) for path in paths
+                  if not {"__pycache__", "node_modules"} & set(path.relative_to(ROOT).parts))
+
+
 def build_sdist(sdist_directory: str, config_settings: Settings = None) -> str:
-    """Of the files that git knows."""
-    listed = subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, stdout=subprocess.PIPE, check=True)
-    with tarfile.open(Path(sdist_directory, f"{NAME}.tar.gz"), "w:gz") as archive, \
-            tempfile.NamedTemporaryFile("w") as description:
-        for name in os.fsdecode(listed.stdout).split("\0")[:-1]:
-            archive.add(ROOT / name, f"{NAME}/{name}")
-        print(METADATA, end="", file=description, flush=True)
-        archive.add(description.name, f"{NAME}/PKG-INFO")
+    with tarfile.open(Path(sdist_directory, f"{NAME}.tar.gz"), "w:gz") as archive:
+        for name in [*sources(), "PKG-INFO"]:
+            is_made = name == "PKG-INFO"
+            content = METADATA.encode() if is_made else (ROOT / name).read_bytes()
+            status = (ROOT / ("meson.build" if is_made else name)).stat()
+            entry = tarfile.TarInfo(f"{NAME}/{name}")
+            entry.size, entry.mtime = len(content), int(status.st_mtime)
+            entry.mode = 0o755 if status.st_mode & 0o100 else 0o644
+            archive.addfile(entry, io.BytesIO(content))
     return f"{NAME}.tar.gz"

@@ -12,6 +12,7 @@
 #include "gossip/base/options.h"
 #include "gossip/format/certificate.h"
 #include "gossip/format/identity.h"
+#include "transport/address.h"
 
 enum {
     LINE_SIZE = 2048,
@@ -114,7 +115,28 @@ static char **copy_words(char *const words[])
     return copy;
 }
 
-int gossip_server_open(char *const options[], char *ret_explanation, size_t size,
+static int check_address(const char *option, const char *text)
+{
+    struct address_parts parts;
+    const char *reason;
+
+    if (!text || address_parse(text, &parts, &reason) == GOSSIP_OK)
+        return GOSSIP_OK;
+    complain("--%s \"%s\": %s", option, text, reason);
+    return GOSSIP_ERR_INVALID;
+}
+
+static int check_addresses(const struct node_options *options)
+{
+    int error = check_address("listen", options->listen);
+
+    for (size_t i = 0; i < options->join_count && error == GOSSIP_OK; i++)
+        error = check_address("join", options->joins[i]);
+    return error < 0 ? error : check_address("advertise", options->advertise);
+}
+
+/* Without ret_server it only checks. */
+static int open_server(char *const options[], char *ret_explanation, size_t size,
                        struct gossip_server **ret_server)
 {
     static const struct command node = {.name = "node", .options = node_option_table};
@@ -130,8 +152,8 @@ int gossip_server_open(char *const options[], char *ret_explanation, size_t size
     else
         error = node_options_read(&given, &server->options);
     if (error == GOSSIP_OK)
-        error = server_start(server);
-    if (error == GOSSIP_OK) {
+        error = ret_server ? server_start(server) : check_addresses(&server->options);
+    if (error == GOSSIP_OK && ret_server) {
         server->words = words;
         *ret_server = server;
     } else {
@@ -141,6 +163,17 @@ int gossip_server_open(char *const options[], char *ret_explanation, size_t size
         free(server);
     }
     return explain(error, line, ret_explanation, size);
+}
+
+int gossip_server_open(char *const options[], char *ret_explanation, size_t size,
+                       struct gossip_server **ret_server)
+{
+    return open_server(options, ret_explanation, size, ret_server);
+}
+
+int gossip_server_check(char *const options[], char *ret_explanation, size_t size)
+{
+    return open_server(options, ret_explanation, size, NULL);
 }
 
 struct gossip *gossip_server_node(const struct gossip_server *server)

@@ -5,25 +5,28 @@
         node.put("flag/pay", b"on")
 
 connect() gives the same calls to a node that runs as a service. gossip_node.aio has both for
-asyncio. gossip_node.sim runs your code under faults. All errors are subclasses of Error.
+asyncio. gossip_node.sim runs your code under faults. All errors are subclasses of Error, and
+those that are worth another try also of Temporary. The logger is called gossip_node.
 """
 
 from ._clock import Clock
 from ._data import Batch, Event, Value
-from ._errors import (Child, Cloned, Closed, Damaged, Error, Evicted, Exists, Foreign, Forged, Full,
-                      Indexing, InUse, Invalid, Io, Left, Limit, Locked, NoMemory, NotFound,
-                      Observer, Old, Permission, Pruned, Renewed, SetBack, Stale, Stopped, TimedOut,
-                      Unconfirmed)
+from ._errors import (Away, Busy, Child, Cloned, Closed, Damaged, Error, Evicted, Exists, Foreign,
+                      Forged, Full, Indexing, InUse, Invalid, Io, Left, Limit, Locked, NoMemory,
+                      NotFound, NotYet, Observer, Old, Permission, Pruned, Renewed, SetBack, Stale,
+                      Stopped, Temporary, TimedOut, Unconfirmed)
+from ._options import Options
 from ._plain import Node, Steps, View, connect
 
+__version__ = "0.4.0"
 __all__ = [
-    "Batch", "Clock", "Event", "Node", "Steps", "Value", "View", "connect",
-    "Child", "Cloned", "Closed", "Damaged", "Error", "Evicted", "Exists", "Foreign", "Forged", "Full",
-    "Indexing", "InUse", "Invalid", "Io", "Left", "Limit", "Locked", "NoMemory", "NotFound",
-    "Observer", "Old", "Permission", "Pruned", "Renewed", "SetBack", "Stale", "Stopped", "TimedOut",
-    "Unconfirmed",
+    "Batch", "Clock", "Event", "Node", "Options", "Steps", "Value", "View", "connect",
+    "Away", "Busy", "Child", "Cloned", "Closed", "Damaged", "Error", "Evicted", "Exists", "Foreign",
+    "Forged", "Full", "Indexing", "InUse", "Invalid", "Io", "Left", "Limit", "Locked", "NoMemory",
+    "NotFound", "NotYet", "Observer", "Old", "Permission", "Pruned", "Renewed", "SetBack", "Stale",
+    "Stopped", "Temporary", "TimedOut", "Unconfirmed",
 ]
 
 # Tracebacks show the names that programs use.
-for _name in __all__[__all__.index("Child"):]:
+for _name in __all__[__all__.index("Away"):]:
     globals()[_name].__module__ = __name__

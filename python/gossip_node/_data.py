@@ -1,10 +1,18 @@
 """What a node shows."""
 
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta, timezone
 from typing import Any
 
 from ._clock import Clock
+
+EPOCH = datetime.fromtimestamp(0, timezone.utc)
+
+
+def time_of(time_ms: int) -> datetime:
+    """A writer's clock may say anything, but a datetime ends with the year 9999."""
+    return EPOCH + timedelta(milliseconds=min(time_ms, 253402300799999))
 
 
 @dataclass(frozen=True, slots=True)
@@ -14,11 +22,23 @@ class Value:
     all: list[bytes]
     context: str
     """Pass it to put() or delete() to replace these values, and none that you have not seen."""
+    authors: tuple[str, ...] = field(default=(), compare=False, repr=False)
+    """Who has written each of them."""
+    times: tuple[datetime, ...] = field(default=(), compare=False, repr=False)
+    """When, by the clocks of those authors."""
 
     @property
     def data(self) -> bytes:
         """The newest value. It is the same at all nodes that are in step."""
         return self.all[0]
+
+    @property
+    def author(self) -> str:
+        return self.authors[0]
+
+    @property
+    def time(self) -> datetime:
+        return self.times[0]
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,6 +52,12 @@ class Event:
     key: str | None
     data: bytes | None
     clock: Clock
+    time: datetime = field(default=EPOCH, compare=False, repr=False)
+    """When it was written, by its author's clock."""
+
+    @property
+    def author(self) -> str:
+        return self.dot.rpartition(":")[0]
 
 
 class Batch(list[Event]):

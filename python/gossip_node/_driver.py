@@ -7,6 +7,7 @@ import json
 import re
 from abc import ABC, abstractmethod
 from collections.abc import Callable
+from contextlib import AbstractContextManager
 from typing import Any, NamedTuple, Protocol
 from urllib.parse import quote
 
@@ -91,7 +92,7 @@ class Driver(ABC):
     def ask(self, reply: Reply[Any], request: Request) -> None: ...
 
     @abstractmethod
-    def read(self, feed: Feed[Batch], after: bytes | None, accept_loss: bool) -> None: ...
+    def read(self, feed: Feed[Batch], after: bytes | None, accept_loss: bool, follows: bool) -> None: ...
 
     @abstractmethod
     def keep(self, copy: Copy) -> None:
@@ -139,6 +140,12 @@ class Port(Protocol):
 
     def submit(self, call: Callable[..., None], receiver: Receiver, *arguments: object) -> None:
         """Has the driver's thread run call(receiver, *arguments). Raises if the driver has ended."""
+
+    def waited(self) -> AbstractContextManager[None]:
+        """Put it around each wait for the driver, which may not run otherwise."""
+
+    def refresh(self) -> bool:
+        """Call it before a copy is read. Returns False if the node stalls."""
 
     def wake(self) -> None:
         """Has the driver look at its feeds, copies and replies."""

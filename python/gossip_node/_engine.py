@@ -10,7 +10,7 @@ from typing import Any
 
 from . import _library as c
 from ._clock import Clock
-from ._data import Batch, Event, Value
+from ._data import Batch, Event, Value, time_of
 from ._driver import Driver, Request, Write
 from ._errors import Error, Invalid, Limit, Pruned, Unconfirmed, check, of_code, unconfirmed
 from ._handover import Copy, Feed, Reply
@@ -34,6 +34,8 @@ class _Reader:
     handle: ctypes.c_void_p
     accept_loss: bool
     cursor: bytes
+    end: float  # It ends after the event with this delivery number.
+    is_done: bool = False
 
 
 class Engine(Driver):
@@ -147,12 +149,16 @@ class Engine(Driver):
             self.library.values_close(values)
 
     def _value_of(self, values: ctypes.c_void_p, doing: str) -> Value | None:
-        value, found = c.gossip_value(ctypes.sizeof(c.gossip_value)), []
+        value, found, authors, times = c.gossip_value(ctypes.sizeof(c.gossip_value)), [], [], []
         while check(self.library.values_next(values, value), doing):
             found.append(ctypes.string_at(value.data, value.data_size))
+            authors.append(self._name(value.dot.author))
+            times.append(time_of(value.time_ms))
             if len(found) == value.count:
                 break
-        return Value(found, self.library.values_context(values).decode()) if found else None
+        if not found:
+            return None
+        return Value(found, self.library.values_context(values).decode(), tuple(authors), tuple(times))
 
     def keep(self, copy: Copy) -> None:
         handle = ctypes.c_void_p()
@@ -185,31 +191,26 @@ class Engine(Driver):
                 view.copy.commit(view.began)
                 view.began = None
             elif change.kind == c.GOSSIP_CHANGE_KEY:
-                view.copy.note(change.key.decode(), self._changed_value(change))
+                view.copy.note(change.key.decode(), self._value_of(change.values, "read a view"))
             if self.now() > end:
                 break
         self.is_behind = True
 
-    def _changed_value(self, change: c.gossip_change) -> Value | None:
-        if change.count > 1:
-            return self._value_of(change.values, "read a view")
-        if change.data is None:
-            return None
-        return Value([ctypes.string_at(change.data, change.data_size)],
-                     self.library.values_context(change.values).decode())
-
     # Events.
 
-    def read(self, feed: Feed[Batch], after: bytes | None, accept_loss: bool) -> None:
+    def read(self, feed: Feed[Batch], after: bytes | None, accept_loss: bool, follows: bool) -> None:
         handle = ctypes.c_void_p()
         check(self.library.reader_open(self.node, after, handle), "read events")
-        self._readers.append(_Reader(feed, handle, accept_loss, self.library.reader_cursor(handle)))
+        self._readers.append(_Reader(feed, handle, accept_loss, self.library.reader_cursor(handle),
+                                     math.inf if follows else self.library.last_delivery(self.node)))
 
     def _serve(self, reader: _Reader) -> bool:
         """False: the reader has ended. It reads only when asked, since that lets the node prune."""
         try:
-            if reader.feed.is_wanted:
+            if reader.feed.is_wanted and not reader.is_done:
                 self._read_batch(reader)
+            if reader.feed.is_wanted and reader.is_done:
+                reader.feed.close()
         except Error as error:
             reader.feed.fail(error)
         if reader.feed.is_over:
@@ -220,7 +221,7 @@ class Engine(Driver):
     def _read_batch(self, reader: _Reader) -> None:
         event, end = c.gossip_event(), self.now() + SLICE_S
         events: list[Event] = []
-        size = 0
+        size, asked = 0, reader.feed.asked
         while True:
             found = self.library.reader_next(reader.handle, event)
             if found == Pruned.code and reader.accept_loss:
@@ -231,12 +232,16 @@ class Engine(Driver):
                 break
             events.append(self._event_of(reader, event))
             size += event.size
-            if len(events) == SLICE_STEPS or size > SLICE_BYTES or self.now() > end:
+            if (len(events) == SLICE_STEPS or size > SLICE_BYTES or self.now() > end
+                    or event.delivery >= reader.end):
                 break
+        reader.is_done = reader.end < math.inf and (found == 0 or event.delivery >= reader.end)
         cursor = self.library.reader_cursor(reader.handle)
         if events or cursor != reader.cursor:
             reader.cursor = cursor
             reader.feed.put(Batch(events, cursor.decode()))
+        if found == 0 and not reader.is_done:
+            reader.feed.answer(asked)
 
     def _event_of(self, reader: _Reader, event: c.gossip_event) -> Event:
         key, clock, dot = self.library.reader_key(reader.handle), event.clock[0], event.dot
@@ -245,7 +250,8 @@ class Engine(Driver):
             self.library.reader_id(reader.handle).decode(), f"{self._name(dot.author)}:{dot.seq}",
             None if key is None else key.decode(),
             None if event.data is None else ctypes.string_at(event.data, event.size),
-            Clock._of(dict(zip(map(self._name, clock.authors[:count]), clock.counters[:count]))))
+            Clock._of(dict(zip(map(self._name, clock.authors[:count]), clock.counters[:count]))),
+            time_of(event.time_ms))
 
     # Tokens.
 

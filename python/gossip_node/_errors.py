@@ -11,7 +11,11 @@ class Error(Exception):
     code: ClassVar[int | None] = None
 
 
-class NoMemory(Error):
+class Temporary(Error):
+    """The base of errors that may pass by themselves; try again, a write with a once key."""
+
+
+class NoMemory(Temporary):
     """There is no memory or no descriptor left; free some, and try again."""
 
     code = -1
@@ -130,12 +134,12 @@ class SetBack(Error):
 
 
 class Child(Error):
-    """This belongs to the parent process; after fork(), call connect() in the child."""
+    """A Node belongs to the process that has started it; in the workers of a server, use connect()."""
 
     code = -20
 
 
-class Indexing(Error):
+class Indexing(Temporary):
     """The node still lists its keys; try again in a moment."""
 
     code = -21
@@ -165,7 +169,7 @@ class Old(Error):
     code = -25
 
 
-class Unconfirmed(Error):
+class Unconfirmed(Temporary):
     """It is written and still spreads, but too few members have confirmed it in time. To wait again,
     repeat a write that has a once key."""
 
@@ -178,12 +182,24 @@ class Closed(Stopped):
     a once key."""
 
 
-class TimedOut(Error, TimeoutError):
+class TimedOut(Temporary, TimeoutError):
     """The time is over; wait again."""
 
 
+class Away(Stopped, Temporary):
+    """The node of connect() does not run; try again when it is back."""
+
+
+class Busy(Limit, Temporary):
+    """Too many requests wait at the node; try again in a moment."""
+
+
+class NotYet(NotFound, Temporary):
+    """It needs an event that is not here yet; try again later, or read again at this node."""
+
+
 def _by_code(base: type[Error]) -> dict[int, type[Error]]:
-    found = {} if base.code is None else {base.code: base}
+    found = {vars(base)["code"]: base} if vars(base).get("code") else {}
     for kind in base.__subclasses__():
         found = _by_code(kind) | found
     return found
@@ -193,7 +209,8 @@ BY_CODE = _by_code(Error)
 
 # For an answer without Gossip-Error: by its status and Gossip-Exit, or else by its status.
 _BY_EXIT: dict[tuple[int, int], type[Error]] = {
-    (500, 65): Damaged, (503, 1): Limit, (503, 3): Stopped, (503, 4): Indexing, (503, 71): NoMemory}
+    (500, 65): Damaged, (503, 1): Busy, (503, 3): Away, (503, 4): Indexing, (503, 71): NoMemory}
+_AT_503: dict[type[Error], type[Error]] = {Limit: Busy, NotFound: NotYet, Stopped: Away}
 _BY_STATUS: dict[int, type[Error]] = {
     400: Invalid, 403: Permission, 404: NotFound, 405: Invalid, 409: Exists, 410: Pruned,
     413: Limit, 414: Invalid, 500: Io, 501: Observer, 504: TimedOut, 507: Full}
@@ -212,12 +229,16 @@ def check(result: int, doing: str) -> int:
 
 
 def of_code(code: int, doing: str) -> Error:
-    return advise(BY_CODE.get(code, Error), doing)
+    kind: type[Error] = BY_CODE.get(code, Error)
+    if kind is NotFound:
+        kind = NotYet
+    return advise(kind, doing)
 
 
 def of_answer(doing: str, status: int, body: bytes, code: int = 0, exit_code: int = 0) -> Error:
     """The error in an answer of the API, in the node's words."""
     kind = BY_CODE.get(code, _BY_EXIT.get((status, exit_code), _BY_STATUS.get(status, Error)))
+    kind = _AT_503.get(kind, kind) if status == 503 else kind
     try:
         answer = json.loads(body)
         reason = f"{answer['error']}; {answer['hint']}"

@@ -4,7 +4,9 @@ import math
 import operator
 import weakref
 from collections.abc import Callable, ItemsView, Iterator, KeysView, Mapping, ValuesView
+from datetime import timedelta
 from typing import Generic, TypeVar
+from urllib.parse import urlencode
 
 from ._data import Batch, Value
 from ._driver import Port, Write
@@ -13,23 +15,36 @@ from ._handover import Copy, Feed
 from ._library import encode
 
 T = TypeVar("T")
+C = TypeVar("C")
 Data = bytes | bytearray | memoryview
+Seconds = float | timedelta | None
+
+# A node gets so long to answer, even if the caller wants no wait; and so much longer than a write's
+# timeout, to say that the write is unconfirmed.
+ANSWER_S = 1.0
 
 
 def write_of(key: bytes | None, data: bytes | None, once: str | None, received_by: int,
-             timeout: float | None, context: str | None = None, ttl: float | None = None) -> Write:
+             timeout: Seconds, context: str | None = None, ttl: Seconds = None) -> Write:
     """Only converts. The node judges the arguments."""
     if not 0 <= received_by < 2**32 or (timeout is not None and not received_by):
         raise Invalid("received_by counts other members, and timeout is the wait for them; "
-                      "give a count above 0, or neither")
+                      "give a count above 0, or neither. To limit all calls, set node.timeout")
     return Write(key, data, None if once is None else encode(once, "once") or _refuse("once"),
                  None if context is None else encode(context, "context"), _ms_of(ttl, "ttl"),
                  operator.index(received_by), _ms_of(timeout, "timeout"))
 
 
-def _ms_of(seconds: float | None, what: str) -> int:
+def invitation_of(uses: int, valid_for: Seconds, rights: str | None, address: str | None) -> str:
+    given = {"uses": uses, "for_ms": _ms_of(valid_for, "valid_for") or None, "rights": rights,
+             "address": address}
+    return "POST /v1/invitations?" + urlencode({name: one for name, one in given.items() if one is not None})
+
+
+def _ms_of(seconds: Seconds, what: str) -> int:
     if seconds is None:
         return 0
+    seconds = seconds.total_seconds() if isinstance(seconds, timedelta) else seconds
     if not seconds > 0:
         raise Invalid(f"{what} is {seconds}; give seconds above 0, or None")
     return math.ceil(min(seconds * 1000, 2**63))
@@ -45,16 +60,23 @@ def bytes_of(data: Data) -> bytes:
     return bytes(data)
 
 
-def seconds_of(timeout: float | None) -> float:
+def seconds_of(timeout: Seconds) -> float:
+    timeout = timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
     if timeout is not None and not timeout >= 0:
         raise Invalid(f"timeout is {timeout}; give seconds from 0, or None to wait without end")
     return math.inf if timeout is None else timeout
 
 
-def read_events(port: Port, after: str | None, accept_loss: bool) -> Feed[Batch]:
+def late(seconds: float) -> TimedOut:
+    return TimedOut(f"the node has not answered in {seconds:g} s; try again. A write may still "
+                    "happen: repeat it with a once key")
+
+
+def read_events(port: Port, after: str | None, accept_loss: bool, follows: bool) -> Feed[Batch]:
     feed: Feed[Batch] = Feed()
     cursor = None if after is None else encode(after, "after") or _refuse("after")
-    port.submit(port.driver.read, feed, cursor, accept_loss)
+    with port.waited():
+        port.submit(port.driver.read, feed, cursor, accept_loss, follows)
     return feed
 
 
@@ -67,7 +89,38 @@ def when_dropped(owner: object, end: Callable[[], object], wake: Callable[[], No
     weakref.finalize(owner, finish).atexit = False
 
 
-class BaseSteps(Generic[T]):
+class BaseNode:
+    timeout: Seconds = None
+    """For each call that has no timeout of its own; None: without end. It is not for the calls that
+    wait for events: wait(), wait_caught_up() and iterators."""
+
+    def _limit(self, timeout: Seconds) -> float:
+        return seconds_of(self.timeout if timeout is None else timeout)
+
+    def _limit_of_connect(self, wait: Seconds) -> float:
+        return min(self._limit(None), ANSWER_S) + seconds_of(wait) if wait != 0 else self._limit(None)
+
+    def _limit_of(self, write: Write) -> float:
+        return write.timeout_ms / 1000 + ANSWER_S if write.timeout_ms else self._limit(None)
+
+
+class _Closing:
+    def close(self) -> None: ...
+
+    def __enter__(self: C) -> C:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    async def __aenter__(self: C) -> C:
+        return self
+
+    async def __aexit__(self, *exception: object) -> None:
+        self.close()
+
+
+class BaseSteps(_Closing, Generic[T]):
     def __init__(self, owner: object, port: Port, feed: Feed[T], timeout_s: float) -> None:
         self._owner, self._port, self._feed, self._timeout_s = owner, port, feed, timeout_s
         when_dropped(self, feed.close, port.wake)
@@ -77,19 +130,28 @@ class BaseSteps(Generic[T]):
         self._feed.close()
         self._port.wake()
 
-    def _timed_out(self) -> TimedOut:
-        return TimedOut(f"nothing has come for {self._timeout_s} s; ask again to wait on")
+    def _begin_step(self) -> None:
+        if self._timeout_s == 0 and not isinstance(self._owner, BaseView) and not self._feed.is_ready:
+            self._feed.asked += 1
+
+    def _left_s(self, spent_s: float) -> float:
+        """How long a step may still wait. Events that are stored already get time to come."""
+        is_looking = self._feed.asked != self._feed.answered
+        left_s = max(self._timeout_s, ANSWER_S * is_looking) - spent_s
+        if left_s <= 1e-6 and not self._feed.is_ready:
+            raise TimedOut(f"nothing has come for {self._timeout_s} s; ask again to wait on")
+        return left_s
 
 
-class BaseView(Mapping[str, Value]):
+class BaseView(_Closing, Mapping[str, Value]):
     def __init__(self, node: object, port: Port, prefix: str) -> None:
         self._node, self._port, self._copy = node, port, Copy(encode(prefix, "prefix"))
         when_dropped(self, self._copy.close, port.wake)
 
     @property
     def is_live(self) -> bool:
-        """False once it is closed, and while the node of connect() is away. It keeps its values."""
-        return self._copy.is_live and not self._copy.is_over
+        """False once it is closed, and while its node is away or stalls. It keeps its values."""
+        return not self._copy.is_over and self._port.refresh() and self._copy.is_live and not self._copy.is_over
 
     def copy(self) -> dict[str, Value]:
         """All values of one moment, sorted by key. Two look-ups, or dict(view), may see two."""
@@ -130,16 +192,22 @@ class BaseView(Mapping[str, Value]):
         return f"<View of {self._copy.prefix.decode()!r}: {self._copy.count} keys>"
 
     def _values(self) -> dict[str, Value | None]:
+        if not self._copy.is_over:
+            self._port.refresh()
+        return self._unless_failed()
+
+    def _unless_failed(self) -> dict[str, Value | None]:
         if (error := self._copy.error) is not None:
             raise again(error)
         return self._copy.values
 
     def _check_filled(self) -> None:
-        self._values()
+        self._unless_failed()
         if self._copy.shown < 0:
             raise advise(Closed, "open a view")
 
     def _follow(self) -> Feed[set[str]]:
         feed: Feed[set[str]] = Feed()
-        self._port.submit(self._copy.follow, feed)
+        with self._port.waited():
+            self._port.submit(self._copy.follow, feed)
         return feed

@@ -35,6 +35,7 @@ class Feed(Generic[T]):
         self.items: deque[T] = deque()
         self.error: Exception | None = None
         self.is_closed = False
+        self.asked, self.answered = 1, 0  # While they differ, the driver still looks what there is.
         self._waiters: list[Reply[None]] = []
 
     @property
@@ -75,6 +76,12 @@ class Feed(Generic[T]):
         self.items.append(item)
         self._ring()
 
+    def answer(self, asked: int) -> None:
+        """All that was there when a caller asked has been put."""
+        if self.answered != asked:
+            self.answered = asked
+            self._ring()
+
     def close(self) -> None:
         self.error, self.is_closed = None, True
         self._ring()
@@ -103,6 +110,7 @@ class Copy:
         self.is_live = False
         self.shown = -1  # It shows all that the node held at this moment of the driver; -1: nothing.
         self.awaited = -1  # A caller waits until it shows this moment.
+        self.cursor: bytes | None = None  # From where the node of connect() can go on.
         self._followers: list[Feed[set[str]]] = []
         self._round: dict[str, Value | None] = {}
         self._is_listing = False
@@ -115,6 +123,7 @@ class Copy:
         """Tells feed the keys that there are, and then those that change. In the driver's thread."""
         self._followers = [other for other in self._followers if not other.is_over] + [feed]
         feed.put(Keys(self.values))
+        feed.answer(feed.asked)
         self._end_followers()
 
     def begin(self, is_listing: bool) -> None:

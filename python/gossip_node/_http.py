@@ -1,5 +1,6 @@
 """As much HTTP as a node speaks, over its Unix socket. Nothing blocks: a step yields its wait."""
 
+import _socket
 import math
 import os
 import select
@@ -34,7 +35,8 @@ class Link:
     """One connection. Its calls raise OSError if it breaks."""
 
     def __init__(self) -> None:
-        self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
+        # Not socket.socket, which gevent replaces by one that waits.
+        self._socket = _socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
         self._buffer = bytearray()
         self._left: int | None = 0  # Bytes of the body that are still to come; None: chunks.
         self.status = 0

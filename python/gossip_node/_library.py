@@ -3,6 +3,7 @@
 import ctypes
 import functools
 import os
+import re
 from ctypes import (CFUNCTYPE, POINTER, Structure, c_bool, c_char_p, c_int, c_size_t, c_uint,
                     c_uint32, c_uint64, c_void_p)
 from types import SimpleNamespace
@@ -109,6 +110,7 @@ Functions = dict[str, tuple[Any, ...]]
 CORE: Functions = {
     "author_name": (SLOW, c_int, c_void_p, c_uint32, c_char_p, c_size_t),
     "has": (QUICK, c_int, c_void_p, c_char_p),
+    "last_delivery": (QUICK, c_uint64, c_void_p),
     "publish_with": (QUICK, c_int, c_void_p, POINTER(gossip_publication), POINTER(c_uint64)),
     "reader_accept_loss": (SLOW, c_int, c_void_p),
     "reader_close": (QUICK, None, c_void_p),
@@ -140,6 +142,7 @@ CORE: Functions = {
 SERVER: Functions = {
     "directory_create": (SLOW, c_int, c_char_p, POINTER(gossip_new_node), c_char_p, c_size_t),
     "server_ask": (SLOW, c_int, c_void_p, c_char_p, c_bool, POINTER(c_char_p)),
+    "server_check": (SLOW, c_int, POINTER(c_char_p), c_char_p, c_size_t),
     "server_close": (SLOW, None, c_void_p),
     "server_disown": (QUICK, None, c_void_p),
     "server_node": (QUICK, c_void_p, c_void_p),
@@ -174,6 +177,10 @@ def _load(name: str, functions: Functions) -> SimpleNamespace:
             call.restype, call.argtypes = result, arguments
             setattr(library, function, call)
     except (OSError, AttributeError) as error:
+        if match := re.match(r"(lib(?!gossip)[\w-]*?(\d?))\.so\.(\d+): cannot open", str(error)):
+            package = match[1] + "-" * len(match[2]) + match[3]
+            raise NotFound(f"cannot load {file}: {error}. On Debian or Ubuntu: "
+                           f"sudo apt-get install {package}") from None
         raise NotFound(f"cannot load {file}: {error}. Build the package on this machine with "
                        f"`pip install .`, or install libgossip-{name}0 of the same version") from None
     return library

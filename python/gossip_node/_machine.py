@@ -217,6 +217,12 @@ class Process:
             receiver.fail(error)
         self.wake()
 
+    def waited(self) -> contextlib.AbstractContextManager[None]:
+        return contextlib.nullcontext()
+
+    def refresh(self) -> bool:
+        return True
+
     def wake(self) -> None:
         self._has_work = True
 

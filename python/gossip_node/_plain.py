@@ -2,21 +2,31 @@
 
 from __future__ import annotations
 
-import threading
+import importlib
+import logging
+import os
+import sys
 import time
 from collections.abc import Callable, Iterator
-from typing import Any, Generic, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 
+from . import _system
 from ._data import Batch, Value
-from ._driver import Port, Request
-from ._errors import again
-from ._front import (BaseSteps, BaseView, Data, bytes_of, read_events, seconds_of, when_dropped,
-                     write_of)
+from ._driver import Port, Request, Write
+from ._errors import Invalid, TimedOut, again
+from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Seconds, bytes_of, invitation_of,
+                     late, read_events, seconds_of, when_dropped, write_of)
 from ._handover import Feed
 from ._library import encode
+from ._options import Options, Path
 from ._remote import Remote
-from ._server import Option, Path, Server
+from ._server import Server
 from ._worker import Threaded, Worker
+
+if sys.version_info >= (3, 11):
+    from typing import Unpack
+elif TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 T = TypeVar("T")
 
@@ -25,8 +35,9 @@ class _Reply(Generic[T]):
     def __init__(self) -> None:
         self.is_abandoned = False
         self._outcomes: list[tuple[T | None, Exception | None]] = []
-        self._done = threading.Lock()
+        self._done = _system.Lock()
         self._done.acquire()
+        self._ring: Callable[[], object] = self._done.release
 
     def set(self, result: T) -> None:
         self._finish((result, None))
@@ -37,22 +48,42 @@ class _Reply(Generic[T]):
     def _finish(self, outcome: tuple[T | None, Exception | None]) -> None:
         self._outcomes.append(outcome)
         if self._outcomes[0] is outcome:
-            self._done.release()
+            self._ring()
 
-    def wait(self, seconds: float = threading.TIMEOUT_MAX) -> bool:
-        return self._done.acquire(timeout=max(0, min(seconds, threading.TIMEOUT_MAX)))
+    def wait(self, seconds: float) -> bool:
+        end, sleep = time.monotonic() + seconds, self._done.acquire
+        if gevent := _system.green():
+            event, loop = importlib.import_module("gevent.event").Event(), gevent.get_hub().loop
+            self._ring, sleep = lambda: loop.run_callback_threadsafe(event.set), event.wait
+        while not self._outcomes and (left := end - time.monotonic()) > 0:
+            sleep(timeout=min(left, 3600))
+        return bool(self._outcomes)
 
-    def result(self) -> T:
-        self.wait()
+    def result(self, seconds: float) -> T:
+        if not self.wait(seconds):
+            raise late(seconds)
         result, error = self._outcomes[0]
         if error is not None:
             raise again(error)
         return cast(T, result)
 
 
-def _wait_for(port: Port, feed: Feed[T], seconds: float = threading.TIMEOUT_MAX) -> bool:
+class _Unheard(_Reply[str]):
+    """For a write that nobody can wait for."""
+
+    def fail(self, error: Exception) -> None:
+        _system.log(logging.ERROR, f"a write of a destructor has failed: {error}")
+
+
+def _check_may_wait() -> None:
+    if not _system.may_wait():
+        raise Invalid("a destructor cannot wait for the node here; it can only write and close")
+
+
+def _wait_for(port: Port, feed: Feed[T], seconds: float) -> bool:
+    _check_may_wait()
     bell: _Reply[None] = _Reply()
-    with feed.ringing(bell):
+    with port.waited(), feed.ringing(bell):
         port.wake()
         return bell.wait(seconds)
 
@@ -62,12 +93,12 @@ class Steps(BaseSteps[T], Iterator[T]):
     It ends when it, its view or its node is closed."""
 
     def __next__(self) -> T:
-        end = time.monotonic() + self._timeout_s
+        began = time.monotonic()
+        self._begin_step()
         while (item := self._feed.take()) is None:
             if self._feed.is_closed:
                 raise StopIteration
-            if not _wait_for(self._port, self._feed, end - time.monotonic()):
-                raise self._timed_out()
+            _wait_for(self._port, self._feed, self._left_s(time.monotonic() - began))
         return item
 
 
@@ -75,10 +106,13 @@ class View(BaseView):
     """The values under a prefix, as a mapping that stays right.
 
     It moves as a whole from one state of the node to a later one, and shows your own writes once
-    they have returned. Reading it never waits. If the node fails, reading raises that error.
+    they have returned, unless is_live is False. If the node fails, reading raises that error.
+
+    Reading does not wait, with one exception for connect(): the first read in a process, and one
+    after its threads were held up, waits up to a second for the view to catch up.
     """
 
-    def changes(self, *, timeout: float | None = None) -> Steps[set[str]]:
+    def changes(self, *, timeout: Seconds = None) -> Steps[set[str]]:
         """Yields all keys at first, and then the keys that differ since the last step.
 
         A step raises TimedOut after timeout seconds.
@@ -86,37 +120,53 @@ class View(BaseView):
         return Steps(self, self._port, self._follow(), seconds_of(timeout))
 
 
-class Node:
+class Node(BaseNode):
     """A whole node in this process, on a thread of its own. Any thread may call it.
 
     With a name it makes dir unless a node is there: the first of a new cluster if it founds, or
     else by an invitation. options are those of `gossip node`, such as listen=":7001", keep="30d",
-    join=["a:7001", "b:7001"] or restorable=True.
+    join=["a:7001", "b:7001"] or restorable=True. Its log goes to logging, unless you give log_fd,
+    log_format or config; log_fd="logging" keeps it there.
+
+    A destructor may run in the node's thread. A write is then only queued, and returns "".
     """
 
     def __init__(self, dir: Path, *, name: str | None = None, founds: bool = False,
-                 invitation: str | None = None, **options: Option) -> None:
-        self._open(Server(dir, name, founds, invitation, options))
+                 invitation: str | None = None, timeout: Seconds = None,
+                 **options: Unpack[Options]) -> None:
+        self.timeout = timeout
+        self._limit(None)
+        self._open(Server(dir, name, founds, invitation, options), seconds_of(None))
 
-    def _open(self, driver: Threaded) -> None:
+    def _open(self, driver: Threaded, seconds: float) -> None:
+        _check_may_wait()
         opened: _Reply[None] = _Reply()
         self._port: Port = Worker(driver, opened)
         when_dropped(self, self._port.stop, self._port.wake)
         try:
-            opened.result()
+            with self._port.waited():
+                opened.result(seconds)
         except BaseException:
             self._port.stop()
             raise
 
-    def _call(self, call: Callable[..., None], *arguments: object) -> Any:
+    def _call(self, seconds: float, call: Callable[..., None], *arguments: object) -> Any:
+        _check_may_wait()
         reply: _Reply[Any] = _Reply()
         try:
-            self._port.submit(call, reply, *arguments)
-            return reply.result()
+            with self._port.waited():
+                self._port.submit(call, reply, *arguments)
+                return reply.result(seconds)
         except BaseException:
             reply.is_abandoned = True
             self._port.wake()
             raise
+
+    def _write(self, write: Write) -> str:
+        if _system.may_wait():
+            return cast(str, self._call(self._limit_of(write), self._port.driver.write, write))
+        self._port.submit(self._port.driver.write, _Unheard(), write)
+        return ""
 
     def __enter__(self) -> Node:
         return self
@@ -124,85 +174,121 @@ class Node:
     def __exit__(self, *exception: object) -> None:
         self.close()
 
-    def close(self) -> None:
+    def close(self, *, timeout: Seconds = None) -> None:
         """Ends the node, or the connection to it. Calls that wait raise Closed; iterators end."""
-        _wait_for(self._port, self._port.stop())
+        seconds, ended = seconds_of(timeout), self._port.stop()
+        if _system.may_wait() and not _wait_for(self._port, ended, seconds):
+            raise late(seconds)
 
     def publish(self, data: Data, *, once: str | None = None, received_by: int = 0,
-                timeout: float | None = None) -> str:
+                timeout: Seconds = None) -> str:
         """Writes an event, and returns its name once it is on disk.
 
         A write that was interrupted may still happen. With the same once key you can repeat it,
         and it is written only once. With received_by it also waits until so many other members
-        have saved the event, or raises Unconfirmed after timeout seconds (10).
+        have saved the event, or raises Unconfirmed after timeout seconds (10); or TimedOut a second
+        after a timeout that you give, if the node itself does not answer.
         """
         write = write_of(None, bytes_of(data), once, received_by, timeout)
-        return cast(str, self._call(self._port.driver.write, write))
+        return self._write(write)
 
     def put(self, key: str, data: Data, *, context: str | None = None,
-            ttl: float | None = None, once: str | None = None, received_by: int = 0,
-            timeout: float | None = None) -> str:
+            ttl: Seconds = None, once: str | None = None, received_by: int = 0,
+            timeout: Seconds = None) -> str:
         """Writes a value, as publish() does. With the context of a Value it replaces only what you
         have read. With a ttl the value is deleted after so many seconds, or later."""
         write = write_of(encode(key, "key"), bytes_of(data), once, received_by, timeout, context, ttl)
-        return cast(str, self._call(self._port.driver.write, write))
+        return self._write(write)
 
     def delete(self, key: str, *, context: str | None = None, once: str | None = None,
-               received_by: int = 0, timeout: float | None = None) -> str:
+               received_by: int = 0, timeout: Seconds = None) -> str:
         """Deletes the values of a key, as put() replaces them."""
         write = write_of(encode(key, "key"), None, once, received_by, timeout, context)
-        return cast(str, self._call(self._port.driver.write, write))
+        return self._write(write)
 
-    def get(self, key: str) -> Value | None:
+    def get(self, key: str, *, timeout: Seconds = None) -> Value | None:
         """The values of a key; None if it has none."""
-        return cast("Value | None", self._call(self._port.driver.get, encode(key, "key")))
+        return cast("Value | None",
+                    self._call(self._limit(timeout), self._port.driver.get, encode(key, "key")))
 
-    def view(self, prefix: str = "") -> View:
+    def view(self, prefix: str = "", *, timeout: Seconds = None) -> View:
         """A mapping of the keys that begin with prefix. Returns once it has them all."""
         view = View(self, self._port, prefix)
         try:
-            self._call(self._port.driver.view, view._copy)
+            self._call(self._limit(timeout), self._port.driver.view, view._copy)
             view._check_filled()
         except BaseException:
             view.close()
             raise
         return view
 
-    def events(self, after: str | None = None, *, accept_loss: bool = False,
-               timeout: float | None = None) -> Steps[Batch]:
+    def events(self, after: str | None = None, *, accept_loss: bool = False, follow: bool = True,
+               timeout: Seconds = None) -> Steps[Batch]:
         """Yields the events after a cursor, a token or "now" (None: all), and waits for more.
+        With follow=False it ends after the events that the node holds now.
 
         Each event comes after all that could have caused it. A step raises Pruned if unread events
         are gone, unless you accept the loss; and TimedOut after timeout seconds. A Node prunes no
         batch before you ask for the next. The node of connect() may prune what it has sent.
         """
-        if after == "now":
-            after = self.token()  # So that it is not later than this call.
-        return Steps(self, self._port, read_events(self._port, after, accept_loss),
+        if after == "now":  # So that it is not later than this call.
+            after = self.token(timeout=None if timeout is None else max(seconds_of(timeout), ANSWER_S))
+        return Steps(self, self._port, read_events(self._port, after, accept_loss, follow),
                      seconds_of(timeout))
 
-    def token(self) -> str:
+    def token(self, *, timeout: Seconds = None) -> str:
         """Names all events that this node holds, for wait() or events() at any node."""
-        return cast(str, self._call(self._port.driver.token))
+        return cast(str, self._call(self._limit(timeout), self._port.driver.token))
 
-    def wait(self, token: str, timeout: float | None = None) -> bool:
+    def wait(self, token: str, timeout: Seconds = None) -> bool:
         """Waits until this node and its views have all events of a token or cursor. Returns False
         after timeout seconds."""
-        return cast(bool, self._call(self._port.driver.wait, encode(token, "token"),
-                                     seconds_of(timeout)))
+        return self._wait(encode(token, "token"), seconds_of(timeout))
 
-    def ask(self, request: str) -> Any:
+    def _wait(self, token: bytes | None, seconds: float) -> bool:
+        try:
+            return cast(bool, self._call(max(seconds, ANSWER_S), self._port.driver.wait, token, seconds))
+        except TimedOut:
+            return False
+
+    def ask(self, request: str, *, timeout: Seconds = None) -> Any:
         """Answers a request of the local API, such as "GET /v1/status" or "POST /v1/invitations":
         with a dict, a list of dicts, or text. Only connect() can ask one that waits or streams."""
-        return self._call(self._port.driver.ask, Request.parse(request))
+        return self._call(self._limit(timeout), self._port.driver.ask, Request.parse(request))
+
+    def status(self, *, timeout: Seconds = None) -> dict[str, Any]:
+        """What `gossip status --json` prints."""
+        return dict(self.ask("GET /v1/status", timeout=timeout))
+
+    def invite(self, *, uses: int = 1, valid_for: Seconds = None, rights: str | None = None,
+               address: str | None = None, timeout: Seconds = None) -> str:
+        """An invitation for Node(), as `gossip invite` makes it. It is valid for an hour."""
+        request = invitation_of(uses, valid_for, rights, address)
+        return str((self.ask(request, timeout=timeout))["invitation"])
+
+    def wait_caught_up(self, timeout: Seconds = None) -> bool:
+        """Waits until this node and its views have what the members that answer have now, as
+        `gossip wait caught-up` does. Returns False after timeout seconds."""
+        driver, seconds = self._port.driver, seconds_of(timeout)
+        if isinstance(driver, Remote):
+            return self._wait(None, seconds)
+        try:
+            self.ask("GET /v1/start", timeout=max(seconds, ANSWER_S))  # Raises if it has ended.
+            # Only the node's socket answers a request that waits.
+            with connect(os.fsdecode(cast(Server, driver).directory), timeout=max(seconds, ANSWER_S)) as own:
+                return own._wait(None, seconds) and self.wait(own.token(), seconds)
+        except TimedOut:
+            return False
 
 
-def connect(dir: Path) -> Node:
+def connect(dir: Path, *, wait: Seconds = 0, timeout: Seconds = None) -> Node:
     """The node that runs on dir, in this process or another. It needs no C library.
 
-    While that node is away, calls raise Stopped. Views and iterators wait, and go on when it is
-    back. close() leaves the node running.
+    It waits up to wait seconds for a node that is starting. timeout is Node.timeout. While the node
+    is away, calls raise Away. Views and iterators wait, and go on when it is back. All of it goes on
+    in a child of fork(). close() leaves the node running.
     """
     node = Node.__new__(Node)
-    node._open(Remote(dir))
+    node.timeout = timeout
+    node._open(Remote(dir, seconds_of(wait)), node._limit_of_connect(wait))
     return node

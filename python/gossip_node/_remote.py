@@ -6,24 +6,30 @@ Each call is a job: a generator that yields what it waits for.
 import base64
 import contextlib
 import json
+import logging
+import math
 import os
 import select
 import time
+import weakref
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass
+from datetime import datetime
 from typing import Any
 from urllib.parse import urlencode
 
+from . import _system
 from ._clock import Clock
 from ._data import Batch, Event, Value
 from ._driver import DESCRIBE, Request, Write
-from ._errors import (Error, Indexing, Io, Limit, NoMemory, Old, Permission, Stopped, TimedOut,
+from ._errors import (Away, Error, Indexing, Io, NoMemory, Old, Permission, Temporary, TimedOut,
                       of_answer, unconfirmed)
 from ._handover import Copy, Feed, Receiver, Reply
 from ._http import Link, Steps, Wait, never
-from ._server import Path, encode_path
-from ._worker import Threaded, poll_timeout_ms
+from ._options import Path
+from ._server import encode_path
+from ._worker import CATCH_UP_S, STALL_S, Threaded, poll_timeout_ms
 
 # For short requests, and as many for writes that wait for copies. A node serves 512 in all.
 CONNECTIONS_MAX = 128
@@ -33,6 +39,11 @@ BREAKS_MAX = 5  # A stream that a running node breaks off so often, without a st
 WAIT_SLICE_S = 3600.0
 ARGUMENT_MAX = 1024  # A longer context goes into the body.
 
+# Once a view is read, the thread turns every TICK_S. If it has not for FRESH_S, it was kept from
+# running, as uWSGI does between requests. Readers then wait until the views have caught up.
+TICK_S, FRESH_S = 0.23, 0.4
+PROBE_S = 1.0  # The node is asked so often whether it still answers.
+
 
 @dataclass
 class _Job:
@@ -41,6 +52,16 @@ class _Job:
     is_over: Callable[[], bool]
     queue: "deque[_Job] | None" = None  # Where it has waited for a connection.
     wait: Wait = Wait(until=0)
+
+
+@dataclass
+class _Reader:
+    feed: Feed[Batch]
+    cursor: bytes | None
+    accept_loss: bool
+    follows: bool
+    has_begun: bool = False
+    is_done: bool = False
 
 
 def _target(path: str, **arguments: bytes | int | None) -> str:
@@ -54,9 +75,15 @@ def _data_of(line: dict[str, Any]) -> bytes | None:
     return None if line["data"] is None else str(line["data"]).encode()
 
 
+def _time_of(line: dict[str, Any]) -> datetime:
+    return datetime.fromisoformat(line["time"].replace("Z", "+00:00"))
+
+
 def _value_of(line: dict[str, Any]) -> Value | None:
-    found = [_data_of(value) or b"" for value in line["values"]]
-    return Value(found, line["context"]) if found else None
+    found = line["values"]
+    return Value([_data_of(value) or b"" for value in found], line["context"],
+                 tuple(value["dot"].rpartition(":")[0] for value in found),
+                 tuple(map(_time_of, found))) if found else None
 
 
 class _Stream:
@@ -84,7 +111,7 @@ class _Stream:
                          "its log, and run `gossip verify`") from None
             piece = None
         if piece is None:
-            raise Stopped()
+            raise Away(f"cannot {self.doing}: the node has ended")
         self._rest += piece
         if b"\n" not in piece:
             return []
@@ -98,9 +125,15 @@ class _Stream:
 
 
 class Remote(Threaded):
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path | bytes, wait_s: float = 0) -> None:
         super().__init__()
-        self._directory = os.path.abspath(encode_path(directory))
+        self.directory, self._wait_s = os.path.abspath(encode_path(directory)), wait_s
+        self.fresh_until = self._turned = -math.inf
+        self._heard = self._patience = 0.0  # When the node has answered; until when readers wait.
+        self._needed = 0  # Copies that show no later moment may be old.
+        self._is_probing = False
+        self._readers: list[_Reader] = []
+        self._links: weakref.WeakSet[Link] = weakref.WeakSet()
         self._jobs: list[_Job] = []
         self._queues: tuple[deque[_Job], deque[_Job]] = deque(), deque()
         self._idle: deque[tuple[float, Link]] = deque()
@@ -116,8 +149,10 @@ class Remote(Threaded):
         queue.append(_Job(reply, steps, lambda: reply.is_abandoned, queue))
 
     def sleep(self, bell: int, at_most_s: float) -> bool:
-        now, poll = time.monotonic(), select.poll()
+        now, poll = time.monotonic(), _system.poll()
         until = self._idle[0][0] + IDLE_S if self._idle else now + at_most_s
+        if self.is_read and self.copies:
+            until = min(until, self._turned + TICK_S, self._patience if self._patience > now else until)
         poll.register(bell, select.POLLIN)
         for job in self._jobs:
             until = min(until, 0 if job.wait.condition() else job.wait.until)
@@ -127,7 +162,9 @@ class Remote(Threaded):
         return bell in self._ready
 
     def turn(self) -> None:
-        now = time.monotonic()
+        now, is_read = time.monotonic(), self.is_read
+        if is_read:
+            self._check_views(now)
         while self._idle and self._idle[0][0] + IDLE_S <= now:
             self._idle.popleft()[1].close()
         self._jobs = [job for job in self._jobs if self._step(job, now)]
@@ -139,6 +176,38 @@ class Remote(Threaded):
                     self._jobs.append(job)
                     room -= 1
         self.release()
+        if is_read:
+            self._judge_views(now)
+
+    def _check_views(self, now: float) -> None:
+        def probe() -> Steps[None]:
+            with contextlib.suppress(Error):  # The streams notice a node that is away.
+                yield from self._fetch("ask the node", "GET", "/v1/start")
+            self._heard, self._is_probing = time.monotonic(), False
+
+        if now > self._turned + FRESH_S:
+            self._needed = self.moment = self.moment + 1
+            self._heard, self._patience = now, now + CATCH_UP_S / (20 if self.is_stalled else 1)
+            for copy in self.copies:
+                copy.awaited = self.moment
+        self._turned = now
+        if not self.copies:
+            self._heard = now
+        if now > self._heard + PROBE_S and not self._is_probing:
+            self._is_probing = True
+            self._jobs.append(_Job(Feed(), probe(), never))
+
+    def _judge_views(self, now: float) -> None:
+        is_behind = any(0 <= copy.shown < self._needed for copy in self.copies)
+        if is_behind and now < self._patience:
+            return
+        is_stalled = is_behind or now > self._heard + STALL_S
+        if is_stalled and not self.is_stalled:
+            self._log(logging.WARNING, "it does not answer in time, so views may be old")
+        self.is_stalled, self.fresh_until = is_stalled, now + FRESH_S
+
+    def _log(self, level: int, text: str) -> None:
+        _system.log(level, f"the node on {os.fsdecode(self.directory)}: {text}")
 
     def _step(self, job: _Job, now: float) -> bool:
         """False: the job has ended."""
@@ -168,8 +237,26 @@ class Remote(Threaded):
         while self._idle:
             self._idle.pop()[1].close()
 
-    def disown(self) -> None:
-        self.close()
+    def disown(self, is_paused: bool) -> bool:
+        """Streams go on from their cursors. A request is not sent twice."""
+        error = Away("the process has forked during the call. A write may have happened: repeat it "
+                     "with a once key")
+        for link in list(self._links):
+            link.close()
+        for job in [*self._jobs, *self._queues[0], *self._queues[1]]:
+            if not isinstance(job.receiver, (Copy, Feed)):
+                job.receiver.fail(error)
+            with contextlib.suppress(ValueError):  # It was running.
+                job.steps.close()
+        self._jobs, self._queues, self._idle, self._ready = [], (deque(), deque()), deque(), {}
+        self.fresh_until = self._turned = -math.inf
+        self.is_read = self._is_probing = False
+        self._placing = 0
+        for copy in self.copies:
+            self.keep(copy)
+        for reader in self._readers:
+            self._begin_reading(reader)
+        return True
 
     # Requests.
 
@@ -177,20 +264,21 @@ class Remote(Threaded):
         """Returns a link that has the head of the answer."""
         while self._idle and not self._idle[-1][1].is_usable():
             self._idle.pop()[1].close()
-        place = os.fsdecode(self._directory)
+        place = os.fsdecode(self.directory)
         with contextlib.ExitStack() as undo:
             try:
                 is_new = not self._idle
                 link = Link() if is_new else self._idle.pop()[1]
                 undo.callback(link.close)
                 if is_new:
-                    yield from link.connect(self._directory)
+                    self._links.add(link)
+                    yield from link.connect(self.directory)
             except PermissionError:
                 raise Permission(f"cannot {doing}: this user may not use {place}/api.sock; start "
                                  "the node with --readers or --writers") from None
             except (FileNotFoundError, NotADirectoryError, ConnectionError):
-                raise Stopped(f"cannot {doing}: no node runs on {place}; start one with "
-                              "`gossip node`, or use Node()") from None
+                raise Away(f"cannot {doing}: no node runs on {place}; start one with "
+                           "`gossip node`, or use Node()") from None
             except OSError as error:
                 raise NoMemory(f"cannot {doing}: {error}; check the limits of this process") from None
             try:
@@ -202,8 +290,8 @@ class Remote(Threaded):
 
     @staticmethod
     def _broken(doing: str) -> Error:
-        return Stopped(f"cannot {doing}: the node has ended before its answer. A write may have "
-                       "happened: repeat it with a once key")
+        return Away(f"cannot {doing}: the node has ended before its answer. A write may have "
+                    "happened: repeat it with a once key")
 
     def _finish(self, doing: str, link: Link) -> Steps[bytes]:
         with contextlib.ExitStack() as undo:
@@ -249,11 +337,17 @@ class Remote(Threaded):
     # Calls.
 
     def open(self, reply: Reply[None]) -> None:
-        def steps() -> Steps[None]:
-            yield from self._fetch("connect", "GET", "/v1/start")
-            reply.set(None)
+        def steps(end: float) -> Steps[None]:
+            while True:
+                try:
+                    yield from self._fetch("connect", "GET", "/v1/start")
+                    return reply.set(None)
+                except Away:
+                    if time.monotonic() >= end:
+                        raise
+                yield Wait(until=min(end, time.monotonic() + RETRY_S))
 
-        self._jobs.append(_Job(reply, steps(), lambda: False))
+        self._jobs.append(_Job(reply, steps(time.monotonic() + self._wait_s), never))
 
     def write(self, reply: Reply[str], write: Write) -> None:
         def steps() -> Steps[None]:
@@ -294,13 +388,15 @@ class Remote(Threaded):
 
         self._queue(reply, steps())
 
-    def wait(self, reply: Reply[bool], token: bytes, timeout: float) -> None:
+    def wait(self, reply: Reply[bool], token: bytes | None, timeout: float) -> None:
+        """Without a token: until the node has caught up."""
         def steps(end: float) -> Steps[None]:
             while True:
                 left = end - time.monotonic()
-                target = _target("/v1/wait", timeout_ms=poll_timeout_ms(min(left, WAIT_SLICE_S)))
+                target = _target("/v1/wait", timeout_ms=poll_timeout_ms(min(left, WAIT_SLICE_S)),
+                                 **{"for": b"caught-up" if token is None else None})
                 try:
-                    yield from self._fetch("wait for a token", "GET", target, token)
+                    yield from self._fetch("wait", "GET", target, token or b"")
                 except TimedOut:
                     if left <= WAIT_SLICE_S:
                         return reply.set(False)
@@ -329,75 +425,109 @@ class Remote(Threaded):
     def _follow_values(self, copy: Copy) -> Steps[None]:
         """Nothing in a stream says whether it has a certain write yet. But the first round of a new
         stream has all earlier ones. So this asks again, from its cursor, when a caller waits."""
-        cursor = None
-
         def is_awaited() -> bool:
             return copy.awaited > copy.shown >= moment
 
-        with contextlib.closing(_Stream("read a view", self._directory)) as stream:
+        with contextlib.closing(_Stream("read a view", self.directory)) as stream:
             while True:
                 moment = self.moment
                 copy.begin(False)
                 try:
-                    target = _target("/v1/view", prefix=copy.prefix, after=cursor)
+                    target = _target("/v1/view", prefix=copy.prefix, after=copy.cursor)
                     stream.link = yield from self._accept(stream.doing, "GET", target)
                     while not is_awaited():
                         for line in (yield from stream.lines(is_awaited)):
                             if "current" in line:
+                                if copy.cursor is not None and not copy.is_live:
+                                    self._log(logging.INFO, "a view is live again")
                                 copy.commit(moment)
-                                cursor, stream.breaks = line["current"].encode(), 0
+                                copy.cursor, stream.breaks = line["current"].encode(), 0
                             elif "reset" in line:
                                 copy.begin(True)
                             elif "key" in line:
                                 copy.note(line["key"], _value_of(line))
                     stream.close()
-                except (Stopped, Indexing, Limit) as error:
-                    if cursor is None and stream.link is None and not isinstance(error, Indexing):
+                except (Temporary, Permission) as error:
+                    if copy.cursor is None and stream.link is None and not isinstance(error, Indexing):
                         raise
+                    if copy.is_live:
+                        self._log(logging.WARNING, f"{error}; the view keeps its values, and tries again")
                     if stream.link is None:
                         stream.breaks = 0
                     stream.close()
                     copy.is_live = False
-                    if cursor is not None:
+                    if copy.cursor is not None:
                         copy.shown = moment  # No caller waits for a node that is away.
                     yield Wait(until=time.monotonic() + RETRY_S, condition=is_awaited)
 
-    def read(self, feed: Feed[Batch], after: bytes | None, accept_loss: bool) -> None:
-        job = _Job(feed, self._follow_events(feed, after, accept_loss), lambda: feed.is_over)
-        self._jobs.append(job)
+    def read(self, feed: Feed[Batch], after: bytes | None, accept_loss: bool, follows: bool) -> None:
+        self._readers = [reader for reader in self._readers if not reader.feed.is_over]
+        self._readers.append(_Reader(feed, after, accept_loss, follows))
+        self._begin_reading(self._readers[-1])
 
-    def _follow_events(self, feed: Feed[Batch], cursor: bytes | None,
-                       accept_loss: bool) -> Steps[None]:
-        with contextlib.closing(_Stream("read events", self._directory)) as stream:
-            if cursor == b"now":
+    def _begin_reading(self, reader: _Reader) -> None:
+        self._jobs.append(_Job(reader.feed, self._follow_events(reader), lambda: reader.feed.is_over))
+
+    def _follow_events(self, reader: _Reader) -> Steps[None]:
+        """As for a view, only a new stream says when it has all earlier events."""
+        feed, target = reader.feed, _target("/v1/watch", strict=int(not reader.accept_loss), current=1)
+        with contextlib.closing(_Stream("read events", self.directory)) as stream:
+            if reader.cursor == b"now":
                 self._placing += 1
                 try:
-                    cursor = (yield from self._fetch_token(stream.doing)).encode()
+                    reader.cursor = (yield from self._fetch_token(stream.doing)).encode()
                 finally:
                     self._placing -= 1
-            target, has_begun = _target("/v1/watch", strict=int(not accept_loss)), False
-            while True:
+            while not reader.is_done:
+                asked = feed.asked
                 try:
-                    stream.link = yield from self._accept(stream.doing, "GET", target, cursor or b"")
-                    has_begun = True
-                    while True:
-                        if not feed.is_wanted:
-                            yield Wait(condition=lambda: feed.is_wanted)
-                        if (batch := self._batch_of((yield from stream.lines(never)))) is not None:
-                            cursor, stream.breaks = batch.cursor.encode(), 0
-                            feed.put(batch)
-                except Stopped:
-                    if not has_begun:
+                    stream.link = yield from self._accept(stream.doing, "GET", target, reader.cursor or b"")
+                    reader.has_begun = True
+                    notice = stream.link.headers.get("gossip-notice", "")
+                    is_old = "current" in notice and "was ignored" in notice
+                    if is_old and not reader.follows:
+                        raise Old("cannot read events: the node is too old for follow=False; start it "
+                                  "with this version")
+                    if is_old:
+                        feed.answer(asked)
+                    elif notice and feed.answered == 0:
+                        self._log(logging.WARNING, notice)
+                    yield from self._read_stream(reader, stream, asked)
+                    stream.close()
+                except (Temporary, Permission):
+                    if not reader.has_begun:
                         raise
                     if stream.link is None:
                         stream.breaks = 0
                     stream.close()
+                    feed.answer(feed.asked)
                     yield Wait(until=time.monotonic() + RETRY_S)
+        yield Wait(condition=lambda: feed.is_wanted)
+        feed.close()
+
+    def _read_stream(self, reader: _Reader, stream: _Stream, asked: int) -> Steps[None]:
+        """Until the reader is done, or a caller asks again what there is."""
+        feed = reader.feed
+
+        def is_asked_again() -> bool:
+            return feed.asked > feed.answered >= asked
+
+        while not reader.is_done and not is_asked_again():
+            if not feed.is_wanted:
+                yield Wait(condition=lambda: feed.is_wanted)
+            lines = yield from stream.lines(is_asked_again)
+            marks = [i for i, line in enumerate(lines) if "current" in line]
+            reader.is_done = bool(marks) and not reader.follows
+            if (batch := self._batch_of(lines[:marks[0]] if reader.is_done else lines)) is not None:
+                reader.cursor, stream.breaks = batch.cursor.encode(), 0
+                feed.put(batch)
+            if marks and reader.follows:
+                feed.answer(asked)
 
     @staticmethod
     def _batch_of(lines: list[dict[str, Any]]) -> Batch | None:
         """A line "error" has no cursor. It ends the stream, and the next request judges the loss."""
         cursors = [cursor for line in lines if (cursor := line.get("cursor", line.get("passed")))]
         events = [Event(line["id"], line["dot"], line.get("key"), _data_of(line),
-                        Clock._of(line["clock"])) for line in lines if "dot" in line]
+                        Clock._of(line["clock"]), _time_of(line)) for line in lines if "dot" in line]
         return Batch(events, cursors[-1]) if cursors else None

@@ -1,25 +1,29 @@
 """The driver of a whole node in this process: gossip/server.h."""
 
+import _socket
+import contextlib
 import ctypes
 import json
 import logging
+import math
 import os
 import select
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
+from datetime import timedelta
 from typing import Any
 
 from . import _library as c
+from . import _system
 from ._driver import DESCRIBE, Request
 from ._engine import Engine
 from ._errors import (BY_CODE, Child, Cloned, Error, Evicted, Exists, Forged, Full, InUse, Invalid,
-                      Io, Limit, NotFound, Permission, Renewed, SetBack, Stopped, advise, check)
+                      Io, Limit, Locked, NotFound, Permission, Renewed, SetBack, Stopped, advise, check)
 from ._handover import Reply
-from ._worker import Threaded, poll_timeout_ms
+from ._options import Path
+from ._worker import PATIENCE_S, Threaded, poll_timeout_ms
 
-Path = str | os.PathLike[str]
-Option = Path | float | Sequence[str] | None
-
+LEVELS = {"info": logging.INFO, "warn": logging.WARNING, "error": logging.ERROR}
 
 # If a node does not start, these errors are also of the class that 0.3.0 raised in their place.
 ALSO: dict[type[Error], type[Error]] = {
@@ -30,6 +34,8 @@ ALSO: dict[type[Error], type[Error]] = {
 def _start_error(code: int, text: str, is_missing: bool) -> Error:
     """is_missing: the directory is not there, or the inviter does not answer."""
     kind = BY_CODE.get(code, Error)
+    if kind is Locked:
+        text += ". Several processes can share a node by connect()"
     if kind in ALSO and not (kind is NotFound and is_missing):
         kind = type(kind.__name__, (kind, ALSO[kind]),
                     {"__module__": kind.__module__,
@@ -37,31 +43,52 @@ def _start_error(code: int, text: str, is_missing: bool) -> Error:
     return kind(text)
 
 
-def _words_of(options: Mapping[str, Option]) -> list[bytes]:
+def _words_of(options: Mapping[str, object]) -> list[bytes]:
     words = []
     for name, given in options.items():
         option = "--" + name.replace("_", "-")
         for value in given if isinstance(given, (list, tuple)) else [given]:
+            if isinstance(value, timedelta):
+                value = f"{math.ceil(value / timedelta(milliseconds=1))}ms"
             if value is False and options.get("config"):  # It wins over the file.
                 words.append(encode_path(option + "=no"))
             elif value is not None and value is not False:
-                words.append(encode_path(option if value is True else f"{option}={value}"))
+                words.append(encode_path(f"{option}={'yes' if value is True else value}"))
     return words
 
 
-def encode_path(path: Path) -> bytes:
+def encode_path(path: Path | bytes) -> bytes:
     encoded = os.fsencode(path)
     if b"\0" in encoded:
         raise Invalid(f"{path!r:.80} has a NUL; leave that out")
     return encoded
 
 
+def _pass_log_on(source: _socket.socket) -> None:
+    """In a thread of its own, so that no handler holds the node up."""
+    with contextlib.closing(source), open(source.fileno(), "rb", closefd=False) as lines:
+        for line in lines:
+            if not line.endswith(b"\n"):
+                break
+            fields = json.loads(line)
+            rest = "".join(f" {name}={json.dumps(value, ensure_ascii=False)}"
+                           for name, value in fields.items() if name not in ("time", "level", "event"))
+            _system.logger.log(LEVELS[fields["level"]], "%s%s", fields["event"], rest,
+                               extra={"gossip": fields})
+
+
 class Server(Engine, Threaded):
     def __init__(self, directory: Path, name: str | None, founds: bool, invitation: str | None,
-                 options: Mapping[str, Option]) -> None:
+                 options: Mapping[str, object]) -> None:
         super().__init__(time.monotonic)
-        self._directory = os.path.abspath(encode_path(directory))
-        self._words = [b"--dir", self._directory, *_words_of(options), None]
+        _system.refuse_uwsgi()
+        self.directory = os.path.abspath(encode_path(directory))
+        self._words = [b"--dir", self.directory, *_words_of(options)]
+        self._logs = all(options.get(name) is None for name in ("log_fd", "log_format", "config"))
+        if options.get("log_fd") == "logging":
+            self._words.remove(b"--log-fd=logging")
+            self._logs = True
+        self._log: tuple[_socket.socket, Any] | None = None  # Its socket, and the thread that reads it.
         self._new_node = None
         if name is not None:
             self._new_node = c.gossip_new_node(
@@ -75,17 +102,25 @@ class Server(Engine, Threaded):
     def open(self, reply: Reply[None]) -> None:
         self.library = c.server()
         why = ctypes.create_string_buffer(c.EXPLANATION_SIZE)
-        words = (ctypes.c_char_p * len(self._words))(*self._words)
+        if self._logs:
+            sink, source = _socket.socketpair()
+            source.setblocking(True)
+            sink.setblocking(False)
+            self._log = sink, _system.spawn(_pass_log_on, source)
+            self._words += [b"--log-format=json", b"--log-fd=%d" % sink.fileno()]
+        words = (ctypes.c_char_p * (len(self._words) + 1))(*self._words)
         result = 0
         if self._new_node is not None:
-            result = self.library.directory_create(self._directory, self._new_node, why, len(why))
-        is_missing = result < 0 or not os.path.isdir(self._directory)
+            if (result := self.library.server_check(words, why, len(why))) < 0:
+                raise _start_error(result, os.fsdecode(why.value), False)
+            result = self.library.directory_create(self.directory, self._new_node, why, len(why))
+        is_missing = result < 0 or not os.path.isdir(self.directory)
         if result >= 0:
             result = self.library.server_open(words, why, len(why), self._server)
         if result < 0:
             raise _start_error(result, os.fsdecode(why.value), is_missing)
         if why.value:
-            logging.getLogger("gossip_node").warning("%s", os.fsdecode(why.value))
+            _system.join(_system.spawn(_system.logger.warning, "%s", os.fsdecode(why.value)), PATIENCE_S)
         self.node = self.library.server_node(self._server)
         self._descriptor = check(self.library.server_poll_fd(self._server), "start the node")
         reply.set(None)
@@ -95,7 +130,7 @@ class Server(Engine, Threaded):
         own_ms = self.library.server_timeout_ms(self._server)
         if self.is_behind or timeout_ms == 0 or own_ms == 0:
             return False
-        poll = select.poll()
+        poll = _system.poll()
         poll.register(bell, select.POLLIN)
         poll.register(self._descriptor, select.POLLIN)
         return bell in dict(poll.poll(timeout_ms if own_ms < 0 else min(timeout_ms, own_ms)))
@@ -110,10 +145,17 @@ class Server(Engine, Threaded):
         if self._server:
             self.close_handles()
             self.library.server_close(self._server)
+        if self._log is not None:
+            self._log[0].shutdown(_socket.SHUT_WR)
+            self._log[0].close()
+            _system.join(self._log[1], PATIENCE_S)
 
-    def disown(self) -> None:
-        if self._server:
+    def disown(self, is_paused: bool) -> bool:
+        if self._server and is_paused:
             self.library.server_disown(self._server)
+        if self._log is not None and is_paused:
+            self._log[0].close()
+        return False
 
     def ask(self, reply: Reply[Any], request: Request) -> None:
         if self._description is None:

@@ -9,24 +9,32 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import math
+import os
+import sys
 import threading
 import weakref
 from collections import deque
 from collections.abc import AsyncIterator, Callable, Generator
-from typing import Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from ._data import Batch, Value
-from ._driver import Port, Request
-from ._errors import Invalid, again
-from ._front import (BaseSteps, BaseView, Data, bytes_of, read_events, seconds_of, when_dropped,
-                     write_of)
+from ._driver import Port, Request, Write
+from ._errors import Invalid, TimedOut, again
+from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Seconds, bytes_of, invitation_of,
+                     late, read_events, seconds_of, when_dropped, write_of)
 from ._handover import Feed
 from ._library import encode
+from ._options import Options, Path
 from ._remote import Remote
-from ._server import Option, Path, Server
+from ._server import Server
 from ._worker import Threaded, Worker
 
 __all__ = ["Node", "Steps", "View", "connect"]
+
+if sys.version_info >= (3, 11):
+    from typing import Unpack
+elif TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 T = TypeVar("T")
 
@@ -79,10 +87,20 @@ class _Reply:
     def fail(self, error: Exception) -> None:
         self._inbox.post(self.future, None, error)
 
+    async def result(self, seconds: float) -> Any:
+        if seconds == math.inf:
+            return await self.future
+        timer = self.future.get_loop().call_later(seconds, lambda: self.fail(late(seconds)))
+        try:
+            return await self.future
+        finally:
+            timer.cancel()
 
-async def _wait_for(port: Port, feed: Feed[T], seconds: float = math.inf) -> bool:
+
+async def _wait_for(port: Port, feed: Feed[T], seconds: float) -> bool:
     bell = _Reply()
     with contextlib.ExitStack() as undo:
+        undo.enter_context(port.waited())
         undo.enter_context(feed.ringing(bell))
         if seconds < math.inf:
             undo.callback(bell.future.get_loop().call_later(seconds, bell.set, True).cancel)
@@ -96,31 +114,35 @@ class Steps(BaseSteps[T], AsyncIterator[T]):
 
     async def __anext__(self) -> T:
         now = asyncio.get_running_loop().time
-        end = now() + self._timeout_s
+        began = now()
+        self._begin_step()
         while (item := self._feed.take()) is None:
             if self._feed.is_closed:
                 raise StopAsyncIteration
-            if not await _wait_for(self._port, self._feed, end - now()):
-                raise self._timed_out()
+            await _wait_for(self._port, self._feed, self._left_s(now() - began))
         return item
 
 
 class View(BaseView):
     """As gossip_node.View. It can change at any time, also between two awaits."""
 
-    def changes(self, *, timeout: float | None = None) -> Steps[set[str]]:
+    def changes(self, *, timeout: Seconds = None) -> Steps[set[str]]:
         """Yields all keys at first, and then the keys that differ since the last step."""
         return Steps(self, self._port, self._follow(), seconds_of(timeout))
 
 
-class Node:
+class Node(BaseNode):
     """As gossip_node.Node. It starts in `async with Node(...)`, or in `await Node(...)`."""
 
     _driver: Threaded | None = None  # Until the start.
     _started: Port | None = None
+    _start_s = math.inf
 
     def __init__(self, dir: Path, *, name: str | None = None, founds: bool = False,
-                 invitation: str | None = None, **options: Option) -> None:
+                 invitation: str | None = None, timeout: Seconds = None,
+                 **options: Unpack[Options]) -> None:
+        self.timeout = timeout
+        self._limit(None)
         self._driver = Server(dir, name, founds, invitation, options)
 
     @property
@@ -129,15 +151,19 @@ class Node:
             raise Invalid("the node has not started; await it, or use it in `async with`")
         return self._started
 
-    async def _call(self, call: Callable[..., None], *arguments: object) -> Any:
+    async def _call(self, seconds: float, call: Callable[..., None], *arguments: object) -> Any:
         reply, port = _Reply(), self._port
         try:
-            port.submit(call, reply, *arguments)
-            return await reply.future
+            with port.waited():
+                port.submit(call, reply, *arguments)
+                return await reply.result(seconds)
         except BaseException:
             reply.is_abandoned = True
             port.wake()
             raise
+
+    async def _write(self, write: Write) -> str:
+        return cast(str, await self._call(self._limit_of(write), self._port.driver.write, write))
 
     async def __aenter__(self) -> Node:
         if self._driver is not None:
@@ -145,7 +171,8 @@ class Node:
             port = self._started = Worker(driver, opened)
             when_dropped(self, port.stop, port.wake)
             try:
-                await opened.future
+                with port.waited():
+                    await opened.result(self._start_s)
             except BaseException:
                 port.stop()
                 raise
@@ -157,68 +184,100 @@ class Node:
     async def __aexit__(self, *exception: object) -> None:
         await self.close()
 
-    async def close(self) -> None:
+    async def close(self, *, timeout: Seconds = None) -> None:
         """Ends the node, or the connection to it. If this is cancelled, the node still ends."""
-        if self._started is not None:
-            await _wait_for(self._started, self._started.stop())
+        seconds, port = seconds_of(timeout), self._started
+        if port is not None and not await _wait_for(port, port.stop(), seconds):
+            raise late(seconds)
 
     async def publish(self, data: Data, *, once: str | None = None, received_by: int = 0,
-                      timeout: float | None = None) -> str:
+                      timeout: Seconds = None) -> str:
         """Writes an event, and returns its name once it is on disk."""
         write = write_of(None, bytes_of(data), once, received_by, timeout)
-        return cast(str, await self._call(self._port.driver.write, write))
+        return await self._write(write)
 
     async def put(self, key: str, data: Data, *, context: str | None = None,
-                  ttl: float | None = None, once: str | None = None, received_by: int = 0,
-                  timeout: float | None = None) -> str:
+                  ttl: Seconds = None, once: str | None = None, received_by: int = 0,
+                  timeout: Seconds = None) -> str:
         """Writes a value. Puts that wait at the same time share a commit."""
         write = write_of(encode(key, "key"), bytes_of(data), once, received_by, timeout, context, ttl)
-        return cast(str, await self._call(self._port.driver.write, write))
+        return await self._write(write)
 
     async def delete(self, key: str, *, context: str | None = None, once: str | None = None,
-                     received_by: int = 0, timeout: float | None = None) -> str:
+                     received_by: int = 0, timeout: Seconds = None) -> str:
         """Deletes the values of a key."""
         write = write_of(encode(key, "key"), None, once, received_by, timeout, context)
-        return cast(str, await self._call(self._port.driver.write, write))
+        return await self._write(write)
 
-    async def get(self, key: str) -> Value | None:
+    async def get(self, key: str, *, timeout: Seconds = None) -> Value | None:
         """The values of a key; None if it has none."""
-        return cast("Value | None", await self._call(self._port.driver.get, encode(key, "key")))
+        return cast("Value | None",
+                    await self._call(self._limit(timeout), self._port.driver.get, encode(key, "key")))
 
-    async def view(self, prefix: str = "") -> View:
+    async def view(self, prefix: str = "", *, timeout: Seconds = None) -> View:
         """A mapping of the keys that begin with prefix. Returns once it has them all."""
         view = View(self, self._port, prefix)
         try:
-            await self._call(self._port.driver.view, view._copy)
+            await self._call(self._limit(timeout), self._port.driver.view, view._copy)
             view._check_filled()
         except BaseException:
             view.close()
             raise
         return view
 
-    def events(self, after: str | None = None, *, accept_loss: bool = False,
-               timeout: float | None = None) -> Steps[Batch]:
+    def events(self, after: str | None = None, *, accept_loss: bool = False, follow: bool = True,
+               timeout: Seconds = None) -> Steps[Batch]:
         """Yields the events after a cursor, a token or "now" (None: all), and waits for more."""
-        return Steps(self, self._port, read_events(self._port, after, accept_loss),
+        return Steps(self, self._port, read_events(self._port, after, accept_loss, follow),
                      seconds_of(timeout))
 
-    async def token(self) -> str:
+    async def token(self, *, timeout: Seconds = None) -> str:
         """Names all events that this node holds, for wait() or events() at any node."""
-        return cast(str, await self._call(self._port.driver.token))
+        return cast(str, await self._call(self._limit(timeout), self._port.driver.token))
 
-    async def wait(self, token: str, timeout: float | None = None) -> bool:
+    async def wait(self, token: str, timeout: Seconds = None) -> bool:
         """Waits until this node and its views have all events of a token or cursor. Returns False
         after timeout seconds."""
-        return cast(bool, await self._call(self._port.driver.wait, encode(token, "token"),
-                                           seconds_of(timeout)))
+        return await self._wait(encode(token, "token"), seconds_of(timeout))
 
-    async def ask(self, request: str) -> Any:
+    async def _wait(self, token: bytes | None, seconds: float) -> bool:
+        try:
+            return cast(bool, await self._call(max(seconds, ANSWER_S), self._port.driver.wait, token, seconds))
+        except TimedOut:
+            return False
+
+    async def ask(self, request: str, *, timeout: Seconds = None) -> Any:
         """Answers a request of the local API, such as "GET /v1/status"."""
-        return await self._call(self._port.driver.ask, Request.parse(request))
+        return await self._call(self._limit(timeout), self._port.driver.ask, Request.parse(request))
+
+    async def status(self, *, timeout: Seconds = None) -> dict[str, Any]:
+        """What `gossip status --json` prints."""
+        return dict(await self.ask("GET /v1/status", timeout=timeout))
+
+    async def invite(self, *, uses: int = 1, valid_for: Seconds = None, rights: str | None = None,
+                     address: str | None = None, timeout: Seconds = None) -> str:
+        """An invitation for Node(), as `gossip invite` makes it. It is valid for an hour."""
+        request = invitation_of(uses, valid_for, rights, address)
+        return str((await self.ask(request, timeout=timeout))["invitation"])
+
+    async def wait_caught_up(self, timeout: Seconds = None) -> bool:
+        """Waits until this node and its views have what the members that answer have now, as
+        `gossip wait caught-up` does. Returns False after timeout seconds."""
+        driver, seconds = self._port.driver, seconds_of(timeout)
+        if isinstance(driver, Remote):
+            return await self._wait(None, seconds)
+        try:
+            await self.ask("GET /v1/start", timeout=max(seconds, ANSWER_S))  # Raises if it has ended.
+            # Only the node's socket answers a request that waits.
+            async with connect(os.fsdecode(cast(Server, driver).directory), timeout=max(seconds, ANSWER_S)) as own:
+                return await own._wait(None, seconds) and await self.wait(await own.token(), seconds)
+        except TimedOut:
+            return False
 
 
-def connect(dir: Path) -> Node:
+def connect(dir: Path, *, wait: Seconds = 0, timeout: Seconds = None) -> Node:
     """As gossip_node.connect(). It connects in `async with connect(...)`, or when awaited."""
     node = Node.__new__(Node)
-    node._driver = Remote(dir)
+    node.timeout = timeout
+    node._driver, node._start_s = Remote(dir, seconds_of(wait)), node._limit_of_connect(wait)
     return node

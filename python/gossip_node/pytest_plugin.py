@@ -15,7 +15,7 @@ import pytest
 if TYPE_CHECKING:
     from .sim import Sim
 
-_RUN = pytest.StashKey[tuple["Sim", Path]]()
+_runs: dict[object, tuple[Sim, Path]] = {}  # By test. pytest's stash needs version 7.
 
 
 def _seeds(text: str) -> range:
@@ -43,24 +43,24 @@ def sim(gossip_seed: int, request: pytest.FixtureRequest, tmp_path: Path) -> Ite
     from .sim import Sim
 
     with contextlib.closing(Sim(gossip_seed)) as world:
-        request.node.stash[_RUN] = world, tmp_path / "gossip"
+        _runs[request.node] = world, tmp_path / "gossip"
         yield world
-        del request.node.stash[_RUN]
+        del _runs[request.node]
 
 
 @pytest.hookimpl(trylast=True)  # type: ignore[misc]
 def pytest_runtest_call(item: pytest.Item) -> None:
     """Runs after a test that has passed, so that the last checks count as a part of it."""
-    if _RUN in item.stash:
-        item.stash[_RUN][0].finish()
+    if item in _runs:
+        _runs[item][0].finish()
 
 
 @pytest.hookimpl(hookwrapper=True)  # type: ignore[misc]
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
-    report = (yield).get_result()
-    if report.when != "call" or not report.failed or _RUN not in item.stash:
+    outcome = yield
+    if item not in _runs or (report := outcome.get_result()).when != "call" or not report.failed:
         return
-    world, out = item.stash[_RUN]
+    world, out = _runs[item]
     lines = [f"Play it again with --gossip-seeds={world.seed}"]
     try:
         world.finish(out)

@@ -19,7 +19,8 @@ from typing import Any
 from . import _library as c
 from ._errors import BY_CODE, Closed, Error, Invalid, Locked, Stopped, advise
 from ._machine import Machine, Process
-from ._server import Path, encode_path
+from ._options import Path
+from ._server import encode_path
 
 __all__ = ["Machine", "Sim"]
 

@@ -1,12 +1,15 @@
 # The Python package, by pytest. Python cannot load a library that needs a sanitizer.
 if not is_sanitized
   libraries = [libgossip_server, libgossip_sim]
-  foreach name : ['calls', 'clock', 'ends', 'page', 'sim', 'start', 'structs']
+  foreach name : ['calls', 'clock', 'ends', 'hosts', 'page', 'sim', 'start', 'structs']
     scripts += {'python_' + name: {'file': 'run.py', 'args': [gossip_command, 'test_' + name + '.py'],
-      'depends': libraries, 'quick': name != 'ends', 'timeout': 1200}}
+      'depends': libraries, 'quick': name not in ['ends', 'hosts'], 'timeout': 1200}}
   endforeach
   scripts += {'python_memory': {'file': 'run.py', 'args': [gossip_command, 'test_memory.py'],
     'depends': libraries, 'timeout': 1200, 'priority': 10, 'less': {'GOSSIP_TEST_EVENTS': '300000'}}}
+
+  scripts += {'python_servers': {'file': 'run.py', 'args': [gossip_command, 'test_servers.py'],
+    'depends': libraries, 'timeout': 1200, 'less': {'PYTEST_ADDOPTS': '-k "uwsgi-master or uvicorn"'}}}
 
   # With the options of this build, so that ccache has all objects.
   setup_args = []
@@ -16,7 +19,7 @@ if not is_sanitized
   for_pip = {'CC': compiler, 'PIP_CONFIG_SETTINGS': 'setup-args=' + ' '.join(setup_args)}
   scripts += {'python_install': {'file': 'run.py', 'args': [gossip_command, 'test_install.py'],
     'depends': libraries, 'env': for_pip, 'timeout': 1800, 'priority': 10,
-    'less': {'PYTEST_ADDOPTS': '-k "not (installed and (git or wheel))"'}}}
+    'less': {'PYTEST_ADDOPTS': '-k "not (installed and (git or wheel)) and not minimal"'}}}
 
   foreach program : benchmarks
     if program.name() == 'benchmark_load'

@@ -4,6 +4,7 @@ import asyncio
 import gc
 import os
 import threading
+from datetime import datetime, timedelta, timezone
 
 import pytest
 from support import PATIENCE, QUICK, gossip, take, until
@@ -250,8 +251,81 @@ def test_a_wait_ends_without_the_events(place, node):
         apart.put("k", b"")
         assert node.wait(apart.token(), 0) is False
         assert node.wait(apart.token(), 0.03) is False
-        with pytest.raises(gossip_node.NotFound, match="not here yet"):
+        with pytest.raises(gossip_node.NotFound, match="not here yet") as raised:
             node.put("k", b"", context=apart.get("k").context)
+        assert isinstance(raised.value, gossip_node.Temporary)
+
+
+def test_a_reader_skips_what_its_cursor_covers_at_a_node_that_lags(place, node):
+    with gossip_node.Node(place.folder / "n2", name="n2", invitation=node.invite(), **QUICK) as ahead:
+        ahead.publish(b"old")
+        assert node.wait(ahead.token(), PATIENCE)
+    (place.folder / "cut").write_text("both * cut\n")
+    with gossip_node.Node(place.folder / "n2", **QUICK, allow_faults=True, faults=place.folder / "cut") as ahead:
+        ahead.publish(b"covered")
+        token = ahead.token()
+        ahead.publish(b"new")
+    assert [event for batch in node.events(token, follow=False) for event in batch] == []
+    events = node.events(token, timeout=PATIENCE)
+    with gossip_node.Node(place.folder / "n2", **QUICK, join=node.status()["address"]):
+        assert [event.data for event in take(events, 1)[0]] == [b"new"]
+
+
+def test_reading_up_to_now(node):
+    assert list(node.events(follow=False)) == []
+    node.publish(b"one")
+    node.put("k", b"two")
+    batches = list(node.events(follow=False))
+    assert [event.data for batch in batches for event in batch] == [b"one", b"two"]
+    assert list(node.events(batches[-1].cursor, follow=False)) == []
+
+
+def test_a_step_without_a_wait_gives_what_is_stored(node, monkeypatch):
+    monkeypatch.setattr(gossip_node._front, "ANSWER_S", PATIENCE * 10)
+    node.put("k", b"")
+    events = node.events(timeout=0)
+    assert next(node.view().changes(timeout=0)) == {"k"}
+    for i in range(1, 4):
+        assert take(events, 1)[0][0].dot == f"n1:{i}"
+        with pytest.raises(gossip_node.TimedOut):
+            next(events)
+        node.publish(b"")
+
+
+def test_authors_and_times(place, node):
+    began = datetime.now(timezone.utc) - timedelta(seconds=1)
+    other, view = place.start("n2", node), node.view()
+    node.put("k", b"first", ttl=timedelta(days=1))
+    context = node.get("k").context
+    assert other.wait_caught_up(timedelta(seconds=PATIENCE)) and other.get("k").author == "n1"
+    node.put("k", b"n1", context=context)
+    other.put("k", b"n2", context=context)
+    assert node.wait_caught_up(PATIENCE)
+    written = {event.data: (event.author, event.time) for event in take(node.events(), 3)[0]}
+    for value in view["k"], node.get("k"):
+        assert list(zip(value.authors, value.times)) == [written[data] for data in value.all]
+        assert value.author == value.data.decode() and began < value.time <= datetime.now(timezone.utc)
+        assert value == gossip_node.Value(value.all, value.context)
+
+
+def test_a_node_alone_in_its_cluster_does_not_catch_up(place, node):
+    other = place.start("n2", node)
+    assert node.wait_caught_up(PATIENCE) and node.status()["node"] == "n1"
+    other.ask("POST /v1/stop")
+    until(lambda: node.wait_caught_up(0.05) is False)
+
+
+def test_invite(node):
+    assert node.invite(uses=3, valid_for=timedelta(minutes=1), rights="admit").startswith("gossip1_")
+    [made] = node.ask("GET /v1/invitations")
+    assert (made["uses"], made["rights"]) == (3, "admit")
+
+
+def test_with_closes_views_and_iterators(node):
+    view, events = node.view(), node.events()
+    with getattr(view, "inner", view) as entered, getattr(events, "inner", events):
+        assert entered.is_live
+    assert not view.is_live and list(events) == []
 
 
 def test_ask(node):
@@ -270,8 +344,9 @@ def test_after_the_close(node):
     node.close()
     assert list(events) == [] and view["k"].data == b"v"
     for call in lambda: node.put("k", b""), node.view, node.events, view.changes:
-        with pytest.raises(gossip_node.Closed):
+        with pytest.raises(gossip_node.Closed) as raised:
             call()
+        assert not isinstance(raised.value, gossip_node.Temporary)
 
 
 @pytest.mark.parametrize("place", ["node", "node-aio"], indirect=True)
@@ -294,8 +369,9 @@ def test_views_and_events_outlast_the_service(place, node, end):
     place.services["n1"].wait()
     until(lambda: not view.is_live)
     assert list(view) == ["kept", "old"]
-    with pytest.raises(gossip_node.Stopped, match="no node runs"):
+    with pytest.raises(gossip_node.Stopped, match="no node runs") as raised:
         node.put("lost", b"")
+    assert isinstance(raised.value, gossip_node.Temporary)
     with gossip_node.Node(place.folder / "n1", **QUICK) as meanwhile:
         meanwhile.delete("old")
     place.serve("n1")

@@ -157,6 +157,7 @@ def test_children_of_fork_hang_nothing(directory, opening):
         import sqlite3, threading, warnings
         warnings.simplefilter("ignore", DeprecationWarning)
         node = gossip_node.{opening}
+        node.publish(b"")
         view, events, ends = node.view("k"), node.events(), threading.Event()
         def write():
             while not ends.is_set():
@@ -168,9 +169,9 @@ def test_children_of_fork_hang_nothing(directory, opening):
                 for call in node.token, lambda: len(view), lambda: next(events):
                     try:
                         call()
-                        os._exit(1)
+                        assert {opening.startswith("connect")}
                     except gossip_node.Child:
-                        pass
+                        assert {opening.startswith("Node")}
                 node.close()
                 sqlite3.connect(":memory:").execute("SELECT 1").connection.close()
                 gossip_node.connect(sys.argv[1]).put(f"k{{i}}", b"")
@@ -191,10 +192,11 @@ def test_a_call_that_is_queued_at_the_fork_ends_in_the_child(directory, opening)
     with program(f"""
         node = gossip_node.{opening}
         with gossip_node._worker._gate:  # The node's thread begins no turn meanwhile.
-            events, pid = node.events(timeout=5), os.fork()
+            events, pid = node.events(timeout=0.01), os.fork()
         os.waitpid(pid, 0) if pid else next(events)
         """, directory) as child:
-        assert "gossip_node.Child: " in child.communicate(timeout=PATIENCE)[1]
+        kind = "TimedOut" if opening.startswith("connect") else "Child"
+        assert f"gossip_node.{kind}: " in child.communicate(timeout=PATIENCE)[1]
 
 
 def test_a_node_starts_again_while_a_child_of_the_killed_one_lives(directory):

@@ -1,6 +1,7 @@
 """The three ways to install, each into a new virtual environment and without an index."""
 
 import contextlib
+import email
 import os
 import re
 import shutil
@@ -10,6 +11,8 @@ import tarfile
 
 import pytest
 from support import ROOT, process, until
+
+DEBOOTSTRAP = "/usr/sbin/debootstrap"
 
 # Puts keys without end and prints each, or else waits for the token and prints what it holds.
 PEER = """
@@ -90,7 +93,8 @@ def test_a_cluster_of_what_was_installed(way, checkout, tmp_path):
     else:
         run("python3", "-m", "venv", venv)
     if way == "git":
-        run(venv / "bin/pip", "install", f"git+file://{checkout}")
+        run(venv / "bin/pip", "install", "--config-settings", os.environ.get("PIP_CONFIG_SETTINGS", "a=b"),
+            "--config-settings", "bundle=no", f"git+file://{checkout}")
     elif way == "wheel":
         run(venv / "bin/pip", "wheel", checkout)
         run(venv / "bin/pip", "install", *tmp_path.glob("gossip_node-*.whl"))
@@ -98,6 +102,7 @@ def test_a_cluster_of_what_was_installed(way, checkout, tmp_path):
     shutil.rmtree(checkout)
     check_cluster(venv / "bin/python", venv / "bin/gossip")
     check_tools(venv)
+    check_tag(venv, way != "git" and shutil.which("patchelf") is not None)
     run(venv / "bin/pip", "uninstall", "--yes", "gossip-node")
     assert not list(venv.rglob("*gossip*"))
 
@@ -131,11 +136,23 @@ def check_cluster(python, gossip):
         until(lambda: run(gossip, "keys", "--dir", "c").split() == held[0])
 
 
+def check_tag(venv, is_bundled):
+    """A manylinux wheel loads only the C library from the system, and none that is too new."""
+    [packages] = venv.glob("lib/*/site-packages")
+    tag = re.search(r"Tag: py3-none-manylinux_2_(\d+)", next(packages.glob("gossip*/WHEEL")).read_text())
+    assert bool(tag) == is_bundled
+    for file in [*packages.glob("gossip_node/lib*"), packages / "gossip_node/gossip"] if tag else []:
+        outside = [name for name, path in re.findall(r"(\S+) => (\S+)", run("ldd", file)) if str(venv) not in path]
+        assert set(outside) <= {"libc.so.6", "libm.so.6"}, file
+        assert max(map(int, re.findall(r"GLIBC_2\.(\d+)", run("objdump", "-T", file)))) <= int(tag[1])
+
+
 def check_tools(venv):
     """pytest finds the fixture, and it has its library. Type checkers find py.typed."""
     [packages] = venv.glob("lib/*/site-packages")
     assert (packages / "gossip_node/py.typed").is_file()
-    (venv.parent / "test_mine.py").write_text("def test_it(sim):\n    sim.do('nodes 2')\n")
+    (venv.parent / "test_mine.py").write_text("def test_it(sim):\n    sim.program(lambda machine: machine.connect('a.db'))\n"
+                                              "    sim.do('nodes 2\\nat 1s')\n")
     assert "2 passed" in run(sys.executable, "-m", "pytest", "--gossip-seeds=1..2", "test_mine.py",
                              env=os.environ | {"PYTHONPATH": str(packages)})
 
@@ -154,9 +171,39 @@ def test_what_is_missing_is_named_with_the_line_that_installs_it(tmp_path):
     assert set(packages) == set(setup.split()) - {"python3", "curl", "scdoc"}
 
 
-def test_a_source_archive(checkout, tmp_path):
-    name = run(sys.executable, "-c", f"import backend; print(backend.build_sdist({str(tmp_path)!r}))",
-               cwd=checkout / "python")
-    with tarfile.open(name) as archive:
-        inside = {path.partition("/")[2] for path in archive.getnames()}
-    assert {"PKG-INFO", "pyproject.toml", "meson.build", "python/backend.py"} <= inside
+def test_a_source_archive_builds_itself_without_git(checkout, tmp_path):
+    def build(tree, place):
+        place.mkdir()
+        name = run(sys.executable, "-c", f"import backend; print(backend.build_sdist({str(place)!r}))",
+                   cwd=tree / "python")
+        with tarfile.open(place / name) as archive:
+            archive.extractall(place)
+            return {entry.name.partition("/")[2]: (entry.mode, entry.size) for entry in archive}
+
+    inside = build(checkout, tmp_path / "first")
+    assert {"pyproject.toml", "meson.build", "python/backend.py"} <= set(inside)
+    assert inside["PKG-INFO"][0] == 0o644 and inside["scripts/test"][0] == 0o755
+    [tree] = [path for path in (tmp_path / "first").iterdir() if path.is_dir()]
+    (tree / "cluster.key").write_text("no part of it")
+    assert build(tree, tmp_path / "second") == inside
+    metadata = email.message_from_string((tree / "PKG-INFO").read_text())
+    assert metadata["Description-Content-Type"] == "text/markdown" and "connect(" in metadata.get_payload()
+
+
+def test_the_wheel_on_a_minimal_debian(checkout, tmp_path):
+    sources = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Codename: bookworm").split()
+    if os.geteuid() != 0 or not sources or not shutil.which("patchelf") or not os.path.exists(DEBOOTSTRAP):
+        pytest.skip("it needs root on Debian 12, patchelf and debootstrap")
+    root = tmp_path / "root"
+    run(DEBOOTSTRAP, "--variant=minbase", "--include=python3-venv", "bookworm", root, sources[0],
+        env=os.environ | {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin"})
+    assert not [*root.glob("usr/bin/gcc*"), *root.glob("usr/lib/*/libsodium*"), *root.glob("usr/lib/*/libmicro*")]
+    run(sys.executable, "-m", "pip", "wheel", "--wheel-dir", root, checkout)
+    [wheel] = root.glob("gossip_node-*-py3-none-manylinux_2_*.whl")
+    program = re.search(r"(?s)```python\n(.*?)```", (ROOT / "README.md").read_text())[1]
+    (root / "readme.py").write_text(program)
+    # Its own network, since the program listens on all addresses.
+    said = run("unshare", "--net", "--mount", "--pid", "--fork", f"--root={root}", "--mount-proc", "sh", "-ec", f"""
+        python3 -m venv /venv; /venv/bin/pip install -q /{wheel.name}
+        /venv/bin/python readme.py 2>log; /venv/bin/gossip get --dir n1 flag/pay""")
+    assert said.split() == ["b'on'", "on"]

@@ -20,7 +20,7 @@ def run(folder, text, *words, code=0):
 
 
 def test_the_examples(tmp_path):
-    first, second, of_service, of_pytest = BLOCKS
+    first, second, of_service, _, _, of_pytest = BLOCKS  # test_servers.py runs the recipes.
     run(tmp_path, first)
     run(tmp_path, second)
     assert gossip("get", "--dir", tmp_path / "n1", "flag/pay") == "off"

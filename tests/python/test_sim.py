@@ -301,6 +301,16 @@ def test_ctrl_c_ends_a_long_run(body):
     assert complaint.endswith("\nKeyboardInterrupt\n") and "ignored" not in complaint
 
 
+def test_the_plugin_needs_nothing_of_pytest_7(tmp_path):
+    (tmp_path / "test_other.py").write_text("def test_other(): pass\n")
+    with program("""
+        import pytest
+        del pytest.StashKey
+        sys.exit(pytest.main(["-p", "gossip_node.pytest_plugin", "-p", "no:cacheprovider", sys.argv[1]]))
+        """, tmp_path) as child:
+        assert "1 passed" in child.communicate(timeout=PATIENCE)[0]
+
+
 def test_the_fixture_runs_each_seed_and_keeps_a_failed_run(tmp_path):
     (tmp_path / "test_mine.py").write_text("""
 def test_seed(sim):

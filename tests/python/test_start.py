@@ -2,12 +2,16 @@
 
 import asyncio
 import gc
+import logging
 import os
 import pickle
+import re
 import threading
+import typing
+from datetime import timedelta
 
 import pytest
-from support import QUICK, gossip, program, service, until
+from support import PATIENCE, QUICK, ROOT, gossip, program, service, until
 
 import gossip_node
 from gossip_node import Node, aio, connect
@@ -28,11 +32,60 @@ def test_a_failed_start_says_why(tmp_path, kind, said, options):
         Node(tmp_path / "n1", **QUICK, **options)
 
 
+@pytest.mark.parametrize("options", [{"keep": "lots"}, {"listen": "nowhere"}, {"listen": True}, {"kep": 1},
+                                     {"join": ["a:1", "b"]}, {"advertise": "c"}, {"period": timedelta(hours=1)},
+                                     {"store_max": timedelta(days=1)}, {"timeout": -1}], ids=str)
+def test_a_wrong_option_makes_nothing(tmp_path, options):
+    with pytest.raises(gossip_node.Invalid, match=next(iter(options)).replace("_", "-")):
+        Node(tmp_path / "n1", name="n1", founds=True, **QUICK | options)
+    assert not list(tmp_path.iterdir())
+
+
+def test_the_typed_options_are_the_rows_of_the_node():
+    table = (ROOT / "cmd/server/node/options.c").read_text().partition("node_option_table[] = {")[2]
+    rows = {row.partition('"')[0].replace("-", "_"): row for row in table.split('.name = "')[1:]}
+    hints = typing.get_type_hints(gossip_node.Options)
+    assert set(hints) == set(rows) - {"check"}
+    for name, hint in hints.items():
+        row, hint = rows[name], str(hint)
+        assert ("Sequence" in hint) == (".repeats" in row), name
+        assert ("bool" in hint) == (".value" not in row), name
+        assert ("timedelta" in hint) == ('"TIME"' in row or name == "keep"), name
+        if "Literal" in hint:
+            assert re.findall(r"'(.*?)'", hint) == re.search(r'\.words = "(.*?)"', row)[1].split()
+
+
+def test_the_version():
+    assert gossip("--version").split()[1] == gossip_node.__version__
+
+
+def test_the_log_goes_to_logging(tmp_path, caplog, capfd):
+    caplog.set_level(logging.INFO, "gossip_node")
+    Node(tmp_path / "n1", name="n1", founds=True, listen="127.0.0.1:0", keep=timedelta(days=2)).close()
+    until(lambda: caplog.records and caplog.records[-1].gossip["event"] == "stopped")
+    assert any(re.match('ready .*"127.0.0.1:', text) for text in caplog.messages)
+    assert capfd.readouterr().err == ""
+    Node(tmp_path / "n1", listen="127.0.0.1:0", log_format="json").close()
+    assert '"event":"ready"' in capfd.readouterr().err
+
+
+def test_connect_waits_for_a_node_that_starts(tmp_path):
+    async def main():
+        start = asyncio.ensure_future(aio.connect(tmp_path / "n1", wait=PATIENCE))
+        with pytest.raises(gossip_node.Away):
+            connect(tmp_path / "n1", wait=timedelta(milliseconds=50))
+        with Node(tmp_path / "n1", name="n1", founds=True, **QUICK):
+            async with await start as node:
+                await node.token()
+
+    asyncio.run(main())
+
+
 def test_one_node_to_a_directory(tmp_path):
     with pytest.raises(gossip_node.Stopped, match="no node runs on .*n1; start one"):
         connect(tmp_path / "n1")
     with Node(tmp_path / "n1", name="n1", founds=True, restorable=True, page=None, **QUICK):
-        with pytest.raises(gossip_node.Locked):
+        with pytest.raises(gossip_node.Locked, match=r"connect\(\)"):
             Node(tmp_path / "n1", **QUICK)
 
 
@@ -110,3 +163,13 @@ def test_connect_needs_no_library_and_node_names_the_missing_one(tmp_path):
         said, complaint = child.communicate(timeout=60)
     assert said == "n1:1 b'v' {'n1': 1}\n"
     assert "gossip_node.NotFound: cannot load" in complaint and "libgossip-server0" in complaint
+
+
+@pytest.mark.parametrize("file, package", [("libsqlite3.so.0", "libsqlite3-0"), ("libprotobuf-c.so.1", "libprotobuf-c1")])
+def test_a_missing_library_is_named_by_its_package(monkeypatch, file, package):
+    def load(path):
+        raise OSError(f"{file}: cannot open shared object file: No such file or directory")
+
+    monkeypatch.setattr("ctypes.CDLL", load)
+    with pytest.raises(gossip_node.NotFound, match=f"apt-get install {package}$"):
+        gossip_node._library._load("server", {})
