@@ -213,7 +213,7 @@ _BY_EXIT: dict[tuple[int, int], type[Error]] = {
 _AT_503: dict[type[Error], type[Error]] = {Limit: Busy, NotFound: NotYet, Stopped: Away}
 _BY_STATUS: dict[int, type[Error]] = {
     400: Invalid, 403: Permission, 404: NotFound, 405: Invalid, 409: Exists, 410: Pruned,
-    413: Limit, 414: Invalid, 500: Io, 501: Observer, 504: TimedOut, 507: Full}
+    413: Limit, 414: Invalid, 500: Io, 501: Observer, 503: Temporary, 504: TimedOut, 507: Full}
 
 
 def advise(kind: type[Error], doing: str) -> Error:

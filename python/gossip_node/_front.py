@@ -136,7 +136,7 @@ class BaseSteps(_Closing, Generic[T]):
 
     def _left_s(self, spent_s: float) -> float:
         """How long a step may still wait. Events that are stored already get time to come."""
-        is_looking = self._feed.asked != self._feed.answered
+        is_looking = self._feed.asked > self._feed.answered
         left_s = max(self._timeout_s, ANSWER_S * is_looking) - spent_s
         if left_s <= 1e-6 and not self._feed.is_ready:
             raise TimedOut(f"nothing has come for {self._timeout_s} s; ask again to wait on")
@@ -151,7 +151,8 @@ class BaseView(_Closing, Mapping[str, Value]):
     @property
     def is_live(self) -> bool:
         """False once it is closed, and while its node is away or stalls. It keeps its values."""
-        return not self._copy.is_over and self._port.refresh() and self._copy.is_live and not self._copy.is_over
+        copy = self._copy
+        return not copy.is_over and self._port.refresh() and copy.is_live and not copy.is_over
 
     def copy(self) -> dict[str, Value]:
         """All values of one moment, sorted by key. Two look-ups, or dict(view), may see two."""

@@ -10,6 +10,7 @@ import logging
 import math
 import os
 import select
+import sys
 import time
 import weakref
 from collections import deque
@@ -489,7 +490,7 @@ class Remote(Threaded):
                         raise Old("cannot read events: the node is too old for follow=False; start it "
                                   "with this version")
                     if is_old:
-                        feed.answer(asked)
+                        feed.answer(sys.maxsize)  # It cannot say, so no step waits for that.
                     elif notice and feed.answered == 0:
                         self._log(logging.WARNING, notice)
                     yield from self._read_stream(reader, stream, asked)

@@ -101,7 +101,7 @@ def may_wait() -> bool:
 def forget_threads() -> None:
     """In a child of fork()."""
     threads.clear()
-    _inside.clear()
+    _inside[:] = [get_native_id()] * _inside.count(get_native_id())
 
 
 def green() -> Any:
@@ -119,8 +119,8 @@ def refuse_eventlet() -> None:
 def is_uwsgi_master() -> bool:
     """Whether uWSGI will fork this process. It does not tell Python, so a child hangs for good if
     another thread was waiting for the GIL."""
-    uwsgi = sys.modules.get("uwsgi")
-    return hasattr(uwsgi, "numproc") and uwsgi is not None and uwsgi.worker_id() == 0 and (
+    uwsgi: Any = sys.modules.get("uwsgi")
+    return hasattr(uwsgi, "numproc") and uwsgi.worker_id() == uwsgi.mule_id() == 0 and (
         uwsgi.numproc > 1 or uwsgi.masterpid() > 0)
 
 

@@ -262,21 +262,20 @@ def _changing(is_paused: bool = False) -> Iterator[bool]:
     """Put it around the start and end of a thread. It notices a fork that Python was not told of.
     False: the caller is a destructor, which must not wait for its turn."""
     global _gate, _paused, _pid
-    lock = _locks.setdefault(os.getpid(), _system.Lock())
-    if not lock.acquire(_system.may_wait()):
-        yield False
-        return
-    try:
-        if is_child := _pid != os.getpid():
-            _system.forget_threads()
-        with _system.inside():
-            if is_child:
+    lock, may_wait = _locks.setdefault(os.getpid(), _system.Lock()), _system.may_wait()
+    with _system.inside():
+        if not lock.acquire(may_wait):
+            yield False
+            return
+        try:
+            if _pid != os.getpid():
+                _system.forget_threads()
                 _gate, _paused, _pid = _system.RLock(), contextlib.ExitStack(), os.getpid()
                 while _workers:
                     _workers.pop()._orphan(is_paused)
             yield True
-    finally:
-        lock.release()
+        finally:
+            lock.release()
 
 
 def _adopt(is_paused: bool = False) -> None:

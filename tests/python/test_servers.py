@@ -123,4 +123,5 @@ def test_a_flag_reaches_every_worker(name, tmp_path, monkeypatch):
 def test_one_node_in_three_workers_says_what_to_do(name, tmp_path):
     gossip("init", "--dir", tmp_path / "n1", "--name", "n1")
     with server(name, tmp_path, f"import gossip_node\nnode = gossip_node.Node('n1', **{QUICK})\napp = print"):
-        until(lambda: "connect()" in (tmp_path / "log").read_text())
+        said = "share a node by connect()" if name == "gunicorn" else "under uWSGI a Node needs"
+        until(lambda: said in (tmp_path / "log").read_text())
