@@ -305,7 +305,7 @@ def test_the_plugin_needs_nothing_of_pytest_7(tmp_path):
     (tmp_path / "test_other.py").write_text("def test_other(): pass\n")
     with program("""
         import pytest
-        del pytest.StashKey
+        vars(pytest).pop("StashKey", None)
         sys.exit(pytest.main(["-p", "gossip_node.pytest_plugin", "-p", "no:cacheprovider", sys.argv[1]]))
         """, tmp_path) as child:
         assert "1 passed" in child.communicate(timeout=PATIENCE)[0]
