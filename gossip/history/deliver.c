@@ -68,8 +68,8 @@ static int save_mentions(struct gossip_node *node, struct author *author, const 
         int error;
 
         /* Own events can also come from peers, after our store has lost them. */
-        if (author->stored.number == node->self && node->has_told) {
-            error = gossip_vclock_raise(&node->told, named, entry.seq);
+        if (author->stored.number == node->self && node->deliveries.has_told) {
+            error = gossip_vclock_raise(&node->deliveries.told, named, entry.seq);
             if (error < 0)
                 return error;
         }
@@ -106,10 +106,8 @@ static int note_ttl(struct gossip_node *node, struct author *author, const struc
         author->expired_ms = node->now_ms;
         return GOSSIP_OK;
     }
-    node->last_ttl = delivery;
-    return batch_save(&node->batch,
-                      &(struct gossip_record){.kind = GOSSIP_RECORD_META,
-                                              .as.meta = {.name = "ttl", .number = delivery}});
+    node->deliveries.last_ttl = delivery;
+    return batch_save_number(&node->batch, "ttl", delivery);
 }
 
 int deliver_event(struct gossip_node *node, uint32_t number, const struct chain *chain,
@@ -152,7 +150,7 @@ int deliver_event(struct gossip_node *node, uint32_t number, const struct chain 
     author->head_sealed = seal != NULL;
     author_stir(&node->authors, author);
     node->delivery++;
-    node->recent[node->delivery % RECENT_DELIVERIES] = number;
+    node->deliveries.recent[node->delivery % RECENT_DELIVERIES] = number;
     error = departure_note(node, author, frame);
     return error < 0 ? error : issued_note(node, number, frame);
 }
@@ -273,7 +271,7 @@ static int deliver_author(struct gossip_node *node, uint32_t number)
             author->blocked = true;
             if (author->asked_seq != author->waits_seq ||
                 memcmp(author->asked_id, author->waits_id, GOSSIP_ID_SIZE) != 0)
-                node->has_new_wait = true;
+                held_note_wait(&node->held, true);
             return delivered;
         case CONTEXT_INVALID:
             error = refuse(node, author);
@@ -286,7 +284,7 @@ static int deliver_author(struct gossip_node *node, uint32_t number)
                               event->has_seal ? event->seal : NULL);
         if (error < 0)
             return error;
-        senders_note(&node->senders, node->delivery, event->source, event->is_pulled);
+        senders_note(&node->deliveries.senders, node->delivery, event->source, event->is_pulled);
         error = note_stamp(node, author, event->chain.seq, frame.hlc);
         if (error < 0)
             return error;
@@ -347,4 +345,43 @@ int deliver_waiting(struct gossip_node *node, uint32_t number)
         }
     } while (moved);
     return GOSSIP_OK;
+}
+
+int deliver_find_told(struct gossip_node *node)
+{
+    const struct author *self = node->authors.items[node->self];
+    const struct gossip_vclock *told;
+    int error = GOSSIP_OK;
+
+    if (node->deliveries.has_told)
+        return GOSSIP_OK;
+    if (self->stored.have > 0) {
+        error = context_of(&node->contexts, node->self, self->stored.have, &told);
+        if (error >= 0)
+            error = gossip_vclock_copy(&node->deliveries.told, told);
+    }
+    node->deliveries.has_told = error >= 0;
+    return error;
+}
+
+void deliver_note_epoch(struct gossip_node *node)
+{
+    gossip_vclock_clear(&node->deliveries.told);
+    node->deliveries.has_told = true;
+}
+
+void deliver_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct author *author = sample->author;
+    uint32_t number = author->stored.number;
+
+    /* That exhibit is there to show that the checker finds it. */
+    if (MUSEUM(MERGE_DIGEST))
+        return;
+    assert(!author->dirty);
+    assert(gossip_vclock_get(&node->have, number) == author_have(author));
+    assert(author->tail.seq == author->stored.have + author->held_count);
+    assert(author->held_first == NULL || author->blocked);
+    assert(gossip_vclock_get(&node->deliveries.told, number) <= author->stored.have ||
+           author->stored.cut != 0);
 }

@@ -1,5 +1,6 @@
 #include "gossip/members/revocations.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,7 +10,6 @@
 #include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
 #include "gossip/members/standing.h"
-#include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 
 /* Meta records: the ids of the fresh revocations, or 0 for none and 1 for too many; how many all
@@ -37,24 +37,14 @@ static struct signed_record *find(const struct gossip_node *node, const uint8_t 
                : node->records.items[records_place(&node->records, id)];
 }
 
-static int save_number(struct gossip_node *node, const char *name, uint64_t number)
-{
-    return batch_save(&node->batch,
-                      &(struct gossip_record){.kind = GOSSIP_RECORD_META,
-                                              .as.meta = {.name = name, .number = number}});
-}
-
 static int set_alarm(struct gossip_node *node, struct signed_record *record, bool is_alarm)
 {
-    char *name = arena_alloc(&node->batch.arena, ALARM_NAME_SIZE);
+    char name[ALARM_NAME_SIZE];
 
-    if (name == NULL)
-        return GOSSIP_ERR_NOMEM;
-    memcpy(name, alarm_prefix, sizeof(alarm_prefix));
-    hex_write(record->id, GOSSIP_ID_SIZE, name + sizeof(alarm_prefix) - 1);
+    hex_write_after(alarm_prefix, record->id, GOSSIP_ID_SIZE, name);
     node->revocations.alarms = node->revocations.alarms - record->is_alarm + is_alarm;
     record->is_alarm = is_alarm;
-    return save_number(node, name, is_alarm);
+    return batch_save_number(&node->batch, name, is_alarm);
 }
 
 static void set_fresh(struct gossip_node *node, bool is_fresh)
@@ -67,7 +57,6 @@ static void set_fresh(struct gossip_node *node, bool is_fresh)
 static int save_fresh(struct gossip_node *node)
 {
     uint8_t ids[FRESH_IDS_MAX][GOSSIP_ID_SIZE];
-    struct gossip_record meta = {.kind = GOSSIP_RECORD_META, .as.meta.name = fresh_name};
     size_t count = 0;
 
     for (size_t i = 0; i < node->records.count && count <= FRESH_IDS_MAX; i++) {
@@ -79,10 +68,8 @@ static int save_fresh(struct gossip_node *node)
     }
     node->revocations.has_fresh = count > 0;
     if (count == 0 || count > FRESH_IDS_MAX)
-        return save_number(node, fresh_name, count > 0);
-    meta.as.meta.size = count * GOSSIP_ID_SIZE;
-    meta.as.meta.bytes = arena_copy(&node->batch.arena, ids, meta.as.meta.size);
-    return meta.as.meta.bytes == NULL ? GOSSIP_ERR_NOMEM : batch_save(&node->batch, &meta);
+        return batch_save_number(&node->batch, fresh_name, count > 0);
+    return batch_save_bytes(&node->batch, fresh_name, ids, count * GOSSIP_ID_SIZE);
 }
 
 static void load_fresh(struct gossip_node *node, const struct gossip_meta_record *meta)
@@ -110,14 +97,13 @@ static bool is_revoked_node(const struct gossip_node *node, const uint8_t *key)
     if (standing_is_long_out(node, key) ||
         (peer != NULL && peer->has_left &&
          (peer->left_ms == 0 ||
-          node->now_ms - peer->left_ms >= LEAVING_PERIODS * (uint64_t)node->period_ms)))
+          node->now_ms - peer->left_ms >= node_periods(node, LEAVING_PERIODS))))
         return true;
     for (size_t i = 0; (alarm = revocations_alarm(node, i)) != NULL; i++) {
         struct certificate certificate;
-        struct wire_arena arena;
 
-        if (certificate_read(node->crypto, &arena, alarm->bytes, alarm->size, &certificate) &&
-            !certificate.has_issuer && memcmp(certificate.key, key, GOSSIP_KEY_SIZE) == 0)
+        if (record_certificate(node->crypto, alarm, &certificate) && !certificate.has_issuer &&
+            memcmp(certificate.key, key, GOSSIP_KEY_SIZE) == 0)
             return true;
     }
     return false;
@@ -179,10 +165,7 @@ static bool is_late_renewal(const struct gossip_node *node, const struct signed_
 static bool read_dismissal(const struct gossip_node *node, const struct signed_record *record,
                            struct eviction *ret_eviction)
 {
-    struct wire_arena arena;
-
-    return !record->is_alarm &&
-           eviction_read(node->crypto, &arena, record->bytes, record->size, ret_eviction) &&
+    return !record->is_alarm && record_eviction(node->crypto, record, ret_eviction) &&
            memcmp(ret_eviction->key, node->identity->cluster, GOSSIP_KEY_SIZE) == 0 &&
            (!ret_eviction->has_issuer || members_may_evict(node, ret_eviction->issuer)) &&
            !is_late_eviction(node, record, ret_eviction);
@@ -221,12 +204,11 @@ static bool is_late(const struct gossip_node *node, const struct signed_record *
 {
     struct certificate certificate;
     struct eviction eviction;
-    struct wire_arena arena;
     struct renewal renewal;
 
-    if (certificate_read(node->crypto, &arena, record->bytes, record->size, &certificate))
+    if (record_certificate(node->crypto, record, &certificate))
         return is_late_certificate(node, record, &certificate);
-    if (eviction_read(node->crypto, &arena, record->bytes, record->size, &eviction))
+    if (record_eviction(node->crypto, record, &eviction))
         return is_late_eviction(node, record, &eviction);
     return renewal_read(node->crypto, record->bytes, record->size, &renewal) &&
            is_late_renewal(node, record, &renewal);
@@ -287,13 +269,12 @@ bool revocations_ask(struct gossip_node *node, size_t most)
     size_t count = 0;
 
     for (size_t i = 0; i < node->peers.count && count < most; i++) {
-        struct peer *peer = node->peers.items[(node->next_peer + i) % node->peers.count];
+        struct peer *peer = node->peers.items[(node->turns.next_peer + i) % node->peers.count];
 
         if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE ||
             !revocations_lacks(node, peer))
             continue;
-        peer_want_exchange(peer);
-        peer_stir(&node->peers, peer);
+        peer_want_exchange(&node->peers, peer);
         count++;
     }
     return count > 0;
@@ -315,7 +296,7 @@ int revocations_note_member(struct gossip_node *node)
     if (node->revocations.complete == 0)
         return GOSSIP_OK;
     node->revocations.complete = 0;
-    return save_number(node, complete_name, 0);
+    return batch_save_number(&node->batch, complete_name, 0);
 }
 
 int revocations_note_same(struct gossip_node *node, struct peer *peer)
@@ -325,10 +306,10 @@ int revocations_note_same(struct gossip_node *node, struct peer *peer)
 
     peer->holdings.records = node->records.count;
     peer->holdings.revocations = count;
-    if (node->read_only)
+    if (node->space.is_read_only)
         return GOSSIP_OK;
     if (node->revocations.has_fresh) {
-        int error = save_number(node, fresh_name, 0);
+        int error = batch_save_number(&node->batch, fresh_name, 0);
 
         set_fresh(node, false);
         if (error < 0)
@@ -341,7 +322,12 @@ int revocations_note_same(struct gossip_node *node, struct peer *peer)
             return GOSSIP_OK;
     }
     node->revocations.complete = count;
-    return save_number(node, complete_name, count);
+    return batch_save_number(&node->batch, complete_name, count);
+}
+
+void revocations_doubt_same(struct peer *peer)
+{
+    peer->holdings.records = 0;
 }
 
 /* ---- Starting. ---- */
@@ -374,4 +360,17 @@ void revocations_load(struct gossip_node *node, const struct gossip_meta_record 
         record->is_alarm = true;
         node->revocations.alarms++;
     }
+}
+
+void revocations_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct holdings *holdings = sample->peer == NULL ? NULL : &sample->peer->holdings;
+    size_t alarms = 0;
+
+    assert(node->revocations.complete <= count_revocations(node));
+    assert(holdings == NULL || (holdings->revocations <= count_revocations(node) &&
+                                holdings->records <= node->records.count));
+    for (size_t i = 0; i < node->records.count && sample->is_whole; i++)
+        alarms += node->records.items[i]->is_alarm;
+    assert(alarms == node->revocations.alarms || !sample->is_whole);
 }

@@ -41,9 +41,12 @@ struct branch_fetch {
     uint32_t peer;
     uint64_t cut;   /* The author's cut when the fetch began. */
     uint64_t known; /* The cut that the peer knows of; 0: none. */
-    bool is_done;
+    enum {
+        BRANCH_DONE,
+        BRANCH_ASKING,  /* How much the peer has. */
+        BRANCH_PULLING, /* have is known. */
+    } stage;
     bool is_settled; /* The peer knew that cut when the fetch began: its branch is complete. */
-    bool knows_have;
     uint64_t have;
     struct chain chain;      /* The branch is verified up to here. */
     struct lineage *lineage; /* NULL when the fetch is done. */
@@ -62,6 +65,7 @@ struct known_branch {
     uint64_t last; /* Its greatest seq. */
 };
 
+/* The counts and sums fit their lists, and the lists are in the order that they say. */
 struct reissue {
     bool is_due;                         /* The stored branches must be searched. */
     bool has_issued;                     /* The list issued is complete. */
@@ -89,6 +93,7 @@ struct reissue {
 
 struct digest_path;
 struct gossip_node;
+struct sample;
 
 void reissue_clear(struct reissue *reissue);
 
@@ -118,5 +123,6 @@ bool reissue_receive(struct gossip_node *node, uint32_t peer, uint32_t author, u
 
 int reissue_time(struct gossip_node *node);
 uint64_t reissue_deadline(const struct gossip_node *node);
+void reissue_check(const struct gossip_node *node, const struct sample *sample);
 
 #endif

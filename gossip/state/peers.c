@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "gossip/base/array.h"
+#include "gossip/base/least.h"
 
 bool peer_has_open_exchange(const struct peer *peer)
 {
@@ -16,14 +17,10 @@ bool peer_wants_exchange(const struct peer *peer)
     return peer->exchange == EXCHANGE_WANTED || peer->exchange == EXCHANGE_REOPEN;
 }
 
-void peer_want_exchange(struct peer *peer)
+void peer_want_exchange(struct peers *peers, struct peer *peer)
 {
     peer->exchange = peer_has_open_exchange(peer) ? EXCHANGE_REOPEN : EXCHANGE_WANTED;
-}
-
-void peer_want_no_exchange(struct peer *peer)
-{
-    peer->exchange = peer_has_open_exchange(peer) ? EXCHANGE_OPEN : EXCHANGE_NONE;
+    peer_stir(peers, peer);
 }
 
 void peer_begin_exchange(struct peer *peer)
@@ -42,6 +39,17 @@ void peer_note_heard(struct peer *peer, uint64_t now_ms)
     peer->heard_ms = now_ms;
     peer->missed = 0;
     peer->suspicion = SUSPICION_NONE;
+}
+
+void peer_note_lost(struct peer *peer, enum gossip_peer_state state)
+{
+    peer->state = state;
+    peer->exchange = EXCHANGE_NONE;
+    peer->in_step = false;
+    peer->check_ms = 0;
+    peer->pull.open = false;
+    if (state == GOSSIP_PEER_SILENT)
+        peer->pull.fails = 0;
 }
 
 void peer_note_rtt(struct peer *peer, uint64_t rtt_ms)
@@ -79,8 +87,7 @@ void peers_note_firewall(struct peers *peers, struct peer *peer)
     if (peer->quiet_ms < KEEP_LEAST_MS || kept >= KEPT_OPEN_MAX)
         return;
     peer->keep_ms = peer->keep_ms == 0 ? KEEP_FIRST_MS : peer->keep_ms / 2;
-    if (peer->keep_ms < KEEP_LEAST_MS)
-        peer->keep_ms = KEEP_LEAST_MS;
+    peer->keep_ms = most(peer->keep_ms, KEEP_LEAST_MS);
 }
 
 uint64_t peer_keep_due(const struct peer *peer)
@@ -103,6 +110,19 @@ void peers_note_opening(struct peers *peers, struct peer *peer, uint64_t now_ms)
 bool peer_leans(const struct peer *peer)
 {
     return peer->leaned >= LEANS_AFTER;
+}
+
+void peers_stir_leaning(struct peers *peers)
+{
+    bool has_leaning = false;
+
+    for (size_t i = 0; i < peers->count; i++) {
+        if (!peer_leans(peers->items[i]))
+            continue;
+        peer_stir(peers, peers->items[i]);
+        has_leaning = true;
+    }
+    peers->has_leaning = has_leaning;
 }
 
 uint64_t peer_key_digits(const struct certificate *certificate)
@@ -291,6 +311,7 @@ void peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
     peer->advertised.port = 0;
     peer->reporter.unanswered = 0;
     peer->reporter.surveyed_ms = 0;
+    peer->pull.open = false;
     peer->pull.fails = 0;
     path_forget(&peer->path);
     path_drop_pieces(&peer->path);
@@ -348,18 +369,12 @@ void targets_make_room(struct peers *peers)
 
 static int targets_reserve(struct peers *peers, size_t count)
 {
-    size_t capacity = peers->target_capacity == 0 ? 16 : peers->target_capacity;
-    struct target *targets;
+    struct target *targets =
+        array_reserve(peers->targets, &peers->target_capacity, count, sizeof(*targets));
 
-    while (capacity < count)
-        capacity *= 2;
-    if (capacity == peers->target_capacity)
-        return GOSSIP_OK;
-    targets = realloc(peers->targets, capacity * sizeof(*targets));
     if (targets == NULL)
         return GOSSIP_ERR_NOMEM;
     peers->targets = targets;
-    peers->target_capacity = capacity;
     return GOSSIP_OK;
 }
 
@@ -405,8 +420,7 @@ void target_allow_one(struct peers *peers, struct target *target, uint64_t soon_
     if (target->configured || target->kept)
         return;
     target->tries = GOSSIP_HELLOS_TOLD - 1;
-    if (target->due_ms > soon_ms)
-        target->due_ms = soon_ms;
+    target->due_ms = least(target->due_ms, soon_ms);
     targets_stir(peers);
 }
 
@@ -487,9 +501,10 @@ int targets_configure(struct peers *peers, const struct gossip_address *addresse
     targets_stir(peers);
     for (size_t i = 0; i < peers->count; i++) {
         if (peers->items[i]->state == GOSSIP_PEER_ALIVE)
-            peer_want_exchange(peers->items[i]);
+            peer_want_exchange(peers, peers->items[i]);
         else
-            peer_want_no_exchange(peers->items[i]);
+            peers->items[i]->exchange =
+                peer_has_open_exchange(peers->items[i]) ? EXCHANGE_OPEN : EXCHANGE_NONE;
     }
     peers_stir(peers);
     return GOSSIP_OK;

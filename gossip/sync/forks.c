@@ -21,16 +21,16 @@ enum {
 
 static struct inquiry *find(struct gossip_node *node, uint32_t author)
 {
-    for (size_t i = 0; i < node->inquiry_count; i++) {
-        if (node->inquiries[i].author == author)
-            return &node->inquiries[i];
+    for (size_t i = 0; i < node->inquiries.count; i++) {
+        if (node->inquiries.items[i].author == author)
+            return &node->inquiries.items[i];
     }
     return NULL;
 }
 
 static void end(struct gossip_node *node, struct inquiry *inquiry)
 {
-    *inquiry = node->inquiries[--node->inquiry_count];
+    *inquiry = node->inquiries.items[--node->inquiries.count];
 }
 
 /* Chooses the seqs to ask about: all between low and high if there are few, else evenly spaced
@@ -55,8 +55,6 @@ static int ask(struct gossip_node *node, struct inquiry *inquiry)
     const struct peer *peer = node->peers.items[inquiry->peer];
     uint8_t seqs[GOSSIP_HASHES_MAX * SEQ_SIZE];
     struct wire_hashes_ask message = {.author = author->stored.id};
-    uint8_t bytes[GOSSIP_PLAIN_MAX];
-    size_t size;
 
     inquiry->due_ms = node->now_ms + peer_patience(peer);
     inquiry->attempts++;
@@ -67,9 +65,7 @@ static int ask(struct gossip_node *node, struct inquiry *inquiry)
     } else {
         message.seqs = (struct wire_bytes){seqs, choose_seqs(inquiry, seqs)};
     }
-    size = wire_encode_hashes_ask(&message, bytes, sizeof(bytes) - 1);
-    assert(size > 0);
-    return node_send(node, inquiry->peer, MESSAGE_HASHES_ASK, bytes, size);
+    return node_ask_hashes(node, inquiry->peer, &message);
 }
 
 int forks_begin(struct gossip_node *node, uint32_t number, uint32_t peer, uint64_t seq)
@@ -83,11 +79,11 @@ int forks_begin(struct gossip_node *node, uint32_t number, uint32_t peer, uint64
     /* Below our floor there is nothing to compare with. */
     if (seq <= author->stored.floor && !is_refused)
         return GOSSIP_OK;
-    if (node->read_only || peer == NO_PEER || node->peers.items[peer]->state != GOSSIP_PEER_ALIVE ||
-        author_is_contested(author, seq) || find(node, number) != NULL ||
-        node->inquiry_count == INQUIRIES_MAX)
+    if (node->space.is_read_only || peer == NO_PEER ||
+        node->peers.items[peer]->state != GOSSIP_PEER_ALIVE || author_is_contested(author, seq) ||
+        find(node, number) != NULL || node->inquiries.count == INQUIRIES_MAX)
         return GOSSIP_OK;
-    inquiry = &node->inquiries[node->inquiry_count++];
+    inquiry = &node->inquiries.items[node->inquiries.count++];
     *inquiry = (struct inquiry){.author = number, .peer = peer, .high = seq};
     if (author->base != NULL)
         inquiry->low = author->stored.floor - 1;
@@ -119,10 +115,8 @@ enum gossip_verdict forks_receive(struct gossip_node *node, uint32_t peer,
         if (seq <= low || seq >= high)
             continue;
         result = branch_hash(node, number, seq, own);
-        if (result < 0) {
-            *ret_error = result;
-            return GOSSIP_DATAGRAM_NO_ROOM;
-        }
+        if (result < 0)
+            return no_room(result, ret_error);
         if (result == 0)
             continue;
         if (memcmp(own, hashes->entries.data + i + SEQ_SIZE, GOSSIP_HASH_SIZE) == 0)
@@ -170,15 +164,11 @@ static enum gossip_verdict prove(struct gossip_node *node, uint32_t number,
     if (!proof_half_verify(node->crypto, node->identity->cluster, half, hashes[0]))
         return GOSSIP_DATAGRAM_FORGED;
     result = own_branch(node, number, half->seq, &branch);
-    if (result <= 0) {
-        *ret_error = result;
-        return GOSSIP_DATAGRAM_NO_ROOM;
-    }
+    if (result <= 0)
+        return no_room(result, ret_error);
     proof_half_make(node->crypto, &owner, half->seq, &branch, &own);
-    if (!proof_half_verify(node->crypto, node->identity->cluster, &own, hashes[1])) {
-        *ret_error = GOSSIP_ERR_DAMAGED; /* This seal was valid when it came. */
-        return GOSSIP_DATAGRAM_NO_ROOM;
-    }
+    if (!proof_half_verify(node->crypto, node->identity->cluster, &own, hashes[1]))
+        return no_room(GOSSIP_ERR_DAMAGED, ret_error); /* This seal was valid when it came. */
     if (memcmp(hashes[0], hashes[1], GOSSIP_HASH_SIZE) == 0)
         return GOSSIP_DATAGRAM_DUPLICATE;
     proof_make(node->crypto, &owner, half->seq, &half->branch, &branch, &proof);
@@ -249,10 +239,12 @@ static void show_boot(const struct peer *peer, uint8_t boot[BOOT_MAX], struct wi
         hashes->entries.size = 4 * WIRE_HASHES_ENTRY_SIZE;
 }
 
-static int answer_hashes(struct gossip_node *node, uint32_t peer, uint32_t number, bool shows_all,
+static int answer_hashes(struct gossip_node *node, uint32_t peer, const struct author *author,
                          const struct wire_hashes_ask *ask)
 {
-    const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
+    /* The author may see all its own events, also those behind a cut: it writes them again. */
+    bool shows_all = author != NULL && memcmp(node->peers.items[peer]->certificate.key,
+                                              author->stored.key, GOSSIP_KEY_SIZE) == 0;
     struct wire_hashes hashes = {.author = ask->author};
     uint8_t entries[GOSSIP_HASHES_MAX * WIRE_HASHES_ENTRY_SIZE];
     uint8_t message[GOSSIP_PLAIN_MAX];
@@ -275,10 +267,11 @@ static int answer_hashes(struct gossip_node *node, uint32_t peer, uint32_t numbe
         if (author != NULL && author->base != NULL && seq < author->stored.floor)
             seq = author->stored.floor;
         /* The author must also learn of its events that are held back here. */
-        if (seq <= before || (seq > hashes.have && !(shows_all && author->stored.cut == 0)))
+        if (author == NULL || seq <= before ||
+            (seq > hashes.have && !(shows_all && author->stored.cut == 0)))
             continue;
         before = seq;
-        result = branch_hash(node, number, seq, entry + SEQ_SIZE);
+        result = branch_hash(node, author->stored.number, seq, entry + SEQ_SIZE);
         if (result < 0)
             return result;
         put_fixed(entry, seq, SEQ_SIZE);
@@ -292,38 +285,40 @@ static int answer_hashes(struct gossip_node *node, uint32_t peer, uint32_t numbe
     return node_send(node, peer, MESSAGE_HASHES, message, size);
 }
 
-enum gossip_verdict forks_answer(struct gossip_node *node, uint32_t peer,
-                                 const struct wire_hashes_ask *ask, int *ret_error)
+enum gossip_verdict forks_answer(struct gossip_node *node, uint32_t peer, struct reader message,
+                                 int *ret_error)
 {
-    uint32_t number = authors_find(&node->authors, ask->author);
-    const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
-    /* The author may see all its own events, also those behind a cut: it writes them again. */
-    bool shows_all = author != NULL && memcmp(node->peers.items[peer]->certificate.key,
-                                              author->stored.key, GOSSIP_KEY_SIZE) == 0;
-    uint64_t seq = get_fixed(ask->seqs.data, SEQ_SIZE);
+    struct wire_hashes_ask ask;
+    const struct author *author;
+    uint64_t seq;
 
+    if (!wire_decode_hashes_ask(&node->arena, message.data, message.size, &ask))
+        return GOSSIP_DATAGRAM_MALFORMED;
     if (!serve_may_answer(node) || !serve_may_read(node, peer))
         return GOSSIP_DATAGRAM_LIMITED;
     serve_note_read(node, peer, HASHES_READ);
-    if (author == NULL || !ask->branch) {
-        *ret_error = answer_hashes(node, peer, number, shows_all, ask);
+    author = authors_get(&node->authors, ask.author);
+    if (author == NULL || !ask.branch) {
+        *ret_error = answer_hashes(node, peer, author, &ask);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
+    seq = get_fixed(ask.seqs.data, SEQ_SIZE);
     if (author_is_contested(author, seq)) {
-        *ret_error = serve_cut(node, peer, number); /* The record of the cut is the full answer. */
+        *ret_error = serve_cut(
+            node, peer, author->stored.number); /* The record of the cut is the full answer. */
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
     if (seq == 0 || seq > author->tail.seq + (author->refused == seq))
         return GOSSIP_DATAGRAM_ACCEPTED;
-    return answer_branch(node, peer, number, seq, ret_error);
+    return answer_branch(node, peer, author->stored.number, seq, ret_error);
 }
 
 /* ---- Time. ---- */
 
 int forks_time(struct gossip_node *node)
 {
-    for (size_t i = 0; i < node->inquiry_count;) {
-        struct inquiry *inquiry = &node->inquiries[i];
+    for (size_t i = 0; i < node->inquiries.count;) {
+        struct inquiry *inquiry = &node->inquiries.items[i];
         int error;
 
         if (inquiry->attempts >= ATTEMPTS ||
@@ -346,9 +341,21 @@ uint64_t forks_deadline(const struct gossip_node *node)
 {
     uint64_t deadline = UINT64_MAX;
 
-    for (size_t i = 0; i < node->inquiry_count; i++) {
-        if (node->inquiries[i].due_ms < deadline)
-            deadline = node->inquiries[i].due_ms;
+    for (size_t i = 0; i < node->inquiries.count; i++) {
+        if (node->inquiries.items[i].due_ms < deadline)
+            deadline = node->inquiries.items[i].due_ms;
     }
     return deadline;
+}
+
+void forks_check(const struct gossip_node *node, const struct sample *sample)
+{
+    const struct inquiries *inquiries = &node->inquiries;
+    size_t count = 0;
+
+    for (size_t i = 0; i < inquiries->count; i++) {
+        assert(inquiries->items[i].low < inquiries->items[i].high);
+        count += inquiries->items[i].author == sample->author->stored.number;
+    }
+    assert(count <= 1);
 }

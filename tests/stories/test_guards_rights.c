@@ -76,7 +76,8 @@ static void require_all_refused(struct world *world, const struct gossip_cluster
 
     assert_int_equal(gossip_evict(gossip, key_of(world, 1), cluster), error);
     assert_int_equal(gossip_remove(gossip, key_of(world, 1), 1, cluster), error);
-    assert_int_equal(gossip_admit(gossip, gossip->node->refused.items[0].key, cluster), error);
+    assert_int_equal(
+        gossip_admit(gossip, gossip->node->lasting.start.refused.items[0].key, cluster), error);
     assert_int_equal(gossip_signed_count(gossip), records);
 }
 
@@ -86,13 +87,13 @@ static void refused_calls_sign_nothing(struct story *story)
     struct gossip *gossip = pause_all(world);
     struct gossip_cluster *foreign = make_foreign(gossip);
 
-    gossip->node->refused = (struct strangers){{{.key = {1}, .name = "s"}}, 1};
+    gossip->node->lasting.start.refused = (struct strangers){{{.key = {1}, .name = "s"}}, 1};
     require_all_refused(world, NULL, GOSSIP_ERR_PERMISSION);
     set_rights(world, GOSSIP_RIGHT_ADMIT | GOSSIP_RIGHT_EVICT, false);
     require_all_refused(world, foreign, GOSSIP_ERR_FOREIGN);
-    gossip->node->end = &some_end;
+    gossip->node->standing.end = &some_end;
     require_all_refused(world, NULL, GOSSIP_ERR_EVICTED);
-    gossip->node->end = NULL;
+    gossip->node->standing.end = NULL;
     gossip->node->has_left = true;
     require_all_refused(world, NULL, GOSSIP_ERR_LEFT);
     require_all_refused(world, world_cluster(world), GOSSIP_ERR_LEFT);
@@ -100,7 +101,7 @@ static void refused_calls_sign_nothing(struct story *story)
     gossip->read_only = true;
     require_all_refused(world, NULL, GOSSIP_ERR_FULL);
     assert_int_equal(gossip_alarms_dismiss(gossip, NULL), GOSSIP_ERR_FULL);
-    gossip->node->has_reserve = true;
+    gossip->node->space.has_reserve = true;
     assert_int_equal(evict_check(gossip, key_of(world, 1), NULL), GOSSIP_OK);
     gossip->failed = GOSSIP_ERR_IO;
     require_all_refused(world, NULL, GOSSIP_ERR_IO);
@@ -176,11 +177,11 @@ static void only_the_named_stranger_is_admitted(struct story *story)
 {
     struct world *world = begin(story, 1);
     struct gossip *gossip = pause_all(world);
-    const struct stranger *refused = gossip->node->refused.items;
+    const struct stranger *refused = gossip->node->lasting.start.refused.items;
     struct gossip_stranger shown = {.size = sizeof(shown)};
     uint8_t key[GOSSIP_KEY_SIZE] = {1};
 
-    gossip->node->refused = (struct strangers){
+    gossip->node->lasting.start.refused = (struct strangers){
         {{.key = {1, [31] = 1}, .name = "a"}, {.key = {1, [31] = 2}, .name = "b", .expiry = GUEST}},
         2};
     assert_int_equal(gossip_admit(gossip, key, world_cluster(world)), GOSSIP_ERR_NOT_FOUND);
@@ -433,7 +434,7 @@ static void neighbours_are_asked_first(struct story *story)
     assert_false(has_expired(gossip, peer_of(world, 2)));
     peer_of(world, 1)->holdings.version = GOSSIP_VERSION_NUMBER(0, 2, 0); /* It cannot tell. */
     assert_false(has_expired(gossip, peer_of(world, 2)));
-    peer_of(world, 1)->holdings.version = gossip->node->version;
+    peer_of(world, 1)->holdings.version = gossip->node->receipts.version;
     resume_all(world);
     world_run(world, 2 * (uint64_t)EXPIRY_MS);
     assert_false(is_out(gossip, key_of(world, 2)));
@@ -522,7 +523,7 @@ static void too_few_receipts_confirm_nothing(struct story *story)
     assert_int_equal(ask_for_receipts(gossip, 1, &tickets[0]), GOSSIP_OK);
     assert_int_equal(ask_for_receipts(gossip, 1, &tickets[1]), GOSSIP_ERR_LIMIT);
     assert_int_equal(ask_for_receipts(gossip, 0, &tickets[1]), GOSSIP_OK);
-    gossip->node->is_at_limit = gossip->room.is_full = true;
+    gossip->node->space.is_at_limit = gossip->room.is_full = true;
     assert_int_equal(gossip_run(gossip), GOSSIP_OK);
     assert_null(gossip->unconfirmed.first); /* What is refused waits for no receipt. */
     story_end(story);
@@ -556,17 +557,18 @@ static void node_knows_that_it_lacks_values(struct story *story)
         gossip_health(gossip, 2, &(struct gossip_health){sizeof(struct gossip_health)}),
         GOSSIP_ERR_NOT_FOUND);
     assert_int_equal(gossip_take_floor(gossip, key_of(world, 0)), GOSSIP_ERR_NOT_FOUND);
-    node->was_away = node->has_caught_up = true;
+    node->lasting.start.was_away = node->goals.has_caught_up = true;
     node->peers.targets[0].configured = true;
     assert_false(health_at(gossip, 1).lacks_values);
-    node->floor.is_taking = true;
+    node->floor.stage = FLOOR_FILLING;
     assert_true(health_at(gossip, 1).lacks_values);
-    node->floor.is_taking = node->has_caught_up = false;
+    node->floor.stage = FLOOR_RESTING;
+    node->goals.has_caught_up = false;
     peer->goal.reached = 0;
     assert_true(health_at(gossip, 1).lacks_values);
-    node->was_away = false;
+    node->lasting.start.was_away = false;
     assert_false(health_at(gossip, 1).lacks_values);
-    node->was_away = true;
+    node->lasting.start.was_away = true;
     set_silent(gossip, peer, 0);
     assert_false(health_at(gossip, 1).lacks_values);
     assert_int_equal(health_at(gossip, 0).progress, GOSSIP_PROGRESS_UNHEARD);
