@@ -12,6 +12,7 @@
 #include "cmd/answers/json.h"
 #include "cmd/answers/log_filter.h"
 #include "cmd/args/token.h"
+#include "cmd/base/json_writer.h"
 #include "gossip/library/host.h"
 
 /* A notice is an HTTP header, so it must be short. Past this size it only
@@ -245,7 +246,10 @@ static int add_mark(struct api_watch *watch, struct text *ret_line)
 {
     if (watch->has_passed)
         return add_passed(watch, ret_line);
-    text_add(ret_line, "{\"current\":true}\n");
+    json_open(ret_line, NULL);
+    json_put_flag(ret_line, "current", true);
+    json_close(ret_line);
+    text_add(ret_line, "\n");
     watch->mark = 0;
     return 1;
 }
