@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import importlib.util
 import json
+import os
 import shutil
 import signal
 import socket
@@ -103,6 +104,8 @@ def test_a_flag_reaches_every_worker(name, tmp_path, monkeypatch):
             switch(False)
             workers = switch(True)
         workers_that_say({"on": True, "live": False})
+        if name.startswith("uwsgi"):  # A thread there could hang each worker that it forks.
+            assert len(os.listdir(f"/proc/{web.pid}/task")) == 1
         undo.enter_context(service("n1", join=far.status()["address"]))
         assert switch(False) == workers
         if name == "uvicorn":  # It has no signal for a reload.
