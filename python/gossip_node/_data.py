@@ -1,9 +1,18 @@
 """What a node shows."""
 
-from collections.abc import Iterable
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta, timezone
+from typing import Any
 
 from ._clock import Clock
+
+EPOCH = datetime.fromtimestamp(0, timezone.utc)
+
+
+def time_of(time_ms: int) -> datetime:
+    """A writer's clock may say anything, but a datetime ends with the year 9999."""
+    return EPOCH + timedelta(milliseconds=min(time_ms, 253402300799999))
 
 
 @dataclass(frozen=True, slots=True)
@@ -13,11 +22,23 @@ class Value:
     all: list[bytes]
     context: str
     """Pass it to put() or delete() to replace these values, and none that you have not seen."""
+    authors: tuple[str, ...] = field(default=(), compare=False, repr=False)
+    """Who has written each of them."""
+    times: tuple[datetime, ...] = field(default=(), compare=False, repr=False)
+    """When, by the clocks of those authors."""
 
     @property
     def data(self) -> bytes:
         """The newest value. It is the same at all nodes that are in step."""
         return self.all[0]
+
+    @property
+    def author(self) -> str:
+        return self.authors[0]
+
+    @property
+    def time(self) -> datetime:
+        return self.times[0]
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,6 +52,12 @@ class Event:
     key: str | None
     data: bytes | None
     clock: Clock
+    time: datetime = field(default=EPOCH, compare=False, repr=False)
+    """When it was written, by its author's clock."""
+
+    @property
+    def author(self) -> str:
+        return self.dot.rpartition(":")[0]
 
 
 class Batch(list[Event]):
@@ -39,3 +66,26 @@ class Batch(list[Event]):
     def __init__(self, events: Iterable[Event], cursor: str) -> None:
         super().__init__(events)
         self.cursor = cursor
+
+
+class Keys(set[str]):
+    """A set that is read in sorted order. A plain one has another order in each process."""
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(sorted(super().__iter__()))
+
+    def __repr__(self) -> str:
+        return "{" + repr(list(self))[1:-1] + "}" if self else "set()"
+
+    def pop(self) -> str:
+        self.remove(key := min(super().__iter__(), default=""))
+        return key
+
+
+def _keeping_order(method: Callable[..., Any]) -> Callable[..., Any]:
+    return lambda *sets: found if (found := method(*sets)) is NotImplemented else Keys(found)
+
+
+for _name in ("copy union intersection difference symmetric_difference "
+              "__or__ __and__ __sub__ __xor__ __ror__ __rand__ __rsub__ __rxor__").split():
+    setattr(Keys, _name, _keeping_order(getattr(set, _name)))
