@@ -256,14 +256,33 @@ static int apply(struct settings *settings, struct command_line *line, void *fie
     return line->ended ? GOSSIP_ERR_INVALID : GOSSIP_OK;
 }
 
+/* Tries the value that was just typed, so that the first mistake of a line is the one named. */
+static int try_value(struct command_line *line, size_t size)
+{
+    void *unused = calloc(1, size);
+    char *copy = line->value ? strdup(line->value) : NULL;
+    bool has_memory = unused && (copy || !line->value);
+
+    line->value = copy;
+    if (has_memory && line->option != &command_option_dir)
+        command_line_take(line, unused);
+    line->value = NULL;
+    free(copy);
+    free(unused);
+    return has_memory ? GOSSIP_OK : no_memory();
+}
+
 int settings_read(struct settings *settings, struct command_line *line, void *fields, size_t size)
 {
     struct settings typed = {0};
     int error = GOSSIP_OK;
 
     line->has_settings = true;
-    while (error == GOSSIP_OK && command_line_next(line))
+    while (error == GOSSIP_OK && command_line_next(line)) {
         error = add(&typed, line);
+        if (error == GOSSIP_OK)
+            error = try_value(line, size);
+    }
     if (line->ended)
         error = GOSSIP_ERR_INVALID;
     for (size_t i = 0; i < typed.count && error == GOSSIP_OK; i++)

@@ -270,7 +270,7 @@ class RetentionTest(RetentionFixture):
                 ("prune --keep 18446744073709551617", "too large"), ("prune --keep 1\x1b", "1\\x1b"),
                 ("node --keep 0", "nothing or everything"), ("prune --older-than 30", "without a unit"),
                 ("prune --keep 1d --older-than 0s", "second rule"), ("node --keep 1 --keep 2", "second rule"),
-                ("node --absent-after 0s", "above 0"), ("wait up --by 2", "--by goes with"),
+                ("node --absent-after 0s", "from 1ms on"), ("wait up --by 2", "--by goes with"),
                 ("wait received a:1 --by 0", "--by"), ("leave b", "too many")):
             self.check(self.call("a", *words.split()), USAGE, out=b"", err=why)
         for query in "", "keep=1", "keep_ms=30x", "keep_events=0", "all=1&keep_ms=1", "all=1&timeout_ms=x":
