@@ -325,17 +325,18 @@ static int find_inviter(struct gossip_server *server)
     size_t size;
     int error;
 
-    if ((access(path.text, F_OK) < 0 && errno == ENOENT) ||
-        !joins_need_inviter(server->options.join_count, server->store))
+    if (server->options.join_count > 0 || (access(path.text, F_OK) < 0 && errno == ENOENT))
         return GOSSIP_OK;
     error =
         text_file_read(path.text, INVITER_FILE_MAX, "remove it, and name a node with --join", text);
     typed_begin(&typed, text->data, text->size);
     if (error == GOSSIP_OK && typed_next(&typed, &line, &size)) {
         text->data[(size_t)(line - text->data) + size] = '\0';
-        server->options.joins[server->options.join_count++] = line;
+        if (joins_need_inviter(line, server->store))
+            server->options.joins[server->options.join_count++] = line;
     }
-    return error;
+    /* The error is printed. A node that knows where others are can do without the file. */
+    return error < 0 && joins_have_met(server->store) ? GOSSIP_OK : error;
 }
 
 /* A check does not open the store, so it cannot tell whether the node joins its inviter. */

@@ -141,7 +141,7 @@ static const struct {
      "  store.db.lock     names the process that uses the directory\n"
      "  store.db.marker   the event that a program with the library handles at the moment\n"
      "  invitations       this node's invitations, with their secrets and uses\n"
-     "  inviter           after join: the address that node takes as a first --join\n"
+     "  inviter           after join: where node joins without --join; a name stays for ever\n"
      "  api.sock          where a running node takes requests\n"},
 };
 

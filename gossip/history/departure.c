@@ -32,6 +32,8 @@ void departure_review(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZ
         node->peers.items[peer]->has_left = has_left;
     else if (memcmp(key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
         node->has_left = has_left;
+    if (peer != NO_PEER && has_left)
+        targets_hand_over(&node->peers, peer);
     targets_stir(&node->peers);
 }
 

@@ -115,6 +115,8 @@ bool standing_is_long_out(const struct gossip_node *node, const uint8_t *key)
 /* Stops saying hello to a peer that is out, except at configured addresses. */
 static void forget_targets(struct gossip_node *node, uint32_t number)
 {
+    if (node->standing.end == NULL)
+        targets_hand_over(&node->peers, number);
     for (size_t i = node->peers.target_count; i > 0; i--) {
         struct target *target = &node->peers.targets[i - 1];
 

@@ -410,6 +410,22 @@ void targets_remove(struct peers *peers, struct target *target)
     peers->target_count--;
 }
 
+void targets_hand_over(struct peers *peers, uint32_t gone)
+{
+    for (size_t i = 0; i < peers->target_count; i++) {
+        struct target *target = &peers->targets[i];
+
+        for (uint32_t j = 0; j < peers->count && target->kept && target->peer == gone; j++) {
+            const struct peer *heir = peers->items[j];
+
+            if (heir->end == NULL && !heir->has_left &&
+                address_equal(&heir->address, &target->address))
+                target->peer = j;
+        }
+    }
+    targets_stir(peers);
+}
+
 bool target_is_spent(const struct target *target)
 {
     return !target->configured && !target->kept && target->tries >= GOSSIP_HELLOS_TOLD;

@@ -410,6 +410,10 @@ void targets_make_room(struct peers *peers);
 
 void targets_remove(struct peers *peers, struct target *target);
 
+/* Several keys can have been proven last at one address, as when a machine gets a new key. So each
+ * kept target of a peer that is gone passes to one of them that is neither out nor has left. */
+void targets_hand_over(struct peers *peers, uint32_t gone);
+
 /* Whether a target that was only heard of has got all its hellos. It still waits for a late
  * welcome, and is then removed. */
 bool target_is_spent(const struct target *target);

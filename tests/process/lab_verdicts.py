@@ -129,6 +129,35 @@ class VerdictTest(labs.LabTest):
             for verb in ("gossip renew node", "gossip renew node", "gossip restore")) +
             "publish n2\nexpect events * 7 within 1m\nexpect converged within 1m\n")
 
+    def test_shops_find_the_new_key_of_their_hub(self):
+        """Both keys were last heard at one address. Which is loaded last depends on the seed."""
+        renewal = "at +2m stop hub\ngossip renew node hub\nstart hub\n"
+        for change in renewal, 2 * renewal:
+            self.lab("run", self.write(f"""nodes hub shop
+                config hub join =
+                expect member hub alive on shop within 1m
+                nat shop
+                config shop join =
+                {change}
+                expect member shop alive on hub within 5m
+                at +10s stop shop
+                at +5m start shop
+                publish hub
+                expect events shop 1 within 1m
+                """), "--seeds", "1..8")
+
+    def test_invited_node_keeps_the_name_of_its_inviter(self):
+        self.play("""nodes hub shop down shop
+            nat shop
+            invite shop by hub
+            expect member hub alive on shop within 1m
+            at +5s stop shop
+            start shop
+            at +10s move hub
+            at +5m publish hub
+            expect events shop 1 within 1m
+            """)
+
 
 if __name__ == "__main__":
     labs.main()

@@ -328,18 +328,24 @@ int joins_timeout_ms(const struct joins *joins)
 
 /* ---- Opening. ---- */
 
+static bool is_name(const char *text)
+{
+    struct address_parts parts;
+    const char *reason;
+
+    return address_parse(text, &parts, &reason) == GOSSIP_OK && parts.host == ADDRESS_HOST_NAME &&
+           parts.port != 0;
+}
+
 static int read_text(struct joins *joins, const char *text)
 {
     struct join *join = &joins->items[joins->count];
     char explanation[RESOLVER_EXPLANATION_SIZE];
-    struct address_parts parts;
-    const char *reason;
     int count;
 
     *join = (struct join){.text = text, .interval_ms = LOOKUP_MS, .alone_ms = now(joins)};
     joins->count++;
-    if (address_parse(text, &parts, &reason) == GOSSIP_OK && parts.host == ADDRESS_HOST_NAME &&
-        parts.port != 0) {
+    if (is_name(text)) {
         join->is_name = true;
         return GOSSIP_OK;
     }
@@ -402,9 +408,14 @@ static int find_peer(void *context, const struct gossip_record *record)
 }
 
 /* gossip_create() reports a store that cannot be loaded. */
-bool joins_need_inviter(size_t count, struct gossip_store *store)
+bool joins_have_met(struct gossip_store *store)
 {
-    return count == 0 && store->ops->load(store, find_peer, NULL) == 0;
+    return store->ops->load(store, find_peer, NULL) != 0;
+}
+
+bool joins_need_inviter(const char *text, struct gossip_store *store)
+{
+    return is_name(text) || !joins_have_met(store);
 }
 
 int joins_open(const char *const *texts, size_t count, struct surroundings *around,

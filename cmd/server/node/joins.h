@@ -15,9 +15,12 @@
 
 struct joins;
 
-/* Whether a node that was invited joins its inviter: if it has no --join, count being their number,
- * and has not met any node since. */
-bool joins_need_inviter(size_t count, struct gossip_store *store);
+/* Whether the node has met another one. */
+bool joins_have_met(struct gossip_store *store);
+
+/* Whether a node without a --join joins its inviter, whose address is text. A name stays for ever,
+ * since it follows a node that moves. An address in digits is needed only for the first meeting. */
+bool joins_need_inviter(const char *text, struct gossip_store *store);
 
 /* Reads texts, which must live as long as the joins, like around. Waits up to two seconds for the
  * addresses of names. Prints an error if a text can never be an address: INVALID. Also NOMEM. */

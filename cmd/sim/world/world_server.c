@@ -131,7 +131,8 @@ static void choose_joins(struct world_server *server, const struct gossip_option
 
     server->inviter = server->node->inviter;
     if (*server->inviter.text) {
-        if (joins_need_inviter(options->join_count, server->node->store))
+        if (options->join_count == 0 &&
+            joins_need_inviter(server->inviter.text, server->node->store))
             options->joins[options->join_count++] = server->inviter.text;
         return;
     }
