@@ -25,7 +25,7 @@ _FAULTS = {signal.SIGSEGV, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.S
 def _original(module: str, name: str) -> Any:
     if monkey := sys.modules.get("gevent.monkey"):
         return monkey.get_original(module, name)
-    return getattr(importlib.import_module(module), name)
+    return getattr(importlib.import_module(module), name, None)  # eventlet deletes select.poll.
 
 
 def _is_patched() -> bool:

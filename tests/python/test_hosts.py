@@ -128,10 +128,15 @@ def test_under_gevent_other_greenlets_run_and_no_signal_is_blocked(directory, op
 
 
 @needs("eventlet")
-def test_eventlet_is_refused(directory):
-    assert said_by("""
+@pytest.mark.parametrize("is_patched_first", [False, True])
+def test_eventlet_is_refused(directory, is_patched_first):
+    """But the import works: pytest makes it in every run, for the plugin."""
+    assert said_by(f"""
+        for name in [name for name in sys.modules if {is_patched_first} and name.startswith("gossip_node")]:
+            del sys.modules[name]
         os.environ["EVENTLET_NO_GREENDNS"] = "yes"  # That takes seconds to load.
         import eventlet; eventlet.monkey_patch()
+        import gossip_node
         try:
             gossip_node.connect(sys.argv[1])
         except gossip_node.Invalid as error:
