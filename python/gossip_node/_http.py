@@ -37,6 +37,7 @@ class Link:
     def __init__(self) -> None:
         # Not socket.socket, which gevent replaces by one that waits.
         self._socket = _socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
+        self.made = time.monotonic()
         self._buffer = bytearray()
         self._left: int | None = 0  # Bytes of the body that are still to come; None: chunks.
         self.status = 0

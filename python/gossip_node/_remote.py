@@ -32,9 +32,10 @@ from ._options import Path
 from ._server import encode_path
 from ._worker import CATCH_UP_S, STALL_S, Threaded, poll_timeout_ms
 
-# For short requests, and as many for writes that wait for copies. A node serves 512 in all.
-CONNECTIONS_MAX = 128
-IDLE_S = 5.0  # Far below the node's limit, so that no write meets a connection that is closing.
+CONNECTIONS_MAX = 128  # For short requests, and as many for writes that wait for copies.
+# A connection is kept no longer than this without a request, and not kept again at this age. All
+# workers share the places of a socket, and the node turns callers away if none gets free for 2 s.
+KEEP_S = 0.3
 RETRY_S = 0.2  # Views and readers look so often for a node that has stopped.
 BREAKS_MAX = 5  # A stream that a running node breaks off so often, without a step, cannot be read.
 WAIT_SLICE_S = 3600.0
@@ -151,7 +152,7 @@ class Remote(Threaded):
 
     def sleep(self, bell: int, at_most_s: float) -> bool:
         now, poll = time.monotonic(), _system.poll()
-        until = self._idle[0][0] + IDLE_S if self._idle else now + at_most_s
+        until = self._idle[0][0] + KEEP_S if self._idle else now + at_most_s
         if self.is_read and self.copies:
             until = min(until, self._turned + TICK_S, self._patience if self._patience > now else until)
         poll.register(bell, select.POLLIN)
@@ -166,7 +167,7 @@ class Remote(Threaded):
         now, is_read = time.monotonic(), self.is_read
         if is_read:
             self._check_views(now)
-        while self._idle and self._idle[0][0] + IDLE_S <= now:
+        while self._idle and self._idle[0][0] + KEEP_S <= now:
             self._idle.popleft()[1].close()
         self._jobs = [job for job in self._jobs if self._step(job, now)]
         for queue in self._queues:
@@ -301,8 +302,9 @@ class Remote(Threaded):
                 body = yield from link.read_all()
             except OSError:
                 raise self._broken(doing) from None
-            undo.pop_all()
-        self._idle.append((time.monotonic(), link))
+            if (now := time.monotonic()) < link.made + KEEP_S:
+                undo.pop_all()
+                self._idle.append((now, link))
         return body
 
     def _accept(self, doing: str, method: str, target: str, body: bytes = b"") -> Steps[Link]:

@@ -1,5 +1,7 @@
 """What hosts do to a program: forks, gevent, destructors, no descriptors, and a node that stalls."""
 
+import asyncio
+import contextlib
 import importlib.util
 import os
 import signal
@@ -167,6 +169,27 @@ def test_a_destructor_can_write_and_close_but_not_wait(directory, opening, where
             gossip_node.connect(sys.argv[1])
         next(keys for keys in changes if keys)
         """, directory) == ["'' None", "True"]
+
+
+@pytest.mark.parametrize("goes_on", [False, True], ids=["burst", "steady"])
+def test_busy_workers_share_a_socket_with_few_places(directory, tmp_path, goes_on):
+    """Together they want more than its 160 connections. The node turns callers away if no place
+    gets free."""
+    unserved = set(range(3 * 100))
+
+    async def write(node, number):
+        while number in unserved or (goes_on and unserved):
+            await node.put(str(number), b"")
+            unserved.discard(number)
+
+    async def main():
+        async with contextlib.AsyncExitStack() as undo:
+            nodes = [await undo.enter_async_context(gossip_node.aio.connect(tmp_path / "w")) for _ in range(3)]
+            await asyncio.gather(*(write(nodes[number % 3], number) for number in unserved))
+
+    (tmp_path / "w").mkdir()
+    with service(directory, writers=tmp_path / "w"):
+        asyncio.run(main())
 
 
 def test_views_and_readers_outlast_a_lack_of_descriptors(directory, served, monkeypatch):
