@@ -78,7 +78,13 @@ class Keys(set[str]):
         return "{" + repr(list(self))[1:-1] + "}" if self else "set()"
 
     def pop(self) -> str:
-        self.remove(key := min(super().__iter__(), default=""))
+        """Keeps its order for later calls, so that emptying a large set sorts it only once."""
+        order: list[str] = vars(self).setdefault("_order", [])
+        while order and order[-1] not in self:
+            order.pop()
+        if not order:
+            order.extend(sorted(super().__iter__(), reverse=True))
+        self.remove(key := order.pop() if order else "")
         return key
 
 

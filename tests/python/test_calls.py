@@ -328,6 +328,24 @@ def test_with_closes_views_and_iterators(node):
     assert not view.is_live and list(events) == []
 
 
+def test_popping_all_changed_keys_sorts_them_once():
+    compared = []
+
+    class Key(str):
+        def __lt__(self, other):
+            compared.append(None)
+            return super().__lt__(other)
+
+    names = [f"{i:03}" for i in range(300)]
+    keys = gossip_node._data.Keys(map(Key, names))
+    assert keys.pop() == "000"
+    keys.remove("001")
+    keys.add("later")
+    assert [keys.pop() for _ in range(299)] == [*names[2:], "later"] and len(compared) < 300 * 10
+    with pytest.raises(KeyError):
+        keys.pop()
+
+
 def test_ask(node):
     assert node.ask("GET /v1/clock") == {"node": "n1", "clock": {}}
     assert node.ask("GET /v1/peers") == []
