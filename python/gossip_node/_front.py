@@ -92,7 +92,7 @@ def when_dropped(owner: object, end: Callable[[], object], wake: Callable[[], No
 class BaseNode:
     timeout: Seconds = None
     """For each call that has no timeout of its own; None: without end. It is not for the calls that
-    wait for events: wait(), wait_caught_up() and iterators."""
+    wait for events (wait(), wait_caught_up() and iterators), for close(), or for a Node's start."""
 
     def _limit(self, timeout: Seconds) -> float:
         return seconds_of(self.timeout if timeout is None else timeout)
