@@ -86,6 +86,11 @@ class LocalTest(LabTest):
     def test_writes(self):
         self.assert_writes("local")
 
+    def test_unconfirmed(self):
+        """Such a write is not refused: its event is there."""
+        self.verdict("nodes 2\nkill n2\npublish n1 received-by 1\nexpect events n1 1\n", "local")
+        self.assertEqual(self.warnings(), {"unconfirmed": 1})
+
     def test_operations(self):
         self.assert_operations("local")
 

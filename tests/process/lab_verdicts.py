@@ -90,6 +90,26 @@ class VerdictTest(labs.LabTest):
         self.play("nodes 2\nconfig n1 store-max = 8MiB\nevery 1s for 199s publish n1 of 60KiB\n"
                   "at 4m expect store n1 <= 8MiB\nexpect store n2 >= 11MiB\n")
 
+    def test_the_later_setting_holds(self):
+        """Whether it is written with `config` or in its short form; `rounds` counts in it too."""
+        rest = "\npush off\nat 5s publish n1\nexpect converged within 9s\n"
+        short, *others = (
+            self.lab("run", self.write("nodes 3\nconfig n1 fanout = 1\n" + lines + rest), "--csv")[0]
+            for lines in ("period 200ms", "config * period = 5s\nperiod 200ms", "period 5s\nconfig * period = 200ms"))
+        self.assertIn(",rounds,", short)
+        self.assertEqual(others, [short, short])
+        self.assertRegex(self.refusal("nodes 2\nconfig n2 keep = 5\nkeep 10\n"), ":3: .* n2 refuses.*second rule")
+
+    def test_nobody_is_left_to_hear(self):
+        story = "nodes 2\nat 5s kill n2\n"
+        self.assertEqual(self.failed(story + "expect member n1 alive\nexpect member n1 n2 heard\n"),
+                         [(3, ["no other node runs that could hear n1"]),
+                          (4, ["no other node runs that could hear n1"])])
+        self.play(story + "expect member n1 silent\n")
+        self.assertEqual(self.warnings(), {"nobody-asked": 1})
+        self.play(story + "expect member n2 silent within 1m\n")
+        self.assertEqual(self.warnings(), {})
+
     def test_refused(self):
         for line, error in {
                 "config n1": "nodes and a setting", "config n1 luck = 7": "luck",

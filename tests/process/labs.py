@@ -321,7 +321,9 @@ class LabTest(unittest.TestCase):
             expect refused n2 0
             stop n2
             start n2
+            publish n2 3
             publish n2 of 2KiB
+            publish n2 3
             expect refused n2 1
             """, place)
         self.assertEqual(self.warnings(), {"refused": 2})

@@ -159,6 +159,7 @@ bool local_spawn(struct local *local, unsigned number)
     if (is_good && local->network->prepare)
         is_good =
             local->network->prepare(local, number, options.join_count > 0 || options.advertise);
+    local->nodes[number].payload_max = options.node.payload_max;
     is_good = is_good && spawn_with(local, number, &options.settings);
     settings_clear(&options.settings);
     text_clear(&lines);

@@ -98,7 +98,8 @@ struct local_node {
     struct publication *first; /* Publications that are not sent yet. */
     struct publication *last;
     size_t queued;
-    size_t asked; /* Publications in the present request; 0: there is none. */
+    size_t payload_max; /* Of its process. */
+    size_t asked;       /* Publications in the present request; 0: there is none. */
     struct client post;
     uint64_t answered; /* Own events that were answered since its start. */
     uint64_t shown;    /* Own events that it has shown since its start. */

@@ -360,10 +360,12 @@ void local_drop_publications(struct local_node *node)
     node->asked = 0;
 }
 
-/* Whether the publication can share a request with others, as one of its lines. */
-static bool is_line(const struct publication *publication)
+/* Whether the publication can share a request with others, as one of its lines. One that is too
+ * large would take those after it along. */
+static bool is_line(const struct local_node *node, const struct publication *publication)
 {
     return !*room_text(&publication->target) && publication->body.size > 0 &&
+           publication->body.size <= node->payload_max &&
            !memchr(room_text(&publication->body), '\n', publication->body.size);
 }
 
@@ -377,7 +379,7 @@ static bool send_lines(struct local_node *node)
         text_add(&body, "\n");
         drop_first(node);
         node->asked++;
-    } while (node->first && is_line(node->first) && node->asked < BATCH_MAX &&
+    } while (node->first && is_line(node, node->first) && node->asked < BATCH_MAX &&
              body.size + node->first->body.size < BATCH_SIZE);
     is_sent =
         client_send(&node->post, "POST", "/v1/events?lines=1", false, room_text(&body), body.size);
@@ -408,7 +410,7 @@ bool local_post(struct local *local, unsigned number)
     if (client_connect(&node->home, &node->post) != EXIT_OK)
         return true; /* The node is ending. */
     node->post.patience_ms = ANSWER_MS;
-    is_sent = is_line(node->first) ? send_lines(node) : send_one(node);
+    is_sent = is_line(node, node->first) ? send_lines(node) : send_one(node);
     return is_sent || local_has_ended(local, number) ||
            local_fail(local, "%s does not take an event", local_name(local, number));
 }
@@ -425,7 +427,7 @@ void local_read_post(struct local *local, unsigned number)
         size_t length = strcspn(line, "\n");
         bool has_error = !fault.data && json_read_error(line, length, &fault);
 
-        if (strncmp(line, "{\"dot\":", 7) == 0) {
+        if (memmem(line, length, "\"dot\":", 6)) { /* Beside an error, it is unconfirmed. */
             node->answered += !memmem(line, length, "\"repeated\"", 10);
             node->asked--;
             journal_result(local->base.journal, local_now(&local->base), number,

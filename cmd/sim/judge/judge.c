@@ -356,12 +356,26 @@ static bool is_in_state(const struct journal_node *node, unsigned member, enum s
                         member);
 }
 
+bool judge_lacks_hearer(const struct journal *journal, const struct statement *statement,
+                        unsigned member)
+{
+    const struct bench bench = {journal, .statement = statement};
+    bool lacks = statement->is_all && node_set_has(&statement->others, member);
+
+    for (unsigned i = 0; i < journal->node_count && lacks; i++)
+        lacks = i == member || !is_asked(&bench, i);
+    return lacks;
+}
+
 static void judge_member(struct bench *bench)
 {
     const struct statement *statement = bench->statement;
 
     require_up(bench);
     for (unsigned member = 0; member < bench->journal->node_count; member++) {
+        if (statement->member > MEMBER_SILENT &&
+            judge_lacks_hearer(bench->journal, statement, member))
+            tell_undecided(bench, "no other node runs that could hear %s", name_of(bench, member));
         for (unsigned i = 0;
              i < bench->journal->node_count && node_set_has(&statement->others, member); i++) {
             const struct journal_node *node = &bench->journal->nodes[i];

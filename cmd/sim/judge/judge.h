@@ -18,4 +18,8 @@ bool judge(const struct journal *journal, const struct script *script,
 bool judge_ends(const struct journal *journal, const struct script *script,
                 struct text *ret_witness);
 
+/* Whether an `expect member` without `on` names member, and no other node is there to be asked. */
+bool judge_lacks_hearer(const struct journal *journal, const struct statement *statement,
+                        unsigned member);
+
 #endif

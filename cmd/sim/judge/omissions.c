@@ -18,6 +18,8 @@ static const struct {
         {"early-check", "checks without `at` that did not wait for a `load` or `every` above them"},
     [OMISSION_ACTIVE_BUT_DOWN] =
         {"active-but-down", "checks that found a stopped member `active`, which is not `heard`"},
+    [OMISSION_NOBODY_ASKED] = {"nobody-asked",
+                               "checks of a member that no other node was there to hear"},
     [OMISSION_UNCHECKED_WRITE] = {"unchecked-write", "writes that no `expect` came after"},
     [OMISSION_UNCHECKED_CHANGE] = {"unchecked-change",
                                    "faults and other changes that no `expect` came after"},

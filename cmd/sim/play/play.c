@@ -93,17 +93,22 @@ void play_note_check(struct play *play, const struct statement *statement)
 {
     bool is_early = false;
     bool is_down = false;
+    bool is_alone = false;
+    bool has_passed = play->outcome->checks[play->outcome->count - 1].passed;
 
     for (size_t i = 0; i < play->repeated_count; i++)
         is_early = is_early ||
                    (play->repeated[i].is_fresh && next_due(play, &play->repeated[i]) != UINT64_MAX);
-    for (unsigned i = 0; i < play->script->node_count; i++)
+    for (unsigned i = 0; i < play->script->node_count; i++) {
         is_down = is_down || (node_set_has(&statement->others, i) && !play_runs(play, i));
+        is_alone = is_alone || judge_lacks_hearer(play->stage->journal, statement, i);
+    }
     if (is_early)
         play_omit(play, OMISSION_EARLY_CHECK, statement->line);
-    if (is_down && statement->member == MEMBER_ACTIVE && !statement->is_negated &&
-        play->outcome->checks[play->outcome->count - 1].passed)
+    if (is_down && statement->member == MEMBER_ACTIVE && !statement->is_negated && has_passed)
         play_omit(play, OMISSION_ACTIVE_BUT_DOWN, statement->line);
+    if (is_alone && statement->member >= MEMBER_SILENT && has_passed)
+        play_omit(play, OMISSION_NOBODY_ASKED, statement->line);
     play->unchecked = (struct omissions){0};
 }
 

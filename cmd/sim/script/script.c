@@ -180,6 +180,8 @@ static void read_line(struct reader *reader, struct statement *time)
                 reader, &reader->tokens[i],
                 "a text without \\#, \\@ and \\{N}: only publish, put, delete and run take them");
     add_statement(reader, &statement);
+    if (statement_has(&statement, TRAIT_SETTING) && script_setting(script, STATEMENT_CONFIG))
+        reader_try_settings(reader);
 }
 
 /* Reads the rest of the text. A time alone at its end is left in *ret_time. */

@@ -368,7 +368,7 @@ struct script {
     size_t size;
     struct script_node nodes[SCRIPT_NODES_MAX];
     unsigned node_count;
-    uint32_t period_ms; /* Between a node's exchanges. */
+    uint32_t period_ms; /* Between exchanges, as last set for all nodes. */
     struct statement *statements;
     size_t count;
     size_t capacity;

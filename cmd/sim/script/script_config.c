@@ -8,36 +8,34 @@
 #include "cmd/server/node/options.h"
 #include "cmd/sim/world/world.h"
 
-/* The statements that are older than config. An older program may get these lines, and it reads a
- * period only without a unit. */
-static void add_short_forms(const struct script *script, unsigned node, struct text *text)
+/* The statements that are older than config; of most, only the last one counts. An older program
+ * may get these lines, and it reads a period only without a unit. */
+static void add_short_form(const struct script *script, const struct statement *statement,
+                           unsigned node, struct text *text)
 {
-    const struct statement *absence = script_setting(script, STATEMENT_ABSENT_AFTER);
-    const struct statement *fanout = script_setting(script, STATEMENT_FANOUT);
-    const struct statement *choice = script_setting(script, STATEMENT_CHOICE);
-    const struct statement *keep = script_setting(script, STATEMENT_KEEP);
+    const struct gossip_retention *keep = &statement->keep;
+    enum statement_kind kind = statement->kind;
 
-    text_print(text, "period = %" PRIu32 "\n", script->period_ms);
-    if (absence)
-        text_print(text, "absent-after = %" PRIu64 "ms\n", absence->time_ms);
-    if (script_is_off(script, STATEMENT_PUSH))
-        text_add(text, "without = push\n");
-    if (script_is_off(script, STATEMENT_EXCHANGE))
-        text_add(text, "without = exchange\n");
-    if (fanout)
-        text_print(text, "fanout = %" PRIu64 "\n", fanout->number);
-    if (choice)
-        text_print(text, "choice = %s\n", choice_word(choice->choice));
-    if (keep && keep->keep.size > 0)
+    if (kind == STATEMENT_RESTORABLE && node_set_has(&statement->nodes, node))
+        text_add(text, "restorable\n");
+    else if (statement != script_setting(script, kind))
+        return;
+    else if (kind == STATEMENT_PERIOD)
+        text_print(text, "period = %" PRIu64 "\n", statement->time_ms);
+    else if (kind == STATEMENT_ABSENT_AFTER)
+        text_print(text, "absent-after = %" PRIu64 "ms\n", statement->time_ms);
+    else if ((kind == STATEMENT_PUSH || kind == STATEMENT_EXCHANGE) && statement->is_off)
+        text_print(text, "without = %s\n", statement_name(kind));
+    else if (kind == STATEMENT_FANOUT)
+        text_print(text, "fanout = %" PRIu64 "\n", statement->number);
+    else if (kind == STATEMENT_CHOICE)
+        text_print(text, "choice = %s\n", choice_word(statement->choice));
+    else if (kind == STATEMENT_KEEP && keep->size > 0)
         text_print(text, "keep = %" PRIu64 "%s\n",
-                   keep->keep.keep_ms + keep->keep.keep_bytes + keep->keep.keep_events,
-                   keep->keep.keep_ms > 0      ? "ms"
-                   : keep->keep.keep_bytes > 0 ? "B"
-                                               : "");
-    for (size_t i = 0; i < script->count; i++)
-        if (script->statements[i].kind == STATEMENT_RESTORABLE &&
-            node_set_has(&script->statements[i].nodes, node))
-            text_add(text, "restorable\n");
+                   keep->keep_ms + keep->keep_bytes + keep->keep_events,
+                   keep->keep_ms > 0      ? "ms"
+                   : keep->keep_bytes > 0 ? "B"
+                                          : "");
 }
 
 static void add_line(const struct statement *statement, script_address *add_address,
@@ -68,10 +66,16 @@ static bool is_for(const struct script *script, size_t index, unsigned node)
 void script_config(const struct script *script, unsigned node, size_t end,
                    script_address *add_address, const void *context, struct text *ret_text)
 {
-    add_short_forms(script, node, ret_text);
-    for (size_t i = 0; i < end && i < script->count; i++)
-        if (script->statements[i].kind == STATEMENT_CONFIG && is_for(script, i, node))
-            add_line(&script->statements[i], add_address, context, ret_text);
+    if (!script_setting(script, STATEMENT_PERIOD)) /* A user's program may have another default. */
+        text_print(ret_text, "period = %d\n", GOSSIP_PERIOD_MS);
+    for (size_t i = 0; i < script->count; i++) {
+        const struct statement *statement = &script->statements[i];
+
+        if (statement_has(statement, TRAIT_SETTING))
+            add_short_form(script, statement, node, ret_text);
+        else if (i < end && statement->kind == STATEMENT_CONFIG && is_for(script, i, node))
+            add_line(statement, add_address, context, ret_text);
+    }
 }
 
 static void add_any_address(const void *context, unsigned node, struct text *ret_text)
@@ -80,7 +84,7 @@ static void add_any_address(const void *context, unsigned node, struct text *ret
     text_add(ret_text, world_name(node).text);
 }
 
-/* Has node read its file with the line of statement at the end. */
+/* Has node read its file, with the line of statement at the end unless that is NULL. */
 static void try_at(struct reader *reader, struct statement *statement, unsigned node)
 {
     struct node_options options;
@@ -88,15 +92,24 @@ static void try_at(struct reader *reader, struct statement *statement, unsigned 
     char error[SCRIPT_ERROR_MAX];
 
     script_config(reader->script, node, SIZE_MAX, add_any_address, NULL, &lines);
-    add_line(statement, add_any_address, NULL, &lines);
+    if (statement)
+        add_line(statement, add_any_address, NULL, &lines);
     if (node_options_read_text(room_text(&lines), &options, error, sizeof(error)) < 0)
         reader_fail(
             reader, "found a setting that %s refuses, expected what a configuration file takes: %s",
             reader->script->nodes[node].name, error + (strncmp(error, "node: ", 6) == 0 ? 6 : 0));
-    else if (!world_honours(options.settings.items[options.settings.count - 1].option))
+    else if (statement && !world_honours(options.settings.items[options.settings.count - 1].option))
         statement->needs = ABILITY_SERVERS;
+    else if (statement && statement->is_all && strcmp(statement->key, "period") == 0)
+        reader->script->period_ms = options.node.period_ms;
     settings_clear(&options.settings);
     text_clear(&lines);
+}
+
+void reader_try_settings(struct reader *reader)
+{
+    for (unsigned i = 0; i < reader->script->node_count && !reader->failed; i++)
+        try_at(reader, NULL, i);
 }
 
 /* The name of the setting stands before the first =, or else last. Makes it a token of its own, and

@@ -198,6 +198,7 @@ void reader_read_expectation(struct reader *reader, struct statement *statement)
 void reader_read_write(struct reader *reader, struct statement *statement); /* put, delete */
 void reader_read_terms(struct reader *reader, struct statement *statement); /* of a write */
 void reader_read_config(struct reader *reader, struct statement *statement);
+void reader_try_settings(struct reader *reader); /* Fails if a node would refuse its file. */
 void reader_read_get(struct reader *reader, struct statement *statement);
 void reader_read_values(struct reader *reader, struct statement *statement); /* expect values */
 void reader_read_program(struct reader *reader, struct statement *statement);
