@@ -26,11 +26,12 @@ void host_serve(struct gossip *gossip, unsigned share)
 
 void host_disown(struct gossip *gossip)
 {
+    /* Some calls ask what the store can do before they fail. */
     static const struct gossip_store_ops ops = {.abilities = GOSSIP_STORE_EVENTS};
-    static struct gossip_store closed = {
-        &ops}; /* Some calls ask what it can do before they fail. */
+    static struct gossip_store closed = {&ops};
 
-    gossip->options.store = gossip->node->options.store = &closed;
+    gossip->options.store = &closed;
+    gossip_node_set_store(gossip->node, &closed);
     gossip->failed = GOSSIP_ERR_CHILD;
 }
 

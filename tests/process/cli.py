@@ -658,7 +658,9 @@ class CommandTest(CommandFixture):
                                    % path.encode())
                 for client in clients:
                     self.assertIn(b" 200 OK\r\n", client.recv(100))
-        self.assertEqual([line for line in node.lines if "level=warn" in line], [])
+        # So many fill the places of a socket for a moment, which is logged.
+        self.assertEqual([line for line in node.lines if "level=warn" in line
+                          and not re.search(r"event=share-full \S+ kind=connections ", line)], [])
 
     def test_without_libmicrohttpd(self):
         """Only a node needs it."""

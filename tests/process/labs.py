@@ -73,19 +73,19 @@ FORGOTTEN = """nodes 2
     at 6s """
 SET_BACK_UNSEEN = """nodes 2
     period 100ms
-    publish n1
-    expect no-loss within 60s
+    publish *
+    expect events * 2 within 60s
     stop n2
     run n1 "cp -a $GOSSIP_DIR/../n2 old"
     start n2
-    publish n1
-    expect clock * {n1:2} within 60s
+    publish *
+    expect clock * {n1:2 n2:2} within 60s
     stop n2
     run n1 "rm -r $GOSSIP_DIR/../n2 && mv old $GOSSIP_DIR/../n2"
     partition n1 | n2
     start n2
     publish n2
-    expect clock n2 {n1:1 n2:2} within 60s
+    expect clock n2 {n1:1 n2:3} within 60s
     """
 
 

@@ -158,8 +158,10 @@ bool local_invite(struct stage *stage, unsigned number, unsigned by, unsigned ri
                    ask_invitation(local, by, rights, &answer);
     char *line = is_good ? strstr(answer.data, "gossip1_") : NULL;
 
-    if (is_good && (!line || !local_remove_files(node->path)))
-        is_good = local_fail(local, "%s cannot be made a guest", local_name(local, number));
+    if (is_good && (!line || !local_remove_files(node->path))) {
+        local_fail(local, "%s cannot be made a guest", local_name(local, number));
+        is_good = false;
+    }
     if (is_good) {
         line[strcspn(line, "\"")] = '\0';
         node->is_guest = true;

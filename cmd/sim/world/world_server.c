@@ -80,8 +80,10 @@ static struct resolver_answer look_up(const struct world *world, const char *tex
     if (number >= world->count || strcmp(world_name((unsigned)number).text, text) != 0)
         return answer;
     node = &world->nodes[number];
-    if (node->named == NULL)
+    if (node->named == NULL) {
         answer.addresses[answer.count++] = node->address;
+        return answer;
+    }
     for (size_t i = 0; i < node->named_count && i < RESOLVER_ADDRESSES_MAX; i++)
         answer.addresses[answer.count++] = world->nodes[node->named[i]].address;
     return answer;
