@@ -376,6 +376,34 @@ static void test_unread_answers_have_a_limit(void **state)
     assert_int_equal(figure(unread), 0);
 }
 
+/* As with `gossip view | less`. */
+static void test_unread_verb_is_not_broken_off(void **state)
+{
+    static char data[1000000];
+    const struct gossip_publication put = {
+        .size = sizeof(put), .key = "k", .data = data, .data_size = sizeof(data)};
+    size_t size = 0;
+    ssize_t count = -1;
+    int verb;
+
+    (void)state;
+    memset(data, 'x', sizeof(data));
+    assert_int_equal(start("--payload-max 1000000"), GOSSIP_OK);
+    assert_int_equal(gossip_publish_with(server->gossip, &put, &(uint64_t){0}), GOSSIP_OK);
+    pass(1);
+    say(verb = dial("a"), "GET /v1/view?dump", VERB, "");
+    gather("a", 80, "GET /v1/value?key=k", "", "");
+    pass(11000);
+    for (unsigned i = 0; count != 0 && i < TURNS_MAX; i++) {
+        count = recv(verb, data, sizeof(data), MSG_DONTWAIT);
+        size += count > 0 ? (size_t)count : 0;
+        pass(0);
+    }
+    assert_true(size > sizeof(data));
+    close(verb);
+    disperse();
+}
+
 static void test_watch_has_a_heartbeat(void **state)
 {
     int clients[2];
@@ -820,6 +848,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_each_socket_has_its_waiting_writes, enter, leave),
         cmocka_unit_test_setup_teardown(test_each_socket_has_its_unsaved_writes, enter, leave),
         cmocka_unit_test_setup_teardown(test_unread_answers_have_a_limit, enter, leave),
+        cmocka_unit_test_setup_teardown(test_unread_verb_is_not_broken_off, enter, leave),
         cmocka_unit_test_setup_teardown(test_watch_has_a_heartbeat, enter, leave),
         cmocka_unit_test_setup_teardown(test_own_socket_serves_no_other_user, enter, leave),
         cmocka_unit_test_setup_teardown(test_write_that_is_not_understood_is_refused, enter, leave),

@@ -19,7 +19,7 @@ static struct share *share_of(const struct api_stream *stream)
 
 static void drop_part(struct api_stream *stream)
 {
-    if (stream->held > 0)
+    if (stream->part.size > SHARE_BYTES_SMALL)
         text_clear(&stream->part);
     share_of(stream)->bytes -= stream->held;
     stream->held = stream->offset = stream->part.size = 0;
@@ -160,7 +160,9 @@ static int next_part(struct api_stream *stream, bool was_overtaken)
     if (result <= 0 || stream->part.failed)
         return result <= 0 ? result : GOSSIP_ERR_NOMEM;
     stream->has_items = true;
-    stream->held = stream->part.size > SHARE_BYTES_SMALL ? stream->part.size : 0;
+    /* A verb may wait for a pager, so it is never broken off, and must keep nobody waiting. */
+    if (stream->part.size > SHARE_BYTES_SMALL && !stream->is_verb)
+        stream->held = stream->part.size;
     share_of(stream)->bytes += stream->held;
     share_of(stream)->full[SHARE_BYTES] +=
         stream->held > 0 && share_of(stream)->bytes >= SHARE_BYTES_MAX;
