@@ -72,6 +72,7 @@ struct api_request {
     const struct route *route; /* Set by api_handle(). */
     enum api_asker asker;
     bool is_verb;        /* Of the operator's command, for which some room is held back. */
+    bool is_python;      /* Its head is like that of the Python package. */
     bool wants_events;   /* It prefers text/event-stream. */
     const char *last_id; /* The header Last-Event-ID; or NULL. */
 

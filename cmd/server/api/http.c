@@ -411,6 +411,8 @@ static bool answer(struct exchange *exchange, const char *method, const char *pa
     struct api_argument *arguments = http_arguments(exchange->connection, &count);
     const char *agent = find_header(exchange->connection, MHD_HTTP_HEADER_USER_AGENT);
     bool is_verb = exchange->http->asker == API_OPERATOR && agent && strcmp(agent, "gossip") == 0;
+    /* That package gives no name, and a length also for a GET. */
+    bool is_python = !agent && find_header(exchange->connection, MHD_HTTP_HEADER_CONTENT_LENGTH);
     struct share *share = exchange->http->lobby.share;
 
     if (!arguments)
@@ -423,6 +425,7 @@ static bool answer(struct exchange *exchange, const char *method, const char *pa
                                      .condition = find_condition(exchange->connection),
                                      .asker = exchange->http->asker,
                                      .is_verb = is_verb,
+                                     .is_python = is_python,
                                      .wants_events = accept_prefers_events(&exchange->accept),
                                      .last_id = find_header(exchange->connection, "Last-Event-ID"),
                                      .body = exchange->body,

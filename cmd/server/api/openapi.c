@@ -201,7 +201,7 @@ static void put_content(struct text *text, const char *key, const char *descript
     json_close(text);
 }
 
-static void put_route(struct text *text, const struct route *route)
+static void put_route(struct text *text, const struct route *route, bool with_other_type)
 {
     static const char *const types[] = {[ROUTE_JSON] = API_JSON,
                                         [ROUTE_LINES] = API_LINES,
@@ -226,7 +226,7 @@ static void put_route(struct text *text, const struct route *route)
                 route->form == ROUTE_LINES || route->form == ROUTE_LIST
                     ? "A stream of one object a line. The schema is that of a line."
                     : "The answer.",
-                types[route->form], route->answer, route->other_type);
+                types[route->form], route->answer, with_other_type ? route->other_type : NULL);
     put_content(text, "default", "What is wrong, and what to do.",
                 types[route->probe ? ROUTE_TEXT : ROUTE_JSON], route->probe ? NULL : "Error", NULL);
     json_close(text);
@@ -247,11 +247,11 @@ static void put_array(struct text *text, struct route route)
     route.answer = shape;
     route.form = ROUTE_JSON;
     json_open(text, path);
-    put_route(text, &route);
+    put_route(text, &route, true);
     json_close(text);
 }
 
-void api_describe(struct text *ret_text)
+static void describe(struct text *ret_text, bool with_other_types)
 {
     json_open(ret_text, NULL);
     json_put_string(ret_text, "openapi", "3.1.0");
@@ -267,7 +267,7 @@ void api_describe(struct text *ret_text)
     for (const struct route *route = routes; route < routes + route_count; route++) {
         if (route == routes || strcmp(route->path, route[-1].path) != 0)
             json_open(ret_text, route->path);
-        put_route(ret_text, route);
+        put_route(ret_text, route, with_other_types);
         if (route + 1 == routes + route_count || strcmp(route->path, route[1].path) != 0)
             json_close(ret_text);
     }
@@ -284,12 +284,18 @@ void api_describe(struct text *ret_text)
     json_close_line(ret_text);
 }
 
+void api_describe(struct text *ret_text)
+{
+    describe(ret_text, true);
+}
+
+/* The Python package of 0.3.0 reads every answer as a list if its route is described with lines. So
+ * it gets only the usual type of each answer. */
 void api_handle_openapi(struct api *api, const struct subject *subject,
                         const struct api_request *request, struct api_response *response)
 {
     (void)api;
     (void)subject;
-    (void)request;
-    api_describe(&response->body);
+    describe(&response->body, !request->is_python);
     api_answer_as(response, API_JSON);
 }
