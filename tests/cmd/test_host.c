@@ -266,6 +266,16 @@ static void ignore(int number)
     (void)number;
 }
 
+/* With LOCPATH, glibc's setlocale() loses a block. */
+/* NOLINTBEGIN(bugprone-reserved-identifier): the sanitizer chooses this name. */
+const char *__lsan_default_suppressions(void);
+
+const char *__lsan_default_suppressions(void)
+{
+    return "leak:argz_add_sep";
+}
+/* NOLINTEND(bugprone-reserved-identifier) */
+
 static void set_comma_locale(void)
 {
     FILE *source = fopen("comma.src", "we");
@@ -305,6 +315,14 @@ static void assert_store_is_locked(void)
     assert_int_equal(end_of(child), 0);
 }
 
+/* A child cannot free its parent's store, so it ends before a sanitizer looks for leaks. */
+static void end_child(int status, void *unused)
+{
+    (void)unused;
+    close_server();
+    _exit(status);
+}
+
 /* The child tries what it must not do, and its exit() closes the server. */
 static void have_child(bool disowns)
 {
@@ -322,7 +340,7 @@ static void have_child(bool disowns)
     if ((child = fork()) == 0) {
         if (disowns)
             gossip_server_disown(server);
-        atexit(close_server);
+        on_exit(end_child, NULL);
         exit((gossip_publish(node, "x", 1, &ticket) != GOSSIP_ERR_CHILD) |
              (gossip_reader_open(node, NULL, &reader) != GOSSIP_ERR_CHILD) << 1 |
              (gossip_values_open(node, &query, &values) != GOSSIP_ERR_CHILD) << 4 |

@@ -85,7 +85,7 @@ SET_BACK_UNSEEN = """nodes 2
     partition n1 | n2
     start n2
     publish n2
-    expect clock n2 {n1:1 n2:3} within 60s
+    expect clock n2 {n1:1 n2:1 n2'2:2} within 60s
     """
 
 
