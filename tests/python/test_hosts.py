@@ -1,5 +1,7 @@
 """What hosts do to a program: forks, gevent, destructors, no descriptors, and a node that stalls."""
 
+import asyncio
+import contextlib
 import importlib.util
 import os
 import signal
@@ -128,10 +130,15 @@ def test_under_gevent_other_greenlets_run_and_no_signal_is_blocked(directory, op
 
 
 @needs("eventlet")
-def test_eventlet_is_refused(directory):
-    assert said_by("""
+@pytest.mark.parametrize("is_patched_first", [False, True])
+def test_eventlet_is_refused(directory, is_patched_first):
+    """But the import works: pytest makes it in every run, for the plugin."""
+    assert said_by(f"""
+        for name in [name for name in sys.modules if {is_patched_first} and name.startswith("gossip_node")]:
+            del sys.modules[name]
         os.environ["EVENTLET_NO_GREENDNS"] = "yes"  # That takes seconds to load.
         import eventlet; eventlet.monkey_patch()
+        import gossip_node
         try:
             gossip_node.connect(sys.argv[1])
         except gossip_node.Invalid as error:
@@ -162,6 +169,27 @@ def test_a_destructor_can_write_and_close_but_not_wait(directory, opening, where
             gossip_node.connect(sys.argv[1])
         next(keys for keys in changes if keys)
         """, directory) == ["'' None", "True"]
+
+
+@pytest.mark.parametrize("goes_on", [False, True], ids=["burst", "steady"])
+def test_busy_workers_share_a_socket_with_few_places(directory, tmp_path, goes_on):
+    """Together they want more than its 160 connections. The node turns callers away if no place
+    gets free."""
+    unserved = set(range(3 * 100))
+
+    async def write(node, number):
+        while number in unserved or (goes_on and unserved):
+            await node.put(str(number), b"")
+            unserved.discard(number)
+
+    async def main():
+        async with contextlib.AsyncExitStack() as undo:
+            nodes = [await undo.enter_async_context(gossip_node.aio.connect(tmp_path / "w")) for _ in range(3)]
+            await asyncio.gather(*(write(nodes[number % 3], number) for number in unserved))
+
+    (tmp_path / "w").mkdir()
+    with service(directory, writers=tmp_path / "w"):
+        asyncio.run(main())
 
 
 def test_views_and_readers_outlast_a_lack_of_descriptors(directory, served, monkeypatch):
