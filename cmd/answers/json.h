@@ -37,6 +37,7 @@ struct json_value {
     char *time;
     uint8_t *data;
     size_t size;
+    uint64_t ttl_ms; /* 0: none. */
 };
 
 struct json_values {

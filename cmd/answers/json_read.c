@@ -238,8 +238,9 @@ static bool read_value(const json_t *object, struct json_value *ret_value)
     struct json_event event = {0};
     bool is_whole = read_data(object, &event);
 
-    *ret_value = (struct json_value){copy_string(object, "dot"), copy_string(object, "time"),
-                                     event.data, event.size};
+    *ret_value = (struct json_value){
+        copy_string(object, "dot"), copy_string(object, "time"), event.data, event.size,
+        (uint64_t)json_integer_value(json_object_get(object, "ttl_ms"))};
     return is_whole && ret_value->dot && ret_value->time && ret_value->data;
 }
 

@@ -7,6 +7,7 @@
 #include "cmd/base/output.h"
 #include "cmd/verbs/keyed.h"
 #include "cmd/verbs/merge_tool.h"
+#include "gossip/base/least.h"
 
 struct resolving {
     struct command_line *line;
@@ -71,22 +72,36 @@ static enum exit_code merge_three_way(const struct merge_tool *tool,
     return code;
 }
 
-static enum exit_code write_merged(const struct resolving *resolving, const char *context,
-                                   const struct text *merged)
+/* The merged value lives as long as the one that would have lived longest. 0: for ever. */
+static uint64_t longest_ttl_ms(const struct json_values *values)
 {
-    enum exit_code code =
-        ask(&(struct ask){.method = "PUT",
-                          .path = "/v1/value",
-                          .arguments = {{"key", resolving->tool.key}},
-                          .body = merged->data,
-                          .size = merged->size,
-                          .context = context,
-                          .retry_ms = resolving->question.retry_ms,
-                          .plain = !resolving->line->json,
-                          .writes = true,
-                          .unsure = "the key may or may not be changed: look with `gossip get`"},
-            resolving->line->directory);
+    uint64_t longest = 0;
 
+    for (size_t i = 0; i < values->count; i++) {
+        if (values->items[i].ttl_ms == 0)
+            return 0;
+        longest = most(longest, values->items[i].ttl_ms);
+    }
+    return longest;
+}
+
+static enum exit_code write_merged(const struct resolving *resolving,
+                                   const struct json_values *values, const struct text *merged)
+{
+    struct ask question = {.method = "PUT",
+                           .path = "/v1/value",
+                           .arguments = {{"key", resolving->tool.key}},
+                           .body = merged->data,
+                           .size = merged->size,
+                           .context = values->context,
+                           .retry_ms = resolving->question.retry_ms,
+                           .plain = !resolving->line->json,
+                           .writes = true,
+                           .unsure = "the key may or may not be changed: look with `gossip get`"};
+    enum exit_code code;
+
+    ask_add_number(&question, "ttl_ms", longest_ttl_ms(values));
+    code = ask(&question, resolving->line->directory);
     if (code != EXIT_OK && resolving->tool.is_editor && !resolving->line->json) {
         complain("resolve: so that your work is not lost, this is what you saved:");
         keyed_print_value(merged->data, merged->size);
@@ -123,7 +138,7 @@ static enum exit_code resolve(const struct resolving *resolving, const struct js
     else
         code = merge_tool_run(&resolving->tool, values->items, values->count, &text);
     if (code == EXIT_OK)
-        code = write_merged(resolving, values->context, &text);
+        code = write_merged(resolving, values, &text);
     text_clear(&text);
     return code;
 }
@@ -202,6 +217,7 @@ const struct command command_resolve = {
         "others, and prints the event's name. Needs a running node.\n",
     .notes = "If COMMAND fails or gives no value, nothing is written (exit code 1). A value that\n"
              "somebody writes meanwhile stays. If KEY has only one value, COMMAND is not run.\n"
+             "If all values have a ttl, the merged one gets the longest.\n"
              "\n"
              "The files are in a private directory in TMPDIR, and are removed afterwards.\n",
     .json = "{\"dot\":\"n1:3\"}; with \"unchanged\":true if there was only one value",

@@ -262,6 +262,14 @@ class ValuesTest(CommandFixture):
         self.assertEqual(self.values("k"), ["ba", "meanwhile"])
         self.assertEqual(os.listdir(self.temporary), [])
 
+    def test_resolve_keeps_a_ttl(self):
+        for key, ttls, merged in ("both", ("2h", "1h"), 7200000), ("one", ("1h", None), None):
+            context = self.read(key)["context"]
+            for ttl in ttls:
+                self.do("put", "--context", context, *(["--ttl", ttl] if ttl else []), key, "v")
+            self.do("resolve", key, "--with", "cat")
+            self.assertEqual([value.get("ttl_ms") for value in self.read(key)["values"]], [merged])
+
     def test_resolve_three_way(self):
         """The ancestor is what all writers had read, not the last value in all their clocks."""
         self.do("put", "k", "older")
