@@ -179,7 +179,8 @@ def check_other_builds(root, place, compiler, prefix, packages):
                   for name in ("gossip", "static", "server", "sim")))
     with open(place / "CMakeLists.txt", "a", encoding="utf-8") as file:
         file.write("find_package(gossip 0.2...<9 REQUIRED)\nset(found ${gossip_VERSION})\n"
-                   "foreach(range 0.1...0.2 0.1...<${found})\n  find_package(gossip ${range} QUIET)\n"
+                   "foreach(range 0.1...0.2 0.1...<${found})\n"
+                   "  find_package(gossip ${range} QUIET PATHS ${CMAKE_PREFIX_PATH} NO_DEFAULT_PATH)\n"
                    "  if(gossip_FOUND)\n    message(FATAL_ERROR ${range})\n  endif()\nendforeach()\n")
     run("cmake", "-S", place, "-B", place / "cmake", f"-DCMAKE_PREFIX_PATH={prefix}")
     run("cmake", "--build", place / "cmake")
