@@ -178,12 +178,14 @@ def reader_while_starting(root):
         expect(node.publish(b"x" * 900000) == number, "does not publish")
     expect(node.end(signal.SIGKILL) == -signal.SIGKILL, "does not die")
     shown = 0
-    for number in range(rounds):
+    for number in range(10 * rounds):
+        if number >= rounds and shown > 0:  # On a busy machine the node can be first many times.
+            break
         directory = os.path.join(root, "looked-into")
         shutil.copytree(killed, directory, ignore=shutil.ignore_patterns("*.sock"))
         clock = subprocess.Popen([GOSSIP, "clock", "--dir", directory], stdout=subprocess.DEVNULL,
                                  stderr=subprocess.PIPE)
-        time.sleep(0.001 * (number % 20))
+        time.sleep(0.001 * (number % 20) * (1 + number // rounds))
         with contextlib.suppress(sqlite3.OperationalError):  # The node was first.
             reader = sqlite3.connect(os.path.join(directory, "store.db"), timeout=0)
             with contextlib.closing(reader):
