@@ -387,19 +387,25 @@ class LabTest(unittest.TestCase):
             publish a
             expect events b 3 within 120s
             """, place)
+        # A member that b knows is down, so that no race with its answer decides about an epoch.
         self.verdict("""nodes a b gone
             period 100ms
-            config b restorable
-            publish b
+            publish gone
             expect events * 1 within 60s
+            publish b
+            expect events * 2 within 60s
             kill gone
+            config b restorable
+            reboot b
+            publish b
+            expect clock a {gone:1 b:1 b'2:2} within 60s
             stop b
             start b
             publish b
-            expect clock a {b:2} within 60s
+            expect clock a {gone:1 b:1 b'2:3} within 60s
             reboot b
             publish b
-            expect clock a {b:2 b'2:2} within 60s
+            expect clock a {gone:1 b:1 b'2:3 b'3:2} within 60s
             """, place)
 
     def assert_ends(self, place, phases):
