@@ -28,6 +28,7 @@ struct sim {
     unsigned numbers[SCRIPT_NODES_MAX]; /* To the world's nodes; UINT_MAX: none yet. */
     unsigned nodes[SCRIPT_NODES_MAX];   /* From the world's nodes. */
     bool is_up[SCRIPT_NODES_MAX];       /* As the journal has it. */
+    uint64_t deliveries[SCRIPT_NODES_MAX]; /* The last one seen since the start; 0: none. */
     struct sim_peers {
         struct sim_peer *items;
         size_t capacity;

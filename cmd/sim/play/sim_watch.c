@@ -128,23 +128,39 @@ static void see_event(struct sim *sim, unsigned number, const struct gossip_even
     counts_clear(&clock);
 }
 
-/* Applications are not shown the event that opens an epoch, but scripts can name it. So it is shown
- * here right before the author's second event. */
+/* Applications are not shown the event that opens an epoch, but scripts can name it, and other
+ * events depend on it. Shows those up to this delivery. Returns whether it has read the store. */
+static bool see_openings(struct sim *sim, unsigned number, uint64_t last)
+{
+    struct gossip *gossip = world_gossip(sim->world, number);
+    const struct journal *journal = sim->base.journal;
+    unsigned node = sim->nodes[number];
+    uint64_t after = sim->deliveries[node] > 0 ? sim->deliveries[node] : gossip->options.after;
+    bool has_gap = after < last;
+    struct gossip_event event;
+
+    while (after < last && gossip_event_after(gossip, after, &event) == 1 &&
+           (after = event.delivery) <= last) {
+        uint32_t known = journal_find_hash(journal, event.hash);
+
+        if (event.kind == GOSSIP_EVENT_EPOCH_OPEN && !event.contested &&
+            (known == JOURNAL_NONE || !event_set_has(&journal->nodes[node].shown, known)))
+            see_event(sim, number, &event);
+    }
+    sim->deliveries[node] = last;
+    return has_gap;
+}
+
 static void see_popped(void *context, unsigned number, const struct gossip_event *popped)
 {
     struct sim *sim = context;
-    struct gossip *gossip = world_gossip(sim->world, number);
-    const struct gossip_dot dot = popped->dot;
     struct gossip_event event = *popped;
 
-    if (dot.seq == 2) {
-        if (gossip_event_get(gossip, (struct gossip_dot){dot.author, 1}, &event) == GOSSIP_OK &&
-            event.kind == GOSSIP_EVENT_EPOCH_OPEN)
-            see_event(context, number, &event);
-        if (gossip_event_get(gossip, dot, &event) < 0)
-            return; /* The disk cannot be read any more, and the node will end. */
-    }
-    see_event(context, number, &event);
+    if (see_openings(sim, number, popped->delivery - 1) &&
+        gossip_event_get(world_gossip(sim->world, number), popped->dot, &event) < 0)
+        return; /* The disk cannot be read any more, and the node will end. */
+    sim->deliveries[sim->nodes[number]] = popped->delivery;
+    see_event(sim, number, &event);
 }
 
 /* Finds exchanges, and peers that fall silent, by what has changed in the last run of a node. */
@@ -158,6 +174,7 @@ static void see_peers(void *context, unsigned number)
     struct sim_peers *seen = &sim->peers[node];
     uint64_t now_ms = world_now(sim->world);
 
+    see_openings(sim, number, gossip_last_delivery(gossip));
     seen->items = room_for(seen->items, &seen->capacity, peers->count, sizeof(*seen->items));
     for (size_t i = 0; i < peers->count; i++) {
         const struct peer *peer = peers->items[i];

@@ -79,6 +79,7 @@ static bool sim_start(struct stage *stage, unsigned line, unsigned node)
         journal_forgot(stage->journal, world_now(sim->world), node);
     free(sim->peers[node].items);
     sim->peers[node] = (struct sim_peers){0};
+    sim->deliveries[node] = 0;
     sim->is_up[node] = true;
     world_start(sim->world, sim->numbers[node]);
     sim_see_ends(sim, line);
