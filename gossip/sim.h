@@ -64,9 +64,9 @@ int gossip_sim_open(uint64_t seed, const struct gossip_sim_program *program,
  *
  * The first call begins with `nodes`, and only it may have settings and `clone`. A time alone in
  * the last line just passes. Repeated statements and faults with `for` go on in later calls. All
- * calls together may have 10,000 statements and 1 MiB, and last a day. Returns how many checks have
- * failed so far. INVALID: a line is wrong, and none was played. STOPPED: the run cannot go on, or
- * is finished.
+ * calls together may have 10,000 statements and 1 MiB, and last 400 days. Returns how many checks
+ * have failed so far. INVALID: a line is wrong, and none was played. STOPPED: the run cannot go on,
+ * or is finished.
  */
 int gossip_sim_do(struct gossip_sim *sim, const char *lines);
 

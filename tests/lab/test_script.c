@@ -108,10 +108,10 @@ static const struct {
     {BYTES("nodes 2\npublish n1 \"\\{0}\"\n"),
      "2: found a backslash in a text, expected one of \\\" \\\\ \\n \\t \\xNN \\# \\@ \\{N}"},
     {BYTES("nodes 3\nload 5/s until +0s\n"),
-     "2: found 0s, expected until when, a time such as 500ms, 10s, 2m or 1h, at most 24h, and not "
+     "2: found 0s, expected until when, a time such as 500ms, 10s, 2m or 1h, at most 400d, and not "
      "0"},
-    {BYTES("nodes 3\nat 23h load 5/h until +2h\n"),
-     "2: found a script that may take longer, expected at most 24h"},
+    {BYTES("nodes 3\nat 9599h load 5/h until +2h\n"),
+     "2: found a script that may take longer, expected at most 400d"},
     {BYTES(""), "1: found the end of the file, expected nodes as the first statement"},
     {BYTES("\n\n# nothing\n"),
      "3: found the end of the file, expected nodes as the first statement"},
@@ -168,30 +168,30 @@ static const struct {
     {BYTES("nodes 3\nat 5s kill n1\nat 3s start n1\n"),
      "3: found at 3s, expected a time from 5s on, where the lines before may end"},
     {BYTES("nodes 3\nat -5s kill n1\n"),
-     "2: found -5s, expected when, a time such as 500ms, 10s, 2m or 1h, at most 24h"},
+     "2: found -5s, expected when, a time such as 500ms, 10s, 2m or 1h, at most 400d"},
     {BYTES("nodes 3\nat 5 s s kill n1\n"), "2: found s, expected " A_STATEMENT},
-    {BYTES("nodes 3\nat 5d kill n1\n"),
-     "2: found 5d, expected when, a time such as 500ms, 10s, 2m or 1h, at most 24h"},
+    {BYTES("nodes 3\nat 500d kill n1\n"),
+     "2: found 500d, expected when, a time such as 500ms, 10s, 2m or 1h, at most 400d"},
     {BYTES("nodes 3\nat 1.5ms kill n1\n"),
-     "2: found 1.5ms, expected when, a time such as 500ms, 10s, 2m or 1h, at most 24h"},
+     "2: found 1.5ms, expected when, a time such as 500ms, 10s, 2m or 1h, at most 400d"},
     {BYTES("nodes 3\nat 99999999999999999999s kill n1\n"),
      "2: found 99999999999999999999s, expected when, a time such as 500ms, 10s, 2m or 1h, at most "
-     "24h"},
-    {BYTES("nodes 3\nat 25h kill n1\n"),
-     "2: found 25h, expected when, a time such as 500ms, 10s, 2m or 1h, at most 24h"},
+     "400d"},
+    {BYTES("nodes 3\nat 401d kill n1\n"),
+     "2: found 401d, expected when, a time such as 500ms, 10s, 2m or 1h, at most 400d"},
     {BYTES("nodes 3\nat\n"), "2: found the end of the line, expected when, a time such as 500ms, "
-                             "10s, 2m or 1h, at most 24h"},
+                             "10s, 2m or 1h, at most 400d"},
     {BYTES("nodes 3\nat 5s\n"),
      "2: found a time and the end of the file, expected a statement for it"},
     {BYTES("nodes 3\nat 5s\nat 6s kill n1\n"),
      "3: found a second time, expected a statement for that of line 2"},
     {BYTES("nodes 3\nat 5s\n\nat 6s\n"),
      "4: found a second time, expected a statement for that of line 2"},
-    {BYTES("nodes 3\nat 23h\nkill n1\nat +2h start n1\n"),
-     "4: found a script that may take longer, expected at most 24h"},
+    {BYTES("nodes 3\nat 9599h\nkill n1\nat +2h start n1\n"),
+     "4: found a script that may take longer, expected at most 400d"},
     {BYTES("nodes 3\nevery 1s kill n1\n"), "2: found kill, expected until"},
     {BYTES("nodes 3\nevery 0s until 5s kill n1\n"),
-     "2: found 0s, expected how often, a time such as 500ms, 10s, 2m or 1h, at most 24h, and not "
+     "2: found 0s, expected how often, a time such as 500ms, 10s, 2m or 1h, at most 400d, and not "
      "0"},
     {BYTES("nodes 3\nat 5s every 1s until 3s kill n1\n"),
      "2: found until 3s, expected a time from 5s on, where it begins"},
@@ -200,7 +200,7 @@ static const struct {
     {BYTES("nodes 3\nevery 1s until 5s\n"), "2: found the end of the line, expected " A_STATEMENT},
     {BYTES("nodes 3\nevery 1s until 5s nodes 3\n"),
      "2: found nodes again, expected it once, as the first statement"},
-    {BYTES("nodes 3\nevery 1ms until 24h kill n1\n"),
+    {BYTES("nodes 3\nevery 1ms until 1d kill n1\n"),
      "2: found what happens 86400001 times, expected at most 100000"},
     {BYTES("nodes 3\npublish n1 hello\n"),
      "2: found hello, expected a text such as \"hello\", how many events, or a node"},
@@ -280,9 +280,9 @@ static const struct {
      "4: found disk, expected the end of the line"},
     {BYTES("nodes 3\nskew n1\n"),
      "2: found the end of the line, expected another node, or how far its clock is off, a time "
-     "such as 500ms, 10s, 2m or 1h, at most 24h"},
+     "such as 500ms, 10s, 2m or 1h, at most 400d"},
     {BYTES("nodes 3\nskew n1 --5s\n"), "2: found -5s, expected another node, or how far its clock "
-                                       "is off, a time such as 500ms, 10s, 2m or 1h, at most 24h"},
+                                       "is off, a time such as 500ms, 10s, 2m or 1h, at most 400d"},
     {BYTES("nodes 3\ndisk n1\n"),
      "2: found the end of the line, expected another node, or full, slow, fail or ok"},
     {BYTES("nodes 3\ndisk n1 broken\n"),
@@ -302,7 +302,7 @@ static const struct {
      "2: found in, expected within, a node, or the end of the line"},
     {BYTES("nodes 3\nexpect converged within\n"),
      "2: found the end of the line, expected within how long, a time such as 500ms, 10s, 2m or 1h, "
-     "at most 24h, and not 0"},
+     "at most 400d, and not 0"},
     {BYTES("nodes 3\nexpect causal within 5s\n"),
      "2: found within, expected the end of the line: what was seen once does not go away"},
     {BYTES("nodes 3\nexpect clock n1\n"),
@@ -341,8 +341,8 @@ static const struct {
      "2: found n7, expected within, a node, or the end of the line"},
     {BYTES("nodes 3\nat 1s expect converged within 10s\nat 5s kill n1\n"),
      "3: found at 5s, expected a time from 11s on, where the lines before may end"},
-    {BYTES("nodes 3\nexpect converged within 25h\n"),
-     "2: found 25h, expected within how long, a time such as 500ms, 10s, 2m or 1h, at most 24h, "
+    {BYTES("nodes 3\nexpect converged within 401d\n"),
+     "2: found 401d, expected within how long, a time such as 500ms, 10s, 2m or 1h, at most 400d, "
      "and not 0"},
     {BYTES("nodes 3\nkill n1 # not any more\nkill n1\n"),
      "3: found n1, which does not run since line 2, expected one that runs or is paused"},
@@ -555,8 +555,8 @@ static void test_line_by_line(void **state)
     add_bad(&script, "at +1s kill n9", "found n9, expected a node: n1 n2");
     add_bad(&script, "at +1s period 2s", "found period at a time, expected it without one");
     add_bad(&script, "at +1s clone n2 as n3 n4", "found n4, expected the end of the line");
-    add_bad(&script, "at +1s expect converged within 24h",
-            "found a script that may take longer, expected at most 24h");
+    add_bad(&script, "at +1s expect converged within 400d",
+            "found a script that may take longer, expected at most 400d");
     add_bad(&script, "at +1s", "found no statement, expected one");
     add_bad(&script, "", "found no statement, expected one");
     add_bad(&script, "kill n1\nkill n1", "found the byte 0x0a, expected text");
@@ -587,7 +587,7 @@ static void test_line_by_line(void **state)
     script_clear(&script);
 }
 
-/* What is waited for is mostly there at once. So a day is the limit of each wait, not of their
+/* What is waited for is mostly there at once. So the limit holds for each wait, not for their
  * sum, and an experiment by hand can wait as often as its user likes. */
 static void test_many_waits(void **state)
 {
@@ -598,15 +598,15 @@ static void test_many_waits(void **state)
     read_good("nodes 2\n", &script);
     script.by_hand = true;
     for (int i = 0; i < 100; i++)
-        add_good(&script, "at +1s expect converged within 1h");
-    add_bad(&script, "at +1s expect converged within 24h",
-            "found a script that may take longer, expected at most 24h");
-    add_good(&script, "at +1s load 1/h until +23h");
-    add_bad(&script, "at +1s load 1/h until +24h",
-            "found a script that may take longer, expected at most 24h");
+        add_good(&script, "at +1s expect converged within 20d");
+    add_bad(&script, "at +1s expect converged within 400d",
+            "found a script that may take longer, expected at most 400d");
+    add_good(&script, "at +1s load 1/h until +9599h");
+    add_bad(&script, "at +1s load 1/h until +400d",
+            "found a script that may take longer, expected at most 400d");
     read_good(script.text, &again);
     assert_int_equal(again.end_ms, script.end_ms);
-    assert_int_equal(again.end_ms, (100 * 3601 + 1 + 23 * 3600) * 1000);
+    assert_int_equal(script.end_ms, (UINT64_C(3600) * (100 * 20 * 24 + 9599) + 101) * 1000);
     script_clear(&again);
     script_clear(&script);
 }

@@ -148,7 +148,7 @@ class HandTest(labs.LabTest):
                 ("skew cart 1s", "found skew, which needs clocks that are wrong, expected what "
                                  "--on local can do"),
                 ("load 5/s until 0", "found 0, expected until when, a time such as 500ms, 10s, 2m "
-                                     "or 1h, at most 24h, and not 0"),
+                                     "or 1h, at most 400d, and not 0"),
                 ("publish cart hello", "found hello, expected a text such as '\"hello\"', how many "
                                        "events, or a node"),
                 ("partition cart | cart", "found cart in two parts, expected each node in one")):

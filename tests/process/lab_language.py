@@ -161,7 +161,7 @@ class LanguageTest(labs.LabTest):
                 "topology star": "ring, line, grid", "topology tree": "how many children",
                 "kill any 4": "from 1 to 3", "kill any 2 of n1": "at most the 1",
                 "partition any 3 | *": "two parts", "heal n1 -> n2 for 1s": "only after a fault",
-                "at 1h kill n1 for 24h": "at most 24h", "drift n1 91%": "at most 90%",
+                "at 1h kill n1 for 400d": "at most 400d", "drift n1 91%": "at most 90%",
                 "every 1ms for 1s cut n1 -> n2 for 1s": "100 of its turns",
                 "expect latency p0 <= 1s": "p1 to p100", "expect latency max < 1s": "<= or >=",
                 "expect latency max <= 400": "with its unit", "link bandwidth 5": "64KiB/s",

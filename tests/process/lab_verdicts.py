@@ -35,6 +35,18 @@ class VerdictTest(labs.LabTest):
     def test_hosts(self):
         self.assert_hosts("sim")
 
+    def test_epoch_that_opens_long_before_its_second_event(self):
+        self.play("nodes 2\npublish *\nexpect converged within 60s\nstop n1\ngossip renew node n1\nstart n1\n"
+                  "at +60s publish n2\nat +5s publish n1\nexpect converged within 60s\nexpect causal\n"
+                  "expect relation n1'2:1 n2:2 before\n")
+
+    def test_multiples_of_a_parameter(self):
+        self.play("set day=1.5m\nset n=4\nnodes ${n/2}\nat ${day*n/3} publish n2 ${n*3}\nexpect events n2 12\n")
+        self.assertIn("nodes 2\nat 120000ms publish n2 12\n", self.read("script.lab"))
+        for word in "day*", "day/0", "day*day", "word*2", "n*none", "day*9999999999*9999999999", "n*2 ":
+            self.assertIn("x.lab:5: found $", self.refusal(
+                "set day=1m\nset n=4\nset word=ring\nnodes 2\nat ${%s} kill n1\n" % word))
+
     def test_not_holds_at_each_node(self):
         self.assertEqual(self.failed("nodes 3\npartition n1 | *\npublish n1\nexpect not events * 1\n"
                                      "expect not events n2 n3 1\n"), [(4, ["it holds at n1"])])

@@ -37,6 +37,7 @@ scripts = {
   'lab_local': {'args': with_scripts, 'depends': service_programs, 'suites': ['long'], 'timeout': 600, 'priority': 10},
   'lab_netns': {'args': with_scripts, 'depends': service_programs, 'suites': ['long'], 'timeout': 600, 'priority': 10},
   'lab_report': {'args': with_scripts, 'quick': true},
+  'lab_shops': {'args': with_scripts, 'timeout': 600, 'sanitized': false, 'less': {'GOSSIP_TEST_SEASON': '2'}},
   'lab_studies': {'args': with_scripts, 'timeout': 900},
   'lab_suites': {'args': with_scripts, 'timeout': 600},
   'lab_sweeps': {'args': with_scripts, 'timeout': 600},

@@ -149,7 +149,8 @@ static void do_due(struct play *play)
     if (play_now(play) >= play->sample_ms && !play->failed) {
         play_require(play, 0, play->stage->ops->read_clocks(play->stage));
         play_require(play, 0, play->stage->ops->count_traffic(play->stage));
-        play->sample_ms = play_now(play) + SAMPLE_MS;
+        play->sample_ms =
+            play_now(play) + (play_now(play) <= SCRIPT_DAY_MS ? SAMPLE_MS : LATE_SAMPLE_MS);
     }
 }
 

@@ -10,6 +10,7 @@
 
 enum {
     SAMPLE_MS = 1000,
+    LATE_SAMPLE_MS = 600000, /* After the first day. */
     LOOK_MS = 10,
     SLOW_LOOK_MS = 100, /* For what is costly to ask, or takes seconds anyway. */
     /* A node that has just started asks its peers what they know of it. Until then, for up to ten

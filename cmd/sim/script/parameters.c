@@ -1,13 +1,17 @@
 #include "cmd/sim/script/parameters.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "cmd/base/allocate.h"
+#include "cmd/base/units.h"
 #include "gossip/base/utf8.h"
+
+enum { FACTOR_DIGITS = 10 };
 
 struct expansion {
     struct parameters *given;
@@ -194,6 +198,50 @@ static bool needs_share(const struct text *text)
     return false;
 }
 
+/* Reads the whole number at *at, or the parameter that has one. */
+static bool read_factor(struct expansion *expansion, const char **at, uint64_t *ret_factor)
+{
+    struct parameter *named = look_up(expansion, *at, name_length(*at));
+    const char *digits = named ? parameter_value(named) : *at;
+    size_t count = strspn(digits, "0123456789");
+
+    if (count == 0 || count > FACTOR_DIGITS || (named && digits[count] != '\0'))
+        return false;
+    if (named)
+        named->is_used = true;
+    *at += named ? strlen(named->name) : count;
+    *ret_factor = strtoull(digits, NULL, 10);
+    return true;
+}
+
+/* As put_in(), for ${day*7/2}. at is at the name, whose value is a whole number or a time. */
+static const char *put_multiple(struct expansion *expansion, const char *at, const char *value)
+{
+    uint64_t amount = 0;
+    bool is_number = read_factor(expansion, &at, &amount);
+    bool is_good = is_number || !units_read(value, strlen(value), MEASURE_TIME, 0, &amount);
+
+    at += name_length(at);
+    while (is_good && (*at == '*' || *at == '/')) {
+        bool divides = *at++ == '/';
+        uint64_t factor = 0;
+
+        is_good = read_factor(expansion, &at, &factor) &&
+                  (divides ? factor > 0 : !__builtin_mul_overflow(amount, factor, &amount));
+        if (is_good && divides)
+            amount /= factor;
+    }
+    if (!is_good || *at != '}') {
+        snprintf(expansion->error, SCRIPT_ERROR_MAX,
+                 "%u: found $, expected a time or a whole number, multiplied or divided by whole "
+                 "numbers, such as ${day*7/2}",
+                 expansion->line);
+        return NULL;
+    }
+    text_print(expansion->text, "%" PRIu64 "%s", amount, is_number ? "" : "ms");
+    return at + 1;
+}
+
 /* at is after a $. Returns the place after the name; NULL on an error. */
 static const char *put_in(struct expansion *expansion, const char *at)
 {
@@ -201,9 +249,10 @@ static const char *put_in(struct expansion *expansion, const char *at)
     const char *name = at + has_braces;
     int length = (int)name_length(name);
     struct parameter *parameter = look_up(expansion, name, (size_t)length);
+    bool is_multiple = has_braces && (name[length] == '*' || name[length] == '/');
     const char *value;
 
-    if (length == 0 || (has_braces && name[length] != '}')) {
+    if (length == 0 || (has_braces && !is_multiple && name[length] != '}')) {
         snprintf(expansion->error, SCRIPT_ERROR_MAX,
                  "%u: found $, expected a parameter such as $loss or ${delay}ms", expansion->line);
         return NULL;
@@ -218,6 +267,8 @@ static const char *put_in(struct expansion *expansion, const char *at)
     at = name + length + has_braces;
     value = parameter_value(parameter);
     parameter->is_used = true;
+    if (is_multiple)
+        return put_multiple(expansion, name, value);
     parameter->is_percent =
         needs_share(expansion->text) && strspn(value, ".0123456789") == strlen(value);
     text_add(expansion->text, value);

@@ -16,8 +16,8 @@
 
 enum {
     PERIOD_DEFAULT_MS = 1000,
-    /* An hour less than a script may last, for what its last statement has to wait for. */
-    PAUSES_MAX_MS = SCRIPT_TIME_MAX - 3600 * 1000,
+    /* So that an experiment by hand can be played again within a day. */
+    PAUSES_MAX_MS = SCRIPT_DAY_MS - 3600 * 1000,
 };
 
 const char *const relation_words[RELATIONS] = {

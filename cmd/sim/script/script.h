@@ -16,6 +16,8 @@
 #include "cmd/sim/script/node_set.h"
 #include "gossip/retention.h"
 
+#define SCRIPT_TIME_MAX (UINT64_C(400) * SCRIPT_DAY_MS)
+
 enum {
     SCRIPT_NODES_MAX = NODE_SET_MAX,
     SCRIPT_PROCESSES_MAX = 64, /* The most nodes that are real processes. */
@@ -25,7 +27,7 @@ enum {
     SCRIPT_STATEMENTS_MAX = 10000,
     SCRIPT_EVENTS_MAX = 100000, /* In a whole script. */
     SCRIPT_PAYLOAD_MAX = 65536,
-    SCRIPT_TIME_MAX = 24 * 3600 * 1000,
+    SCRIPT_DAY_MS = 24 * 3600 * 1000,
     SCRIPT_PARTS_MAX = SCRIPT_NODES_MAX,
     SCRIPT_ERROR_MAX = 768,
     SCRIPT_MARKS_MAX = 8,      /* In one text. */

@@ -41,9 +41,9 @@ static uint64_t end_of(const struct statement *statement, uint64_t begin_ms)
     return (is_fixed ? 0 : begin_ms) + statement->until_ms + statement->for_ms;
 }
 
-/* Whether the statement can be over within a day. Earlier expectations count as true at once:
+/* Whether the statement can be over in time. Earlier expectations count as true at once:
  * mostly they are, and a script can have many. */
-static bool fits_in_a_day(const struct check *check, const struct statement *statement)
+static bool ends_in_time(const struct check *check, const struct statement *statement)
 {
     return check->earliest_ms + statement->within_ms <= SCRIPT_TIME_MAX &&
            end_of(statement, check->earliest_ms) <= SCRIPT_TIME_MAX;
@@ -71,10 +71,10 @@ static bool check_time(struct check *check, const struct statement *statement)
         check->end_ms = end_of(statement, check->latest_ms);
     if (statement->is_within)
         check->latest_ms += statement->within_ms;
-    if (!fits_in_a_day(check, statement))
+    if (!ends_in_time(check, statement))
         return fail(check, statement->line,
                     "found a script that may take longer, expected at most "
-                    "24h");
+                    "400d");
     if (check->latest_ms > check->end_ms)
         check->end_ms = check->latest_ms;
     return true;

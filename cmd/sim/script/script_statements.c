@@ -500,7 +500,7 @@ static void read_nat(struct reader *reader, struct statement *statement)
         statement->time_ms = NAT_DEFAULT_MS;
     else if (!reader_take_word(reader, "off"))
         statement->time_ms = reader_need_time(
-            reader, "another node, off, or how long a mapping lasts", 1, SCRIPT_TIME_MAX);
+            reader, "another node, off, or how long a mapping lasts", 1, SCRIPT_DAY_MS);
 }
 
 static void read_name(struct reader *reader, struct statement *statement)

@@ -56,7 +56,7 @@ uint64_t reader_need_time(struct reader *reader, const char *what, uint64_t mini
 
     if (!read_measured(token, MEASURE_TIME, 1000, &ms) || ms < minimum_ms || ms > maximum_ms) {
         if (maximum_ms == SCRIPT_TIME_MAX)
-            reader_refuse(reader, token, "%s, a time such as 500ms, 10s, 2m or 1h, at most 24h%s",
+            reader_refuse(reader, token, "%s, a time such as 500ms, 10s, 2m or 1h, at most 400d%s",
                           what, minimum_ms > 0 ? ", and not 0" : "");
         else
             reader_refuse(reader, token, "%s, a time from %" PRIu64 "ms to %" PRIu64 "ms", what,

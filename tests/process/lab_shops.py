@@ -1,0 +1,29 @@
+#!/usr/bin/env python3
+"""The life of a chain of shops. GOSSIP_TEST_SEASON=N plays only seasons of N days, in the virtual world.
+
+usage: lab_shops.py GOSSIP EXAMPLES [NAME]...
+"""
+
+import os
+import unittest
+
+import labs
+
+SEASON = os.environ.get("GOSSIP_TEST_SEASON")
+
+
+class ShopsTest(labs.LabTest):
+    def test_year(self):
+        labs.PATIENCE = 1200
+        for seed in range(1, 3 if SEASON else 21):
+            with self.subTest(seed=seed):
+                self.lab("run", "shops", "--seed", str(seed), *(["--set", "season=" + SEASON] if SEASON else []))
+
+    @unittest.skipIf(SEASON, "it takes minutes")
+    def test_real_days(self):
+        labs.PATIENCE = 1200
+        self.lab("run", "shops", "--set", "day=24h", "--set", "season=2")
+
+
+if __name__ == "__main__":
+    labs.main()
