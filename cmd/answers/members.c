@@ -4,6 +4,7 @@
 
 #include "gossip/base/hex.h"
 #include "gossip/format/certificate.h"
+#include "gossip/library/host.h"
 
 enum {
     DIGITS_LEAST = 8,
@@ -144,12 +145,7 @@ int members_find(const struct subject *subject, const char *text, uint8_t ret_ke
 
 const char *members_name(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE])
 {
-    struct member member;
-
-    for (size_t i = 0; get_member(subject, i, &member); i++)
-        if (memcmp(member.key, key, GOSSIP_KEY_SIZE) == 0)
-            return member.name;
-    return NULL;
+    return host_name_of(subject->gossip, key);
 }
 
 bool members_next_admitted(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE],

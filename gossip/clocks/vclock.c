@@ -86,6 +86,13 @@ static size_t find_index(const struct gossip_vclock *clock, uint32_t author)
     size_t low = 0;
     size_t high = clock->count;
 
+    if (high == 0 || clock->authors[high - 1] < author)
+        return high;
+    /* No number comes twice. So a clock that lacks few authors leaves few places to look at. */
+    if (clock->authors[high - 1] - author < high)
+        low = high - 1 - (clock->authors[high - 1] - author);
+    if (author < high)
+        high = author;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
 

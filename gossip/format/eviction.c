@@ -79,15 +79,6 @@ void eviction_make_removal(const struct gossip_crypto *crypto, const struct sign
     eviction_make(crypto, signer, signer->cluster, last, count, ret_eviction);
 }
 
-bool eviction_may_name(const uint8_t *bytes, size_t size, const uint8_t key[GOSSIP_KEY_SIZE])
-{
-    for (size_t i = 0; i + GOSSIP_KEY_SIZE <= size; i++) {
-        if (bytes[i] == key[0] && memcmp(bytes + i, key, GOSSIP_KEY_SIZE) == 0)
-            return true;
-    }
-    return false;
-}
-
 bool eviction_names(const struct eviction *eviction, const uint8_t hash[GOSSIP_HASH_SIZE])
 {
     for (size_t i = 0; i < eviction->last_count; i++) {

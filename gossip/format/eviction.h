@@ -48,9 +48,6 @@ size_t eviction_make_part(const struct gossip_crypto *crypto, const struct signe
 void eviction_make_removal(const struct gossip_crypto *crypto, const struct signer *signer,
                            const uint8_t *keys, size_t count, struct eviction *ret_eviction);
 
-/* False if a record has nothing to do with key. Much quicker than reading it. */
-bool eviction_may_name(const uint8_t *bytes, size_t size, const uint8_t key[GOSSIP_KEY_SIZE]);
-
 /* Whether an entry has this hash. */
 bool eviction_names(const struct eviction *eviction, const uint8_t hash[GOSSIP_HASH_SIZE]);
 

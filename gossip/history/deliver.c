@@ -70,6 +70,8 @@ static int save_mentions(struct gossip_node *node, struct author *author, const 
         /* Own events can also come from peers, after our store has lost them. */
         if (author->stored.number == node->self && node->deliveries.has_told) {
             error = gossip_vclock_raise(&node->deliveries.told, named, entry.seq);
+            if (error >= 0)
+                error = gossip_vclock_raise(&node->deliveries.causes, named, entry.seq);
             if (error < 0)
                 return error;
         }
@@ -359,13 +361,27 @@ int deliver_find_told(struct gossip_node *node)
         error = context_of(&node->contexts, node->self, self->stored.have, &told);
         if (error >= 0)
             error = gossip_vclock_copy(&node->deliveries.told, told);
+        if (error >= 0)
+            error = gossip_vclock_copy(&node->deliveries.causes, told);
     }
     node->deliveries.has_told = error >= 0;
     return error;
 }
 
+void deliver_note_told(struct gossip_node *node, uint64_t delivery)
+{
+    node->deliveries.told_until = delivery;
+}
+
+void deliver_note_pushed(struct gossip_node *node)
+{
+    node->deliveries.causes.count = 0;
+}
+
 void deliver_note_epoch(struct gossip_node *node)
 {
+    deliver_note_told(node, 0);
+    deliver_note_pushed(node);
     gossip_vclock_clear(&node->deliveries.told);
     node->deliveries.has_told = true;
 }

@@ -24,6 +24,10 @@ int deliver_find_told(struct gossip_node *node);
 /* A new own epoch has begun, which has told nothing. */
 void deliver_note_epoch(struct gossip_node *node);
 
+/* Own events have named all up to this delivery; and their causes were pushed with them. */
+void deliver_note_told(struct gossip_node *node, uint64_t delivery);
+void deliver_note_pushed(struct gossip_node *node);
+
 void deliver_check(const struct gossip_node *node, const struct sample *sample);
 
 #endif

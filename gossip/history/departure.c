@@ -23,9 +23,8 @@ uint32_t departure_find(const struct gossip_node *node, const uint8_t key[GOSSIP
     return NO_AUTHOR;
 }
 
-void departure_review(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE])
+static void note(struct gossip_node *node, const uint8_t *key, bool has_left)
 {
-    bool has_left = departure_find(node, key) != NO_AUTHOR;
     uint32_t peer = peers_find_key(&node->peers, key);
 
     if (peer != NO_PEER)
@@ -35,6 +34,14 @@ void departure_review(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZ
     if (peer != NO_PEER && has_left)
         targets_hand_over(&node->peers, peer);
     targets_stir(&node->peers);
+}
+
+void departure_review(struct gossip_node *node, const struct author *author)
+{
+    const uint8_t *key = author->stored.key;
+
+    note(node, key,
+         (author->has_left && author->stored.cut == 0) || departure_find(node, key) != NO_AUTHOR);
 }
 
 int departure_save(struct batch *batch, const struct author *author, uint64_t seq)
@@ -57,7 +64,7 @@ int departure_note(struct gossip_node *node, struct author *author, const struct
     if (!author->has_left && frame->kind != GOSSIP_EVENT_LEAVE)
         return GOSSIP_OK;
     author->has_left = frame->kind == GOSSIP_EVENT_LEAVE;
-    departure_review(node, author->stored.key);
+    departure_review(node, author);
     if (!author->has_left)
         return GOSSIP_OK;
     peer = peers_find_key(&node->peers, author->stored.key);
@@ -82,5 +89,5 @@ void departure_load(struct gossip_node *node, const struct gossip_meta_record *m
     if (author == NULL || author->stored.have != get_fixed(meta->bytes + GOSSIP_ID_SIZE, 8))
         return;
     author->has_left = true;
-    departure_review(node, author->stored.key);
+    departure_review(node, author);
 }

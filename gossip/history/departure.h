@@ -11,7 +11,7 @@
 int departure_note(struct gossip_node *node, struct author *author, const struct frame *frame);
 
 /* Call this when an author with has_left was cut or loaded. */
-void departure_review(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE]);
+void departure_review(struct gossip_node *node, const struct author *author);
 
 /* The author whose last event says that key has left, or NO_AUTHOR. */
 uint32_t departure_find(const struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE]);

@@ -104,6 +104,13 @@ struct gossip_dot host_departure(const struct gossip *gossip)
         author, author == NO_AUTHOR ? 0 : gossip_vclock_get(gossip_clock(gossip), author)};
 }
 
+const char *host_name_of(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    const struct certificate *certificate = members_certificate(gossip->node, key);
+
+    return certificate == NULL ? NULL : certificate->name;
+}
+
 struct gossip_signed host_record(const struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE])
 {
     const struct signed_record *record = records_find(&gossip->node->records, id);

@@ -122,6 +122,9 @@ uint64_t renew_count_signed(const struct gossip *gossip, const uint8_t key[GOSSI
 int renew_retire(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                  const struct gossip_cluster *cluster);
 
+/* The name in the key's certificate, lent until the node runs; NULL if none is known. */
+const char *host_name_of(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
+
 /* The rights in the key's certificate, with its expiry; 0 if none is known. */
 uint32_t host_rights_of(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
 

@@ -35,14 +35,15 @@ static const struct signed_record *find_eviction(const struct gossip_node *node,
 {
     const struct signed_record *found = NULL;
     uint64_t least = 0;
+    const struct signed_record *record;
+    size_t place = 0;
 
-    for (size_t i = 0; i < node->records.eviction_count; i++) {
-        const struct signed_record *record = node->records.evictions[i];
+    while ((record = records_next_about(&node->records, GOSSIP_SIGNED_EVICTION, key, &place)) !=
+           NULL) {
         struct eviction eviction;
         uint64_t cut;
 
-        if (!eviction_may_name(record->bytes, record->size, key) ||
-            !record_eviction(node->crypto, record, &eviction) ||
+        if (!record_eviction(node->crypto, record, &eviction) ||
             memcmp(eviction.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
         cut = epoch == NULL ? 1 : eviction_cut(&eviction, epoch);
@@ -253,7 +254,7 @@ static int cut_author(struct gossip_node *node, struct author *author, uint64_t 
     if (error < 0)
         return error;
     if (author->has_left)
-        departure_review(node, author->stored.key);
+        departure_review(node, author);
     author->asked_until = 0;
     if (proof != NULL && memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
         issued_look_again(node);
@@ -414,6 +415,7 @@ enum gossip_verdict cuts_take_eviction(struct gossip_node *node, struct wire_byt
     struct eviction eviction;
     struct certificate issuer;
     bool has_issuer = false;
+    bool is_removal;
 
     if (!eviction_read(node->crypto, &arena, bytes.data, bytes.size, &eviction))
         return GOSSIP_DATAGRAM_MALFORMED;
@@ -438,8 +440,9 @@ enum gossip_verdict cuts_take_eviction(struct gossip_node *node, struct wire_byt
         *ret_error = node_save_record(node, record);
     if (*ret_error >= 0)
         *ret_error = revocations_judge(node, record);
-    records_hash(&node->records, node->crypto);
-    for (uint32_t i = 0; i < node->authors.count && *ret_error >= 0; i++) {
+    is_removal = memcmp(eviction.key, node->identity->cluster, GOSSIP_KEY_SIZE) == 0 &&
+                 members_certificate(node, eviction.key) == NULL;
+    for (uint32_t i = 0; i < node->authors.count && *ret_error >= 0 && !is_removal; i++) {
         const struct author *author = node->authors.items[i];
 
         if (memcmp(author->stored.key, eviction.key, GOSSIP_KEY_SIZE) != 0)
@@ -571,11 +574,11 @@ int cuts_load_eviction(struct gossip_node *node, const struct gossip_signed_reco
 
 int cuts_check_loaded(struct gossip_node *node)
 {
-    for (size_t i = 0; i < node->records.count; i++) {
+    for (size_t i = 0; i < node->records.eviction_count && i < RECORDS_CHECKED; i++) {
         struct eviction eviction;
         struct certificate issuer;
 
-        if (!record_eviction(node->crypto, node->records.items[i], &eviction))
+        if (!record_eviction(node->crypto, node->records.evictions[i], &eviction))
             continue;
         if (eviction.has_issuer &&
             !members_issuer(node, eviction.issuer, GOSSIP_RIGHT_EVICT, &issuer))

@@ -51,7 +51,6 @@ int members_add(struct gossip_node *node, const struct certificate *certificate)
                             &record);
         if (error < 0)
             return error;
-        records_hash(&node->records, node->crypto);
     }
     if (members_is_self(node, certificate->key)) {
         renewals_note_own(node, certificate);
@@ -131,9 +130,11 @@ const struct certificate *members_certificate(const struct gossip_node *node, co
 bool members_issuer(const struct gossip_node *node, const uint8_t *key, uint32_t right,
                     struct certificate *ret_issuer)
 {
-    for (size_t i = 0; i < node->records.count; i++) {
-        const struct signed_record *record = node->records.items[i];
+    const struct signed_record *record;
+    size_t place = 0;
 
+    while ((record = records_next_about(&node->records, GOSSIP_SIGNED_CERTIFICATE, key, &place)) !=
+           NULL) {
         if (record_certificate(node->crypto, record, ret_issuer) && !ret_issuer->has_issuer &&
             (ret_issuer->rights & right) != 0 && memcmp(ret_issuer->key, key, GOSSIP_KEY_SIZE) == 0)
             return true;

@@ -139,7 +139,6 @@ static int enter_set(struct gossip_node *node, const struct renewal *renewal)
 
     if (error < 0)
         return error;
-    records_hash(&node->records, node->crypto);
     error = revocations_judge(node, record);
     return error < 0 ? error : node_save_record(node, record);
 }

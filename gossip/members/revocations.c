@@ -173,12 +173,14 @@ static bool read_dismissal(const struct gossip_node *node, const struct signed_r
 
 static bool is_dismissed(const struct gossip_node *node, const struct signed_record *late)
 {
-    for (size_t i = 0; i < node->records.eviction_count; i++) {
-        const struct signed_record *record = node->records.evictions[i];
+    const struct signed_record *record;
+    size_t place = 0;
+
+    while ((record = records_next_about(&node->records, GOSSIP_SIGNED_EVICTION, late->id,
+                                        &place)) != NULL) {
         struct eviction dismissal;
 
-        if (eviction_may_name(record->bytes, record->size, late->id) &&
-            read_dismissal(node, record, &dismissal) && eviction_names(&dismissal, late->id))
+        if (read_dismissal(node, record, &dismissal) && eviction_names(&dismissal, late->id))
             return true;
     }
     return false;

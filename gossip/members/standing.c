@@ -36,12 +36,15 @@ static bool excludes(const struct gossip_node *node, const struct eviction *evic
 static const struct signed_record *find_eviction(const struct gossip_node *node, const uint8_t *key,
                                                  const uint8_t *spared, bool is_settled)
 {
-    for (size_t i = 0; i < node->records.eviction_count; i++) {
-        const struct signed_record *record = node->records.evictions[i];
+    const struct signed_record *record;
+    size_t place = 0;
+
+    while ((record = records_next_about(&node->records, GOSSIP_SIGNED_EVICTION, key, &place)) !=
+           NULL) {
         struct eviction eviction;
 
         if (!(is_settled && record->is_fresh) &&
-            eviction_may_name(record->bytes, record->size, key) &&
+
             record_eviction(node->crypto, record, &eviction) &&
             (spared == NULL ? excludes(node, &eviction, key) : voids(&eviction, key, spared)))
             return record;
@@ -72,9 +75,11 @@ static const struct signed_record *all_void_by(const struct gossip_node *node, c
                                                bool is_settled)
 {
     const struct signed_record *end = NULL;
+    const struct signed_record *record;
+    size_t place = 0;
 
-    for (size_t i = 0; i < node->records.count; i++) {
-        const struct signed_record *record = node->records.items[i];
+    while ((record = records_next_about(&node->records, GOSSIP_SIGNED_CERTIFICATE, key, &place)) !=
+           NULL) {
         struct certificate certificate;
 
         if (!record_certificate(node->crypto, record, &certificate) ||
@@ -130,12 +135,15 @@ static void forget_targets(struct gossip_node *node, uint32_t number)
 static void let_go(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
+    bool was_alive = peer->state == GOSSIP_PEER_ALIVE;
 
     forget_targets(node, number);
-    if (peer->state == GOSSIP_PEER_ALIVE)
+    if (was_alive)
         node_hearing_changed(node);
     peer_note_lost(peer, GOSSIP_PEER_UNREACHED);
-    peers_stir(&node->peers);
+    if (was_alive)
+        peers_stir(&node->peers);
+    peer_stir(&node->peers, peer);
 }
 
 int standing_review(struct gossip_node *node, uint32_t number)

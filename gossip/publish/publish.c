@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/state/museum.h"
@@ -64,6 +65,28 @@ static int find_growth(struct gossip_node *node, const struct gossip_vclock *clo
     qsort(growth.entries, growth.count, sizeof(*growth.entries), by_mention);
     *ret_growth = growth;
     return GOSSIP_OK;
+}
+
+/* The same for the node's clock. With many authors, it is quicker to look at the last deliveries.
+ */
+static int find_all_growth(struct gossip_node *node, struct growth *ret_growth)
+{
+    uint64_t since = node->deliveries.told_until;
+    struct gossip_vclock changed = {0};
+    int error = GOSSIP_OK;
+
+    if (since == 0 || node->delivery - since > least(RECENT_DELIVERIES, node->have.count))
+        return find_growth(node, &node->have, ret_growth);
+    while (since++ < node->delivery && error >= 0) {
+        uint32_t author = node->deliveries.recent[since % RECENT_DELIVERIES];
+
+        if (author != node->self)
+            error = gossip_vclock_set(&changed, author, gossip_vclock_get(&node->have, author));
+    }
+    if (error >= 0)
+        error = find_growth(node, &changed, ret_growth);
+    gossip_vclock_clear(&changed);
+    return error;
 }
 
 static size_t fields_size(const struct publication_fields *fields)
@@ -176,11 +199,13 @@ int publish_fields(struct gossip_node *node, const struct publication_fields *fi
     struct growth growth;
     size_t done = 0;
     int error = epoch_is_due(node) ? epoch_open(node) : GOSSIP_OK;
+    uint64_t delivery = node->delivery;
 
     if (MUSEUM(REUSE_COUNTER) && error >= 0 && node->stats.published == 0)
         error = museum_take_back(node);
     if (error >= 0)
-        error = find_growth(node, fields->clock == NULL ? &node->have : fields->clock, &growth);
+        error = fields->clock == NULL ? find_all_growth(node, &growth)
+                                      : find_growth(node, fields->clock, &growth);
     if (error < 0)
         return error;
     /* The last entries may not fit beside the payload. Then they need one more context event. */
@@ -206,6 +231,8 @@ int publish_fields(struct gossip_node *node, const struct publication_fields *fi
                           growth.entries + done, growth.count - done, fields);
     if (error < 0)
         return error;
+    if (fields->clock == NULL)
+        deliver_note_told(node, delivery);
     node_wake(node);
     return GOSSIP_OK;
 }

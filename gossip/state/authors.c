@@ -7,6 +7,8 @@
 #include "gossip/gossip.h"
 #include "gossip/state/held.h"
 
+enum { HINTS_PER_AUTHOR = 8 };
+
 void authors_clear(struct authors *authors)
 {
     for (size_t i = 0; i < authors->count; i++) {
@@ -24,6 +26,7 @@ void authors_clear(struct authors *authors)
     }
     free(authors->items);
     free(authors->by_id);
+    free(authors->hints);
     trie_clear(&authors->trie);
     memset(authors, 0, sizeof(*authors));
 }
@@ -44,10 +47,22 @@ size_t authors_place(const struct authors *authors, const uint8_t id[GOSSIP_ID_S
     return low;
 }
 
+static uint32_t *hint_of(const struct authors *authors, const uint8_t *id)
+{
+    uint32_t bits;
+
+    memcpy(&bits, id, sizeof(bits));
+    return &authors->hints[bits & (authors->capacity * HINTS_PER_AUTHOR - 1)];
+}
+
 uint32_t authors_find(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE])
 {
-    size_t place = authors_place(authors, id);
+    size_t place;
 
+    if (authors->count > 0 &&
+        memcmp(authors->items[*hint_of(authors, id)]->stored.id, id, GOSSIP_ID_SIZE) == 0)
+        return *hint_of(authors, id);
+    place = authors_place(authors, id);
     if (place == authors->count)
         return NO_AUTHOR;
     if (memcmp(authors->items[authors->by_id[place]]->stored.id, id, GOSSIP_ID_SIZE) != 0)
@@ -67,6 +82,7 @@ static int authors_reserve(struct authors *authors)
     size_t capacity = authors->capacity == 0 ? 16 : authors->capacity * 2;
     struct author **items;
     uint32_t *by_id;
+    uint32_t *hints;
 
     if (authors->count < authors->capacity)
         return GOSSIP_OK;
@@ -80,7 +96,14 @@ static int authors_reserve(struct authors *authors)
     authors->by_id = by_id;
     if (trie_reserve(&authors->trie, capacity) < 0)
         return GOSSIP_ERR_NOMEM;
+    hints = calloc(capacity * HINTS_PER_AUTHOR, sizeof(*hints));
+    if (hints == NULL)
+        return GOSSIP_ERR_NOMEM;
+    free(authors->hints);
+    authors->hints = hints;
     authors->capacity = capacity;
+    for (uint32_t i = 0; i < authors->count; i++)
+        *hint_of(authors, items[i]->stored.id) = i;
     return GOSSIP_OK;
 }
 
@@ -142,6 +165,7 @@ int authors_add(struct authors *authors, const struct gossip_author_record *reco
     memmove(authors->by_id + place + 1, authors->by_id + place,
             (authors->count - place) * sizeof(*authors->by_id));
     authors->by_id[place] = record->number;
+    *hint_of(authors, record->id) = record->number;
     authors->items[authors->count++] = author;
     author_stir(authors, author);
     return GOSSIP_OK;

@@ -114,6 +114,7 @@ struct authors {
     size_t count;
     size_t capacity;
     uint32_t *by_id; /* Numbers, ascending by id. */
+    uint32_t *hints; /* By some bits of an id: the last author that was added with these. */
     struct trie trie;
     /* Each dirty author has dirty_from <= number < dirty_end. A batch looks only at these. */
     uint32_t dirty_from;

@@ -50,6 +50,8 @@ void peer_note_lost(struct peer *peer, enum gossip_peer_state state)
     peer->pull.open = false;
     if (state == GOSSIP_PEER_SILENT)
         peer->pull.fails = 0;
+    if (peer->end != NULL || peer->has_left) /* Else each former member would keep a clock. */
+        gossip_vclock_clear(&peer->holdings.clock);
 }
 
 void peer_note_rtt(struct peer *peer, uint64_t rtt_ms)
@@ -139,6 +141,9 @@ void peers_clear(struct peers *peers)
     for (size_t i = 0; i < peers->count; i++) {
         gossip_wipe(peers->items[i]->pair_key, sizeof(peers->items[i]->pair_key));
         free(peers->items[i]->pull.seen);
+        free(peers->items[i]->pull.wants);
+        free(peers->items[i]->greeting.body);
+        free(peers->items[i]->spread.ids);
         path_drop_pieces(&peers->items[i]->path);
         gossip_vclock_clear(&peers->items[i]->holdings.clock);
         for (size_t j = 0; j < WITNESSES_OF_PEER; j++)

@@ -61,7 +61,7 @@ struct pull {
         uint64_t cut;  /* Also ask for the record that made this cut; 0: no cut. */
         uint64_t tail; /* End of the author's chain here when we asked. */
         uint64_t had;  /* The author's cut here when we asked. */
-    } wants[GOSSIP_WANTS_MAX];
+    } * wants;         /* Room for GOSSIP_WANTS_MAX, or NULL. */
     size_t want_count;
     uint32_t count;    /* Parts of the answer; 0: no part has told that yet. */
     uint32_t received; /* Parts that have arrived. */
@@ -116,7 +116,7 @@ struct heard_greeting {
     uint8_t kind; /* enum datagram_kind */
     uint8_t signature[GOSSIP_SIGNATURE_SIZE];
     size_t size;
-    uint8_t body[GOSSIP_HELLO_SIZE];
+    uint8_t *body; /* Room for GOSSIP_HELLO_SIZE, or NULL. */
 };
 
 /* Hellos in the name of one key, whoever sent them. */

@@ -5,7 +5,13 @@
 #include <string.h>
 
 #include "gossip/base/array.h"
+#include "gossip/base/bytes.h"
 #include "gossip/gossip.h"
+
+struct record_name {
+    uint64_t digits; /* The first bytes of a key. */
+    const struct signed_record *record;
+};
 
 void records_clear(struct records *records)
 {
@@ -14,6 +20,7 @@ void records_clear(struct records *records)
     free(records->items);
     free(records->evictions);
     free(records->pieces);
+    free(records->names);
     memset(records, 0, sizeof(*records));
 }
 
@@ -53,11 +60,71 @@ static void insert(struct signed_record **items, size_t *count, struct signed_re
     ++*count;
 }
 
+/* A key without a record comes before all that have its digits. */
+static int compare_names(const void *item, const void *key)
+{
+    const struct record_name *a = item;
+    const struct record_name *b = key;
+
+    if (a->digits != b->digits)
+        return a->digits < b->digits ? -1 : 1;
+    return b->record == NULL ? 1 : memcmp(a->record->id, b->record->id, GOSSIP_ID_SIZE);
+}
+
+static void add_name(struct records *records, const uint8_t *key,
+                     const struct signed_record *record)
+{
+    struct record_name name = {get_fixed(key, 8), record};
+    struct record_name *names = records->names;
+    size_t place = array_place(names, records->name_count, sizeof(name), &name, compare_names);
+
+    memmove(names + place + 1, names + place, (records->name_count++ - place) * sizeof(name));
+    names[place] = name;
+}
+
+static void add_names(struct records *records, const struct gossip_crypto *crypto,
+                      const struct signed_record *record)
+{
+    struct certificate certificate;
+    struct eviction eviction;
+
+    if (record_certificate(crypto, record, &certificate))
+        add_name(records, certificate.key, record);
+    if (!record_eviction(crypto, record, &eviction))
+        return;
+    add_name(records, eviction.key, record);
+    for (size_t i = 0; i < eviction.last_count; i++)
+        add_name(records, eviction.last[i].hash, record);
+}
+
+const struct signed_record *records_next_about(const struct records *records, uint8_t type,
+                                               const uint8_t *key, size_t *place)
+{
+    struct record_name name = {get_fixed(key, 8), NULL};
+
+    if (*place == 0)
+        *place =
+            array_place(records->names, records->name_count, sizeof(name), &name, compare_names);
+    while (*place < records->name_count && records->names[*place].digits == name.digits) {
+        const struct signed_record *record = records->names[(*place)++].record;
+
+        if (record->type == type)
+            return record;
+    }
+    return NULL;
+}
+
 int records_add(struct records *records, const struct gossip_crypto *crypto, const uint8_t *bytes,
                 size_t size, const struct signed_record **ret_record)
 {
+    struct record_name *names =
+        array_reserve(records->names, &records->name_capacity,
+                      records->name_count + 1 + GOSSIP_EVICTION_EPOCHS_MAX, sizeof(*names));
     struct signed_record *record;
 
+    if (names == NULL)
+        return GOSSIP_ERR_NOMEM;
+    records->names = names;
     if (records->count == records->capacity) {
         size_t capacity = records->capacity == 0 ? 16 : records->capacity * 2;
         struct signed_record **items = realloc(records->items, capacity * sizeof(*items));
@@ -90,16 +157,20 @@ int records_add(struct records *records, const struct gossip_crypto *crypto, con
     if (record->type == GOSSIP_SIGNED_EVICTION)
         insert(records->evictions, &records->eviction_count, record);
     records->renewal_count += record->type == GOSSIP_SIGNED_RENEWAL;
+    add_names(records, crypto, record);
+    records->is_hashed = false;
     *ret_record = record;
     return GOSSIP_OK;
 }
 
-void records_hash(struct records *records, const struct gossip_crypto *crypto)
+const uint8_t *records_hash(struct records *records, const struct gossip_crypto *crypto)
 {
     struct gossip_piece nothing;
     struct gossip_piece *pieces = records->count == 0 ? &nothing : records->pieces;
     size_t count = 1;
 
+    if (records->is_hashed)
+        return records->hash;
     pieces[0] = (struct gossip_piece){GOSSIP_DOMAIN_RECORDS, sizeof(GOSSIP_DOMAIN_RECORDS)};
     for (size_t i = 0; i < records->count; i++) {
         if (records->items[i]->type == GOSSIP_SIGNED_PROOF)
@@ -107,6 +178,8 @@ void records_hash(struct records *records, const struct gossip_crypto *crypto)
         pieces[count++] = (struct gossip_piece){records->items[i]->id, GOSSIP_HASH_SIZE};
     }
     crypto->hash(records->hash, pieces, count);
+    records->is_hashed = true;
+    return records->hash;
 }
 
 bool record_certificate(const struct gossip_crypto *crypto, const struct signed_record *record,

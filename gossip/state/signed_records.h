@@ -9,6 +9,10 @@
 #include "gossip/format/eviction.h"
 #include "gossip/format/proof.h"
 
+/* A start checks the id of each record, which shows any damage. It checks the signatures of so many
+ * evictions and certificates, and of all members that take part. gossip_verify() checks all. */
+enum { RECORDS_CHECKED = 256 };
+
 struct signed_record {
     uint8_t id[GOSSIP_HASH_SIZE];
     uint8_t type;  /* enum gossip_signed_type */
@@ -26,7 +30,11 @@ struct records {
     size_t eviction_count;
     size_t renewal_count;
     size_t capacity;
+    struct record_name *names; /* For records_next_about(). */
+    size_t name_count;
+    size_t name_capacity;
     uint8_t hash[GOSSIP_HASH_SIZE]; /* As records_hash() has last computed it. */
+    bool is_hashed;                 /* No record has come since. */
 };
 
 void records_clear(struct records *records);
@@ -42,8 +50,14 @@ size_t records_place(const struct records *records, const uint8_t id[GOSSIP_ID_S
 int records_add(struct records *records, const struct gossip_crypto *crypto, const uint8_t *bytes,
                 size_t size, const struct signed_record **ret_record);
 
-/* Computes the hash over all certificates, evictions and renewals. Proofs are left out. */
-void records_hash(struct records *records, const struct gossip_crypto *crypto);
+/* Goes through the records of a type that may be about a key, ascending by id: its certificates, or
+ * the evictions that have it as their key or in an entry. Others are rare among them. *place is 0
+ * at first. NULL: there are no more. */
+const struct signed_record *records_next_about(const struct records *records, uint8_t type,
+                                               const uint8_t *key, size_t *place);
+
+/* The hash over all certificates, evictions and renewals. Proofs are left out. */
+const uint8_t *records_hash(struct records *records, const struct gossip_crypto *crypto);
 
 /* Read a record as what it is. False if it is of another type. */
 bool record_certificate(const struct gossip_crypto *crypto, const struct signed_record *record,

@@ -73,6 +73,8 @@ struct deliveries {
     struct gossip_vclock told; /* What our own events have named so far. */
     /* Whether told is filled. That happens before the first own event of a boot. */
     bool has_told;
+    uint64_t told_until;         /* told covers the deliveries up to this one; 0: not known. */
+    struct gossip_vclock causes; /* The entries of told that are new since the last push. */
 };
 
 /* What evictions mean for this node: standing.c. A node that is out has no alive peer. */

@@ -43,6 +43,9 @@ static void show_author(struct gossip_node *node, const uint8_t *exchange,
 static void show_unknown(struct gossip_node *node, uint32_t peer, const uint8_t *exchange,
                          const struct author *author, struct comparison *comparison)
 {
+    if (comparison->is_crowded && memcmp(node->peers.items[peer]->holdings.theirs.author,
+                                         author->stored.id, GOSSIP_ID_SIZE) != 0)
+        return;
     lacks_note(node, node->peers.items[peer], author->stored.id, 0, false);
     show_author(node, exchange, author, comparison);
 }

@@ -34,7 +34,8 @@ static void roots(struct gossip_node *node, const uint8_t *exchange, struct dige
     uint8_t trie[GOSSIP_HASH_SIZE];
 
     digest_trie(&node->authors, node->crypto, trie);
-    digest_roots(node->crypto, exchange, trie, node->records.hash, ret_roots);
+    digest_roots(node->crypto, exchange, trie, records_hash(&node->records, node->crypto),
+                 ret_roots);
 }
 
 static int send_digest(struct gossip_node *node, uint32_t number, struct wire_digest *digest)

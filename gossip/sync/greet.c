@@ -6,6 +6,7 @@
 #include "gossip/sync/greet.h"
 
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "gossip/base/least.h"
@@ -311,19 +312,21 @@ static int answer_hello(struct gossip_node *node, uint32_t number,
     return error;
 }
 
-static void note_greeting(struct peer *peer, enum datagram_kind kind,
-                          const struct greeting *greeting)
+static int note_greeting(struct peer *peer, enum datagram_kind kind,
+                         const struct greeting *greeting)
 {
     peer->boot_count = greeting->message.boot_count;
-    if (peer->boot_count < peer->greeting.boot_count ||
-        greeting->body_size > sizeof(peer->greeting.body))
-        return;
+    if (peer->boot_count < peer->greeting.boot_count || greeting->body_size > GOSSIP_HELLO_SIZE)
+        return GOSSIP_OK;
+    if (peer->greeting.body == NULL && (peer->greeting.body = malloc(GOSSIP_HELLO_SIZE)) == NULL)
+        return GOSSIP_ERR_NOMEM;
     peer->greeting.boot_count = peer->boot_count;
     peer->greeting.boot_id = greeting->message.boot_id;
     peer->greeting.kind = (uint8_t)kind;
     memcpy(peer->greeting.signature, greeting->signature, GOSSIP_SIGNATURE_SIZE);
     peer->greeting.size = greeting->body_size;
     memcpy(peer->greeting.body, greeting->body, greeting->body_size);
+    return GOSSIP_OK;
 }
 
 int greet_try(struct gossip_node *node, const struct gossip_address *address, bool now)
@@ -427,8 +430,9 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
         *ret_error = door_update(node, peer, entry, &datagram->address, greeting->message.nonce);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
-    note_greeting(node->peers.items[peer], DATAGRAM_HELLO, greeting);
-    *ret_error = send_welcome(node, entry, peer, &datagram->address, &greeting->message);
+    *ret_error = note_greeting(node->peers.items[peer], DATAGRAM_HELLO, greeting);
+    if (*ret_error >= 0)
+        *ret_error = send_welcome(node, entry, peer, &datagram->address, &greeting->message);
     if (*ret_error >= 0)
         *ret_error = tell_of_double(node, peer, &datagram->address, &greeting->message);
     if (*ret_error >= 0 && node->peers.items[peer]->state != GOSSIP_PEER_ALIVE)
@@ -491,7 +495,8 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
     target->peer = number;
     targets_stir(&node->peers);
     peer = node->peers.items[number];
-    note_greeting(peer, DATAGRAM_WELCOME, greeting);
+    if (note_greeting(peer, DATAGRAM_WELCOME, greeting) < 0)
+        return no_room(GOSSIP_ERR_NOMEM, ret_error);
     peer_note_rtt(peer, node->now_ms - hello->sent_ms);
     peer_stir(&node->peers, peer);
     peer->has_token = true;

@@ -195,6 +195,9 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
         count = 0;
     peer->pull.is_kept = false;
     peer->pull.want_count = 0;
+    if (peer->pull.wants == NULL &&
+        (peer->pull.wants = calloc(GOSSIP_WANTS_MAX, sizeof(*peer->pull.wants))) == NULL)
+        return GOSSIP_ERR_NOMEM;
     if (record_count > NEEDED_RECORDS_MAX)
         record_count = NEEDED_RECORDS_MAX;
     if (record_count > 0) {

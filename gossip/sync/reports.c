@@ -164,7 +164,7 @@ static int send_question(struct gossip_node *node, struct peer *neighbour)
         return GOSSIP_OK;
     }
     write_fixed(&message, question->request, 4);
-    write_bytes(&message, node->records.hash, SET_SIZE);
+    write_bytes(&message, records_hash(&node->records, node->crypto), SET_SIZE);
     write_fixed(&message, question->hops, 1);
     write_fixed(&message, question->author_count, 1);
     for (size_t i = 0; i < question->author_count; i++) {
@@ -483,9 +483,10 @@ enum gossip_verdict reports_answer(struct gossip_node *node, uint32_t number, st
         return GOSSIP_DATAGRAM_LIMITED;
     write_fixed(&report, request, 4);
     write_varint(&report, node->receipts.version);
-    for (struct peer *member; memcmp(set, node->records.hash, SET_SIZE) == 0 && *ret_error >= 0 &&
-                              report.size + MEMBER_SIZE_MAX <= report.capacity &&
-                              (member = next_member(node, peer, &walk)) != NULL;) {
+    for (struct peer *member;
+         memcmp(set, records_hash(&node->records, node->crypto), SET_SIZE) == 0 &&
+         *ret_error >= 0 && report.size + MEMBER_SIZE_MAX <= report.capacity &&
+         (member = next_member(node, peer, &walk)) != NULL;) {
         if (!has_bit(message.data + message.offset, message.size - message.offset, walk.bit))
             continue;
         /* To compare two clocks costs about as much as to read them. */

@@ -1,9 +1,11 @@
 #include "gossip/sync/spread.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "gossip/base/bytes.h"
 #include "gossip/base/least.h"
+#include "gossip/history/deliver.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/state/state.h"
@@ -119,11 +121,12 @@ enum gossip_verdict spread_receive(struct gossip_node *node, uint32_t number, st
     struct spread_peer *peer = &node->peers.items[number]->spread;
     const struct wire_bytes *ids;
 
-    (void)ret_error;
     if (!wire_decode_spread(&node->arena, message.data, message.size, &spread))
         return GOSSIP_DATAGRAM_MALFORMED;
     ids = spread.hears.data != NULL ? &spread.hears : &spread.misses;
     if (ids->data != NULL) {
+        if (peer->ids == NULL && (peer->ids = calloc(GOSSIP_SPREAD_IDS, GOSSIP_ID_SIZE)) == NULL)
+            return no_room(GOSSIP_ERR_NOMEM, ret_error);
         peer->hears_only = ids == &spread.hears;
         peer->id_count = ids->size / GOSSIP_ID_SIZE;
         memcpy(peer->ids, ids->data, ids->size);
@@ -364,16 +367,17 @@ static int push_causes(struct gossip_node *node)
 {
     int error = GOSSIP_OK;
 
-    for (size_t i = 0; i < node->deliveries.told.count && error >= 0; i++) {
-        struct author *author = node->authors.items[node->deliveries.told.authors[i]];
+    for (size_t i = 0; i < node->deliveries.causes.count && error >= 0; i++) {
+        struct author *author = node->authors.items[node->deliveries.causes.authors[i]];
         uint64_t first = author->named + 1;
 
-        if (first > node->deliveries.told.counters[i])
+        if (first > node->deliveries.causes.counters[i])
             continue;
-        author->named = node->deliveries.told.counters[i];
+        author->named = node->deliveries.causes.counters[i];
         if (author->selective_until > node->now_ms && author->stored.cut == 0)
             error = push_author(node, author->stored.number, first, CAUSES_MAX, true);
     }
+    deliver_note_pushed(node);
     return error;
 }
 

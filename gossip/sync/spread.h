@@ -21,7 +21,7 @@ struct gossip_node;
 /* What we know of one peer. All zero: the peer hears all nodes, and needs every author's events. */
 struct spread_peer {
     /* What the peer has told us. */
-    uint8_t ids[GOSSIP_SPREAD_IDS * GOSSIP_ID_SIZE];
+    uint8_t *ids; /* Room for GOSSIP_SPREAD_IDS, or NULL. */
     size_t id_count;
     bool hears_only; /* True: the peer hears only the nodes in ids. False: it hears all but them. */
     uint8_t pruned[GOSSIP_SPREAD_AUTHORS / 8]; /* One bit for each author, by number. */

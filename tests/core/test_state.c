@@ -56,7 +56,8 @@ static void break_rule(int rule)
 
     switch (rule) {
     case 0: /* Nobody has stirred the peer. */
-        peer->pull = (struct pull){.open = true, .deadline_ms = n1->now_ms + 1};
+        peer->pull =
+            (struct pull){.open = true, .wants = peer->pull.wants, .deadline_ms = n1->now_ms + 1};
         break;
     case 1:
         peer->exchange = EXCHANGE_WANTED;

@@ -32,7 +32,8 @@ static void test_hears(void **state)
 {
     static const uint8_t a[GOSSIP_ID_SIZE] = {1};
     static const uint8_t b[GOSSIP_ID_SIZE] = {2};
-    struct spread_peer peer = {0};
+    uint8_t ids[GOSSIP_SPREAD_IDS * GOSSIP_ID_SIZE] = {0};
+    struct spread_peer peer = {.ids = ids};
 
     (void)state;
     assert_true(spread_hears(&peer, a)); /* It has said nothing, as nodes of 0.1.0 do. */
