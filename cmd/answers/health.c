@@ -81,9 +81,13 @@ size_t health_add_warnings(const struct subject *subject, size_t label_width, st
 
     if (host_outruns_budget(subject->gossip)) {
         colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
-        text_add(ret_text,
-                 "this node writes more than the budget lets its peers take, so they fall "
-                 "behind; write less, or raise --budget at all nodes\n");
+        text_add(
+            ret_text,
+            host_outruns_epochs(subject->gossip)
+                ? "this node opens more epochs a day than the budget allows, so its peers will "
+                  "fall behind; find out why it restarts, or raise --budget epochs at all nodes\n"
+                : "this node writes more than the budget lets its peers take, so they fall "
+                  "behind; write less, or raise --budget at all nodes\n");
     }
     for (size_t index = gossip_member_count(subject->gossip); index-- > 0;) {
         struct gossip_health health;

@@ -456,7 +456,6 @@ static void add_cuts(const struct subject *subject, struct text *ret_text)
 static void add_epochs(const struct subject *subject, struct text *ret_text)
 {
     const char *label = "before";
-    size_t count = 1;
     struct gossip_author author;
 
     for (uint32_t i = 0; subject_author(subject, i, &author); i++) {
@@ -467,13 +466,7 @@ static void add_epochs(const struct subject *subject, struct text *ret_text)
         text_add_hex(ret_text, author.epoch, GOSSIP_EPOCH_SIZE);
         text_print(ret_text, ", %" PRIu64 " events\n", author.have);
         label = "";
-        count++;
     }
-    if (count < GOSSIP_RESTORABLE_EPOCHS || !host_is_restorable(subject->gossip))
-        return;
-    colour_add_label(ret_text, subject->colour, "");
-    colour_add(ret_text, subject->colour, COLOUR_BAD, "--restorable opens no more epochs", 0);
-    text_add(ret_text, ", so a restore can fork: stop the node and run `gossip renew node`\n");
 }
 
 static void add_peers(const struct subject *subject, struct text *ret_text)

@@ -6,19 +6,24 @@
 
 #include "cmd/args/command.h"
 
-void option_read_flag(struct command_line *line, void *field)
+bool option_find_flag(const struct command_line *line, bool *ret_is_set)
 {
     static const char *const words[] = {"no", "yes", "false", "true", "off", "on", "0", "1"};
-    const char *value = line->value ? line->value : "yes";
 
-    assert(line->option->size == sizeof(bool));
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        if (strcasecmp(value, words[i]) == 0) {
-            *(bool *)field = i % 2 == 1;
-            return;
+        if (strcasecmp(line->value ? line->value : "yes", words[i]) == 0) {
+            *ret_is_set = i % 2 == 1;
+            return true;
         }
     }
-    command_line_refuse(line, "--%s is yes or no, not \"%s\"", line->option->name, value);
+    return false;
+}
+
+void option_read_flag(struct command_line *line, void *field)
+{
+    assert(line->option->size == sizeof(bool));
+    if (!option_find_flag(line, field))
+        command_line_refuse(line, "--%s is yes or no, not \"%s\"", line->option->name, line->value);
 }
 
 void option_read_text(struct command_line *line, void *field)
@@ -110,8 +115,8 @@ void option_add_value(const struct command_option *option, const void *fields, s
 {
     const void *field = (const char *)fields + option->offset;
 
-    if (option->read == option_read_flag) {
-        text_add(text, *(const bool *)field ? "yes" : "no");
+    if (!option->value && option->size == 1) {
+        text_add(text, *(const uint8_t *)field ? "yes" : "no");
     } else if (option->read == option_read_word) {
         const char *word = word_at(option->words, *(const unsigned *)field);
 

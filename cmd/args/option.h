@@ -73,6 +73,9 @@ struct command_option {
 
 option_reader option_read_flag, option_read_text, option_read_word, option_read_amount;
 
+/* Whether line->value is a word for yes or no, or missing. It refuses nothing. */
+bool option_find_flag(const struct command_line *line, bool *ret_is_set);
+
 /* For readers: they return false if they have refused line->value. The first gives its place among
  * the row's words. */
 bool option_find_word(struct command_line *line, unsigned *ret_index);

@@ -75,7 +75,7 @@ spec:
           args:
             - node
             - --listen=:7001
-            - --restorable
+            - --restorable=start
             - --unheard-after=5m
             - --http=:9464
             - --http-open

@@ -67,7 +67,13 @@ uint64_t host_running_ms(const struct gossip *gossip)
 
 bool host_outruns_budget(struct gossip *gossip)
 {
-    return budget_is_outrun(gossip->node) && gossip_peer_count(gossip) > 0;
+    return (budget_is_outrun(gossip->node) || host_outruns_epochs(gossip)) &&
+           gossip_peer_count(gossip) > 0;
+}
+
+bool host_outruns_epochs(const struct gossip *gossip)
+{
+    return budget_is_outrun_by_epochs(gossip->node);
 }
 
 const struct gossip_address *host_sender(const struct gossip *gossip, uint64_t delivery,

@@ -69,8 +69,10 @@ bool host_is_restorable(const struct gossip *gossip);
 uint64_t host_period_ms(const struct gossip *gossip);
 uint64_t host_running_ms(const struct gossip *gossip);
 
-/* Whether this node has written faster than peers with its budgets take events. */
+/* Whether this node has written faster than peers with its budgets take events; and whether its
+ * epochs are the reason. */
 bool host_outruns_budget(struct gossip *gossip);
+bool host_outruns_epochs(const struct gossip *gossip);
 
 /* The address of the peer that has brought a recent delivery, or NULL. */
 const struct gossip_address *host_sender(const struct gossip *gossip, uint64_t delivery,

@@ -29,7 +29,7 @@ enum {
     RETRY_MAX_MS = 60000,
     PERIOD_MIN_MS = 10,
     PERIOD_MAX_MS = 60000,
-    FLAGS_KNOWN = GOSSIP_ASK_VERSIONS | GOSSIP_RESTORABLE,
+    FLAGS_KNOWN = GOSSIP_ASK_VERSIONS | GOSSIP_RESTORABLE | GOSSIP_RESTORABLE_START,
     /* The options of the first version end here. */
     OPTIONS_LEAST = offsetof(struct gossip_options, poison_crashes) + sizeof(uint32_t),
     SAVER_OPS_LEAST = offsetof(struct gossip_saver_ops, discard) + sizeof(void (*)(void)),
@@ -107,6 +107,19 @@ static int check_options(const struct gossip_options *options)
     return GOSSIP_OK;
 }
 
+/* Where each start counts as a reboot, the process makes up a boot of its own. */
+static int choose_boot(struct gossip_options *options)
+{
+    static const uint8_t unknown[GOSSIP_BOOT_ID_SIZE];
+
+    if ((options->flags & GOSSIP_RESTORABLE_START) != 0)
+        options->flags |= GOSSIP_RESTORABLE;
+    else if ((options->flags & GOSSIP_RESTORABLE) == 0 ||
+             memcmp(options->machine_boot, unknown, sizeof(unknown)) != 0)
+        return GOSSIP_OK;
+    return options->time->ops->random(options->time, options->machine_boot, GOSSIP_BOOT_ID_SIZE);
+}
+
 static int copy_options(struct gossip *gossip, const struct gossip_options *options)
 {
     gossip->options = *options;
@@ -140,7 +153,7 @@ static int copy_options(struct gossip *gossip, const struct gossip_options *opti
     if (options->join_count > 0)
         memcpy(gossip->joins, options->joins, options->join_count * sizeof(*gossip->joins));
     gossip->options.joins = gossip->joins;
-    return GOSSIP_OK;
+    return choose_boot(&gossip->options);
 }
 
 static void push_own_notice(struct gossip *gossip, enum gossip_notice_kind kind)
@@ -308,6 +321,15 @@ static void send_rest(struct gossip *gossip)
     transport->ops->send(transport, effects.datagrams, effects.datagram_count);
 }
 
+/* See reboot.h. If this fails, the stop counts as a crash, which costs an epoch at most. */
+static void note_clean_stop(struct gossip *gossip)
+{
+    if ((gossip->options.flags & GOSSIP_RESTORABLE) != 0 && gossip->counted_boot > 0 &&
+        gossip->options.transport != NULL && gossip->failed >= 0 && !gossip->is_stale &&
+        !gossip->read_only && gossip->node != NULL && !gossip->node->amnesia.reboot.may_lack_events)
+        (void)store_save_number(gossip->options.store, "running", 0);
+}
+
 void gossip_destroy(struct gossip *gossip)
 {
     if (gossip == NULL)
@@ -315,6 +337,7 @@ void gossip_destroy(struct gossip *gossip)
     send_rest(gossip);
     floor_export_end(gossip);
     poison_take_back(gossip); /* If this fails, the event counts as the reason for one more end. */
+    note_clean_stop(gossip);
     poison_clear(gossip);
     gossip_node_destroy(gossip->node);
     publications_clear(gossip);

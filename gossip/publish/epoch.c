@@ -31,6 +31,8 @@ int epoch_open(struct gossip_node *node)
         error = batch_save_bytes(&node->batch, "epoch", epoch, sizeof(epoch));
     if (error >= 0)
         error = epoch_answered(node);
+    if (error >= 0)
+        error = budget_note_own_epoch(node);
     if (error < 0)
         return error;
     node->self = (uint32_t)node->authors.count - 1;
@@ -63,14 +65,22 @@ int epoch_save_evidence(struct gossip_node *node, unsigned evidence)
     return error;
 }
 
+int epoch_note_running(struct gossip_node *node)
+{
+    return node->amnesia.reboot.was_running ? GOSSIP_OK
+                                            : batch_save_number(&node->batch, "running", 1);
+}
+
 int epoch_note_reboot(struct gossip_node *node)
 {
     struct reboot *reboot = &node->amnesia.reboot;
+    int error;
 
     if (!reboot->may_lack_events)
         return GOSSIP_OK;
     reboot->may_lack_events = false;
-    return batch_save_bytes(&node->batch, "machine", reboot->present, GOSSIP_BOOT_ID_SIZE);
+    error = batch_save_bytes(&node->batch, "machine", reboot->present, GOSSIP_BOOT_ID_SIZE);
+    return error < 0 ? error : epoch_note_running(node);
 }
 
 int epoch_answered(struct gossip_node *node)

@@ -25,6 +25,9 @@ bool epoch_may_write(const struct gossip_node *node);
  * forgotten. NOMEM. */
 int epoch_answered(struct gossip_node *node);
 
+/* Saves that a restorable node runs, and may write in its epoch. A clean stop undoes it. NOMEM. */
+int epoch_note_running(struct gossip_node *node);
+
 /* Saves that the epoch is sound in this boot of the machine: see reboot.h. NOMEM. */
 int epoch_note_reboot(struct gossip_node *node);
 

@@ -117,7 +117,8 @@ int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t s
     size_t place = 0;
     int error = lineage_advance(node, lineage, seq, hash, frame);
 
-    if (error < 0 || frame->kind != GOSSIP_EVENT_APPLICATION ||
+    original.has_lost_key = frame->kind == GOSSIP_EVENT_CONTEXT && supersedes_find(frame, &first);
+    if (error < 0 || (frame->kind != GOSSIP_EVENT_APPLICATION && !original.has_lost_key) ||
         (!payload_find(frame, &payload, &original.size) && !is_keyed))
         return error;
     original.bytes = original.size + (is_keyed ? keyed_original_size(lineage) : 0);

@@ -227,7 +227,10 @@ int publish_fields(struct gossip_node *node, const struct publication_fields *fi
             return error;
         done += count;
     }
-    error = publish_write(node, fields->leaves ? GOSSIP_EVENT_LEAVE : GOSSIP_EVENT_APPLICATION,
+    error = publish_write(node,
+                          fields->leaves         ? GOSSIP_EVENT_LEAVE
+                          : fields->has_lost_key ? GOSSIP_EVENT_CONTEXT
+                                                 : GOSSIP_EVENT_APPLICATION,
                           growth.entries + done, growth.count - done, fields);
     if (error < 0)
         return error;

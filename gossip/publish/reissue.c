@@ -159,6 +159,7 @@ static int write_again(struct gossip_node *node, const struct original *original
     if (result < 0)
         return result;
     notice.number = (uint64_t)result;
+    fields.has_lost_key = original->has_lost_key || result != GOSSIP_REISSUED_WHOLE;
     if (key != NULL && result == GOSSIP_REISSUED_WHOLE) {
         fields.key = key;
         fields.beside = &beside;

@@ -30,6 +30,7 @@ struct original {
     uint8_t *payload; /* Followed by the once key. */
     uint64_t ttl_ms;
     bool is_delete;
+    bool has_lost_key;            /* It is such a copy itself. */
     struct keyed_original *keyed; /* NULL unless it is a put or a delete. */
     size_t bytes;                 /* Of payload and keyed. */
 };

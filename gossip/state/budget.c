@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/state/state.h"
 #include "gossip/state/outbox.h"
 
@@ -16,6 +17,11 @@ enum {
     TOLD_EVERY_MS = 10 * MINUTE_MS,
     /* Follow at most this many steps from a held-back event to the events that it waits for. */
     WAITS_MAX = 64,
+    UNCHARGED_MAX = 200000,
+    /* After so many, a node that restarts is still new. Fewer fit into the budgets anyway. */
+    UNCHARGED_SAVED = 100,
+    /* For so long a peer with more events keeps a node new that has caught up with another. */
+    JOINING_MS = 60 * MINUTE_MS,
 };
 
 static const struct {
@@ -44,6 +50,51 @@ void budgets_start(struct budgets *budgets, const uint64_t *limits, bool is_offl
 void budgets_clear(struct budgets *budgets)
 {
     free(budgets->postponed);
+}
+
+void budgets_load(struct budgets *budgets, const struct gossip_meta_record *meta)
+{
+    if (strcmp(meta->name, "joining") == 0 && meta->bytes == NULL)
+        budgets->is_joining = meta->number != 0;
+    if (strcmp(meta->name, "epochs") == 0 && meta->bytes == NULL)
+        budgets->own_epochs_ms = meta->number;
+}
+
+void budget_begin(struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->authors.count && !node->budgets.is_joining; i++) {
+        const struct gossip_author_record *author = &node->authors.items[i]->stored;
+
+        if (author->have > 0 && !identity_had_key(node->identity, author->key))
+            return;
+    }
+    node->lasting.uncharged = UNCHARGED_MAX - (node->budgets.is_joining ? UNCHARGED_SAVED : 0);
+}
+
+void budget_note_caught_up(struct gossip_node *node)
+{
+    if (node->lasting.uncharged == 0 || floor_is_taking(&node->floor))
+        return;
+    /* Nodes that join together are in step with each other while they have nothing. */
+    for (size_t i = 0; i < node->peers.count && node->now_ms - node->lasting.start.ms < JOINING_MS;
+         i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        if (peer->state == GOSSIP_PEER_ALIVE && !peer->in_step && peer->goal.reached == 0)
+            return;
+    }
+    node->lasting.uncharged = 0;
+}
+
+int budget_time(struct gossip_node *node)
+{
+    bool is_joining =
+        node->lasting.uncharged > 0 && node->lasting.uncharged <= UNCHARGED_MAX - UNCHARGED_SAVED;
+
+    if (is_joining == node->budgets.is_joining || node->space.is_read_only)
+        return GOSSIP_OK;
+    node->budgets.is_joining = is_joining;
+    return batch_save_number(&node->batch, "joining", is_joining);
 }
 
 static struct rate rate_of(const struct gossip_node *node, enum gossip_budget budget)
@@ -78,6 +129,11 @@ static void take(struct gossip_node *node, uint32_t peer, const struct budget_or
 
     if (peer == NO_PEER)
         return;
+    if (node->lasting.uncharged > 0 &&
+        (budget == GOSSIP_BUDGET_EPOCHS || budget == GOSSIP_BUDGET_CERTIFICATES)) {
+        node->lasting.uncharged--;
+        return;
+    }
     own = &node->peers.items[peer]->budget;
     bucket_take(&own->written[budget], &rate, node->now_ms, age_ms, amount);
     if (origin->source == peer)
@@ -308,4 +364,27 @@ bool budget_is_outrun(struct gossip_node *node)
 
     return !bucket_has_room(&node->budgets.own[GOSSIP_BUDGET_EVENTS], &events, node->now_ms) ||
            !bucket_has_room(&node->budgets.own[GOSSIP_BUDGET_BYTES], &bytes, node->now_ms);
+}
+
+/* How long the budget needs to make up for our epochs. More than it holds: the clock was wrong. */
+static uint64_t own_epochs_debt_ms(const struct gossip_node *node)
+{
+    uint64_t debt_ms = most(node->budgets.own_epochs_ms, node->wall_ms) - node->wall_ms;
+
+    return debt_ms <= (uint64_t)(PERIODS + 1) * DAY_MS ? debt_ms : 0;
+}
+
+int budget_note_own_epoch(struct gossip_node *node)
+{
+    uint64_t debt_ms =
+        own_epochs_debt_ms(node) + DAY_MS / node->budgets.limits[GOSSIP_BUDGET_EPOCHS];
+
+    node->budgets.own_epochs_ms =
+        least(node->wall_ms + least(debt_ms, (uint64_t)PERIODS * DAY_MS), INT64_MAX);
+    return batch_save_number(&node->batch, "epochs", node->budgets.own_epochs_ms);
+}
+
+bool budget_is_outrun_by_epochs(const struct gossip_node *node)
+{
+    return own_epochs_debt_ms(node) > DAY_MS;
 }

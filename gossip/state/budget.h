@@ -6,6 +6,9 @@
  * member brings count at the time of their stamps. Events that the author itself brings also count
  * at the time of arrival, whatever their stamps say. An event that an event of another key waits
  * for is always taken in. Otherwise a runaway writer could keep honest events from being delivered.
+ *
+ * A new node must take all that its cluster has gathered in years. So until it has first caught up,
+ * it charges no epochs and certificates, up to a fixed number.
  */
 #ifndef GOSSIP_BUDGET_H
 #define GOSSIP_BUDGET_H
@@ -37,6 +40,8 @@ struct budgets {
     struct bucket own[GOSSIP_BUDGETS]; /* What this node would have used up at its peers. */
     struct postponed *postponed;       /* A ring of POSTPONED_MAX; NULL: none yet. */
     size_t postponed_count;            /* How many there have been. */
+    bool is_joining;        /* The store says that a long first catching up is not over. */
+    uint64_t own_epochs_ms; /* By the wall clock: when peers have made up for our epochs. */
 };
 
 /* Who has written something, and who brings it. */
@@ -49,6 +54,15 @@ struct budget_origin {
 /* Sets the limits; 0 is the default. When offline there are no limits. */
 void budgets_start(struct budgets *budgets, const uint64_t *limits, bool is_offline);
 void budgets_clear(struct budgets *budgets);
+
+/* Takes a meta record, if it is one of ours. */
+void budgets_load(struct budgets *budgets, const struct gossip_meta_record *meta);
+
+/* Call the first once in a process, when the store is loaded: it finds out whether the node is new.
+ * Call the second when the node has caught up with a peer. The third saves a change. NOMEM. */
+void budget_begin(struct gossip_node *node);
+void budget_note_caught_up(struct gossip_node *node);
+int budget_time(struct gossip_node *node);
 
 /* Whether there is room for events of an author from seq on: 1 or 0. On 0 the refusal is counted,
  * and the user may be told. For an unknown author, ask budget_takes_author() too: its epoch needs
@@ -87,6 +101,10 @@ bool budget_postpones_record(struct gossip_node *node, const uint8_t id[GOSSIP_I
  * more slowly than it has written them. */
 void budget_note_own(struct gossip_node *node, uint64_t size);
 bool budget_is_outrun(struct gossip_node *node);
+
+/* Counts an own epoch, across restarts (NOMEM); and whether those are a day ahead of the budget. */
+int budget_note_own_epoch(struct gossip_node *node);
+bool budget_is_outrun_by_epochs(const struct gossip_node *node);
 
 /* How many peers have used up a budget. */
 size_t budget_members_above(const struct gossip_node *node, enum gossip_budget budget);

@@ -35,6 +35,7 @@ enum {
 struct lasting {
     uint64_t marks;                 /* Calls of goals_mark(). */
     uint64_t above[GOSSIP_BUDGETS]; /* How often something had no room in a budget. */
+    uint32_t uncharged;             /* Epochs and certificates that a new node may still take. */
     unsigned without;               /* Bits of enum without. */
     bool has_waited;                /* The wait for peers after the start is over. */
     enum floor_reason floor_reason; /* Why the last floor was taken. */

@@ -136,6 +136,8 @@ int amnesia_load(struct gossip_node *node, const struct gossip_meta_record *meta
     if (strcmp(meta->name, "machine") == 0 && meta->bytes != NULL &&
         meta->size == GOSSIP_BOOT_ID_SIZE)
         memcpy(amnesia->reboot.noted, meta->bytes, GOSSIP_BOOT_ID_SIZE);
+    if (strcmp(meta->name, "running") == 0 && meta->bytes == NULL)
+        amnesia->reboot.was_running = meta->number != 0;
     if (strcmp(meta->name, "backup") == 0 && meta->bytes == NULL)
         amnesia->is_backup = meta->number != 0;
     if (strcmp(meta->name, "cloned") == 0 && meta->bytes == NULL)

@@ -31,6 +31,7 @@ uint64_t goals_mark(struct gossip_node *node)
 void goals_note_in_step(struct gossip_node *node)
 {
     node->goals.has_caught_up = true;
+    budget_note_caught_up(node);
 }
 
 static void reach(struct gossip_node *node, struct goal *goal, uint64_t mark)
@@ -38,6 +39,7 @@ static void reach(struct gossip_node *node, struct goal *goal, uint64_t mark)
     goal->reached = mark;
     goal->mark = goal->count = 0;
     node->goals.has_caught_up = true;
+    budget_note_caught_up(node);
 }
 
 /* A peer that has started again may have lost what it had shown. */

@@ -4,7 +4,6 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/members/holdings.h"
-#include "gossip/members/members.h"
 #include "gossip/members/revocations.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/state/museum.h"
@@ -13,30 +12,18 @@
 /* A round has time for a few lost datagrams. Its answers grow old: events may move meanwhile. */
 enum { ROUND_PATIENCES = 4 };
 
-static size_t count_epochs(const struct gossip_node *node)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < node->authors.count; i++)
-        count += members_is_self(node, node->authors.items[i]->stored.key);
-    return count;
-}
-
 int reboot_start(struct gossip_node *node, const struct gossip_node_config *config, bool is_new)
 {
-    static const uint8_t unknown[GOSSIP_BOOT_ID_SIZE];
     struct reboot *reboot = &node->amnesia.reboot;
 
     if ((config->options.flags & GOSSIP_RESTORABLE) == 0 || config->is_offline ||
         MUSEUM(TRUST_REBOOT))
         return GOSSIP_OK;
     memcpy(reboot->present, config->options.machine_boot, GOSSIP_BOOT_ID_SIZE);
-    /* Without the machine's id, only this process may be sure. */
-    if (memcmp(reboot->present, unknown, sizeof(unknown)) == 0)
-        put_fixed(reboot->present, node->amnesia.known_boot, 8);
     reboot->pause_ms = node->options.period_ms;
-    reboot->may_lack_events = memcmp(reboot->noted, reboot->present, GOSSIP_BOOT_ID_SIZE) != 0 &&
-                              count_epochs(node) < GOSSIP_RESTORABLE_EPOCHS;
+    reboot->may_lack_events = memcmp(reboot->noted, reboot->present, GOSSIP_BOOT_ID_SIZE) != 0;
+    if (!reboot->may_lack_events && !config->is_read_only)
+        return epoch_note_running(node);
     return is_new ? epoch_note_reboot(node) : GOSSIP_OK;
 }
 
@@ -122,8 +109,8 @@ bool reboot_receive(struct gossip_node *node, uint32_t number, const struct wire
 
 static bool is_asking(const struct gossip_node *node)
 {
-    return node->amnesia.reboot.may_lack_events && node->amnesia.evidence == 0 &&
-           !node_saves_nothing(node);
+    return node->amnesia.reboot.may_lack_events && !node->amnesia.reboot.was_running &&
+           node->amnesia.evidence == 0 && !node_saves_nothing(node);
 }
 
 int reboot_time(struct gossip_node *node)

@@ -2,6 +2,9 @@
  * GOSSIP_RESTORABLE. A disk that was restored with its machine cannot be told from a reboot. So
  * after a reboot the node writes on in its epoch only if all members say, at about the same time,
  * that they have no own event that it lacks. Until then a new epoch is due.
+ *
+ * A store that was not closed may be the snapshot of a running node, which went on to acknowledge
+ * events that no member has. Then no answer helps, and the epoch ends.
  */
 #ifndef GOSSIP_REBOOT_H
 #define GOSSIP_REBOOT_H
@@ -13,6 +16,7 @@ struct reboot {
     uint8_t noted[GOSSIP_BOOT_ID_SIZE];   /* The machine's boot, as the store has it, */
     uint8_t present[GOSSIP_BOOT_ID_SIZE]; /* and as it is. */
     bool may_lack_events;                 /* The epoch may have more than this store. */
+    bool was_running;                     /* The store was loaded with that note. */
     uint64_t end_ms;                      /* Of this round of questions; 0: there is none. */
     uint64_t due_ms;
     uint64_t pause_ms; /* After the next round that fails. */

@@ -22,7 +22,7 @@ class Options(TypedDict, total=False):
     payload_max: Amount
     choice: Literal["random", "round-robin", "least-recent", "most-reliable"] | None
     alone_after: Time
-    restorable: bool | None
+    restorable: bool | Literal["start"] | None
     keep: Time | Sequence[Time]
     store_max: Amount
     rate_max: Amount

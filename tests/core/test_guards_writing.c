@@ -246,23 +246,21 @@ GUARD(start_doubts_another_boot_of_the_machine)
 {
     enum {
         REBOOTED,
-        NO_ID,
         MANY_EPOCHS,
         DOUBTED,
         SAME_BOOT = DOUBTED,
         NOT_RESTORABLE,
         OFFLINE,
         NEW_STORE,
-        TOO_MANY_EPOCHS,
         CASES
     };
 
     for (int why = 0; is_case(why, CASES); why++) {
         struct gossip_node_config config = {
             .options = {.flags = why == NOT_RESTORABLE ? 0 : GOSSIP_RESTORABLE,
-                        .machine_boot = {why != NO_ID}},
+                        .machine_boot = {1}},
             .is_offline = why == OFFLINE};
-        size_t epochs = why == TOO_MANY_EPOCHS ? 48 : why == MANY_EPOCHS ? 47 : 1;
+        size_t epochs = why == MANY_EPOCHS ? 48 : 1;
 
         halt(2);
         n1->amnesia.reboot.noted[0] = why == SAME_BOOT;

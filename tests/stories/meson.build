@@ -6,6 +6,7 @@ programs = {
   'budgets': {'suites': ['long']},
   'convergence': {'suites': ['long']},
   'datagrams': {'timeout': 600},
+  'epochs': {'timeout': 600},
   'evictions': {'joined': 'worlds', 'timeout': 300},
   'floors': {'joined': 'values', 'timeout': 600},
   'floors_faults': {'wrap': allocations + ['gossip_run'], 'timeout': 600},

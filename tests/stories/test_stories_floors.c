@@ -352,48 +352,6 @@ static void fork_without_proof(struct story *story)
     end_with(story, "V");
 }
 
-static void reboot(struct world *world, unsigned node)
-{
-    restart(world, node);
-    story_tells(world, node, "after a reboot");
-}
-
-static size_t count_epochs(struct world *world, unsigned node)
-{
-    struct gossip_author author;
-    size_t count = 0;
-
-    for (uint32_t i = 0; gossip_author(world_gossip(world, node), i, &author) == GOSSIP_OK; i++)
-        count += author.is_own;
-    return count;
-}
-
-/* Only a reboot at which a member does not answer opens an epoch, and only so often. */
-static void restorable_opens_epochs(struct story *story)
-{
-    struct world *world = story_begin_with(story, 3, &(struct world_options){.restorable = true});
-
-    story_meet(world);
-    reboot(world, 0);
-    world_stop(world, 2);
-    world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
-    world_start(world, 0);
-    story_tells(world, 0, "after a restart");
-    restart(world, 0);
-    settle(world);
-    world_start(world, 2); /* In time for the first write. */
-    settle(world);
-    story_tells(world, 0, "late");
-    assert_int_equal(count_epochs(world, 0), 1);
-    world_stop(world, 2);
-    for (unsigned i = 2; i < GOSSIP_RESTORABLE_EPOCHS + 3; i++) {
-        reboot(world, 0);
-        assert_int_equal(count_epochs(world, 0),
-                         i < GOSSIP_RESTORABLE_EPOCHS ? i : GOSSIP_RESTORABLE_EPOCHS);
-    }
-    story_end(story);
-}
-
 static void evicts_many_epochs(struct story *story)
 {
     enum { EPOCHS = 70 };
@@ -486,12 +444,6 @@ LONG_STORY(cut_above_floor, 2)
 LONG_STORY(value_arrives_after_its_delete, 2)
 
 LONG_STORY(once_request_holds_pruning, 1)
-
-static void test_restorable_opens_epochs(void **state)
-{
-    (void)state;
-    story_tell_over(restorable_opens_epochs, WORLD_SQLITE, 2);
-}
 
 static void test_evicts_many_epochs(void **state)
 {
@@ -622,7 +574,6 @@ int main(void)
         STORY_TEST(cut_above_floor),
         STORY_TEST(value_arrives_after_its_delete),
         STORY_TEST(once_request_holds_pruning),
-        STORY_TEST(restorable_opens_epochs),
         STORY_TEST(evicts_many_epochs),
         STORY_TEST(fork_below_floor),
         STORY_TEST(fork_without_proof),

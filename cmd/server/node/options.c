@@ -29,6 +29,18 @@ static void read_without(struct command_line *line, void *field)
         *(unsigned *)field |= is_exchange ? WITHOUT_EXCHANGE : WITHOUT_PUSH;
 }
 
+static void read_restorable(struct command_line *line, void *field)
+{
+    bool is_set;
+
+    if (option_find_flag(line, &is_set))
+        *(uint8_t *)field = is_set ? GOSSIP_RESTORABLE : 0;
+    else if (strcasecmp(line->value, "start") == 0)
+        *(uint8_t *)field = GOSSIP_RESTORABLE | GOSSIP_RESTORABLE_START;
+    else
+        command_line_refuse(line, "--restorable is start, yes or no, not \"%s\"", line->value);
+}
+
 static void read_unheard(struct command_line *line, void *field)
 {
     if (strcmp(line->value, "never") != 0)
@@ -209,7 +221,7 @@ static int finish(struct command_line *line, struct node_options *options, int e
     options->directory = line->directory;
     options->is_check = line->given >> ROW_CHECK & 1;
     options->node.retention = amount_has_rule(&options->keep) ? &options->keep : NULL;
-    options->node.flags = GOSSIP_ASK_VERSIONS | (options->is_restorable ? GOSSIP_RESTORABLE : 0);
+    options->node.flags = GOSSIP_ASK_VERSIONS | options->restorable;
     return GOSSIP_OK;
 }
 
@@ -296,10 +308,11 @@ const struct command_option node_option_table[] = {
      .text = "how long the first event after a start waits for answers of other nodes, 1ms to 1h "
              "(10s)"},
     {.name = "restorable",
-     OPTION_FLAG(struct node_options, is_restorable),
+     OPTION_BY(read_restorable, struct node_options, restorable),
      .since = 3,
      .text = "the machine may be restored from a snapshot: after a reboot, open a new epoch unless "
-             "all members answer"},
+             "the node was stopped cleanly and all members answer; with --restorable=start, after "
+             "each start"},
     {.name = "keep",
      .repeats = true,
      OPTION_BY(amount_read_keep, struct node_options, keep),

@@ -23,8 +23,8 @@ struct node_options {
     size_t join_count;
     struct gossip_retention keep;
     const char *advertise; /* NULL: none. */
-    bool is_restorable;
-    uint64_t unheard_ms; /* 0: never. */
+    uint8_t restorable;    /* Bits of enum gossip_option_flag. */
+    uint64_t unheard_ms;   /* 0: never. */
     const char *http_text;
     bool is_http_open;
     bool has_http;

@@ -147,7 +147,7 @@ void checker_check_guard(struct checker *checker, unsigned number, uint32_t take
     struct node_record *node = &checker->nodes[number];
     char text[HISTORY_TEXT_MAX];
 
-    if (!node->is_guarded || node->epochs + 1 >= GOSSIP_RESTORABLE_EPOCHS)
+    if (!node->is_guarded)
         return;
     for (unsigned i = 0; i < checker->node_max; i++) {
         const struct node_record *other = &checker->nodes[i];

@@ -336,6 +336,12 @@ void checker_check_copy(struct checker *checker, unsigned number, const struct h
     const struct history_event *original = issues.count > 0 ? issues.events[0] : NULL;
     bool is_replaced;
 
+    if (original != NULL &&
+        (copy->kind == GOSSIP_EVENT_APPLICATION) == (original->key != NULL && copy->key == NULL))
+        checker_report_pair(
+            checker, number,
+            "writes a copy of the wrong kind: readers must skip it exactly if it has lost its key",
+            copy, original);
     if (original == NULL || original->key == NULL) {
         if (copy->key != NULL)
             checker_report(checker, INVARIANT_VALUES,

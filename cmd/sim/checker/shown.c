@@ -754,7 +754,8 @@ void checker_reissues(struct checker *checker, const unsigned *nodes, size_t cou
             char text[HISTORY_TEXT_MAX];
             unsigned issues;
 
-            if (!event_set_has(&node->delivered, j) || event->kind != GOSSIP_EVENT_APPLICATION ||
+            if (!event_set_has(&node->delivered, j) ||
+                (event->kind != GOSSIP_EVENT_APPLICATION && event->supersedes == NULL) ||
                 !checker_is_cut(node, event->author, event->seq) ||
                 !checker_has_writer(checker, nodes, count, event->author))
                 continue;

@@ -342,7 +342,8 @@ static void add_machine(struct world_node *node, struct gossip_options *options)
     checker_set_absence(world->checker, node->number, options->absent_ms);
     checker_set_keeps_all(world->checker, node->number,
                           options->retention == NULL && options->store_max == 0);
-    if ((options->flags & GOSSIP_RESTORABLE) != 0 && node->reboots != node->reboots_told)
+    if ((options->flags & GOSSIP_RESTORABLE_START) != 0 ||
+        ((options->flags & GOSSIP_RESTORABLE) != 0 && node->reboots != node->reboots_told))
         checker_rebooted(world->checker, node->number);
 }
 
