@@ -53,6 +53,8 @@ struct gossip_member {
     /* It takes part, and is not known to have every eviction, removal and renewal that this node
      * has. Until it has, a revoked key can act through it. */
     bool lacks_revocation;
+    const uint8_t *issuer; /* Lent: the key of the member that admitted it. NULL: the cluster's. */
+    unsigned rights;       /* What all its certificates give together; also after it is out. */
 };
 
 /* Add this to the rights in gossip_identity_create() for a member that goes by itself: after so
@@ -142,6 +144,13 @@ int gossip_leave(struct gossip *gossip, uint64_t *ret_ticket);
 int gossip_remove(struct gossip *gossip, const uint8_t *keys, size_t count,
                   const struct gossip_cluster *cluster);
 
+/* Like gossip_evict(), but keeps only the event last of key, and the key's events that this one had
+ * seen. With seq 0 it keeps none. It may follow another eviction: the lowest cut counts. INVALID
+ * (last is of another key), NOT_FOUND (it is not here, or behind a cut), PRUNED (an event that
+ * would be taken back is pruned), and the errors of gossip_evict(). */
+int gossip_evict_after(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+                       struct gossip_dot last, const struct gossip_cluster *cluster);
+
 /* Shows an alarm: a record that an evicted, removed, left or replaced key has signed, and that came
  * after this node knew of that; or a second renewal of one key. The record counts. Either the key
  * is stolen, or it signed in a partition. *ret_record is lent until gossip_run(). NOT_FOUND past
@@ -153,8 +162,8 @@ int gossip_alarm_get(const struct gossip *gossip, size_t index, struct gossip_si
  * LEFT, FULL, and the errors of gossip_run(). */
 int gossip_alarms_dismiss(struct gossip *gossip, const struct gossip_cluster *cluster);
 
-/* A node that was refused because a replaced key of the cluster has signed its certificate.
- * Whoever has that key can make one, with any name. Set size before the call. */
+/* A node that was refused because a replaced key of the cluster, or a removed member, has signed
+ * its certificate. Whoever has that key can make one, with any name. Set size before the call. */
 struct gossip_stranger {
     size_t size; /* sizeof(struct gossip_stranger) */
     uint8_t key[GOSSIP_KEY_SIZE];

@@ -21,6 +21,7 @@ const struct json_field peer_fields[] = {
     {JSON_FIELD(struct shown_peer, "version", version), OR_NULL},
     {JSON_FIELD(struct shown_peer, "progress", progress), OR_NULL},
     {JSON_FIELD(struct shown_peer, "lacks_revocation", member.lacks_revocation)},
+    {JSON_FIELD(struct shown_peer, "removed", is_removed)},
     {0},
 };
 
@@ -30,6 +31,10 @@ const struct json_field member_fields[] = {
     {JSON_FIELD(struct shown_member, "state", state)},
     {JSON_FIELD(struct shown_member, "self", member.is_self)},
     {JSON_FIELD(struct shown_member, "absent", is_absent), OR_NULL},
+    {JSON_FIELD(struct shown_member, "removed", is_removed)},
+    {JSON_FIELD(struct shown_member, "rights", rights)},
+    {JSON_FIELD(struct shown_member, "issuer", issuer), OR_NULL},
+    {JSON_FIELD(struct shown_member, "expire_after_ms", expiry_ms), OR_NULL},
     {0},
 };
 

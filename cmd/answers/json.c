@@ -7,7 +7,9 @@
 #include "cmd/answers/fields.h"
 #include "cmd/answers/health.h"
 #include "cmd/answers/revocations.h"
+#include "cmd/args/rights.h"
 #include "cmd/base/json_writer.h"
+#include "gossip/base/hex.h"
 #include "gossip/base/utf8.h"
 #include "gossip/format/identity.h"
 #include "gossip/library/host.h"
@@ -207,11 +209,17 @@ void json_relation(const struct subject *subject, const struct shown_relation *r
 void json_member(const struct subject *subject, const struct gossip_member *member,
                  struct text *ret_text)
 {
-    json_put_row(
-        ret_text, NULL, member_fields,
-        &(struct shown_member){.member = *member,
-                               .state = subject_member_state(member->state),
-                               .is_absent = subject->transport ? &member->is_absent : NULL});
+    struct shown_member shown = {.member = *member,
+                                 .state = subject_member_state(member->state),
+                                 .is_absent = subject->transport ? &member->is_absent : NULL,
+                                 .is_removed = subject_is_removed(subject, member),
+                                 .rights = rights_text(member->rights),
+                                 .expiry_ms =
+                                     member->expiry_ms != 0 ? member->expiry_ms : UINT64_MAX};
+
+    if (member->issuer)
+        hex_write(member->issuer, GOSSIP_KEY_SIZE, shown.issuer);
+    json_put_row(ret_text, NULL, member_fields, &shown);
 }
 
 void json_received(const struct names *names, struct gossip_dot dot, uint64_t count,

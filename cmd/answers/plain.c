@@ -245,7 +245,8 @@ static int add_peer(const struct subject *subject, size_t index, struct widths w
                                 {key, COLOUR_NONE},
                                 {address, COLOUR_NONE},
                                 {reach_words[shown.reach], state_colour(shown.reach)},
-                                {shown.standing, is_sound ? COLOUR_NONE : COLOUR_BAD},
+                                {shown.is_removed ? "removed" : shown.standing,
+                                 is_sound ? COLOUR_NONE : COLOUR_BAD},
                                 {peer->in_step ? "yes" : "no", COLOUR_NONE},
                                 {heard.data, COLOUR_NONE},
                                 {answered.data, COLOUR_NONE},
@@ -289,7 +290,8 @@ static void add_strangers(const struct subject *subject, struct text *ret_text)
     }
     if (count > 0)
         text_add(ret_text,
-                 "its certificate is from before the cluster's key was renewed; if `gossip key` on "
+                 "its certificate is from before the cluster's key was renewed, or by a removed "
+                 "member; if `gossip key` on "
                  "a machine of yours shows this key, let it in with `gossip admit KEY`\n");
 }
 
@@ -581,7 +583,8 @@ static void add_writing(const struct subject *subject, const struct gossip_autho
     colour_add_label(ret_text, subject->colour, "writing");
     if (subject_is_out(subject, self->key)) {
         colour_add(ret_text, subject->colour, COLOUR_BAD, "no", 0);
-        text_print(ret_text, ": the cluster has evicted %s",
+        text_print(ret_text, ": the cluster has %s %s",
+                   evict_is_only_removed(subject->gossip, self->key) ? "removed" : "evicted",
                    strcmp(subject_standing(subject, self->key), "evicted") == 0
                        ? "this node's key"
                        : "whoever had admitted this node");

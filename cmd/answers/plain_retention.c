@@ -3,11 +3,13 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "cmd/answers/members.h"
 #include "cmd/args/amount.h"
+#include "cmd/args/rights.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/units.h"
 
-enum { KEY_BYTES = 8, HOLDERS_MAX = 5 };
+enum { KEY_BYTES = 8, HOLDERS_MAX = 5, STATE_WIDTH = 9, RIGHTS_WIDTH = 14, EXPIRY_WIDTH = 11 };
 
 static void add_events(struct text *text, uint64_t count)
 {
@@ -24,15 +26,26 @@ void plain_members(const struct subject *subject, struct text *ret_text)
             width = strlen(member.name);
     colour_add(ret_text, subject->colour, COLOUR_HEADING, "NAME", width + 2);
     colour_add(ret_text, subject->colour, COLOUR_HEADING, "KEY", 2 * KEY_BYTES + 2);
-    colour_add(ret_text, subject->colour, COLOUR_HEADING, "STATE", 0);
+    colour_add(ret_text, subject->colour, COLOUR_HEADING, "STATE", STATE_WIDTH);
+    colour_add(ret_text, subject->colour, COLOUR_HEADING, "RIGHTS", RIGHTS_WIDTH);
+    colour_add(ret_text, subject->colour, COLOUR_HEADING, "EXPIRY", EXPIRY_WIDTH);
+    colour_add(ret_text, subject->colour, COLOUR_HEADING, "ISSUER", 0);
     text_add(ret_text, "\n");
     for (size_t i = 0; subject_member(subject, i, &member); i++) {
+        const char *issuer = member.issuer ? members_name(subject, member.issuer) : "(cluster)";
+
         text_print(ret_text, "%-*s  ", (int)width, member.name);
         text_add_hex(ret_text, member.key, KEY_BYTES);
         text_add(ret_text, "  ");
         colour_add(ret_text, subject->colour,
                    member.state == GOSSIP_MEMBER_EVICTED ? COLOUR_BAD : COLOUR_NONE,
-                   subject_member_state(member.state), 0);
+                   subject_is_removed(subject, &member) ? "removed"
+                                                        : subject_member_state(member.state),
+                   STATE_WIDTH);
+        text_print(ret_text, "%-*s%-*s%s", RIGHTS_WIDTH, rights_text(member.rights), EXPIRY_WIDTH,
+                   member.expiry_ms != 0 ? units_write(MEASURE_TIME, member.expiry_ms).text
+                                         : "never",
+                   issuer ? issuer : "?");
         if (member.is_self)
             text_add(ret_text, " (this node)");
         else if (member.is_absent && subject->transport)

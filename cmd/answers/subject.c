@@ -291,6 +291,7 @@ int subject_peer(const struct subject *subject, size_t index, struct shown_peer 
                  (uint8_t)(member->version >> 8), (uint8_t)member->version);
     shown.reach = subject_reach(subject, index, &shown.peer);
     shown.standing = subject_standing(subject, member->key);
+    shown.is_removed = subject_is_removed(subject, member);
     shown.author = subject_author_of(subject, member->key);
     shown.progress = health_of(subject, index, &health) ? progress_words[health.progress] : NULL;
     *ret_peer = shown;
@@ -354,6 +355,12 @@ uint64_t subject_events_kept(const struct subject *subject)
         count += have > author.floor ? have - author.floor : 0;
     }
     return count;
+}
+
+bool subject_is_removed(const struct subject *subject, const struct gossip_member *member)
+{
+    return member->state == GOSSIP_MEMBER_EVICTED &&
+           evict_is_only_removed(subject->gossip, member->key);
 }
 
 const char *subject_member_state(enum gossip_member_state state)

@@ -141,6 +141,7 @@ struct shown_peer {
     struct gossip_member member;
     enum reach reach;
     const char *standing;
+    bool is_removed;         /* Its standing is "evicted" then, as released. */
     const char *author;      /* As which it writes now; NULL: none is known. */
     uint64_t lacks;          /* UINT64_MAX: it takes no part, or has not told what it has. */
     uint64_t lacks_since_ms; /* When the oldest such event was written; UINT64_MAX: none. */
@@ -155,10 +156,17 @@ int subject_peer(const struct subject *subject, size_t index, struct shown_peer 
 struct shown_member {
     struct gossip_member member;
     const char *state;
+    bool is_removed; /* Its state is "evicted" then, as released. */
+    const char *rights;
+    char issuer[2 * GOSSIP_KEY_SIZE + 1]; /* Empty: the cluster's key. */
+    uint64_t expiry_ms;                   /* UINT64_MAX: it does not expire. */
     const bool *is_absent; /* NULL: only a running node has a limit of absence. */
     uint64_t lacks;        /* UINT64_MAX: it has not told what it has. */
     uint64_t kept_bytes;   /* As of subject_kept_for(). */
 };
+
+/* Whether the member is removed, and not evicted as well. */
+bool subject_is_removed(const struct subject *subject, const struct gossip_member *member);
 
 /* How many events that count are above the floor. */
 uint64_t subject_events_kept(const struct subject *subject);

@@ -43,6 +43,14 @@ const char *rights_to_put_out(unsigned rights)
     return (rights & GOSSIP_RIGHT_EVICT) == 0 ? NULL : rights_text(rights & GOSSIP_RIGHT_REMOVE);
 }
 
+const char *rights_warning(unsigned rights)
+{
+    if ((rights & GOSSIP_RIGHT_REMOVE) != GOSSIP_RIGHT_EVICT)
+        return NULL;
+    return "a key with the right to evict stays dangerous for ever, also once it is out; prefer "
+           "--rights remove, and evict with --cluster KEYFILE";
+}
+
 void rights_read_option(struct command_line *line, void *field)
 {
     if (!rights_read(line->value, field))

@@ -18,4 +18,7 @@ const char *rights_text(unsigned rights);
 /* "evict", "remove", or NULL. */
 const char *rights_to_put_out(unsigned rights);
 
+/* What to tell a user who gives these rights; NULL: nothing. */
+const char *rights_warning(unsigned rights);
+
 #endif

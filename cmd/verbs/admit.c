@@ -12,11 +12,11 @@ static const struct command_option options[] = {
 const struct command command_admit = {
     .name = "admit",
     .group = GROUP_RUN,
-    .summary = "let in a node that has missed a renewal of the cluster's key",
+    .summary = "let in a node that a replaced or removed key has admitted",
     .usage = "[--dir D] [--cluster KEYFILE] [--json] KEY",
     .text =
-        "After `gossip renew cluster`, a node refuses strangers whose certificate is by the old\n"
-        "key, and `gossip peers` lists them. This makes one of them a member.\n",
+        "A node refuses strangers whose certificate is by a replaced key of the cluster or by a\n"
+        "removed member, and `gossip peers` lists them. This makes one of them a member.\n",
     .notes =
         "KEY is at least eight digits of its key. Whoever has the old key can choose any name, so\n"
         "compare the digits with `gossip key` on that machine first.\n",

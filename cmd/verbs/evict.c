@@ -15,6 +15,7 @@ enum { STEP_MS = 10000, GRACE_MS = 5000 };
 
 struct evict_options {
     const char *cluster;
+    const char *after;
     bool force;
     bool yes;
 };
@@ -37,14 +38,18 @@ static void get_in_step(const char *directory)
     text_clear(&answer);
 }
 
-static enum exit_code evict(const struct command_line *line, const char *name, bool force, bool yes,
+static enum exit_code evict(const struct command_line *line, const struct evict_options *options,
                             const char *key)
 {
     struct text answer = {0};
     struct ask question = {
         .method = "POST",
         .path = "/v1/evict",
-        .arguments = {{"name", name}, {"force", force ? "1" : "0"}, {"check", "1"}},
+        .arguments = {{"name", line->arguments[0]},
+                      {"force", options->force ? "1" : "0"},
+                      {"check", "1"},
+                      {options->after ? "after" : NULL, options->after}},
+        .retry_ms = options->after ? ASK_RETRY_MS : 0,
         .body = key,
         .size = strlen(key),
         .plain = true,
@@ -53,8 +58,7 @@ static enum exit_code evict(const struct command_line *line, const char *name, b
     enum exit_code code = ask(&question, line->directory);
     const char *warning;
 
-    /* The answer has the number of peers that are alive, and may have a warning in a second line.
-     */
+    /* The answer has the number of peers that are alive, and then a line for each warning. */
     if (code == EXIT_OK && answer.data && answer.data[0] != '0') {
         get_in_step(line->directory);
         text_clear(&answer);
@@ -62,8 +66,9 @@ static enum exit_code evict(const struct command_line *line, const char *name, b
     }
     warning = code == EXIT_OK && answer.data ? strchr(answer.data, '\n') : NULL;
     if (warning && warning[1]) {
-        complain("evict: %.*s", (int)strcspn(warning + 1, "\n"), warning + 1);
-        if (!yes && !input_confirm("evict", "evict all the same?"))
+        for (; warning && warning[1]; warning = strchr(warning + 1, '\n'))
+            complain("evict: %.*s", (int)strcspn(warning + 1, "\n"), warning + 1);
+        if (!options->yes && !input_confirm("evict", "evict all the same?"))
             code = EXIT_NO;
     }
     text_clear(&answer);
@@ -84,13 +89,21 @@ static enum exit_code run(struct command_line *line)
     if (!command_line_read(line, &options) || !command_line_check(line, 1, 1))
         return line->code;
     code = directory_cluster_text(line->directory, options.cluster, key);
+    if (code == EXIT_OK && options.after)
+        code = ask_check_option(line->directory, "--after");
     if (code == EXIT_OK)
-        code = evict(line, line->arguments[0], options.force, options.yes, key);
+        code = evict(line, &options, key);
     gossip_wipe(key, sizeof(key));
     return code;
 }
 
 static const struct command_option options[] = {
+    {.name = "after",
+     OPTION_TEXT(struct evict_options, after),
+     .since = 4,
+     .value = "EVENT",
+     .text = "keep only this event of the member, and its events that this one had seen; or none. "
+             "First shows the value that each key will have"},
     {.name = "cluster",
      OPTION_TEXT(struct evict_options, cluster),
      .value = "KEYFILE",
@@ -112,7 +125,7 @@ const struct command command_evict = {
     .group = GROUP_RUN,
     .offers = OFFER_AUTHOR,
     .summary = "put out a member whose key is stolen, and cut its events",
-    .usage = "[--dir D] [--cluster KEYFILE] [--force] [--yes] [--json] NAME",
+    .usage = "[--dir D] [--after EVENT] [--cluster KEYFILE] [--force] [--yes] [--json] NAME",
     .text =
         "Puts a member out for ever. Its events that the running node holds still count. All\n"
         "others are taken back at every node, even if members have confirmed them. For a member\n"
@@ -123,7 +136,8 @@ const struct command command_evict = {
         "\n"
         "The node first waits up to 10 s until it has the events of the nodes that answer.\n"
         "The command warns of members that do not answer, and asks first on a terminal.\n"
-        "Members that the evicted one had admitted stay; the answer lists them.\n"
+        "Members that the evicted one had admitted stay. The answer lists them, and the last\n"
+        "writes of the member. A second eviction with --after takes those back.\n"
         "\n"
         "The key can still read and sign through a member that lacks the eviction. The answer\n"
         "names such members, and `gossip wait revocations` waits until there is none.\n",
@@ -131,6 +145,7 @@ const struct command command_evict = {
             "\"unheard\":[],\"repeated\":false,\"lacking\":[]}",
     .options = options,
     .examples = "  gossip evict --dir n1 n2\n"
+                "  gossip evict --dir n1 --after n2:41 n2\n"
                 "  gossip evict --dir n3 --cluster n1/cluster.key 5df6e0e2761359d3\n",
     .run = run,
 };

@@ -74,6 +74,8 @@ static enum exit_code run_init(struct command_line *line)
         code = exit_for(new_node_make(&node, line->directory));
     if (code == EXIT_OK)
         code = tell(&node, line->json);
+    if (code == EXIT_OK && rights_warning(options.rights))
+        complain("init: %s", rights_warning(options.rights));
     new_node_clear(&node);
     gossip_cluster_destroy(cluster);
     return code;

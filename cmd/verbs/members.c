@@ -5,10 +5,12 @@
 const struct command command_members = {
     .name = "members",
     .group = GROUP_STATE,
-    .summary = "show who takes part, has left or was evicted",
+    .summary = "show who takes part, and with which rights",
     .usage = "[--dir D] [--json]",
-    .text = "Shows every member that this node knows, and the node itself: active, left or\n"
-            "evicted. Works on a running and on a stopped node.\n",
+    .text = "Shows every member that this node knows, and the node itself: active, left,\n"
+            "removed or evicted; its rights, after which silence it expires, and who has\n"
+            "admitted it. Works on a running and on a stopped node.\n",
+    .notes = "In JSON a removed member has the state evicted, and removed is true.\n",
     .json = "one object a line",
     .fields = member_fields,
     .examples = "  gossip members --dir n1\n"

@@ -45,6 +45,16 @@ static void grant_as_issuer(const struct gossip_node *node, struct grant *grant)
     grant->renewal = entry->renewal;
 }
 
+/* A member that expires admits no guest that outlasts it. */
+static unsigned inherit_expiry(unsigned rights, unsigned own)
+{
+    uint64_t expiry_ms = rights_expiry_ms(rights);
+
+    if (rights_expiry_ms(own) == 0 || (expiry_ms != 0 && expiry_ms <= rights_expiry_ms(own)))
+        return rights;
+    return (rights & (GOSSIP_EXPIRE_AFTER(1) - 1)) | GOSSIP_EXPIRE_AFTER(own >> EXPIRY_SHIFT);
+}
+
 void admit_grant(const struct gossip *gossip, const struct gossip_cluster *cluster,
                  const uint8_t key[GOSSIP_KEY_SIZE], const char *name, unsigned rights,
                  struct grant *ret_grant)
@@ -53,6 +63,8 @@ void admit_grant(const struct gossip *gossip, const struct gossip_cluster *clust
     struct signer signer =
         cluster != NULL ? cluster_signer(cluster) : identity_signer(node->identity);
 
+    if (cluster == NULL)
+        rights = inherit_expiry(rights, node->identity->certificate.rights);
     *ret_grant = (struct grant){0};
     memcpy(ret_grant->cluster, node->identity->cluster, GOSSIP_KEY_SIZE);
     certificate_make(node->crypto, &signer, key, name, rights, &ret_grant->certificate);

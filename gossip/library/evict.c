@@ -7,6 +7,7 @@
 
 #include "gossip/format/eviction.h"
 #include "gossip/format/identity.h"
+#include "gossip/history/branch.h"
 #include "gossip/library/service.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/members.h"
@@ -71,6 +72,26 @@ static int add_author(struct gossip_node *node, const struct author *author,
     return GOSSIP_OK;
 }
 
+/* Adds event seq of an author. It needs no seal, because the eviction vouches for it. */
+static int add_event(struct gossip_node *node, const struct author *author, uint64_t seq,
+                     struct remains *remains)
+{
+    struct eviction_last last = {.seq = seq};
+    int found = 1;
+
+    if (seq == 0)
+        return GOSSIP_OK;
+    if (seq == author_have(author))
+        memcpy(last.hash, author_head(author), GOSSIP_HASH_SIZE);
+    else
+        found = branch_hash(node, author->stored.number, seq, last.hash);
+    if (found <= 0)
+        return found < 0 ? found : GOSSIP_ERR_DAMAGED;
+    memcpy(last.epoch, author->stored.epoch, GOSSIP_EPOCH_SIZE);
+    remains->last[remains->count++] = last;
+    return GOSSIP_OK;
+}
+
 /* Adds the certificates of members that the evicted one has admitted, so that these members stay.
  * Each certificate looks like the last event of an epoch; older versions ignore such an entry. */
 static void add_admitted(const struct gossip_node *node, const uint8_t *key,
@@ -102,11 +123,12 @@ static int compare_epochs(const void *a, const void *b)
 
 /* *ret_is_news: whether a new eviction would change anything. It would if the key is not evicted
  * yet, or if this node lacks events that earlier evictions have left: these events are then
- * lost. */
-static int find_remains(struct gossip_node *node, const uint8_t *key, struct remains *ret_remains,
+ * lost. kept has the events that are to stay; NULL: all. */
+static int find_remains(struct gossip_node *node, const uint8_t *key,
+                        const struct gossip_vclock *kept, struct remains *ret_remains,
                         bool *ret_is_news)
 {
-    *ret_is_news = !cuts_key_is_evicted(node, key);
+    *ret_is_news = kept != NULL || !cuts_key_is_evicted(node, key);
     ret_remains->last =
         calloc(node->authors.count + node->records.count + 1, sizeof(*ret_remains->last));
     if (ret_remains->last == NULL)
@@ -118,7 +140,9 @@ static int find_remains(struct gossip_node *node, const uint8_t *key, struct rem
         if (memcmp(author->stored.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
         *ret_is_news |= author_have(author) + 1 < author->stored.cut;
-        error = add_author(node, author, ret_remains);
+        error = kept == NULL
+                    ? add_author(node, author, ret_remains)
+                    : add_event(node, author, gossip_vclock_get(kept, (uint32_t)i), ret_remains);
         if (error < 0)
             return error;
     }
@@ -206,26 +230,76 @@ static int take_parts(struct gossip *gossip, const uint8_t *key, const struct re
     return result == GOSSIP_ERR_EXISTS && is_new ? GOSSIP_OK : result;
 }
 
-int gossip_evict(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+static int evict(struct gossip *gossip, const uint8_t *key, const struct gossip_vclock *kept,
                  const struct gossip_cluster *cluster)
 {
     struct remains remains = {0};
     bool is_news = false;
-    int error = evict_check(gossip, key, cluster);
+    int error = find_remains(gossip->node, key, kept, &remains, &is_news);
 
-    if (error >= 0)
-        error = find_remains(gossip->node, key, &remains, &is_news);
     if (error >= 0)
         error = is_news ? take_parts(gossip, key, &remains, cluster) : GOSSIP_ERR_EXISTS;
     free(remains.last);
     return error;
 }
 
+int gossip_evict(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+                 const struct gossip_cluster *cluster)
+{
+    int error = evict_check(gossip, key, cluster);
+
+    return error < 0 ? error : evict(gossip, key, NULL, cluster);
+}
+
+int evict_foresee(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE], struct gossip_dot last,
+                  struct gossip_vclock *clock)
+{
+    struct gossip_node *node = gossip->node;
+    const struct gossip_vclock *seen = &(struct gossip_vclock){0};
+    int error = gossip_vclock_copy(clock, &node->have);
+
+    if (error >= 0 && last.seq > 0) {
+        if (!gossip_vclock_covers_dot(&node->have, last.author, last.seq))
+            return GOSSIP_ERR_NOT_FOUND;
+        if (memcmp(node->authors.items[last.author]->stored.key, key, GOSSIP_KEY_SIZE) != 0)
+            return GOSSIP_ERR_INVALID;
+        error = context_of(&node->contexts, last.author, last.seq, &seen);
+    }
+    for (uint32_t i = 0; i < node->authors.count && error >= 0; i++) {
+        const struct author *author = node->authors.items[i];
+        uint64_t seq = i == last.author ? last.seq : gossip_vclock_get(seen, i);
+
+        if (memcmp(author->stored.key, key, GOSSIP_KEY_SIZE) == 0 && seq < author_have(author))
+            error =
+                seq < author->stored.floor ? GOSSIP_ERR_PRUNED : gossip_vclock_set(clock, i, seq);
+    }
+    return error;
+}
+
+int gossip_evict_after(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+                       struct gossip_dot last, const struct gossip_cluster *cluster)
+{
+    struct gossip_vclock kept = {0};
+    int error = evict_check(gossip, key, cluster);
+
+    if (error >= 0)
+        error = evict_foresee(gossip, key, last, &kept);
+    if (error >= 0)
+        error = evict(gossip, key, &kept, cluster);
+    gossip_vclock_clear(&kept);
+    return error;
+}
+
+bool evict_is_only_removed(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    return standing_is_named(gossip->node, key) && !cuts_key_is_evicted(gossip->node, key);
+}
+
 bool evict_has_spans(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])
 {
     struct remains remains = {0};
     bool is_news;
-    int error = find_remains(gossip->node, key, &remains, &is_news);
+    int error = find_remains(gossip->node, key, NULL, &remains, &is_news);
 
     free(remains.last);
     return error >= 0 && remains.count > GOSSIP_EVICTION_EPOCHS_MAX;

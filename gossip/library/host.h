@@ -89,6 +89,13 @@ int evict_check(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
 int remove_check(const struct gossip *gossip, const uint8_t *key,
                  const struct gossip_cluster *cluster);
 
+/* Sets clock to the events that would count after gossip_evict_after(). Errors as there. */
+int evict_foresee(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE], struct gossip_dot last,
+                  struct gossip_vclock *clock);
+
+/* Whether key is removed, and not evicted as well. */
+bool evict_is_only_removed(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
+
 /* Whether the eviction of key takes several records, which versions before 0.3.0 cannot read. */
 bool evict_has_spans(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
 
@@ -146,6 +153,9 @@ size_t host_alarm_count(const struct gossip *gossip);
 
 /* Changes when values change without an event: by a cut, a floor, or values that a peer brings. */
 uint64_t values_revision(const struct gossip *gossip);
+
+/* Reads the one key of values again, as if only the events of clock counted. IO, DAMAGED, NOMEM. */
+int values_read_as_of(struct gossip_values *values, const struct gossip_vclock *clock);
 
 /* Whether a delete stands of the key that values shows. */
 bool values_have_delete(const struct gossip_values *values);

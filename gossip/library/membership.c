@@ -24,6 +24,11 @@ static enum gossip_member_state state_of(const struct signed_record *end, bool h
     return has_left ? GOSSIP_MEMBER_LEFT : GOSSIP_MEMBER_ACTIVE;
 }
 
+static unsigned rights_of(unsigned bits, bool may_evict)
+{
+    return may_evict ? bits & ~(unsigned)RIGHT_ONLY_EXPIRING : bits;
+}
+
 int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_member *ret_member)
 {
     const struct gossip_node *node = gossip->node;
@@ -32,6 +37,8 @@ int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_m
                                    .state = state_of(node->standing.end, node->has_left),
                                    .is_self = index == node->peers.count,
                                    .has = &node->have,
+                                   .rights =
+                                       rights_of(node->standing.rights, node->standing.may_evict),
                                    .version = node->receipts.version};
     int error = member.size < MEMBER_LEAST ? GOSSIP_ERR_INVALID : check_readable(gossip);
 
@@ -44,6 +51,7 @@ int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_m
 
         certificate = &peer->certificate;
         member.state = state_of(peer->end, peer->has_left);
+        member.rights = rights_of(peer->rights, peer->may_evict);
         member.hold = holdings_hold(node, peer);
         member.is_absent = holdings_takes_part(peer) && !holdings_is_present(node, peer);
         member.has = peer->holdings.is_known ? &peer->holdings.clock : NULL;
@@ -56,6 +64,7 @@ int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_m
         member.lacks_revocation = revocations_lacks(node, peer);
     }
     member.expiry_ms = rights_expiry_ms(certificate->rights);
+    member.issuer = certificate->has_issuer ? certificate->issuer : NULL;
     member.name = certificate->name;
     memcpy(member.key, certificate->key, GOSSIP_KEY_SIZE);
     options_write(ret_member, &member, sizeof(member));

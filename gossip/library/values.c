@@ -161,6 +161,13 @@ int gossip_values_open(struct gossip *gossip, const struct gossip_query *given,
     return GOSSIP_OK;
 }
 
+int values_read_as_of(struct gossip_values *values, const struct gossip_vclock *clock)
+{
+    int error = gossip_vclock_copy(&values->clock, clock);
+
+    return error < 0 ? error : read_key(values, values->prefix);
+}
+
 void values_skip_deleted(struct gossip_values *values)
 {
     values->skips = true;

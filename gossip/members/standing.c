@@ -209,7 +209,10 @@ int standing_note_right(struct gossip_node *node, struct peer *peer,
                         const struct certificate *certificate)
 {
     bool *may_evict = peer == NULL ? &node->standing.may_evict : &peer->may_evict;
+    uint8_t *rights = peer == NULL ? &node->standing.rights : &peer->rights;
 
+    if (!certificate->has_issuer)
+        *rights |= (uint8_t)(certificate->rights & RIGHTS_MASK);
     if (*may_evict || !certificate_may_evict(certificate))
         return GOSSIP_OK;
     *may_evict = true;

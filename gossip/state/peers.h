@@ -268,6 +268,7 @@ struct peer {
     bool has_left;
     uint64_t left_ms; /* When we learnt that; 0: before this start. */
     bool may_evict;   /* Some certificate gives it the whole right. */
+    uint8_t rights;   /* The bits of all its certificates. */
 };
 
 /* An address that we say hello to. */

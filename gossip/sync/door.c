@@ -10,6 +10,7 @@
 #include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
 #include "gossip/members/renewals.h"
+#include "gossip/members/standing.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/records_first.h"
@@ -107,6 +108,13 @@ static bool is_outdated(const struct gossip_node *node, const struct certificate
     return root.generation < current && records_find(&node->records, root.id) == NULL;
 }
 
+/* A removal makes no certificate void, so the removed key could go on admitting. */
+static bool is_by_removed(const struct gossip_node *node, const struct certificate *certificate)
+{
+    return certificate->has_issuer && records_find(&node->records, certificate->id) == NULL &&
+           standing_is_named(node, certificate->issuer);
+}
+
 /* Whether some key of the cluster, or a member that one has admitted, has signed it. */
 static bool is_genuine(const struct gossip_node *node, const struct certificate *certificate,
                        const struct wire_hello *message)
@@ -168,7 +176,8 @@ enum gossip_verdict door_admit(struct gossip_node *node, const struct keyring_en
     enum gossip_verdict verdict;
 
     *ret_peer = known;
-    if (!is_current || is_outdated(node, certificate, message)) {
+    if (!is_current || is_outdated(node, certificate, message) ||
+        is_by_removed(node, certificate)) {
         if (known == NO_PEER)
             return refuse(node, certificate, message, address, ret_error);
         /* A member that is out must get as far as to learn that. */

@@ -30,7 +30,8 @@ const struct keyring_entry *door_show(const struct gossip_node *node,
                                       struct wire_hello *message);
 
 /* Like members_admit(), for the sender of a greeting that bore entry's secret. certificate is the
- * one in message. REFUSED: only a replaced key or secret speaks for the sender. */
+ * one in message. REFUSED: only a replaced key or secret, or a removed member, speaks for the
+ * sender. */
 enum gossip_verdict door_admit(struct gossip_node *node, const struct keyring_entry *entry,
                                const struct certificate *certificate,
                                const struct wire_hello *message,

@@ -21,6 +21,7 @@ scripts = {
   'cli_recover': {'timeout': 600},
   'cli_renew': {},
   'cli_revocations': {},
+  'cli_rights': {},
   'cli_retention': {'timeout': 600},
   'cli_service': {},
   'cli_programs': {'depends': service_programs, 'timeout': 600},

@@ -30,6 +30,7 @@ programs = {
   'relay': {'suites': ['long'], 'quick': false},
   'renewals': {'suites': ['long']},
   'revocations': {'suites': ['long']},
+  'rights': {'timeout': 600},
   'scale': {'suites': ['long'], 'quick': false},
   'schedules': {'suites': ['long']},
   'service': {'joined': 'worlds', 'timeout': 600},

@@ -265,5 +265,8 @@ void api_handle_invite(struct api *api, const struct subject *subject,
             "%sthis node cannot remove members that have expired: some node needs the right to "
             "remove (--rights remove)",
             response->notice.size > 0 ? "; " : "");
+    if (rights_warning(invitation.rights))
+        text_print(&response->notice, "%s%s", response->notice.size > 0 ? "; " : "",
+                   rights_warning(invitation.rights));
     answer_line(&line, &invitation, request->plain, response);
 }

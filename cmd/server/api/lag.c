@@ -311,7 +311,8 @@ static int judge(const struct lags *lags, struct survey *survey, size_t index, s
     if (member.state == GOSSIP_MEMBER_LEFT)
         say(lag, LAG_GONE, "left", "has left the cluster");
     else if (member.state == GOSSIP_MEMBER_EVICTED)
-        say(lag, LAG_GONE, "evicted", "is out of the cluster");
+        say(lag, LAG_GONE, "evicted",
+            subject_is_removed(survey->subject, &member) ? "was removed" : "is out of the cluster");
     else if (member.is_self)
         judge_self(survey->subject, lag);
     else

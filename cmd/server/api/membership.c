@@ -7,6 +7,7 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/answers/revocations.h"
+#include "cmd/answers/stolen.h"
 #include "cmd/base/full_disk.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/server/api/wait.h"
@@ -97,10 +98,11 @@ bool api_read_cluster(const struct api_request *request, struct gossip_cluster *
 
 /* Evicts the member and saves the eviction before anybody hears of it. EXISTS: the
  * member was evicted before. */
-static int evict(const struct subject *subject, const uint8_t *key,
+static int evict(const struct subject *subject, const uint8_t *key, const struct gossip_dot *last,
                  const struct gossip_cluster *cluster)
 {
-    int error = gossip_evict(subject->gossip, key, cluster);
+    int error = last ? gossip_evict_after(subject->gossip, key, *last, cluster)
+                     : gossip_evict(subject->gossip, key, cluster);
 
     return error < 0 ? error : service_save(subject->gossip);
 }
@@ -131,23 +133,47 @@ static void add_warning(const struct subject *subject, const uint8_t *key, struc
                *separator == ',' ? "" : "so far", name);
 }
 
-/* Answers a request that only checks: with the number of peers that are alive. */
-static void answer_checked(const struct subject *subject, const uint8_t *key, bool plain,
-                           struct api_response *response)
+/* For a request that only checks: the number of peers that are alive, and what would change. */
+static int add_checked(const struct subject *subject, const uint8_t *key,
+                       const struct gossip_dot *last, bool plain, struct text *body)
 {
-    struct gossip_peer peer;
-    size_t alive = 0;
+    struct gossip_vclock kept = {0};
+    uint64_t alive = subject_count_peers(subject).by_reach[REACH_ALIVE];
+    int error = last ? evict_foresee(subject->gossip, key, *last, &kept) : GOSSIP_OK;
 
-    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++)
-        alive += gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK &&
-                 subject_reach(subject, i, &peer) == REACH_ALIVE;
     if (plain) {
-        text_print(&response->body, "%zu\n", alive);
-        add_warning(subject, key, &response->body);
+        text_print(body, "%" PRIu64 "\n", alive);
     } else {
-        json_count("alive", alive, &response->body);
+        json_open(body, NULL);
+        json_put_number(body, "alive", alive);
     }
-    api_answer(response, plain);
+    if (last && error >= 0)
+        error = stolen_add_changes(subject, key, &kept, plain, body);
+    if (!plain)
+        json_close(body);
+    else if (!last)
+        add_warning(subject, key, body);
+    gossip_vclock_clear(&kept);
+    return error;
+}
+
+static void refuse_eviction(const struct subject *subject, const struct gossip_dot *last, int error,
+                            struct api_response *response)
+{
+    text_clear(&response->body);
+    if (last && error == GOSSIP_ERR_NOT_FOUND)
+        api_answer_absent(subject, *last, response);
+    else if (last && error == GOSSIP_ERR_INVALID)
+        api_answer_error(response, 409, EXIT_NO,
+                         "another key has written that event; nothing was changed",
+                         "`gossip log --author NAME` shows the member's events");
+    else if (last && error == GOSSIP_ERR_PRUNED)
+        api_answer_error(
+            response, 410, EXIT_NO,
+            "this node has pruned events that would be taken back; nothing was changed",
+            "evict at a node that has them; or name a later event, and put the right values again");
+    else
+        answer_refusal(response, error);
 }
 
 /* Tells of members whose version ignores the record. */
@@ -164,19 +190,25 @@ void api_handle_evict(struct api *api, const struct subject *subject,
     uint8_t key[GOSSIP_KEY_SIZE];
     struct gossip_cluster *cluster;
     bool is_check = api_is_set(request, "check");
+    const char *after = api_argument(request, "after");
+    struct gossip_dot *last = after ? &(struct gossip_dot){0} : NULL;
     int error;
 
     if (!read_victim(subject, request, api_argument(request, "name"), key, response) ||
+        (after && strcmp(after, "none") != 0 && !api_read_dot(subject, after, last, response)) ||
         !api_read_cluster(request, &cluster, response))
         return;
-    error = is_check ? evict_check(subject->gossip, key, cluster) : evict(subject, key, cluster);
+    error =
+        is_check ? evict_check(subject->gossip, key, cluster) : evict(subject, key, last, cluster);
     gossip_cluster_destroy(cluster);
+    if (is_check && error >= 0)
+        error = add_checked(subject, key, last, request->plain, &response->body);
     if (error < 0 && error != GOSSIP_ERR_EXISTS) {
-        answer_refusal(response, error);
+        refuse_eviction(subject, last, error, response);
         return;
     }
     if (is_check) {
-        answer_checked(subject, key, request->plain, response);
+        api_answer(response, request->plain);
         return;
     }
     if (evict_has_spans(subject->gossip, key))
@@ -185,6 +217,9 @@ void api_handle_evict(struct api *api, const struct subject *subject,
         plain_evicted(subject, key, &response->body);
     else
         json_evicted(subject, key, error == GOSSIP_ERR_EXISTS, &response->body);
+    error = request->plain && !last ? stolen_add_last(subject, key, &response->body) : GOSSIP_OK;
+    if (error < 0)
+        text_print(&response->body, "its last writes cannot be read: %s\n", gossip_strerror(error));
     api_answer_revoked(api, subject, request, response);
 }
 
@@ -334,8 +369,7 @@ void api_handle_admit(struct api *api, const struct subject *subject,
         return;
     }
     if (request->plain)
-        text_print(&response->body,
-                   "%s is a member; it gets the cluster's new secret when it asks next\n",
+        text_print(&response->body, "%s is a member; it gets in when it asks next\n",
                    members_name(subject, stranger.key));
     else
         json_named("admitted", members_name(subject, stranger.key), stranger.key, &response->body);

@@ -149,6 +149,13 @@ static bool has_left(const struct subject *subject, const struct api_wait *wait)
 static void answer_left(const struct subject *subject, const struct api_wait *wait,
                         struct api_response *response)
 {
+    struct gossip_member self;
+
+    if (subject_member(subject, gossip_peer_count(subject->gossip), &self) && self.rights != 0)
+        text_print(&response->notice,
+                   "the key of this node keeps its rights; end them with `gossip remove %s` at "
+                   "another member",
+                   self.name);
     if (wait->plain)
         text_print(&response->body,
                    "%s has left the cluster%s: ", gossip_identity_name(subject->identity),

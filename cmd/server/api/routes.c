@@ -184,10 +184,12 @@ const struct route routes[] = {
      .handle = api_handle_renew},
     {ROUTE("POST", "/v1/evict", "evict", "Evicts a member, and takes back what is not here."),
      .parameters = TAKES(NEEDED("name", "a member's name, or digits of its key"),
+                         TEXT("after", "its last event that is to count, or none"),
                          FLAG("check", "change nothing"), FLAG("force", "also this node itself")),
      .body = CLUSTER_KEY,
      .answer = "{evicted:string,key:string,from:[string],admitted:[string],unheard:[string],"
-               "repeated:boolean,lacking:[string]}|{alive:integer}",
+               "repeated:boolean,lacking:[string]}|{alive:integer,taken_back?:integer,"
+               "unlisted?:integer,keys?:[{key:string,values:[string]}]}",
      .handle = api_handle_evict},
     {ROUTE("POST", "/v1/remove", "remove", "Removes members, and takes nothing back."),
      .parameters = TAKES(TEXT("name", "members, with commas between them"),

@@ -449,8 +449,8 @@ static const char *next_of(const struct gossip_notice *notice, const char *text)
     case GOSSIP_NOTICE_EXPORTED:
         return "keep the file elsewhere, or remove it; gossip import reads it";
     case GOSSIP_NOTICE_STRANGER:
-        return "its certificate is from before the last gossip renew cluster; if you know this "
-               "node, let it in with gossip admit";
+        return "its certificate is from before the last gossip renew cluster, or by a removed "
+               "member; if you know this node, let it in with gossip admit";
     default:
         return NULL;
     }

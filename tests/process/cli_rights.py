@@ -1,0 +1,71 @@
+#!/usr/bin/env python3
+"""Who has which rights, and taking a thief's writes back. tests/stories/test_rights.c has the rules.
+
+usage: cli_rights.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
+"""
+
+import json
+import sys
+import unittest
+
+from fixture import NO, OK, Connection, wait_until
+from members import MembersFixture
+
+
+class RightsTest(MembersFixture):
+    def member(self, at, name):
+        return wait_until(lambda: [one for one in self.lines(at, "members") if one["name"] == name],
+                          "it is known")[-1]
+
+    def request(self, name, method, path, body=b""):
+        connection = Connection(self.path(name))
+        self.addCleanup(connection.close)
+        connection.request(method, path, body)
+        answer = connection.getresponse()
+        return answer.status, json.loads(answer.read())
+
+    def shows(self, name, key, value):
+        wait_until(lambda: self.call(name, "get", key).out.strip() == value, "%s has %r" % (name, value))
+
+    def test_members(self):
+        self.assertIn("dangerous for ever", self.call("a", "invite", "--rights", "evict").err)
+        self.add("door", "--rights", "admit,remove", "--expire-after", "2h")
+        for name, terms, hours in ("g1", [], 2), ("g2", ["--expire-after=1h"], 1), ("g3", ["--expire-after=3h"], 2):
+            self.check(self.join(name, self.do("door", "invite", *terms)), OK)
+            self.assertEqual(self.member("a", name)["expire_after_ms"], hours * 3600000)
+        self.assertEqual(self.member("a", "g1")["issuer"], self.member("a", "door")["key"])
+        self.assertIn("`gossip remove door`", self.call("door", "leave").err)
+        self.do("a", "remove", "door", "g1")
+        self.do("a", "evict", "g1")
+        self.assertRegex(self.do("a", "members"), r"door +\w+ +removed +admit,remove +2h +\(cluster\)")
+        self.assertRegex(self.do("a", "members"), r"g1 +\w+ +evicted +none +2h +door")
+        self.assertRegex(self.do("a", "peers"), r"door .* removed ")
+        self.assertEqual([(self.member("a", name)["state"], self.member("a", name)["removed"])
+                          for name in ("door", "g1")], [("evicted", True), ("evicted", False)])
+
+    def test_evict_after(self):
+        self.add("laptop")
+        self.do("a", "put", "pay", "on")
+        self.shows("laptop", "pay", b"on")
+        for key, value in ("note", "good"), ("pay", "of"), ("pay", "off"), ("new", "\x1b"):
+            self.do("laptop", "put", key, value)
+        self.shows("a", "new", b"\x1b")
+        self.check(self.call("a", "evict", "laptop", "--after", "a:1"), NO, err="another key")
+        self.check(self.call("a", "evict", "laptop", "--after", "laptop:5"), NO, err="laptop:5")
+        self.assertNotEqual(self.call("a", "evict", "laptop", "--after", "2h").code, OK)
+        with open(self.key, "rb") as file:
+            _, answer = self.request("a", "POST", "/v1/evict?name=laptop&check=1&after=laptop:1", file.read())
+        self.assertEqual(answer["keys"], [{"key": "pay", "values": ["a:1"]}, {"key": "new", "values": []}])
+        self.assertEqual(self.member("a", "laptop")["state"], "active")
+        self.assertRegex(self.do("a", "evict", "laptop"),
+                         r'(?s)laptop:4  put new "\\x1b".*laptop:3  put pay "off".*--after EVENT laptop')
+        self.assertRegex(self.call("a", "evict", "laptop", "--after", "laptop:1").err,
+                         r'takes back 3 .*\n.*pay will have "on"\n.*new will have no value\n$')
+        self.assertEqual([self.do("a", "get", key) for key in ("pay", "note")], ["on", "good"])
+        self.assertTrue(self.lines("a", "evict", "laptop", "--after", "laptop:1")[0]["repeated"])
+        self.do("a", "evict", "laptop", "--after", "none")
+        self.assertEqual(self.do("a", "keys"), "pay")
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], "-v", *(part for name in sys.argv[2:] for part in ("-k", name))])
