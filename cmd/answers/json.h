@@ -46,12 +46,17 @@ struct json_values {
     struct json_value base; /* All zero: none. */
     bool is_base_pruned;
     char *context;
+    char *key; /* Only of a line that is to be loaded. */
 };
 
 /* Reads an answer of json_values(). Returns false if it is not valid, or without memory. Clear
  * ret_values in either case. */
 bool json_read_values(const char *data, size_t size, struct json_values *ret_values);
 void json_values_clear(struct json_values *values);
+
+/* Reads a line of a view, of any origin; it needs only key, and data in values. The lines reset and
+ * current have no key, and set *is_open. Returns what is wrong, or NULL. Clear ret_values. */
+const char *json_read_loaded(const char *line, bool *is_open, struct json_values *ret_values);
 
 /* Called for each entry of a clock. */
 typedef void json_clock_entry(void *context, const char *author, uint64_t count);

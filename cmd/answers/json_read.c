@@ -262,6 +262,65 @@ bool json_read_values(const char *data, size_t size, struct json_values *ret_val
     return is_whole;
 }
 
+/* jansson takes up to 200 bytes for each part of a text. */
+static bool has_few_parts(const char *at)
+{
+    bool is_quoted = false;
+    size_t parts = 0;
+
+    for (; (at = strpbrk(at, is_quoted ? "\"\\" : "\",[{")) != NULL; at++) {
+        is_quoted ^= *at == '"';
+        parts += !is_quoted;
+        at += *at == '\\' && at[1];
+    }
+    return parts <= 100000;
+}
+
+static const char *read_loaded(const json_t *object, struct json_values *values)
+{
+    const json_t *list = json_object_get(object, "values");
+
+    values->key = copy_string(object, "key");
+    values->items = calloc(json_array_size(list) + 1, sizeof(*values->items));
+    if (!values->key || !values->items || !json_is_array(list))
+        return "this is no whole line of `gossip view --json`; write one such as "
+               "{\"key\":\"k\",\"values\":[{\"data\":\"v\"}]}";
+    if (strlen(values->key) != json_string_length(json_object_get(object, "key")))
+        return "the key has a zero byte; remove that";
+    while (values->count < json_array_size(list)) {
+        const json_t *item = json_array_get(list, values->count);
+        const json_t *ttl = json_object_get(item, "ttl_ms");
+        uint64_t ttl_ms = (uint64_t)json_integer_value(ttl);
+        struct json_event event = {0};
+        bool is_whole = read_data(item, &event);
+
+        values->items[values->count++] =
+            (struct json_value){.data = event.data, .size = event.size, .ttl_ms = ttl_ms};
+        if (!is_whole || !event.data)
+            return "a value has no data; give a string as data, or base64 as data_base64";
+        if (ttl && (ttl_ms == 0 || ttl_ms > GOSSIP_TTL_MAX_MS))
+            return "ttl_ms is out of range; give whole milliseconds, or leave it out";
+    }
+    return NULL;
+}
+
+const char *json_read_loaded(const char *line, bool *is_open, struct json_values *ret_values)
+{
+    json_t *object = has_few_parts(line)
+                         ? json_loads(line, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, NULL)
+                         : NULL;
+    bool is_reset = json_object_get(object, "reset") != NULL;
+    const char *fault = NULL;
+
+    *ret_values = (struct json_values){0};
+    if (!json_object_get(object, "key") && (is_reset || json_object_get(object, "current")))
+        *is_open = is_reset;
+    else
+        fault = read_loaded(object, ret_values);
+    json_decref(object);
+    return fault;
+}
+
 static void clear_value(struct json_value *value)
 {
     free(value->dot);
@@ -276,6 +335,7 @@ void json_values_clear(struct json_values *values)
     clear_value(&values->base);
     free(values->items);
     free(values->context);
+    free(values->key);
     *values = (struct json_values){0};
 }
 

@@ -1,5 +1,6 @@
 #include "cmd/base/ticker.h"
 
+#include <inttypes.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -28,6 +29,9 @@ static struct {
     uint64_t start_ms;
     uint64_t quiet_ms; /* Draw nothing before this time. */
     bool is_drawn;
+    const char *things;
+    uint64_t done;
+    uint64_t total;
 } ticker;
 
 /* Zeros where the system does not tell. */
@@ -57,7 +61,12 @@ static void draw(void)
 
     dprintf(STDERR_FILENO, "\r%s: %s", ticker.verb,
             units_write_roughly(now_ms() - ticker.start_ms).text);
-    if (now.read > ticker.before.read && now.written >= ticker.before.written)
+    if (ticker.total > 0)
+        dprintf(STDERR_FILENO, ", %" PRIu64 " of %" PRIu64 " %s", ticker.done, ticker.total,
+                ticker.things);
+    else if (ticker.things)
+        dprintf(STDERR_FILENO, ", %" PRIu64 " %s", ticker.done, ticker.things);
+    else if (now.read > ticker.before.read && now.written >= ticker.before.written)
         dprintf(STDERR_FILENO, ", %s read, %s written",
                 units_write_size(now.read - ticker.before.read).text,
                 units_write_size(now.written - ticker.before.written).text);
@@ -106,6 +115,15 @@ void ticker_follow(pid_t pid)
         ticker.pid = pid;
         ticker.before = traffic_of(pid);
     }
+    pthread_mutex_unlock(&mutex);
+}
+
+void ticker_count(const char *things, uint64_t done, uint64_t total)
+{
+    pthread_mutex_lock(&mutex);
+    ticker.things = things;
+    ticker.done = done;
+    ticker.total = total;
     pthread_mutex_unlock(&mutex);
 }
 

@@ -4,6 +4,7 @@ server_sources = files(
   'api/api.c',
   'api/arguments.c',
   'api/backup.c',
+  'api/batch.c',
   'api/census.c',
   'api/export.c',
   'api/exposition.c',

@@ -37,6 +37,12 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 *DELETE /v1/value*
 	Deletes the values of *key*. The arguments are those of PUT.
 
+*PUT /v1/values*
+	Writes many values: lines of a key, a tab and a value. Not atomic.
+
+*POST /v1/values/get*
+	The values of many keys, one a line.
+
 *GET /v1/keys*
 	The keys that begin with *prefix* and have a value, streamed. *after*, *limit* and *conflicts* work as the options of *gossip keys*.
 

@@ -70,6 +70,33 @@ class _Held(NamedTuple):
     result: Any
 
 
+class _Part:
+    """The reply to one call of several. The whole gets all results, or the first error."""
+
+    def __init__(self, whole: Reply[list[Any]], results: dict[int, Any], index: int, count: int) -> None:
+        self._whole, self._results, self._index, self._count = whole, results, index, count
+
+    @property
+    def is_abandoned(self) -> bool:
+        return self._whole.is_abandoned
+
+    def set(self, result: Any) -> None:
+        self._results[self._index] = result
+        if len(self._results) == self._count:
+            results = [self._results[index] for index in range(self._count)]
+            errors = [one for one in results if isinstance(one, Exception)]
+            self._whole.fail(errors[0]) if errors else self._whole.set(results)
+
+    def fail(self, error: Exception) -> None:
+        self.set(error)
+
+
+def _call_each(call: Callable[[Any, Any], None], reply: Reply[list[Any]], arguments: list[Any]) -> None:
+    results: dict[int, Any] = {}
+    for index, argument in enumerate(arguments):
+        call(_Part(reply, results, index, len(arguments)), argument)
+
+
 class Driver(ABC):
     def __init__(self) -> None:
         self.copies: list[Copy] = []
@@ -97,6 +124,13 @@ class Driver(ABC):
     @abstractmethod
     def keep(self, copy: Copy) -> None:
         """Keeps copy right from now on."""
+
+    def put_many(self, reply: Reply[list[str]], writes: list[Write]) -> None:
+        """writes is one list of puts_of()."""
+        _call_each(self.write, reply, writes)
+
+    def get_many(self, reply: Reply[list[Value | None]], keys: list[bytes]) -> None:
+        _call_each(self.get, reply, keys)
 
     def view(self, reply: Reply[None], copy: Copy) -> None:
         self.keep(copy)

@@ -3,7 +3,7 @@
 import math
 import operator
 import weakref
-from collections.abc import Callable, ItemsView, Iterator, KeysView, Mapping, ValuesView
+from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView, Mapping, ValuesView
 from datetime import timedelta
 from typing import Generic, TypeVar
 from urllib.parse import urlencode
@@ -17,11 +17,15 @@ from ._library import encode
 T = TypeVar("T")
 C = TypeVar("C")
 Data = bytes | bytearray | memoryview
+Items = Mapping[str, Data] | Iterable[tuple[str, Data]]
 Seconds = float | timedelta | None
 
 # A node gets so long to answer, even if the caller wants no wait; and so much longer than a write's
 # timeout, to say that the write is unconfirmed.
 ANSWER_S = 1.0
+
+# Of one request. Escapes can double the bytes, and a body has at most 1 MiB.
+PART_KEYS, PART_BYTES = 1024, 500_000
 
 
 def write_of(key: bytes | None, data: bytes | None, once: str | None, received_by: int,
@@ -33,6 +37,32 @@ def write_of(key: bytes | None, data: bytes | None, once: str | None, received_b
     return Write(key, data, None if once is None else encode(once, "once") or _refuse("once"),
                  None if context is None else encode(context, "context"), _ms_of(ttl, "ttl"),
                  operator.index(received_by), _ms_of(timeout, "timeout"))
+
+
+def _in_parts(items: Iterable[T], size_of: Callable[[T], int]) -> Iterator[list[T]]:
+    part: list[T] = []
+    size = 0
+    for item in items:
+        size += size_of(item)
+        if len(part) == PART_KEYS or (part and size > PART_BYTES):
+            yield part
+            part, size = [], size_of(item)
+        part.append(item)
+    if part:
+        yield part
+
+
+def puts_of(items: Items, ttl: Seconds, received_by: int, timeout: Seconds) -> Iterator[list[Write]]:
+    terms = write_of(None, None, None, received_by, timeout, None, ttl)[2:]
+    pairs = items.items() if isinstance(items, Mapping) else items
+    return _in_parts((Write(encode(key, "key"), bytes_of(data), *terms) for key, data in pairs),
+                     lambda write: len(write.key or b"") + len(write.data or b""))
+
+
+def gets_of(keys: Iterable[str]) -> Iterator[list[bytes]]:
+    if isinstance(keys, str):
+        raise TypeError("keys must be a list of str, not one str; use get() for one key")
+    return _in_parts((encode(key, "key") for key in keys), len)
 
 
 def invitation_of(uses: int, valid_for: Seconds, rights: str | None, address: str | None) -> str:

@@ -7,15 +7,15 @@ import logging
 import os
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 
 from . import _system
 from ._data import Batch, Value
 from ._driver import Port, Request, Write
 from ._errors import Invalid, TimedOut, again
-from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Seconds, bytes_of, invitation_of,
-                     late, read_events, seconds_of, when_dropped, write_of)
+from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, bytes_of, gets_of,
+                     invitation_of, late, puts_of, read_events, seconds_of, when_dropped, write_of)
 from ._handover import Feed
 from ._library import encode
 from ._options import Options, Path
@@ -210,6 +210,24 @@ class Node(BaseNode):
         """The values of a key; None if it has none."""
         return cast("Value | None",
                     self._call(self._limit(timeout), self._port.driver.get, encode(key, "key")))
+
+    def put_many(self, items: Items, *, ttl: Seconds = None, received_by: int = 0,
+                 timeout: Seconds = None) -> list[str]:
+        """Writes the values of a mapping or of pairs, in order and with shared commits, and returns
+        the names of their events. It is not atomic: after an error, any of them may be written.
+        Timeouts count anew for each part of up to 1,024 values."""
+        dots: list[str] = []
+        for part in puts_of(items, ttl, received_by, timeout):
+            dots += self._call(self._limit_of(part[0]), self._port.driver.put_many, part)
+        return dots
+
+    def get_many(self, keys: Iterable[str], *, timeout: Seconds = None) -> dict[str, Value]:
+        """Those of the keys that have a value. Unlike a view, they may be of different moments."""
+        found: dict[str, Value] = {}
+        for part in gets_of(keys):
+            values = self._call(self._limit(timeout), self._port.driver.get_many, part)
+            found.update((key.decode(), value) for key, value in zip(part, values) if value)
+        return found
 
     def view(self, prefix: str = "", *, timeout: Seconds = None) -> View:
         """A mapping of the keys that begin with prefix. Returns once it has them all."""

@@ -71,6 +71,11 @@ def _target(path: str, **arguments: bytes | int | None) -> str:
     return f"{path}?{urlencode(given)}"
 
 
+def _escaped(field: bytes | None) -> bytes:
+    field = (field or b"").replace(b"\\", b"\\\\").replace(b"\xef\xbb\xbf", b"\\xef\xbb\xbf", 1)
+    return field.replace(b"\t", b"\\t").replace(b"\n", b"\\n").replace(b"\r", b"\\r")
+
+
 def _data_of(line: dict[str, Any]) -> bytes | None:
     if "data_base64" in line:
         return base64.b64decode(line["data_base64"])
@@ -320,6 +325,21 @@ class Remote(Threaded):
         link = yield from self._accept(doing, method, target, body)
         return json.loads((yield from self._finish(doing, link)))
 
+    def _fetch_many(self, verb: str, method: str, target: str, lines: list[bytes]) -> Steps[Any]:
+        doing = f"{verb} many values"
+        link = yield from self._begin(doing, method, target, b"\n".join(lines) + b"\n")
+        answers = (yield from self._finish(doing, link)).splitlines()
+        if link.status == 404:
+            raise Old(f"cannot {doing}: the node is too old for that; start it with this version")
+        if link.status >= 300:
+            error = next((one for one in answers if one.startswith(b'{"error"')), b"{}")
+            if number := json.loads(error).get("line"):
+                key = lines[number - 1].partition(b"\t")[0].decode(errors="replace")
+                doing = f"{verb} {key!r:.80}"
+            raise of_answer(doing, link.status, error, int(link.headers.get("gossip-error", 0)),
+                            int(link.headers.get("gossip-exit", 0)))
+        return json.loads(b"[%b]" % b",".join(answers))
+
     def _fetch_token(self, doing: str) -> Steps[str]:
         return str((yield from self._fetch(doing, "GET", "/v1/clock?token=1"))["token"])
 
@@ -382,6 +402,26 @@ class Remote(Threaded):
         def steps() -> Steps[None]:
             doing = f"get {key.decode()!r:.80}"
             reply.set(_value_of((yield from self._fetch(doing, "GET", _target("/v1/value", key=key)))))
+
+        self._queue(reply, steps())
+
+    def put_many(self, reply: Reply[list[str]], writes: list[Write]) -> None:
+        def steps(first: Write) -> Steps[None]:
+            target = _target("/v1/values", ttl_ms=first.ttl_ms or None,
+                             received_by=first.received_by or None, timeout_ms=first.timeout_ms or None)
+            lines = [_escaped(write.key) + b"\t" + _escaped(write.data) for write in writes]
+            answers = yield from self._fetch_many("put", "PUT", target, lines)
+            self.moment += 1
+            self.answer_once_shown(reply, [answer["dot"] for answer in answers], None)
+
+        if len(writes) == 1:  # With escapes, it may be too large for a body.
+            return super().put_many(reply, writes)
+        self._queue(reply, steps(writes[0]), writes[0].received_by > 0)
+
+    def get_many(self, reply: Reply[list[Value | None]], keys: list[bytes]) -> None:
+        def steps() -> Steps[None]:
+            lines = yield from self._fetch_many("get", "POST", "/v1/values/get", list(map(_escaped, keys)))
+            reply.set(list(map(_value_of, lines)))
 
         self._queue(reply, steps())
 

@@ -14,14 +14,14 @@ import sys
 import threading
 import weakref
 from collections import deque
-from collections.abc import AsyncIterator, Callable, Generator
+from collections.abc import AsyncIterator, Callable, Generator, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from ._data import Batch, Value
 from ._driver import Port, Request, Write
 from ._errors import Invalid, TimedOut, again
-from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Seconds, bytes_of, invitation_of,
-                     late, read_events, seconds_of, when_dropped, write_of)
+from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, bytes_of, gets_of,
+                     invitation_of, late, puts_of, read_events, seconds_of, when_dropped, write_of)
 from ._handover import Feed
 from ._library import encode
 from ._options import Options, Path
@@ -213,6 +213,22 @@ class Node(BaseNode):
         """The values of a key; None if it has none."""
         return cast("Value | None",
                     await self._call(self._limit(timeout), self._port.driver.get, encode(key, "key")))
+
+    async def put_many(self, items: Items, *, ttl: Seconds = None, received_by: int = 0,
+                       timeout: Seconds = None) -> list[str]:
+        """Writes many values with shared commits. It is not atomic."""
+        dots: list[str] = []
+        for part in puts_of(items, ttl, received_by, timeout):
+            dots += await self._call(self._limit_of(part[0]), self._port.driver.put_many, part)
+        return dots
+
+    async def get_many(self, keys: Iterable[str], *, timeout: Seconds = None) -> dict[str, Value]:
+        """Those of the keys that have a value. Unlike a view, they may be of different moments."""
+        found: dict[str, Value] = {}
+        for part in gets_of(keys):
+            values = await self._call(self._limit(timeout), self._port.driver.get_many, part)
+            found.update((key.decode(), value) for key, value in zip(part, values) if value)
+        return found
 
     async def view(self, prefix: str = "", *, timeout: Seconds = None) -> View:
         """A mapping of the keys that begin with prefix. Returns once it has them all."""

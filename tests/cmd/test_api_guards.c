@@ -146,9 +146,9 @@ static void require_answer(const char *part)
 static void each_socket_has_its_routes(struct story *story)
 {
     static const char *const allowed[] = {
-        [API_WRITER] = " publish put delete ",
+        [API_WRITER] = " publish put putMany delete ",
         [API_READER] = " get keys view log watch wait clock relation peers members status live "
-                       "start problems describe health readiness metrics "};
+                       "getMany start problems describe health readiness metrics "};
 
     open_api(story, 1, 0);
     for (const struct route *route = routes; route < routes + route_count; route++) {

@@ -36,6 +36,7 @@ RUNNING = [
     ("get", "k", ["key count values context"]),
     ("keys", "", ["key count"]),
     ("view", "none/", ["reset", "current"]),
+    ("load", "-", ["keys written skipped"]),
     ("resolve", "k --with cat", ["dot unchanged"]),
     ("put", "--received-by 1 k v", ["dot received_by"]),
     ("delete", "k", ["dot"]),

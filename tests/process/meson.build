@@ -16,6 +16,7 @@ scripts = {
   'cli_invite': {'quick': true},
   'cli_json': {'quick': true},
   'cli_live': {'args': [gossip_command, benchmark_page]},
+  'cli_load': {},
   'cli_log': {'args': [gossip_command, tree]},
   'cli_metrics': {'args': [gossip_command, tree / 'docs/reference/metrics.md']},
   'cli_recover': {'timeout': 600},

@@ -48,6 +48,31 @@ def test_a_context_keeps_what_was_not_read(node):
     assert view["cart"].all == [b"both"]
 
 
+def test_many_at_once(node):
+    view = node.view("k/1")
+    items = {"\ufeffk": b"\r", ODD_KEY: bytes(range(256)), "\\t\t": b"", **{f"k/{i}": b"%d" % i for i in range(1100)},
+             **{f"large/{i}": b"\n" * 65536 for i in range(9)}}
+    assert node.put_many(items) == [f"n1:{i + 1}" for i in range(len(items))]
+    assert view["k/1099"].data == b"1099"
+    found = node.get_many([*items, "none"])
+    assert {key: value.data for key, value in found.items()} == items
+    assert found["\ufeffk"] == node.get("\ufeffk") and found[ODD_KEY] == node.get(ODD_KEY)
+    node.put_many(("k/1", data) for data in (b"first", b"last"))
+    assert view["k/1"].all == [b"last"]
+    node.put_many({"k/1": b"", "k/10": b""}, ttl=0.001)
+    until(lambda: not node.get_many(["k/1", "k/10"]))
+    assert (node.put_many({}), node.get_many([]), len(node.put_many({"one": b""}))) == ([], {}, 1)
+
+
+def test_errors_of_many_name_the_key(node):
+    with pytest.raises(gossip_node.Limit, match="'big'"):
+        node.put_many({"a": b"", "big": b"x" * 65537})
+    with pytest.raises(gossip_node.Invalid, match="get ''"):
+        node.get_many(["a", ""])
+    with pytest.raises(TypeError):
+        node.get_many("ab")
+
+
 def test_once(node):
     assert node.publish(b"pay", once="17") == node.publish(b"pay", once="17") == "n1:1"
     with pytest.raises(gossip_node.Exists, match="use a new"):

@@ -11,6 +11,7 @@
 
 #include "cmd/answers/json.h"
 #include "cmd/answers/names.h"
+#include "cmd/server/api/batch.h"
 
 struct api_lines {
     struct api *api;
@@ -23,17 +24,7 @@ struct api_lines {
     struct gossip_result results[]; /* Ticket 0: it has not come. */
 };
 
-/* A last line without a newline counts too. */
-static size_t count_lines(const char *data, size_t size)
-{
-    size_t count = size > 0 && data[size - 1] != '\n';
-
-    for (size_t i = 0; i < size; i++)
-        count += data[i] == '\n';
-    return count;
-}
-
-static void add_fault(struct api_response *response, const struct api_fault *fault, size_t line)
+void api_add_fault(struct api_response *response, const struct api_fault *fault, size_t line)
 {
     json_error(fault->error, fault->hint, line, &response->body);
     text_add(&response->body, "\n");
@@ -59,13 +50,15 @@ void api_lines_answer(struct api_response *response, bool plain)
         struct api_fault fault =
             result->ticket != 0 ? api_publish_fault(lines->api, result->error) : api_unknown_fault;
 
+        if (response->status == 200)
+            response->error = result->error;
         if (result->ticket == 0 || (result->error < 0 && result->error != GOSSIP_ERR_UNCONFIRMED))
-            add_fault(response, &fault, i + 1);
+            api_add_fault(response, &fault, i + 1);
         else
             api_add_written(lines->api, names, result, lines->received_by, i + 1, plain, response);
     }
     if (lines->refused.status != 0)
-        add_fault(response, &lines->refused, lines->count + 1);
+        api_add_fault(response, &lines->refused, lines->count + 1);
     if (response->body.failed)
         api_answer_error(response, 500, EXIT_INPUT_OUTPUT,
                          "there is no memory to tell which events were written",
@@ -87,12 +80,15 @@ bool api_lines_result(const struct gossip_result *result, bool plain, struct api
 }
 
 /* Publishes one line. Returns false, and sets lines->refused, if it cannot. */
-static bool publish_line(struct api_lines *lines, const char *line, size_t size,
+static bool publish_line(struct api_lines *lines, const struct batch_row *row,
                          const struct gossip_publication *all, struct api_response *response)
 {
     const struct gossip_publication publication = {.size = sizeof(publication),
-                                                   .data = line,
-                                                   .data_size = size,
+                                                   .key = row->key,
+                                                   .data = row->data,
+                                                   .data_size = row->size,
+                                                   .ttl_ms =
+                                                       row->ttl_ms ? row->ttl_ms : all->ttl_ms,
                                                    .seen = all->seen,
                                                    .received_by = all->received_by,
                                                    .timeout_ms = all->timeout_ms};
@@ -100,7 +96,7 @@ static bool publish_line(struct api_lines *lines, const char *line, size_t size,
     uint64_t ticket;
     int error;
 
-    if (size > api->options.payload_max) {
+    if (row->size > api->options.payload_max) {
         lines->refused = api_size_fault(api, lines->message);
         return false;
     }
@@ -117,39 +113,60 @@ static bool publish_line(struct api_lines *lines, const char *line, size_t size,
     return true;
 }
 
+/* Returns false if it has answered with an error. */
+static bool begin(struct api *api, const struct api_request *request, size_t count,
+                  struct api_response *response)
+{
+    response->lines = calloc(1, sizeof(struct api_lines) + count * sizeof(struct gossip_result));
+    if (!response->lines) {
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+        return false;
+    }
+    *response->lines = (struct api_lines){
+        .api = api, .full = api_is_set(request, "full"), .received_by = response->received_by};
+    return true;
+}
+
+static void await_results(const struct api_request *request, struct api_response *response)
+{
+    response->ticket_count = response->lines->count;
+    response->pending = response->ticket_count > 0;
+    if (!response->pending)
+        api_lines_answer(response, request->plain);
+}
+
 void api_handle_lines(struct api *api, const struct api_request *request,
                       const struct gossip_publication *all, struct api_response *response)
 {
     const char *data = all->data;
     const char *end = data ? data + all->data_size : NULL;
-    struct api_lines *lines;
     size_t count;
 
-    if (request->size > API_BODY_MAX ||
-        (count = count_lines(data, all->data_size)) > API_LINES_MAX) {
-        api_answer_error(response, 413, EXIT_NO,
-                         "more lines than one request may have: 4096, of 1048576 bytes in all; "
-                         "none was written",
-                         "send them in several requests");
+    if (!batch_count_lines(data, all->data_size, &count, response) ||
+        !begin(api, request, count, response))
         return;
-    }
-    lines = calloc(1, sizeof(*lines) + count * sizeof(lines->results[0]));
-    if (!lines) {
-        api_answer_failure(response, GOSSIP_ERR_NOMEM);
-        return;
-    }
-    *lines = (struct api_lines){
-        .api = api, .full = api_is_set(request, "full"), .received_by = all->received_by};
-    response->lines = lines;
     for (const char *line = data; line < end;) {
         const char *stop = memchr(line, '\n', (size_t)(end - line));
+        const struct batch_row row = {.data = line, .size = (size_t)((stop ? stop : end) - line)};
 
-        if (!publish_line(lines, line, (size_t)((stop ? stop : end) - line), all, response))
+        if (!publish_line(response->lines, &row, all, response))
             break;
         line = stop ? stop + 1 : end;
     }
-    response->pending = lines->count > 0;
-    response->ticket_count = lines->count;
-    if (lines->count == 0)
-        api_lines_answer(response, request->plain);
+    await_results(request, response);
+}
+
+void api_handle_puts(struct api *api, const struct api_request *request,
+                     const struct gossip_publication *all, struct api_response *response)
+{
+    size_t count = 0;
+    struct batch_row *rows = batch_read_rows(api, request, true, &count, response);
+
+    count = api_is_set(request, "check") ? 0 : count;
+    if (rows && begin(api, request, count, response)) {
+        for (size_t i = 0; i < count && publish_line(response->lines, &rows[i], all, response); i++)
+            continue;
+        await_results(request, response);
+    }
+    free(rows);
 }

@@ -238,7 +238,7 @@ static void put_array(struct text *text, struct route route)
 {
     char path[32];
     char name[32];
-    char shape[64];
+    char shape[128];
 
     snprintf(path, sizeof(path), "%s" ROUTE_ARRAY, route.path);
     snprintf(name, sizeof(name), "%sArray", route.name);

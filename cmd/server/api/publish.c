@@ -236,10 +236,15 @@ static void await_result(struct api *api, const struct api_request *request, int
     response->ticket_count = 1;
 }
 
+static bool is_batch(const struct api_request *request)
+{
+    return strcmp(request->path, "/v1/values") == 0;
+}
+
 static void publish(struct api *api, const struct api_request *request,
                     const struct gossip_publication *publication, struct api_response *response)
 {
-    bool has_lines = !publication->key && api_is_set(request, "lines");
+    bool has_lines = is_batch(request) || (!publication->key && api_is_set(request, "lines"));
     struct api_fault misfit = misfit_of(publication, has_lines);
     char message[96];
     uint64_t ticket = 0;
@@ -251,7 +256,8 @@ static void publish(struct api *api, const struct api_request *request,
     }
     response->received_by = publication->received_by;
     if (has_lines) {
-        api_handle_lines(api, request, publication, response);
+        (is_batch(request) ? api_handle_puts : api_handle_lines)(api, request, publication,
+                                                                 response);
         return;
     }
     if (publication->data_size > api->options.payload_max) {
@@ -282,7 +288,6 @@ void api_handle_publish(struct api *api, const struct api_request *request,
     struct gossip_publication publication = {.size = sizeof(publication),
                                              .data = request->body,
                                              .data_size = request->size,
-                                             .fails_over = api_is_set(request, "failover"),
                                              .deletes = strcmp(request->method, "DELETE") == 0};
     struct text context = {0};
     struct text seen = {0};
@@ -291,13 +296,18 @@ void api_handle_publish(struct api *api, const struct api_request *request,
         answer_fault(response, stopping);
         return;
     }
-    if (strcmp(request->method, "POST") != 0 && !api_read_key(request, &publication.key, response))
-        return;
     if (strcmp(request->method, "PUT") == 0)
         publication.ttl_ms = api_number(request, "ttl_ms", 0);
     publication.received_by = api_number(request, "received_by", 0);
     if (api_argument(request, "timeout_ms")) /* The library would take 0 for its default. */
         publication.timeout_ms = most(api_number(request, "timeout_ms", 0), 1);
+    if (is_batch(request)) {
+        publish(api, request, &publication, response);
+        return;
+    }
+    if (strcmp(request->method, "POST") != 0 && !api_read_key(request, &publication.key, response))
+        return;
+    publication.fails_over = api_is_set(request, "failover");
     publication.once = api_argument_bytes(request, "once", &publication.once_size);
     if (read_shown(api, request, &seen_argument, &publication, &seen, response) &&
         (!publication.key ||

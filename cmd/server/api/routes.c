@@ -27,6 +27,8 @@
     TEXT("seen", "what the writer had been shown: a cursor, events or a clock"), \
     FLAG("failover", "write even if events of seen or context are not here"), \
     COUNT("seen_size", "the body begins with a cursor of this length"), \
+    RECEIVED
+#define RECEIVED \
     COUNT("received_by", "answer only when so many other members have saved it too"), \
     TIMEOUT("how long to wait for them (10000)")
 #define KEYED \
@@ -63,6 +65,17 @@ const struct route routes[] = {
     {ROUTE("DELETE", "/v1/value", "delete", "Deletes the values of a key."),
      FOR(WRITER), SLOW,
      .parameters = TAKES(KEYED), .answer = "Written"},
+    {ROUTE("PUT", "/v1/values", "putMany", "Writes many values with shared commits; not atomic."),
+     FOR(WRITER), SLOW,
+     .parameters = TAKES(TYPED(TIME, "ttl_ms", "for lines without a ttl", GOSSIP_TTL_MAX_MS),
+                         FLAG("check", "change nothing"), RECEIVED),
+     .body = "lines of a key, a tab and a value; escape tabs, line ends and backslashes as in C",
+     .form = ROUTE_LINES, .answer = "Written"},
+    {ROUTE("POST", "/v1/values/get", "getMany", "The values of many keys."),
+     FOR(READER), SLOW,
+     .body = "one key a line, escaped as for putMany", .form = ROUTE_LIST,
+     .answer = "{key:string,count:integer,values:[Value],concurrent_delete?:boolean,context:string}",
+     .handle = api_handle_values},
     {ROUTE("GET", "/v1/keys", "keys", "The keys that have a value."),
      FOR(READER), SLOW,
      .parameters = TAKES(TEXT("prefix", "only keys that begin with this"),

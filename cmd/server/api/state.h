@@ -186,6 +186,7 @@ api_handler api_handle_watch;
 api_handler api_handle_view;
 api_handler api_handle_wait;
 api_handler api_handle_value;
+api_handler api_handle_values;
 api_handler api_handle_keys;
 api_handler api_handle_openapi;
 
@@ -224,6 +225,9 @@ struct api_fault api_queue_fault(struct api *api, uint64_t received_by);
 /* How to answer a payload that is too large. Writes the error's text to message. */
 struct api_fault api_size_fault(const struct api *api, char message[96]);
 
+/* Adds the error about a line. It becomes the response's status, if that is 200. */
+void api_add_fault(struct api_response *response, const struct api_fault *fault, size_t line);
+
 /* Adds the line about an event that is written. If too few members have confirmed it, that is an
  * error, which becomes the response's status unless it has one. line is 0 for a single event. */
 void api_add_written(const struct api *api, const struct names *names,
@@ -233,6 +237,10 @@ void api_add_written(const struct api *api, const struct names *names,
 /* Publishes each line of the data of all as one event. */
 void api_handle_lines(struct api *api, const struct api_request *request,
                       const struct gossip_publication *all, struct api_response *response);
+
+/* The same for the rows of a batch, which are puts. */
+void api_handle_puts(struct api *api, const struct api_request *request,
+                     const struct gossip_publication *all, struct api_response *response);
 bool api_lines_result(const struct gossip_result *result, bool plain,
                       struct api_response *response);
 

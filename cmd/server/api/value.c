@@ -1,9 +1,11 @@
-/* Reads the values of one key. */
-#include "cmd/server/api/state.h"
+/* Reads the values of one key, or of a batch. */
+#include "cmd/server/api/stream.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/answers/json.h"
+#include "cmd/server/api/batch.h"
 #include "gossip/library/host.h"
 
 struct gossip_values *api_open_values(struct api *api, const struct gossip_query *query,
@@ -93,4 +95,60 @@ void api_handle_value(struct api *api, const struct subject *subject,
     else
         answer_json(subject, query.key, values, request, response);
     gossip_values_close(values);
+}
+
+/* The answer to a batch is a stream, so its size does not matter. */
+struct gets {
+    struct api_stream stream;
+    struct batch_row *rows;
+    size_t count;
+    size_t done;
+};
+
+static int next_get(struct api_stream *stream, struct text *ret_line)
+{
+    struct gets *gets = (struct gets *)stream;
+    struct gossip_query query = {.size = sizeof(query)};
+    struct gossip_values *values = NULL;
+    size_t count;
+    int error;
+
+    if (gets->done == gets->count)
+        return 0;
+    query.key = gets->rows[gets->done].key;
+    error = gossip_values_open(stream->api->options.gossip, &query, &values);
+    if (error == GOSSIP_ERR_INDEXING)
+        return API_STREAM_AGAIN;
+    if (error >= 0)
+        error = names_refresh(&stream->names, stream->api->options.gossip);
+    if (error >= 0)
+        error = json_values(stream->names.names, query.key, values, false, NULL, false,
+                            values_have_delete(values), &count, ret_line);
+    gossip_values_close(values);
+    text_add_char(ret_line, '\n');
+    gets->done++;
+    return error < 0 ? error : 1;
+}
+
+static void clear_gets(struct api_stream *stream)
+{
+    free(((struct gets *)stream)->rows);
+}
+
+void api_handle_values(struct api *api, const struct subject *subject,
+                       const struct api_request *request, struct api_response *response)
+{
+    static const struct api_stream_kind kind = {sizeof(struct gets), .next = next_get,
+                                                .clear = clear_gets};
+    const struct gossip_query all = {.size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX};
+    struct gets *gets = api_stream_open(api, request, &kind, response);
+
+    (void)subject;
+    if (!gets)
+        return;
+    gets->stream.needs_from = UINT64_MAX;
+    gets->rows = batch_read_rows(api, request, false, &gets->count, response);
+    if (gets->rows) /* So that the answer says why, if there are no values to show yet. */
+        gossip_values_close(api_open_values(api, &all, response));
+    api_answer_stream(&gets->stream, GOSSIP_OK, API_LINES, response);
 }

@@ -1,0 +1,158 @@
+#include "cmd/server/api/batch.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/answers/json.h"
+#include "cmd/base/units.h"
+#include "cmd/server/api/state.h"
+#include "gossip/base/hex.h"
+#include "gossip/base/typed.h"
+#include "gossip/format/frame.h"
+
+enum { FIELDS_MAX = 3 };
+
+static void add_field(struct text *body, const char *data, size_t size)
+{
+    size_t done = 0;
+
+    for (size_t i = 0; i < size; i++) {
+        if (data[i] != '\\' && data[i] != '\t' && data[i] != '\n' && data[i] != '\r' &&
+            (i > 0 || typed_mark_size(data, size) == 0))
+            continue;
+        text_add_bytes(body, data + done, i - done);
+        text_add_escaped(body, data + i, 1, TEXT_ESCAPE_ASCII);
+        done = i + 1;
+    }
+    text_add_bytes(body, data + done, size - done);
+}
+
+void batch_add_row(struct text *body, const struct batch_row *row)
+{
+    add_field(body, row->key, strlen(row->key));
+    if (row->data) {
+        text_add_char(body, '\t');
+        add_field(body, row->data, row->size);
+    }
+    if (row->ttl_ms > 0)
+        text_print(body, "\t%" PRIu64 "ms", row->ttl_ms);
+    text_add_char(body, '\n');
+}
+
+/* Works in place, and adds a zero byte. Returns false at an escape that is not known. */
+static bool unescape(char *field, char *end, size_t *ret_size)
+{
+    static const char letters[] = "tnr\\";
+    char *first = memchr(field, '\\', (size_t)(end - field));
+    char *out = first ? first : end;
+
+    *end = '\0';
+    for (const char *at = out; at < end; at++) {
+        uint8_t byte = (uint8_t)*at;
+
+        if (byte == '\\' && at[1] && strchr(letters, at[1]))
+            byte = (uint8_t) "\t\n\r\\"[strchr(letters, *++at) - letters];
+        else if (byte == '\\' && end - at > 3 && at[1] == 'x' &&
+                 hex_read((char[]){(char)tolower((uint8_t)at[2]), (char)tolower((uint8_t)at[3])}, 1,
+                          &byte))
+            at += 3;
+        else if (*at == '\\')
+            return false;
+        *out++ = (char)byte;
+    }
+    *out = '\0';
+    *ret_size = (size_t)(out - field);
+    return true;
+}
+
+/* Returns what is wrong with the line, or NULL. */
+static const char *read_row(char *line, char *end, bool has_values, struct batch_row *row)
+{
+    char *fields[FIELDS_MAX] = {NULL};
+    size_t sizes[FIELDS_MAX] = {0};
+
+    for (size_t i = 0; line; i++) {
+        char *tab = memchr(line, '\t', (size_t)(end - line));
+
+        if (i == (has_values ? FIELDS_MAX : 1))
+            return "the line has too many tabs";
+        if (!unescape(line, tab ? tab : end, &sizes[i]))
+            return "a backslash begins none of the known escapes";
+        fields[i] = line;
+        line = tab ? tab + 1 : NULL;
+    }
+    *row = (struct batch_row){.key = fields[0], .data = fields[1], .size = sizes[1]};
+    if (has_values && !row->data)
+        return "the line has no tab";
+    /* Without a unit, a value with a tab and a number would expire by mistake. */
+    if (fields[2] && (units_read(fields[2], sizes[2], MEASURE_TIME, 0, &row->ttl_ms) ||
+                      row->ttl_ms == 0 || row->ttl_ms > GOSSIP_TTL_MAX_MS))
+        return "the third field is no ttl with a unit, such as 30s";
+    return key_is_valid(row->key, sizes[0]) ? NULL : "a key has 1 to 256 bytes of UTF-8";
+}
+
+bool batch_count_lines(const char *data, size_t size, size_t *ret_count,
+                       struct api_response *response)
+{
+    size_t count = 0;
+
+    for (size_t at = 0; at < size && size <= API_BODY_MAX && count <= API_LINES_MAX; count++) {
+        const char *stop = memchr(data + at, '\n', size - at);
+
+        at = stop ? (size_t)(stop - data) + 1 : size;
+    }
+    *ret_count = count;
+    if (size <= API_BODY_MAX && count <= API_LINES_MAX)
+        return true;
+    api_answer_error(response, 413, EXIT_NO,
+                     "more lines than one request may have: 4096, of 1048576 bytes in all; "
+                     "none was written",
+                     "send them in several requests");
+    return false;
+}
+
+struct batch_row *batch_read_rows(const struct api *api, const struct api_request *request,
+                                  bool has_values, size_t *ret_count, struct api_response *response)
+{
+    struct api_fault fault = {400, EXIT_USAGE, NULL,
+                              has_values ? "nothing was written; send lines of a key, a tab and a "
+                                           "value, and escape their tabs, line ends and backslashes"
+                                         : "send one key a line, and escape its tabs, line ends "
+                                           "and backslashes"};
+    struct batch_row *rows;
+    char message[96];
+    size_t done = 0;
+    char *line;
+    char *end;
+
+    if (!batch_count_lines(request->body, request->size, ret_count, response))
+        return NULL;
+    rows = malloc(*ret_count * sizeof(*rows) + request->size + 1);
+    if (!rows) {
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+        return NULL;
+    }
+    line = (char *)(rows + *ret_count);
+    if (request->size > 0)
+        memcpy(line, request->body, request->size);
+    end = line + request->size;
+    *end++ = '\n';
+    line += typed_mark_size(line, request->size);
+    for (char *stop; done < *ret_count && !fault.error; done++, line = stop + 1) {
+        stop = memchr(line, '\n', (size_t)(end - line));
+        fault.error =
+            read_row(line, stop - (stop > line && stop[-1] == '\r'), has_values, &rows[done]);
+        if (!fault.error && rows[done].size > api->options.payload_max)
+            fault = api_size_fault(api, message);
+    }
+    if (!fault.error)
+        return rows;
+    free(rows);
+    api_answer_as(response, API_JSON);
+    api_add_fault(response, &fault, done);
+    if (response->body.failed)
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+    return NULL;
+}

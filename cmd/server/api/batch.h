@@ -1,0 +1,30 @@
+/*
+ * The body of a request for many keys. A line is KEY for a get, and KEY VALUE [TTL] for a put. Tabs
+ * stand between the fields, which are escaped as by text_add_escaped().
+ */
+#ifndef CMD_API_BATCH_H
+#define CMD_API_BATCH_H
+
+#include "cmd/server/api/api.h"
+
+struct batch_row {
+    const char *key;
+    const char *data;
+    size_t size;
+    uint64_t ttl_ms;
+};
+
+/* Adds the line of a row; if its data is NULL, that for a get. */
+void batch_add_row(struct text *body, const struct batch_row *row);
+
+/* Checks the whole body, and returns its rows in one block for free(). Returns NULL if it has
+ * answered with an error. */
+struct batch_row *batch_read_rows(const struct api *api, const struct api_request *request,
+                                  bool has_values, size_t *ret_count,
+                                  struct api_response *response);
+
+/* Counts the lines of a body. Returns false if it has answered that they are too many. */
+bool batch_count_lines(const char *data, size_t size, size_t *ret_count,
+                       struct api_response *response);
+
+#endif

@@ -1,0 +1,138 @@
+#!/usr/bin/env python3
+"""Many values at once: the requests for batches, and `gossip load`.
+
+usage: cli_load.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
+"""
+
+import base64
+import contextlib
+import gzip
+import json
+import sys
+import unittest
+from pathlib import Path
+
+from fixture import GOSSIP, NO, NO_NODE, OK, CommandFixture, Connection, gossip, is_sanitized
+
+
+def line_of(key, *values, **more):
+    values = [{"data_base64": base64.b64encode(value).decode(), **more} for value in values]
+    return json.dumps({"key": key, "values": values}).encode() + b"\n"
+
+
+class LoadTest(CommandFixture):
+    def begin(self, *options, name="n1"):
+        self.directory = self.init(name)
+        return self.start(self.directory, "--alone-after", "1ms", *options)
+
+    def http(self, method, target, body=None):
+        with contextlib.closing(Connection(self.directory)) as connection:
+            connection.request(method, "/v1/" + target, body)
+            answer = connection.getresponse()
+            lines = [answer.read()] if target.endswith(".json") else answer.read().splitlines()
+            return answer.status, [json.loads(line) for line in lines]
+
+    def held(self):
+        return {line["key"]: [value["data"].encode() if "data" in value else base64.b64decode(value["data_base64"])
+                              for value in line["values"]]
+                for line in self.http("GET", "view?dump=1")[1] if "key" in line}
+
+    def load(self, data, *options):
+        Path(self.path("in")).write_bytes(data)
+        cap = "" if is_sanitized() else "ulimit -d 100000; "
+        return gossip("-c", cap + 'exec "$@"', "sh", GOSSIP, "load", "--dir", self.directory, *options,
+                      self.path("in"), command="sh")
+
+    def test_a_batch_is_written_and_read_in_order(self):
+        self.begin()
+        body = b"\xef\xbb\xbfa\told\r\na\tnew\t1h\nb\\t\t\\xFF\\xfe\0\\\\n\\n\\r\nc\t"
+        self.assertEqual(self.http("PUT", "values?check=1", body), (200, []))
+        self.assertEqual(self.http("PUT", "values?ttl_ms=2h", body), (200, [{"dot": f"n1:{i}"} for i in (1, 2, 3, 4)]))
+        self.assertEqual(self.held(), {"a": [b"new"], "b\t": [b"\xff\xfe\0\\n\n\r"], "c": [b""]})
+        singles = [self.http("GET", "value?key=" + key)[1][0] for key in ("c", "a", "none", "b%09")]
+        self.assertEqual([one["values"][0]["ttl_ms"] for one in singles[:2]], [7200000, 3600000])
+        self.assertEqual(self.http("POST", "values/get", b"c\na\nnone\nb\\t\n"), (200, singles))
+        self.assertEqual(self.http("POST", "values/get.json", b"c\na"), (200, [singles[:2]]))
+        status, lines = self.http("PUT", "values?received_by=1&timeout_ms=1", b"a\t1\nb\t2")
+        self.assertEqual((status, [line["dot"] for line in lines]), (504, ["n1:5", "n1:6"]))
+
+    def test_a_bad_batch_writes_nothing(self):
+        self.begin("--payload-max", "100")
+        for bad in (b"\n", b"k", b"\tv", b"k\\x00\tv", b"\xff\tv", b"k" * 257 + b"\tv", b"k\tv\\", b"k\t\\x1",
+                    b"k\t\\xzz", b"k\t\\q", b"k\tv\t5", b"k\tv\t0s", b"k\tv\t", b"k\tv\t1s\t", b"k\t" + b"v" * 101):
+            status, lines = self.http("PUT", "values", b"good\tv\n" + bad)
+            self.assertEqual((status, lines[0]["line"]), (413 if b"vv" in bad else 400, 2), bad)
+        self.assertEqual(self.http("POST", "values/get", b"k\tv")[0], 400)
+        for method, target in ("PUT", "values"), ("POST", "values/get"):
+            self.assertEqual(self.http(method, target), (200, []))
+            for body in b"k\tv\n" * 4097, b"k" * (2**20 + 1):
+                self.assertEqual(self.http(method, target, body)[0], 413)
+        self.assertEqual(self.held(), {})
+
+    def test_a_view_is_loaded_whole(self):
+        self.begin("--payload-max", "1000000")
+        values = {"\ufeff\t\\\n": [bytes(range(256))], "empty": [b""], "large": [b"\n" * 1000000],
+                  "conflict": [b"new", b"old", b"oldest"], **{f"k{i}": [b"%d" % i] for i in range(1100)}}
+        data = b"".join(line_of(key, *held, ttl_ms=3600000) for key, held in values.items())
+        self.check(self.load(data + line_of("gone", b"") + line_of("gone")), OK)
+        view = gossip("view", "--dir", self.directory, "--json").out
+        self.begin("--payload-max", "1000000", name="n2")
+        self.check(self.load(view, "--check"), OK, b"1104 keys: 0 written, 0 skipped\n")
+        self.check(self.load(view, "--skip-same"), OK, b"1104 keys: 1104 written, 0 skipped\n")
+        self.assertEqual(self.held(), values)
+        self.check(self.load(data, "--skip-same", "--json"), OK, b'{"keys":1104,"written":0,"skipped":1104}\n')
+        self.check(self.load(line_of("empty", b""), "--skip-same"), OK, b"1 key: 1 written, 0 skipped\n")
+        self.assertIn("keys may be missing", self.load(b"\n".join(view.split(b"\n")[:3])).err)
+
+    def test_csv_as_it_is_saved(self):
+        self.begin()
+        self.check(self.load(line_of("ä", b'1,5 "x"\ny') + line_of("b", b"")), OK)
+        cell = '"1,5 ""x""\ny"'
+        for text, *options in (
+                [f"key,value\nä,{cell}\nb,"], [f"key\tvalue\rä\t{cell}\rb\t\r"],
+                [f'\ufeffsep=;\r\n"Key";"Value";\r\nä;{cell};\r\n;;\r\n\r\n"b";"";\r\n'],
+                [f"Prices\n\nn, value , key\n1, {cell} , ä \nn, value, key\n2, , b\n"],
+                [f"ä;{cell}\nb;\n", "--no-header"],
+                [f"id,price\nä,{cell}\nb,\n", "--key-column", "id", "--value-column", "price"]):
+            result = self.load(text.encode(), "--skip-same", *options)
+            self.assertEqual(result.out, b"2 keys: 0 written, 2 skipped\n", (text, result))
+            self.assertEqual("1 line above" in result.err, "Prices" in text)
+
+    def test_a_bad_line_is_named_before_anything_is_written(self):
+        node = self.begin()
+        csv, view = b"key,value\n" + b"k,v\n" * 1999, line_of("k", b"v") * 2000
+        for start, bad, words in (
+                (csv, b"k,1,5", "too many"), (csv, b"k", "too few"), (csv, b",v", "empty"), (csv, b"k ,v", "blank"),
+                (csv, b'k,"v\nk,v\n', "quote"), (csv, b'k,"v"v', "quote"), (csv, b"k,\xe4", "UTF-8"),
+                (csv, b"k," + b"v" * 65537, "--payload-max"), (csv, b"k," + b"v" * 1000001, "no node takes"),
+                (csv, b"k" * (17 << 20), "16 MiB"), (view, b'{"key":"k"', "no whole line"),
+                (view, b'{"key":"k","values":[' + b"{}," * 200000 + b"{}]}", "no whole line"),
+                (view, b'{"key":"k","values":[{"data":null}]}', "no data"), (view, line_of("k\0", b""), "zero"),
+                (view, line_of("k", b"", ttl_ms=-1), "ttl_ms"), (b"", b"a,1\nb,2\n", "--no-header"),
+                (b"", b"key,value,Value\n", "same name"), (b"", "key,value".encode("utf-16"), "UTF-16"),
+                (b"", gzip.compress(csv, mtime=0), "compressed")):
+            self.check(self.load(start + bad), NO, b"", [f"line {2001 if start else 1}:", words, "nothing was written"])
+        self.check(self.load(b"a;1,5\n", "--no-header"), NO, b"", "not clear")
+        self.assertEqual(self.held(), {})
+        node.end()
+        self.check(self.load(csv), NO_NODE, b"", "no node is running")
+
+    def test_a_pipe_is_loaded_up_to_its_fault_and_can_be_repeated(self):
+        self.begin("--payload-max", "5")
+        for bad in b"c", b"c,too large", b"c,too large\nd,still larger":
+            result = gossip("load", "--dir", self.directory, "-", stdin=b"key,value\na,1\nb,2\n" + bad + b"\ne,5\n")
+            self.check(result, NO, b"", ["line 4:", "--skip-same"])
+            self.assertEqual(self.held(), {"a": [b"1"], "b": [b"2"]})
+        self.check(self.load(b"key,value\na,1\nb,0\nb,2\nc,3\n", "--skip-same"), OK, b"4 keys: 3 written, 1 skipped\n")
+        self.assertEqual(self.held(), {"a": [b"1"], "b": [b"2"], "c": [b"3"]})
+
+    def test_a_full_store_ends_it(self):
+        self.begin("--store-max", "4MiB")
+        result = self.load(b"key,value\n" + b"".join(b"%d,%b\n" % (i, b"v" * 20000) for i in range(300)))
+        self.check(result, NO, b"", ["--store-max", "--skip-same"])
+        line = int(result.err.split("line ")[1].split(":")[0])
+        self.assertLessEqual({str(i) for i in range(line - 2)}, set(self.held()))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], "-v", *(part for name in sys.argv[2:] for part in ("-k", name))])
