@@ -65,7 +65,9 @@ bool absence_is_indirect(const struct gossip_node *node, const struct peer *peer
 
 uint64_t absence_settled_ms(const struct gossip_node *node, const struct peer *peer)
 {
-    return peer->state == GOSSIP_PEER_SILENT ? peer->heard_ms + node_periods(node, 30) : 0;
+    return peer->state == GOSSIP_PEER_SILENT ? most(peer->heard_ms + node_periods(node, 30),
+                                                    peer->silent_ms + node_periods(node, 10))
+                                             : 0;
 }
 
 uint64_t absence_hour_ms(const struct gossip_node *node)

@@ -9,12 +9,14 @@ enum {
     /* A random delay of up to this much for each peer, so that not all nodes tell the same at
      * once. */
     TELL_APART_MS = 20,
+    ALERT_PERIODS = 10,
 };
 
 void node_wake(struct gossip_node *node)
 {
     uint64_t soon = node->now_ms + node->options.period_ms;
 
+    node->pace.woken_ms = node->now_ms;
     node->pace.interval_ms = node->options.period_ms;
     node->pace.exchange_ms = least(node->pace.exchange_ms, soon);
     if (node->turns.watched != NO_PEER)
@@ -33,8 +35,15 @@ void pace_note_round(struct gossip_node *node)
     node->pace.exchange_ms = node->now_ms + pace_jitter(node, node->pace.interval_ms);
 }
 
+void pace_note_start_of_peer(struct gossip_node *node)
+{
+    node->pace.alert_ms = node->now_ms + node_periods(node, ALERT_PERIODS);
+}
+
 void pace_slow_down(struct gossip_node *node, uint64_t limit_ms)
 {
+    if (node->now_ms < node->pace.alert_ms)
+        return;
     node->pace.interval_ms =
         least(node->pace.interval_ms * 2, most(limit_ms, node->options.period_ms));
 }

@@ -47,6 +47,7 @@ void peer_note_lost(struct peer *peer, enum gossip_peer_state state)
     peer->exchange = EXCHANGE_NONE;
     peer->in_step = false;
     peer->check_ms = 0;
+    peer->asker_count = 0;
     peer->pull.open = false;
     if (state == GOSSIP_PEER_SILENT)
         peer->pull.fails = 0;
@@ -312,6 +313,7 @@ void peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
     peer->has_boot = true;
     peer->boot_id = boot_id;
     peer->keep_ms = 0;
+    peer->unanswered = 0;
     peer->acks = false;
     peer->advertised.port = 0;
     peer->reporter.unanswered = 0;

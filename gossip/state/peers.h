@@ -47,6 +47,7 @@ enum {
     TOGETHER_MS = 120000,
     /* Keep the way open to at most this many peers. The others hear of events when they ask. */
     KEPT_OPEN_MAX = 4,
+    ASKERS_KEPT = 4, /* Peers that wait for our word on one other peer. */
 };
 
 /* What we have asked a peer for and not yet received completely: pull.c. While it is open, the peer
@@ -205,6 +206,10 @@ struct peer {
     uint64_t silent_ms;
     /* When another peer last told us that it hears this one; 0: not since it fell silent. */
     uint64_t vouched_ms;
+    uint32_t askers[ASKERS_KEPT]; /* These peers are told when it answers us. */
+    uint8_t asker_count;
+    uint8_t unanswered; /* As missed, but only an answer or a new boot ends it. */
+    uint8_t revisits;   /* Exchanges out of turn since it was last in step. */
     enum suspicion suspicion;
     uint64_t verdict_ms; /* When to decide whether it is silent for everybody; UINT64_MAX: never. */
     uint64_t opened_ms;  /* When it last began an exchange with us. */
@@ -293,6 +298,18 @@ struct target {
     uint64_t interval_ms;  /* From that hello to the next; it grows each time. */
 };
 
+/* What this node has learnt of its own network: liveness.c. */
+struct hearing {
+    unsigned doubt; /* Grows when peers answer only after several tries. */
+    /* A lapse: the way to a peer had closed while it was unused, and hellos soon opened it. */
+    unsigned lapses;
+    uint32_t lapsed; /* The peer of the last one. */
+    uint64_t lapsed_ms;
+    uint32_t gateway;    /* A peer that we were told to join, */
+    uint64_t gateway_ms; /* and until when we lean on it. */
+    uint64_t found_ms;   /* When we last met a member that only others had heard. */
+};
+
 /* peers.c. No target is due before target_due_ms. */
 struct peers {
     struct peer **items;
@@ -311,6 +328,7 @@ struct peers {
     uint64_t absent_due_ms; /* When the last hello is planned that goes to an absent member. */
     uint64_t verdict_ms;    /* No peer's verdict_ms is earlier. */
     size_t next_woken;      /* The target that an own event wakes first. */
+    struct hearing hearing;
     bool has_leaning;       /* Some peer hears of events only from us, or did. */
 };
 

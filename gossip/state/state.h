@@ -109,6 +109,8 @@ struct greeter {
 struct pace {
     uint64_t exchange_ms; /* When the next exchange begins. */
     uint64_t interval_ms; /* Pause between exchanges; at least a period. */
+    uint64_t woken_ms;    /* When something was last new. */
+    uint64_t alert_ms;    /* The pause does not grow before then. */
     /* When to tell peers which nodes we hear; UINT64_MAX: there is nothing new to tell. */
     uint64_t tell_ms;
 };

@@ -2,8 +2,10 @@
 
 #include <string.h>
 
+#include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/state/outbox.h"
+#include "gossip/sync/liveness.h"
 
 enum {
     /* How many peers learn of a newly proven peer at once. In a large cluster others tell the
@@ -61,7 +63,8 @@ int addresses_introduce(struct gossip_node *node, uint32_t number)
         uint32_t other = (uint32_t)((start + i) % node->peers.count);
         int error;
 
-        if (other == number || node->peers.items[other]->state != GOSSIP_PEER_ALIVE)
+        if (other == number || node->peers.items[other]->state != GOSSIP_PEER_ALIVE ||
+            node->peers.items[other]->missed > 0)
             continue;
         if (size + sizeof(entry) > sizeof(entries))
             break;
@@ -83,6 +86,13 @@ int addresses_tell_where(struct gossip_node *node, uint32_t number,
 
     write_entry(node->peers.items[number], address, entry);
     return send_entries(node, number, MESSAGE_ADDRESSES, entry, sizeof(entry));
+}
+
+int addresses_vouch(struct gossip_node *node, uint32_t asker, const struct peer *peer)
+{
+    uint8_t entries[2 * ENTRY_SIZE];
+
+    return send_entries(node, asker, MESSAGE_ADDRESSES, entries, write_entries(peer, entries));
 }
 
 int addresses_advertise(struct gossip_node *node, struct peer *peer)
@@ -218,7 +228,7 @@ static int answer_ask(struct gossip_node *node, uint32_t peer, const struct wire
         const struct target *target = other == NULL ? NULL : target_of(node, number);
 
         if (sizes[is_heard] >= (size_t)ADDRESSES_SHOWN * ENTRY_SIZE ||
-            (is_heard ? !suspicion_vouch(node, other) : target == NULL || target->is_hearsay))
+            (is_heard ? !suspicion_vouch(node, other, peer) : target == NULL || target->is_hearsay))
             continue;
         if (is_heard) {
             sizes[true] += write_entries(other, entries[true] + sizes[true]);
@@ -255,6 +265,15 @@ enum gossip_verdict addresses_receive(struct gossip_node *node, uint32_t peer,
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
+/* Reports tell that such a member lives. So we ask for only about one of them each time. */
+static bool can_wait(struct gossip_node *node, const struct peer *peer)
+{
+    return absence_is_indirect(node, peer) && absence_settled_ms(node, peer) <= node->now_ms &&
+           (peer->state == GOSSIP_PEER_SILENT ||
+            node->greeter.addresses_interval_ms >= GOSSIP_HELLO_MAX_MS) &&
+           random_below(&node->random, node->peers.count - node->peers.out_count) != 0;
+}
+
 int addresses_ask(struct gossip_node *node)
 {
     uint8_t message[GOSSIP_PLAIN_MAX];
@@ -267,10 +286,12 @@ int addresses_ask(struct gossip_node *node)
         const struct peer *peer = node->peers.items[i];
 
         if (peer->state == GOSSIP_PEER_ALIVE) {
-            if (random_below(&node->random, ++alive) == 0)
+            if (!liveness_leaves_to_gateway(node, peer) &&
+                random_below(&node->random, ++alive) == 0)
                 asked = i;
         } else if (holdings_is_present(node, peer) && addresses.ask.size < sizeof(ids) &&
-                   (peer->state == GOSSIP_PEER_SILENT || target_of(node, i) == NULL)) {
+                   (peer->state == GOSSIP_PEER_SILENT || target_of(node, i) == NULL) &&
+                   !can_wait(node, peer)) {
             memcpy(ids + addresses.ask.size, peer->certificate.node, GOSSIP_ID_SIZE);
             addresses.ask.size += GOSSIP_ID_SIZE;
         }

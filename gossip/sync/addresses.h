@@ -33,4 +33,7 @@ enum gossip_verdict addresses_receive_hearsay(struct gossip_node *node, uint32_t
 /* An exchange with peer begins. Tells it where others reach us, the first few times. NOMEM. */
 int addresses_advertise(struct gossip_node *node, struct peer *peer);
 
+/* Tells asker where we hear peer. NOMEM. */
+int addresses_vouch(struct gossip_node *node, uint32_t asker, const struct peer *peer);
+
 #endif

@@ -17,6 +17,7 @@
 #include "gossip/sync/flow.h"
 #include "gossip/sync/gap.h"
 #include "gossip/sync/goals.h"
+#include "gossip/sync/liveness.h"
 #include "gossip/sync/pull.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/sync/records_first.h"
@@ -27,6 +28,8 @@ enum {
     STEP_ANSWER = 2,
     STEP_CLOSE = 3,
     LACKED_IF_NEW = 15,
+    CALM_PERIODS = 2,
+    REVISITS_MAX = 3,
 };
 
 static void roots(struct gossip_node *node, const uint8_t *exchange, struct digest_roots *ret_roots)
@@ -200,6 +203,7 @@ static int note_step(struct gossip_node *node, struct peer *peer, const struct d
     peer->in_step_number = node->delivery;
     if (!in_step || MUSEUM(NO_HEADS))
         return GOSSIP_OK;
+    peer->revisits = 0;
     gap_note_in_step(peer);
     goals_note_in_step(node);
     return holdings_note_all(node, peer);
@@ -306,6 +310,24 @@ static int close_exchange(struct gossip_node *node, uint32_t number,
     return send_digest(node, number, &digest);
 }
 
+/* Once nothing is new any more, asks a peer that differed when we last compared. Its answer leads
+ * to the next one. Chance would take many minutes to come by them all. */
+static void revisit(struct gossip_node *node)
+{
+    if (node->now_ms - node->pace.woken_ms < node_periods(node, CALM_PERIODS))
+        return;
+    for (size_t i = 0; i < node->peers.count; i++) {
+        struct peer *peer = node->peers.items[(node->turns.next_peer + i) % node->peers.count];
+
+        if (peer->state == GOSSIP_PEER_ALIVE && peer->exchange == EXCHANGE_NONE &&
+            peer->revisits < REVISITS_MAX && !is_settled(node, peer)) {
+            peer->revisits++;
+            peer_want_exchange(&node->peers, peer);
+            return;
+        }
+    }
+}
+
 /* While all peers are in step, this node begins exchanges less and less often. With only one alive
  * peer it keeps a shorter interval, so that a firewall does not close the way to that peer. */
 static void slow_down(struct gossip_node *node)
@@ -316,9 +338,11 @@ static void slow_down(struct gossip_node *node)
     for (size_t i = 0; i < node->peers.count; i++) {
         if (node->peers.items[i]->state != GOSSIP_PEER_ALIVE)
             continue;
-        if (!is_settled(node, node->peers.items[i]))
+        if (!is_settled(node, node->peers.items[i])) {
+            revisit(node);
             return;
-        alive++;
+        }
+        alive += !liveness_leaves_to_gateway(node, node->peers.items[i]);
     }
     if (alive == 1)
         limit = KEEP_LEAST_MS;
@@ -365,6 +389,7 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
         /* An exchange may be due, or our patience may be shorter now. */
         peer_stir(&node->peers, peer);
         peer->answers++;
+        liveness_note_answer(node, peer);
         roots(node, digest->exchange, &own);
         *ret_error = note_step(node, peer, &own, digest);
         if (*ret_error < 0)
@@ -426,6 +451,8 @@ enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t number,
         return verdict;
     if (*ret_error >= 0 && place < EXCHANGES_KEPT)
         *ret_error = goals_note_answer(node, peer, place, &digest.authors);
+    if (*ret_error >= 0)
+        *ret_error = suspicion_note_answer(node, peer);
     if (*ret_error >= 0)
         *ret_error = flow_note_digest(node, peer, digest.step == STEP_OPEN, answers_last);
     if (*ret_error >= 0)

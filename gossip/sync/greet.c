@@ -18,6 +18,7 @@
 #include "gossip/sync/addresses.h"
 #include "gossip/sync/door.h"
 #include "gossip/sync/flow.h"
+#include "gossip/sync/liveness.h"
 #include "gossip/sync/records_first.h"
 
 enum {
@@ -157,6 +158,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     if (!peer->has_boot || peer->boot_id != boot_id) {
         peer_set_boot(peer, boot_id, counter);
         flow_reset(node, peer);
+        pace_note_start_of_peer(node);
     }
     if (!address_equal(&peer->address, address)) {
         forget_address(node, &peer->address);
@@ -167,6 +169,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
         return GOSSIP_OK; /* The peer is out. Now that its address is proven, it can be told so. */
     if (absence_is_over_limit(node, peer))
         spread_pass_on_return(node, peer->certificate.node);
+    liveness_note_met(node, peer);
     peer_note_heard(peer, node->now_ms);
     peer->state = GOSSIP_PEER_ALIVE;
     peer_stir(&node->peers, peer);
@@ -573,11 +576,12 @@ static const struct peer *absent_at(const struct gossip_node *node, const struct
 static int hello_due(struct gossip_node *node, struct target *target)
 {
     uint64_t limit = most(node->options.period_ms, GOSSIP_HELLO_MAX_MS);
-    int error = send_hello(node, target, door_choose(node, target->tries));
+    bool is_spared = liveness_spares_hello(node, target);
+    int error = is_spared ? GOSSIP_OK : send_hello(node, target, door_choose(node, target->tries));
 
     if (error < 0)
         return error;
-    target->tries++;
+    target->tries += !is_spared;
     target->due_ms = node->now_ms + pace_jitter(node, target->interval_ms);
     target->interval_ms = target->interval_ms * 2 < limit ? target->interval_ms * 2 : limit;
     /* Absent members take turns, so many of them cost as much as one. */

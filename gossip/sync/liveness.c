@@ -1,5 +1,6 @@
 #include "gossip/sync/liveness.h"
 
+#include "gossip/base/least.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/greet.h"
@@ -13,7 +14,98 @@ enum {
     /* Another peer has missed it as well. */
     MISSED_IF_HEARD_OF = 2,
     LOOKED_AROUND = 8, /* Peers that are asked when another has fallen silent. */
+    /* So much doubt allows one more miss. Each answer takes one away. */
+    DOUBT_OF_MISS = 16,
+    /* At 30 % loss half of all exchanges fail; 16 in a row, one in 50,000. */
+    EXTRA_MISSES_MAX = 13,
+    /* A silent peer that is back within so many periods was there all the time. */
+    BACK_PERIODS = 30,
+    /* So many lapses, each soon after the last, show NATs. After a day we look again. */
+    LAPSES_OF_NAT = 2,
+    LAPSES_APART_MS = 1800000,
+    GATEWAY_MS = 86400000,
+    /* Members that others hear get so many hellos at the usual pace. Then they take turns. */
+    EAGER_HELLOS = 7,
+    TURN_MS = 20000,
 };
+
+unsigned liveness_extra_tries(const struct gossip_node *node)
+{
+    return node->peers.hearing.doubt / DOUBT_OF_MISS;
+}
+
+bool liveness_leaves_to_gateway(const struct gossip_node *node, const struct peer *peer)
+{
+    const struct peer *gateway = node->peers.items[node->peers.hearing.gateway];
+
+    return node->now_ms < node->peers.hearing.gateway_ms && peer != gateway && gateway->in_step &&
+           !gateway->has_left && spread_hears(&gateway->spread, peer->certificate.node);
+}
+
+/* Only peers that answer in the end make us patient, so a death or a split does not. */
+void liveness_note_answer(struct gossip_node *node, struct peer *peer)
+{
+    struct hearing *hearing = &node->peers.hearing;
+
+    hearing->doubt -= hearing->doubt > 0;
+    hearing->doubt = (unsigned)most(
+        hearing->doubt, DOUBT_OF_MISS * least(2 * (uint64_t)peer->unanswered, EXTRA_MISSES_MAX));
+    peer->unanswered = 0;
+}
+
+uint32_t liveness_find_join(const struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.target_count; i++) {
+        const struct target *target = &node->peers.targets[i];
+
+        if (target->configured && target_rests(&node->peers, target))
+            return target->peer;
+    }
+    return NO_PEER;
+}
+
+static void note_lapse(struct gossip_node *node, const struct peer *peer)
+{
+    struct hearing *hearing = &node->peers.hearing;
+
+    if (node->now_ms - hearing->lapsed_ms > LAPSES_APART_MS)
+        hearing->lapses = 0;
+    hearing->lapses += hearing->lapses == 0 || hearing->lapsed != peer->number;
+    hearing->lapsed = peer->number;
+    hearing->lapsed_ms = node->now_ms;
+    if (hearing->lapses >= LAPSES_OF_NAT && liveness_find_join(node) != NO_PEER) {
+        hearing->gateway = liveness_find_join(node);
+        hearing->gateway_ms = node->now_ms + GATEWAY_MS;
+    }
+}
+
+void liveness_note_met(struct gossip_node *node, struct peer *peer)
+{
+    if (suspicion_is_indirect(node, peer)) {
+        node->peers.hearing.found_ms = node->now_ms;
+        if (peer->unanswered > 0 && peer->quiet_ms >= KEEP_LEAST_MS)
+            note_lapse(node, peer);
+    }
+    if (peer->state == GOSSIP_PEER_SILENT &&
+        node->now_ms - peer->silent_ms > node_periods(node, BACK_PERIODS))
+        peer->unanswered = 0;
+}
+
+bool liveness_spares_hello(const struct gossip_node *node, const struct target *target)
+{
+    const struct peer *peer = target->peer == NO_PEER ? NULL : node->peers.items[target->peer];
+    uint64_t sent_ms = target->hellos[(target->sent - 1) % HELLOS_KEPT].sent_ms;
+    uint64_t others = 0;
+
+    if (peer == NULL || !target->kept || target->configured || target->urgent ||
+        !suspicion_is_indirect(node, peer))
+        return false;
+    for (size_t i = 0; i < node->peers.count; i++)
+        others += i != peer->number && suspicion_is_indirect(node, node->peers.items[i]);
+    /* When one of them is found, the ways to the others may be mended too. */
+    return target->tries >= EAGER_HELLOS && sent_ms > node->peers.hearing.found_ms &&
+           node->now_ms < sent_ms + others * TURN_MS;
+}
 
 /* Whether peer answers, but left more than a quarter of our exchanges without an answer. Then some
  * more missed answers tell little, about this peer and about others. */
@@ -40,7 +132,7 @@ static void look_around(struct gossip_node *node, const struct peer *lost)
         struct peer *peer = node->peers.items[(start + i) % node->peers.count];
 
         if (peer->state != GOSSIP_PEER_ALIVE || peer->exchange != EXCHANGE_NONE ||
-            !liveness_is_unheard(node, peer))
+            !liveness_is_unheard(node, peer) || liveness_leaves_to_gateway(node, peer))
             continue;
         peer_want_exchange(&node->peers, peer);
         count++;
@@ -66,6 +158,7 @@ static int fall_silent(struct gossip_node *node, uint32_t number)
                         &target);
     if (error == GOSSIP_OK) {
         target->kept = true;
+        target->tries = 0;
         /* We do not send a hello at once: the peer has just left several questions without an
          * answer. */
         target->due_ms = node->now_ms + node->options.period_ms;
@@ -78,11 +171,12 @@ static int fall_silent(struct gossip_node *node, uint32_t number)
 }
 
 /* How many exchanges in a row a peer may leave without an answer before we call it silent. */
-static unsigned misses_allowed(const struct peer *peer)
+static unsigned misses_allowed(const struct gossip_node *node, const struct peer *peer)
 {
     if (peer->suspicion == SUSPICION_HEARD_OF)
-        return MISSED_IF_HEARD_OF;
-    return is_hard_to_hear(peer) ? MISSED_IF_HARD_TO_HEAR : MISSED_TO_SILENCE;
+        return MISSED_IF_HEARD_OF + liveness_extra_tries(node);
+    return (unsigned)most(is_hard_to_hear(peer) ? MISSED_IF_HARD_TO_HEAR : 0,
+                          MISSED_TO_SILENCE + liveness_extra_tries(node));
 }
 
 uint64_t liveness_patience(const struct gossip_node *node, const struct peer *peer)
@@ -110,11 +204,12 @@ int liveness_review(struct gossip_node *node, uint32_t number)
         peer->quiet_ms = peer->heard_ms < peer->asked_ms ? peer->asked_ms - peer->heard_ms : 0;
         relay_missed(node, number);
     }
+    peer->unanswered = (uint8_t)least(peer->unanswered + 1U, UINT8_MAX);
     peer->in_step = false;
-    if (peer->missed >= misses_allowed(peer))
+    if (peer->missed >= misses_allowed(node, peer))
         return fall_silent(node, number);
     peer_want_exchange(&node->peers, peer);
-    if (peer->missed + 1 == misses_allowed(peer))
+    if (peer->missed + 1 == misses_allowed(node, peer))
         suspicion_begin(node, peer);
     return GOSSIP_OK;
 }

@@ -16,7 +16,8 @@
 enum {
     AUTHORS_MAX = 24,
     SET_SIZE = 8,
-    BITS_SIZE = 448, /* What is left of a datagram: 3,584 members. */
+    BITS_SIZE = 448, /* What is left of a datagram. */
+    PAGE_MEMBERS = 8 * BITS_SIZE,
     MEMBER_SIZE_MAX = 2 + (2 + AUTHORS_MAX) * VARINT_MAX_SIZE,
     AGE_UNIT_MS = 128,
     HOPS = 16, /* How far a question that cannot wait is passed on. */
@@ -53,6 +54,7 @@ struct question {
     uint32_t authors[AUTHORS_MAX];
     size_t author_count;
     size_t place; /* In common, where the authors of the next question begin. */
+    uint8_t page; /* The bits begin with member page * PAGE_MEMBERS. */
     uint8_t bits[BITS_SIZE];
 };
 
@@ -68,8 +70,9 @@ void reports_clear(struct gossip_node *node)
 }
 
 /* Two nodes with the same records number the other members alike: by key, without those that are
- * out. Begin with all zero. */
+ * out. Records do not tell who has left, so these count. Begin with all zero but the page. */
 struct walk {
+    size_t page;
     size_t place;
     size_t count;
     size_t bit; /* Of the member that was returned last. */
@@ -78,11 +81,12 @@ struct walk {
 static struct peer *next_member(const struct gossip_node *node, const struct peer *neighbour,
                                 struct walk *walk)
 {
-    while (walk->place < node->peers.count && walk->count < (size_t)BITS_SIZE * 8) {
+    while (walk->place < node->peers.count && walk->count < (walk->page + 1) * PAGE_MEMBERS) {
         struct peer *member = node->peers.items[node->peers.by_key[walk->place++]];
 
-        if (member != neighbour && member->end == NULL) {
-            walk->bit = walk->count++;
+        if (member != neighbour && member->end == NULL &&
+            walk->count++ >= walk->page * PAGE_MEMBERS) {
+            walk->bit = (walk->count - 1) % PAGE_MEMBERS;
             return member;
         }
     }
@@ -148,6 +152,18 @@ static bool may_ask(const struct peer *neighbour)
     return neighbour->state == GOSSIP_PEER_ALIVE && !is_old(neighbour);
 }
 
+static void open_page(const struct gossip_node *node, const struct peer *neighbour, uint8_t page)
+{
+    struct question *question = neighbour->reporter.question;
+    struct walk walk = {.page = page};
+
+    question->page = page;
+    memset(question->bits, 0, sizeof(question->bits));
+    for (const struct peer *member; (member = next_member(node, neighbour, &walk)) != NULL;)
+        question->bits[walk.bit / 8] |=
+            (uint8_t)(is_unheard(node, member, question->scope) << walk.bit % 8);
+}
+
 static int send_question(struct gossip_node *node, struct peer *neighbour)
 {
     struct question *question = neighbour->reporter.question;
@@ -155,8 +171,12 @@ static int send_question(struct gossip_node *node, struct peer *neighbour)
     struct writer message = {bytes, sizeof(bytes), 0, false};
     size_t size = BITS_SIZE;
 
-    while (size > 0 && question->bits[size - 1] == 0)
-        size--;
+    while (size > 0 && question->bits[size - 1] == 0) {
+        if (--size == 0 && question->page < least(node->peers.count / PAGE_MEMBERS, UINT8_MAX)) {
+            open_page(node, neighbour, (uint8_t)(question->page + 1));
+            size = BITS_SIZE;
+        }
+    }
     question->request = size == 0 ? 0 : 1 + random_below(&node->random, UINT32_MAX);
     if (size == 0) {
         if (question->scope == SCOPE_ALL)
@@ -165,6 +185,7 @@ static int send_question(struct gossip_node *node, struct peer *neighbour)
     }
     write_fixed(&message, question->request, 4);
     write_bytes(&message, records_hash(&node->records, node->crypto), SET_SIZE);
+    bytes[message.size - 1] ^= question->page; /* Version 0.3.0 sees other records then. */
     write_fixed(&message, question->hops, 1);
     write_fixed(&message, question->author_count, 1);
     for (size_t i = 0; i < question->author_count; i++) {
@@ -209,7 +230,6 @@ static int ask(struct gossip_node *node, struct peer *neighbour, enum scope scop
 {
     struct reporter *reporter = &neighbour->reporter;
     struct question *question = reporter->question;
-    struct walk walk = {0};
     int error;
 
     /* A new question would make us drop the answer that is on its way. */
@@ -226,9 +246,7 @@ static int ask(struct gossip_node *node, struct peer *neighbour, enum scope scop
     question->scope = scope;
     question->hops = hops;
     choose_authors(node, question);
-    memset(question->bits, 0, sizeof(question->bits));
-    for (const struct peer *member; (member = next_member(node, neighbour, &walk)) != NULL;)
-        question->bits[walk.bit / 8] |= (uint8_t)(is_unheard(node, member, scope) << walk.bit % 8);
+    open_page(node, neighbour, 0);
     return send_question(node, neighbour);
 }
 
@@ -483,8 +501,9 @@ enum gossip_verdict reports_answer(struct gossip_node *node, uint32_t number, st
         return GOSSIP_DATAGRAM_LIMITED;
     write_fixed(&report, request, 4);
     write_varint(&report, node->receipts.version);
+    walk.page = set[SET_SIZE - 1] ^ records_hash(&node->records, node->crypto)[SET_SIZE - 1];
     for (struct peer *member;
-         memcmp(set, records_hash(&node->records, node->crypto), SET_SIZE) == 0 &&
+         memcmp(set, records_hash(&node->records, node->crypto), SET_SIZE - 1) == 0 &&
          *ret_error >= 0 && report.size + MEMBER_SIZE_MAX <= report.capacity &&
          (member = next_member(node, peer, &walk)) != NULL;) {
         if (!has_bit(message.data + message.offset, message.size - message.offset, walk.bit))
@@ -560,6 +579,7 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
 {
     struct reported *reported = &member->reported;
     uint64_t asked_ms = neighbour->reporter.asked_ms;
+    uint64_t age_ms = told->age_ms + (node->now_ms - asked_ms);
     uint64_t heard_ms = asked_ms - least(told->age_ms, asked_ms);
     bool is_informant = informant_of(node, member) == neighbour;
     bool was_absent = absence_is_over_limit(node, member);
@@ -570,19 +590,24 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
         fresh_ms = least(fresh_ms, absence_settled_ms(node, member) + node_periods(node, 10));
         reports_soon(node);
     }
-    absence_end(node, member, told->age_ms + (node->now_ms - asked_ms));
+    absence_end(node, member, age_ms);
     if ((told->flags & IS_HEARD) == 0) {
         if (is_informant) {
             reported->fresh_ms = 0;
+            suspicion_renew(node, member);
             reports_soon(node); /* Another neighbour may hear it. */
         }
         return GOSSIP_OK;
     }
     if (heard_ms > most(reported->heard_ms, member->heard_ms)) {
+        bool is_first = !absence_is_indirect(node, member);
+
+        /* Word rests up to a round at each hop. A long way must not use up a short limit. */
+        absence_end(node, member, least(age_ms, absence_limit_ms(node, &member->certificate) / 8));
         /* The first report names no authors, so another follows soon. */
-        if (!absence_is_indirect(node, member))
+        if (is_first)
             reports_soon(node);
-        if (was_absent && !absence_is_over_limit(node, member))
+        if (was_absent || (is_first && told->age_ms > 0))
             spread_pass_on_return(node, neighbour->certificate.node);
         *reported = (struct reported){heard_ms, fresh_ms, neighbour->number, reported->boot};
     } else if (!is_informant) {
@@ -608,6 +633,9 @@ enum gossip_verdict reports_receive(struct gossip_node *node, uint32_t number,
         return GOSSIP_DATAGRAM_UNASKED;
     question->request = 0;
     peer->reporter.unanswered = 0;
+    walk.page = question->page;
+    if (!has_any && question->page > 0)
+        return GOSSIP_DATAGRAM_ACCEPTED; /* The neighbour may know no pages. */
     /* An exchange will soon have brought the records that one of us lacks. */
     if (!has_any || question->records != node->records.count) {
         reports_soon(node);

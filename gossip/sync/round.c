@@ -75,7 +75,7 @@ static uint32_t choose(struct gossip_node *node)
         const struct peer *peer = node->peers.items[number];
 
         if (peer->state != GOSSIP_PEER_ALIVE || peer_has_open_exchange(peer) ||
-            flow_busy_until(node, peer) > node->now_ms)
+            flow_busy_until(node, peer) > node->now_ms || liveness_leaves_to_gateway(node, peer))
             continue;
         candidates++;
         if (chosen == NO_PEER || (at_random && random_below(&node->random, candidates) == 0) ||
@@ -129,7 +129,7 @@ void round_confirm(struct gossip_node *node, struct peer *peer)
 {
     uint64_t due_ms = node->now_ms + peer_patience(peer);
 
-    if (peer->check_ms != 0)
+    if (peer->check_ms != 0 || liveness_leaves_to_gateway(node, peer))
         return;
     if (liveness_is_unheard(node, peer))
         due_ms = node->now_ms;

@@ -7,11 +7,13 @@
 #include "gossip/members/absence.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/state.h"
+#include "gossip/sync/addresses.h"
+#include "gossip/sync/liveness.h"
 
 enum {
-    /* How many peers learn of a first doubt, and then check for themselves. In a small cluster
-     * these are all. */
-    WARNED = 32,
+    /* Nobody asks about a peer before it has missed two exchanges. So what the peer has said within
+     * this time came after the doubt began. */
+    FRESH_PERIODS = 2,
     WITNESSES = 3,
     /* Several peers often fall silent together. We wait this long, to ask about all of them in one
      * message. */
@@ -43,28 +45,31 @@ static size_t collect(struct gossip_node *node, enum suspicion suspicion,
     return count;
 }
 
-/* Asks up to limit peers about the peers that collect() finds. Starts at a random one. */
-static int ask_others(struct gossip_node *node, enum suspicion suspicion, unsigned limit)
+/* Asks up to limit peers about the peers that collect() finds. Starts at a random one. Also asks
+ * the peer that we have joined: behind NATs no other may be of help. */
+static int ask_others(struct gossip_node *node, enum suspicion suspicion, size_t limit)
 {
     uint8_t ids[ASKED_AT_ONCE][GOSSIP_ID_SIZE];
     const struct wire_addresses addresses = {
         .ask = {ids[0], collect(node, suspicion, ids) * GOSSIP_ID_SIZE}};
     uint8_t message[GOSSIP_PLAIN_MAX];
+    uint32_t join = liveness_find_join(node);
     size_t start;
     size_t size;
 
-    if (addresses.ask.size == 0)
+    if (addresses.ask.size == 0 || limit == 0)
         return GOSSIP_OK;
     size = wire_encode_addresses(&addresses, message, sizeof(message) - 1);
     start = (size_t)random_below(&node->random, node->peers.count);
-    for (size_t i = 0; i < node->peers.count && limit > 0; i++) {
+    for (size_t i = 0; i < node->peers.count; i++) {
         uint32_t other = (uint32_t)((start + i) % node->peers.count);
         int error;
 
         if (node->peers.items[other]->state != GOSSIP_PEER_ALIVE ||
-            node->peers.items[other]->missed > 0)
+            node->peers.items[other]->missed > 0 || (limit == 0 && other != join) ||
+            liveness_leaves_to_gateway(node, node->peers.items[other]))
             continue;
-        limit--;
+        limit -= limit > 0;
         error = node_send(node, other, MESSAGE_ADDRESSES, message, size);
         if (error < 0)
             return error;
@@ -99,16 +104,38 @@ void suspicion_refute(struct gossip_node *node, struct peer *peer)
         peer->vouched_ms = node->now_ms;
 }
 
-bool suspicion_vouch(struct gossip_node *node, struct peer *other)
+bool suspicion_vouch(struct gossip_node *node, struct peer *other, uint32_t asker)
 {
-    if (other->missed > 0 ||
-        (peer_has_open_exchange(other) && node->now_ms - other->asked_ms > peer_patience(other)))
+    size_t place = 0;
+
+    if (other->missed == 0 && node->now_ms - other->heard_ms < node_periods(node, FRESH_PERIODS))
+        return true;
+    if (liveness_leaves_to_gateway(node, other))
         return false;
-    if (node->now_ms - other->heard_ms > peer_patience(other)) {
+    while (place < other->asker_count && other->askers[place] != asker)
+        place++;
+    if (place == other->asker_count && place < ASKERS_KEPT)
+        other->askers[other->asker_count++] = asker;
+    if (other->missed == 0) {
         other->suspicion = SUSPICION_HEARD_OF;
-        peer_want_exchange(&node->peers, other);
+        peer_stir(&node->peers, other);
     }
-    return true;
+    if (other->exchange == EXCHANGE_NONE)
+        peer_want_exchange(&node->peers, other);
+    return false;
+}
+
+int suspicion_note_answer(struct gossip_node *node, struct peer *peer)
+{
+    int error = GOSSIP_OK;
+
+    while (peer->asker_count > 0 && error >= 0) {
+        uint32_t asker = peer->askers[--peer->asker_count];
+
+        if (node->peers.items[asker]->state == GOSSIP_PEER_ALIVE)
+            error = addresses_vouch(node, asker, peer);
+    }
+    return error;
 }
 
 /* Until when we believe the last node that has said that it hears the peer; 0: none has. */
@@ -119,6 +146,15 @@ static uint64_t vouched_until(const struct gossip_node *node, const struct peer 
     if (peer->vouched_ms < peer->silent_ms + node_periods(node, 3))
         ms = least(ms, node_periods(node, FIRST_WORD_PERIODS));
     return peer->vouched_ms == 0 ? 0 : peer->vouched_ms + ms;
+}
+
+void suspicion_renew(struct gossip_node *node, struct peer *peer)
+{
+    if (peer->state == GOSSIP_PEER_SILENT && peer->verdict_ms != UINT64_MAX &&
+        node->now_ms < vouched_until(node, peer))
+        suspicion_confirm(node, peer);
+    else
+        peer->vouched_ms = 0;
 }
 
 bool suspicion_is_indirect(const struct gossip_node *node, const struct peer *peer)
@@ -136,9 +172,9 @@ static int judge(struct gossip_node *node, uint32_t number)
     peer->verdict_ms = UINT64_MAX;
     if (peer->state != GOSSIP_PEER_SILENT)
         return GOSSIP_OK;
-    /* suspicion_time() asks the others now. */
+    /* suspicion_time() asks the others now, and they ask the peer. */
     if (peer->suspicion == SUSPICION_CONFIRMING) {
-        peer->verdict_ms = node->now_ms + peer_patience(peer);
+        peer->verdict_ms = node->now_ms + (2 + liveness_extra_tries(node)) * peer_patience(peer);
         return GOSSIP_OK;
     }
     if (suspicion_is_indirect(node, peer)) {
@@ -168,9 +204,11 @@ static bool is_ailing(const struct gossip_node *node)
 
 static int ask_about_all(struct gossip_node *node)
 {
-    int error = ask_others(node, SUSPICION_BEGUN, is_ailing(node) ? 0 : WARNED);
+    int error = ask_others(node, SUSPICION_BEGUN, is_ailing(node) ? 0 : SIZE_MAX);
 
-    return error < 0 ? error : ask_others(node, SUSPICION_CONFIRMING, WITNESSES);
+    return error < 0
+               ? error
+               : ask_others(node, SUSPICION_CONFIRMING, WITNESSES + liveness_extra_tries(node));
 }
 
 int suspicion_time(struct gossip_node *node)

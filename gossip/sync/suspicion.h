@@ -19,12 +19,16 @@ void suspicion_begin(struct gossip_node *node, struct peer *peer);
 /* We no longer hear a peer. Asks others about it again; the notice waits for their answers. */
 void suspicion_confirm(struct gossip_node *node, struct peer *peer);
 
+/* The neighbour that had reported on a peer has lost it. Earlier word of others counts no more. */
+void suspicion_renew(struct gossip_node *node, struct peer *peer);
+
 /* Another node hears a peer that we do not hear, and has told us its address. */
 void suspicion_refute(struct gossip_node *node, struct peer *peer);
 
-/* A peer asks us where other is. If we have not heard other lately, begins an exchange with it.
- * Returns whether other answers us as far as we know, so that we may say so. */
-bool suspicion_vouch(struct gossip_node *node, struct peer *other);
+/* asker wants to know where other is. Returns whether we have just heard other, so that we may say
+ * so. If not, begins an exchange with other, and suspicion_note_answer() tells asker. NOMEM. */
+bool suspicion_vouch(struct gossip_node *node, struct peer *other, uint32_t asker);
+int suspicion_note_answer(struct gossip_node *node, struct peer *peer);
 
 /* Whether others hear a peer that we do not hear. */
 bool suspicion_is_indirect(const struct gossip_node *node, const struct peer *peer);

@@ -35,6 +35,7 @@ programs = {
   'schedules': {'suites': ['long']},
   'service': {'joined': 'worlds', 'timeout': 600},
   'services': {'suites': ['long']},
+  'sizes': {'suites': ['long'], 'quick': false, 'less': {'GOSSIP_TEST_NODES': '64'}},
   'slices': {'wrap': ['gossip_short_hash'], 'timeout': 300},
   'spread': {'suites': ['long']},
   'stories': {'joined': 'worlds', 'timeout': 600},

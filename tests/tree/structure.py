@@ -153,6 +153,7 @@ FIELD_OWNERS = {
     "sync/gap": ["peer_gap", "gossip_node.gap", "lasting.floor_reason"],
     "sync/goals": ["goals", "goal", "lasting.marks"],
     "sync/greet": ["greeter", "peers.target_due_ms", "peers.absent_due_ms", "peers.next_woken"],
+    "sync/liveness": ["hearing"],
     "sync/pages": ["gossip_node.pages"],
     "sync/pull": ["pulls", "pull"],
     "sync/reboot": ["reboot", "amnesia.reboot"],

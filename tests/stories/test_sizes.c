@@ -1,0 +1,351 @@
+/*
+ * Clusters of many nodes, and long ways between them: all soon know of a death or an eviction,
+ * nobody living is given up, and idle nodes are quiet. GOSSIP_TEST_NODES is the greatest size.
+ */
+#include "tests/support/story.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "gossip/membership.h"
+
+#define SECONDS(count) ((uint64_t)(count)*STORY_SECOND_MS)
+#define MINUTES(count) ((uint64_t)(count)*STORY_MINUTE_MS)
+
+/* What a node sends in a minute: the datagrams that campaigns allow, and the bytes in a mesh. */
+enum { IDLE_DATAGRAMS = 30, IDLE_BYTES = 35 * 60 };
+enum layout { MESH, STAR, LINE, RING, BRIDGE };
+
+static unsigned size;
+static unsigned alarms;
+
+static void count_alarm(void *context, uint64_t time_ms, const char *line)
+{
+    (void)context;
+    (void)time_ms;
+    alarms += strstr(line, "notices: peer-silent") != NULL;
+}
+
+static void set_loss(struct world *world, uint32_t percent)
+{
+    virtual_network_set_default(
+        world_network(world),
+        &(struct virtual_link){.latency_ms = 10, .loss_ppm = percent * 10000});
+}
+
+static void lay_out(struct world *world, unsigned count, enum layout layout)
+{
+    for (unsigned a = 0; a < count; a++) {
+        for (unsigned b = a + 1; b < count; b++) {
+            const bool is_cut[] = {[STAR] = a > 0,
+                                   [LINE] = b > a + 1,
+                                   [RING] = b > a + 1 && b - a < count - 1,
+                                   [BRIDGE] = a < count / 2 && count / 2 < b};
+
+            if (is_cut[layout])
+                story_unlink(world, a, b);
+        }
+    }
+}
+
+static struct world *begin(struct story *story, unsigned count, enum layout layout,
+                           struct world_options options)
+{
+    struct world *world;
+
+    options.unchecked = options.stopped = true;
+    world = story_begin_with(story, count, &options);
+    set_loss(world, 0);
+    lay_out(world, count, layout);
+    for (unsigned i = 0; i < count; i++) {
+        if (layout == LINE && i > 0)
+            world_introduce(world, i, i - 1);
+        world_start(world, i);
+    }
+    world_set_narrator(world, count_alarm, NULL);
+    return world;
+}
+
+/* Lets up to a minute pass, so that a fault meets the timers at any phase. */
+static void await_moment(const struct story *story)
+{
+    world_run(story->world, (story->seed + world_now(story->world)) * 2654435761U % MINUTES(1));
+}
+
+struct traffic {
+    uint64_t datagrams;
+    uint64_t bytes;
+};
+
+static struct traffic sent_so_far(struct world *world)
+{
+    struct traffic sum = {0};
+
+    for (unsigned i = 0; i < world_nodes(world); i++) {
+        sum.datagrams += story_stats(world, i).datagrams_sent;
+        sum.bytes += story_stats(world, i).bytes_sent;
+    }
+    return sum;
+}
+
+/* What a node sends in each of the next minutes. */
+static struct traffic measure(struct world *world, uint64_t minutes)
+{
+    struct traffic before = sent_so_far(world);
+    struct traffic each;
+
+    world_run(world, MINUTES(minutes));
+    each.datagrams =
+        (sent_so_far(world).datagrams - before.datagrams) / minutes / world_nodes(world);
+    each.bytes = (sent_so_far(world).bytes - before.bytes) / minutes / world_nodes(world);
+    print_message("%u nodes: %u datagrams and %u bytes a node and minute\n", world_nodes(world),
+                  (unsigned)each.datagrams, (unsigned)each.bytes);
+    return each;
+}
+
+/* How many members of all nodes are as is_so() asks. */
+static unsigned count_members(struct world *world, bool (*is_so)(const struct gossip_member *))
+{
+    struct gossip_member member = {.size = sizeof(member)};
+    unsigned count = 0;
+
+    for (unsigned node = 0; node < world_nodes(world); node++) {
+        struct gossip *gossip = world_gossip(world, node);
+
+        for (size_t i = 0; gossip != NULL && gossip_member_get(gossip, i, &member) == GOSSIP_OK;
+             i++)
+            count += is_so(&member);
+    }
+    return count;
+}
+
+static bool is_absent(const struct gossip_member *member)
+{
+    return member->is_absent;
+}
+
+static bool is_indirect(const struct gossip_member *member)
+{
+    return member->is_indirect;
+}
+
+static bool is_evicted(const struct gossip_member *member)
+{
+    return member->state == GOSSIP_MEMBER_EVICTED;
+}
+
+static void assert_death_is_known(struct story *story, unsigned dead, uint64_t within_ms)
+{
+    struct world *world = story->world;
+    unsigned others = 0;
+    unsigned ms = 0;
+
+    await_moment(story);
+    world_kill(world, dead, VIRTUAL_DAMAGE_NONE);
+    for (; others < size; ms += 500) {
+        assert_true(ms < within_ms);
+        world_run(world, 500);
+        for (others = 0; others < size; others++) {
+            struct gossip *gossip = world_gossip(world, others);
+            const uint8_t *key = gossip_identity_key(world_identity(world, dead));
+            struct gossip_peer peer;
+            bool is_heard = false;
+
+            for (size_t i = 0; gossip != NULL && gossip_peer(gossip, i, &peer) == GOSSIP_OK; i++) {
+                if (memcmp(peer.key, key, GOSSIP_KEY_SIZE) == 0)
+                    is_heard =
+                        peer.state == GOSSIP_PEER_ALIVE || gossip_peer_is_indirect(gossip, i);
+            }
+            if (is_heard)
+                break;
+        }
+    }
+    print_message("all know of a death after %u ms\n", ms);
+}
+
+static void present_along_a_line(struct story *story)
+{
+    struct world *world = begin(story, 9, LINE, (struct world_options){.absent_ms = MINUTES(2)});
+
+    world_run(world, MINUTES(2));
+    for (unsigned i = 0; i < 360; i++) {
+        assert_int_equal(count_members(world, is_absent), 0);
+        assert_int_equal(count_members(world, is_indirect), 8 * 7);
+        world_run(world, SECONDS(5));
+    }
+    world_stop(world, 8);
+    world_run(world, MINUTES(7));
+    assert_int_equal(count_members(world, is_absent), 8);
+    story_end(story);
+}
+
+static void guest_behind_a_line(struct story *story)
+{
+    struct world *world = begin(story, 8, LINE, (struct world_options){.expiry_s = 120});
+
+    set_loss(world, story->seed % 2 * 5);
+    world_run(world, MINUTES(5));
+    await_moment(story);
+    world_introduce(world, world_add_stopped(world), 7);
+    lay_out(world, 9, LINE);
+    world_start(world, 8);
+    world_run(world, STORY_HOUR_MS);
+    assert_int_equal(count_members(world, is_evicted), 0);
+    world_stop(world, 8);
+    world_run(world, MINUTES(8));
+    assert_int_equal(count_members(world, is_evicted), 8);
+    story_end(story);
+}
+
+/* With every second seed the nodes have met before. Once they can, they all meet. */
+static void idle_star(struct story *story)
+{
+    struct world *world =
+        begin(story, 27, story->seed % 2 ? STAR : MESH, (struct world_options){0});
+
+    world_run(world, MINUTES(1));
+    lay_out(world, 27, STAR);
+    world_run(world, MINUTES(5));
+    assert_in_range(measure(world, 10).datagrams, 1, IDLE_DATAGRAMS);
+    world_heal(world);
+    world_run(world, MINUTES(4));
+    assert_int_equal(count_members(world, is_indirect), 0);
+    story_end(story);
+}
+
+/* Shops reach each other when both try at once, but their NATs forget that again. */
+static void idle_behind_nats(struct story *story)
+{
+    unsigned count = story->seed % 4 < 2 ? 11 : 27;
+    struct world *world = begin(story, count, MESH, (struct world_options){0});
+
+    for (unsigned i = 1; i < count; i++)
+        world_set_nat(world, i, story->seed % 2 ? 30000 : 120000);
+    world_run(world, MINUTES(30));
+    alarms = 0;
+    assert_in_range(measure(world, 20).datagrams, 1, IDLE_DATAGRAMS);
+    assert_int_equal(alarms, 0);
+    story_tells(world, 5, "x");
+    world_run(world, SECONDS(2));
+    assert_true(story_agrees(world));
+    size = count;
+    assert_death_is_known(story, 6, SECONDS(60));
+    story_end(story);
+}
+
+static void assert_quiet_after_agreement(struct world *world, enum layout layout)
+{
+    struct traffic traffic;
+
+    for (unsigned i = 0; !story_agrees(world); i++) {
+        assert_true(i < 120);
+        world_run(world, SECONDS(1));
+    }
+    world_run(world, MINUTES(1));
+    traffic = measure(world, 1);
+    assert_in_range(traffic.datagrams, 1, IDLE_DATAGRAMS);
+    assert_true(layout != MESH || traffic.bytes < 2 * (uint64_t)IDLE_BYTES);
+}
+
+static void write_for_a_while(struct world *world)
+{
+    for (unsigned i = 0; i < 100; i++) {
+        assert_true(world_publish(world, i % 16, "x", 1));
+        world_run(world, 100);
+    }
+}
+
+/* One story, because forming a large cluster costs more than all the rest. */
+static void life_of_a_mesh(struct story *story)
+{
+    struct world *world = begin(story, size, MESH, (struct world_options){0});
+
+    story_tells(world, 0, "x");
+    assert_quiet_after_agreement(world, MESH);
+    write_for_a_while(world);
+    assert_quiet_after_agreement(world, MESH);
+    assert_true(story_in_step(world));
+    assert_death_is_known(story, 6, SECONDS(30));
+    set_loss(world, 10);
+    world_run(world, MINUTES(5));
+    assert_death_is_known(story, 7, SECONDS(60));
+    story_end(story);
+}
+
+static void calm_under_loss(struct story *story)
+{
+    struct world *world = begin(story, size, MESH, (struct world_options){0});
+
+    world_run(world, MINUTES(2));
+    await_moment(story);
+    set_loss(world, 30);
+    alarms = 0;
+    assert_in_range(measure(world, 30).bytes, 1, 10 * IDLE_BYTES);
+    print_message("%u false alarms\n", alarms);
+    assert_in_range(alarms, 0, size); /* Two a node and hour. */
+    story_end(story);
+}
+
+static void quiet_in_layouts(struct story *story)
+{
+    enum layout layout = story->seed % 2 ? STAR : LINE;
+    struct world *world = begin(story, size, layout, (struct world_options){0});
+
+    world_run(world, MINUTES(6));
+    await_moment(story);
+    write_for_a_while(world);
+    assert_quiet_after_agreement(world, layout);
+    story_end(story);
+}
+
+static void tell_at_sizes(story_teller *teller, unsigned limit)
+{
+    const char *asked = getenv("GOSSIP_TEST_NODES");
+    const unsigned sizes[] = {16, 64, asked == NULL ? 300 : (unsigned)strtoul(asked, NULL, 10)};
+
+    size = 0;
+    for (size_t i = 0; i < 3 && size < sizes[2] && sizes[i] <= limit; i++) {
+        size = sizes[i];
+        story_tell_over(teller, WORLD_MEMORY, size > 16 && (size > 64 || sizes[2] == 64) ? 2 : 10);
+    }
+}
+
+#define TOLD(name, call)                                                                           \
+    static void test_##name(void **state)                                                          \
+    {                                                                                              \
+        (void)state;                                                                               \
+        call;                                                                                      \
+    }
+#define WITH_SEEDS(name, seeds) TOLD(name, story_tell_over(name, WORLD_MEMORY, seeds))
+#define AT_SIZES(name, limit)   TOLD(name, tell_at_sizes(name, limit))
+
+WITH_SEEDS(present_along_a_line, 4)
+WITH_SEEDS(guest_behind_a_line, 8)
+WITH_SEEDS(idle_star, 2)
+WITH_SEEDS(idle_behind_nats, 4)
+AT_SIZES(life_of_a_mesh, 1000)
+AT_SIZES(calm_under_loss, 64)
+AT_SIZES(quiet_in_layouts, 64)
+
+/* An argument chooses tests by name. */
+int main(int count, char **arguments)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(present_along_a_line),
+        STORY_TEST(guest_behind_a_line),
+        STORY_TEST(idle_star),
+        STORY_TEST(idle_behind_nats),
+        STORY_TEST(life_of_a_mesh),
+        STORY_TEST(calm_under_loss),
+        STORY_TEST(quiet_in_layouts),
+    };
+
+    if (count > 1)
+        cmocka_set_test_filter(arguments[1]);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
