@@ -80,7 +80,8 @@ struct pull {
     uint64_t deadline_ms; /* Give up then, unless something new comes. */
     /* Ask no other peer for the same before then. UINT64_MAX: others may be asked. */
     uint64_t promise_ms;
-    uint64_t proven_ms; /* When the last complete events that we asked for came. */
+    uint64_t proven_ms;  /* When the last complete events that we asked for came. */
+    uint64_t refused_at; /* 1 + the peer's revision when we last refused a run of it. */
 };
 
 /* What this node must get to have caught up with a peer: goals.h. */

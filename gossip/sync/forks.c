@@ -8,6 +8,7 @@
 #include "gossip/members/cuts.h"
 #include "gossip/history/witness.h"
 #include "gossip/state/outbox.h"
+#include "gossip/sync/gap.h"
 #include "gossip/sync/receive.h"
 #include "gossip/sync/serve.h"
 
@@ -85,6 +86,9 @@ int forks_begin(struct gossip_node *node, uint32_t number, uint32_t peer, uint64
         return GOSSIP_OK;
     inquiry = &node->inquiries.items[node->inquiries.count++];
     *inquiry = (struct inquiry){.author = number, .peer = peer, .high = seq};
+    /* The peer has not answered so far, probably because its half of the proof is pruned. */
+    if (gap_state(node, node->peers.items[peer]) == GOSSIP_GAP_FORKED)
+        inquiry->attempts = ATTEMPTS - 2;
     if (author->base != NULL)
         inquiry->low = author->stored.floor - 1;
     /* Refused events are not stored. So we can only ask about the first refused one. */

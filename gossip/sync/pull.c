@@ -13,6 +13,7 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
+#include "gossip/sync/gap.h"
 #include "gossip/sync/records_first.h"
 
 enum {
@@ -172,6 +173,16 @@ static uint64_t pull_patience(const struct peer *peer)
     return patience < PATIENCE_MAX_MS ? patience : PATIENCE_MAX_MS;
 }
 
+/* While a fork keeps us apart from peer, we would refuse its branch, and hold back all that follows
+ * from it. Only a floor gives the peer another branch, and that changes its revision. */
+static bool is_in_vain(const struct gossip_node *node, const struct peer *peer,
+                       const struct author *author)
+{
+    return (author->blocked ||
+            (author->disagreed && peer->pull.refused_at == peer->holdings.revision + 1)) &&
+           gap_state(node, peer) == GOSSIP_GAP_FORKED;
+}
+
 int pull_begin(struct gossip_node *node, uint32_t number, const struct need *needs, size_t count,
                const uint8_t *records, size_t record_count)
 {
@@ -217,7 +228,7 @@ int pull_begin(struct gossip_node *node, uint32_t number, const struct need *nee
         if (author != NO_AUTHOR) {
             struct author *asked = node->authors.items[author];
 
-            if (asked->refused != 0 && needs[i].cut == 0)
+            if ((asked->refused != 0 || is_in_vain(node, peer, asked)) && needs[i].cut == 0)
                 continue;
             if (asked->asked_until > node->now_ms && asked->asked_peer != number) {
                 /* Another peer is sending these events. */
@@ -292,10 +303,12 @@ static void ask_others(struct gossip_node *node, uint32_t number)
 }
 
 /* A pull has ended, so we may ask other peers for the same events. If this peer did not send all
- * that it said it had, we ask them at once. */
-static void end_pull(struct gossip_node *node, uint32_t number)
+ * that it said it had, we ask them at once. Returns false if no chain has grown or was cut, and not
+ * for the first time. */
+static bool end_pull(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
+    bool had_failed = peer->failed;
     size_t moved = 0;
 
     peer->pull.open = false;
@@ -312,11 +325,18 @@ static void end_pull(struct gossip_node *node, uint32_t number)
     }
     if (moved == peer->pull.want_count) {
         peer->failed = false;
-        return;
+        return true;
     }
     if (moved == 0)
         peer->failed = true;
     ask_others(node, number);
+    return moved > 0 || !had_failed;
+}
+
+/* Whether we have refused a part of the answer, or had no room for it. */
+static bool is_spoiled(const struct gossip_node *node, const struct pull *pull)
+{
+    return pull->has_refused || (pull->count > 0 && pull->dropped != node->stats.dropped);
 }
 
 /* A window has come whole. The next one may be larger, and there may be more to ask for. */
@@ -325,11 +345,14 @@ static int window_whole(struct gossip_node *node, uint32_t number)
     struct peer *peer = node->peers.items[number];
     struct need needs[GOSSIP_WANTS_MAX];
     size_t count = peer->pull.want_count;
+    bool may_help = end_pull(node, number);
 
-    end_pull(node, number);
     node->stats.pulls_whole++;
     if (peer->pull.records != 0)
         records_first_note_answer(peer, node->records.count > peer->pull.records);
+    /* The same question would bring the same answer. */
+    if (!may_help && is_spoiled(node, &peer->pull))
+        return GOSSIP_OK;
     if (peer->pull.again)
         peer_want_exchange(&node->peers, peer);
     widen(peer);
@@ -480,10 +503,12 @@ int pull_note_part(struct gossip_node *node, uint32_t number, const struct wire_
     /* Further windows would lie behind a run that we have not taken. */
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED && verdict != GOSSIP_DATAGRAM_DUPLICATE)
         pull->has_refused = true;
+    if (verdict == GOSSIP_DATAGRAM_REFUSED || verdict == GOSSIP_DATAGRAM_FORGED)
+        pull->refused_at = peer->holdings.revision + 1;
     if (pull->count > 0 && part->count > pull->count &&
         (pull->has_refused || !goes_on(node, number))) {
-        end_pull(node, number);
-        peer_want_exchange(&node->peers, peer);
+        if (end_pull(node, number) || !is_spoiled(node, pull))
+            peer_want_exchange(&node->peers, peer);
         return GOSSIP_OK;
     }
     if (part->count > pull->count) {
