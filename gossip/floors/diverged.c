@@ -7,6 +7,7 @@
 #include "gossip/members/members.h"
 #include "gossip/publish/originals.h"
 #include "gossip/state/museum.h"
+#include "gossip/values/kept.h"
 
 int diverged_compare(struct gossip_node *node, const struct author *author, uint64_t seq,
                      const uint8_t hash[GOSSIP_HASH_SIZE])
@@ -26,15 +27,18 @@ bool diverged_may_yield(const struct gossip_node *node, const struct author *aut
            !MUSEUM(KEEP_BRANCH);
 }
 
-static void lower(struct gossip_node *node, struct author *author, uint64_t seq)
+static void diverge_at(struct gossip_node *node, struct author *author, uint64_t seq)
 {
-    if (seq <= author->stored.floor)
-        seq = author->stored.floor + 1;
     if (seq > author_have(author) || (author->diverged != 0 && author->diverged <= seq))
         return;
     author->diverged = seq;
     node->reissue.has_diverged = true;
     issued_look_again(node);
+}
+
+static void lower(struct gossip_node *node, struct author *author, uint64_t seq)
+{
+    diverge_at(node, author, seq > author->stored.floor ? seq : author->stored.floor + 1);
 }
 
 static int note_hash(struct gossip_node *node, struct author *author, uint64_t seq,
@@ -66,18 +70,33 @@ static int take_stamp(void *context, const struct gossip_record *record)
     return 1;
 }
 
+/* A restored node that knew no member may have pruned its branch. Its values are still kept. */
+static int note_later_values(struct gossip_node *node, struct author *author, uint64_t hlc)
+{
+    struct kept_event kept = {0};
+    int found;
+
+    while ((found = kept_next(kept_of(node), NULL, &kept)) > 0) {
+        if (kept.excerpt.frame.hlc > hlc &&
+            memcmp(kept.excerpt.author, author->stored.id, GOSSIP_ID_SIZE) == 0)
+            diverge_at(node, author, kept.excerpt.seq);
+    }
+    kept_event_clear(&kept);
+    return found;
+}
+
 /* Stamps grow along a chain. So own events that are later than the floor's last one are not in its
  * chain. */
 int diverged_begin(struct gossip_node *node, struct author *author, const struct excerpt *last)
 {
     uint64_t low = author->stored.floor;
+    int error = GOSSIP_OK;
 
     for (uint64_t high = author->stored.have; low < high;) {
         uint64_t seq = high - (high - low) / 2;
         uint64_t stamp = 0;
-        int error =
-            events_read(&node->contexts, author->stored.number, seq, seq, take_stamp, &stamp);
 
+        error = events_read(&node->contexts, author->stored.number, seq, seq, take_stamp, &stamp);
         if (error < 0)
             return error;
         if (stamp > last->frame.hlc)
@@ -86,7 +105,9 @@ int diverged_begin(struct gossip_node *node, struct author *author, const struct
             low = seq;
     }
     lower(node, author, low + 1);
-    return diverged_note(node, author, last);
+    if (low > 0 && low == author->stored.floor)
+        error = note_later_values(node, author, last->frame.hlc);
+    return error < 0 ? error : diverged_note(node, author, last);
 }
 
 /* This process has written the events itself, and no member is known to have them. They can be in

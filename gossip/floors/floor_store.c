@@ -413,6 +413,6 @@ void floor_check(const struct gossip_node *node, const struct sample *sample)
     assert((author->base != NULL) == (floor > 0 && node_keeps_events(node)));
     assert(author->base == NULL || (author->base->chain.seq == floor && node->floor.exists));
     assert(!node->reissue.has_diverged || floor_is_taking(&node->floor));
-    assert(author->diverged == 0 || (node->reissue.has_diverged && author->diverged > floor &&
-                                     members_is_self(node, author->stored.key)));
+    assert(author->diverged == 0 ||
+           (node->reissue.has_diverged && members_is_self(node, author->stored.key)));
 }

@@ -177,8 +177,8 @@ static int find_original(void *context, const struct gossip_record *record)
     return originals_note(branch->node, branch->lineage, event->seq, event->hash, &frame);
 }
 
-/* Notes the kept values of an author that its cut has taken away: those below our floor, or else
- * those above it, which came with a peer's floor. */
+/* Notes the kept values of an author that its cut or a floor takes away: those below our floor, or
+ * else those above it, which came with a peer's floor. */
 static int find_kept(struct gossip_node *node, const struct author *author, bool are_below,
                      struct lineage *lineage)
 {
@@ -187,7 +187,9 @@ static int find_kept(struct gossip_node *node, const struct author *author, bool
 
     lineage_set_pruned(lineage, true);
     while (result >= 0 && (result = kept_next(kept_of(node), NULL, &kept)) > 0) {
-        if (place_key(&kept.place)[0] != '\0' && author_is_contested(author, kept.excerpt.seq) &&
+        if (place_key(&kept.place)[0] != '\0' &&
+            (author_is_contested(author, kept.excerpt.seq) ||
+             (are_below && author->diverged != 0 && kept.excerpt.seq >= author->diverged)) &&
             (kept.excerpt.seq <= author->stored.floor) == are_below &&
             memcmp(kept.excerpt.author, author->stored.id, GOSSIP_ID_SIZE) == 0)
             result = originals_note(node, lineage, kept.excerpt.seq, kept.excerpt.hash,
