@@ -128,8 +128,7 @@ static const char *gap_sentence(enum gossip_gap gap)
     case GOSSIP_GAP_NONE:
         break;
     case GOSSIP_GAP_WAITING:
-        return "unless another peer brings them, this node will take its floor: wait; if "
-               "that lasts, see whether `gossip members` there shows this node as left";
+        return "unless another peer brings them, this node will take its floor: wait";
     case GOSSIP_GAP_TAKING:
         return "this node is taking its floor, with the values: wait";
     case GOSSIP_GAP_IGNORED:

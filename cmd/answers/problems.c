@@ -22,7 +22,9 @@ static const struct {
     [PROBLEM_EVICTED] = {"evicted",
                          "the cluster has evicted this node; ask whoever looks after the cluster"},
     [PROBLEM_ALONE] =
-        {"alone", "there should be other nodes, and none of them answers; look at `gossip peers`"},
+        {"alone",
+         "there should be other nodes, and none of them answers; look at `gossip peers`; if "
+         "`gossip members` at another node shows this one as left, `gossip remove` it there"},
     [PROBLEM_HELD] = {"held",
                       "events wait for others that no reachable node has; look at `gossip status`"},
     [PROBLEM_POISONOUS] = {"poisonous",

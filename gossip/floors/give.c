@@ -248,6 +248,29 @@ int give_page(struct gossip_node *node, const struct query *query, struct writer
     return page->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
 
+int give_departure(struct gossip_node *node, uint32_t number, struct writer *page)
+{
+    const struct author *author = node->authors.items[number];
+    struct page_author shown = {.key = author->stored.key, .epoch = author->stored.epoch};
+    struct writer excerpt = {0};
+    int error;
+
+    if (!node->floor.exists)
+        return GOSSIP_ERR_NOT_FOUND;
+    page_add(page, PAGE_VERSION, (const uint8_t[PAGE_VERSION_SIZE]){0}, PAGE_VERSION_SIZE);
+    if (author->stored.floor == author->stored.have) {
+        error = add_author(node, author, page);
+    } else {
+        error = proving_write(node, (struct gossip_dot){number, author->stored.have}, &excerpt);
+        if (error >= 0 && !excerpt_read(excerpt.data, excerpt.size, &shown.last))
+            error = GOSSIP_ERR_DAMAGED;
+        if (error >= 0)
+            page_add_author(page, &shown);
+    }
+    free(excerpt.data);
+    return error >= 0 && page->failed ? GOSSIP_ERR_NOMEM : error;
+}
+
 int give_roster(const struct gossip_node *node, struct writer *bytes, struct roster *roster)
 {
     size_t count = 0;

@@ -13,6 +13,10 @@
  * DAMAGED, IO, NOMEM. */
 int give_page(struct gossip_node *node, const struct query *query, struct writer *page);
 
+/* The only page for a member that has left: the last event of this author, which says so. Errors as
+ * of give_page(). */
+int give_departure(struct gossip_node *node, uint32_t author, struct writer *page);
+
 /* Writes the bytes of the floor's PAGE_ROSTER, and reads them into an empty roster. With too few
  * authors both stay empty. NOMEM. */
 int give_roster(const struct gossip_node *node, struct writer *bytes, struct roster *roster);

@@ -61,7 +61,7 @@ int departure_note(struct gossip_node *node, struct author *author, const struct
     uint32_t peer;
     int error;
 
-    if (!author->has_left && frame->kind != GOSSIP_EVENT_LEAVE)
+    if (author->told_left != 0 || (!author->has_left && frame->kind != GOSSIP_EVENT_LEAVE))
         return GOSSIP_OK;
     author->has_left = frame->kind == GOSSIP_EVENT_LEAVE;
     departure_review(node, author);
@@ -76,6 +76,39 @@ int departure_note(struct gossip_node *node, struct author *author, const struct
     return departure_save(&node->batch, author, dot.seq);
 }
 
+int departure_learn(struct gossip_node *node, struct author *author, uint64_t seq)
+{
+    struct gossip_dot dot = {author->stored.number, seq};
+    int error;
+
+    if (author->has_left)
+        return GOSSIP_OK;
+    author->has_left = true;
+    author->told_left = seq;
+    departure_review(node, author);
+    error = node_notice(node, GOSSIP_NOTICE_LEFT, NO_PEER, dot, 0);
+    return error < 0 ? error : departure_save(&node->batch, author, seq);
+}
+
+bool departure_is_told(const struct gossip_node *node)
+{
+    uint32_t number = node->has_left ? departure_find(node, node->identity->key) : NO_AUTHOR;
+
+    return number != NO_AUTHOR && node->authors.items[number]->told_left != 0;
+}
+
+struct gossip_dot departure_own(const struct gossip_node *node)
+{
+    uint32_t number = departure_find(node, node->identity->key);
+    const struct author *author;
+
+    if (number == NO_AUTHOR)
+        return (struct gossip_dot){number, 0};
+    author = node->authors.items[number];
+    return (struct gossip_dot){number,
+                               author->told_left != 0 ? author->told_left : author->stored.have};
+}
+
 bool departure_is_in(const struct gossip_meta_record *meta)
 {
     return strncmp(meta->name, prefix, sizeof(prefix) - 1) == 0 && meta->bytes != NULL &&
@@ -85,9 +118,12 @@ bool departure_is_in(const struct gossip_meta_record *meta)
 void departure_load(struct gossip_node *node, const struct gossip_meta_record *meta)
 {
     struct author *author = departure_is_in(meta) ? authors_get(&node->authors, meta->bytes) : NULL;
+    uint64_t seq = author == NULL ? 0 : get_fixed(meta->bytes + GOSSIP_ID_SIZE, 8);
 
-    if (author == NULL || author->stored.have != get_fixed(meta->bytes + GOSSIP_ID_SIZE, 8))
+    if (author == NULL || (seq != author->stored.have &&
+                           memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) != 0))
         return;
+    author->told_left = seq == author->stored.have ? 0 : seq;
     author->has_left = true;
     departure_review(node, author);
 }

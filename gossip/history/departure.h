@@ -10,11 +10,20 @@
 /* Call this after each event of author that is delivered. NOMEM. */
 int departure_note(struct gossip_node *node, struct author *author, const struct frame *frame);
 
+/* A member has proven that this own author has left. Its last event cannot be delivered here any
+ * more, because it or its causes are pruned. NOMEM. */
+int departure_learn(struct gossip_node *node, struct author *author, uint64_t seq);
+bool departure_is_told(
+    const struct gossip_node *node); /* Whether this node has left in that way. */
+
 /* Call this when an author with has_left was cut or loaded. */
 void departure_review(struct gossip_node *node, const struct author *author);
 
 /* The author whose last event says that key has left, or NO_AUTHOR. */
 uint32_t departure_find(const struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE]);
+
+/* The event by which this node has left; seq 0: it has not. */
+struct gossip_dot departure_own(const struct gossip_node *node);
 
 /* Saves the meta record that tells of such an event where the event is not stored. NOMEM. */
 int departure_save(struct batch *batch, const struct author *author, uint64_t seq);

@@ -104,10 +104,7 @@ uint32_t host_rights_of(const struct gossip *gossip, const uint8_t key[GOSSIP_KE
 
 struct gossip_dot host_departure(const struct gossip *gossip)
 {
-    uint32_t author = departure_find(gossip->node, gossip->node->identity->key);
-
-    return (struct gossip_dot){
-        author, author == NO_AUTHOR ? 0 : gossip_vclock_get(gossip_clock(gossip), author)};
+    return departure_own(gossip->node);
 }
 
 const char *host_name_of(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])

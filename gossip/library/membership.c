@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "gossip/base/options.h"
+#include "gossip/history/departure.h"
 #include "gossip/library/service.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
@@ -115,6 +116,10 @@ static int count_receipts(const struct gossip *gossip, struct gossip_dot dot, bo
 
     if (count < 0)
         return count;
+    /* A member has shown us this event. */
+    if (is_direct && departure_is_told(node) && dot.author == departure_own(node).author &&
+        dot.seq == departure_own(node).seq)
+        return 1;
     if (dot.seq == 0 || !gossip_vclock_covers_dot(&node->have, dot.author, dot.seq))
         return GOSSIP_ERR_NOT_FOUND;
     for (size_t i = 0; i < node->peers.count; i++) {

@@ -323,14 +323,11 @@ static bool is_refusal(int error)
 
 static int result_after_leaving(struct gossip_node *node, const struct gossip_input *input)
 {
-    uint32_t author = departure_find(node, node->identity->key);
-
     if (input->terms == NULL || !input->terms->leaves)
         return result(node, input->ticket, GOSSIP_ERR_LEFT, 0);
-    return batch_result(&node->batch, &(struct gossip_result){
-                                          .ticket = input->ticket,
-                                          .dot = {author, node->authors.items[author]->stored.have},
-                                          .repeated = true});
+    return batch_result(&node->batch, &(struct gossip_result){.ticket = input->ticket,
+                                                              .dot = departure_own(node),
+                                                              .repeated = true});
 }
 
 int publish_event(struct gossip_node *node, const struct gossip_input *input)

@@ -94,8 +94,9 @@ struct author {
     bool is_void;
     enum epoch_place epoch_place; /* UNKNOWN until somebody asks. */
 
-    struct base *base; /* NULL: its floor is 0, or this node keeps no events. */
-    bool has_left;     /* Its last stored event says so. */
+    struct base *base;  /* NULL: its floor is 0, or this node keeps no events. */
+    bool has_left;      /* Its last stored event says so, */
+    uint64_t told_left; /* or the own event with this seq, which only a member has shown. */
     /* It is ours, and from this seq on a peer's floor covers other events than we hold; 0: no. */
     uint64_t diverged;
     /* Since the process started. These outlast a node that is made again. */

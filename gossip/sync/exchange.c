@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "gossip/history/departure.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/revocations.h"
 #include "gossip/state/museum.h"
@@ -181,7 +182,7 @@ static int compare(struct gossip_node *node, uint32_t peer, const struct wire_di
 static bool is_settled(const struct gossip_node *node, const struct peer *peer)
 {
     return (peer->in_step && !revocations_lacks(node, peer)) || peer->has_left ||
-           gap_state(node, peer) == GOSSIP_GAP_FORKED;
+           departure_is_told(node) || gap_state(node, peer) == GOSSIP_GAP_FORKED;
 }
 
 static int note_step(struct gossip_node *node, struct peer *peer, const struct digest_roots *own,

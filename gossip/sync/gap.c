@@ -4,10 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/floors/proving.h"
 #include "gossip/floors/take.h"
 #include "gossip/format/roster.h"
+#include "gossip/history/departure.h"
 #include "gossip/members/absence.h"
+#include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/members.h"
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/audit.h"
@@ -64,6 +68,7 @@ static enum gossip_gap lack_state(const struct gossip_node *node, const struct p
     if (floor_is_taking(&node->floor) && node->gap != NULL && node->gap->fetch.peer == peer->number)
         return GOSSIP_GAP_TAKING;
     if (holdings->gap.state == GOSSIP_GAP_NONE || peer->state != GOSSIP_PEER_ALIVE ||
+        node->has_left ||
         (holdings->gap.seq == 0
              ? !holdings_differ_in_own(node, peer)
              : !authors_lack(&node->authors, holdings->gap.author, holdings->gap.seq)))
@@ -379,11 +384,37 @@ static bool read_version(struct gap *gap, struct reader *page)
     return memcmp(gap->version, item.bytes, item.size) == 0;
 }
 
+/* This node has left, and its store was set back since. Only its own seal can prove that. Returns
+ * NOT_FOUND if the item does, because no floor will follow. */
+static int read_departure(struct gossip_node *node, const struct page_item *item)
+{
+    struct page_author shown;
+    uint8_t id[GOSSIP_ID_SIZE];
+    uint32_t number;
+    int error = GOSSIP_OK;
+
+    if (!page_read_author(item, &shown) || !members_is_self(node, shown.key) ||
+        shown.last.seal == NULL || shown.last.frame.kind != GOSSIP_EVENT_LEAVE)
+        return GOSSIP_OK;
+    if (!proving_check(node, shown.key, shown.epoch, &shown.last))
+        return GOSSIP_ERR_FORGED;
+    author_id(node->crypto, shown.key, shown.epoch, id);
+    number = authors_find(&node->authors, id);
+    if (number == NO_AUTHOR)
+        error = cuts_add_author(node, shown.key, shown.epoch, &number);
+    if (error < 0 || node->authors.items[number]->stored.cut != 0)
+        return error;
+    error = departure_learn(node, node->authors.items[number], shown.last.seq);
+    return error < 0 ? error : GOSSIP_ERR_NOT_FOUND;
+}
+
 /* Returns 1 if the item has used up a budget. */
 static int read_item(struct gossip_node *node, struct gap *gap, const struct page_item *item)
 {
-    int error;
+    int error = item->kind == PAGE_AUTHOR ? read_departure(node, item) : GOSSIP_OK;
 
+    if (error < 0)
+        return error;
     if (gap->take->state == TAKE_AUTHORS && item->kind == PAGE_ROSTER)
         return roster_read(item->bytes, item->size, &gap->roster);
     if (gap->take->state == TAKE_AUTHORS)

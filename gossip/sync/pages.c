@@ -6,6 +6,7 @@
 
 #include "gossip/floors/give.h"
 #include "gossip/floors/prune.h"
+#include "gossip/history/departure.h"
 #include "gossip/members/holdings.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/flow.h"
@@ -254,9 +255,15 @@ static int write_page(struct gossip_node *node, const struct query *query,
     bool is_of_floor = !query_is_of_values(query);
     struct writer *page = &offered->page;
     size_t read = 0;
-    int error = is_of_floor && query->is_packed ? give_packed_page(node, query, page, &read)
-                                                : give_page(node, query, page);
+    const struct peer *peer = node->peers.items[offered->peer];
+    int error;
 
+    if (peer->has_left)
+        error = give_departure(node, departure_find(node, peer->certificate.key), page);
+    else if (is_of_floor && query->is_packed)
+        error = give_packed_page(node, query, page, &read);
+    else
+        error = give_page(node, query, page);
     serve_note_read(node, offered->peer,
                     (read > page->size ? read : page->size) +
                         (is_of_floor ? FLOOR_PAGE_COST : VALUES_PAGE_COST));
@@ -264,7 +271,7 @@ static int write_page(struct gossip_node *node, const struct query *query,
         page->size = 0;
         return error == GOSSIP_ERR_NOT_FOUND || error == GOSSIP_ERR_INDEXING ? GOSSIP_OK : error;
     }
-    if (is_of_floor && holdings_hold(node, node->peers.items[offered->peer]) != GOSSIP_HOLD_NONE)
+    if (is_of_floor && holdings_hold(node, peer) != GOSSIP_HOLD_NONE)
         prune_wait(node, node_periods(node, STILL_PERIODS));
     node->crypto->hash(offered->hash, &(struct gossip_piece){page->data, page->size}, 1);
     return GOSSIP_OK;
@@ -298,7 +305,7 @@ enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct
     if (message.failed ||
         !query_read(message.data + message.offset, message.size - message.offset, &query))
         return GOSSIP_DATAGRAM_MALFORMED;
-    if (node->peers.items[peer]->has_left)
+    if (node->peers.items[peer]->has_left && query.kind != QUERY_AUTHORS)
         return GOSSIP_DATAGRAM_REFUSED;
     if (!serve_may_answer(node) || !serve_may_read(node, peer))
         return GOSSIP_DATAGRAM_LIMITED;

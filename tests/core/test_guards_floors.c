@@ -1222,7 +1222,9 @@ GUARD(pages_go_only_to_members_that_ask_well)
     halt(2);
     prune_all_but(n1, 0);
     peer_of(n1, n2)->has_left = true;
+    ask[18] = QUERY_KEPT;
     assert_int_equal(tell(n2, n1, MESSAGE_PAGE_ASK, ask, sizeof(ask)), GOSSIP_DATAGRAM_REFUSED);
+    ask[18] = QUERY_AUTHORS;
     peer_of(n1, n2)->has_left = false;
     assert_int_equal(tell(n2, n1, MESSAGE_PAGE_ASK, ask, sizeof(ask)), GOSSIP_DATAGRAM_ACCEPTED);
     assert_true(peer_of(n1, n2)->read_bytes > 65536);

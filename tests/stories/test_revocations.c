@@ -19,6 +19,7 @@
 #include "cmd/sim/world/world_state.h"
 #include "gossip/base/bytes.h"
 #include "gossip/format/eviction.h"
+#include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/members.h"
@@ -367,6 +368,35 @@ static void left_node_reads_nothing_new(struct story *story)
     end(story);
 }
 
+/* In odd seeds the members still have the leaving, and have pruned only its cause. */
+static void restored_node_is_told_that_it_has_left(struct story *story)
+{
+    const struct gossip_retention keep = {.size = sizeof(keep), .keep_events = story->seed % 2};
+    struct gossip_pruned pruned = {.size = sizeof(pruned)};
+    struct world *world = begin(story, 2);
+    struct gossip *gossip;
+
+    story_back_up(world, LOST);
+    story_tells(world, OPERATOR, "seen");
+    story_meet(world);
+    assert_true(world_leave(world, LOST));
+    world_run(world, STORY_MINUTE_MS);
+    world_stop(world, LOST);
+    assert_int_equal(world_prune(world, OPERATOR, &keep, &pruned), GOSSIP_OK);
+    assert_int_equal(pruned.events, 4 - keep.keep_events);
+    assert_true(world_restore(world, LOST));
+    world_start(world, LOST);
+    world_run(world, STORY_MINUTE_MS);
+    world_stop(world, OPERATOR);
+    restart(world, LOST);
+    gossip = world_gossip(world, LOST);
+    assert_int_equal(story_try_put(world, LOST, "too late", NULL), GOSSIP_ERR_LEFT);
+    assert_int_equal(story_have(world, LOST, OPERATOR), 1);
+    assert_int_equal(host_departure(gossip).seq, 2);
+    assert_int_equal(gossip_received_directly_by(gossip, host_departure(gossip)), 1);
+    end(story);
+}
+
 /* ---- The right to remove. ---- */
 
 static void small_right(struct story *story)
@@ -571,6 +601,7 @@ LONG_STORY(new_member_has_confirmed_nothing, 1)
 LONG_STORY(no_key_lifts_its_own_expiry, 1)
 LONG_STORY(two_renewals_raise_alarm, 2)
 STORY_OF_DISKS(left_node_reads_nothing_new)
+STORY_OF_DISKS(restored_node_is_told_that_it_has_left)
 LONG_STORY(small_right, 1)
 LONG_STORY(floor_with_made_up_authors, 2)
 STORY_OF_DISKS(thief_after_the_wait)
@@ -587,6 +618,7 @@ int main(int argc, char **argv)
         STORY_TEST(no_key_lifts_its_own_expiry),
         STORY_TEST(two_renewals_raise_alarm),
         STORY_TEST(left_node_reads_nothing_new),
+        STORY_TEST(restored_node_is_told_that_it_has_left),
         STORY_TEST(small_right),
         STORY_TEST(floor_with_made_up_authors),
         STORY_TEST(thief_after_the_wait),

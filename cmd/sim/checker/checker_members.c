@@ -267,6 +267,22 @@ static void check_received(struct checker *checker, unsigned number, struct goss
     checker_received(checker, number, dot, (uint64_t)gossip_received_by(gossip, dot));
 }
 
+/* A node that has lost its own leaving may have it proven by a member. */
+static bool may_be_told(const struct checker *checker, unsigned number, const uint8_t *key)
+{
+    const struct node_record *node = &checker->nodes[number];
+
+    for (size_t i = 0; i < checker->history.event_count; i++) {
+        const struct history_event *event = &checker->history.events[i];
+
+        if (event->kind == GOSSIP_EVENT_LEAVE && event->is_spread &&
+            checker_is_own(checker, number, event->author) &&
+            counts_get(&node->cuts, event->author) == 0)
+            return memcmp(key, node->identity->key, GOSSIP_KEY_SIZE) == 0;
+    }
+    return false;
+}
+
 void checker_ask_members(struct checker *checker, unsigned number, struct gossip *gossip)
 {
     struct gossip_member member = {.size = sizeof(member)};
@@ -276,7 +292,8 @@ void checker_ask_members(struct checker *checker, unsigned number, struct gossip
     for (size_t i = 0; gossip_member_get(gossip, i, &member) == GOSSIP_OK; i++) {
         checker->stats.checks++;
         if (member.state != GOSSIP_MEMBER_EVICTED &&
-            (member.state == GOSSIP_MEMBER_LEFT) != has_left(checker, number, member.key))
+            (member.state == GOSSIP_MEMBER_LEFT) != has_left(checker, number, member.key) &&
+            !(member.state == GOSSIP_MEMBER_LEFT && may_be_told(checker, number, member.key)))
             checker_report(checker, INVARIANT_RETENTION, "n%u is wrong about whether %s has left",
                            number + 1, member.name);
     }
