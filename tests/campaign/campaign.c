@@ -9,23 +9,22 @@
 #include "cmd/base/allocate.h"
 #include "cmd/sim/world/world_state.h"
 #include "gossip/base/splitmix.h"
-#include "gossip/history/departure.h"
 #include "gossip/library/service.h"
 #include "tests/campaign/campaign_health.h"
+#include "tests/campaign/campaign_programs.h"
+#include "tests/campaign/campaign_state.h"
 #include "tests/campaign/campaign_writers.h"
 
 enum {
-    SECOND_MS = 1000,
     FETCHED_BYTES_A_MILLISECOND = 16,
     /* How long nodes take to slow down after they agree. An address where no node answers any more
      * gets ten hellos in this time. */
     SETTLE_MS = 310 * SECOND_MS,
     /* A node asks every other node once before it slows down. */
     SETTLE_NODE_MS = 20 * SECOND_MS,
-    /* After that, for so long, there must be no commit and little traffic. */
-    IDLE_MS = 120 * SECOND_MS,
     /* A node asks a peer every five minutes whether it has found values. */
     AUDITS_MS = 900 * SECOND_MS,
+    AUDIT_STEP_MS = 120 * SECOND_MS,
     /* How often nodes that have ended are started again. More ends are not explained by clones. */
     ENDS_MAX = 16,
     /* How often the rogue acts while the others come to agree. */
@@ -34,20 +33,6 @@ enum {
      * hours, use about a quarter of it. */
     BUDGET_STEPS = 6000000,
     BUDGET_DATAGRAMS = 5000000,
-};
-
-struct campaign {
-    const struct plan *plan;
-    struct world *world;
-    struct splitmix lots; /* For payloads. */
-    struct writers *writers;
-    struct world_wrongs wrongs;
-    uint64_t published; /* Publications that nodes have accepted. */
-    uint64_t published_bytes;
-    struct campaign_coverage coverage;
-    uint8_t *payload;
-    size_t payload_capacity;
-    bool is_apart; /* The nodes will never agree, and the checker excuses that. */
 };
 
 /* Payloads differ, and some look like something else. */
@@ -91,15 +76,6 @@ static void storm(struct world *world, const struct action *action)
         world_run(world, action->size);
     }
     world_start(world, action->node);
-}
-
-/* Lets a new node prune as the plan says, and returns it. UINT_MAX is allowed. */
-static unsigned set_retention(const struct campaign *campaign, unsigned node)
-{
-    if (node != UINT_MAX && campaign->plan->retention.size > 0)
-        world_keep(campaign->world, node, &campaign->plan->retention,
-                   campaign->plan->prune_every_ms);
-    return node;
 }
 
 static void retire_if_left(struct world *world, unsigned node)
@@ -186,7 +162,7 @@ static void perform(struct campaign *campaign, const struct action *action)
         world_slow_disk(world, node, (uint32_t)action->number);
         break;
     case ACTION_ADD:
-        set_retention(campaign, world_add(world));
+        operator_add(campaign, node);
         break;
     case ACTION_MOVE:
         world_stop(world, node);
@@ -250,7 +226,7 @@ static void perform(struct campaign *campaign, const struct action *action)
         unsigned clone;
 
         world_stop(world, node);
-        clone = set_retention(campaign, world_clone(world, node));
+        clone = operator_set_up(campaign, world_clone(world, node));
         world_start(world, node);
         if (clone != UINT_MAX) {
             world_run(world, action->number);
@@ -258,9 +234,46 @@ static void perform(struct campaign *campaign, const struct action *action)
         }
         break;
     }
+    case ACTION_REGISTER:
+        writers_register(campaign->writers, node, action->number);
+        break;
+    case ACTION_VIEW:
+        programs_view(campaign->programs, node, action->number);
+        break;
+    case ACTION_READ:
+        programs_read(campaign->programs, node, action->number);
+        break;
+    case ACTION_INVITE:
+        operator_invite(campaign, node, (unsigned)action->number);
+        break;
+    case ACTION_NAT:
+        world_set_nat(world, node, (uint32_t)action->number);
+        break;
+    case ACTION_RELOCATE:
+        world_relocate(world, node);
+        break;
+    case ACTION_RENEW_NODE:
+        campaign->coverage.node_keys += operator_renew_node(campaign, node);
+        break;
+    case ACTION_RENEW_CLUSTER:
+        campaign->coverage.cluster_keys += world_renew(world, node);
+        break;
+    case ACTION_BACKUP_STORE:
+        world_back_up_store(world, node);
+        break;
+    case ACTION_RESTORE_STORE:
+        world_stop(world, node);
+        world_restore_store(world, node);
+        break;
+    case ACTION_REBOOT:
+        world_reboot(world, node);
+        break;
     case ACTIONS:
         break;
     }
+    if (world->nodes[node].disk_is != CHECKER_AS_IT_WAS)
+        campaign->nodes[node].is_complete = false;
+    living_note(campaign, action);
 }
 
 /* Starts all nodes that have ended, as their users would. A clone that has stopped is put away
@@ -299,7 +312,6 @@ static void end_faults(struct world *world)
     }
     world_put_copies_away(world);
     start_all(world);
-    world_tell_evictions(world);
 }
 
 /* Slows the rogue down, and leaves it only these kinds of acts; 0: it is silent. */
@@ -326,15 +338,6 @@ static size_t nodes_up(struct world *world, unsigned *nodes)
         if (world_takes_part(world, i))
             nodes[count++] = i;
     }
-    return count;
-}
-
-static unsigned count_up(const struct world *world)
-{
-    unsigned count = 0;
-
-    for (unsigned i = 0; i < world_nodes(world); i++)
-        count += world_takes_part(world, i);
     return count;
 }
 
@@ -390,6 +393,8 @@ static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
     checker_disagreement(world_checker(world), nodes, count, lines, sizeof(lines));
     campaign->is_apart = checker_excuse_apart(world_checker(world), nodes, count,
                                               count_lasting_gaps(world, nodes, count) >= 2);
+    if (!campaign->is_apart)
+        return_require_told(world);
     if (campaign->is_apart)
         world_narrate(world, "nodes stay apart%s", lines);
     else
@@ -398,37 +403,6 @@ static void report_disagreement(struct campaign *campaign, uint64_t waited_ms)
                        waited_ms / 1000, count,
                        lines[0] != '\0' ? lines : "\n  all hold all events, and do not know it");
     free(nodes);
-}
-
-/* Two things can be too large for a limit: a floor beside the old values, and events behind a fork
- * or a cut, which nobody can confirm. The node says so, and its operator raises the limit. Returns
- * whether that was done now; it is done at most once. */
-static bool raise_limit(struct campaign *campaign)
-{
-    struct world *world = campaign->world;
-    struct checker_stats stats;
-    bool is_told = false;
-
-    if (campaign->plan->options.store_max == 0 || campaign->coverage.limits_raised > 0)
-        return false;
-    checker_stats(world_checker(world), &stats);
-    for (unsigned i = 0; i < world_nodes(world) && !is_told; i++) {
-        struct gossip_floor floor = {.size = sizeof(floor)};
-        struct gossip_room room = {.size = sizeof(room)};
-
-        if (world_takes_part(world, i) && gossip_room(world_gossip(world, i), &room) == GOSSIP_OK &&
-            gossip_floor(world_gossip(world, i), &floor) == GOSSIP_OK)
-            is_told =
-                floor.gap == GOSSIP_GAP_UNSAVED || (room.is_full && stats.forks + stats.cuts > 0);
-    }
-    if (!is_told)
-        return false;
-    campaign->coverage.limits_raised++;
-    world_raise_limit(world, 4);
-    for (unsigned i = 0; i < world_nodes(world); i++)
-        world_stop(world, i);
-    start_all(world);
-    return true;
 }
 
 /* All nodes must agree within the plan's time and one second more for every 16 KiB of events,
@@ -451,7 +425,7 @@ static void require_agreement(struct campaign *campaign)
     }
     if (world_is_sound(campaign->world) &&
         (!world_is_all_up(campaign->world) || !world_in_step(campaign->world))) {
-        if (raise_limit(campaign))
+        if (operator_mend_layout(campaign) || operator_take_step(campaign))
             require_agreement(campaign);
         else
             report_disagreement(campaign, bound_ms);
@@ -460,24 +434,6 @@ static void require_agreement(struct campaign *campaign)
     took = world_now(campaign->world) - began;
     if (took > campaign->coverage.converged_ms_max)
         campaign->coverage.converged_ms_max = took;
-}
-
-/* Without the saves of how long members are away. */
-static uint64_t commits(struct world *world)
-{
-    struct world_stats done;
-    uint64_t sum = 0;
-
-    for (unsigned i = 0; i < world_nodes(world); i++) {
-        struct gossip_stats stats;
-
-        if (world_state(world, i) != WORLD_UP)
-            continue;
-        gossip_stats(world_gossip(world, i), &stats);
-        sum += stats.commits;
-    }
-    world_stats(world, &done);
-    return sum - done.absence_saves;
 }
 
 static bool is_somebody_down(struct world *world)
@@ -499,61 +455,30 @@ static void settle(struct campaign *campaign, uint64_t ms)
     require_up(world);
 }
 
-/* In an idle cluster, nodes must save nothing, and send little more than signs of life. */
 static void require_quiet(struct campaign *campaign)
 {
-    struct world *world = campaign->world;
-    struct virtual_network_stats before;
-    struct virtual_network_stats after;
-    uint64_t commits_before;
-    uint64_t nodes = count_up(world);
-    /* Each node asks up to three peers every 30 s, as many again if it has not slowed down yet, and
-     * the peer that it watches every 20 s. Every question has an answer. */
-    uint64_t allowed = nodes * (IDLE_MS / 30000 * 3 * 2 + IDLE_MS / 20000) * 2;
-    /* Each node also asks at least one peer every 33 s. */
-    uint64_t needed = nodes > 1 ? nodes * (IDLE_MS / 33000) * 2 : 0;
+    uint64_t nodes = world_members_up(campaign->world);
 
-    /* With a limit of absence of seconds, both sides of an exchange can ask for a receipt. */
-    if (campaign->plan->options.absent_ms > 0)
-        allowed *= 3;
     settle(campaign, 5 * SECOND_MS); /* Disks that were full have room again, so */
-    world_tell_evictions(world);     /* all nodes can now be told of all evictions. */
-    settle(campaign, SETTLE_MS + nodes * SETTLE_NODE_MS);
-    commits_before = commits(world);
-    virtual_network_stats(world_network(world), &before);
-    world_run(world, IDLE_MS);
-    virtual_network_stats(world_network(world), &after);
-    if (commits(world) != commits_before)
-        checker_report(world_checker(world), INVARIANT_AGREEMENT,
-                       "in %d s without an event there were %" PRIu64 " commits", IDLE_MS / 1000,
-                       commits(world) - commits_before);
-    if (after.sent - before.sent < needed)
-        checker_report(world_checker(world), INVARIANT_AGREEMENT,
-                       "in %d s %" PRIu64 " nodes gave only %" PRIu64 " signs of life; %" PRIu64
-                       " are needed",
-                       IDLE_MS / 1000, nodes, after.sent - before.sent, needed);
-    if (after.sent - before.sent > allowed)
-        checker_report(world_checker(world), INVARIANT_AGREEMENT,
-                       "in %d s without an event %" PRIu64 " nodes sent %" PRIu64
-                       " datagrams; %" PRIu64 " are allowed",
-                       IDLE_MS / 1000, nodes, after.sent - before.sent, allowed);
+    operator_repeat(campaign);       /* all nodes can now be told of all evictions. */
+    do
+        settle(campaign, SETTLE_MS + nodes * SETTLE_NODE_MS);
+    while (campaign->plan->is_joint && world_is_sound(campaign->world) &&
+           operator_take_step(campaign));
+    traffic_require_idle(campaign);
 }
 
-/* Whether a member has pruned the event by which node left. A node that was restored from before
- * that cannot get the event again, and as one that has left it must get no floor. */
-static bool is_leaving_pruned(struct world *world, unsigned node)
+/* The excuse waives only their agreement. They must wait quietly, and agree after the step that
+ * their status names. */
+static void reunite(struct campaign *campaign)
 {
-    for (unsigned i = 0; i < world_nodes(world); i++) {
-        const struct gossip_node *other =
-            world_takes_part(world, i) ? world_gossip(world, i)->node : NULL;
-        uint32_t number =
-            other == NULL ? NO_AUTHOR : departure_find(other, world_identity(world, node)->key);
-
-        if (number != NO_AUTHOR &&
-            other->authors.items[number]->stored.floor == other->authors.items[number]->stored.have)
-            return true;
-    }
-    return false;
+    require_quiet(campaign);
+    campaign->is_apart = false;
+    operator_choose_side(campaign);
+    require_agreement(campaign);
+    if (campaign->is_apart)
+        checker_report(world_checker(campaign->world), INVARIANT_RETURN,
+                       "nodes stay apart after one side of the fork is removed");
 }
 
 /* A node that was just started may still be about to leave, or to learn that it has left. */
@@ -562,11 +487,9 @@ static void retire_all_left(struct campaign *campaign)
     if (campaign->coverage.actions[ACTION_LEAVE] == 0)
         return;
     world_run(campaign->world, 20 * SECOND_MS);
-    for (unsigned i = 0; i < world_nodes(campaign->world); i++) {
+    for (unsigned i = 0; i < world_nodes(campaign->world); i++)
         retire_if_left(campaign->world, i);
-        if (!world_is_retired(campaign->world, i) && is_leaving_pruned(campaign->world, i))
-            world_retire(campaign->world, i);
-    }
+    operator_mend_layout(campaign);
 }
 
 /* The checker excuses some values that are missing below floors, but they must be missing
@@ -575,12 +498,13 @@ static void require_same_values(struct campaign *campaign)
 {
     struct world *world = campaign->world;
 
-    for (uint64_t ms = 0; world_is_sound(world) && !world_values_agree(world); ms += IDLE_MS) {
+    for (uint64_t ms = 0; world_is_sound(world) && !world_values_agree(world);
+         ms += AUDIT_STEP_MS) {
         if (ms >= AUDITS_MS)
             checker_report(world_checker(world), INVARIANT_VALUES,
                            "nodes in step still show different values after %d s",
                            AUDITS_MS / SECOND_MS);
-        world_run(world, IDLE_MS);
+        world_run(world, AUDIT_STEP_MS);
     }
 }
 
@@ -663,7 +587,10 @@ static void add_late_joiner(struct campaign *campaign)
     while (first + 1 < world_nodes(world) && !world_takes_part(world, first))
         first++;
     virtual_network_set_default(world_network(world), &bad);
-    joiner = set_retention(campaign, world_add(world));
+    joiner = campaign->plan->is_joint ? operator_invite(campaign, first, 0)
+                                      : operator_add(campaign, first);
+    if (joiner != UINT_MAX)
+        campaign->layout.parents[joiner] = first;
     for (unsigned i = 0; i < joiner && joiner != UINT_MAX && campaign->plan->joins_first_only;
          i++) {
         if (i == first)
@@ -736,6 +663,57 @@ static void sum_up(struct campaign *campaign)
     }
 }
 
+static void judge_end(struct campaign *campaign)
+{
+    const struct plan *plan = campaign->plan;
+    struct world *world = campaign->world;
+
+    campaign->is_calm = true;
+    campaign->calm_ms = campaign->steady_ms = world_now(world);
+    for (unsigned i = 0; i < world_nodes(world); i++)
+        campaign->nodes[i].steady_ms = world_now(world);
+    programs_close(campaign->programs);
+    end_faults(world);
+    operator_repeat(campaign);
+    operator_mend_layout(campaign);
+    calm_wrongs(campaign, ~(1u << WRONG_EVENTS | 1u << WRONG_EPOCHS));
+    retire_all_left(campaign);
+    require_agreement(campaign);
+    retire_all_left(campaign);
+    calm_wrongs(campaign, 0);
+    if (world_is_sound(world) && campaign->is_apart)
+        reunite(campaign);
+    if (world_is_sound(world))
+        require_quiet(campaign);
+    health_require_sound(world);
+    return_require(campaign);
+    if (world_is_sound(world))
+        require_reissues(campaign);
+    if (world_is_sound(world) && plan->is_joint)
+        programs_require_all(campaign->programs);
+    if (world_is_sound(world) && plan->late_joiner)
+        add_late_joiner(campaign);
+    if (world_is_sound(world) && campaign->is_apart)
+        reunite(campaign);
+    if (plan->retention.size > 0)
+        require_same_values(campaign);
+    if (world_is_sound(world) && plan->options.keys > 0)
+        world_read_all(world);
+    if (world_is_sound(world) && plan->options.keys > 0)
+        world_judge_finality(world);
+    world_examine(world);
+    if (plan->options.restorable && !plan->is_joint)
+        require_no_excuse(world);
+    if (world_is_sound(world))
+        require_same_logs(campaign);
+}
+
+static void observe(void *context, unsigned node)
+{
+    ready_judge(context, node);
+    living_judge_removals(context, node);
+}
+
 void campaign_run(const struct plan *plan, world_narrator *narrator, void *context,
                   struct campaign_result *ret_result)
 {
@@ -751,6 +729,14 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
     world = world_create(&options);
     campaign.world = world;
     campaign.writers = writers_create(plan, world);
+    campaign.programs = programs_create(world);
+    campaign.nodes = room_new(world->options.nodes_max * sizeof(*campaign.nodes));
+    campaign.layout = layout_make(plan->layout, world->options.nodes_max);
+    world_set_tap(world, traffic_pass, &campaign);
+    if (plan->is_joint) {
+        world_set_observer(world, observe, &campaign);
+        world_set_application(world, living_judge_event, &campaign);
+    }
     world_set_narrator(world, narrator, context);
     virtual_network_set_default(world_network(world), &plan->links);
     for (size_t i = 0; i < plan->action_count; i++) {
@@ -758,7 +744,7 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
             perform(&campaign, &plan->actions[i]);
     }
     for (unsigned i = 0; i < options.nodes; i++)
-        world_start(world, set_retention(&campaign, i));
+        world_start(world, operator_set_up(&campaign, i));
     for (size_t i = 0; i < plan->action_count && world_is_sound(world); i++) {
         const struct action *action = &plan->actions[i];
 
@@ -771,38 +757,19 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
     }
     if (world_now(world) < plan->wild_ms)
         health_run(world, plan->wild_ms - world_now(world));
-    end_faults(world);
-    calm_wrongs(&campaign, ~(1u << WRONG_EVENTS | 1u << WRONG_EPOCHS));
-    retire_all_left(&campaign);
-    require_agreement(&campaign);
-    retire_all_left(&campaign);
-    calm_wrongs(&campaign, 0);
-    if (world_is_sound(world) && !campaign.is_apart)
-        require_quiet(&campaign);
-    if (!campaign.is_apart)
-        health_require_sound(world);
-    if (world_is_sound(world) && !campaign.is_apart)
-        require_reissues(&campaign);
-    if (world_is_sound(world) && !campaign.is_apart && plan->late_joiner)
-        add_late_joiner(&campaign);
-    if (plan->retention.size > 0 && !campaign.is_apart)
-        require_same_values(&campaign);
-    if (world_is_sound(world) && options.keys > 0)
-        world_read_all(world);
-    if (world_is_sound(world) && options.keys > 0 && !campaign.is_apart)
-        world_judge_finality(world);
-    world_examine(world);
-    if (options.restorable)
-        require_no_excuse(world);
-    if (world_is_sound(world))
-        require_same_logs(&campaign);
+    judge_end(&campaign);
 
     sum_up(&campaign);
     ret_result->violation = *world_violation(world);
     ret_result->trace = world_trace(world);
     ret_result->coverage = campaign.coverage;
     writers_destroy(campaign.writers);
+    programs_destroy(campaign.programs);
+    for (unsigned i = 0; i < world_nodes(world); i++)
+        ready_clear(&campaign, i);
     world_destroy(world);
+    free(campaign.nodes);
+    free(campaign.layout.parents);
     free(campaign.payload);
 }
 
@@ -901,7 +868,17 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
         snprintf(name, sizeof(name), "excused: %s", checker_excuse_name(i));
         COUNT(excused[i], name);
     }
-    COUNT(limits_raised, "excused: a limit had to be raised");
+    for (enum operator_step i = 0; i < OPERATOR_STEPS; i++) {
+        snprintf(name, sizeof(name), "step: %s", operator_step_name(i));
+        COUNT(steps[i], name);
+    }
+    COUNT(invited, "joint: guests invited");
+    COUNT(expired, "joint: members expired");
+    COUNT(expiries, "joint: expiries shown");
+    COUNT(ready, "joint: processes got ready");
+    COUNT(node_keys, "joint: node keys renewed");
+    COUNT(cluster_keys, "joint: cluster keys renewed");
+    COUNT(network.lost_at_nats, "joint: lost at NATs");
     COUNT(excused_runs, "seeds with an excuse");
     COUNT(checker.forks_past_strangers, "forks past forgotten members");
     COUNT(checker.finals, "puts judged at the end");

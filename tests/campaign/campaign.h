@@ -7,6 +7,18 @@
 
 #include "tests/campaign/plan.h"
 
+/* What a node's status can ask of its operator. */
+enum operator_step {
+    STEP_RAISE_LIMIT,
+    STEP_ADMIT,
+    STEP_DISMISS,
+    STEP_REMOVE_LEFT,
+    STEP_CHOOSE_SIDE,
+    OPERATOR_STEPS,
+};
+
+const char *operator_step_name(enum operator_step step);
+
 /* The counts of one run, or the sum of many. */
 struct campaign_coverage {
     uint64_t runs;
@@ -23,8 +35,14 @@ struct campaign_coverage {
     struct virtual_disk_stats disk;
     struct checker_stats checker;
     uint64_t excused[EXCUSES]; /* Runs that have met each limit, */
-    uint64_t limits_raised;
-    uint64_t excused_runs; /* and any of them. */
+    uint64_t excused_runs;     /* and any of them. */
+    uint64_t steps[OPERATOR_STEPS];
+    uint64_t invited;
+    uint64_t expired;  /* Members. */
+    uint64_t expiries; /* Of values, as nodes have shown them. */
+    uint64_t ready;    /* Processes. */
+    uint64_t node_keys;
+    uint64_t cluster_keys;
 };
 
 struct campaign_result {

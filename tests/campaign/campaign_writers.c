@@ -15,6 +15,7 @@ struct writers {
     const struct plan *plan;
     struct world *world;
     struct splitmix lots;
+    unsigned expiring; /* Puts so far. Each has another ttl. */
     struct tokens cursors;
     struct tokens contexts[]; /* By key. */
 };
@@ -42,6 +43,12 @@ void writers_destroy(struct writers *writers)
 static unsigned below(struct writers *writers, unsigned bound)
 {
     return (unsigned)splitmix_below(&writers->lots, bound);
+}
+
+/* Draws no number for a plan without the feature. */
+static bool happens(struct writers *writers, unsigned percent)
+{
+    return percent > 0 && below(writers, 100) < percent;
 }
 
 /* Takes text over, and returns it. */
@@ -136,7 +143,24 @@ bool writers_publish(struct writers *writers, unsigned node, const void *payload
         publication.deletes = below(writers, 5) == 0;
         if (publication.deletes)
             publication.data_size = 0;
+        else if (happens(writers, writers->plan->ttl_percent))
+            publication.ttl_ms = 1000 * below(writers, 100) + ++writers->expiring;
     }
+    if (happens(writers, writers->plan->received_percent))
+        publication.received_by = 1 + below(writers, 2);
     publication.seen = draw_cursor(writers, node);
     return world_publish_with(writers->world, node, &publication);
+}
+
+void writers_register(struct writers *writers, unsigned node, uint64_t ttl_ms)
+{
+    char name[GOSSIP_VALUE_KEY_MAX + 1];
+    const struct gossip_publication put = {.size = sizeof(put),
+                                           .key =
+                                               world_key(writers->plan->options.keys + node, name),
+                                           .data = "up",
+                                           .data_size = 2,
+                                           .ttl_ms = ttl_ms};
+
+    world_publish_with(writers->world, node, &put);
 }

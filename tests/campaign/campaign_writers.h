@@ -19,4 +19,7 @@ void writers_begin(struct writers *writers, const struct action *action);
 /* Like world_publish(). */
 bool writers_publish(struct writers *writers, unsigned node, const void *payload, size_t size);
 
+/* Puts a key that only this node writes, always with the same value. */
+void writers_register(struct writers *writers, unsigned node, uint64_t ttl_ms);
+
 #endif

@@ -71,6 +71,17 @@ static const char *const names[ACTIONS] = {
     [ACTION_RETIRE] = "retire",
     [ACTION_DIE] = "die",
     [ACTION_REMOVE] = "remove",
+    [ACTION_REGISTER] = "register",
+    [ACTION_VIEW] = "view",
+    [ACTION_READ] = "read",
+    [ACTION_INVITE] = "invite",
+    [ACTION_NAT] = "nat",
+    [ACTION_RELOCATE] = "relocate",
+    [ACTION_RENEW_NODE] = "renew-node",
+    [ACTION_RENEW_CLUSTER] = "renew-cluster",
+    [ACTION_BACKUP_STORE] = "backup-store",
+    [ACTION_RESTORE_STORE] = "restore-store",
+    [ACTION_REBOOT] = "reboot",
 };
 
 const char *action_name(enum action_kind kind)
@@ -201,6 +212,13 @@ void action_text(const struct action *action, char *ret_text, size_t size)
         plan_retention_text(&action->retention, detail + used, sizeof(detail) - used);
         break;
     }
+    case ACTION_REGISTER:
+    case ACTION_VIEW:
+    case ACTION_READ:
+    case ACTION_INVITE:
+    case ACTION_NAT:
+        snprintf(detail, sizeof(detail), "n%u, %" PRIu64, node, action->number);
+        break;
     case ACTION_RING:
     case ACTION_HEAL:
     case ACTION_ADD:
@@ -222,6 +240,12 @@ void action_text(const struct action *action, char *ret_text, size_t size)
     case ACTION_LEAVE:
     case ACTION_RETIRE:
     case ACTION_DIE:
+    case ACTION_RELOCATE:
+    case ACTION_RENEW_NODE:
+    case ACTION_RENEW_CLUSTER:
+    case ACTION_BACKUP_STORE:
+    case ACTION_RESTORE_STORE:
+    case ACTION_REBOOT:
         snprintf(detail, sizeof(detail), "n%u", node);
         break;
     }
@@ -517,28 +541,7 @@ static void draw_action(struct drawing *drawing, uint64_t at_ms, uint64_t *event
         action.number = skewed(drawing, 1000);
         add_later(drawing, &action, ACTION_SLOW_DISK, lasting, 0);
         break;
-    case ACTION_ISOLATE: /* Other functions draw these. */
-    case ACTION_REJOIN:
-    case ACTION_BACKUP:
-    case ACTION_RESTORE:
-    case ACTION_RESTORE_DATABASE:
-    case ACTION_COPY_BACK:
-    case ACTION_COPY_OVER:
-    case ACTION_CLONE:
-    case ACTION_FLIP:
-    case ACTION_EVICT:
-    case ACTION_WRONG:
-    case ACTION_PRUNE:
-    case ACTION_KEEP:
-    case ACTION_LEAVE:
-    case ACTION_RETIRE:
-    case ACTION_DIE:
-    case ACTION_REMOVE:
-    case ACTION_HEAL:
-    case ACTION_ADD:
-    case ACTION_START:
-    case ACTION_RESUME:
-    case ACTIONS:
+    default: /* It needs nothing more, or other functions draw it. */
         break;
     }
     plan_add(drawing->plan, &action);

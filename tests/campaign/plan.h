@@ -6,6 +6,7 @@
 #ifndef GOSSIP_LAB_PLAN_H
 #define GOSSIP_LAB_PLAN_H
 
+#include "tests/campaign/layout.h"
 #include "tests/campaign/rogue.h"
 
 enum action_kind {
@@ -48,6 +49,18 @@ enum action_kind {
     ACTION_RETIRE, /* node stops for good if it has left. */
     ACTION_DIE,    /* node ends for good. */
     ACTION_REMOVE, /* node is removed by other; if that cannot do it now, after the faults. */
+    /* Only joint plans have the rest. */
+    ACTION_REGISTER,      /* node puts the key of its own service, with a ttl of number ms. */
+    ACTION_VIEW,          /* The program at node takes up to number changes, */
+    ACTION_READ,          /* or events. */
+    ACTION_INVITE,        /* node invites a new one; number has its rights. */
+    ACTION_NAT,           /* node is behind a new NAT that forgets after number ms. */
+    ACTION_RELOCATE,      /* node gets another address while it runs, and its name follows. */
+    ACTION_RENEW_NODE,    /* node stops, gets a new key, and starts. */
+    ACTION_RENEW_CLUSTER, /* node renews the cluster's key. */
+    ACTION_BACKUP_STORE,  /* `gossip backup` at node. */
+    ACTION_RESTORE_STORE, /* node stops for `gossip restore`. */
+    ACTION_REBOOT,        /* node stops, and its machine boots. */
     ACTIONS,
 };
 
@@ -86,6 +99,10 @@ struct plan {
     unsigned keyed_percent; /* With options.keys: how many publications are puts or deletes. */
     struct gossip_retention retention; /* All nodes prune by it at first; size 0: none does. */
     uint64_t prune_every_ms;
+    enum layout_kind layout;
+    bool is_joint; /* Nodes run as `gossip node` with plan_settings(), and join their parents. */
+    unsigned ttl_percent;      /* How many puts expire, */
+    unsigned received_percent; /* and how many publications wait for members. */
     bool late_joiner; /* At the end a node joins over bad links, and must come to the same state. */
     bool joins_first_only; /* It can reach only the first node, and all others must still learn of
                               it. */
@@ -110,6 +127,13 @@ struct plan_faults {
 void plan_draw(struct plan *plan, uint64_t seed, const struct plan_faults *faults);
 void plan_clear(struct plan *plan);
 
+/* Draws a plan in which all features meet. The last of each so many seeds has up to 100 nodes. */
+enum { PLAN_LARGE_EVERY = 250 };
+void plan_draw_joint(struct plan *plan, uint64_t seed);
+
+/* Adds the lines that all nodes of a joint plan have in their configuration files. */
+void plan_settings(const struct plan *plan, struct text *ret_lines);
+
 /* The part of plan_draw() for plan_faults.retention. It leaves the actions unsorted. */
 void plan_draw_retention(struct plan *plan, uint64_t seed);
 
@@ -121,7 +145,7 @@ void plan_restorable(struct plan *plan, uint64_t seed);
 /* Gives all stores the least limit, and adds more events than they can hold. */
 void plan_small_disks(struct plan *plan, uint64_t seed);
 
-/* Lets only some nodes hear each other while faults last, makes links slow or narrow, and lets the
+/* Lets only some nodes hear each other, makes links slow or narrow, and lets the
  * rogue ack falsely. */
 void plan_layouts(struct plan *plan, uint64_t seed);
 

@@ -1,6 +1,8 @@
 /* Adds pruning, leaving, joining and long absences to a plan. */
 #include "tests/campaign/plan.h"
 
+#include <stdlib.h>
+
 #include "gossip/base/splitmix.h"
 
 enum { SECOND_MS = 1000 };
@@ -251,23 +253,18 @@ void plan_small_disks(struct plan *plan, uint64_t seed)
     plan_sort(plan);
 }
 
-/* Whether two nodes hear each other: in a star, in a line, or at two sites with one gateway. */
-static bool are_neighbours(unsigned layout, unsigned a, unsigned b)
+static void add_layout(struct plan *plan, uint64_t at_ms)
 {
-    if (layout == 1)
-        return a + 1 == b || b + 1 == a;
-    return a == 0 || b == 0 || (layout == 2 && a % 2 == b % 2);
-}
+    struct layout layout = layout_make(plan->layout, plan->options.nodes);
 
-static void add_layout(struct plan *plan, unsigned layout, uint64_t at_ms)
-{
     for (unsigned a = 0; a < plan->options.nodes; a++) {
         for (unsigned b = 0; b < plan->options.nodes; b++) {
-            if (a != b && !are_neighbours(layout, a, b))
+            if (a != b && !layout_links(&layout, a, b))
                 plan_add(plan, &(struct action){
                                    .at_ms = at_ms, .kind = ACTION_CUT, .node = a, .other = b});
         }
     }
+    free(layout.parents);
 }
 
 static void make_narrow(struct virtual_link *link, struct splitmix *lots)
@@ -283,11 +280,11 @@ static void make_narrow(struct virtual_link *link, struct splitmix *lots)
 void plan_layouts(struct plan *plan, uint64_t seed)
 {
     struct splitmix lots = {seed ^ UINT64_C(0x6c61796f)};
-    unsigned layout = (unsigned)splitmix_below(&lots, 3);
     size_t count = plan->action_count;
 
+    plan->layout = (enum layout_kind)(LAYOUT_STAR + splitmix_below(&lots, 3));
     make_narrow(&plan->links, &lots);
-    add_layout(plan, layout, one_in(&lots, 2) ? 0 : splitmix_below(&lots, plan->wild_ms / 2));
+    add_layout(plan, one_in(&lots, 2) ? 0 : splitmix_below(&lots, plan->wild_ms / 2));
     for (size_t i = 0; i < count; i++) {
         struct action *action = &plan->actions[i];
 
@@ -296,7 +293,7 @@ void plan_layouts(struct plan *plan, uint64_t seed)
         else if (action->kind == ACTION_WRONG)
             action->wrongs.kinds |= 1U << WRONG_ACKS;
         else if (action->kind == ACTION_HEAL && action->at_ms < plan->wild_ms)
-            add_layout(plan, layout, action->at_ms);
+            add_layout(plan, action->at_ms);
     }
     plan_sort(plan);
 }

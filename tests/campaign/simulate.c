@@ -40,6 +40,7 @@ static const char usage[] =
     "                   no rogue, clone or flipped bit\n"
     "  --layouts        the same as --retention, in a star, a line or two sites, over narrow "
     "links\n"
+    "  --joint          all features together: ttl, views, readers, guests, new keys, NATs, names\n"
     "  --budget N       fail after N steps or N datagrams; a low one makes --shrink of a flood "
     "fast\n"
     "These repeat what --shrink has printed:\n"
@@ -65,6 +66,7 @@ struct arguments {
     bool restorable;
     bool small_disks;
     bool layouts;
+    bool joint;
     const char *keep;
     const char *crypto;
     uint64_t nodes;
@@ -156,6 +158,12 @@ static void print_plan(const struct plan *plan)
            options->nodes, stores[options->store], cryptos[options->crypto], options->period_ms,
            options->fanout, (int)options->choice, plan->wild_ms / 1000,
            plan->late_joiner ? "; a late joiner" : "");
+    if (plan->layout != LAYOUT_MESH)
+        printf("  they form %s\n", layout_name(plan->layout));
+    if (plan->is_joint)
+        printf("  %u%% of the puts expire, %u%% wait for members; rate-max %" PRIu64 "%s\n",
+               plan->ttl_percent, plan->received_percent, options->rate_max,
+               options->restorable ? "; restorable" : "");
     if (options->keys > 0)
         printf("  %u%% of the publications write one of %u keys\n", plan->keyed_percent,
                options->keys);
@@ -279,7 +287,10 @@ static int make_plan(const struct arguments *arguments, uint64_t seed, struct pl
                                            arguments->retention || arguments->layouts || is_honest,
                                        .values = !arguments->no_values};
 
-    plan_draw(plan, seed, &faults);
+    if (arguments->joint)
+        plan_draw_joint(plan, seed);
+    else
+        plan_draw(plan, seed, &faults);
     if (arguments->small_disks)
         plan_small_disks(plan, seed);
     if (arguments->layouts)
@@ -357,6 +368,7 @@ static bool set_flag(struct arguments *arguments, const char *argument)
         {"--restorable", &arguments->restorable},
         {"--small-disks", &arguments->small_disks},
         {"--layouts", &arguments->layouts},
+        {"--joint", &arguments->joint},
     };
 
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
@@ -427,6 +439,9 @@ static int parse(int argc, char **argv, struct arguments *arguments)
             return error;
         i++;
     }
+    if (arguments->joint && (arguments->small_disks || arguments->layouts ||
+                             arguments->restorable || arguments->no_values))
+        return refuse("--joint draws its own features", "give no other kind");
     return seeds > 0 ? EXIT_OK : refuse("there is no seed", "give one, or a range");
 }
 
@@ -455,7 +470,8 @@ static int run_seed(const struct arguments *arguments, const char *program, uint
         if (arguments->counts && code == EXIT_OK) {
             times_add(plan.late_joiner ? &agreement->joiner : &agreement->calm,
                       result.coverage.converged_ms_max);
-            if (!arguments->retention && !measure_spreading(&plan, seed, agreement))
+            if (!arguments->retention && !arguments->joint &&
+                !measure_spreading(&plan, seed, agreement))
                 code = EXIT_FAILED;
         }
         fflush(stdout);
@@ -475,9 +491,10 @@ int main(int argc, char **argv)
 
     if (arguments.budget > 0)
         snprintf(budget, sizeof(budget), " --budget %" PRIu64, arguments.budget);
-    snprintf(program, sizeof(program), "%s%s%s%s%s%s", argv[0], budget,
+    snprintf(program, sizeof(program), "%s%s%s%s%s%s%s", argv[0], budget,
              arguments.retention ? " --retention" : "", arguments.restorable ? " --restorable" : "",
-             arguments.small_disks ? " --small-disks" : "", arguments.layouts ? " --layouts" : "");
+             arguments.small_disks ? " --small-disks" : "", arguments.layouts ? " --layouts" : "",
+             arguments.joint ? " --joint" : "");
     for (uint64_t seed = arguments.from; code != EXIT_USAGE && seed <= arguments.to; seed++) {
         int result = run_seed(&arguments, program, seed, &sum, &agreement);
 

@@ -34,6 +34,10 @@ static const struct {
     [INVARIANT_RETENTION] = {"I11", "retention"},
     [INVARIANT_FINALITY] = {"I12", "finality"},
     [INVARIANT_HEALTH] = {"I13", "health"},
+    [INVARIANT_RETURN] = {"I14", "return"},
+    [INVARIANT_READY] = {"I15", "ready"},
+    [INVARIANT_LIVING] = {"I16", "living"},
+    [INVARIANT_TRAFFIC] = {"I17", "traffic"},
 };
 
 const char *invariant_name(enum invariant invariant)

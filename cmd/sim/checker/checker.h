@@ -36,6 +36,10 @@ enum invariant {
                             is back. */
     INVARIANT_HEALTH,    /* I13 A node says that a member is unheard when it is, and a sound cluster
                             reports no trouble. */
+    INVARIANT_RETURN,    /* I14 After the faults each member gets ready and healthy. */
+    INVARIANT_READY,     /* I15 A node is ready when it has the values, and not before. */
+    INVARIANT_LIVING,    /* I16 No living member is removed, and no living value. */
+    INVARIANT_TRAFFIC,   /* I17 Traffic is bounded by what there is to tell. */
     INVARIANTS,
 };
 

@@ -448,9 +448,11 @@ bool world_values_agree(struct world *world);
 
 /* Whether node is up, has not left and was not evicted. */
 bool world_takes_part(const struct world *world, unsigned node);
+unsigned world_members_up(const struct world *world); /* How many do. */
 
 /* Tells every node that is up of every eviction: the node that was told first may have lost it. */
 void world_tell_evictions(struct world *world);
+void world_tell_evictions_to(struct world *world, unsigned node);
 
 /* Add a node, and the first also starts it. UINT_MAX if there are nodes_max nodes. */
 unsigned world_add(struct world *world);

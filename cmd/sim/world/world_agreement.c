@@ -88,10 +88,8 @@ static bool all_know_themselves_in_step(struct world *world)
 bool world_in_step(struct world *world)
 {
     struct fingerprint first;
-    unsigned up = 0;
+    unsigned up = world_members_up(world);
 
-    for (unsigned i = 0; i < world->count; i++)
-        up += world_takes_part(world, i);
     if ((up > 1 && !all_know_themselves_in_step(world)) || !world_agrees(world))
         return false;
     for (unsigned i = 0, seen = 0; i < world->count; i++) {

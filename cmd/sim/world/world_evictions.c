@@ -222,6 +222,8 @@ bool world_renew(struct world *world, unsigned told)
         gossip_cluster_destroy(next);
         return false;
     }
+    if (world->checker != NULL && world->renewed == NULL) /* Later identities lack it. */
+        checker_renewed(world->checker, world->cluster->gate);
     gossip_cluster_destroy(world->renewed);
     world->renewed = next;
     if (world->checker != NULL)
@@ -333,12 +335,25 @@ bool world_takes_part(const struct world *world, unsigned number)
            !world_is_evicted(world, number);
 }
 
+unsigned world_members_up(const struct world *world)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < world_nodes(world); i++)
+        count += world_takes_part(world, i);
+    return count;
+}
+
+void world_tell_evictions_to(struct world *world, unsigned number)
+{
+    for (size_t i = 0; i < world->eviction_count; i++)
+        tell_eviction(&world->nodes[number], &world->evictions[i]);
+}
+
 void world_tell_evictions(struct world *world)
 {
-    for (unsigned i = 0; i < world->count; i++) {
-        for (size_t j = 0; j < world->eviction_count; j++)
-            tell_eviction(&world->nodes[i], &world->evictions[j]);
-    }
+    for (unsigned i = 0; i < world->count; i++)
+        world_tell_evictions_to(world, i);
     /* A new node may have been told to join only nodes that are evicted by now. */
     if (world_first_member(world) > 0)
         world_tell_names(world);

@@ -265,6 +265,11 @@ void world_go_on_pruning(struct world_node *node);
 
 extern const struct gossip_saver_ops world_saver_ops;
 
+/* world_values.c: whether a program can read at node now; and whether its read has succeeded. A
+ * process ends when it cannot read its store. */
+bool world_can_read(const struct world_node *node);
+bool world_end_read(struct world_node *node, int error);
+
 /* world_watch.c */
 extern const struct gossip_store_ops world_watched_ops;      /* Over the memory store, */
 extern const struct gossip_store_ops world_watched_disk_ops; /* over SQLite on a disk, */

@@ -22,15 +22,14 @@ const char *world_key(unsigned number, char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
 
 /* A node that was told something since its last run has not saved it, so the checker cannot know
  * it. */
-static bool can_read(const struct world_node *node)
+bool world_can_read(const struct world_node *node)
 {
     return node->state == WORLD_UP && !node->is_observer && !world_stands_still(node->world) &&
            !node->gossip->is_stale &&
            (node->gossip->node->step.is_taken || node->gossip->node->batch.record_count == 0);
 }
 
-/* Returns whether the read has succeeded. A program ends when it cannot read its store. */
-static bool end_read(struct world_node *node, int error)
+bool world_end_read(struct world_node *node, int error)
 {
     trace_number(&node->world->trace, (uint64_t)-error);
     if (error < 0 && error != GOSSIP_ERR_INDEXING)
@@ -47,7 +46,7 @@ bool world_read(struct world *world, unsigned number, const struct gossip_query 
     struct gossip_values *values = NULL;
     int error;
 
-    if (!can_read(node))
+    if (!world_can_read(node))
         return false;
     error = gossip_values_open(node->gossip, query, &values);
     if (error >= 0 && world_checker_of(node) != NULL)
@@ -55,7 +54,7 @@ bool world_read(struct world *world, unsigned number, const struct gossip_query 
     if (error >= 0 && ret_context != NULL)
         *ret_context = room_string(gossip_values_context(values));
     gossip_values_close(values);
-    return end_read(node, error);
+    return world_end_read(node, error);
 }
 
 char *world_context(struct world *world, unsigned number, const char *key)
@@ -71,7 +70,7 @@ char *world_cursor(struct world *world, unsigned number)
     struct world_node *node = &world->nodes[number];
     char *cursor;
 
-    if (!can_read(node) || !end_read(node, gossip_cursor(node->gossip, &cursor)))
+    if (!world_can_read(node) || !world_end_read(node, gossip_cursor(node->gossip, &cursor)))
         return NULL;
     if (world_checker_of(node) != NULL)
         checker_read_cursor(world->checker, number, cursor);
@@ -109,7 +108,7 @@ static bool trace_values(struct world_node *node, struct trace *trace)
         trace_number(trace, value.hlc);
     }
     gossip_values_close(values);
-    return end_read(node, found);
+    return world_end_read(node, found);
 }
 
 void world_judge_finality(struct world *world)
@@ -124,8 +123,9 @@ void world_judge_finality(struct world *world)
     for (size_t i = 0; i < count; i++) {
         struct world_node *node = &world->nodes[nodes[i]];
 
-        if (!can_read(node) ||
-            !end_read(node, checker_finality(world->checker, nodes, count, nodes[i], node->gossip)))
+        if (!world_can_read(node) ||
+            !world_end_read(node,
+                            checker_finality(world->checker, nodes, count, nodes[i], node->gossip)))
             checker_report(world->checker, INVARIANT_VALUES, "n%u shows no values", nodes[i] + 1);
     }
     free(nodes);
@@ -141,7 +141,8 @@ bool world_values_agree(struct world *world)
 
         if (!world_takes_part(world, i) || node->is_observer)
             continue;
-        if (!can_read(node) || !trace_values(node, &trace) || (seen++ > 0 && trace.hash != first))
+        if (!world_can_read(node) || !trace_values(node, &trace) ||
+            (seen++ > 0 && trace.hash != first))
             return false;
         first = trace.hash;
     }

@@ -1,0 +1,268 @@
+/* What the people around a cluster do: they set nodes up, and take the steps that a status names.
+ */
+#include "tests/campaign/campaign_state.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "gossip/base/least.h"
+#include "gossip/library/host.h"
+#include "gossip/membership.h"
+#include "gossip/renewal.h"
+
+static void configure(struct campaign *campaign, unsigned node, bool joins)
+{
+    struct text lines = {0};
+
+    plan_settings(campaign->plan, &lines);
+    if (joins && campaign->layout.parents[node] != node)
+        text_print(&lines, "join = %s\n", world_name(campaign->layout.parents[node]).text);
+    if (lines.failed)
+        abort();
+    world_configure(campaign->world, node, lines.data);
+    text_clear(&lines);
+}
+
+unsigned operator_set_up(struct campaign *campaign, unsigned node)
+{
+    const struct plan *plan = campaign->plan;
+
+    if (node != UINT_MAX && plan->is_joint)
+        configure(campaign, node, true);
+    else if (node != UINT_MAX && plan->retention.size > 0)
+        world_keep(campaign->world, node, &plan->retention, plan->prune_every_ms);
+    return node;
+}
+
+unsigned operator_add(struct campaign *campaign, unsigned parent)
+{
+    unsigned node;
+
+    if (!campaign->plan->is_joint)
+        return operator_set_up(campaign, world_add(campaign->world));
+    node = world_add_stopped(campaign->world);
+    if (node == UINT_MAX)
+        return node;
+    campaign->layout.parents[node] = parent;
+    world_start(campaign->world, operator_set_up(campaign, node));
+    return node;
+}
+
+unsigned operator_invite(struct campaign *campaign, unsigned parent, unsigned rights)
+{
+    struct world *world = campaign->world;
+    unsigned node = world_add_stopped(world);
+
+    if (node == UINT_MAX)
+        return node;
+    campaign->layout.parents[node] = parent;
+    if (world_invite(world, node, parent, rights) < 0) {
+        world_retire(world, node);
+        return UINT_MAX;
+    }
+    campaign->coverage.invited++;
+    configure(campaign, node, false);
+    world_start(world, node);
+    return node;
+}
+
+bool operator_renew_node(struct campaign *campaign, unsigned node)
+{
+    struct world *world = campaign->world;
+    int error;
+
+    /* The checker does not see the saves of a verb, so their outcome must be known. */
+    if (!world_takes_part(world, node) || world_is_disk_broken(&world->nodes[node].time))
+        return false;
+    world_crash_at(world, node, 0, VIRTUAL_DAMAGE_NONE);
+    world_stop(world, node);
+    error = world_renew_node(world, node);
+    world_start(world, node);
+    return error >= 0;
+}
+
+static bool is_gone(const struct world *world, unsigned node)
+{
+    return world_is_retired(world, node) || world_has_left(world, node) ||
+           world_is_evicted(world, node);
+}
+
+static bool is_introduced(const struct world_node *node, unsigned other)
+{
+    return node->introduced_count > 0 && node->introduced[node->introduced_count - 1] == other;
+}
+
+bool operator_mend_layout(struct campaign *campaign)
+{
+    struct world *world = campaign->world;
+    unsigned *parents = campaign->layout.parents;
+    unsigned root = world_first_member(world);
+    bool is_any = false;
+
+    if (!campaign->plan->is_joint && campaign->layout.kind == LAYOUT_MESH)
+        return false;
+    for (unsigned i = 0; i < world->count; i++) {
+        unsigned before = parents[i];
+
+        while (parents[i] > root && is_gone(world, parents[i]))
+            parents[i] = parents[parents[i]];
+        if (parents[i] < root)
+            parents[i] = root;
+        if (world_is_retired(world, i) || parents[i] == i)
+            continue;
+        if (!campaign->plan->is_joint && !is_introduced(&world->nodes[i], parents[i])) {
+            world_introduce(world, i, parents[i]);
+        } else if (parents[i] != before) {
+            world_stop(world, i);
+            world_start(world, operator_set_up(campaign, i));
+        }
+        is_any = is_any || parents[i] != before;
+    }
+    world_tell_names(world);
+    return is_any;
+}
+
+void operator_repeat(struct campaign *campaign)
+{
+    struct world *world = campaign->world;
+    unsigned first = world_first_member(world);
+
+    if (!campaign->plan->is_joint) {
+        world_tell_evictions(world);
+        return;
+    }
+    world_tell_evictions_to(world, first);
+}
+
+/* ---- Steps. ---- */
+
+/* Two things can be too large for a limit: a floor beside the old values, and events behind a fork
+ * or a cut, which nobody can confirm. The node says so. The limit is raised at most once. */
+static bool raise_limit(struct campaign *campaign, unsigned node)
+{
+    struct world *world = campaign->world;
+    const struct checker_stats *stats = &world->checker->stats;
+    struct gossip_floor floor = {.size = sizeof(floor)};
+    struct gossip_room room = {.size = sizeof(room)};
+
+    if (campaign->plan->options.store_max == 0 || campaign->coverage.steps[STEP_RAISE_LIMIT] > 0 ||
+        gossip_room(world_gossip(world, node), &room) < 0 ||
+        gossip_floor(world_gossip(world, node), &floor) < 0 ||
+        !(floor.gap == GOSSIP_GAP_UNSAVED || (room.is_full && stats->forks + stats->cuts > 0)))
+        return false;
+    world_raise_limit(world, 4);
+    for (unsigned i = 0; i < world->count; i++)
+        world_stop(world, i);
+    for (unsigned i = 0; i < world->count; i++)
+        world_start(world, i);
+    return true;
+}
+
+static bool admit(struct campaign *campaign, unsigned node)
+{
+    struct world *world = campaign->world;
+    bool is_any = false;
+
+    for (unsigned i = 0; i < world->count; i++) {
+        if (world_takes_part(world, i) && world_admit(world, i, node))
+            is_any = true;
+    }
+    return is_any;
+}
+
+/* An alarm is right only if some key has ended or was replaced. */
+static bool dismiss(struct campaign *campaign, unsigned node)
+{
+    struct world *world = campaign->world;
+    struct gossip *gossip = world_gossip(world, node);
+
+    return campaign->plan->is_joint && (world->eviction_count > 0 || world->renewed != NULL) &&
+           host_alarm_count(gossip) > 0 &&
+           gossip_alarms_dismiss(gossip, world_newest_key(world)) > 0;
+}
+
+/* A new key of the cluster locks out a node that has left, so no member tells it that. */
+static bool remove_left(struct campaign *campaign, unsigned node)
+{
+    struct world *world = campaign->world;
+    struct text reason = {0};
+    bool is_named = world->renewed != NULL && return_is_known_as_left(world, node) &&
+                    !world_is_healthy(world, node, &reason) &&
+                    strstr(reason.data, "alone: ") != NULL;
+
+    text_clear(&reason);
+    campaign->nodes[node].is_out =
+        is_named && world_remove(world, node, world_first_member(world), false);
+    return campaign->nodes[node].is_out;
+}
+
+static const struct {
+    const char *name;
+    bool (*take)(struct campaign *campaign, unsigned node);
+} steps[OPERATOR_STEPS] = {
+    [STEP_RAISE_LIMIT] = {"raise the limit", raise_limit},
+    [STEP_ADMIT] = {"admit a stranger", admit},
+    [STEP_DISMISS] = {"dismiss an alarm", dismiss},
+    [STEP_REMOVE_LEFT] = {"remove who has left", remove_left},
+    [STEP_CHOOSE_SIDE] = {"choose a side", NULL},
+};
+
+const char *operator_step_name(enum operator_step step)
+{
+    return steps[step].name;
+}
+
+bool operator_take_step(struct campaign *campaign)
+{
+    struct world *world = campaign->world;
+
+    for (enum operator_step step = 0; step < STEP_CHOOSE_SIDE; step++) {
+        /* A step that must be taken again and again does not work. */
+        for (unsigned i = 0; i < world->count && campaign->coverage.steps[step] < world->count;
+             i++) {
+            if (!world_takes_part(world, i) || !steps[step].take(campaign, i))
+                continue;
+            campaign->coverage.steps[step]++;
+            world_narrate(world, "the operator of n%u takes the step: %s", i + 1, steps[step].name);
+            world_wake(world, &world->nodes[i]);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether two nodes hold different events under a name that counts at both. */
+static bool are_forked(const struct checker *checker, unsigned first, unsigned second)
+{
+    const struct node_record *a = &checker->nodes[first];
+    const struct node_record *b = &checker->nodes[second];
+
+    for (uint32_t i = 0; i < checker->history.author_count; i++) {
+        uint64_t seq = least(checker_have(a, i), checker_have(b, i));
+
+        if (checker_held_event(a, i, seq) != checker_held_event(b, i, seq))
+            return true;
+    }
+    return false;
+}
+
+void operator_choose_side(struct campaign *campaign)
+{
+    struct world *world = campaign->world;
+    unsigned first = world_first_member(world);
+
+    campaign->coverage.steps[STEP_CHOOSE_SIDE]++;
+    for (unsigned i = 0; i < world->count; i++) {
+        for (unsigned kept = 0; kept < i && world_takes_part(world, i); kept++) {
+            if (!world_takes_part(world, kept) || !are_forked(world->checker, kept, i))
+                continue;
+            world_retire(world, i);
+            world_remove(world, i, first, true);
+            campaign->nodes[i].is_out = true;
+        }
+    }
+    operator_repeat(campaign);
+    operator_mend_layout(campaign);
+}

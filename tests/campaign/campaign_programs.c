@@ -1,0 +1,290 @@
+#include "tests/campaign/campaign_programs.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cmd/base/allocate.h"
+#include "gossip/library/reading.h"
+#include "gossip/values/key_index.h"
+#include "gossip/view.h"
+#include "tests/campaign/campaign_state.h"
+
+enum { ID_SIZE = 33 };
+
+struct program {
+    struct gossip_view *view;
+    struct gossip_reader *reader;
+    struct counts copy;  /* By the number of a key: a hash of its values. */
+    struct counts saved; /* The copy as of view_cursor. */
+    struct counts shown; /* How often each key has come since. */
+    char *view_cursor;
+    char *cursor;
+    struct event_set read;
+    struct counts lost; /* The node's floors when the reader was told of losses. */
+};
+
+struct known_id {
+    uint8_t hash[GOSSIP_HASH_SIZE]; /* Of the original. */
+    char id[ID_SIZE];
+};
+
+struct programs {
+    struct world *world;
+    struct known_id *ids;
+    size_t id_count;
+    size_t id_capacity;
+    struct program items[];
+};
+
+struct programs *programs_create(struct world *world)
+{
+    struct programs *programs =
+        room_new(sizeof(*programs) + world->options.nodes_max * sizeof(struct program));
+
+    programs->world = world;
+    return programs;
+}
+
+static void close_program(struct program *program)
+{
+    gossip_view_close(program->view);
+    gossip_reader_close(program->reader);
+    program->view = NULL;
+    program->reader = NULL;
+}
+
+void programs_close(struct programs *programs)
+{
+    for (unsigned i = 0; i < programs->world->count; i++)
+        close_program(&programs->items[i]);
+}
+
+void programs_destroy(struct programs *programs)
+{
+    programs_close(programs);
+    for (unsigned i = 0; i < programs->world->count; i++) {
+        struct program *program = &programs->items[i];
+
+        counts_clear(&program->copy);
+        counts_clear(&program->saved);
+        counts_clear(&program->shown);
+        counts_clear(&program->lost);
+        event_set_clear(&program->read);
+        free(program->view_cursor);
+        free(program->cursor);
+    }
+    free(programs->ids);
+    free(programs);
+}
+
+static const char *prefix_of(unsigned node)
+{
+    return node % 3 == 2 ? "k0" : "k";
+}
+
+/* NULL if the node cannot be read now. */
+static struct program *open_program(struct programs *programs, unsigned number)
+{
+    struct world_node *node = &programs->world->nodes[number];
+    struct program *program = &programs->items[number];
+    int error;
+
+    if (program->reader != NULL && program->reader->gossip == NULL)
+        close_program(program);
+    if (!world_can_read(node))
+        return NULL;
+    if (program->reader != NULL)
+        return program;
+    counts_clear(&program->shown);
+    counts_copy(&program->copy, &program->saved);
+    error = gossip_reader_open(node->gossip, program->cursor, &program->reader);
+    if (error >= 0)
+        error =
+            gossip_view_open(node->gossip, prefix_of(number), program->view_cursor, &program->view);
+    if (error < 0)
+        close_program(program);
+    return world_end_read(node, error) ? program : NULL;
+}
+
+/* ---- Views. ---- */
+
+static uint32_t number_of(const char *key)
+{
+    char name[GOSSIP_VALUE_KEY_MAX + 1];
+    uint32_t number = 0;
+
+    while (strcmp(world_key(number, name), key) != 0)
+        number++;
+    return number;
+}
+
+/* Returns how many of the values expire, or an error. */
+static int add_values(struct gossip_values *values, struct counts *copy)
+{
+    struct gossip_value value = {.size = sizeof(value)};
+    int expiring = 0;
+    int found;
+
+    while ((found = gossip_values_next(values, &value)) == 1) {
+        struct trace trace = {counts_get(copy, number_of(value.key))};
+
+        trace_bytes(&trace, value.data, value.data_size);
+        trace_number(&trace, value.hlc);
+        counts_set(copy, number_of(value.key), trace.hash);
+        expiring += value.ttl_ms > 0;
+    }
+    return found < 0 ? found : expiring;
+}
+
+/* Returns as add_values(). */
+static int compare_copy(struct programs *programs, unsigned node)
+{
+    const struct gossip_query query = {
+        .size = sizeof(query), .key = prefix_of(node), .match = GOSSIP_MATCH_PREFIX};
+    struct gossip_values *values = NULL;
+    struct counts truth = {0};
+    int result = gossip_values_open(world_gossip(programs->world, node), &query, &values);
+
+    if (result >= 0)
+        result = add_values(values, &truth);
+    if (result >= 0 && !counts_equal(&truth, &programs->items[node].copy))
+        checker_report(programs->world->checker, INVARIANT_VALUES,
+                       "the view at n%u has no more changes, and other values than the node",
+                       node + 1);
+    gossip_values_close(values);
+    counts_clear(&truth);
+    return result;
+}
+
+static int take_change(struct programs *programs, unsigned node, const struct gossip_change *change)
+{
+    struct program *program = &programs->items[node];
+
+    if (change->kind == GOSSIP_CHANGE_KEY) {
+        uint32_t key = number_of(change->key);
+
+        if (counts_get(&program->shown, key) > 0)
+            checker_report(programs->world->checker, INVARIANT_VALUES,
+                           "the view at n%u shows a key twice in a round", node + 1);
+        counts_set(&program->shown, key, 1);
+        counts_set(&program->copy, key, 0);
+        return add_values(change->values, &program->copy);
+    }
+    if (change->kind == GOSSIP_CHANGE_BUSY)
+        return GOSSIP_OK;
+    if (change->kind == GOSSIP_CHANGE_RESET)
+        counts_clear(&program->copy);
+    counts_clear(&program->shown);
+    counts_copy(&program->saved, &program->copy);
+    free(program->view_cursor);
+    program->view_cursor = change->kind == GOSSIP_CHANGE_RESET ? NULL : room_string(change->cursor);
+    return GOSSIP_OK;
+}
+
+void programs_view(struct programs *programs, unsigned number, uint64_t count)
+{
+    struct world_node *node = &programs->world->nodes[number];
+    struct program *program = open_program(programs, number);
+    struct gossip_change change = {.size = sizeof(change)};
+    int found = 1;
+
+    if (program == NULL)
+        return;
+    for (; count > 0 && found == 1; count--) {
+        int error;
+
+        found = gossip_view_next(program->view, &change);
+        error = found == 1 ? take_change(programs, number, &change) : GOSSIP_OK;
+        if (error < 0)
+            found = error;
+    }
+    if (found == 0 && key_index_backlog(node->gossip->node) == 0)
+        found = compare_copy(programs, number);
+    world_end_read(node, found);
+}
+
+/* ---- Readers. ---- */
+
+static void take_event(struct programs *programs, unsigned number, const struct gossip_event *event)
+{
+    struct checker *checker = programs->world->checker;
+    const struct node_record *node = &checker->nodes[number];
+    struct program *program = &programs->items[number];
+    uint32_t held =
+        checker_held_event(node, checker_author(node, event->dot.author), event->dot.seq);
+    struct known_id known;
+
+    event_set_add(&program->read, held);
+    living_judge_report(checker, number, held);
+    memcpy(known.hash, event->supersedes != NULL ? event->supersedes : event->hash,
+           sizeof(known.hash));
+    memcpy(known.id, gossip_reader_id(program->reader), sizeof(known.id));
+    for (size_t i = 0; i < programs->id_count; i++) {
+        bool is_same = memcmp(programs->ids[i].hash, known.hash, sizeof(known.hash)) == 0;
+
+        if (is_same != (strcmp(programs->ids[i].id, known.id) == 0))
+            checker_report(checker, INVARIANT_CLOSED, "the reader at n%u shows %s", number + 1,
+                           is_same ? "an event with another id" : "the id of another event");
+        if (is_same)
+            return;
+    }
+    *ROOM_ADD(programs->ids, programs->id_count, programs->id_capacity) = known;
+}
+
+void programs_read(struct programs *programs, unsigned number, uint64_t count)
+{
+    struct program *program = open_program(programs, number);
+    struct gossip_event event;
+    int found = 1;
+
+    if (program == NULL)
+        return;
+    for (; count > 0 && found > 0; count--) {
+        found = gossip_reader_next(program->reader, &event);
+        if (found == 1)
+            take_event(programs, number, &event);
+        if (found != GOSSIP_ERR_PRUNED)
+            continue;
+        found = gossip_reader_accept_loss(program->reader);
+        counts_merge(&program->lost, &programs->world->checker->nodes[number].floors);
+    }
+    free(program->cursor);
+    program->cursor = room_string(gossip_reader_cursor(program->reader));
+    world_end_read(&programs->world->nodes[number], found);
+}
+
+static void require_read(const struct programs *programs, unsigned number)
+{
+    struct checker *checker = programs->world->checker;
+    const struct program *program = &programs->items[number];
+    char text[HISTORY_TEXT_MAX];
+
+    for (uint32_t i = 0; i < checker->history.event_count; i++) {
+        const struct history_event *event = &checker->history.events[i];
+
+        if (event->kind == GOSSIP_EVENT_APPLICATION && !living_is_expiry(event) &&
+            event_set_has(&checker->nodes[number].delivered, i) &&
+            !history_is_contested(&checker->history, event->author, event->seq) &&
+            !event_set_has(&program->read, i) && !counts_include(&program->lost, event))
+            checker_report(checker, INVARIANT_CLOSED,
+                           "the reader at n%u has skipped an event\n  %s", number + 1,
+                           checker_event_text(checker, i, text));
+    }
+}
+
+void programs_require_all(struct programs *programs)
+{
+    struct world *world = programs->world;
+
+    for (unsigned i = 0; i < world->count; i++) {
+        if (!world_takes_part(world, i))
+            continue;
+        programs_view(programs, i, UINT64_MAX);
+        programs_read(programs, i, UINT64_MAX);
+        require_read(programs, i);
+        if (world_is_sound(world) && compare_copy(programs, i) != 0)
+            checker_report(world->checker, INVARIANT_VALUES, "n%u shows a value long after its ttl",
+                           i + 1);
+    }
+    programs_close(programs);
+}

@@ -1,0 +1,119 @@
+/* I15: a node says that it is ready when it can serve, and not before. */
+#include "tests/campaign/campaign_state.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+
+#include "cmd/base/allocate.h"
+#include "gossip/base/least.h"
+
+/* By then a node has given up waiting for peers, also for those that had answered. */
+enum { ALONE_MS = 90 * SECOND_MS };
+
+void ready_clear(struct campaign *campaign, unsigned number)
+{
+    struct campaign_node *node = &campaign->nodes[number];
+
+    for (unsigned i = 0; node->had != NULL && i < campaign->world->options.nodes_max; i++)
+        counts_clear(&node->had[i]);
+    free(node->had);
+    node->had = NULL;
+}
+
+static void note_start(struct campaign *campaign, unsigned number)
+{
+    const struct world *world = campaign->world;
+    struct campaign_node *node = &campaign->nodes[number];
+
+    ready_clear(campaign, number);
+    node->starts = world->checker->nodes[number].starts;
+    node->started_ms = node->steady_ms = world->now_ms;
+    node->had = room_new(world->options.nodes_max * sizeof(*node->had));
+    for (unsigned i = 0; i < world->count; i++) {
+        if (world->nodes[i].disk_is == CHECKER_AS_IT_WAS)
+            counts_copy(&node->had[i], &world->checker->nodes[i].durable);
+    }
+}
+
+/* An event that other had at the start of node, and still has, and node lacks; or HISTORY_NONE. */
+static uint32_t find_lacking(const struct campaign *campaign, unsigned number, unsigned other)
+{
+    const struct checker *checker = campaign->world->checker;
+    const struct node_record *peer = &checker->nodes[other];
+
+    if (peer->was_set_back && peer->set_back_ms >= campaign->nodes[number].started_ms)
+        return HISTORY_NONE;
+    for (uint32_t i = 0; i < checker->history.author_count; i++) {
+        uint64_t had =
+            least(counts_get(&campaign->nodes[number].had[other], i), checker_have(peer, i));
+        uint64_t next = counts_get(&checker->nodes[number].have, i) + 1;
+
+        if (next <= had && !history_is_contested(&checker->history, i, next))
+            return checker_held_event(peer, i, next);
+    }
+    return HISTORY_NONE;
+}
+
+static void judge_first_yes(struct campaign *campaign, unsigned number)
+{
+    struct world *world = campaign->world;
+    const struct peers *peers = &world_gossip(world, number)->node->peers;
+    char text[HISTORY_TEXT_MAX];
+
+    campaign->coverage.ready++;
+    if (!campaign->nodes[number].was_ready && campaign->nodes[number].reached_ms == 0 &&
+        campaign->layout.parents[number] != number)
+        checker_report(world->checker, INVARIANT_READY,
+                       "n%u is ready, and has never heard a member", number + 1);
+    for (size_t i = 0; i < peers->count; i++) {
+        const struct peer *peer = peers->items[i];
+        unsigned other = world_find_key(world, peer->certificate.key);
+        uint32_t event = peer->state == GOSSIP_PEER_ALIVE && peer->answers > 0 &&
+                                 other != UINT_MAX && world_takes_part(world, other)
+                             ? find_lacking(campaign, number, other)
+                             : HISTORY_NONE;
+
+        if (event != HISTORY_NONE)
+            checker_report(
+                world->checker, INVARIANT_READY,
+                "n%u is ready, and lacks what n%u, which answers, had at its start\n  %s",
+                number + 1, other + 1, checker_event_text(world->checker, event, text));
+    }
+}
+
+static bool is_in_step(const struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.count; i++) {
+        if (node->peers.items[i]->in_step)
+            return true;
+    }
+    return false;
+}
+
+void ready_judge(struct campaign *campaign, unsigned number)
+{
+    struct world *world = campaign->world;
+    struct world_node *machine = &world->nodes[number];
+    struct campaign_node *node = &campaign->nodes[number];
+    bool is_well = !world_is_disk_broken(&machine->time) && !machine->is_filled;
+    struct text reason = {0};
+
+    if (node->starts != world->checker->nodes[number].starts)
+        note_start(campaign, number);
+    if (node->had == NULL) {
+        node->is_complete = node->is_complete || (is_well && is_in_step(machine->gossip->node));
+        return;
+    }
+    if (world_is_ready(world, number, &reason)) {
+        judge_first_yes(campaign, number);
+        node->was_ready = true;
+        ready_clear(campaign, number);
+    } else if (node->is_complete && is_well && world_takes_part(world, number) &&
+               most(node->reached_ms, node->steady_ms) + ALONE_MS < world->now_ms) {
+        checker_report(world->checker, INVARIANT_READY,
+                       "n%u was complete, hears nobody, and is not ready\n  %s", number + 1,
+                       reason.data);
+    }
+    text_clear(&reason);
+}

@@ -1,0 +1,119 @@
+/* I17: after the faults, traffic is bounded by what there is to tell. */
+#include "tests/campaign/campaign_state.h"
+
+#include <inttypes.h>
+#include <limits.h>
+
+enum {
+    IDLE_MS = 120 * SECOND_MS,
+    JUDGED_EVERY = 1024,
+    /* What each node may send: for each peer that it asks in a period, to meet a member, and for
+     * each event and each kilobyte of events. */
+    EXCHANGE_DATAGRAMS = 12,
+    MEETING_DATAGRAMS = 100,
+    EVENT_DATAGRAMS = 8,
+};
+
+bool traffic_has_way(const struct campaign *campaign, unsigned from, unsigned to)
+{
+    const struct world *world = campaign->world;
+
+    return layout_links(&campaign->layout, from, to) &&
+           world->nodes[from].part == world->nodes[to].part &&
+           !virtual_network_link(world->network, from, to).is_cut;
+}
+
+static void judge_sum(const struct campaign *campaign)
+{
+    const struct world *world = campaign->world;
+    const struct history *history = &world->checker->history;
+    uint64_t calm_ms = world->now_ms - campaign->calm_ms;
+    uint64_t period_ms = world->options.period_ms > 0 ? world->options.period_ms : SECOND_MS;
+    uint64_t allowed = calm_ms / period_ms * (world->options.fanout + 1) * EXCHANGE_DATAGRAMS +
+                       world->count * MEETING_DATAGRAMS;
+
+    for (size_t i = 0; i < history->event_count; i++)
+        allowed += (1 + history->events[i].size / 1000) * EVENT_DATAGRAMS;
+    if (campaign->calm_sent > allowed * world->count)
+        checker_report(world->checker, INVARIANT_TRAFFIC,
+                       "in %" PRIu64 " s after the faults %u nodes sent %" PRIu64
+                       " datagrams for %zu events; %" PRIu64 " are allowed",
+                       calm_ms / SECOND_MS, world->count, campaign->calm_sent, history->event_count,
+                       allowed * world->count);
+}
+
+bool traffic_pass(void *context, unsigned from, unsigned to, const struct gossip_datagram *datagram)
+{
+    struct campaign *campaign = context;
+    enum datagram_kind kind;
+
+    if (from == UINT_MAX || to == UINT_MAX)
+        return false;
+    if (campaign->is_calm && ++campaign->calm_sent % JUDGED_EVERY == 0)
+        judge_sum(campaign);
+    if (campaign->plan->is_joint && traffic_has_way(campaign, from, to) &&
+        datagram_kind(datagram->data, datagram->size, &kind) == GOSSIP_DATAGRAM_ACCEPTED &&
+        kind == DATAGRAM_BOX)
+        campaign->nodes[to].reached_ms = world_now(campaign->world);
+    /* Other plans make their layout of cuts while the faults last. */
+    return (campaign->plan->is_joint || campaign->is_calm) &&
+           !layout_links(&campaign->layout, from, to);
+}
+
+/* Without the saves of how long members are away. */
+static uint64_t commits(struct world *world)
+{
+    struct world_stats done;
+    uint64_t sum = 0;
+
+    for (unsigned i = 0; i < world_nodes(world); i++) {
+        struct gossip_stats stats;
+
+        if (world_state(world, i) != WORLD_UP)
+            continue;
+        gossip_stats(world_gossip(world, i), &stats);
+        sum += stats.commits;
+    }
+    world_stats(world, &done);
+    return sum - done.absence_saves;
+}
+
+/* In an idle cluster, nodes must save nothing, and send little more than signs of life. */
+void traffic_require_idle(struct campaign *campaign)
+{
+    struct world *world = campaign->world;
+    struct virtual_network_stats before;
+    struct virtual_network_stats after;
+    uint64_t commits_before;
+    uint64_t nodes = world_members_up(world);
+    /* Each node asks up to three peers every 30 s, as many again if it has not slowed down yet, and
+     * the peer that it watches every 20 s. Every question has an answer. */
+    uint64_t allowed = nodes * (IDLE_MS / 30000 * 3 * 2 + IDLE_MS / 20000) * 2;
+    /* Each node also asks at least one peer every 33 s. */
+    uint64_t needed = nodes > 1 ? nodes * (IDLE_MS / 33000) * 2 : 0;
+
+    /* With a limit of absence of seconds, both sides of an exchange can ask for a receipt. */
+    if (campaign->plan->options.absent_ms > 0)
+        allowed *= 3;
+    /* Nodes that differ also send lists, receipts and hashes, and try a floor now and then. */
+    if (campaign->is_apart)
+        allowed *= 4;
+    commits_before = commits(world);
+    virtual_network_stats(world_network(world), &before);
+    world_run(world, IDLE_MS);
+    virtual_network_stats(world_network(world), &after);
+    if (commits(world) != commits_before)
+        checker_report(world_checker(world), INVARIANT_AGREEMENT,
+                       "in %d s without an event there were %" PRIu64 " commits", IDLE_MS / 1000,
+                       commits(world) - commits_before);
+    if (after.sent - before.sent < needed)
+        checker_report(world_checker(world), INVARIANT_AGREEMENT,
+                       "in %d s %" PRIu64 " nodes gave only %" PRIu64 " signs of life; %" PRIu64
+                       " are needed",
+                       IDLE_MS / 1000, nodes, after.sent - before.sent, needed);
+    if (after.sent - before.sent > allowed)
+        checker_report(world_checker(world), INVARIANT_TRAFFIC,
+                       "in %d s without an event %" PRIu64 " nodes sent %" PRIu64
+                       " datagrams; %" PRIu64 " are allowed",
+                       IDLE_MS / 1000, nodes, after.sent - before.sent, allowed);
+}
