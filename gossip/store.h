@@ -273,7 +273,9 @@ struct gossip_usage {
     uint64_t used;    /* Of these, what records and entries take, */
     uint64_t free;    /* what later saves use before a file grows, */
     uint64_t reserve; /* and what is held back for the saves that make room. */
-    uint64_t usable;  /* With a limit: at this much used, saves of GOSSIP_NEED_WRITE are refused. */
+    /* With a limit: at this much used, saves of GOSSIP_NEED_WRITE are refused. Without one it is 0;
+     * or equal to used while the last room on the disk is meant for the events of peers. */
+    uint64_t usable;
     bool was_limited; /* The limit has caused the last FULL, not the disk. */
 };
 

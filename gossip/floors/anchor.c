@@ -21,7 +21,7 @@ void anchor_write(const struct gossip_node *node, const struct floor_marks *mark
     write_varint(blob, author->stored.number);
     write_varint(blob, marks->taken);
     write_varint(blob, marks->passed);
-    write_varint(blob, marks->side);
+    write_varint(blob, marks->side % SIDE_PATCHED);
     write_varint(blob, size);
     if (certificate != NULL)
         write_bytes(blob, certificate->bytes, size);

@@ -121,6 +121,14 @@ void diverged_end(struct gossip_node *node, struct author *author)
               first > author->in_run.confirmed ? first : author->in_run.confirmed + 1);
 }
 
+void diverged_note_covered(struct author *author)
+{
+    uint64_t last = author->diverged != 0 ? author->diverged - 1 : author_have(author);
+    uint64_t first = author->in_run.first_written;
+
+    author->in_run.covered = first != 0 && first <= last ? first - 1 : last;
+}
+
 void diverged_forget(struct gossip_node *node)
 {
     if (!node->reissue.has_diverged)

@@ -24,6 +24,9 @@ int diverged_begin(struct gossip_node *node, struct author *author, const struct
 int diverged_note(struct gossip_node *node, struct author *author, const struct excerpt *kept);
 void diverged_end(struct gossip_node *node, struct author *author);
 
+/* Notes which events of such an author may be pruned to make room for that floor. */
+void diverged_note_covered(struct author *author);
+
 /* The floor is given up or taken: nothing is written again for it any more. */
 void diverged_forget(struct gossip_node *node);
 

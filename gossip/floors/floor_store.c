@@ -36,7 +36,8 @@ int floor_read_marks(struct gossip_table *table, uint32_t space, struct floor_ma
         marks[i] = read_varint(&reader);
     free(blob.data);
     memcpy(ret_marks, marks, sizeof(marks));
-    return found == 0 || reader.failed || ret_marks->side > 1 ? GOSSIP_ERR_DAMAGED : found;
+    return found == 0 || reader.failed || ret_marks->side > 1 + SIDE_PATCHED ? GOSSIP_ERR_DAMAGED
+                                                                             : found;
 }
 
 static int add_marks(struct floor_commit *commit)
@@ -319,9 +320,10 @@ void floor_need(const struct gossip_node *node, enum gossip_need need)
 
 int floor_commit_prune(struct gossip_node *node, struct floor_commit *commit)
 {
+    enum gossip_need to_keep = commit->is_urgent ? GOSSIP_NEED_DELETE : GOSSIP_NEED_KEEP;
     int error;
 
-    floor_need(node, commit->changes.growth > 0 ? GOSSIP_NEED_KEEP : GOSSIP_NEED_PRUNE);
+    floor_need(node, commit->changes.growth > 0 ? to_keep : GOSSIP_NEED_PRUNE);
     error = floor_commit_save(node, commit);
     floor_need(node, GOSSIP_NEED_WRITE);
     return error;
@@ -387,14 +389,18 @@ int floor_sweep(struct gossip_node *node)
     struct floor_commit commit;
     int result;
 
-    floor_commit_begin(node, spare, &commit);
-    result = blobs_remove_all(spare.table, SPACE_KEPT + spare.side, SWEPT_ENTRIES,
-                              &commit.changes.table);
+    floor_commit_begin(node, (struct kept){spare.table, 1 - spare.side}, &commit);
+    result = sweep_events(node, &commit, &swept);
+    if (result == 0 && floor_is_patched(&node->floor))
+        result = kept_apply_patch(&commit.changes);
+    if (result == 0) {
+        commit.marks.side = commit.changes.kept.side;
+        result = blobs_remove_all(spare.table, SPACE_KEPT + spare.side, SWEPT_ENTRIES,
+                                  &commit.changes.table);
+    }
     if (result == 0)
         result = blobs_remove_all(spare.table, SPACE_LINKS + spare.side, SWEPT_ENTRIES,
                                   &commit.changes.table);
-    if (result == 0)
-        result = sweep_events(node, &commit, &swept);
     commit.marks.is_littered = result != 0;
     if (result >= 0)
         result = floor_commit_prune(node, &commit);

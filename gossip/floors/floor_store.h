@@ -36,6 +36,7 @@ struct floor_commit {
     struct gossip_removal *removals;
     size_t removal_count;
     size_t removal_capacity;
+    bool is_urgent; /* The values that it keeps may take the room that is held for deletes. */
 };
 
 /* Begins a commit that changes the events kept on this side. */
@@ -73,7 +74,8 @@ void floor_need(const struct gossip_node *node, enum gossip_need need);
 /* Gives the node the floors of a saved commit that has only raised them. */
 int floor_commit_apply(struct gossip_node *node, const struct floor_commit *commit);
 
-/* Removes some leftovers: events below the floor, and entries of the spare side. */
+/* Removes some leftovers: events below the floor, and entries of the spare side. A patch there is
+ * applied. */
 int floor_sweep(struct gossip_node *node);
 
 void floor_check(const struct gossip_node *node, const struct sample *sample);

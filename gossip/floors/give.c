@@ -235,7 +235,7 @@ int give_page(struct gossip_node *node, const struct query *query, struct writer
     add_version(node, query, page);
     if (query_is_of_values(query))
         error = give_values(node, *query, page);
-    else if (!node->floor.exists)
+    else if (!node->floor.exists || (query->kind == QUERY_LINKS && floor_is_patched(&node->floor)))
         error = GOSSIP_ERR_NOT_FOUND;
     else if (query->kind == QUERY_AUTHORS)
         error = give_authors(node, &query->after, page);

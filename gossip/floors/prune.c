@@ -2,6 +2,9 @@
 
 #include "gossip/floors/raise.h"
 #include "gossip/members/holdings.h"
+#include "gossip/members/members.h"
+#include "gossip/values/key_index.h"
+#include "gossip/values/siblings.h"
 
 enum {
     /* A slice ends at any of these, or when raise_is_full(). */
@@ -35,16 +38,20 @@ struct slice {
 };
 
 /* Counts as if all events on its page were as large. */
-static uint64_t room_of(const struct gossip_event_record *event)
+uint64_t prune_room_of(size_t size)
 {
-    uint64_t row = ROW_BYTES - INDEXED_BYTES + event->body_size +
-                   (event->seal == NULL ? 0 : GOSSIP_SIGNATURE_SIZE);
+    uint64_t row = ROW_BYTES - INDEXED_BYTES + size;
     uint64_t local = row <= PAGE_ROOM ? row : LOCAL_LEAST + (row - LOCAL_LEAST) % (PAGE_BYTES - 4);
 
     if (local > PAGE_ROOM)
         local = LOCAL_LEAST;
     return INDEXED_BYTES + PAGE_BYTES / (PAGE_ROOM / local) +
            (row - local + PAGE_BYTES - 5) / (PAGE_BYTES - 4) * PAGE_BYTES;
+}
+
+static uint64_t room_of(const struct gossip_event_record *event)
+{
+    return prune_room_of(event->body_size + (event->seal == NULL ? 0 : GOSSIP_SIGNATURE_SIZE));
 }
 
 struct measuring {
@@ -175,12 +182,41 @@ static int ask_members(struct slice *slice, struct gossip_dot dot)
     return error < 0 ? error : GOSSIP_KEPT_NOTHING;
 }
 
+/* A limit lets one kind of only copy go: an own put that was to expire and is replaced, while all
+ * members are absent. Returns an enum gossip_kept. */
+static int judge_only_copy(struct slice *slice, struct gossip_dot dot, const struct frame *frame)
+{
+    struct gossip_node *node = slice->node;
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    const uint8_t *bytes;
+    size_t size;
+    int result;
+
+    if ((slice->flags & PRUNE_FORCED) == 0 || node->keys == NULL || node->peers.count == 0 ||
+        !members_is_self(node, node->authors.items[dot.author]->stored.key) ||
+        frame_ttl_ms(frame) == 0 || !payload_find(frame, &bytes, &size) ||
+        !frame_copy_key(frame, key))
+        return GOSSIP_KEPT_ONLY_COPY;
+    for (size_t i = 0; i < node->peers.count; i++) {
+        if (holdings_is_present(node, node->peers.items[i]))
+            return GOSSIP_KEPT_ONLY_COPY;
+    }
+    result = key_index_prepare(node);
+    if (result >= 0)
+        result = siblings_count_with(node, key, dot);
+    if (result < 0)
+        return result == GOSSIP_ERR_INDEXING ? GOSSIP_KEPT_BUSY : result;
+    return result == 0 ? GOSSIP_KEPT_NOTHING : GOSSIP_KEPT_ONLY_COPY;
+}
+
 /* Returns why an event stays; GOSSIP_KEPT_NOTHING if it goes. */
 static int judge(struct slice *slice, const struct gossip_event_record *event,
                  const struct frame *frame)
 {
     const struct gossip_retention *retention = slice->retention;
+    struct gossip_dot dot = {event->author, event->seq};
     int is_old;
+    int kept;
 
     if (slice->node->delivery - event->delivery < retention->keep_events ||
         (retention->keep_bytes > 0 && slice->raise.commit.marks.bytes <= retention->keep_bytes))
@@ -194,7 +230,8 @@ static int judge(struct slice *slice, const struct gossip_event_record *event,
         return GOSSIP_KEPT_FOR_NOW;
     if (gossip_vclock_covers_dot(&slice->allowed, event->author, event->seq))
         return GOSSIP_KEPT_NOTHING;
-    return ask_members(slice, (struct gossip_dot){event->author, event->seq});
+    kept = ask_members(slice, dot);
+    return kept == GOSSIP_KEPT_ONLY_COPY ? judge_only_copy(slice, dot, frame) : kept;
 }
 
 static int add_event(struct slice *slice, const struct gossip_event_record *event,
@@ -401,6 +438,7 @@ int prune_slice(struct gossip_node *node, const struct gossip_retention *retenti
     slice.raise.values_max =
         (size_t)(retention->values_max < SLICE_EVENTS ? retention->values_max : SLICE_EVENTS);
     slice.raise.is_thinning = (flags & PRUNE_THINNING) != 0;
+    slice.raise.commit.is_urgent = (flags & PRUNE_URGENT) != 0;
     result = run(&slice);
     raise_clear(&slice.raise);
     batch_clear(&slice.events);

@@ -11,7 +11,11 @@ enum prune_flag {
     PRUNE_FORCED = 1,    /* By a limit: only the last copy of an event stays. */
     PRUNE_IMPATIENT = 2, /* Also while a peer takes the floor. */
     PRUNE_THINNING = 4,  /* See struct raise. key_index_prepare() must have succeeded. */
+    PRUNE_URGENT = 8,    /* See struct floor_commit. */
 };
+
+/* The room that an event of this size takes in the store, about. */
+uint64_t prune_room_of(size_t size);
 
 /* A peer needs our floor as it is, for so long from now. */
 void prune_wait(struct gossip_node *node, uint64_t ms);

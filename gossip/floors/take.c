@@ -26,7 +26,10 @@ void take_destroy(struct gossip_node *node, struct take *take)
     if (take == NULL)
         return;
     node->floor.stage = FLOOR_RESTING;
+    for (size_t i = 0; i < take->own.count; i++)
+        diverged_note_covered(node->authors.items[take->own.authors[i]]);
     diverged_forget(node);
+    free(take->same.data);
     arena_clear(&take->arena);
     gossip_vclock_clear(&take->floors);
     gossip_vclock_clear(&take->own);
@@ -410,6 +413,29 @@ static bool check_kept(const struct gossip_node *node, struct take *take,
                             : proving_check(node, owner.key, owner.epoch, excerpt);
 }
 
+static bool is_patch(const struct gossip_node *node)
+{
+    return (kept_taken(node).side & SIDE_PATCHED) != 0;
+}
+
+/* Returns 1 if we keep this event already, so that a patch needs nothing for it; else 0. */
+static int note_same(const struct gossip_node *node, struct take *take,
+                     const struct excerpt *excerpt)
+{
+    struct kept_event own = {.place = take->place};
+    int found = is_patch(node) ? kept_get(kept_of(node), &own) : 0;
+
+    if (found > 0)
+        found = memcmp(own.excerpt.hash, excerpt->hash, GOSSIP_HASH_SIZE) == 0 &&
+                (own.excerpt.seal != NULL || excerpt->seal == NULL);
+    kept_event_clear(&own);
+    if (found <= 0)
+        return found;
+    writer_reserve(&take->same, 8);
+    write_fixed(&take->same, kept_summand(&take->place), 8);
+    return take->same.failed ? GOSSIP_ERR_NOMEM : 1;
+}
+
 int take_kept(struct gossip_node *node, struct take *take, const struct page_item *item)
 {
     struct author *author;
@@ -436,6 +462,9 @@ int take_kept(struct gossip_node *node, struct take *take, const struct page_ite
         if (error < 0)
             return error;
     }
+    stays = note_same(node, take, &excerpt);
+    if (stays != 0)
+        return stays < 0 ? stays : GOSSIP_OK;
     stays = excerpt.seq > author->stored.floor || item->kind == PAGE_COPY
                 ? 1
                 : kept_has(kept_of(node), &place);
@@ -483,16 +512,42 @@ static int save_links(struct gossip_node *node, struct take *take)
     return more < 0 ? more : save_kept(node, take);
 }
 
+static int patch_event(const struct gossip_node *node, struct take *take, const struct place *place,
+                       bool is_covered)
+{
+    uint64_t summand = kept_summand(place);
+
+    if (take->same_passed < take->same.size &&
+        get_fixed(take->same.data + take->same_passed, 8) == summand) {
+        take->same_passed += 8;
+    } else {
+        int has_other = kept_has(kept_spare(node), place);
+
+        if (has_other != 0)
+            return has_other;
+        if (is_covered)
+            return kept_add_tombstone(&take->commit.changes, place);
+    }
+    take->kept++;
+    take->sum += summand;
+    return GOSSIP_OK;
+}
+
 /* Copies stay, and so does what is behind a cut: its author may still write it again. */
 static int merge_event(struct gossip_node *node, struct take *take, struct kept_event *event)
 {
     const struct author *author = authors_get(&node->authors, event->excerpt.author);
+    bool is_covered;
     int result;
 
     if (author == NULL)
         return GOSSIP_ERR_DAMAGED;
-    if (gossip_vclock_covers_dot(&take->floors, author->stored.number, event->excerpt.seq) &&
-        !author_is_contested(author, event->excerpt.seq) && place_key(&event->place)[0] != '\0')
+    is_covered =
+        gossip_vclock_covers_dot(&take->floors, author->stored.number, event->excerpt.seq) &&
+        !author_is_contested(author, event->excerpt.seq) && place_key(&event->place)[0] != '\0';
+    if (is_patch(node))
+        return patch_event(node, take, &event->place, is_covered);
+    if (is_covered)
         return GOSSIP_OK;
     result = kept_has(kept_spare(node), &event->place);
     if (result == 0)
@@ -609,7 +664,7 @@ static int turn(struct gossip_node *node, struct take *take)
 
     *marks = node->floor.marks;
     marks->last_gone = most(marks->last_gone, last_gone);
-    marks->side = kept_spare(node).side;
+    marks->side = kept_taken(node).side;
     marks->kept = take->kept;
     marks->sum = take->sum;
     marks->taken++;

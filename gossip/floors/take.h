@@ -2,8 +2,9 @@
  * Takes the floor of another node. Each author's floor becomes the greater of both. A value stays
  * if each side has it or does not cover it.
  *
- * The values gather on the spare side of the table, in many commits. One last commit turns the
- * sides and moves the clock; until then a crash or a failure changes nothing. The order of calls:
+ * The values gather on the spare side of the table, in many commits; if the node keeps some
+ * already, only the changes do (kept.h). One last commit makes them count and moves the clock;
+ * until then a crash or a failure changes nothing. The order of calls:
  *
  *     take_begin(), take_author() for each item, take_accept(),
  *     take_kept() for each item, take_end().
@@ -26,7 +27,7 @@ enum take_state {
     TAKE_SWEEPING, /* It empties the spare side. */
     TAKE_KEPT,     /* It gathers the other node's kept events. */
     TAKE_LINKING,  /* It saves the links that these share. */
-    TAKE_MERGING,  /* It adds our own. */
+    TAKE_MERGING,  /* It decides which of our own stay. */
     TAKE_TURNING,  /* It waits until our own forked events are written again. */
     TAKE_DONE,     /* The store has the floor. The node must be made again. */
 };
@@ -48,9 +49,11 @@ struct take {
     bool is_forced;           /* The caller sets it: as in struct floor_marks. */
     bool shares_commits;      /* The same: small pages wait for more before they are saved. */
     struct place place;       /* Of the last kept event that was looked at. */
-    uint64_t kept;            /* Events on the spare side. */
-    uint64_t sum;             /* Their floor_marks.sum. */
-    uint64_t skipped;         /* When done: events that were never delivered here. */
+    struct writer same; /* For a patch: kept_summand() of each event that both keep, in order. */
+    size_t same_passed; /* Bytes of these that the merge has passed. */
+    uint64_t kept;      /* Events of the new floor so far. */
+    uint64_t sum;       /* Their floor_marks.sum. */
+    uint64_t skipped;   /* When done: events that were never delivered here. */
 };
 
 int take_begin(struct take **ret_take);

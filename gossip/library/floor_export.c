@@ -30,7 +30,7 @@ int floor_export_find_dropped(struct gossip_node *node, const struct take *take,
                                       authors_find(&node->authors, place_author(&place)),
                                       place_seq(&place)))
             continue;
-        result = kept_has(kept_spare(node), &place);
+        result = kept_has(kept_taken(node), &place);
         if (result == 0)
             result = visit(context, &place);
     }
@@ -64,7 +64,7 @@ static int has_value(const struct gossip_node *node, const char *key)
     struct kept_event value = {0};
     int found;
 
-    while ((found = kept_next(kept_spare(node), key, &value)) > 0) {
+    while ((found = kept_next(kept_taken(node), key, &value)) > 0) {
         uint32_t author = authors_find(&node->authors, value.excerpt.author);
 
         if (!author_is_contested(node->authors.items[author], value.excerpt.seq))

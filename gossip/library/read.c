@@ -524,6 +524,6 @@ void gossip_stats(const struct gossip *gossip, struct gossip_stats *ret_stats)
     stats.poisonous = gossip->poison_count;
     stats.runs_held = node->runs.count;
     stats.runs_bytes = node->runs.bytes;
-    stats.read_only = stats.read_only || gossip->room.is_full;
+    stats.read_only = stats.read_only || (gossip->room.is_full && !room_is_awaited(gossip));
     *ret_stats = stats;
 }

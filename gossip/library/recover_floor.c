@@ -13,6 +13,8 @@ enum {
     SAVED_ENTRIES = 512,
 };
 
+_Static_assert(ROWS % 4 == 0 && LISTED % 4 == 0, "A side and SIDE_PATCHED are added to these.");
+
 static struct gossip_table *table_of(const struct left_floor *floor)
 {
     return floor->gossip->node->floor.table;

@@ -83,7 +83,8 @@ int retention_work(struct gossip *gossip)
     return service_make_again(gossip);
 }
 
-/* The event that such a request repeats must stay until the node has looked for it. */
+/* The event that such a request repeats must stay until the node has looked for it. A request that
+ * waits for room counts as not yet made: else it would wait for itself. */
 static bool waits_with_once(const struct gossip *gossip)
 {
     for (const struct publication *request = gossip->next; request != NULL;
@@ -98,7 +99,7 @@ bool retention_must_wait(const struct gossip *gossip, bool ignores_exports)
 {
     return (gossip->exports > 0 && gossip->exports_end_ms > gossip->node->now_ms &&
             !ignores_exports) ||
-           waits_with_once(gossip);
+           (waits_with_once(gossip) && !room_is_awaited(gossip));
 }
 
 static int prune(struct gossip *gossip, struct gossip_retention *retention,

@@ -4,12 +4,17 @@
 #include "gossip/floors/prune.h"
 #include "gossip/floors/raise.h"
 #include "gossip/library/service.h"
+#include "gossip/members/holdings.h"
 #include "gossip/membership.h"
 #include "gossip/values/key_index.h"
 
 enum {
     MIB = 1 << 20,
     MINUTE_MS = 60000,
+    /* Publications wait so long for an export, or for a peer that takes the floor; */
+    PATIENCE_MS = 2000,
+    WAIT_MS = 5000, /* and so long after the limit has last pruned something. */
+    SMALL_BATCH_BYTES = 65536,
     /* After each batch. Together they remove more than a batch can bring. */
     SLICES_MAX = 16,
     SLICE_VALUES = 128,
@@ -33,9 +38,11 @@ static uint64_t step_of(const struct gossip *gossip)
     return gossip->options.store_max < 1024 * MIB ? gossip->options.store_max / 16 : 64 * MIB;
 }
 
+/* The oldest events may all be values. Pruning needs room to get past them. */
 static uint64_t prunes_at(const struct gossip *gossip, const struct gossip_usage *usage)
 {
-    return less(usage->usable, 2 * step_of(gossip) + gossip->room.wanted);
+    return less(usage->usable, 2 * step_of(gossip) + gossip->room.wanted +
+                                   less(gossip->room.weighing.last.growth, step_of(gossip)));
 }
 
 static void measure_others(struct gossip *gossip)
@@ -74,32 +81,93 @@ void room_brief(struct gossip *gossip)
     struct room *room = &gossip->room;
     uint64_t step = step_of(gossip);
 
+    if (room->small_ms > gossip->node->now_ms)
+        step = 2 * SMALL_BATCH_BYTES;
     room->is_exhausted = room->is_exhausted && gossip->read_only;
     gossip_node_set_space(
         gossip->node,
         (struct space){.is_read_only = gossip->read_only,
                        .has_reserve = room->is_held && !room->is_exhausted && !gossip->is_uncounted,
                        .is_at_limit = room->is_full,
+                       .lacks_floor = room->floor_falls > 0,
                        .batch_bytes = step / 2 < GOSSIP_BATCH_BYTES ? (size_t)step / 2 : 0,
                        .floor_ms = room->floor_ms});
+}
+
+/* Makes the limit prune further for a while, unless it leaves so much free already. */
+static void want_more(struct gossip *gossip, uint64_t enough)
+{
+    struct room *room = &gossip->room;
+
+    if (room->wanted < enough)
+        room->wanted += room->wanted + step_of(gossip);
+    room->wanted_ms = gossip->node->now_ms + 10 * MINUTE_MS;
 }
 
 /* A floor, or a batch that is larger than usual, gets more room at each try. */
 void room_note_full(struct gossip *gossip, bool is_floor)
 {
     struct room *room = &gossip->room;
+    uint64_t now_ms = gossip->node->now_ms;
     struct gossip_usage usage;
 
     room->is_exhausted = gossip->read_only;
     room->is_due = room->is_held;
+    room->is_limited = room->is_held &&
+                       table_of(gossip)->ops->measure(table_of(gossip), &usage) >= 0 &&
+                       usage.was_limited;
+    /* Only another try shows whether a disk has room again. */
     if (is_floor && ++room->floor_falls >= ROOM_FLOOR_FALLS)
-        room->floor_ms = gossip->node->now_ms + 2 * MINUTE_MS;
-    if (!room->is_held || (room->is_full && !is_floor) ||
-        table_of(gossip)->ops->measure(table_of(gossip), &usage) < 0 || !usage.was_limited)
+        room->floor_ms = now_ms + (room->is_limited ? 2 * MINUTE_MS : MINUTE_MS / 4);
+    room->floor_used = 0;
+    if (room->is_held && !room->is_limited)
+        room->small_ms = now_ms + MINUTE_MS;
+    if (!room->is_limited || (room->is_full && !is_floor))
         return;
-    if (room->wanted < usage.usable)
-        room->wanted += room->wanted + step_of(gossip);
-    room->wanted_ms = gossip->node->now_ms + 10 * MINUTE_MS;
+    room->wait_ms = room->wanted < usage.usable ? now_ms + WAIT_MS : 0;
+    room->kept = GOSSIP_KEPT_FOR_NOW;
+    want_more(gossip, usage.usable);
+}
+
+static bool is_at_limit(const struct gossip *gossip)
+{
+    return gossip->read_only ? gossip->room.is_limited
+                             : gossip->room.is_full && gossip->options.store_max != 0;
+}
+
+/* A node that was made again has yet to greet its peers. */
+static bool may_get_receipt(const struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->peers.count; i++) {
+        if (node->peers.items[i]->state != GOSSIP_PEER_SILENT &&
+            holdings_is_present(node, node->peers.items[i]))
+            return true;
+    }
+    return false;
+}
+
+bool room_is_awaited(const struct gossip *gossip)
+{
+    const struct room *room = &gossip->room;
+
+    return is_at_limit(gossip) && gossip->options.transport != NULL &&
+           room->wait_ms > gossip->node->now_ms &&
+           (room->kept != GOSSIP_KEPT_NOTHING || !room->is_full) &&
+           (room->kept != GOSSIP_KEPT_ONLY_COPY || may_get_receipt(gossip->node));
+}
+
+bool room_is_refused(const struct gossip *gossip)
+{
+    return is_at_limit(gossip) && !room_is_awaited(gossip);
+}
+
+uint64_t room_deadline_ms(const struct gossip *gossip)
+{
+    if (room_is_awaited(gossip))
+        return gossip->node->now_ms + PATIENCE_MS / 8;
+    return gossip->room.is_full && gossip->options.transport != NULL
+               ? gossip->node->now_ms + gossip->options.period_ms
+               : UINT64_MAX;
 }
 
 void room_note_freed(struct gossip *gossip)
@@ -157,8 +225,11 @@ static int prune_without_room(struct gossip *gossip, const struct gossip_retenti
     if (prepared < 0)
         return prepared == GOSSIP_ERR_INDEXING ? error : prepared;
     if (error == GOSSIP_ERR_FULL)
-        error = prune_slice(node, retention, flags | PRUNE_THINNING, wall_ms, pruned);
+        error = prune_slice(node, retention,
+                            flags | PRUNE_THINNING | (gossip->room.may_borrow ? PRUNE_URGENT : 0),
+                            wall_ms, pruned);
     if ((error < 0 && error != GOSSIP_ERR_FULL) || pruned->events > 0 || !node->floor.exists ||
+        floor_is_patched(&node->floor) ||
         (!gossip->room.is_dropping && gossip->room.dropped_at == node->delivery))
         return error;
     return drop_deleted(gossip, pruned);
@@ -171,8 +242,8 @@ int room_prune(struct gossip *gossip, const struct gossip_retention *retention, 
     struct room *room = &gossip->room;
     int error = prune_slice(gossip->node, retention, flags, wall_ms, pruned);
     bool is_held_up = error >= 0 && pruned->events == 0 && (gossip->read_only || room->is_full) &&
-                      pruned->kept != GOSSIP_KEPT_BUSY && pruned->kept != GOSSIP_KEPT_FOR_NOW &&
-                      pruned->kept != GOSSIP_KEPT_NOTHING;
+                      !room_is_awaited(gossip) && pruned->kept != GOSSIP_KEPT_BUSY &&
+                      pruned->kept != GOSSIP_KEPT_FOR_NOW && pruned->kept != GOSSIP_KEPT_NOTHING;
 
     if (room->is_held && (error == GOSSIP_ERR_FULL || is_held_up))
         error = prune_without_room(gossip, retention, flags, wall_ms, error, pruned);
@@ -181,14 +252,27 @@ int room_prune(struct gossip *gossip, const struct gossip_retention *retention, 
     return error;
 }
 
-/* Readers and peers that take the floor get a minute. Writes are refused meanwhile. */
+/* A peer that was too slow for the floor finds more room, and so more time, at its next try. */
+static void lose_patience(struct gossip *gossip, const struct gossip_usage *usage)
+{
+    struct room *room = &gossip->room;
+    uint64_t now_ms = gossip->node->now_ms;
+
+    if (room->is_impatient || !room->is_full || now_ms - room->full_ms < PATIENCE_MS)
+        return;
+    room->is_impatient = true;
+    if (gossip->node->floor.still_ms > now_ms)
+        want_more(gossip, usage->usable / 4);
+}
+
 static int force_slice(struct gossip *gossip)
 {
     const struct gossip_retention all = {.size = sizeof(all), .values_max = SLICE_VALUES};
     struct gossip_pruned pruned = {.kept = GOSSIP_KEPT_BUSY};
     struct gossip_node *node = gossip->node;
     struct room *room = &gossip->room;
-    bool is_impatient = room->is_full && node->now_ms - room->full_ms >= MINUTE_MS;
+    bool is_impatient = room->is_impatient;
+    uint64_t kept = node->floor.marks.kept;
     int error = GOSSIP_OK;
 
     room->is_forcing = true;
@@ -196,10 +280,20 @@ static int force_slice(struct gossip *gossip)
         error =
             room_prune(gossip, &all, PRUNE_FORCED | (is_impatient ? PRUNE_IMPATIENT : 0), &pruned);
     room->is_forcing = false;
-    room->kept = error == GOSSIP_ERR_FULL ? GOSSIP_KEPT_NOTHING : pruned.kept;
+    room->kept = pruned.kept;
+    if (error == GOSSIP_ERR_FULL) {
+        if (!room->is_blocked)
+            room->weighing = (struct weighing){.last = room->weighing.last};
+        room->is_blocked = true;
+        room->kept = room->weighing.due_ms == 0 ? GOSSIP_KEPT_BUSY : GOSSIP_KEPT_NOTHING;
+    }
+    room->weighing.last.growth =
+        less(room->weighing.last.growth, less(node->floor.marks.kept, kept) * WEIGHT_OF_PROOF);
     if (pruned.events == 0)
         return error == GOSSIP_ERR_FULL ? GOSSIP_OK : error;
     room->pruned += pruned.events;
+    if (room->is_full)
+        room->wait_ms = node->now_ms + WAIT_MS;
     room->pruned_until = node->floor.marks.last_gone;
     if (room->tell_pruned_ms <= node->now_ms) {
         notice_push(gossip, &(struct gossip_notice){.kind = GOSSIP_NOTICE_LIMIT_PRUNES,
@@ -218,19 +312,39 @@ static void note_level(struct gossip *gossip, const struct gossip_usage *usage)
     /* The margin keeps a node from changing its state with each event. */
     room->is_full = usage->used + (was_full ? step_of(gossip) / 8 : 0) + step_of(gossip) / 8 >
                     less(usage->usable, step_of(gossip));
-    if (room->is_full && !was_full)
+    if (was_full && !room->is_full)
+        room_note_freed(gossip);
+    if (room->is_full && !was_full) {
         room->full_ms = now_ms;
-    if (room->is_full && room->tell_full_ms <= now_ms && !was_full) {
+        room->wait_ms = now_ms + WAIT_MS;
+    }
+    if (room_is_refused(gossip) && room->tell_full_ms <= now_ms && !room->is_told) {
         notice_push(gossip, &(struct gossip_notice){.kind = GOSSIP_NOTICE_LIMIT_REACHED});
         room->tell_full_ms = now_ms + MINUTE_MS;
     }
-    room_brief(gossip);
+    room->is_told = room_is_refused(gossip);
+}
+
+/* Ends the pause between two floors once room was made. What the last one has left does not count.
+ */
+static void watch_pause(struct gossip *gossip, const struct gossip_usage *usage)
+{
+    struct room *room = &gossip->room;
+    uint64_t used = usage->used + room->others;
+
+    if (room->floor_ms <= gossip->node->now_ms || gossip->node->floor.marks.is_littered)
+        return;
+    if (room->floor_used == 0)
+        room->floor_used = used;
+    if (used < room->floor_used - room->floor_used / 32)
+        room->floor_ms = 0;
 }
 
 static int keep_limit(struct gossip *gossip, struct gossip_usage *usage)
 {
     struct room *room = &gossip->room;
     uint64_t most = prunes_at(gossip, usage);
+    uint64_t pruned = room->pruned;
     int error = GOSSIP_OK;
 
     if (!room->is_near && usage->used > most / 5 * 4) {
@@ -247,14 +361,33 @@ static int keep_limit(struct gossip *gossip, struct gossip_usage *usage)
         if (error >= 0)
             error = table_of(gossip)->ops->measure(table_of(gossip), usage);
     }
+    room->is_impatient =
+        room->is_impatient && usage->used > most && room->kept == GOSSIP_KEPT_FOR_NOW;
     room->is_due = usage->used > most && room->kept == GOSSIP_KEPT_FOR_NOW;
     /* The next exchange would tell too late what the members have by now. */
     if (usage->used > most && room->kept == GOSSIP_KEPT_ONLY_COPY &&
-        gossip->node->receipts.due_ms == 0)
+        (gossip->node->receipts.due_ms == 0 || room->pruned > pruned))
         gossip_members_ask(gossip);
     if (error >= 0)
         note_level(gossip, usage);
     return error;
+}
+
+static int weigh(struct gossip *gossip, const struct gossip_usage *usage)
+{
+    struct room *room = &gossip->room;
+    bool could_borrow = room->may_borrow;
+    int more = 0;
+
+    if (usage->used > usage->usable / 8)
+        more = weighing_work(gossip->node, &room->weighing);
+    else
+        room->weighing = (struct weighing){0};
+    room->is_blocked = room->is_blocked && usage->used > prunes_at(gossip, usage);
+    room->may_borrow = room->is_blocked && room->weighing.due_ms != 0 &&
+                       room->weighing.last.bytes < less(usage->usable, 2 * step_of(gossip));
+    room->is_due = room->is_due || more > 0 || (room->may_borrow && !could_borrow);
+    return more;
 }
 
 /* ---- Shrinking. ---- */
@@ -298,7 +431,7 @@ int room_work(struct gossip *gossip)
         !(room->is_due || is_time ||
           (is_limited && (room->is_full || room->commits != gossip->saved.commits))))
         return GOSSIP_OK;
-    if (is_time && is_limited)
+    if (is_time && (is_limited || room->is_full))
         measure_others(gossip);
     else if (is_time)
         room->others_ms = now_ms + gossip->options.period_ms;
@@ -307,8 +440,18 @@ int room_work(struct gossip *gossip)
     room->is_due = false;
     room->commits = gossip->saved.commits;
     error = table_of(gossip)->ops->measure(table_of(gossip), &usage);
-    if (error >= 0 && is_limited)
+    if (error < 0)
+        return error;
+    if (is_limited) {
+        lose_patience(gossip, &usage);
         error = keep_limit(gossip, &usage);
+        if (error >= 0)
+            error = weigh(gossip, &usage);
+    } else {
+        room->is_full = usage.usable != 0 && usage.usable == usage.used;
+    }
+    watch_pause(gossip, &usage);
+    room_brief(gossip);
     return error < 0 ? error : shrink(gossip, &usage);
 }
 
@@ -327,15 +470,18 @@ int gossip_room(struct gossip *gossip, struct gossip_room *ret_room)
     if (gossip->options.store_max == 0)
         measure_others(gossip);
     options_write(ret_room,
-                  &(struct gossip_room){.files = usage.files + room->others,
-                                        .used = usage.used,
-                                        .free = usage.free,
-                                        .reserve = usage.reserve,
-                                        .limit = gossip->options.store_max,
-                                        .prunes_at = prunes_at(gossip, &usage),
-                                        .pruned = room->pruned,
-                                        .is_full = room->is_full,
-                                        .kept = room->kept},
+                  &(struct gossip_room){
+                      .files = usage.files + room->others,
+                      .used = usage.used,
+                      .free = usage.free,
+                      .reserve = usage.reserve,
+                      .limit = gossip->options.store_max,
+                      .prunes_at = gossip->options.store_max == 0 ? 0 : prunes_at(gossip, &usage),
+                      .pruned = room->pruned,
+                      .is_full = room_is_refused(gossip),
+                      .kept = room->kept,
+                      .values = room->weighing.last.bytes,
+                      .values_most = gossip->options.store_max == 0 ? 0 : usage.usable / 2},
                   sizeof(*ret_room));
     return GOSSIP_OK;
 }

@@ -6,6 +6,7 @@
 #define GOSSIP_ROOM_H
 
 #include "gossip/format/page.h"
+#include "gossip/library/weighing.h"
 #include "gossip/retention.h"
 
 /* After so many floors without room, a limit has pruned all that it can for them. */
@@ -27,16 +28,26 @@ struct room {
     uint64_t wanted;      /* What a large save has needed, beyond the usual free room, */
     uint64_t wanted_ms;   /* and when to forget that. */
     uint64_t floor_falls; /* Attempts in a row to take a floor that had no room. */
-    uint64_t floor_ms;    /* The next one waits until then. */
+    uint64_t floor_ms;    /* The next one waits until then, */
+    uint64_t floor_used;  /* or until the store uses less than it did in that pause. */
+    uint64_t small_ms;    /* The disk was full: batches are small until then. */
 
     bool is_near;
-    bool is_full;
-    uint64_t full_ms; /* Since when. */
+    bool is_full;      /* No publication but a delete has room. */
+    uint64_t full_ms;  /* Since when. */
+    bool is_limited;   /* The limit has refused the last save that failed, not the disk. */
+    bool is_impatient; /* Exports and peers that take the floor have had their time. */
+    bool is_told;      /* Publications are refused, and a notice has said so. */
+    uint64_t wait_ms;  /* Publications wait for room until then. */
     enum gossip_kept kept;
     uint64_t pruned;
     uint64_t pruned_until;
     uint64_t tell_pruned_ms; /* Not before these times. */
     uint64_t tell_full_ms;
+
+    struct weighing weighing;
+    bool is_blocked; /* Pruning has had no room for the values that it keeps. */
+    bool may_borrow; /* They were weighed since, and it will free more than they take. */
 
     bool is_dropping; /* See raise_drop_deleted(). */
     struct place dropped;
@@ -52,6 +63,14 @@ void room_brief(struct gossip *gossip);
 /* Call these when a save has found no room, and when room was made. */
 void room_note_full(struct gossip *gossip, bool is_floor);
 void room_note_freed(struct gossip *gossip);
+
+/* Whether publications have no room, and wait because the node is making some; and whether the
+ * limit refuses them instead. */
+bool room_is_awaited(const struct gossip *gossip);
+bool room_is_refused(const struct gossip *gossip);
+
+/* When the node must look at its room again; UINT64_MAX: never. */
+uint64_t room_deadline_ms(const struct gossip *gossip);
 
 /* prune_slice(), which also works if the values that it keeps have no room. */
 int room_prune(struct gossip *gossip, const struct gossip_retention *retention, unsigned flags,

@@ -26,6 +26,7 @@ enum {
     BATCHES_AT_ONCE = 16,
     NO_MEMORY_MAX = 3,
     RETRY_MS = 1000,
+    RETRY_DISK_MAX_MS = 4000,
     RETRY_MAX_MS = 60000,
     PERIOD_MIN_MS = 10,
     PERIOD_MAX_MS = 60000,
@@ -395,6 +396,15 @@ int service_complete_index(struct gossip *gossip)
     return error;
 }
 
+/* Whether the next publication can have its result now. A delete waits for no room. */
+static bool may_step_next(const struct gossip *gossip)
+{
+    const struct publication *next = gossip->next;
+
+    return next != NULL && gossip_node_may_publish(gossip->node) &&
+           ((next->terms != NULL && next->terms->deletes) || !room_is_awaited(gossip));
+}
+
 int gossip_timeout_ms(struct gossip *gossip)
 {
     uint64_t now = service_now_ms(gossip);
@@ -404,13 +414,14 @@ int gossip_timeout_ms(struct gossip *gossip)
         return -1;
     if (gossip->is_stale && gossip->remake_ms > now)
         return (int)(gossip->remake_ms - now);
-    if ((gossip->next != NULL && gossip_node_may_publish(gossip->node)) || gossip->is_stale ||
+    if (may_step_next(gossip) || gossip->is_stale ||
         key_index_has_work(gossip->node, may_save_index(gossip)) || retention_has_work(gossip))
         return 0;
     if (gossip->options.transport == NULL)
         deadline = UINT64_MAX; /* There is nobody to ask. */
     if (gossip->read_only && gossip->retry_ms < deadline)
         deadline = gossip->retry_ms;
+    deadline = least(deadline, room_deadline_ms(gossip));
     deadline = least(deadline, ttl_deadline_ms(gossip));
     deadline = least(deadline, unconfirmed_deadline_ms(gossip));
     if (deadline == UINT64_MAX)
@@ -441,8 +452,7 @@ static int step_waiting(struct gossip *gossip, bool *ret_more)
         struct gossip_datagram datagrams[RECEIVED_AT_ONCE];
         int count = 0;
 
-        if (gossip->next != NULL && gossip_node_may_publish(gossip->node) &&
-            publication_begin(gossip)) {
+        if (may_step_next(gossip) && publication_begin(gossip)) {
             input = input_now(gossip, GOSSIP_INPUT_PUBLISH);
             input.ticket = gossip->next->result.ticket;
             input.payload = gossip->next->payload;
@@ -469,10 +479,10 @@ static int step_waiting(struct gossip *gossip, bool *ret_more)
             error = gossip_node_step(gossip->node, &input);
             inputs++;
         }
-        if (is_dry && (gossip->next == NULL || !gossip_node_may_publish(gossip->node)))
+        if (is_dry && !may_step_next(gossip))
             break;
     }
-    *ret_more = !is_dry || (gossip->next != NULL && gossip_node_may_publish(gossip->node));
+    *ret_more = !is_dry || may_step_next(gossip);
     return error;
 }
 
@@ -530,14 +540,17 @@ static int stop_as_clone(struct gossip *gossip, const struct gossip_effects *eff
     return GOSSIP_ERR_CLONED;
 }
 
-static uint64_t later(uint64_t retry_after_ms)
+/* A node knows when its limit has room again. Of its disk it must find that out. */
+static uint64_t later(const struct gossip *gossip)
 {
-    return retry_after_ms * 2 < RETRY_MAX_MS ? retry_after_ms * 2 : RETRY_MAX_MS;
+    return least(gossip->retry_after_ms * 2,
+                 gossip->room.is_limited ? RETRY_MAX_MS : RETRY_DISK_MAX_MS);
 }
 
 int service_fall_read_only(struct gossip *gossip, bool is_floor)
 {
-    /* The deletes among the batch's publications get another try, with the reserve. */
+    /* The batch's publications get another try: deletes with the reserve, others if room is made.
+     */
     if (!gossip->read_only && gossip->node->space.has_reserve)
         gossip->next = gossip->first;
     room_note_full(gossip, is_floor);
@@ -547,8 +560,9 @@ int service_fall_read_only(struct gossip *gossip, bool is_floor)
             gossip->retry_after_ms > 0 && service_now_ms(gossip) - gossip->freed_ms < RETRY_MAX_MS;
 
         gossip->read_only = true;
-        gossip->retry_after_ms = soon ? later(gossip->retry_after_ms) : RETRY_MS;
-        tell_of_disk(gossip, true);
+        gossip->retry_after_ms = soon ? later(gossip) : RETRY_MS;
+        if (!gossip->room.is_limited)
+            tell_of_disk(gossip, true);
     }
     gossip->retry_ms = service_now_ms(gossip) + gossip->retry_after_ms;
     while (gossip->first != gossip->next)
@@ -603,7 +617,7 @@ static int try_writing(struct gossip *gossip)
                 ? count_late(gossip)
                 : store_save_number(store, "boot", gossip->node->amnesia.known_boot);
     if (error == GOSSIP_ERR_FULL) {
-        gossip->retry_after_ms = later(gossip->retry_after_ms);
+        gossip->retry_after_ms = later(gossip);
         gossip->retry_ms = service_now_ms(gossip) + gossip->retry_after_ms;
         return GOSSIP_OK;
     }
@@ -702,7 +716,7 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
             return run_out_of_room(gossip, &effects, ret_more);
         if (error < 0 && !MUSEUM(GO_ON))
             return error;
-        if (!gossip->read_only && gossip->node->batch.event_count > 0)
+        if (!gossip->read_only && !gossip->room.is_full && gossip->node->batch.event_count > 0)
             tell_of_disk(gossip, false);
         gossip->saved = gossip->node->stats;
         /* The batch is saved, so it must not be dropped and tried again. Only the first batch
@@ -769,7 +783,7 @@ int gossip_run(struct gossip *gossip)
             error = tend_index(gossip);
         if (error >= 0)
             error = expiry_work(gossip);
-        more = more || (gossip->next != NULL && gossip_node_may_publish(gossip->node));
+        more = more || may_step_next(gossip);
         if (error < 0)
             return service_survive(gossip, error);
         gossip->no_memory = 0;

@@ -205,6 +205,8 @@ static int check_kept(struct check *check)
     if (count != check->node->floor.marks.kept)
         fault(check, count < check->node->floor.marks.kept ? "kept events are missing"
                                                            : "more events are kept than counted");
+    if (floor_is_patched(&check->node->floor))
+        return GOSSIP_OK; /* The links still count the events that the patch removes. */
     result = kept.table->ops->scan(kept.table, SPACE_LINKS + kept.side, (const uint8_t *)"", 0,
                                    count_users, check);
     if (result >= 0 && check->links_sum != 0)

@@ -309,7 +309,7 @@ static int spare_other_branch(struct gossip_node *node, const char *key, struct 
     bool fits = true;
     int found = 0;
 
-    while (fits && (found = kept_next(kept_spare(node), key, &value)) > 0) {
+    while (fits && (found = kept_next(kept_taken(node), key, &value)) > 0) {
         uint32_t number = authors_find(&node->authors, value.excerpt.author);
         uint64_t diverged = number == NO_AUTHOR ? 0 : node->authors.items[number]->diverged;
 

@@ -103,6 +103,7 @@ struct author {
     struct {
         uint64_t first_written; /* By this node; 0: none. */
         uint64_t confirmed;     /* The last event that a member has confirmed. */
+        uint64_t covered; /* The last own event that a peer's floor would replace without a copy. */
     } in_run;
     uint64_t expired_ms; /* When its last delete of an expired value came; 0: not in this run. */
 

@@ -7,11 +7,14 @@
 
 #include "gossip/retention.h"
 
+/* Added to a side: the other side holds a patch, which kept.h reads with it. */
+enum { SIDE_PATCHED = 2 };
+
 /* The part that is saved. All zero: the store has never had a floor. */
 struct floor_marks {
     uint64_t passed;      /* No event up to this delivery number is left that counts. */
     uint64_t last_gone;   /* The greatest delivery number that an event below the floor had. */
-    uint64_t side;        /* 0 or 1: where the kept events are. A floor is taken into the other. */
+    uint64_t side;        /* 0 or 1: where the kept events are. It may have SIDE_PATCHED. */
     uint64_t kept;        /* How many these are. */
     uint64_t taken;       /* Floors that were taken. */
     uint64_t found;       /* Values that peers have brought. */
@@ -74,6 +77,12 @@ struct floor {
 static inline bool floor_is_taking(const struct floor *floor)
 {
     return floor->stage != FLOOR_RESTING;
+}
+
+/* Until floor_sweep() has applied the patch, nothing else may change the kept events. */
+static inline bool floor_is_patched(const struct floor *floor)
+{
+    return (floor->marks.side & SIDE_PATCHED) != 0;
 }
 
 /* What a peer has said of itself in a receipt. */

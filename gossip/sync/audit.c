@@ -119,7 +119,8 @@ static int was_compared(struct gossip_node *node, const struct peer *peer, const
 /* NULL: nothing speaks against it. */
 static const char *why_not_compare(const struct gossip_node *node, const struct peer *peer)
 {
-    if (node->audits.present != NULL || floor_is_taking(&node->floor))
+    if (node->audits.present != NULL || floor_is_taking(&node->floor) ||
+        floor_is_patched(&node->floor))
         return "we are busy with pages";
     if (node->space.is_read_only)
         return "we could save nothing";

@@ -218,20 +218,26 @@ enum gossip_verdict receipts_answer(struct gossip_node *node, uint32_t peer, str
 }
 
 /* A peer tells of a later event than was asked for if it has pruned that one, so no hash can be
- * compared. A node without room believes it of other members' events. Else it could neither prune
- * them nor take the peer's floor. */
+ * compared. A node without room believes it of other members' events, and of own ones that a floor
+ * has shown to be no fork. Else it could neither prune them nor take the peer's floor. */
 static int note_pruned(struct gossip_node *node, struct peer *peer,
                        const struct digest_entry *entry)
 {
     uint32_t number = authors_find(&node->authors, entry->id);
     const struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
+    uint64_t seq;
 
     if (author == NULL || !node->space.has_reserve ||
-        !(node->space.is_read_only || node->space.is_at_limit) ||
-        entry->have <= author_have(author) ||
-        memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
+        !(node->space.is_read_only || node->space.is_at_limit || node->space.lacks_floor) ||
+        entry->have <= author_have(author))
         return GOSSIP_OK;
-    return holdings_believe(peer, number, author_have(author));
+    seq = author_have(author);
+    if (memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0 &&
+        author->in_run.covered < seq)
+        seq = author->in_run.covered;
+    return seq > gossip_vclock_get(&peer->holdings.clock, number)
+               ? holdings_believe(peer, number, seq)
+               : GOSSIP_OK;
 }
 
 enum gossip_verdict receipts_receive(struct gossip_node *node, uint32_t number,

@@ -5,6 +5,9 @@
 
 #include "gossip/base/array.h"
 
+/* No excerpt is as short as a tombstone. Each applied event may change a page of its own. */
+enum { TOMBSTONE_SIZE = 1, APPLIED_AT_ONCE = 64, APPLIED_BYTES = 65536 };
+
 /* As stored: the number of users in a byte, and the links of the user that is farthest from the
  * seal. */
 struct shared_links {
@@ -17,9 +20,27 @@ struct kept kept_of(const struct gossip_node *node)
     return (struct kept){node->floor.table, (uint32_t)node->floor.marks.side};
 }
 
+static struct kept unpatched(struct kept kept)
+{
+    return (struct kept){kept.table, kept.side & ~(uint32_t)SIDE_PATCHED};
+}
+
+static struct kept other_side(struct kept kept)
+{
+    return (struct kept){kept.table, unpatched(kept).side ^ 1};
+}
+
 struct kept kept_spare(const struct gossip_node *node)
 {
-    return (struct kept){node->floor.table, 1 - (uint32_t)node->floor.marks.side};
+    return other_side(kept_of(node));
+}
+
+/* A node without a network does not sweep, so it would leave a patch behind. */
+struct kept kept_taken(const struct gossip_node *node)
+{
+    return node->floor.marks.kept > 0 && node->options.transport != NULL
+               ? (struct kept){node->floor.table, kept_of(node).side | SIDE_PATCHED}
+               : kept_spare(node);
 }
 
 void kept_event_clear(struct kept_event *event)
@@ -31,12 +52,12 @@ void kept_event_clear(struct kept_event *event)
 
 static struct blob_key key_of(struct kept kept, const struct place *place)
 {
-    return (struct blob_key){SPACE_KEPT + kept.side, place->bytes, place->size};
+    return (struct blob_key){SPACE_KEPT + unpatched(kept).side, place->bytes, place->size};
 }
 
 static struct blob_key links_key(struct kept kept, const uint8_t *key)
 {
-    return (struct blob_key){SPACE_LINKS + kept.side, key, LINKS_KEY_SIZE};
+    return (struct blob_key){SPACE_LINKS + unpatched(kept).side, key, LINKS_KEY_SIZE};
 }
 
 static void name_links(const struct excerpt *excerpt, uint8_t ret_key[LINKS_KEY_SIZE])
@@ -50,28 +71,60 @@ static bool shares_links(const struct excerpt *excerpt)
     return excerpt->seal != NULL && excerpt->link_count > 0;
 }
 
+enum { FOUND_EVENT = 1, FOUND_TOMBSTONE };
+
 static int take_place(void *context, const struct gossip_entry *entry)
 {
-    return entry->key_size > 0 && place_read(entry->key, entry->key_size - 1, context)
-               ? 1
-               : GOSSIP_ERR_DAMAGED;
+    if (entry->key_size == 0 || !place_read(entry->key, entry->key_size - 1, context))
+        return GOSSIP_ERR_DAMAGED;
+    return entry->value_size == TOMBSTONE_SIZE ? FOUND_TOMBSTONE : FOUND_EVENT;
 }
 
+static int seek_side(struct kept kept, const struct place *from, struct place *ret_place)
+{
+    return kept.table->ops->scan(kept.table, SPACE_KEPT + unpatched(kept).side, from->bytes,
+                                 from->size, take_place, ret_place);
+}
+
+/* Finds the first place at from or behind it. Returns 0, or what is there. */
 static int seek(struct kept kept, const struct place *from, struct place *ret_place)
 {
-    return kept.table->ops->scan(kept.table, SPACE_KEPT + kept.side, from->bytes, from->size,
-                                 take_place, ret_place);
+    int found = seek_side(kept, from, ret_place);
+    struct place place;
+    int patch;
+
+    if (found < 0)
+        return found;
+    patch = kept.side & SIDE_PATCHED ? seek_side(other_side(kept), from, &place) : 0;
+    if (patch == 0 || (patch > 0 && found > 0 && place_compare(ret_place, &place) < 0))
+        return found > 0;
+    if (patch > 0)
+        *ret_place = place;
+    return patch;
+}
+
+/* Ends at a place of another key, unless key is NULL. */
+static int next_place(struct kept kept, const char *key, struct place *place)
+{
+    int found;
+
+    do {
+        struct place from = *place;
+
+        if (from.size > 0)
+            from.bytes[from.size++] = UINT8_MAX; /* Past its chunks. */
+        found = seek(kept, &from, place);
+        if (found > 0 && place_compare(place, &from) <= 0)
+            return GOSSIP_ERR_DAMAGED;
+        if (found > 0 && key != NULL && strcmp(key, place_key(place)) != 0)
+            return 0;
+    } while (found == FOUND_TOMBSTONE);
+    return found;
 }
 
 int kept_next_place(struct kept kept, struct place *place)
 {
-    struct place from = *place;
-    int found;
-
-    if (from.size > 0)
-        from.bytes[from.size++] = UINT8_MAX; /* Past its chunks. */
-    found = seek(kept, &from, place);
-    return found > 0 && place_compare(place, &from) <= 0 ? GOSSIP_ERR_DAMAGED : found;
+    return next_place(kept, NULL, place);
 }
 
 int kept_has(struct kept kept, const struct place *place)
@@ -79,13 +132,19 @@ int kept_has(struct kept kept, const struct place *place)
     struct place next;
     int found = seek(kept, place, &next);
 
-    return found <= 0 ? found : place_compare(place, &next) == 0;
+    return found <= 0 ? found : found == FOUND_EVENT && place_compare(place, &next) == 0;
 }
 
 int kept_get(struct kept kept, struct kept_event *event)
 {
-    int found = blob_get(kept.table, key_of(kept, &event->place), &event->bytes);
+    int found = kept.side & SIDE_PATCHED
+                    ? blob_get(kept.table, key_of(other_side(kept), &event->place), &event->bytes)
+                    : 0;
 
+    if (found > 0 && event->bytes.size == TOMBSTONE_SIZE)
+        return 0;
+    if (found == 0)
+        found = blob_get(kept.table, key_of(kept, &event->place), &event->bytes);
     if (found > 0 && !excerpt_read(event->bytes.data, event->bytes.size, &event->excerpt))
         return GOSSIP_ERR_DAMAGED;
     return found;
@@ -98,11 +157,9 @@ int kept_next(struct kept kept, const char *key, struct kept_event *event)
 
     if (key != NULL && event->place.size == 0)
         place_make(key, least, 0, &event->place);
-    found = kept_next_place(kept, &event->place);
+    found = next_place(kept, key, &event->place);
     if (found <= 0)
         return found;
-    if (key != NULL && strcmp(key, place_key(&event->place)) != 0)
-        return 0;
     found = kept_get(kept, event);
     return found == 0 ? GOSSIP_ERR_DAMAGED : found;
 }
@@ -117,6 +174,8 @@ int kept_get_links(struct kept kept, struct kept_event *event)
         return GOSSIP_OK;
     name_links(&event->excerpt, key);
     error = blob_get(kept.table, links_key(kept, key), &event->links);
+    if (error >= 0 && event->links.size <= size && (kept.side & SIDE_PATCHED))
+        error = blob_get(kept.table, links_key(other_side(kept), key), &event->links);
     if (error < 0)
         return error;
     if (event->links.size <= size)
@@ -218,6 +277,86 @@ int kept_remove(struct kept_changes *changes, const struct kept_event *event)
         return GOSSIP_ERR_DAMAGED;
     blob->data[0]--;
     return GOSSIP_OK;
+}
+
+int kept_add_tombstone(struct kept_changes *changes, const struct place *place)
+{
+    uint8_t bytes[TOMBSTONE_SIZE] = {0};
+
+    return blob_put(&changes->table, key_of(changes->kept, place),
+                    &(struct writer){.data = bytes, .size = sizeof(bytes)}, 0);
+}
+
+static int take_links_key(void *context, const struct gossip_entry *entry)
+{
+    if (entry->key_size != LINKS_KEY_SIZE + 1 || entry->key[LINKS_KEY_SIZE] != 0 ||
+        entry->value_size == 0)
+        return GOSSIP_ERR_DAMAGED;
+    memcpy(context, entry->key, LINKS_KEY_SIZE);
+    return 1;
+}
+
+static int move_links(struct kept_changes *changes, struct writer *blob)
+{
+    struct kept patch = other_side(changes->kept);
+    uint8_t key[LINKS_KEY_SIZE + 1] = {[LINKS_KEY_SIZE] = UINT8_MAX};
+    int result = GOSSIP_OK;
+
+    for (size_t bytes = 0;
+         bytes < APPLIED_BYTES && changes->link_count < APPLIED_AT_ONCE && result >= 0;
+         bytes += blob->size) {
+        result = patch.table->ops->scan(patch.table, SPACE_LINKS + patch.side, key,
+                                        bytes == 0 ? 0 : sizeof(key), take_links_key, key);
+        if (result > 0)
+            result = blob_get(patch.table, links_key(patch, key), blob);
+        if (result <= 0)
+            break;
+        result = kept_add_links(changes,
+                                &(struct excerpt){.author = key,
+                                                  .seal = key + GOSSIP_ID_SIZE,
+                                                  .links = blob->data + 1,
+                                                  .link_count = (blob->size - 1) / PROOF_LINK_SIZE},
+                                blob->data[0]);
+        if (result >= 0)
+            result = blob_remove(&changes->table, links_key(patch, key), blob->size);
+    }
+    return result;
+}
+
+static int move_events(struct kept_changes *changes, struct writer *blob)
+{
+    struct kept patch = other_side(changes->kept);
+    struct kept_event old = {0};
+    int result = GOSSIP_OK;
+
+    for (size_t i = 0, bytes = 0; i < APPLIED_AT_ONCE && bytes < APPLIED_BYTES && result >= 0 &&
+                                  (result = kept_next_place(patch, &old.place)) > 0;
+         i++) {
+        result = kept_get(changes->kept, &old);
+        if (result > 0)
+            result = kept_remove(changes, &old);
+        if (result >= 0)
+            result = blob_get(patch.table, key_of(patch, &old.place), blob);
+        if (result >= 0)
+            result = blob_remove(&changes->table, key_of(patch, &old.place), blob->size);
+        if (result >= 0 && blob->size != TOMBSTONE_SIZE)
+            result = blob_put(&changes->table, key_of(changes->kept, &old.place), blob, 0);
+        bytes += blob->size + old.bytes.size;
+    }
+    kept_event_clear(&old);
+    return result;
+}
+
+/* The links go first, with their counts, so that the events can follow without them. */
+int kept_apply_patch(struct kept_changes *changes)
+{
+    struct writer blob = {0};
+    int error = move_links(changes, &blob);
+
+    if (error >= 0 && changes->table.count == 0)
+        error = move_events(changes, &blob);
+    free(blob.data);
+    return error < 0 ? error : changes->table.count > 0;
 }
 
 int kept_finish(struct kept_changes *changes)

@@ -4,6 +4,9 @@
  *
  * Up to 64 events share the links to one seal. These are stored once, with a count of their users.
  *
+ * A floor that is taken gathers on the spare side: whole, or as a patch. A patch has the new events
+ * with their links, and a tombstone at the place of each event that goes.
+ *
  * Errors: DAMAGED, IO, NOMEM.
  */
 #ifndef GOSSIP_KEPT_H
@@ -25,6 +28,9 @@ struct kept {
 /* The side that is in use, and the other one. */
 struct kept kept_of(const struct gossip_node *node);
 struct kept kept_spare(const struct gossip_node *node);
+
+/* The events of the floor that is being taken. */
+struct kept kept_taken(const struct gossip_node *node);
 
 /* A kept event that was read. All zero: before the first. */
 struct kept_event {
@@ -79,6 +85,12 @@ int kept_remove(struct kept_changes *changes, const struct kept_event *event);
 int kept_add_bare(struct kept_changes *changes, const struct place *place,
                   const struct excerpt *excerpt);
 int kept_add_links(struct kept_changes *changes, const struct excerpt *excerpt, uint8_t users);
+
+/* Adds a tombstone to a patch. */
+int kept_add_tombstone(struct kept_changes *changes, const struct place *place);
+
+/* Moves a part of the patch to the side of changes. Returns 1, or 0 if the patch was empty. */
+int kept_apply_patch(struct kept_changes *changes);
 
 /* Completes changes->table. */
 int kept_finish(struct kept_changes *changes);

@@ -96,7 +96,9 @@ static int save_rows(struct sqlite_store *store, const struct gossip_commit *com
     error = make_room(store);
     if (error >= 0)
         error = sqlite_rows_save(store->rows, commit, &store->room);
-    if (error == GOSSIP_ERR_FULL)
+    if (error == GOSSIP_ERR_FULL && (error = sqlite_room_lend(&store->room)) > 0)
+        error = sqlite_rows_save(store->rows, commit, &store->room);
+    if (error == GOSSIP_ERR_FULL || (error >= 0 && store->room.headroom > 0))
         sqlite_room_regain(&store->room);
     return error;
 }

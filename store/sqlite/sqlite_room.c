@@ -13,6 +13,7 @@ enum {
     PAGE = SCHEMA_PAGE_SIZE,
     FRAME = PAGE + 24,        /* A page in the log. */
     SMALL_FILES = 5 * PAGE,   /* The side file, the marker, the lock, and their replacements. */
+    LENT_LEAST = MIB,         /* A shorter log has no room to spare. */
     SHRUNK_PAGES = 64,        /* In one commit. */
     REWRITTEN_MAX = 16 * MIB, /* An older store with so little in it is rewritten while in use. */
 };
@@ -106,6 +107,33 @@ void sqlite_room_clear(struct sqlite_room *room)
     }
 }
 
+static int allocate(struct sqlite_room *room, uint64_t bytes)
+{
+    struct file_system *files = room->database->files;
+    int error = bytes == room->reserve ? GOSSIP_OK
+                                       : files->ops->allocate(files, room->reserve_path, bytes,
+                                                              &room->database->explanation);
+
+    if (error >= 0)
+        room->reserve = bytes;
+    if (error >= 0 || error == GOSSIP_ERR_FULL || error == GOSSIP_ERR_NOMEM)
+        return error;
+    return room->database->failure = GOSSIP_ERR_IO;
+}
+
+/* Ends sqlite_room_lend() if the disk has the headroom again, and half as much for writes. */
+static void take_back(struct sqlite_room *room)
+{
+    struct sizes sizes;
+    uint64_t bytes;
+
+    if (read_sizes(room, &sizes) < 0)
+        return; /* The next measure() tells. */
+    bytes = less(less(sizes.pages, sizes.file) + spare_of(&sizes) + room->headroom / 2 * 3,
+                 sizes.log + sizes.free);
+    room->is_lent = bytes > room->reserve && allocate(room, bytes) < 0;
+}
+
 /* ---- The limit. ---- */
 
 /* How much the database may use after a save of this need. The log gets its whole share, and the
@@ -135,6 +163,8 @@ void sqlite_room_limit(struct sqlite_room *room, uint64_t bytes)
                                       &ignored);
     room->is_held = true;
     room->limit = bytes;
+    if (room->is_lent && database->failure == GOSSIP_OK)
+        take_back(room);
     if (bytes > 0 && database->checkpoint_pages > log_share(bytes) / 2 / FRAME)
         database->checkpoint_at = database->checkpoint_pages = 1 + log_share(bytes) / 2 / FRAME;
 }
@@ -144,31 +174,17 @@ int sqlite_room_measure(struct sqlite_room *room, struct gossip_usage *ret_usage
     struct sizes sizes;
     int error = read_sizes(room, &sizes);
 
-    *ret_usage =
-        (struct gossip_usage){.files = sizes.file + sizes.log + room->reserve + SMALL_FILES,
-                              .used = sizes.pages - sizes.free,
-                              .free = sizes.free,
-                              .reserve = room->reserve,
-                              .usable = usable(room, GOSSIP_NEED_WRITE, 0),
-                              .was_limited = room->was_limited};
+    *ret_usage = (struct gossip_usage){
+        .files = sizes.file + sizes.log + room->reserve + SMALL_FILES,
+        .used = sizes.pages - sizes.free,
+        .free = sizes.free,
+        .reserve = room->reserve,
+        .usable = room->is_lent ? sizes.pages - sizes.free : usable(room, GOSSIP_NEED_WRITE, 0),
+        .was_limited = room->was_limited};
     return error;
 }
 
 /* ---- The reserve. ---- */
-
-static int allocate(struct sqlite_room *room, uint64_t bytes)
-{
-    struct file_system *files = room->database->files;
-    int error = bytes == room->reserve ? GOSSIP_OK
-                                       : files->ops->allocate(files, room->reserve_path, bytes,
-                                                              &room->database->explanation);
-
-    if (error >= 0)
-        room->reserve = bytes;
-    if (error >= 0 || error == GOSSIP_ERR_FULL || error == GOSSIP_ERR_NOMEM)
-        return error;
-    return room->database->failure = GOSSIP_ERR_IO;
-}
 
 /* Under a limit, the room that a checkpoint takes must leave the reserve first. */
 static int copy_log(struct sqlite_room *room, uint64_t reserve)
@@ -187,11 +203,32 @@ int sqlite_room_release(struct sqlite_room *room)
     return copy_log(room, 0);
 }
 
+int sqlite_room_lend(struct sqlite_room *room)
+{
+    bool may_retry = room->is_lent || room->need != GOSSIP_NEED_WRITE;
+    struct sizes sizes;
+    int error = room->is_held && room->limit == 0 ? read_sizes(room, &sizes) : GOSSIP_ERR_FULL;
+
+    if (error < 0)
+        return error;
+    if (room->headroom == 0 && sizes.log < LENT_LEAST)
+        return GOSSIP_ERR_FULL;
+    if (room->headroom == 0)
+        room->headroom = clamp(sizes.log / 2, 0, 2 * MIB);
+    room->is_lent = true;
+    error = sqlite_database_empty_log(room->database);
+    if (error < 0)
+        return error;
+    return may_retry ? 1 : GOSSIP_ERR_FULL;
+}
+
 void sqlite_room_regain(struct sqlite_room *room)
 {
     struct explanation explanation = room->database->explanation;
     struct sizes sizes;
-    uint64_t bytes = room->is_held && read_sizes(room, &sizes) >= 0 ? spare_of(&sizes) : 0;
+    uint64_t bytes = room->is_held && read_sizes(room, &sizes) >= 0
+                         ? spare_of(&sizes) + less(room->headroom, sizes.log + sizes.free)
+                         : 0;
 
     while (bytes > room->reserve && bytes >= PAGE && allocate(room, bytes) == GOSSIP_ERR_FULL)
         bytes -= bytes / 4;
@@ -261,6 +298,16 @@ int sqlite_room_admit(struct sqlite_room *room)
     }
     debt = less(sizes.pages, sizes.file);
     spare = need == GOSSIP_NEED_PRUNE ? 0 : spare_of(&sizes) / (need == GOSSIP_NEED_DELETE ? 4 : 1);
+    /* A log that has given its room away needs the reserve's, as far as free pages stand in. */
+    if (room->headroom > 0) {
+        bool keeps_headroom = !room->is_lent && need == GOSSIP_NEED_WRITE;
+
+        error = read_some(room, OF_LOG, &sizes);
+        if (error < 0)
+            return error;
+        debt += less(spare + (keeps_headroom ? less(room->headroom, sizes.log) : 0), sizes.free);
+        spare = 0;
+    }
     if (room->reserve >= debt + spare)
         return GOSSIP_OK;
     error = allocate(room, debt + spare +

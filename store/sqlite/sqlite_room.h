@@ -18,6 +18,8 @@ struct sqlite_room {
     uint64_t limit;
     enum gossip_need need;
     bool was_limited;
+    uint64_t headroom;    /* Writes leave so much in the log, in free pages or in the reserve, */
+    bool is_lent;         /* except after sqlite_room_lend(), until that room is back. */
     uint64_t reserve;     /* The size of its file. */
     uint64_t used_before; /* Of the save that has begun, unless its need is WRITE. */
     uint64_t log_after;   /* The least size of the log after that save. */
@@ -44,6 +46,11 @@ int sqlite_room_end(struct sqlite_room *room, bool is_scattered);
  * sqlite_room_regain() takes back as much as it can, before others take it. */
 int sqlite_room_release(struct sqlite_room *room);
 void sqlite_room_regain(struct sqlite_room *room);
+
+/* After that try has failed too, without a limit: gives the log's room to the events of peers. Two
+ * full nodes can prune only when each has taken some of the other's. Returns 1 if the save may
+ * be tried again, and FULL if the node has yet to stop its own writes. */
+int sqlite_room_lend(struct sqlite_room *room);
 
 /* Writes the whole database anew, in one transaction, so that it can shrink from then on. Needs
  * room for its contents twice. */

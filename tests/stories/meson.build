@@ -44,6 +44,7 @@ programs = {
   'stories_forks': {'suites': ['long']},
   'stories_network': {'suites': ['long']},
   'stories_observers': {'joined': 'worlds', 'timeout': 600},
+  'stories_room': {'suites': ['long']},
   'stories_values': {'suites': ['long']},
   'suspicion': {'joined': 'worlds', 'timeout': 600},
   'values_rules': {'joined': 'values', 'timeout': 600},

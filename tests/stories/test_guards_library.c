@@ -391,6 +391,9 @@ static void limit_prunes_only_when_it_must(struct story *story)
     assert_int_equal(gossip->room.kept, GOSSIP_KEPT_ONLY_COPY);
     put(gossip, "c", 0);
     assert_int_equal(use(gossip, FULL_AT + 1), 2);
+    assert_false(story_stats(story->world, 0).read_only); /* A receipt may come. */
+    pass(story->world, gossip, 5 * STORY_SECOND_MS);
+    assert_int_equal(use(gossip, FULL_AT + 1), 2);
     assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_LIMIT_REACHED), 1);
     assert_true(story_stats(story->world, 0).read_only);
     assert_int_equal(write_with(gossip, (struct gossip_publication){.key = "d"}), GOSSIP_ERR_FULL);
@@ -404,7 +407,7 @@ static void limit_prunes_only_when_it_must(struct story *story)
 }
 GUARD(limit_prunes_only_when_it_must, WORLD_SQLITE)
 
-static void limit_waits_a_minute(struct story *story)
+static void limit_waits_a_moment(struct story *story)
 {
     for (unsigned i = 0; i < 3; i++) {
         struct gossip *gossip = begin_limited(story);
@@ -419,19 +422,19 @@ static void limit_waits_a_minute(struct story *story)
         } else {
             assert_int_equal(gossip_publish_once(gossip, "o", 1, "x", 1, &ticket), GOSSIP_OK);
         }
-        /* The minute begins only when writes are refused. */
+        /* The time begins only when writes wait. A request does not wait for itself. */
         pass(story->world, gossip, 2 * STORY_MINUTE_MS);
         assert_int_equal(use(gossip, FULL_AT), 0);
         assert_int_equal(use(gossip, FULL_AT + 1), 0);
-        pass(story->world, gossip, STORY_MINUTE_MS - 1);
-        assert_int_equal(use(gossip, FULL_AT + 1), 0);
+        pass(story->world, gossip, 2 * STORY_SECOND_MS - 1);
+        assert_int_equal(use(gossip, FULL_AT + 1), i < 2 ? 0 : 2);
         pass(story->world, gossip, 1);
-        assert_int_equal(use(gossip, FULL_AT + 1), i < 2 ? 2 : 0);
+        assert_int_equal(use(gossip, FULL_AT + 1), 2);
         gossip_export_close(archive);
         story_end(story);
     }
 }
-GUARD(limit_waits_a_minute, WORLD_SQLITE)
+GUARD(limit_waits_a_moment, WORLD_SQLITE)
 
 static void other_files_count_against_the_limit(struct story *story)
 {
@@ -591,6 +594,8 @@ static void floor_that_is_being_taken_is_left_alone(struct story *story)
     floor->stage = FLOOR_RESTING;
     room_note_full(gossip, false);
     floor->stage = FLOOR_FILLING;
+    usage.was_limited = true;
+    pass(story->world, gossip, STORY_MINUTE_MS);
     for (unsigned i = 1; i <= 5; i++) {
         assert_int_equal(gossip->room.floor_ms, 0);
         room_note_full(gossip, true);
@@ -599,6 +604,11 @@ static void floor_that_is_being_taken_is_left_alone(struct story *story)
     room_brief(gossip);
     assert_int_equal(gossip->node->space.floor_ms, gossip->node->now_ms + 2 * STORY_MINUTE_MS);
     assert_int_equal(gossip->node->space.batch_bytes, GOSSIP_STORE_MAX_LEAST / 32);
+    floor->marks.is_littered = 0;
+    use(gossip, MIB);
+    assert_int_not_equal(gossip->node->space.floor_ms, 0);
+    use(gossip, MIB / 2); /* Room ends the pause. */
+    assert_int_equal(gossip->node->space.floor_ms, 0);
     story_end(story);
 }
 GUARD(floor_that_is_being_taken_is_left_alone, WORLD_SQLITE)
@@ -747,6 +757,9 @@ static void floor_over_a_cut_names_values(struct story *story)
     /* The same for kept values. One that the floor does not cover stays. */
     assert_int_equal(prune_with(gossip, keep_none), 3);
     assert_int_equal(gossip_vclock_set(&take.floors, gossip_self(gossip), 1), GOSSIP_OK);
+    floor_commit_begin(gossip->node, kept_spare(gossip->node), &take.commit);
+    for (take.state = TAKE_MERGING; !take_turns_next(&take);)
+        assert_true(take_work(gossip->node, &take) >= 0);
     assert_int_equal(save_before(gossip, &take), 1);
     assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_VALUE_DROPPED), 2);
     gossip_vclock_clear(&take.floors);
@@ -1576,7 +1589,7 @@ int main(void)
         STORY_TEST(damaged_entry_deletes_nothing),
         STORY_TEST(wrong_publications_are_refused),
         STORY_TEST(limit_prunes_only_when_it_must),
-        STORY_TEST(limit_waits_a_minute),
+        STORY_TEST(limit_waits_a_moment),
         STORY_TEST(other_files_count_against_the_limit),
         STORY_TEST(full_disk_is_no_reason_to_prune),
         STORY_TEST(delete_and_removal_get_the_reserve),

@@ -205,11 +205,31 @@ static bool may_believe(struct checker *checker, unsigned number, unsigned membe
     return false;
 }
 
+/* Whether it is the node's own put with a ttl, and the node has an event that replaces it. */
+static bool is_renewed(const struct checker *checker, unsigned number, uint32_t event)
+{
+    const struct history *history = &checker->history;
+    const struct history_event *put = &history->events[event];
+    struct frame frame;
+
+    if (!checker_is_own(checker, number, put->author) || put->payload == NULL ||
+        !frame_read(put->body, put->size, &frame) || frame_ttl_ms(&frame) == 0)
+        return false;
+    for (uint32_t i = event + 1; i < history->event_count; i++) {
+        if (event_set_has(&checker->nodes[number].delivered, i) &&
+            history_has_key(&history->events[i], put->key) &&
+            history_replaces(&history->events[i], put))
+            return true;
+    }
+    return false;
+}
+
 void checker_check_holders(struct checker *checker, unsigned number, uint32_t event)
 {
     char text[HISTORY_TEXT_MAX];
     bool is_alone = true;
     bool is_held = false;
+    bool are_absent = true;
 
     for (unsigned i = 0; i < checker->node_max; i++) {
         const struct node_record *member = &checker->nodes[i];
@@ -223,6 +243,7 @@ void checker_check_holders(struct checker *checker, unsigned number, uint32_t ev
             is_held = true;
         } else if (!is_evicted(checker, member->identity)) {
             is_alone = false;
+            are_absent = are_absent && pair->present_ms <= checker->nodes[number].running_ms;
             if (!checker->is_forced && pair->present_ms > checker->nodes[number].running_ms)
                 checker_report(checker, INVARIANT_RETENTION,
                                "n%u prunes an event that n%u lacks, which is present\n  %s",
@@ -230,7 +251,8 @@ void checker_check_holders(struct checker *checker, unsigned number, uint32_t ev
         }
     }
     checker->stats.pruned_past_absent += !is_alone;
-    if (!is_alone && !is_held)
+    if (!is_alone && !is_held &&
+        !(checker->is_forced && are_absent && is_renewed(checker, number, event)))
         checker_report(checker, INVARIANT_RETENTION,
                        "n%u prunes an event that no other member has\n  %s", number + 1,
                        checker_event_text(checker, event, text));

@@ -833,7 +833,8 @@ int world_tell_with(struct world *world, unsigned number,
         struct gossip_start start;
 
         gossip_start_state(node->gossip, &start);
-        if (start.state == GOSSIP_START_READY && node->gossip->unconfirmed.first == NULL)
+        if (start.state == GOSSIP_START_READY && node->gossip->unconfirmed.first == NULL &&
+            !room_is_awaited(node->gossip))
             run_node(node);
         else
             world_run(world, 1);

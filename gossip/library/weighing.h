@@ -1,0 +1,32 @@
+/*
+ * Finds how much room the present values take once they are below the floor. That is the part of a
+ * store that no pruning frees.
+ */
+#ifndef GOSSIP_WEIGHING_H
+#define GOSSIP_WEIGHING_H
+
+#include "gossip/state/state.h"
+
+/* The bytes that an excerpt and its place add to an event, about. */
+enum { WEIGHT_OF_PROOF = 250 };
+
+struct weight {
+    uint64_t keys;
+    uint64_t bytes;
+    uint64_t
+        growth; /* Of bytes, what pruning has yet to add: a kept value is larger than its event. */
+};
+
+/* All zero: the first pass is due. */
+struct weighing {
+    struct weight last; /* Of the last whole pass. */
+    struct weight so_far;
+    char after[GOSSIP_VALUE_KEY_MAX + 1];
+    uint64_t version; /* Of the store, when the pass began. */
+    uint64_t due_ms;  /* No pass begins before then; 0: one is under way. */
+};
+
+/* Looks at a few keys, if a pass is due. Returns 1 if more are left. DAMAGED, IO, NOMEM. */
+int weighing_work(struct gossip_node *node, struct weighing *weighing);
+
+#endif

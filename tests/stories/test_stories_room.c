@@ -1,0 +1,252 @@
+/*
+ * Nodes at their limit, or on full disks, get on by themselves. The checker watches.
+ */
+#include "tests/support/story_values.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <stdio.h>
+
+#include "gossip/library/service.h"
+#include "gossip/membership.h"
+
+enum { MIB = 1 << 20, ABSENT = STORY_HOUR_MS, LARGE = 20000 };
+
+static const char filler[LARGE];
+
+#define ROOM_STORY(name)                                                                           \
+    static void test_##name(void **state)                                                          \
+    {                                                                                              \
+        (void)state;                                                                               \
+        story_tell_over(name, WORLD_SQLITE, 1);                                                    \
+    }
+
+static struct world *begin(struct story *story, unsigned nodes, uint64_t limit)
+{
+    struct world *world = story_begin_with(
+        story, nodes,
+        &(struct world_options){.absent_ms = ABSENT, .store_max = limit, .has_reserve = true});
+
+    story_meet(world);
+    return world;
+}
+
+static int try_write(struct world *world, unsigned node, const char *key, uint64_t ttl_ms)
+{
+    return world_tell_with(world, node,
+                           &(struct gossip_publication){.size = sizeof(struct gossip_publication),
+                                                        .key = key,
+                                                        .data = filler,
+                                                        .data_size = LARGE,
+                                                        .ttl_ms = ttl_ms});
+}
+
+/* n1 writes as fast as it can, and is never refused. */
+static void write_events(struct world *world, unsigned bytes)
+{
+    for (unsigned i = 0; i < bytes / LARGE; i++)
+        assert_int_equal(try_write(world, 0, NULL, 0), GOSSIP_OK);
+}
+
+static void write_values(struct world *world, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        char key[16];
+
+        snprintf(key, sizeof(key), "k%u", i);
+        assert_int_equal(try_write(world, 0, key, 0), GOSSIP_OK);
+    }
+}
+
+static void end_in_step(struct story *story)
+{
+    assert_true(world_run_until(story->world, story_in_step, 2 * STORY_MINUTE_MS));
+    world_run(story->world, 10 * STORY_SECOND_MS);
+    assert_true(world_values_agree(story->world));
+    for (unsigned i = 0; i < story->nodes; i++)
+        story_tells(story->world, i, "writes");
+    story_end(story);
+}
+
+static void restored_writer_rejoins(struct story *story)
+{
+    struct world *world = begin(story, 2, 4 * MIB);
+
+    write_events(world, 2 * MIB);
+    story_back_up(world, 0);
+    write_values(world, 40);
+    write_events(world, 2 * MIB);
+    story_meet(world);
+    world_stop(world, 0);
+    assert_true(world_copy_back(world, 0));
+    world_start(world, 0);
+    end_in_step(story);
+}
+ROOM_STORY(restored_writer_rejoins)
+
+/* The values would not fit twice. n1 writes on while n3 takes the floor. */
+static void floor_needs_room_for_changes(struct story *story)
+{
+    struct world *world = begin(story, 3, 4 * MIB);
+
+    write_values(world, 65);
+    write_events(world, MIB);
+    story_meet(world);
+    world_stop(world, 2);
+    write_values(world, 3);
+    write_events(world, MIB);
+    world_start(world, 2);
+    for (unsigned i = 0; i < 200; i++) {
+        write_events(world, LARGE);
+        world_run(world, 100);
+    }
+    assert_true(world_gossip(world, 2)->node->floor.marks.taken > 0);
+    end_in_step(story);
+}
+ROOM_STORY(floor_needs_room_for_changes)
+
+static void full_disks_exchange(struct story *story)
+{
+    struct world *world = begin(story, 2, 0);
+
+    story_part_all(world);
+    for (unsigned i = 0; i < 2; i++) {
+        world_keep(
+            world, i,
+            &(struct gossip_retention){.size = sizeof(struct gossip_retention), .keep_events = 5},
+            STORY_SECOND_MS);
+        world_fill_disk(world, i, 5 * MIB);
+        for (unsigned tries = 0; tries < 5; tries++) {
+            while (try_write(world, i, NULL, 0) == GOSSIP_OK)
+                continue;
+            world_run(world, 10 * STORY_SECOND_MS);
+        }
+    }
+    world_heal(world);
+    end_in_step(story);
+}
+ROOM_STORY(full_disks_exchange)
+
+static void hot_key_fills_no_lone_node(struct story *story)
+{
+    enum { RENEWED, MEMBER_PRESENT, NO_TTL, NOT_REPLACED, CASES };
+
+    for (unsigned why = 0; why < CASES; why++) {
+        struct world *world = begin(story, 2, 4 * MIB);
+        int error = GOSSIP_OK;
+
+        world_stop(world, 1);
+        world_run(world, why == MEMBER_PRESENT ? STORY_MINUTE_MS : 2 * ABSENT);
+        if (why == NOT_REPLACED)
+            assert_int_equal(try_write(world, 0, "cold", ABSENT), GOSSIP_OK);
+        for (unsigned i = 0; i < 3 * MIB / LARGE && error == GOSSIP_OK; i++)
+            error = try_write(world, 0, "hot", why == NO_TTL ? 0 : ABSENT);
+        assert_int_equal(error, why == RENEWED ? GOSSIP_OK : GOSSIP_ERR_FULL);
+        world_start(world, 1);
+        end_in_step(story);
+    }
+}
+ROOM_STORY(hot_key_fills_no_lone_node)
+
+static void prune_all(struct world *world, unsigned node)
+{
+    struct gossip_pruned pruned;
+
+    world_ask_members(world, node);
+    world_run(world, 15 * STORY_SECOND_MS);
+    assert_int_equal(
+        world_prune(world, node,
+                    &(struct gossip_retention){.size = sizeof(struct gossip_retention)}, &pruned),
+        GOSSIP_OK);
+    assert_int_equal(pruned.kept, GOSSIP_KEPT_NOTHING);
+}
+
+/* One batch, so that the values share their links. */
+static void change_values(struct world *world, unsigned first, unsigned last, const char *text)
+{
+    for (unsigned i = first; i <= last; i++) {
+        struct gossip_publication put = story_put_of(text, NULL);
+        char key[16];
+
+        snprintf(key, sizeof(key), "k%u", i);
+        put.key = key;
+        assert_true(world_publish_with(world, 0, &put));
+    }
+    world_run(world, 5 * STORY_SECOND_MS);
+}
+
+static bool is_patched(struct world *world)
+{
+    return floor_is_patched(&world_gossip(world, 2)->node->floor);
+}
+
+static bool has_swept(struct world *world)
+{
+    return world_state(world, 2) != WORLD_UP || !is_patched(world);
+}
+
+/* Small values take more room below the floor than above it. */
+static void pruning_gets_past_small_values(struct story *story)
+{
+    struct world *world = story_begin_with(
+        story, 1, &(struct world_options){.store_max = 4 * MIB, .unchecked = true});
+    struct gossip_room room = {.size = sizeof(room)};
+
+    change_values(world, 1, 4000, "small");
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(gossip_room(world_gossip(world, 0), &room), GOSSIP_OK);
+    assert_true(room.values > room.values_most);
+    write_events(world, 3 * MIB);
+    story_end(story);
+}
+ROOM_STORY(pruning_gets_past_small_values)
+
+/* The power fails again and again while a patch is applied. */
+static void patch_survives_crashes(struct story *story)
+{
+    struct world *world = begin(story, 3, 0);
+    unsigned crashes = 0;
+
+    change_values(world, 0, 199, "old");
+    prune_all(world, 2);
+    world_stop(world, 2);
+    change_values(world, 50, 99, NULL);
+    change_values(world, 150, 249, "new");
+    world_run(world, 2 * ABSENT);
+    prune_all(world, 0);
+    prune_all(world, 1);
+    world_slow_disk(world, 2, 5); /* So that time passes between two commits. */
+    world_start(world, 2);
+    assert_true(world_run_until(world, is_patched, STORY_MINUTE_MS));
+    for (; is_patched(world); crashes++) {
+        assert_int_equal(gossip_verify(world_gossip(world, 2), NULL, NULL, NULL), GOSSIP_OK);
+        assert_true(world_values_agree(world));
+        world_crash_at(world, 2, 1 + 7 * crashes, (enum virtual_damage)(crashes % VIRTUAL_DAMAGES));
+        assert_true(world_run_until(world, has_swept, STORY_MINUTE_MS));
+        world_kill(world, 2, VIRTUAL_DAMAGE_LOST);
+        world_start(world, 2);
+    }
+    assert_true(crashes > 1);
+    assert_int_equal(world_gossip(world, 2)->node->floor.marks.sum,
+                     world_gossip(world, 0)->node->floor.marks.sum);
+    end_in_step(story);
+}
+ROOM_STORY(patch_survives_crashes)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(restored_writer_rejoins),
+        STORY_TEST(floor_needs_room_for_changes),
+        STORY_TEST(full_disks_exchange),
+        STORY_TEST(hot_key_fills_no_lone_node),
+        STORY_TEST(pruning_gets_past_small_values),
+        STORY_TEST(patch_survives_crashes),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
