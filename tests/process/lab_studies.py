@@ -39,8 +39,8 @@ class StudiesTest(LabTest):
         out, _ = self.lab("run", self.write(text), *options, code=code)
         return out
 
-    def medians(self, script, name, values, field, *options):
-        self.lab("run", script, "--set", name + "=" + ",".join(values), "--seeds", "1..7", *options)
+    def medians(self, script, name, values, field, *options, seeds="1..7"):
+        self.lab("run", script, "--set", name + "=" + ",".join(values), "--seeds", seeds, *options)
         runs = self.lines("seeds.jsonl")
         return [statistics.median(run[field] for run in runs if run["set"][name] == value) for value in values]
 
@@ -61,7 +61,8 @@ class StudiesTest(LabTest):
 
     def test_rounds_grow_with_the_logarithm(self):
         sizes = 4, 12, 36
-        rounds = [ms / 1000 for ms in self.medians("rounds", "n", list(map(str, sizes)), "convergence_ms")]
+        rounds = [ms / 1000 for ms in self.medians("rounds", "n", list(map(str, sizes)), "convergence_ms",
+                                                   "--set", "rest=5m", seeds="1..21")]
         tripling = math.log2(3) + math.log(3)
         for less, more in zip(rounds, rounds[1:]):
             self.assertLess(abs(more - less - tripling), 1.5, rounds)
