@@ -42,6 +42,7 @@ enum message_kind {
     MESSAGE_PIECE = 20,
     MESSAGE_REPORT_ASK = 21,
     MESSAGE_REPORT = 22,
+    MESSAGE_RECORD_SEARCH = 23, /* Version 0.3.0 does not know this one. */
     MESSAGE_KINDS,
 };
 

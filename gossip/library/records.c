@@ -55,7 +55,11 @@ int service_take_cluster(struct gossip *gossip, const struct gossip_cluster *clu
 
 int service_note_revocation(struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE])
 {
-    return settle(gossip, revocations_note_own(gossip->node, id), GOSSIP_DATAGRAM_ACCEPTED);
+    int error = revocations_note_own(gossip->node, id);
+
+    if (error >= 0)
+        error = spread_record(gossip->node, NO_PEER, id, true);
+    return settle(gossip, error, GOSSIP_DATAGRAM_ACCEPTED);
 }
 
 int service_dismiss(struct gossip *gossip, const struct signed_record *record)

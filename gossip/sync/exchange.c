@@ -21,6 +21,7 @@
 #include "gossip/sync/liveness.h"
 #include "gossip/sync/pull.h"
 #include "gossip/sync/receipts.h"
+#include "gossip/sync/record_search.h"
 #include "gossip/sync/records_first.h"
 #include "gossip/sync/walk.h"
 
@@ -70,6 +71,7 @@ int exchange_begin(struct gossip_node *node, uint32_t number)
         return error;
     random_bytes(&node->random, exchange, GOSSIP_NONCE_SIZE);
     walk_mark(exchange);
+    record_search_mark(exchange);
     goals_ask(node, peer, exchange);
     digest.exchange = exchange;
     peer_begin_exchange(peer);
@@ -250,6 +252,16 @@ static bool list_all(struct gossip_node *node, struct peer *peer, bool records_d
     return true;
 }
 
+/* Exchanges may follow each other at once while a record cannot be taken. A search takes a few
+ * round trips, so not each of them begins one. */
+static bool may_search(const struct gossip_node *node, struct peer *peer)
+{
+    if (node->now_ms < peer->search_ms)
+        return false;
+    peer->search_ms = node->now_ms + peer_patience(peer);
+    return true;
+}
+
 static int answer(struct gossip_node *node, uint32_t number, const struct wire_digest *opening)
 {
     struct peer *peer = node->peers.items[number];
@@ -274,6 +286,9 @@ static int answer(struct gossip_node *node, uint32_t number, const struct wire_d
         memcpy(peer->answered_exchange, opening->exchange, GOSSIP_NONCE_SIZE);
     }
     error = send_digest(node, number, &digest);
+    if (error >= 0 && digest.records.present && !is_whole(&digest.records) &&
+        may_search(node, peer))
+        error = record_search_begin(node, number, opening->exchange);
     return error < 0 || !walks ? error : walk_begin(node, number, opening->exchange);
 }
 

@@ -276,6 +276,35 @@ uint64_t spread_deadline(const struct gossip_node *node)
                                                                           : node->pace.tell_ms;
 }
 
+static bool are_apart(const struct peer *a, const struct peer *b)
+{
+    return !spread_hears(&a->spread, b->certificate.node) ||
+           !spread_hears(&b->spread, a->certificate.node);
+}
+
+int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GOSSIP_ID_SIZE],
+                  bool is_new)
+{
+    const struct signed_record *record = records_find(&node->records, id);
+    int error = GOSSIP_OK;
+
+    /* A certificate comes with its member's hellos and first event. */
+    if (record == NULL || record->type == GOSSIP_SIGNED_CERTIFICATE)
+        return GOSSIP_OK;
+    for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
+        struct peer *peer = node->peers.items[i];
+
+        if (peer->state != GOSSIP_PEER_ALIVE || peer->has_left || i == source ||
+            (source != NO_PEER && !peer_leans(peer) && !are_apart(node->peers.items[source], peer)))
+            continue;
+        if (is_new && record->type == GOSSIP_SIGNED_EVICTION)
+            error = serve_record(node, i, record->id, record->bytes, record->size);
+        if (peer->exchange == EXCHANGE_NONE)
+            peer_want_exchange(&node->peers, peer);
+    }
+    return error;
+}
+
 /* Whether to pass an author's new events on to peer. We do if the peer and the node that sent us
  * the events do not hear each other, by what either says. A peer that has left an exchange without
  * an answer may be gone and gets nothing. */
@@ -288,8 +317,7 @@ static bool passes_on(const struct gossip_node *node, const struct author *autho
         spread_is_pruned(&peer->spread, author->stored.number) ||
         memcmp(peer->certificate.key, author->stored.key, GOSSIP_KEY_SIZE) == 0)
         return false;
-    return !spread_hears(&source->spread, peer->certificate.node) ||
-           !spread_hears(&peer->spread, source->certificate.node);
+    return are_apart(source, peer);
 }
 
 /* Whether peer hears at most half of the other nodes. Then few nodes could bring it an event that

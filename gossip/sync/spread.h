@@ -75,6 +75,12 @@ void spread_pass_on_return(struct gossip_node *node, const uint8_t informant[GOS
  * milliseconds, so that one push has them all. IO, DAMAGED, NOMEM. */
 int spread_push(struct gossip_node *node);
 
+/* This node has made a record (source is NO_PEER), or has got it from source. Tells the peers that
+ * source does not reach: by a push if it is an eviction and is_new, and by an exchange. A record
+ * that was pulled is not new, since it may be one of thousands. NOMEM. */
+int spread_record(struct gossip_node *node, uint32_t source, const uint8_t id[GOSSIP_ID_SIZE],
+                  bool is_new);
+
 /* Pushes the own events that still wait. IO, DAMAGED, NOMEM. */
 int spread_push_rest(struct gossip_node *node);
 

@@ -1218,6 +1218,61 @@ GUARD(each_report_is_of_the_member_that_was_asked_about)
     }
 }
 
+GUARD(members_that_have_left_crowd_nobody_out_of_reports)
+{
+    halt(3);
+    for (uint32_t i = 0, number; i < 2 * 3584; i++) {
+        struct certificate former = {0}; /* Its key comes before that of n3. */
+
+        put_fixed(former.key, i, 8);
+        put_fixed(former.node, i, 8);
+        OK(peers_add(&n2->peers, &former, &number));
+        OK(peers_add(&n1->peers, &former, &number));
+        n1->peers.items[number]->has_left = true;
+    }
+    lose_n3();
+    hear_report();
+    assert_true(absence_is_indirect(n1, peer_of(n1, n3)));
+    OK(reports_survey(n1));
+}
+
+GUARD(search_for_records_takes_only_sound_ranges)
+{
+    static const struct {
+        size_t size;
+        uint8_t bytes[7 + 64];
+    } cases[] = {
+        {7, {[5] = 1}}, /* Sound: the sender has no record. */
+        {0, {0}},
+        {7, {[5] = 1, 1}},           /* Cut short. */
+        {7, {[4] = 9, 1}},           /* Too deep. */
+        {71, {[4] = 8, 0, 4}},       /* Too deep for sums. */
+        {55, {[6] = 3}},             /* Too few sums. */
+        {7, {[5] = 3}},              /* Unknown content. */
+        {7, {1, [4] = 1, 1}},        /* No range begins there. */
+        {14, {[5] = 1, [12] = 1}},   /* A range twice. */
+        {23, {[4] = 1, 1, 1, 0x10}}, /* An id outside its range. */
+    };
+
+    halt(2);
+    for (int i = 0; is_case(i, sizeof(cases) / sizeof(*cases)); i++) {
+        lose_mail();
+        assert_int_equal(tell(n2, n1, MESSAGE_RECORD_SEARCH, cases[i].bytes, cases[i].size),
+                         i == 0 ? GOSSIP_DATAGRAM_ACCEPTED : GOSSIP_DATAGRAM_MALFORMED);
+        assert_int_equal(count_sent(n1, n2, ANY_KIND), i == 0);
+    }
+}
+
+GUARD(only_a_fresh_answer_vouches)
+{
+    halt(3);
+    pass(n2, 2 * STORY_SECOND_MS);
+    assert_false(suspicion_vouch(n2, peer_of(n2, n3), peer_of(n2, n1)->number));
+    exchange(n2, n3);
+    assert_int_equal(count_sent(n2, n1, MESSAGE_ADDRESSES), 1);
+    assert_true(suspicion_vouch(n2, peer_of(n2, n3), peer_of(n2, n1)->number));
+}
+
 GUARD(question_names_a_bounded_number_of_authors)
 {
     halt(3);
@@ -1777,6 +1832,9 @@ int main(void)
         GUARD_TEST(neighbour_reports_only_what_it_knows),
         GUARD_TEST(word_that_is_passed_on_stays_as_old_as_it_is),
         GUARD_TEST(each_report_is_of_the_member_that_was_asked_about),
+        GUARD_TEST(members_that_have_left_crowd_nobody_out_of_reports),
+        GUARD_TEST(search_for_records_takes_only_sound_ranges),
+        GUARD_TEST(only_a_fresh_answer_vouches),
         GUARD_TEST(question_names_a_bounded_number_of_authors),
         GUARD_TEST(first_word_of_a_member_that_was_just_heard_counts_briefly),
         GUARD_TEST(report_counts_only_as_the_answer_to_our_question),

@@ -191,6 +191,11 @@ static void write_rare_messages(const char *directory)
     add_bytes(program, &size, MESSAGE,
               (const uint8_t[1 + 18 + 1]){MESSAGE_PAGE_ASK, [18] = 1, QUERY_AUTHORS}, 20);
     write_program(directory, "rare", program, size);
+    size = 0;
+    add_bytes(program, &size, MESSAGE, (const uint8_t[8 + 64]){MESSAGE_RECORD_SEARCH, [7] = 4}, 72);
+    add_bytes(program, &size, MESSAGE, (const uint8_t[8 + 16]){MESSAGE_RECORD_SEARCH, [6] = 1, 1},
+              24);
+    write_program(directory, "search", program, size);
 }
 
 static void write_with_partner(const char *directory)

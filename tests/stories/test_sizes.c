@@ -12,6 +12,8 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "gossip/format/identity.h"
+#include "gossip/library/service.h"
 #include "gossip/membership.h"
 
 #define SECONDS(count) ((uint64_t)(count)*STORY_SECOND_MS)
@@ -303,6 +305,74 @@ static void quiet_in_layouts(struct story *story)
     story_end(story);
 }
 
+/* The first node learns of so many members, and removes them. */
+static void add_former(struct world *world, unsigned count)
+{
+    struct gossip *gossip = world_gossip(world, 0);
+    uint8_t *keys = calloc(count, GOSSIP_KEY_SIZE);
+
+    assert_non_null(keys);
+    for (size_t i = 0; i < count; i++) {
+        uint8_t seed[GOSSIP_SEED_SIZE] = {0};
+        struct gossip_identity *former;
+
+        put_fixed(seed, world_now(world) << 16 | i, 8);
+        assert_int_equal(
+            identity_make(gossip->node->crypto, world_cluster(world), "former", 0, seed, &former),
+            GOSSIP_OK);
+        assert_int_equal(
+            service_take_record(gossip, former->certificate.bytes, former->certificate.size),
+            GOSSIP_OK);
+        memcpy(keys + i * GOSSIP_KEY_SIZE, former->key, GOSSIP_KEY_SIZE);
+        gossip_identity_destroy(former);
+    }
+    assert_int_equal(gossip_remove(gossip, keys, count, world_cluster(world)), GOSSIP_OK);
+    free(keys);
+    world_run(world, MINUTES(2));
+}
+
+static void records_among_many(struct story *story)
+{
+    enum { NODES = 20, LAST = NODES - 1, FORMER = 1000 };
+    struct world *world =
+        begin(story, NODES, story->seed % 2 ? MESH : LINE, (struct world_options){0});
+
+    world_run(world, MINUTES(2));
+    add_former(world, FORMER);
+    world_stop(world, LAST);
+    add_former(world, 1);
+    world_start(world, LAST);
+    world_run(world, SECONDS(1));
+    assert_int_equal(count_members(world, is_evicted), NODES * (FORMER + 1));
+    print_message("a missed member took %u bytes\n",
+                  (unsigned)story_stats(world, LAST).bytes_received);
+    assert_in_range(story_stats(world, LAST).bytes_received, 1,
+                    story->seed % 2 ? LAST * 10000 : 10000);
+    world_stop(world, LAST);
+    await_moment(story);
+    assert_true(world_evict_by(world, LAST, 0));
+    world_run(world, 250);
+    assert_int_equal(count_members(world, is_evicted), LAST * (FORMER + 2));
+    story_end(story);
+}
+
+static void quick_after_a_cut(struct story *story)
+{
+    unsigned count = story->seed % 2 ? 7 : 12;
+    struct world *world = begin(story, count, MESH, (struct world_options){0});
+
+    world_run(world, SECONDS(8));
+    lay_out(world, count, story->seed % 2 ? BRIDGE : RING);
+    world_run(world, SECONDS(12));
+    for (unsigned i = 0; i < 8; i++) {
+        story_tells(world, i * 5 % count, "x");
+        world_run(world, 260);
+        assert_true(story_agrees(world));
+        world_run(world, SECONDS(3));
+    }
+    story_end(story);
+}
+
 static void tell_at_sizes(story_teller *teller, unsigned limit)
 {
     const char *asked = getenv("GOSSIP_TEST_NODES");
@@ -328,6 +398,8 @@ WITH_SEEDS(present_along_a_line, 4)
 WITH_SEEDS(guest_behind_a_line, 8)
 WITH_SEEDS(idle_star, 2)
 WITH_SEEDS(idle_behind_nats, 4)
+WITH_SEEDS(records_among_many, 2)
+WITH_SEEDS(quick_after_a_cut, 20)
 AT_SIZES(life_of_a_mesh, 1000)
 AT_SIZES(calm_under_loss, 64)
 AT_SIZES(quiet_in_layouts, 64)
@@ -340,6 +412,8 @@ int main(int count, char **arguments)
         STORY_TEST(guest_behind_a_line),
         STORY_TEST(idle_star),
         STORY_TEST(idle_behind_nats),
+        STORY_TEST(records_among_many),
+        STORY_TEST(quick_after_a_cut),
         STORY_TEST(life_of_a_mesh),
         STORY_TEST(calm_under_loss),
         STORY_TEST(quiet_in_layouts),

@@ -1,0 +1,22 @@
+/*
+ * Two nodes find the few signed records in which they differ, among many. They compare sums of ever
+ * smaller ranges of ids, and keep nothing between two messages. What the search misses, the lists
+ * of digests show in time.
+ */
+#ifndef GOSSIP_RECORD_SEARCH_H
+#define GOSSIP_RECORD_SEARCH_H
+
+#include "gossip/state/state.h"
+
+/* Says in the nonce of an exchange that this node can search. */
+void record_search_mark(uint8_t exchange[GOSSIP_NONCE_SIZE]);
+
+/* Begins a search with the peer that has opened this exchange, if it has said so. NOMEM. */
+int record_search_begin(struct gossip_node *node, uint32_t peer,
+                        const uint8_t exchange[GOSSIP_NONCE_SIZE]);
+
+/* Answers with smaller ranges, and pulls the records that are missing here. NOMEM. */
+enum gossip_verdict record_search_receive(struct gossip_node *node, uint32_t peer,
+                                          struct reader message, int *ret_error);
+
+#endif
