@@ -24,7 +24,7 @@ int main(int argc, char **argv)
                 json_object_del(flags, change.key);
             else if (change.kind == GOSSIP_CHANGE_KEY)
                 json_object_set_new(flags, change.key, TEXT(change.data, change.data_size));
-            else if (change.kind == GOSSIP_CHANGE_CURRENT && json_dumpf(flags, stdout, 0) == 0)
+            else if (change.is_complete && json_dumpf(flags, stdout, 0) == 0)
                 puts(""), fflush(stdout);
     errx(got < 0, "ends: %s", gossip_strerror(got)); /* A node may end at any moment. */
 }

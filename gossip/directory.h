@@ -22,7 +22,7 @@ struct gossip_directory_options {
     size_t size;              /* sizeof(struct gossip_directory_options) */
     const char *listen;       /* As for gossip_udp_open(). NULL: a node without a network. */
     const char *const *joins; /* As for gossip_udp_resolve(). Names are looked up once. */
-    size_t join_count;
+    size_t join_count;        /* 0: an invited node joins its inviter. */
     bool is_observer; /* Keep only the clock, in the file store clock.json, which is made if it is
                          missing. store.db is not needed. */
     const struct gossip_options

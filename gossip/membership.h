@@ -62,6 +62,10 @@ struct gossip_member {
  * remove or evict removes it. */
 #define GOSSIP_EXPIRE_AFTER(seconds) ((unsigned)(seconds) << 8)
 
+/* Add this too, and the member is removed only gossip_options.absent_ms after that. Until then it
+ * can return. Versions before 0.4.0 ignore it. */
+#define GOSSIP_MAY_RETURN 0x80U
+
 /* A right in place of GOSSIP_RIGHT_EVICT: to remove members that expire, and nothing else. Versions
  * before 0.3.0 take it for the right to evict. */
 #define GOSSIP_RIGHT_REMOVE (GOSSIP_RIGHT_EVICT | 4U)
@@ -94,8 +98,8 @@ struct gossip_health {
     uint8_t author[GOSSIP_ID_SIZE]; /* An event that it lacks; */
     uint64_t seq;                   /* 0: none is known. */
     size_t holder;                  /* The member that has that event. */
-    bool lacks_values;  /* Only this node: it is new or takes a floor, so keys may seem to have no
-                           value. */
+    bool lacks_values;  /* Only this node: it has never had all values, lacks what peers had at
+ its start, or takes a floor. Keys may be missing or old. */
     bool has_caught_up; /* Only this node: with some member, since its start. */
 };
 

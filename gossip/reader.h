@@ -31,6 +31,8 @@ int gossip_reader_open(struct gossip *gossip, const char *after, struct gossip_r
  * restart from your cursor, until gossip_reader_accept_loss(). IO, DAMAGED, NOMEM; then the next
  * call tries the same event again.
  *
+ * It skips an expiry that removes nothing because you have read a renewal of the value.
+ *
  * This node prunes no unread event, unless it is at its store_max. It also keeps what you have read
  * until you call this again after a gossip_run(), so another thread has time to commit it.
  */

@@ -40,6 +40,9 @@ struct gossip_change {
     /* CURRENT: to go on later from your copy as it is now. Save both together; or forget the cursor
      * before you apply the next KEY, which a restore of the node could take back. */
     const char *cursor;
+    /* CURRENT: the node had its values, so you can serve the copy. Else it is new or has just
+     * started, and keys may be missing or old. Another CURRENT comes when this changes. */
+    bool is_complete;
 };
 
 /* Opens a view of the keys that begin with prefix; "" begins them all. Without a cursor it starts
@@ -49,10 +52,15 @@ struct gossip_change {
 int gossip_view_open(struct gossip *gossip, const char *prefix, const char *cursor,
                      struct gossip_view **ret_view);
 
+/* From now on leaves out a key that was written again with the same values and ttl. The dots, times
+ * and context in your copy then get old: read the key again before you write it. */
+void gossip_view_skip_renewals(struct gossip_view *view);
+
 /* Shows the next change. Returns 1, or 0 if there is none until the next gossip_run(); also while
- * the node cannot read values yet. If you read until 0 without running the node in between, the
- * last change is CURRENT, so you never serve half a copy. If you stop earlier, collect changes
- * aside until CURRENT. INVALID (size), IO, DAMAGED, NOMEM; then the next call tries again. */
+ * the node cannot read values yet, and for up to 3 s while a new node fetches them. If you read
+ * until 0 without running the node in between, the last change is CURRENT, so you never serve half
+ * a copy. If you stop earlier, collect changes aside until CURRENT. INVALID (size), IO, DAMAGED,
+ * NOMEM; then the next call tries again. */
 int gossip_view_next(struct gossip_view *view, struct gossip_change *ret_change);
 
 /* Closes it. This is the only call that is allowed after gossip_destroy(). NULL is allowed. */

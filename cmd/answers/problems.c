@@ -20,7 +20,8 @@ static const struct {
                           "the store was set back, and the node has not caught up yet; the next "
                           "event opens a new epoch"},
     [PROBLEM_EVICTED] = {"evicted",
-                         "the cluster has evicted this node; ask whoever looks after the cluster"},
+                         "the cluster has evicted this node; ask whoever looks after the cluster. "
+                         "If it was only removed, stop it, and run `gossip join` in its directory"},
     [PROBLEM_ALONE] =
         {"alone",
          "there should be other nodes, and none of them answers; look at `gossip peers`; if "
@@ -39,7 +40,9 @@ static const struct {
         {"gap", "a peer has pruned events that this node lacks, and this node does not take "
                 "its floor, or a fork below a floor keeps the two apart; look at `gossip status`"},
     [PROBLEM_NO_VALUES] =
-        {"no-values", "the node is fetching its values; `gossip wait caught-up` waits for that"},
+        {"no-values",
+         "the node is fetching its values; `gossip wait caught-up` waits for that. A new node "
+         "needs a member that has them all: start one, or `gossip remove` those that are gone"},
     [PROBLEM_STUCK] = {"stuck",
                        "a member has events that do not arrive here; look at `gossip status`"},
     [PROBLEM_UNHEARD] = {"unheard",
@@ -115,7 +118,10 @@ void problems_look(const struct subject *subject, bool ret_has[PROBLEMS])
     ret_has[PROBLEM_STAMPS_AHEAD] = gossip_stamps_ahead_ms(subject->gossip) >= GOSSIP_AHEAD_TOLD_MS;
     ret_has[PROBLEM_GAP] =
         gossip_floor(subject->gossip, &floor) == GOSSIP_OK && gap_lasts(floor.gap);
-    ret_has[PROBLEM_NO_VALUES] = health.lacks_values;
+    /* These four say better why values are missing. */
+    ret_has[PROBLEM_NO_VALUES] = health.lacks_values && !ret_has[PROBLEM_WAITING] &&
+                                 !ret_has[PROBLEM_ALONE] && !ret_has[PROBLEM_EVICTED] &&
+                                 !ret_has[PROBLEM_LEFT];
     ret_has[PROBLEM_STUCK] = health.progress == GOSSIP_PROGRESS_STUCK;
     ret_has[PROBLEM_REVOKED_KEY] = host_alarm_count(subject->gossip) > 0;
     look_at_members(subject, ret_has);

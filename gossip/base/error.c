@@ -178,6 +178,8 @@ const char *gossip_notice_name(enum gossip_notice_kind kind)
         return "clock-jumped";
     case GOSSIP_NOTICE_EXPIRED:
         return "expired";
+    case GOSSIP_NOTICE_TTL_DAMAGED:
+        return "ttl-damaged";
     case GOSSIP_NOTICE_STRANGER:
         return "stranger";
     case GOSSIP_NOTICE_REVIVED:

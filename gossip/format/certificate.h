@@ -29,8 +29,8 @@ struct certificate {
 };
 
 /* The upper bits of rights are no rights: after so many seconds of silence the member is removed.
- * Versions before 0.3.0 keep and ignore them. */
-enum { EXPIRY_SHIFT = 8, EXPIRY_MAX_S = 0xffffff, RIGHTS_MASK = (1 << EXPIRY_SHIFT) - 1 };
+ * Nor is GOSSIP_MAY_RETURN, below them. Versions before 0.3.0 keep and ignore them all. */
+enum { EXPIRY_SHIFT = 8, EXPIRY_MAX_S = 0xffffff, RIGHTS_MASK = 0x7f };
 
 /* 0: the member does not expire. */
 static inline uint64_t rights_expiry_ms(uint32_t rights)

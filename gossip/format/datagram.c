@@ -341,6 +341,13 @@ void address_read(const uint8_t bytes[ADDRESS_SIZE], struct gossip_address *ret_
     ret_address->port = (uint16_t)get_fixed(bytes + 16, 2);
 }
 
+bool address_is_any(const struct gossip_address *address)
+{
+    static const uint8_t any[2][16] = {{0}, {[10] = 0xff, 0xff}};
+
+    return memcmp(address->ip, any[0], 16) == 0 || memcmp(address->ip, any[1], 16) == 0;
+}
+
 bool address_equal(const struct gossip_address *a, const struct gossip_address *b)
 {
     return a->port == b->port && memcmp(a->ip, b->ip, 16) == 0;

@@ -145,6 +145,9 @@ void address_write(const struct gossip_address *address, uint8_t ret_bytes[ADDRE
 void address_read(const uint8_t bytes[ADDRESS_SIZE], struct gossip_address *ret_address);
 bool address_equal(const struct gossip_address *a, const struct gossip_address *b);
 
+/* Whether it is 0.0.0.0 or [::]. A datagram to these goes to the machine of its sender. */
+bool address_is_any(const struct gossip_address *address);
+
 /* An address in fe80::/64 has the number of its interface in bytes that are zero on the link. */
 enum { ZONE_OFFSET = 4, ZONE_SIZE = 4 };
 bool address_may_have_zone(const struct gossip_address *address);

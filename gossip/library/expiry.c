@@ -2,30 +2,46 @@
 
 #include <stdlib.h>
 
+#include "gossip/base/least.h"
 #include "gossip/library/service.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/sync/reports.h"
 
-/* Between two removals, so that one record names many members. */
-enum { PAUSE_PERIODS = 10 };
+enum {
+    /* Between two removals, so that one record names many members. */
+    PAUSE_PERIODS = 10,
+    /* Members that have expired and may return. Each takes a bit in reports. */
+    WAITING_MAX = 1000,
+    /* A member that has not heard us for long calls a few times in this time. */
+    CALL_BACK_MS = 4 * GOSSIP_HELLO_MAX_MS,
+};
 
 static bool is_heard(const struct gossip_node *node, const struct peer *peer)
 {
     return peer->state == GOSSIP_PEER_ALIVE || suspicion_is_indirect(node, peer);
 }
 
+static bool is_silent(const struct gossip_node *node, const struct peer *peer, uint64_t limit_ms)
+{
+    return limit_ms != 0 && holdings_takes_part(peer) && !is_heard(node, peer) &&
+           absence_ms(node, peer) >= limit_ms;
+}
+
+static void add_key(const struct peer *peer, struct writer *keys)
+{
+    writer_reserve(keys, GOSSIP_KEY_SIZE);
+    write_bytes(keys, peer->certificate.key, GOSSIP_KEY_SIZE);
+}
+
 static int list_silent(const struct gossip_node *node, uint64_t silent_ms, struct writer *keys)
 {
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.items[i];
-        uint64_t limit_ms = silent_ms != 0 ? silent_ms : rights_expiry_ms(peer->certificate.rights);
 
-        if (limit_ms == 0 || !holdings_takes_part(peer) || is_heard(node, peer) ||
-            absence_ms(node, peer) < limit_ms)
-            continue;
-        writer_reserve(keys, GOSSIP_KEY_SIZE);
-        write_bytes(keys, peer->certificate.key, GOSSIP_KEY_SIZE);
+        if (is_silent(node, peer,
+                      silent_ms != 0 ? silent_ms : rights_expiry_ms(peer->certificate.rights)))
+            add_key(peer, keys);
     }
     return keys->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
@@ -52,16 +68,81 @@ bool expiry_hears_most(const struct gossip_node *node)
 {
     size_t lasting = rights_expiry_ms(node->identity->certificate.rights) == 0;
     size_t heard = lasting;
+    bool hears_any = false;
 
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.items[i];
 
+        hears_any |= peer->state == GOSSIP_PEER_ALIVE && holdings_takes_part(peer);
         if (!holdings_takes_part(peer) || rights_expiry_ms(peer->certificate.rights) != 0)
             continue;
         lasting++;
         heard += is_heard(node, peer);
     }
-    return 2 * heard > lasting;
+    return hears_any && 2 * heard > lasting;
+}
+
+static void note_hearing(struct gossip *gossip)
+{
+    if (!expiry_hears_most(gossip->node))
+        gossip->hearing_ms = 0;
+    else if (gossip->hearing_ms == 0)
+        gossip->hearing_ms = gossip->node->now_ms;
+}
+
+/* A silence proves nothing while this node is cut off or down. Afterwards members come back one by
+ * one, and their hellos have slowed down. So each gets time for that. So does one that was only
+ * just missed: an idle node hears a member rarely. */
+static bool has_expired(const struct gossip *gossip, const struct peer *peer)
+{
+    const struct gossip_node *node = gossip->node;
+    uint64_t expiry_ms = rights_expiry_ms(peer->certificate.rights);
+    uint64_t heard_ms = node->now_ms - gossip->hearing_ms;
+    uint64_t deaf_ms = absence_ms(node, peer) - least(heard_ms, absence_ms(node, peer));
+
+    return gossip->hearing_ms != 0 && is_silent(node, peer, expiry_ms) &&
+           (peer->silent_ms == 0 ||
+            node->now_ms - peer->silent_ms >= least(expiry_ms, CALL_BACK_MS)) &&
+           heard_ms >=
+               (peer->heard || deaf_ms == 0 ? least(4 * deaf_ms, CALL_BACK_MS) : CALL_BACK_MS);
+}
+
+static int longest_silent_first(const void *a, const void *b)
+{
+    const struct peer *x = *(const struct peer *const *)a;
+    const struct peer *y = *(const struct peer *const *)b;
+    uint64_t x_ms = x->absence.before_ms + y->absence.since_ms;
+    uint64_t y_ms = y->absence.before_ms + x->absence.since_ms;
+
+    return x_ms != y_ms ? (x_ms < y_ms) - (x_ms > y_ms) : (int)x->number - (int)y->number;
+}
+
+static int list_expired(const struct gossip *gossip, struct writer *keys)
+{
+    const struct gossip_node *node = gossip->node;
+    const struct peer **waiting = NULL;
+    size_t count = 0;
+
+    if (node->peers.count - node->peers.out_count > WAITING_MAX &&
+        (waiting = calloc(node->peers.count, sizeof(*waiting))) == NULL)
+        return GOSSIP_ERR_NOMEM;
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        if (!has_expired(gossip, peer))
+            continue;
+        if (absence_ms(node, peer) >= absence_last_ms(node, &peer->certificate))
+            add_key(peer, keys);
+        else if (waiting != NULL)
+            waiting[count++] = peer;
+    }
+    if (count > WAITING_MAX) {
+        qsort(waiting, count, sizeof(*waiting), longest_silent_first);
+        for (size_t i = 0; i < count - WAITING_MAX; i++)
+            add_key(waiting[i], keys);
+    }
+    free(waiting);
+    return keys->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
 
 static int remove_expired(struct gossip *gossip, struct writer *keys,
@@ -84,6 +165,17 @@ static int remove_expired(struct gossip *gossip, struct writer *keys,
     return error;
 }
 
+int expiry_free_name(struct gossip *gossip, size_t index, const struct gossip_cluster *cluster)
+{
+    struct peer *peer = gossip->node->peers.items[index];
+
+    note_hearing(gossip);
+    if (!has_expired(gossip, peer))
+        return GOSSIP_ERR_EXISTS;
+    return remove_expired(
+        gossip, &(struct writer){.data = peer->certificate.key, .size = GOSSIP_KEY_SIZE}, cluster);
+}
+
 int expiry_work(struct gossip *gossip)
 {
     struct gossip_node *node = gossip->node;
@@ -93,8 +185,9 @@ int expiry_work(struct gossip *gossip)
     if (gossip->expiry_ms > node->now_ms || gossip->options.transport == NULL || node->has_left)
         return GOSSIP_OK;
     gossip->expiry_ms = node->now_ms + node->options.period_ms;
-    error = list_silent(node, 0, &keys);
-    if (error >= 0 && keys.size > 0 && expiry_hears_most(node)) {
+    note_hearing(gossip);
+    error = list_expired(gossip, &keys);
+    if (error >= 0 && keys.size > 0) {
         struct gossip_cluster *cluster =
             gossip->key_reader.read == NULL || remove_check(gossip, keys.data, NULL) >= 0
                 ? NULL

@@ -116,14 +116,17 @@ static void judge_lack(struct gossip_node *node, const struct peer *peer,
     }
 }
 
-/* A node that joins nobody does not expect values from those that join it. */
-static bool joins_any(const struct gossip_node *node)
+/* A peer with many authors lists them only for a node that asks. */
+bool health_has_values(struct gossip *gossip)
 {
-    for (size_t i = 0; i < node->peers.target_count; i++) {
-        if (node->peers.targets[i].configured)
-            return true;
+    struct gossip_node *node = gossip->node;
+    enum supply supply = node->goals.readiness.supply;
+
+    for (size_t i = 0; supply == SUPPLY_LACKING && !node->has_left && i < node->peers.count; i++) {
+        if (node->peers.items[i]->state == GOSSIP_PEER_ALIVE)
+            (void)is_reached(gossip, node->peers.items[i], 1);
     }
-    return false;
+    return supply != SUPPLY_LACKING && !floor_is_taking(&node->floor);
 }
 
 static void judge_self(struct gossip *gossip, struct gossip_health *health)
@@ -153,11 +156,7 @@ static void judge_self(struct gossip *gossip, struct gossip_health *health)
         health->for_ms = alone_ms;
     }
     health->has_caught_up = node->goals.has_caught_up;
-    health->lacks_values =
-        node_keeps_events(node) &&
-        (floor_is_taking(&node->floor) ||
-         (node->lasting.start.was_away && !is_alone && !node->goals.has_caught_up &&
-          (health->progress != GOSSIP_PROGRESS_CAUGHT_UP || joins_any(node))));
+    health->lacks_values = node_keeps_events(node) && !health_has_values(gossip);
 }
 
 int gossip_health(struct gossip *gossip, size_t index, struct gossip_health *ret_health)

@@ -3,8 +3,10 @@
 #include "gossip/history/departure.h"
 #include "gossip/library/expiry.h"
 #include "gossip/library/reading.h"
+#include "gossip/members/cuts.h"
 #include "gossip/members/members.h"
 #include "gossip/members/revocations.h"
+#include "gossip/sync/readiness.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/values/key_index.h"
 
@@ -102,6 +104,14 @@ uint32_t host_rights_of(const struct gossip *gossip, const uint8_t key[GOSSIP_KE
     return certificate != NULL ? certificate->rights : 0;
 }
 
+bool host_is_removed(const struct gossip *gossip)
+{
+    const uint8_t *key = gossip->node->identity->key;
+
+    return gossip_standing(gossip, key) == GOSSIP_STANDING_EVICTED &&
+           !cuts_key_is_evicted(gossip->node, key);
+}
+
 struct gossip_dot host_departure(const struct gossip *gossip)
 {
     return departure_own(gossip->node);
@@ -131,6 +141,11 @@ int host_record_is_late(const struct gossip *gossip, const uint8_t *bytes, size_
 size_t host_alarm_count(const struct gossip *gossip)
 {
     return gossip->node->revocations.alarms;
+}
+
+bool host_is_early(const struct gossip *gossip)
+{
+    return readiness_is_early(gossip->node);
 }
 
 bool host_is_indexing(const struct gossip *gossip)

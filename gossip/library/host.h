@@ -105,8 +105,13 @@ bool evict_has_spans(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_S
  */
 int expiry_find_silent(struct gossip *gossip, uint64_t silent_ms, struct writer *keys);
 
+/* Removes a member that has expired, even if it may return, so that another can have its name.
+ * EXISTS (it has not expired, or this node cannot tell), and the errors of expiry_find_silent() and
+ * gossip_remove(). */
+int expiry_free_name(struct gossip *gossip, size_t index, const struct gossip_cluster *cluster);
+
 /* Whether the node hears, also through others, more than half of the members that do not expire,
- * itself included. Else it may be the one that is cut off. */
+ * itself included, and some other member. Else it may be the one that is cut off. */
 bool host_hears_most(const struct gossip *gossip);
 
 /* For a node without the right to remove expired members: read returns the cluster's key, or NULL.
@@ -137,6 +142,9 @@ const char *host_name_of(const struct gossip *gossip, const uint8_t key[GOSSIP_K
 /* The rights in the key's certificate, with its expiry; 0 if none is known. */
 uint32_t host_rights_of(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
 
+/* Whether this node knows that it was removed, and of no eviction of its key. */
+bool host_is_removed(const struct gossip *gossip);
+
 /* The event by which this node has left the cluster; seq 0: it has not. */
 struct gossip_dot host_departure(const struct gossip *gossip);
 
@@ -157,7 +165,13 @@ uint64_t values_revision(const struct gossip *gossip);
 /* Reads the one key of values again, as if only the events of clock counted. IO, DAMAGED, NOMEM. */
 int values_read_as_of(struct gossip_values *values, const struct gossip_vclock *clock);
 
-/* Whether a delete stands of the key that values shows. */
+/* Whether the node has its values: see gossip_health.lacks_values. */
+bool health_has_values(struct gossip *gossip);
+
+/* Whether the node is new, and views still hold their first copy back. */
+bool host_is_early(const struct gossip *gossip);
+
+/* Whether a delete stands of the key that values shows. Beside a value, an expiry is none. */
 bool values_have_delete(const struct gossip_values *values);
 
 /* Lets a listing with deletes leave out the keys that an earlier one has found deleted. */
@@ -179,6 +193,7 @@ struct event_notes {
     char key[GOSSIP_VALUE_KEY_MAX + 1]; /* Empty: it has none. */
     char id[2 * GOSSIP_ID_SIZE + 1];    /* As of gossip_reader_id(). */
     uint64_t ttl_ms;                    /* Of a put; or of the put that this delete has expired. */
+    bool is_void; /* Only of a reader: it is an expiry, and came after the value was renewed. */
 };
 
 /* Reads the notes of a stored event. Errors as of gossip_event_key(). */

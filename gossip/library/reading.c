@@ -6,6 +6,8 @@
 
 #include "gossip/base/hex.h"
 #include "gossip/state/outbox.h"
+#include "gossip/values/key_index.h"
+#include "gossip/values/siblings.h"
 
 /* ---- Notes. ---- */
 
@@ -14,6 +16,7 @@ static void take_notes(const struct frame *frame, struct event_notes *ret_notes)
     if (!frame_copy_key(frame, ret_notes->key))
         ret_notes->key[0] = '\0';
     ret_notes->ttl_ms = frame_ttl_ms(frame);
+    ret_notes->is_void = false;
 }
 
 /* The author's key is in it, so that no member can take the id of another's event. The value's key
@@ -277,6 +280,50 @@ static struct frame frame_of(const struct gossip_reader *reader)
     return frame;
 }
 
+int reader_clock(const struct gossip_reader *reader, struct gossip_vclock *clock)
+{
+    int error = GOSSIP_OK;
+
+    for (uint32_t i = 0; i < reader->progress.count && error >= 0; i++)
+        error = gossip_vclock_set(clock, i, reader->progress.passed[i].seq);
+    return error;
+}
+
+static int count_values(struct gossip_node *node, const char *key,
+                        const struct gossip_vclock *clock)
+{
+    struct siblings siblings = {0};
+    int count = siblings_find(node, key, clock, &siblings);
+
+    for (size_t i = 0; i < siblings.count; i++)
+        count += !siblings.events[i].is_delete;
+    siblings_clear(&siblings);
+    return count;
+}
+
+/* A node that is cut off misses renewals, and deletes values that others have long replaced. Such
+ * an expiry leaves all values that the reader has been shown. */
+static int judge_expiry(struct gossip_reader *reader, struct gossip_dot dot)
+{
+    struct gossip_node *node = reader->gossip->node;
+    struct gossip_vclock clock = {0};
+    int result = key_index_prepare(node);
+    int before = 0;
+
+    if (result == GOSSIP_ERR_INDEXING && (result = service_complete_index(reader->gossip)) >= 0)
+        result = key_index_prepare(node);
+    if (result >= 0)
+        result = reader_clock(reader, &clock);
+    if (result >= 0)
+        result = before = count_values(node, reader->notes.key, &clock);
+    if (before > 0 && (result = gossip_vclock_raise(&clock, dot.author, dot.seq)) >= 0)
+        result = count_values(node, reader->notes.key, &clock);
+    gossip_vclock_clear(&clock);
+    reader->notes.is_void = before > 0 && result == before;
+    /* This event is sound. If the key cannot be read, the reader gets the event as it is. */
+    return result == GOSSIP_ERR_DAMAGED || result == GOSSIP_ERR_INDEXING ? GOSSIP_OK : result;
+}
+
 int reader_step(struct gossip_reader *reader, struct gossip_event *ret_event)
 {
     struct gossip *gossip = reader->gossip;
@@ -299,12 +346,18 @@ int reader_step(struct gossip_reader *reader, struct gossip_event *ret_event)
         reader->floor = UINT64_MAX;
         return READER_PASSED;
     }
-    reader->after = ret_event->delivery;
-    if (ret_event->contested || progress_has_passed(&reader->progress, ret_event->dot))
+    if (ret_event->contested || progress_has_passed(&reader->progress, ret_event->dot)) {
+        reader->after = ret_event->delivery;
         return READER_PASSED;
-    progress_pass(&reader->progress, ret_event);
+    }
     frame = frame_of(reader);
     take_notes(&frame, &reader->notes);
+    if (reader->notes.ttl_ms > 0 && ret_event->data == NULL && reader->notes.key[0] != '\0' &&
+        !reader->is_of_view && gossip->node->keys != NULL &&
+        (found = judge_expiry(reader, ret_event->dot)) < 0)
+        return found;
+    reader->after = ret_event->delivery;
+    progress_pass(&reader->progress, ret_event);
     return 1;
 }
 
@@ -324,7 +377,7 @@ int gossip_reader_next(struct gossip_reader *reader, struct gossip_event *ret_ev
         reader->keep_from = reader->shown + 1;
     reader->runs = reader->gossip->runs;
     while (found >= 0 && (found = reader_step(reader, &event)) > 0) {
-        if (found == READER_PASSED || !event_is_for_applications(&event))
+        if (found == READER_PASSED || reader->notes.is_void || !event_is_for_applications(&event))
             continue;
         reader_identify(reader);
         reader->shown = event.delivery;

@@ -17,6 +17,7 @@ struct gossip_reader {
     uint64_t keep_from;   /* Pruning keeps the events from this delivery number on, */
     uint64_t keep_ms;     /* until this time. */
     uint64_t runs;        /* gossip.runs when keep_from was set. */
+    bool is_of_view;      /* It has no use for notes.is_void. */
     struct event_copy copy;
     struct gossip_vclock clock;
     struct event_notes notes;
@@ -26,6 +27,12 @@ struct gossip_reader {
 
 /* The first delivery number that a reader or view needs; UINT64_MAX: none. */
 uint64_t readers_first_needed(const struct gossip *gossip);
+
+/* Sets clock to the events that the reader has passed. NOMEM. */
+int reader_clock(const struct gossip_reader *reader, struct gossip_vclock *clock);
+
+/* Makes values_go_to() show the values as of those events. NOMEM. */
+int values_set_back(struct gossip_values *values, const struct gossip_reader *reader);
 
 /* With these two, gossip_values_next() of a prefix shows only one key. The first moves to the next
  * key, and returns 1 or 0. The second moves to the key of an event, and returns whether no later

@@ -586,6 +586,7 @@ static int count_late(struct gossip *gossip)
     gossip->read_only = false;
     gossip->is_uncounted = false;
     lasting.start = (struct since_start){0};
+    lasting.supply = SUPPLY_LACKING;
     error = make_node(gossip, gossip->counted_boot, &lasting);
     if (error >= 0) {
         error = count_start(gossip);
@@ -730,6 +731,7 @@ static int run_batch(struct gossip *gossip, bool *ret_more)
     }
     if (!gossip->is_uncounted)
         gossip->node->lasting.has_waited = gossip_node_may_publish(gossip->node);
+    gossip->node->lasting.supply = gossip->node->goals.readiness.supply;
     if (gossip_node_is_cloned(gossip->node))
         return stop_as_clone(gossip, &effects);
     gossip->deadline_ms = effects.deadline_ms;

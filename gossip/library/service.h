@@ -96,7 +96,8 @@ struct gossip {
     uint64_t sweep_retry_ms;   /* The same for removing what a taken floor has left. */
     uint64_t returns_retry_ms; /* The same for saving that a member is back. */
 
-    uint64_t expiry_ms; /* Look for members that have expired no sooner. */
+    uint64_t expiry_ms;  /* Look for members that have expired no sooner. */
+    uint64_t hearing_ms; /* Since when expiry_hears_most() holds; 0: it does not. */
     /* For a node without the right to remove them: returns the cluster's key, or NULL. */
     struct {
         struct gossip_cluster *(*read)(void *context);

@@ -20,6 +20,8 @@ enum {
     /* The running time is saved soon after a start, and then less and less often. */
     SAVE_FIRST_MS = 1000,
     SAVE_MS = 60000,
+    /* While no event comes, it is saved so many times in a ttl: hourly for 30 days. */
+    IDLE_SAVES = 720,
     /* A long ttl passes in steps that double, so that a replaced value's entry goes soon. */
     STEP_FIRST_MS = 60000,
     /* Others wait for the writer, and then each for those with a lesser key. */
@@ -78,6 +80,8 @@ static int add(struct ttl *ttl, const struct entry *entry)
     put_fixed(value + 8, entry->step, 8);
     put_fixed(value + 16, entry->ttl_ms, 8);
     memcpy(value + 24, entry->key, size);
+    if (entry->look < least(ttl->saved_due, ttl->unsaved_due))
+        ttl->idle_ms = entry->ttl_ms / IDLE_SAVES;
     ttl->unsaved_due = least(ttl->unsaved_due, entry->look);
     return table_changes_add(&ttl->changes,
                              &(struct gossip_entry){SPACE_TTL, key, sizeof(key), value, 24 + size});
@@ -113,6 +117,8 @@ static int read_next(struct gossip *gossip, struct entry *ret_entry)
     found = table->ops->scan(table, SPACE_TTL, from, sizeof(from), take_entry, ret_entry);
     if (found >= 0)
         gossip->ttl.saved_due = found > 0 ? ret_entry->look : UINT64_MAX;
+    if (found > 0)
+        gossip->ttl.idle_ms = ret_entry->ttl_ms / IDLE_SAVES;
     return found;
 }
 
@@ -144,6 +150,8 @@ static int load(struct gossip *gossip)
     if (found >= 0)
         found = read_next(gossip, &first);
     ttl->is_loaded = found >= 0;
+    /* A node that never runs for long must still get on. */
+    ttl->idle_max_ms = found > 0 ? 0 : GOSSIP_TTL_MAX_MS;
     return found;
 }
 
@@ -176,6 +184,9 @@ static int save(struct gossip *gossip)
     ttl->saved_due = least(ttl->saved_due, ttl->unsaved_due);
     ttl->unsaved_due = UINT64_MAX;
     ttl->is_unsaved = false;
+    if (ttl->saved_scanned == ttl->scanned && ttl->save_every_ms == SAVE_MS)
+        ttl->idle_max_ms = least(2 * ttl->idle_max_ms + SAVE_MS, GOSSIP_TTL_MAX_MS);
+    ttl->saved_scanned = ttl->scanned;
     ttl->save_every_ms = least(2 * ttl->save_every_ms, SAVE_MS);
     ttl->save_ms = service_now_ms(gossip) + ttl->save_every_ms;
     return GOSSIP_OK;
@@ -349,6 +360,8 @@ static int look_at(struct gossip *gossip, struct entry entry)
         return count;
     if (now < entry.due) {
         entry.step *= 2;
+        if (gossip->ttl.saved_scanned == gossip->ttl.scanned)
+            entry.step = most(entry.step, entry.ttl_ms / IDLE_SAVES);
         entry.look = least(entry.due, now + entry.step);
     } else if (count > GOSSIP_BESIDE_MAX + 1) {
         entry.look = now + STEP_FIRST_MS; /* A delete cannot spare so many others. */
@@ -409,7 +422,7 @@ static bool is_at_work(const struct gossip *gossip)
 
     return gossip->options.transport != NULL && node->keys != NULL && node_keeps_events(node) &&
            !node->has_left && node->standing.end == NULL && !gossip->is_uncounted &&
-           !node_saves_nothing(node) &&
+           !node_saves_nothing(node) && !gossip->ttl.is_broken &&
            (gossip->ttl.is_loaded || node->deliveries.last_ttl > 0 ||
             node->floor.marks.taken + node->floor.marks.found > 0);
 }
@@ -417,16 +430,20 @@ static bool is_at_work(const struct gossip *gossip)
 /* When to save, on the monotonic clock. */
 static uint64_t save_due_ms(const struct ttl *ttl)
 {
+    uint64_t due_ms =
+        ttl->save_ms +
+        (ttl->saved_scanned == ttl->scanned ? least(ttl->idle_ms, ttl->idle_max_ms) : 0);
+
     if (ttl->changes.count >= CHANGES_MAX || ttl->is_unsaved)
         return 0;
     if (ttl->changes.count == 0 && ttl->saved_due == UINT64_MAX)
         return UINT64_MAX;
     return ttl->unsaved_due == UINT64_MAX
-               ? ttl->save_ms
-               : least(ttl->save_ms, ttl->unsaved_due + ttl->zero_ms + TICK_MS / 2);
+               ? due_ms
+               : least(due_ms, ttl->unsaved_due + ttl->zero_ms + TICK_MS / 2);
 }
 
-int ttl_work(struct gossip *gossip)
+static int work(struct gossip *gossip)
 {
     struct ttl *ttl = &gossip->ttl;
     uint64_t now = service_now_ms(gossip);
@@ -455,6 +472,19 @@ int ttl_work(struct gossip *gossip)
     if (more || ttl->deadline_ms <= now)
         ttl->deadline_ms = now + 1;
     return error < 0 ? error : GOSSIP_OK;
+}
+
+/* Without a ttl, the node would not have read what is damaged. So that must not stop it. No entry
+ * can be removed now, since the store refuses all saves. */
+int ttl_work(struct gossip *gossip)
+{
+    int error = work(gossip);
+
+    if (error != GOSSIP_ERR_DAMAGED)
+        return error;
+    gossip->ttl.is_broken = true;
+    notice_push(gossip, &(struct gossip_notice){.kind = GOSSIP_NOTICE_TTL_DAMAGED});
+    return GOSSIP_OK;
 }
 
 uint64_t ttl_deadline_ms(const struct gossip *gossip)

@@ -39,13 +39,17 @@ struct ttl {
     size_t asked;               /* Deletes without a result. */
     uint64_t save_ms;           /* These are monotonic. */
     uint64_t save_every_ms;
-    uint64_t pause_ms; /* Write and save nothing before then. */
+    uint64_t saved_scanned; /* While scanned is still this, the node is idle, */
+    uint64_t idle_ms;       /* and saves so much later: a share of the next ttl, */
+    uint64_t idle_max_ms;   /* but no more than this, which doubles after a restart. */
+    bool is_broken;         /* The store is damaged. */
+    uint64_t pause_ms;      /* Write and save nothing before then. */
     uint64_t deadline_ms;
 };
 
 void ttl_clear(struct ttl *ttl);
 
-/* Does a few milliseconds of work. Call it after the batches of a run. DAMAGED, IO, NOMEM. */
+/* Does a few milliseconds of work. Call it after the batches of a run. IO, NOMEM. */
 int ttl_work(struct gossip *gossip);
 
 /* When there is more; UINT64_MAX: not without a new event. */

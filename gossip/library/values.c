@@ -297,6 +297,11 @@ int values_go_to(struct gossip_values *values, const char *key, uint64_t deliver
     return error < 0 ? error : last <= delivery;
 }
 
+int values_set_back(struct gossip_values *values, const struct gossip_reader *reader)
+{
+    return reader_clock(reader, &values->clock);
+}
+
 const char *values_rewind(struct gossip_values *values)
 {
     values->next = values->shown = 0;
@@ -305,7 +310,13 @@ const char *values_rewind(struct gossip_values *values)
 
 bool values_have_delete(const struct gossip_values *values)
 {
-    return values->puts < values->siblings.count;
+    for (size_t i = 0; i < values->siblings.count; i++) {
+        const struct keyed_event *event = &values->siblings.events[i];
+
+        if (event->is_delete && (!event->is_expiry || values->puts == 0))
+            return true;
+    }
+    return false;
 }
 
 uint64_t values_revision(const struct gossip *gossip)

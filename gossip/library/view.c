@@ -11,6 +11,7 @@
 #include "gossip/base/hex.h"
 #include "gossip/base/options.h"
 #include "gossip/library/reading.h"
+#include "gossip/sync/readiness.h"
 
 enum {
     LOOK_AT_ONCE = 256,
@@ -38,6 +39,9 @@ struct gossip_view {
     uint64_t end;                 /* this delivery number. */
     bool has_event;               /* The reader's last event is still to be looked at. */
     bool has_key;                 /* values stands at a key that is still to be shown. */
+    bool is_complete;             /* The node had its values when this round began. */
+    bool skips_renewals;
+    struct gossip_values *before; /* For that: as of the last round; else NULL. */
     struct writer data;
     char prefix[GOSSIP_VALUE_KEY_MAX + 1];
     char cursor[CURSOR_SIZE];
@@ -48,6 +52,7 @@ void gossip_view_close(struct gossip_view *view)
     if (view == NULL)
         return;
     gossip_values_close(view->values);
+    gossip_values_close(view->before);
     gossip_reader_close(view->reader);
     free(view->data.data);
     free(view);
@@ -141,9 +146,15 @@ int gossip_view_open(struct gossip *gossip, const char *prefix, const char *curs
         gossip_view_close(view);
         return error;
     }
+    view->reader->is_of_view = true;
     hold_pruning(view);
     *ret_view = view;
     return GOSSIP_OK;
+}
+
+void gossip_view_skip_renewals(struct gossip_view *view)
+{
+    view->skips_renewals = true;
 }
 
 /* ---- Rounds. The steps return 1 with a change, GO_ON, 0 or an error. ---- */
@@ -154,17 +165,28 @@ static int open_round(struct gossip_view *view)
 {
     const struct gossip_query query = {
         .size = sizeof(query), .key = view->prefix, .match = GOSSIP_MATCH_PREFIX};
+    struct gossip *gossip = view->reader->gossip;
+    int error;
 
     gossip_values_close(view->values);
-    view->values = NULL;
-    view->end = view->reader->gossip->node->delivery;
-    return gossip_values_open(view->reader->gossip, &query, &view->values);
+    gossip_values_close(view->before);
+    view->values = view->before = NULL;
+    view->end = gossip->node->delivery;
+    view->is_complete = health_has_values(gossip);
+    error = gossip_values_open(gossip, &query, &view->values);
+    if (error < 0 || !view->skips_renewals || view->phase == PHASE_LOST)
+        return error;
+    error = gossip_values_open(gossip, &query, &view->before);
+    return error < 0 ? error : values_set_back(view->before, view->reader);
 }
 
 static int begin_listing(struct gossip_view *view, struct gossip_change *change)
 {
     int error = open_round(view);
 
+    /* Programs of 0.3.0 serve their first copy. */
+    if (error >= 0 && readiness_is_early(view->reader->gossip->node))
+        return 0;
     if (error >= 0)
         error = place(view, view->end);
     if (error < 0)
@@ -188,7 +210,8 @@ static int begin_changes(struct gossip_view *view)
     int error = check_copy(view);
 
     if (error < 0 ||
-        (view->phase == PHASE_CURRENT && view->end == view->reader->gossip->node->delivery))
+        (view->phase == PHASE_CURRENT && view->end == view->reader->gossip->node->delivery &&
+         view->is_complete == health_has_values(view->reader->gossip)))
         return error;
     error = open_round(view);
     view->phase = error < 0 ? PHASE_RESUMED : PHASE_CHANGES;
@@ -205,6 +228,7 @@ static int end_round(struct gossip_view *view, struct gossip_change *change)
     write_cursor(view, view->end);
     change->kind = GOSSIP_CHANGE_CURRENT;
     change->cursor = view->cursor;
+    change->is_complete = view->is_complete;
     return 1;
 }
 
@@ -245,6 +269,25 @@ static int find_listed(struct gossip_view *view, struct gossip_change *change)
     return found < 0 ? found : GO_ON;
 }
 
+/* Whether the key has other values than in the last round: 1 or 0. If those are gone, it may. */
+static int has_changed(struct gossip_view *view)
+{
+    struct gossip_value was = {.size = sizeof(was)};
+    struct gossip_value is = was;
+    int found = values_go_to(view->before, view->reader->notes.key, UINT64_MAX);
+    bool differs = false;
+
+    while (found > 0 && !differs && (found = gossip_values_next(view->before, &was)) >= 0) {
+        differs = gossip_values_next(view->values, &is) != found ||
+                  (found > 0 && (was.ttl_ms != is.ttl_ms || was.data_size != is.data_size ||
+                                 memcmp(was.data, is.data, is.data_size) != 0));
+    }
+    values_rewind(view->values);
+    return found == GOSSIP_ERR_PRUNED || found == GOSSIP_ERR_DAMAGED ? 1
+           : found < 0                                               ? found
+                                                                     : differs;
+}
+
 /* A key is shown at the last of its events in the round. */
 static int find_changed(struct gossip_view *view, struct gossip_change *change)
 {
@@ -254,6 +297,8 @@ static int find_changed(struct gossip_view *view, struct gossip_change *change)
 
     if (view->has_event) {
         found = values_go_to(view->values, reader->notes.key, reader->after);
+        if (found > 0 && view->before != NULL)
+            found = has_changed(view);
         view->has_event = found < 0;
         view->has_key = found > 0;
         return found < 0 ? found : GO_ON;

@@ -4,11 +4,12 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/base/least.h"
+#include "gossip/membership.h"
 
 /* The meta record has, for each member that is away, its node id and the milliseconds. */
 static const char name[] = "away";
 
-enum { ENTRY_SIZE = GOSSIP_ID_SIZE + 8, ENTRIES_MAX = 32768, HOURS = 720 };
+enum { ENTRY_SIZE = GOSSIP_ID_SIZE + 8, ENTRIES_MAX = 32768, HOURS = 720, DAY_MS = 86400000 };
 
 uint64_t absence_ms(const struct gossip_node *node, const struct peer *peer)
 {
@@ -20,6 +21,13 @@ uint64_t absence_limit_ms(const struct gossip_node *node, const struct certifica
     uint64_t expiry_ms = rights_expiry_ms(member->rights);
 
     return expiry_ms != 0 ? expiry_ms : node->options.absent_ms;
+}
+
+uint64_t absence_last_ms(const struct gossip_node *node, const struct certificate *member)
+{
+    return (member->rights & GOSSIP_MAY_RETURN) != 0
+               ? rights_expiry_ms(member->rights) + node->options.absent_ms
+               : absence_limit_ms(node, member);
 }
 
 bool absence_is_over_limit(const struct gossip_node *node, const struct peer *peer)
@@ -87,11 +95,11 @@ static uint64_t time_to_save(const struct gossip_node *node, const struct peer *
     if (peer->state == GOSSIP_PEER_ALIVE || peer->end != NULL || peer->has_left ||
         absence_is_indirect(node, peer) || ms < absence_hour_ms(node))
         return 0;
-    /* Past the limit the time still counts, for `remove --silent-for`, but less and less often. */
-    for (uint64_t limit_ms = absence_limit_ms(node, &peer->certificate); ms >= limit_ms;
+    /* Past the limit the time still counts, for `remove --silent-for`, but at last only daily. */
+    for (uint64_t limit_ms = absence_last_ms(node, &peer->certificate); ms >= limit_ms;
          limit_ms *= 2) {
         if (ms < 2 * limit_ms)
-            return limit_ms;
+            return ms - (ms - limit_ms) % DAY_MS;
     }
     return ms;
 }

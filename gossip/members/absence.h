@@ -16,6 +16,9 @@ bool absence_was_long(const struct gossip_node *node, const struct peer *peer);
 uint64_t absence_limit_ms(const struct gossip_node *node, const struct certificate *member);
 bool absence_is_over_limit(const struct gossip_node *node, const struct peer *peer);
 
+/* The limit; for a member that expires and may return, the later time of its removal. */
+uint64_t absence_last_ms(const struct gossip_node *node, const struct certificate *member);
+
 /* Call this when peer was heard so long ago, by this node or another. */
 void absence_end(struct gossip_node *node, struct peer *peer, uint64_t ago_ms);
 

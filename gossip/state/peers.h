@@ -101,6 +101,16 @@ struct goal {
     size_t capacity;
 };
 
+/* How far a store is with getting all values for the first time: readiness.h. Stores hold these
+ * numbers. */
+enum fill_stage {
+    FILL_UNKNOWN,
+    FILL_NEW,   /* It has met only new nodes, or none. */
+    FILL_BEGUN, /* It has met a cluster that was there before it. */
+    FILL_DONE,
+    FILL_NEVER, /* It keeps no events. */
+};
+
 /* How far we are with fetching a peer's records: records_first.h. */
 struct records_first {
     unsigned sweeps;     /* Through its records, without a need, until we are done; 0: we are. */
@@ -267,6 +277,7 @@ struct peer {
     struct holdings holdings;
     struct records_first records_first;
     struct goal goal;
+    enum fill_stage stage; /* As it has told. */
     struct absence absence;
     struct reported reported;
     struct reporter reporter;

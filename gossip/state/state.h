@@ -29,6 +29,13 @@ enum {
     RECENT_DELIVERIES = 256,
 };
 
+/* Whether the node has its values: readiness.h. */
+enum supply {
+    SUPPLY_LACKING,
+    SUPPLY_SO_FAR,  /* A member that answers later may still show that it lacks some. */
+    SUPPLY_SETTLED, /* Until the process ends. Else each member that returns would stop all. */
+};
+
 /* What the process knows and the store does not. A node that is made again begins with a copy, so
  * the old node has it unchanged if that fails. Nothing here depends on a batch that is not saved.
  */
@@ -38,6 +45,7 @@ struct lasting {
     uint32_t uncharged;             /* Epochs and certificates that a new node may still take. */
     unsigned without;               /* Bits of enum without. */
     bool has_waited;                /* The wait for peers after the start is over. */
+    enum supply supply;             /* As of the last batch that was saved. */
     enum floor_reason floor_reason; /* Why the last floor was taken. */
     /* A start that had no room to be saved begins anew, with this all zero. */
     struct since_start {
@@ -158,6 +166,13 @@ struct inquiries {
 struct goals {
     bool has_caught_up; /* With some peer, since the node was made. */
     bool are_wanted;    /* Somebody has asked for that. */
+    /* readiness.c */
+    struct readiness {
+        enum fill_stage stage;
+        enum fill_stage saved;
+        enum supply supply;
+        bool is_offline;
+    } readiness;
 };
 
 /* Comparisons of values with peers: audit.c. None goes on while a floor is taken. */

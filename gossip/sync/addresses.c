@@ -99,7 +99,7 @@ int addresses_advertise(struct gossip_node *node, struct peer *peer)
 {
     uint8_t entry[ENTRY_SIZE];
 
-    if (peer->advertise == 0)
+    if (peer->advertise == 0 || address_is_any(node->options.advertised))
         return GOSSIP_OK;
     peer->advertise--;
     memcpy(entry, node->identity->node, GOSSIP_ID_SIZE);
@@ -141,7 +141,7 @@ static enum gossip_verdict take_entry(struct gossip_node *node, struct peer *tel
     address_read(entry + GOSSIP_ID_SIZE, &address);
     if (address.port == 0)
         return GOSSIP_DATAGRAM_MALFORMED;
-    if (!take_zone(teller, &address))
+    if (address_is_any(&address) || !take_zone(teller, &address))
         return GOSSIP_DATAGRAM_DUPLICATE;
     if (peer == teller->number && teller->advertised.port == 0) {
         teller->advertised = address;

@@ -20,6 +20,7 @@
 #include "gossip/sync/goals.h"
 #include "gossip/sync/liveness.h"
 #include "gossip/sync/pull.h"
+#include "gossip/sync/readiness.h"
 #include "gossip/sync/receipts.h"
 #include "gossip/sync/record_search.h"
 #include "gossip/sync/records_first.h"
@@ -72,6 +73,7 @@ int exchange_begin(struct gossip_node *node, uint32_t number)
     random_bytes(&node->random, exchange, GOSSIP_NONCE_SIZE);
     walk_mark(exchange);
     record_search_mark(exchange);
+    readiness_tell(node, exchange);
     goals_ask(node, peer, exchange);
     digest.exchange = exchange;
     peer_begin_exchange(peer);
@@ -393,6 +395,7 @@ static enum gossip_verdict take_digest(struct gossip_node *node, uint32_t number
             return GOSSIP_DATAGRAM_MALFORMED;
         peers_note_opening(&node->peers, peer, node->now_ms);
         *ret_error = answer(node, number, digest);
+        readiness_note_opening(node, peer, digest->exchange);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }
     if (digest->step == STEP_ANSWER) {

@@ -70,6 +70,20 @@ bool goals_is_reached(struct gossip_node *node, struct peer *peer, uint64_t mark
     return goal->reached >= mark;
 }
 
+bool goals_has_start(struct gossip_node *node, struct peer *peer)
+{
+    review(node, peer);
+    return peer->goal.reached > 0;
+}
+
+void goals_ask_again(struct gossip_node *node, struct peer *peer)
+{
+    if (peer->goal.answered == 0)
+        return;
+    peer->goal.reached = peer->goal.mark = peer->goal.count = 0;
+    want_exchange(node, peer);
+}
+
 void goals_ask(const struct gossip_node *node, struct peer *peer,
                uint8_t exchange[GOSSIP_NONCE_SIZE])
 {

@@ -14,6 +14,12 @@ uint64_t goals_mark(struct gossip_node *node);
 /* Whether the node has all that peer had at mark. If more exchanges are needed, wants one. */
 bool goals_is_reached(struct gossip_node *node, struct peer *peer, uint64_t mark);
 
+/* The same for the start of the node, but wants no exchange. */
+bool goals_has_start(struct gossip_node *node, struct peer *peer);
+
+/* Forgets what peer has listed, and asks it again. */
+void goals_ask_again(struct gossip_node *node, struct peer *peer);
+
 /* An exchange begins. It may ask peer to list its authors from some id on. */
 void goals_ask(const struct gossip_node *node, struct peer *peer,
                uint8_t exchange[GOSSIP_NONCE_SIZE]);

@@ -607,6 +607,24 @@ static uint64_t find_target_due(const struct gossip_node *node)
     return due;
 }
 
+/* Whether to stop calling a member that has expired. It calls the members that do not expire, so
+ * we need not if we hear one of those. Otherwise we may be the one that is cut off. */
+static bool is_given_up(const struct gossip_node *node, const struct target *target)
+{
+    const struct peer *absent = absent_at(node, target);
+
+    if (absent == NULL || target->urgent || target->tries == 0 ||
+        rights_expiry_ms(absent->certificate.rights) == 0)
+        return false;
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        if (peer->state == GOSSIP_PEER_ALIVE && rights_expiry_ms(peer->certificate.rights) == 0)
+            return true;
+    }
+    return false;
+}
+
 static int greet_targets(struct gossip_node *node)
 {
     for (size_t i = 0; i < node->peers.target_count;) {
@@ -617,9 +635,7 @@ static int greet_targets(struct gossip_node *node)
             i++;
             continue;
         }
-        if (target_is_spent(target) ||
-            (absent_at(node, target) != NULL && !target->urgent && target->tries > 0 &&
-             rights_expiry_ms(absent_at(node, target)->certificate.rights) != 0)) {
+        if (target_is_spent(target) || is_given_up(node, target)) {
             targets_remove(&node->peers, target);
             continue;
         }

@@ -28,7 +28,8 @@ struct key_index {
     size_t passed;          /* The weight of the events that were delivered while not current. */
     bool is_current;        /* All delivered events are listed. */
     bool is_wanted;
-    bool is_listed; /* A program has listed keys, so deleted is kept up. */
+    bool is_damaged; /* A reader was told so. No work is left that could end the node. */
+    bool is_listed;  /* A program has listed keys, so deleted is kept up. */
     struct deleted *deleted;
     struct writer deletes; /* The keys of deletes in the batch, each with its zero byte. */
 };
@@ -267,6 +268,7 @@ int key_index_prepare(struct gossip_node *node)
      * since. Later calls leave the rest to key_index_work(). */
     if (error >= 0 && !index->is_current && !index->is_wanted)
         error = catch_up(node, 3 * index->every);
+    index->is_damaged = error == GOSSIP_ERR_DAMAGED;
     if (error < 0)
         return error;
     index->is_wanted = true;
@@ -290,7 +292,7 @@ static enum work next_work(const struct gossip_node *node, bool may_save)
     const struct key_index *index = node->keys;
     bool is_far_behind;
 
-    if (index == NULL)
+    if (index == NULL || index->is_damaged)
         return WORK_NONE;
     if (index->set != NULL && may_save) {
         if (index->unsaved >= index->every && sorted_set_may_flush(index->set))

@@ -72,6 +72,7 @@ static int take_event(void *context, const struct gossip_record *record)
                                        .delivery = stored->delivery,
                                        .hlc = frame.hlc,
                                        .is_delete = !payload_find(&frame, &bytes, &size)};
+    walk->event.is_expiry = walk->event.is_delete && frame_ttl_ms(&frame) > 0;
     memcpy(walk->event.hash, stored->hash, GOSSIP_HASH_SIZE);
     memcpy(walk->event.original, supersedes_find(&frame, &bytes) ? bytes : stored->hash,
            GOSSIP_HASH_SIZE);

@@ -19,6 +19,7 @@ struct keyed_event {
     uint64_t delivery;                  /* 0: it is below the floor. */
     uint64_t hlc;
     bool is_delete;
+    bool is_expiry; /* A delete, because a ttl was over. */
 };
 
 /* All zero: none. */

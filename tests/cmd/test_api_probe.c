@@ -62,6 +62,8 @@ static void test_start(void **state)
     (void)state;
     publish_text(node, "a");
     converge(world, 1);
+    for (int i = 0; figure(node, "gossip_ready") == 0; i++, run_world(world))
+        assert_true(i < 20);
     world->queues[1].cut = true;
     restart(world); /* It has met somebody, who may know more of it than its store does. */
     run_world(world);
@@ -171,9 +173,10 @@ static void test_evicted(void **state)
     for (int i = 0; i < ROUNDS_MAX && gossip_standing(node->gossip, key) == GOSSIP_STANDING_MEMBER;
          i++)
         run_world(world);
-    assert_probe(node, "/readyz", 503,
-                 "evicted: the cluster has evicted this node; ask whoever looks after the "
-                 "cluster\n");
+    assert_probe(
+        node, "/readyz", 503,
+        "evicted: the cluster has evicted this node; ask whoever looks after the "
+        "cluster. If it was only removed, stop it, and run `gossip join` in its directory\n");
     assert_int_equal(figure(node, "gossip_ready"), 0);
     assert_probe(&world->nodes[0], "/readyz", 200, "ready\n");
     destroy_world(world);

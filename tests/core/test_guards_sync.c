@@ -1767,7 +1767,7 @@ GUARD(own_event_wakes_three_addresses_at_most)
 
 GUARD(only_the_address_of_an_expired_guest_is_forgotten)
 {
-    enum { EXPIRED, LASTS, NOT_EXPIRED, NOT_TRIED, CONFIGURED, URGENT, CASES };
+    enum { EXPIRED, LASTS, NOT_EXPIRED, NOT_TRIED, CONFIGURED, URGENT, CUT_OFF, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
         struct target *target;
@@ -1781,6 +1781,8 @@ GUARD(only_the_address_of_an_expired_guest_is_forgotten)
         target->urgent = why == URGENT;
         target->tries = why != NOT_TRIED;
         n1->peers.items[0]->absence.before_ms = why == NOT_EXPIRED ? 0 : ABSENT_MS;
+        add_member(n1, 2, 0);
+        n1->peers.items[1]->state = why == CUT_OFF ? GOSSIP_PEER_SILENT : GOSSIP_PEER_ALIVE;
         OK(greet_time(n1));
         assert_int_equal(count_sent(n1, NULL, SENT_HELLO), why != EXPIRED);
     }

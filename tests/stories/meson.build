@@ -29,6 +29,7 @@ programs = {
   'received': {'joined': 'worlds'},
   'relay': {'suites': ['long'], 'quick': false},
   'renewals': {'suites': ['long']},
+  'return': {'suites': ['long']},
   'revocations': {'suites': ['long']},
   'rights': {'timeout': 600},
   'scale': {'suites': ['long'], 'quick': false},

@@ -239,7 +239,8 @@ static void damaged_entry_deletes_nothing(struct story *story)
                 GOSSIP_OK);
         ttl_clear(&gossip->ttl);
         gossip->ttl.is_loaded = false;
-        assert_int_equal(ttl_work(gossip), GOSSIP_ERR_DAMAGED);
+        assert_int_equal(ttl_work(gossip), GOSSIP_OK);
+        assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_TTL_DAMAGED), 1);
         story_end(story);
     }
 }

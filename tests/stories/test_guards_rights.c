@@ -363,12 +363,14 @@ static void who_counts_for_a_majority(struct story *story)
     set_silent(gossip, lasting, 0);
     guest->state = GOSSIP_PEER_ALIVE;
     assert_false(expiry_hears_most(gossip->node));
-    set_silent(gossip, guest, 0);
     lasting->vouched_ms = gossip->node->now_ms;
     assert_true(expiry_hears_most(gossip->node));
     set_silent(gossip, lasting, 0);
     lasting->has_left = true;
     assert_true(expiry_hears_most(gossip->node));
+    set_silent(gossip, guest, 0);
+    assert_false(expiry_hears_most(gossip->node)); /* It hears nobody. */
+    guest->state = GOSSIP_PEER_ALIVE;
     set_rights(world, GUEST, false);
     assert_false(expiry_hears_most(gossip->node));
     story_end(story);
@@ -378,6 +380,7 @@ GUARD(who_counts_for_a_majority, WORLD_MEMORY)
 static bool has_expired(struct gossip *gossip, const struct peer *guest)
 {
     gossip->expiry_ms = 0;
+    gossip->hearing_ms = 1;
     assert_int_equal(expiry_work(gossip), GOSSIP_OK);
     return is_out(gossip, guest->certificate.key);
 }
@@ -398,7 +401,11 @@ static void who_removes_guests(struct story *story)
     struct gossip *gossip = pause_all(world);
     struct gossip_transport *transport = gossip->options.transport;
     struct peer *guest = add_member(world, 1, GUEST);
+    struct peer *witness = add_member(world, 2, GUEST);
 
+    witness->state = GOSSIP_PEER_ALIVE;
+    witness->reporter.surveyed_ms = UINT64_MAX;
+    gossip->node->now_ms += STORY_HOUR_MS;
     set_silent(gossip, guest, EXPIRY_MS);
     assert_false(has_expired(gossip, guest));
 
@@ -550,6 +557,7 @@ static void node_knows_that_it_lacks_values(struct story *story)
     uint64_t mark = gossip_catch_up(gossip);
 
     assert_false(gossip_has_answered(gossip, 0, mark) || gossip_has_caught_up(gossip, 0, mark));
+    (void)gossip_has_answered(settle(world), 0, mark); /* An older exchange may have been open. */
     settle(world);
     assert_true(gossip_has_answered(gossip, 0, mark) && gossip_has_caught_up(gossip, 0, mark));
     assert_false(gossip_has_answered(gossip, 1, mark) || gossip_has_caught_up(gossip, 1, mark));
@@ -557,18 +565,10 @@ static void node_knows_that_it_lacks_values(struct story *story)
         gossip_health(gossip, 2, &(struct gossip_health){sizeof(struct gossip_health)}),
         GOSSIP_ERR_NOT_FOUND);
     assert_int_equal(gossip_take_floor(gossip, key_of(world, 0)), GOSSIP_ERR_NOT_FOUND);
-    node->lasting.start.was_away = node->goals.has_caught_up = true;
-    node->peers.targets[0].configured = true;
     assert_false(health_at(gossip, 1).lacks_values);
     node->floor.stage = FLOOR_FILLING;
     assert_true(health_at(gossip, 1).lacks_values);
     node->floor.stage = FLOOR_RESTING;
-    node->goals.has_caught_up = false;
-    peer->goal.reached = 0;
-    assert_true(health_at(gossip, 1).lacks_values);
-    node->lasting.start.was_away = false;
-    assert_false(health_at(gossip, 1).lacks_values);
-    node->lasting.start.was_away = true;
     set_silent(gossip, peer, 0);
     assert_false(health_at(gossip, 1).lacks_values);
     assert_int_equal(health_at(gossip, 0).progress, GOSSIP_PROGRESS_UNHEARD);

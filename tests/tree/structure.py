@@ -109,7 +109,7 @@ NODE_FIELDS_MAX = 50
 FIELD_OWNERS = {
     "node": ["gossip_node"],
     "start": ["boot", "since_start.has_begun", "since_start.ms", "since_start.was_away"],
-    "library/service": ["lasting.without", "lasting.has_waited", "lasting.start"],
+    "library/service": ["lasting.without", "lasting.has_waited", "lasting.supply", "lasting.start"],
     "state/authors": ["authors"],
     "state/batch": ["batch"],
     "state/budget": ["budgets", "peer_budget", "lasting.above", "lasting.uncharged"],
@@ -156,6 +156,7 @@ FIELD_OWNERS = {
     "sync/liveness": ["hearing"],
     "sync/pages": ["gossip_node.pages"],
     "sync/pull": ["pulls", "pull"],
+    "sync/readiness": ["readiness"],
     "sync/reboot": ["reboot", "amnesia.reboot"],
     "sync/receipts": ["receipts", "asking", "since_start.wants_receipts"],
     "sync/records_first": ["records_first"],

@@ -198,6 +198,7 @@ static const struct symbol {
     SYMBOL(gossip_view_close),
     SYMBOL(gossip_view_next),
     SYMBOL(gossip_view_open),
+    SYMBOL(gossip_view_skip_renewals),
 };
 
 static void test_each_is_the_exported_one(void **state)

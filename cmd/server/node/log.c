@@ -420,6 +420,9 @@ static const char *next_of(const struct gossip_notice *notice, const char *text)
         return "gossip status shows who lacks old events; to keep more of them, raise --store-max";
     case GOSSIP_NOTICE_LIMIT_REACHED:
         return "gossip status says why no more is pruned, and what helps";
+    case GOSSIP_NOTICE_TTL_DAMAGED:
+        return "the store is damaged, so a ttl is not kept here: stop the node, and run `gossip "
+               "recover`";
     case GOSSIP_NOTICE_CLOCK_JUMPED:
         return "if the clock is wrong, set it within an hour: then pruning by age goes on";
     case GOSSIP_NOTICE_NAMESAKE:

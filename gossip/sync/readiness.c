@@ -1,0 +1,219 @@
+#include "gossip/sync/readiness.h"
+
+#include <string.h>
+
+#include "gossip/base/least.h"
+#include "gossip/members/holdings.h"
+#include "gossip/members/lacks.h"
+#include "gossip/state/outbox.h"
+#include "gossip/sync/goals.h"
+
+/* The word stands in the nonce of an exchange. */
+enum { EARLY_MS = 3000, WORD_OFFSET = 4, WORD_SIZE = 4 };
+
+static const char name[] = "stage";
+static const char *const words[] = {
+    [FILL_NEW] = "anew", [FILL_BEGUN] = "fill", [FILL_NEVER] = "none"};
+
+void readiness_tell(const struct gossip_node *node, uint8_t exchange[GOSSIP_NONCE_SIZE])
+{
+    if (node->goals.readiness.stage != FILL_DONE)
+        memcpy(exchange + WORD_OFFSET, words[node->goals.readiness.stage], WORD_SIZE);
+}
+
+void readiness_note_opening(struct gossip_node *node, struct peer *peer,
+                            const uint8_t exchange[GOSSIP_NONCE_SIZE])
+{
+    uint8_t first[GOSSIP_ID_SIZE];
+    enum fill_stage stage = FILL_DONE;
+
+    if (goals_is_asked(exchange, first))
+        return; /* That id takes the same place. */
+    for (enum fill_stage i = FILL_NEW; i <= FILL_NEVER; i++) {
+        if (i != FILL_DONE && memcmp(exchange + WORD_OFFSET, words[i], WORD_SIZE) == 0)
+            stage = i;
+    }
+    /* What it has listed before may have been only a part. */
+    if (stage == FILL_DONE && peer->stage != FILL_DONE && !peer->in_step &&
+        node->goals.readiness.stage < FILL_DONE)
+        goals_ask_again(node, peer);
+    peer->stage = stage;
+}
+
+/* What this node knows of the members that keep events, and of the addresses to join. */
+struct tally {
+    size_t members;
+    size_t in_step;
+    size_t awaited; /* They are heard, and have yet to say what they have. */
+    size_t ahead;   /* They have shown events that are missing here, */
+    size_t stuck;   /* or events that do not come. */
+    size_t reached;
+    bool has_source; /* One of those that are reached has had all values. */
+    bool has_elder;  /* One that is heard is not new. */
+    bool has_met;
+    size_t joins; /* Without this node's own address. */
+    size_t joined;
+};
+
+static void count_peer(struct gossip_node *node, struct peer *peer, struct tally *tally)
+{
+    tally->has_met |= peer->saved.port != 0;
+    if (!holdings_takes_part(peer) || peer->stage == FILL_NEVER)
+        return;
+    tally->members++;
+    if (peer->state != GOSSIP_PEER_ALIVE)
+        return;
+    tally->in_step += peer->in_step;
+    tally->has_elder |= peer->stage > FILL_NEW;
+    if ((peer->goal.answered == 0 && !peer->in_step) ||
+        (peer->stage == FILL_UNKNOWN && node->goals.readiness.stage != FILL_DONE)) {
+        tally->awaited++;
+    } else if (peer->in_step || goals_has_start(node, peer)) {
+        tally->reached++;
+        tally->has_source |= peer->stage == FILL_DONE;
+    } else if (lacks_judge_ours(node, peer) == GOSSIP_PROGRESS_STUCK) {
+        tally->stuck++;
+    } else {
+        tally->ahead++;
+    }
+}
+
+static struct tally count_all(struct gossip_node *node)
+{
+    struct tally tally = {0};
+    bool has_addresses = false;
+
+    for (size_t i = 0; i < node->peers.count; i++)
+        count_peer(node, node->peers.items[i], &tally);
+    for (size_t i = 0; i < node->peers.target_count; i++) {
+        const struct target *target = &node->peers.targets[i];
+
+        has_addresses |= target->configured;
+        if (!target->configured || target->is_self)
+            continue;
+        tally.joins++;
+        tally.joined +=
+            target->peer != NO_PEER && node->peers.items[target->peer]->state == GOSSIP_PEER_ALIVE;
+    }
+    if (!has_addresses)
+        tally.joins = node->options.joins_awaited;
+    return tally;
+}
+
+/* Whether a node that lacks nothing of the peers that answer has all values. */
+static bool is_filled(const struct gossip_node *node, const struct tally *tally)
+{
+    if (tally->has_source)
+        return true;
+    /* No member is left that could have more. */
+    if (node->goals.readiness.stage == FILL_BEGUN)
+        return tally->in_step == tally->members;
+    /* New nodes that find only each other are a new cluster, and so is one that writes alone. */
+    if (tally->reached > 0)
+        return tally->joined == tally->joins ||
+               (tally->joined > 0 && node->amnesia.end_ms <= node->now_ms);
+    return tally->joins == 0 && (tally->has_met ? tally->members == 0 : node->delivery > 0);
+}
+
+static void end_filling(struct gossip_node *node)
+{
+    node->goals.readiness.stage = FILL_DONE;
+    for (size_t i = 0; i < node->peers.count; i++) {
+        struct peer *peer = node->peers.items[i];
+
+        if (peer->state == GOSSIP_PEER_ALIVE && peer->stage < FILL_DONE)
+            peer_want_exchange(&node->peers, peer); /* It may wait for this news. */
+    }
+}
+
+static void judge(struct gossip_node *node, const struct tally *tally)
+{
+    struct readiness *own = &node->goals.readiness;
+    bool is_late = node->amnesia.end_ms <= node->now_ms;
+    bool is_alone = tally->joins == 0 && (!tally->has_met || tally->members == 0);
+
+    if (own->stage == FILL_NEW && tally->has_elder)
+        own->stage = FILL_BEGUN;
+    /* One member that promises events and brings none must not stop all others. */
+    if (tally->ahead > 0 || (tally->stuck > 0 && tally->reached == 0)) {
+        own->supply = SUPPLY_LACKING;
+        return;
+    }
+    if (tally->awaited > 0)
+        return;
+    if (own->stage != FILL_DONE && is_filled(node, tally))
+        end_filling(node);
+    if (own->stage != FILL_DONE)
+        own->supply = is_alone ? SUPPLY_SO_FAR : SUPPLY_LACKING;
+    else if (tally->reached > 0 && (is_late || tally->reached == tally->members))
+        own->supply = SUPPLY_SETTLED;
+    else if (tally->reached > 0 || is_late || is_alone ||
+             (tally->members == 0 && start_is_over(&node->amnesia)))
+        own->supply = SUPPLY_SO_FAR;
+}
+
+void readiness_load(struct gossip_node *node, const struct gossip_meta_record *meta)
+{
+    if (strcmp(meta->name, name) == 0 && meta->bytes == NULL && meta->number <= FILL_DONE)
+        node->goals.readiness.saved = (enum fill_stage)meta->number;
+}
+
+void readiness_start(struct gossip_node *node, bool is_offline)
+{
+    struct readiness *own = &node->goals.readiness;
+    struct tally tally = count_all(node);
+
+    /* Only a version before 0.4.0 meets a peer and saves no stage. */
+    if (!node_keeps_events(node))
+        own->saved = FILL_NEVER;
+    else if (own->saved == FILL_UNKNOWN && tally.has_met)
+        own->saved = FILL_DONE;
+    own->stage = own->saved == FILL_UNKNOWN ? FILL_NEW : own->saved;
+    own->supply = node->lasting.supply;
+    own->is_offline = is_offline;
+    if (is_offline || own->stage == FILL_NEVER)
+        own->supply = own->stage == FILL_BEGUN ? SUPPLY_LACKING : SUPPLY_SETTLED;
+    else if (own->supply == SUPPLY_SETTLED)
+        own->stage = FILL_DONE; /* A full disk may have kept that from the store. */
+    else
+        judge(node, &tally);
+}
+
+int readiness_time(struct gossip_node *node)
+{
+    struct readiness *own = &node->goals.readiness;
+
+    if (own->is_offline)
+        return GOSSIP_OK;
+    if (own->supply != SUPPLY_SETTLED) {
+        struct tally tally = count_all(node);
+
+        judge(node, &tally);
+        if (own->stage == FILL_NEW && !tally.has_met)
+            return GOSSIP_OK;
+    }
+    if (own->stage == own->saved || node->space.is_read_only)
+        return GOSSIP_OK;
+    own->saved = own->stage;
+    return batch_save_number(&node->batch, name, own->stage);
+}
+
+static uint64_t early_until_ms(const struct gossip_node *node)
+{
+    return node->lasting.start.ms + least(EARLY_MS, node->options.alone_after_ms);
+}
+
+bool readiness_is_early(const struct gossip_node *node)
+{
+    const struct readiness *own = &node->goals.readiness;
+
+    return own->stage < FILL_DONE && own->supply == SUPPLY_LACKING && !own->is_offline &&
+           node->standing.end == NULL && node->now_ms < early_until_ms(node);
+}
+
+uint64_t readiness_deadline(const struct gossip_node *node)
+{
+    if (node->goals.readiness.supply != SUPPLY_LACKING || node->amnesia.end_ms <= node->now_ms)
+        return UINT64_MAX;
+    return readiness_is_early(node) ? early_until_ms(node) : node->amnesia.end_ms;
+}

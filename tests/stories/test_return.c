@@ -1,0 +1,368 @@
+/*
+ * Nodes that are new or have been away: when they are ready, and that they put nobody out.
+ */
+#include "tests/support/story_values.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "gossip/library/host.h"
+#include "gossip/membership.h"
+#include "gossip/view.h"
+
+enum { BULK = 200, MINUTE = STORY_MINUTE_MS, HOUR = STORY_HOUR_MS, DAY = 24 * HOUR };
+
+static bool is_ready(struct world *world, unsigned node)
+{
+    struct text reason = {0};
+    bool is = world_is_ready(world, node, &reason);
+
+    text_clear(&reason);
+    return is;
+}
+
+static void restart(struct world *world, unsigned node)
+{
+    world_kill(world, node, VIRTUAL_DAMAGE_NONE);
+    world_start(world, node);
+}
+
+static struct world *begin_thin(struct story *story, unsigned nodes)
+{
+    return story_begin_with(story, nodes,
+                            &(struct world_options){.rate_max = 16000, .nodes_max = 4});
+}
+
+static void write_bulk(struct world *world)
+{
+    static const uint8_t payload[1500];
+
+    for (unsigned i = 0; i < BULK; i++)
+        assert_true(world_publish(world, 0, payload, sizeof(payload)));
+    world_run(world, MINUTE);
+}
+
+static void gets_ready_with_all(struct world *world, unsigned node)
+{
+    for (unsigned i = 0; !is_ready(world, node); i++) {
+        assert_true(i < 20000);
+        world_run(world, 10);
+    }
+    assert_int_equal(story_have(world, node, 0), BULK);
+}
+
+static void restarted_node_catches_up_first(struct story *story)
+{
+    struct world *world = begin_thin(story, 2);
+
+    story_meet(world);
+    world_stop(world, 1);
+    write_bulk(world);
+    world_start(world, 1);
+    gets_ready_with_all(world, 1);
+
+    /* Now it stays ready, however much comes. */
+    world_isolate(world, 1);
+    write_bulk(world);
+    world_rejoin(world, 1);
+    for (unsigned i = 0; i < 200; i++, world_run(world, 1000))
+        assert_true(is_ready(world, 1));
+    story_end(story);
+}
+
+static void complete_node_is_ready_alone(struct story *story)
+{
+    struct world *world = begin_thin(story, 2);
+
+    world_run(world, 1000);
+    assert_true(is_ready(world, 1));
+    world_stop(world, 1);
+    write_bulk(world);
+    world_stop(world, 0);
+    world_start(world, 1);
+    world_run(world, 10001);
+    assert_true(is_ready(world, 1));
+    world_start(world, 0);
+    story_await(world, 1, 0, 1);
+    gets_ready_with_all(world, 1);
+    assert_true(is_ready(world, 0));
+    story_end(story);
+}
+
+static void a_part_is_not_the_whole(struct story *story)
+{
+    struct world *world = begin_thin(story, 1);
+
+    assert_true(is_ready(world, 0));
+    write_bulk(world);
+    story_await(world, world_add(world), 0, 1);
+    world_stop(world, 0);
+    restart(world, 1);
+    world_add(world); /* It finds only the node that has a part. */
+    world_run(world, 2 * MINUTE);
+    assert_in_range(story_have(world, 2, 0), 1, BULK - 1);
+    assert_false(is_ready(world, 1) || is_ready(world, 2));
+    if (story->seed % 2 == 0) {
+        assert_true(world_remove(world, 0, 1, false));
+        world_run(world, MINUTE);
+        assert_true(is_ready(world, 1) && is_ready(world, 2));
+    } else {
+        story_unlink(world, 0, 2);
+        world_start(world, 0);
+        gets_ready_with_all(world, 2);
+    }
+    story_end(story);
+}
+
+/* Each is told of both others, and one never runs. */
+static void new_cluster_starts_in_any_order(struct story *story)
+{
+    struct world *world =
+        story_begin_with(story, 3, &(struct world_options){.stopped = true, .unconnected = true});
+
+    for (unsigned i = 0; i < 6; i++)
+        world_introduce(world, i % 3, (i + 1 + i / 3) % 3);
+    world_start(world, (unsigned)story->seed % 3);
+    world_run(world, MINUTE);
+    assert_false(is_ready(world, (unsigned)story->seed % 3));
+    world_start(world, ((unsigned)story->seed + 1) % 3);
+    world_run(world, 3000);
+    assert_true(is_ready(world, (unsigned)story->seed % 3) &&
+                is_ready(world, ((unsigned)story->seed + 1) % 3));
+    story_end(story);
+}
+
+/* A letter for each change that waits: Reset, Key, and Complete or Incomplete. */
+static const char *changes_of(struct gossip_view *view)
+{
+    static char letters[16];
+    struct gossip_change change = {.size = sizeof(change)};
+    int found;
+
+    memset(letters, 0, sizeof(letters));
+    for (size_t i = 0; (found = gossip_view_next(view, &change)) == 1 && i < 15; i++)
+        letters[i] = change.is_complete ? 'C' : "RKIB"[change.kind];
+    assert_int_equal(found, 0);
+    return letters;
+}
+
+static void view_says_when_it_is_complete(struct story *story)
+{
+    struct world *world = story_begin(story, 1);
+    bool is_empty = story->seed % 2 == 0;
+    struct gossip_view *view;
+
+    if (!is_empty)
+        story_puts(world, 0, "x");
+    world_isolate(world, 0);
+    assert_int_equal(gossip_view_open(world_gossip(world, world_add(world)), "", NULL, &view),
+                     GOSSIP_OK);
+    assert_string_equal(changes_of(view), "");
+    world_run(world, 3001);
+    assert_string_equal(changes_of(view), "RI");
+    world_rejoin(world, 0);
+    world_run(world, MINUTE);
+    assert_string_equal(changes_of(view), is_empty ? "C" : "KC");
+    gossip_view_close(view);
+    story_end(story);
+}
+
+static void put(struct world *world, unsigned node, const char *text, uint64_t ttl_ms)
+{
+    struct gossip_publication publication = story_put_of(text, NULL);
+
+    publication.ttl_ms = ttl_ms;
+    assert_int_equal(world_tell_with(world, node, &publication), GOSSIP_OK);
+    world_run(world, 1000);
+}
+
+static void view_skips_renewals(struct story *story)
+{
+    static const struct {
+        const char *text;
+        uint64_t ttl_ms;
+        const char *changes;
+    } rows[] = {{"a", HOUR, "RKC"}, {"a", HOUR, "C"}, {"b", HOUR, "KC"},
+                {"b", 0, "KC"},     {"bb", 0, "KC"},  {NULL, 0, "KC"},
+                {NULL, 0, "C"},     {"", 0, "KC"},    {"", 0, "C"}};
+    struct world *world = story_begin(story, 2);
+    struct gossip_view *view;
+
+    assert_int_equal(gossip_view_open(world_gossip(world, 0), "", NULL, &view), GOSSIP_OK);
+    gossip_view_skip_renewals(view);
+    for (unsigned i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        put(world, i % 2, rows[i].text, rows[i].ttl_ms);
+        assert_string_equal(changes_of(view), rows[i].changes);
+    }
+    put(world, 0, "c", 0); /* A renewal does not hide the change before it. */
+    put(world, 0, "c", 0);
+    assert_string_equal(changes_of(view), "KC");
+    world_isolate(world, 1);
+    put(world, 1, "c", 0);
+    put(world, 0, "c", 0);
+    world_rejoin(world, 1);
+    world_run(world, MINUTE);
+    assert_string_equal(changes_of(view), "KC"); /* A conflict. */
+    gossip_view_close(view);
+    story_end(story);
+}
+
+static unsigned count_deletes(struct world *world, unsigned node)
+{
+    struct gossip_reader *reader;
+    struct gossip_event event;
+    unsigned count = 0;
+    int found;
+
+    assert_int_equal(gossip_reader_open(world_gossip(world, node), NULL, &reader), GOSSIP_OK);
+    while ((found = gossip_reader_next(reader, &event)) == 1)
+        count += event.data == NULL;
+    assert_int_equal(found, 0);
+    gossip_reader_close(reader);
+    return count;
+}
+
+static void renewed_value_is_not_reported_as_deleted(struct story *story)
+{
+    struct world *world = story_begin(story, 2);
+    struct gossip_values *values;
+
+    put(world, 0, "here", 6000);
+    world_isolate(world, 1);
+    for (unsigned i = 0; i < 20; i++)
+        put(world, 0, "here", 5 * MINUTE);
+    world_rejoin(world, 1);
+    story_await(world, 0, 1, 1);
+    assert_int_equal(count_deletes(world, 0), 0);
+    assert_int_equal(count_deletes(world, 1), 1);
+    assert_int_equal(
+        gossip_values_open(world_gossip(world, 0),
+                           &(struct gossip_query){sizeof(struct gossip_query), STORY_KEY}, &values),
+        GOSSIP_OK);
+    assert_false(values_have_delete(values));
+    gossip_values_close(values);
+    world_run(world, 6 * MINUTE);
+    assert_int_equal(count_deletes(world, 0), 1);
+    story_end(story);
+}
+
+static uint64_t saves_in(struct world *world, uint64_t ms)
+{
+    struct world_stats before;
+    struct world_stats after;
+
+    world_stats(world, &before);
+    world_run(world, ms);
+    world_stats(world, &after);
+    return after.table_saves - before.table_saves;
+}
+
+static void long_ttl_lets_the_disk_rest(struct story *story)
+{
+    struct world *world = story_begin(story, 1);
+
+    put(world, 0, "licence", 30 * (uint64_t)DAY);
+    world_run(world, 5000);
+    assert_int_equal(saves_in(world, 55 * MINUTE), 0);
+    assert_in_range(saves_in(world, 6 * HOUR), 5, 9);
+    put(world, 0, "pass", DAY);
+    for (unsigned hour = 0; hour < 27; hour++) {
+        assert_true(hour >= 24 || strcmp(story_values(world, 0), "pass") == 0);
+        world_run(world, HOUR);
+        restart(world, 0);
+    }
+    assert_string_equal(story_values(world, 0), "");
+    story_end(story);
+}
+
+/* One server, and three workers behind NATs that reach only it. */
+static struct world *begin_fleet(struct story *story, unsigned terms)
+{
+    struct world *world = story_begin_with(story, 4, &(struct world_options){.stopped = true});
+
+    world_configure(world, 0, "absent-after = 2h\n");
+    world_start(world, 0);
+    for (unsigned i = 1; i < 4; i++) {
+        story_unlink(world, i, i % 3 + 1);
+        world_configure(world, i, "");
+        world_set_nat(world, i, 30000);
+        assert_int_equal(world_invite(world, i, 0, GOSSIP_EXPIRE_AFTER(20) | terms), GOSSIP_OK);
+        world_start(world, i);
+    }
+    world_run(world, 5 * MINUTE);
+    return world;
+}
+
+static bool is_member(struct world *world, unsigned node)
+{
+    return gossip_standing(world_gossip(world, 0),
+                           gossip_identity_key(world_identity(world, node))) ==
+           GOSSIP_STANDING_MEMBER;
+}
+
+static void server_that_was_away_keeps_its_fleet(struct story *story)
+{
+    struct world *world = begin_fleet(story, 0);
+
+    world_isolate(world, 0);
+    world_run(world, HOUR);
+    if (story->seed % 2 == 0)
+        restart(world, 0);
+    world_stop(world, 3);
+    world_rejoin(world, 0);
+    world_run(world, 10 * MINUTE);
+    assert_true(is_member(world, 1) && is_member(world, 2) && !is_member(world, 3));
+    story_end(story);
+}
+
+static void expired_member_may_return(struct story *story)
+{
+    struct world *world = begin_fleet(story, GOSSIP_MAY_RETURN);
+
+    world_stop(world, 2);
+    world_stop(world, 3);
+    for (unsigned i = 1; i <= 14; i++) {
+        restart(world, 0);
+        world_run(world, 10 * MINUTE);
+        if (i != 11)
+            continue;
+        assert_true(is_member(world, 3));
+        world_start(world, 2);
+        story_await(world, 0, 2, story_tells(world, 2, "back"));
+    }
+    assert_true(is_member(world, 2) && !is_member(world, 3));
+    story_end(story);
+}
+
+LONG_STORY(restarted_node_catches_up_first, 2)
+LONG_STORY(complete_node_is_ready_alone, 2)
+LONG_STORY(a_part_is_not_the_whole, 4)
+LONG_STORY(new_cluster_starts_in_any_order, 3)
+LONG_STORY(view_says_when_it_is_complete, 2)
+LONG_STORY(view_skips_renewals, 1)
+LONG_STORY(renewed_value_is_not_reported_as_deleted, 2)
+LONG_STORY(long_ttl_lets_the_disk_rest, 1)
+LONG_STORY(server_that_was_away_keeps_its_fleet, 6)
+LONG_STORY(expired_member_may_return, 2)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        STORY_TEST(restarted_node_catches_up_first),
+        STORY_TEST(complete_node_is_ready_alone),
+        STORY_TEST(a_part_is_not_the_whole),
+        STORY_TEST(new_cluster_starts_in_any_order),
+        STORY_TEST(view_says_when_it_is_complete),
+        STORY_TEST(view_skips_renewals),
+        STORY_TEST(renewed_value_is_not_reported_as_deleted),
+        STORY_TEST(long_ttl_lets_the_disk_rest),
+        STORY_TEST(server_that_was_away_keeps_its_fleet),
+        STORY_TEST(expired_member_may_return),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
