@@ -7,9 +7,11 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "gossip/base/options.h"
+#include "gossip/base/typed.h"
 #include "gossip/directory.h"
 #include "gossip/format/identity.h"
 #include "store/base/lock.h"
@@ -18,6 +20,7 @@
 
 enum {
     ADDRESSES_OF_NAME_MAX = 16,
+    INVITER_SIZE = 1024,
     /* The structs ended here when this call was new. */
     OPTIONS_LEAST = offsetof(struct gossip_directory_options, node) + sizeof(void *),
     NODE_OPTIONS_LEAST = offsetof(struct gossip_options, table) + sizeof(void *),
@@ -144,6 +147,26 @@ int directory_check_store(const char *path, const struct gossip_identity *identi
     return has_key < 0 ? has_key : GOSSIP_OK;
 }
 
+static int find_peer(void *context, const struct gossip_record *record)
+{
+    (void)context;
+    return record->kind == GOSSIP_RECORD_PEER;
+}
+
+/* gossip_create() reports a store that cannot be loaded. */
+bool directory_has_met(struct gossip_store *store)
+{
+    return store->ops->load(store, find_peer, NULL) != 0;
+}
+
+bool directory_needs_inviter(const char *text, struct gossip_store *store)
+{
+    bool is_name =
+        text[0] != '[' && text[strspn(text, "0123456789.")] != ':' && strchr(text, ':') != NULL;
+
+    return is_name || !directory_has_met(store);
+}
+
 int directory_start(const char *path, struct gossip_options options, struct complaint *complaint,
                     struct gossip_saver **ret_saver, struct gossip **ret_gossip)
 {
@@ -255,11 +278,44 @@ static int open_store(struct opening *opening, struct gossip_directory *director
     return error == GOSSIP_ERR_NOMEM ? no_memory(opening->path, &opening->complaint) : error;
 }
 
+/* The name is looked up only once. A node that has met others starts even if that fails. */
+static int join_inviter(struct opening *opening, struct gossip_store *store)
+{
+    struct complaint *complaint = &opening->complaint;
+    char path[PATH_MAX + 1 + NAME_MAX];
+    char text[INVITER_SIZE + 1] = "";
+    struct typed typed;
+    const char *line;
+    ssize_t length;
+    size_t size;
+    int count = 0;
+    int file;
+
+    snprintf(path, sizeof(path), "%s/" DIRECTORY_INVITER, opening->path);
+    file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    length = file < 0 ? -1 : read(file, text, INVITER_SIZE);
+    if (length < 0 && errno != ENOENT)
+        count =
+            complaint_of_errno(complaint, "cannot read", path, "remove it, and set options.joins");
+    if (file >= 0)
+        close(file);
+    typed_begin(&typed, text, length < 0 ? 0 : (size_t)length);
+    if (typed_next(&typed, &line, &size)) {
+        text[(size_t)(line - text) + size] = '\0';
+        if (directory_needs_inviter(line, store))
+            count = gossip_udp_resolve(line, opening->joins, ADDRESSES_OF_NAME_MAX, complaint->text,
+                                       sizeof(complaint->text));
+    }
+    opening->node.join_count = count < 0 ? 0 : (size_t)count;
+    return count < 0 && !directory_has_met(store) ? count : GOSSIP_OK;
+}
+
 static int open_network(struct opening *opening, struct gossip_directory *directory)
 {
     const struct gossip_directory_options *options = &opening->options;
     char *text = opening->complaint.text;
     size_t size = sizeof(opening->complaint.text);
+    int error;
 
     opening->joins =
         calloc(options->join_count + 1, ADDRESSES_OF_NAME_MAX * sizeof(*opening->joins));
@@ -273,7 +329,8 @@ static int open_network(struct opening *opening, struct gossip_directory *direct
             return count;
         opening->node.join_count += (size_t)count;
     }
-    return gossip_udp_open(options->listen, text, size, &directory->transport);
+    error = options->join_count == 0 ? join_inviter(opening, directory->store) : GOSSIP_OK;
+    return error < 0 ? error : gossip_udp_open(options->listen, text, size, &directory->transport);
 }
 
 static int create_node(struct opening *opening, struct gossip_directory *directory)

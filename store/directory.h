@@ -21,6 +21,13 @@ int directory_open_store(struct file_system *files, const char *path, const char
 int directory_check_store(const char *path, const struct gossip_identity *identity,
                           struct complaint *complaint);
 
+/* Whether the node has met another one. */
+bool directory_has_met(struct gossip_store *store);
+
+/* Whether a node without a --join joins its inviter, whose address is text. A name stays for ever,
+ * since it follows a node that moves. An address in digits is needed only for the first meeting. */
+bool directory_needs_inviter(const char *text, struct gossip_store *store);
+
 /* Calls gossip_create(), which counts a boot if there is a transport. Fills in the size of options,
  * and the time if it has none. With ret_saver, it also opens a saver for the directory, which the
  * caller closes, also after an error. */

@@ -21,6 +21,7 @@
 #include "cmd/server/api/listener.h"
 #include "cmd/server/api/microhttpd.h"
 #include "gossip/base/typed.h"
+#include "gossip/format/datagram.h"
 #include "gossip/library/host.h"
 #include "transport/address.h"
 #include "transport/faults.h"
@@ -282,20 +283,21 @@ static int open_api(struct gossip_server *server, const struct node_options *opt
         error = log_open(options->log_fd, options->log_format, gossip_system_time(), &server->log);
     if (error == GOSSIP_OK)
         error = api_create(
-            &(struct api_options){.gossip = server->gossip,
-                                  .identity = server->identity,
-                                  .transport = server->transport,
-                                  .store = server->store,
-                                  .counted = server->store,
-                                  .directory = &server->directory,
-                                  .payload_max = options->node.payload_max,
-                                  .joins = joins_list(server->joins),
-                                  .inviter = server->inviter,
-                                  .advertise = options->advertise,
-                                  .keep = options->keep,
-                                  .unheard_ms = options->unheard_ms,
-                                  .period_ms = options->node.period_ms,
-                                  .faults = server->allows_faults ? server->transport : NULL},
+            &(struct api_options){
+                .gossip = server->gossip,
+                .identity = server->identity,
+                .transport = server->transport,
+                .store = server->store,
+                .counted = server->store,
+                .directory = &server->directory,
+                .payload_max = options->node.payload_max,
+                .joins = joins_list(server->joins),
+                .inviter = server->inviter,
+                .advertise = address_is_any(&server->advertised) ? NULL : options->advertise,
+                .keep = options->keep,
+                .unheard_ms = options->unheard_ms,
+                .period_ms = options->node.period_ms,
+                .faults = server->allows_faults ? server->transport : NULL},
             &server->api);
     for (enum api_asker i = 0; i < API_ASKERS && error == GOSSIP_OK; i++)
         if (server->doors[i].listener >= 0)
@@ -332,11 +334,11 @@ static int find_inviter(struct gossip_server *server)
     typed_begin(&typed, text->data, text->size);
     if (error == GOSSIP_OK && typed_next(&typed, &line, &size)) {
         text->data[(size_t)(line - text->data) + size] = '\0';
-        if (joins_need_inviter(line, server->store))
+        if (directory_needs_inviter(line, server->store))
             server->options.joins[server->options.join_count++] = line;
     }
     /* The error is printed. A node that knows where others are can do without the file. */
-    return error < 0 && joins_have_met(server->store) ? GOSSIP_OK : error;
+    return error < 0 && directory_has_met(server->store) ? GOSSIP_OK : error;
 }
 
 /* A check does not open the store, so it cannot tell whether the node joins its inviter. */
@@ -529,6 +531,17 @@ static void log_faults(struct gossip_server *server)
             "for experiments only: whoever can use the socket can make this node lose, delay and "
             "duplicate datagrams; start any other node without --allow-faults");
     log_add_number(server->log, FIELD_COUNT, server->fault_count);
+    log_end(server->log);
+}
+
+static void log_advertised(struct gossip_server *server)
+{
+    if (server->advertised.port == 0 || !address_is_any(&server->advertised))
+        return;
+    log_begin(server->log, MESSAGE_ADVERTISE_IGNORED);
+    log_add_address(server->log, FIELD_ADDRESS, &server->advertised);
+    log_add(server->log, FIELD_NEXT,
+            "this names no machine: give --advertise the address at which others reach this node");
     log_end(server->log);
 }
 
@@ -829,6 +842,7 @@ int server_start(struct gossip_server *server)
     }
     log_ready(server);
     log_faults(server);
+    log_advertised(server);
     log_groups(server);
     server->directory.path = server->path; /* Messages have named it as the user did. */
     api_note_turn(server->api);

@@ -92,7 +92,7 @@ static const struct {
      "                 backup NODES, restore NODES [machine], clone NODE as NAME\n"
      "                 gossip backup, restore or renew node SOME\n"
      "                 prune SOME [keep COUNT or older-than TIME], run SOME \"COMMAND\"\n"
-     "                 invite SOME by NODE [rights LIST] [expire-after TIME]\n"
+     "                 invite SOME by NODE [rights LIST] [expire-after TIME [may-return]]\n"
      "                 leave NODES, remove NODES by NODE, evict NODE by NODE\n"
      "                 renew by NODE, admit NODE by NODE, take-floor NODE by NODE\n"
      "                 expect [not] EXPECTATION [within TIME]\n"

@@ -1,16 +1,20 @@
 /* `gossip init` and `gossip join`. */
 #include "cmd/args/command.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <stddef.h>
 
 #include "cmd/answers/json.h"
 #include "cmd/args/rights.h"
 #include "cmd/base/output.h"
+#include "cmd/client/files.h"
 #include "cmd/server/invite/new_node.h"
 #include "gossip/format/certificate.h"
+#include "gossip/library/host.h"
 
 /* Reads the cluster's key from cluster_path, or makes one if that is NULL. */
 enum { TIMEOUT_MAX_MS = 3600 * 1000 };
@@ -34,6 +38,10 @@ static enum exit_code tell(const struct new_node *node, bool json)
     if (json) {
         json_made(node->identity, directory->path, node->cluster ? cluster_path : NULL, &text);
         text_add(&text, "\n");
+    } else if (node->guest && node->guest->spares_old) {
+        text_print(&text,
+                   "%s has joined again, with a new key and its store in %s\n" GUEST_SAVE_KEY,
+                   gossip_identity_name(node->identity), directory->path);
     } else {
         text_print(&text, "made node %s in %s, of %s cluster ",
                    gossip_identity_name(node->identity), directory->path,
@@ -119,6 +127,59 @@ const struct command command_init = {
     .run = run_init,
 };
 
+/* Nothing is evicted, since others may have events of the old key that this store lacks. */
+static enum exit_code replace_removed(struct new_node *node, const struct gossip_identity *old)
+{
+    struct guest *guest = node->guest;
+    int error;
+
+    if (memcmp(guest->line.cluster, old->cluster, sizeof(guest->line.cluster)) != 0) {
+        complain("join: the node in %s is of another cluster than the invitation; name another "
+                 "directory",
+                 node->directory.path);
+        return EXIT_CONFIGURATION;
+    }
+    guest->directory = &node->directory;
+    guest->old = old;
+    guest->spares_old = true;
+    error = guest_ask(guest, &node->identity);
+    if (error == GOSSIP_OK)
+        error = guest_save_inviter(guest);
+    if (error == GOSSIP_OK)
+        error = guest_replace_key(&node->directory, node->identity, "cannot write the new key to");
+    return exit_for(error);
+}
+
+static bool has_file(const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof(path), "%s/%s", directory, name);
+    return access(path, F_OK) == 0;
+}
+
+/* Gives a stopped node that was removed a new key. For any other node, identity stays NULL. */
+static enum exit_code join_again(struct new_node *node, const char *path)
+{
+    struct complaint locked;
+    struct files files;
+    enum exit_code code = directory_open(path, EXIT_CONFIGURATION, &node->directory);
+
+    if (code != EXIT_OK)
+        return code;
+    code = files_open(&node->directory, &locked, &files);
+    if (code == EXIT_OK && host_is_removed(files.gossip))
+        code = replace_removed(node, files.identity);
+    else if (code == EXIT_LOCKED)
+        code = EXIT_OK;
+    files_close(&files);
+    /* The new key takes the store over when it first opens it. */
+    if (code == EXIT_OK && node->identity && files_open(&node->directory, NULL, &files) == EXIT_OK)
+        files_close(&files);
+    directory_close(&node->directory);
+    return code;
+}
+
 static enum exit_code run_join(struct command_line *line)
 {
     struct guest guest = {.verb = "join", .timeout_ms = GUEST_TIMEOUT_MS};
@@ -130,7 +191,10 @@ static enum exit_code run_join(struct command_line *line)
         !check_name(line, guest.name))
         return line->code;
     code = invite_line_take("join", line->arguments[0], &guest.line);
-    if (code == EXIT_OK)
+    if (code == EXIT_OK && has_file(line->directory, DIRECTORY_KEY) &&
+        has_file(line->directory, DIRECTORY_STORE))
+        code = join_again(&node, line->directory);
+    if (code == EXIT_OK && !node.identity)
         code = exit_for(new_node_make(&node, line->directory));
     if (code == EXIT_OK)
         code = tell(&node, line->json);
@@ -161,7 +225,8 @@ const struct command command_join = {
         "cluster.\n"
         "LINE is what `gossip invite` has printed. With -, it is read from standard input, where\n"
         "other users of the machine cannot see it.\n",
-    .notes = "`gossip node` then finds the inviter without --join.\n",
+    .notes = "`gossip node` then finds the inviter without --join.\n"
+             "If D has a stopped node that was removed, that gets a new key and keeps its store.\n",
     .json = "as init",
     .options = join_options,
     .examples = "  gossip join gossip1_... --dir n2 --name n2\n"

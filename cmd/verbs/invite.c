@@ -15,6 +15,7 @@ struct invite_options {
     uint64_t uses;
     uint64_t for_ms;
     uint64_t expiry_ms;
+    bool may_return;
     unsigned rights;
     char addresses[INVITE_ADDRESSES_SIZE];
     const char *cluster;
@@ -65,6 +66,9 @@ static enum exit_code run(struct command_line *line)
     if (command_line_read(line, &options) && (options.lists || options.revoked) &&
         (line->given & (line->given - 1)) != 0)
         command_line_refuse(line, "--list and --revoke go with no other option");
+    if (!line->ended && options.may_return && options.expiry_ms == 0)
+        command_line_refuse(line,
+                            "--may-return is for members that expire: add --expire-after TIME");
     if (!command_line_check(line, 0, 0))
         return line->code;
     if (options.revoked)
@@ -76,6 +80,7 @@ static enum exit_code run(struct command_line *line)
         ask_add_number(&question, "uses", options.uses);
         ask_add_number(&question, "for_ms", options.for_ms);
         ask_add_number(&question, "expire_after_ms", options.expiry_ms);
+        ask_add_number(&question, "may_return", options.may_return);
         ask_add(&question, "rights", rights_text(options.rights));
         ask_add(&question, "address", *options.addresses ? options.addresses : NULL);
     }
@@ -98,6 +103,10 @@ static const struct command_option options[] = {
      .value = "TIME",
      .text =
          "remove each of its members once no node has heard it for so long, up to 194d (never)"},
+    {.name = "may-return",
+     OPTION_FLAG(struct invite_options, may_return),
+     .since = 4,
+     .text = "remove an expired member only --absent-after later; until then it returns by itself"},
     {.name = "address",
      .repeats = true,
      OPTION_BY(add_address, struct invite_options, addresses),
@@ -132,17 +141,17 @@ const struct command command_invite = {
     .name = "invite",
     .group = GROUP_RUN,
     .summary = "print a line with which another machine can join",
-    .usage =
-        "[--dir D] [--uses N] [--for TIME] [--address ADDR:PORT]...\n"
-        "                     [--expire-after TIME] [--rights LIST] [--cluster KEYFILE] [--json]\n"
-        "       gossip invite [--dir D] --list | --revoke ID [--json]",
+    .usage = "[--dir D] [--uses N] [--for TIME] [--address ADDR:PORT]...\n"
+             "                     [--expire-after TIME [--may-return]] [--rights LIST]\n"
+             "                     [--cluster KEYFILE] [--json]\n"
+             "       gossip invite [--dir D] --list | --revoke ID [--json]",
     .text =
         "Prints an invitation for `gossip join`. Whoever has the line is admitted, until its uses\n"
         "or its time run out, so pass it on like a password. The node must run, and needs\n"
         "the cluster's key or the right to admit. The cluster's key does not travel.\n",
     .json = "{\"invitation\":\"gossip1_...\",\"address\":\"n1:7001\",\"id\":\"16 hex digits\","
             "\"state\":\"open\",\"uses\":1,\"used\":0,\"rights\":\"none\",\"until\":\"...\"}; with "
-            "--expire-after also expire_after_ms",
+            "--expire-after also expire_after_ms, and perhaps may_return",
     .options = options,
     .examples = "  gossip invite --dir n1\n"
                 "  gossip invite --dir n1 --uses 5 --for 2d --address n1.example.org:7001\n"

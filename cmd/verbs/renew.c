@@ -257,24 +257,6 @@ static enum exit_code get_by_invitation(const struct directory *directory,
     return exit_for(guest_ask(&guest, ret_identity));
 }
 
-static enum exit_code save_identity(const struct directory *directory,
-                                    const struct gossip_identity *identity)
-{
-    char text[GOSSIP_IDENTITY_TEXT_MAX];
-    enum exit_code code = EXIT_OK;
-
-    gossip_identity_to_text(identity, text);
-    /* Open invitations name the old key, so nobody can use them any more. */
-    if ((unlinkat(directory->descriptor, DIRECTORY_INVITATIONS, 0) < 0 && errno != ENOENT) ||
-        !directory_replace(directory, DIRECTORY_KEY, text, strlen(text)))
-        code = complain_of_system("the old key is evicted, but the new one cannot be written to",
-                                  directory->path, "check the disk, and repeat the command");
-    else
-        guest_forget_key(directory);
-    gossip_wipe(text, sizeof(text));
-    return code;
-}
-
 static enum exit_code tell_node(const struct gossip_identity *identity, bool json)
 {
     struct text text = {0};
@@ -288,7 +270,7 @@ static enum exit_code tell_node(const struct gossip_identity *identity, bool jso
         text_add(&text, "; its old key ");
         text_add_hex(&text, identity->previous[0], 8);
         text_add(&text, " is evicted\nstart the node and run `gossip wait revocations`: until all "
-                        "members have heard of it, the old key still works there\n");
+                        "members have heard of it, the old key still works there\n" GUEST_SAVE_KEY);
     }
     return output_print(&text);
 }
@@ -306,7 +288,8 @@ static enum exit_code renew_node(const struct command_line *line, const struct d
                ? get_by_invitation(directory, &files, options->invitation, &identity)
                : get_by_key(directory, &files, options->cluster, &identity);
     if (code == EXIT_OK)
-        code = save_identity(directory, identity);
+        code = exit_for(guest_replace_key(
+            directory, identity, "the old key is evicted, but the new one cannot be written to"));
     if (code == EXIT_OK && evict_has_spans(files.gossip, gossip_identity_key(files.identity)))
         complain("renew: the old key has more than %d epochs; members before 0.3.0 cannot read its "
                  "eviction, so upgrade them",

@@ -11,6 +11,8 @@
 struct viewing {
     struct ask question;
     bool follows;
+    bool wants_complete;
+    bool skips_renewals;
     const char *file;
     bool json;
     struct text lines;
@@ -104,6 +106,8 @@ static enum exit_code run(struct command_line *line)
         return line->code;
     ask_add(question, "prefix", line->count > 0 ? line->arguments[0] : "");
     ask_add_number(question, "dump", !viewing.follows);
+    ask_add_number(question, "complete", viewing.wants_complete);
+    ask_add_number(question, "no_renewals", viewing.skips_renewals);
     viewing.json = line->json;
     question->files = !viewing.follows;
     question->plain = !line->json;
@@ -119,6 +123,14 @@ static const struct command_option options[] = {
      .value = "FILE",
      .offers = OFFER_FILE,
      .text = "keep the position in FILE, and the next time show only what has changed since"},
+    {.name = "complete",
+     OPTION_FLAG(struct viewing, wants_complete),
+     .since = 4,
+     .text = "print current only when the node has its values, and wait for that"},
+    {.name = "no-renewals",
+     OPTION_FLAG(struct viewing, skips_renewals),
+     .since = 4,
+     .text = "leave out a key that was written again with the same values and ttl"},
     KEYED_TIMEOUT_OPTION(struct viewing, "the node indexes its keys"),
     {.name = NULL},
 };
@@ -130,7 +142,7 @@ const struct command command_view = {
     .takes_text = true,
     .summary = "print the values under a prefix, and follow their changes",
     .usage = "[--dir D] [--follow] [--cursor FILE] [--timeout TIME] [--json]\n"
-             "                   [PREFIX]",
+             "                   [--complete] [--no-renewals] [PREFIX]",
     .text =
         "Prints the values under PREFIX. Apply the lines in order, and your copy is right.\n"
         "Works on a running and on a stopped node. The fields of a line have tabs between them:\n"
@@ -143,9 +155,9 @@ const struct command command_view = {
     .notes = "Backslashes and control characters are escaped. --json has the exact bytes.\n"
              "With --follow, view exits with 3 if the node ends.\n",
     .json = "one object a line: {\"reset\":true}, a key as `get --json` shows it, or "
-            "{\"current\":CURSOR}",
+            "{\"current\":CURSOR}, with incomplete while the node lacks its values",
     .options = options,
     .examples = "  gossip view --dir n1 flag/\n"
-                "  gossip view --dir n1 --follow --json flag/\n",
+                "  gossip view --dir n1 --follow --complete --json flag/\n",
     .run = run,
 };

@@ -17,13 +17,15 @@
 #include "cmd/server/api/api.h"
 #include "cmd/verbs/ask.h"
 #include "gossip/transport.h"
+#include "store/base/lock.h"
 
 enum {
     DEFAULT_MS = 60000,
     LAST_MS = 24 * 3600 * 1000,
     /* More time for the answer that the time is over: the node's disk may stall. */
     GRACE_MS = 30000,
-    LOOK_MS = 20, /* The time between two looks whether a node is up. */
+    LAUNCH_MS = 5000, /* A node that was just launched has locked its store by then. */
+    LOOK_MS = 20,     /* The time between two looks whether a node is up. */
 };
 
 /* Whether the node answers. A node that is ending may still accept a connection. */
@@ -37,7 +39,7 @@ static bool answers(struct client *client)
 }
 
 /* Looks once. EXIT_OK: a node is up. EXIT_NO_NODE, without an error message: not yet. */
-static enum exit_code look(const char *path)
+static enum exit_code look(const char *path, bool must_answer)
 {
     struct directory directory;
     struct client client;
@@ -51,7 +53,7 @@ static enum exit_code look(const char *path)
         return code;
     code = client_connect(&directory, &client);
     if (code == EXIT_OK) {
-        if (!answers(&client))
+        if (must_answer && !answers(&client))
             code = EXIT_NO_NODE;
         client_close(&client);
     }
@@ -67,7 +69,7 @@ static enum exit_code wait_up(const char *path, uint32_t timeout_ms, bool json)
     struct stat status;
     enum exit_code code;
 
-    while ((code = look(path)) == EXIT_NO_NODE && now_ms() < end_ms)
+    while ((code = look(path, true)) == EXIT_NO_NODE && now_ms() < end_ms)
         nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
     if (code == EXIT_NO_NODE) {
         if (stat(path, &status) < 0)
@@ -87,6 +89,27 @@ static enum exit_code wait_up(const char *path, uint32_t timeout_ms, bool json)
         text_print(&line, "the node on %s is up", path);
     text_add(&line, "\n");
     return output_print(&line);
+}
+
+/* Waits for a node that is starting, and takes that time from *timeout_ms. If none comes, the
+ * request says so. */
+static enum exit_code await_start(const char *path, uint32_t *timeout_ms)
+{
+    uint64_t begun_ms = now_ms();
+    uint64_t spent_ms = 0;
+    enum exit_code code = EXIT_OK;
+    char lock[PATH_MAX];
+    long pid;
+
+    snprintf(lock, sizeof(lock), "%s/" DIRECTORY_STORE ".lock", path);
+    while (spent_ms < *timeout_ms && access(path, F_OK) == 0 &&
+           (code = look(path, false)) == EXIT_NO_NODE &&
+           (spent_ms < LAUNCH_MS || lock_find_holder(lock, &pid))) {
+        nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
+        spent_ms = now_ms() - begun_ms;
+    }
+    *timeout_ms = spent_ms < *timeout_ms ? *timeout_ms - (uint32_t)spent_ms : 0;
+    return code == EXIT_NO_NODE ? EXIT_OK : code;
 }
 
 /* Reads a token from standard input and removes its newline. */
@@ -124,6 +147,7 @@ static enum exit_code wait_node(const struct command_line *line, const char *nam
                            .path = "/v1/wait",
                            .plain = !line->json,
                            .patience_ms = timeout_ms + GRACE_MS};
+    enum exit_code code = await_start(line->directory, &timeout_ms);
     char text[16];
 
     snprintf(text, sizeof(text), "%" PRIu32, timeout_ms);
@@ -136,7 +160,7 @@ static enum exit_code wait_node(const struct command_line *line, const char *nam
         question.arguments[1].name = name;
         question.arguments[1].value = value;
     }
-    return ask(&question, line->directory);
+    return code != EXIT_OK ? code : ask(&question, line->directory);
 }
 
 struct wait_options {
@@ -145,9 +169,9 @@ struct wait_options {
     bool is_direct;
 };
 
-static enum exit_code wait_received(const struct command_line *line,
-                                    const struct wait_options *options)
+static enum exit_code wait_received(const struct command_line *line, struct wait_options *options)
 {
+    enum exit_code code = await_start(line->directory, &options->timeout_ms);
     char timeout[16];
     struct ask question = {
         .method = "GET",
@@ -159,7 +183,7 @@ static enum exit_code wait_received(const struct command_line *line,
     snprintf(timeout, sizeof(timeout), "%" PRIu32, options->timeout_ms);
     ask_add_number(&question, "by", options->by > 0 ? options->by : 1);
     ask_add_number(&question, "direct", options->is_direct);
-    return ask(&question, line->directory);
+    return code != EXIT_OK ? code : ask(&question, line->directory);
 }
 
 static enum exit_code run(struct command_line *line)
@@ -242,7 +266,8 @@ const struct command command_wait = {
         "\n"
         "revocations: waits until every member has confirmed all evictions, removals and renewals\n"
         "that this node has. Until then a revoked key can act through the others.\n",
-    .notes = "After the timeout it exits with 4 and says what is missing.\n",
+    .notes = "After the timeout it exits with 4 and says what is missing. All but up give a node\n"
+             "5 s to begin its start, and then wait for it; without a node they exit with 3.\n",
     .json = "{\"up\":true}, {\"caught_up\":2}, {\"in_step\":2}, {\"confirmed_by\":2}, as clock, or "
             "{\"dot\":\"n1:7\",\"received_by\":2,\"indirect\":0}",
     .options = wait_options,

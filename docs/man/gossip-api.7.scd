@@ -47,7 +47,7 @@ Answers are JSON, one object a line, with the fields of the verbs' --json. With 
 	The keys that begin with *prefix* and have a value, streamed. *after*, *limit* and *conflicts* work as the options of *gossip keys*.
 
 *GET /v1/view*
-	The values under *prefix*, and then each change, as *gossip view --follow* shows them; also as server-sent events. *after*: a cursor; *dump=1*: end when the copy is current.
+	The values under *prefix*, and then each change, as *gossip view --follow* shows them; also as server-sent events. *after*: a cursor; *dump=1*: end when the copy is current. *complete* and *no\_renewals* work as the options of *gossip view*.
 
 *GET /v1/log*
 	All events, each after its causes, streamed. *since*, *author*, *before*, *after*, *concurrent-with*, *key*, *limit*, *all* and *contested* work as the options of *gossip log*.

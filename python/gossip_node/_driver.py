@@ -140,7 +140,8 @@ class Driver(ABC):
     def answer_once_shown(self, reply: Reply[Any], result: Any, key: bytes | None) -> None:
         """Answers once the views of key (None: all) have caught up, so they show own writes."""
         copies = [copy for copy in self.copies
-                  if 0 <= copy.shown < self.moment and (key is None or key.startswith(copy.prefix))]
+                  if 0 <= copy.shown < self.moment and not copy.wants_complete
+                  and (key is None or key.startswith(copy.prefix))]
         for copy in copies:
             copy.awaited = self.moment
         if copies:
@@ -153,7 +154,8 @@ class Driver(ABC):
         self.copies = [copy for copy in self.copies if not copy.is_over]
         waiting, self._held = self._held, []
         for held in waiting:
-            if all(copy.shown >= held.moment or copy.is_over for copy in held.copies):
+            if all(copy.is_over or (copy.shown >= held.moment and not copy.wants_complete)
+                   for copy in held.copies):
                 held.reply.set(held.result)
             else:
                 self._held.append(held)

@@ -163,6 +163,8 @@ class Engine(Driver):
     def keep(self, copy: Copy) -> None:
         handle = ctypes.c_void_p()
         check(self.library.view_open(self.node, copy.prefix, None, handle), "open a view")
+        if not copy.shows_renewals:
+            self.library.view_skip_renewals(handle)
         self._views.append(_View(copy, handle))
 
     def _advance(self, view: _View) -> bool:
@@ -188,7 +190,7 @@ class Engine(Driver):
             if change.kind == c.GOSSIP_CHANGE_RESET:
                 view.copy.begin(True)
             elif change.kind == c.GOSSIP_CHANGE_CURRENT:
-                view.copy.commit(view.began)
+                view.copy.commit(view.began, change.is_complete)
                 view.began = None
             elif change.kind == c.GOSSIP_CHANGE_KEY:
                 view.copy.note(change.key.decode(), self._value_of(change.values, "read a view"))

@@ -174,8 +174,8 @@ class BaseSteps(_Closing, Generic[T]):
 
 
 class BaseView(_Closing, Mapping[str, Value]):
-    def __init__(self, node: object, port: Port, prefix: str) -> None:
-        self._node, self._port, self._copy = node, port, Copy(encode(prefix, "prefix"))
+    def __init__(self, node: object, port: Port, prefix: str, renewals: bool, complete: bool) -> None:
+        self._node, self._port, self._copy = node, port, Copy(encode(prefix, "prefix"), renewals, complete)
         when_dropped(self, self._copy.close, port.wake)
 
     @property
@@ -183,6 +183,11 @@ class BaseView(_Closing, Mapping[str, Value]):
         """False once it is closed, and while its node is away or stalls. It keeps its values."""
         copy = self._copy
         return not copy.is_over and self._port.refresh() and copy.is_live and not copy.is_over
+
+    @property
+    def is_complete(self) -> bool:
+        """False while its node is new or has just started, and keys may be missing or old."""
+        return self._copy.is_complete
 
     def copy(self) -> dict[str, Value]:
         """All values of one moment, sorted by key. Two look-ups, or dict(view), may see two."""

@@ -101,8 +101,9 @@ class Feed(Generic[T]):
 class Copy:
     """The values of a view. A driver collects a round of changes aside, and commits it whole."""
 
-    def __init__(self, prefix: bytes) -> None:
-        self.prefix = prefix
+    def __init__(self, prefix: bytes, renewals: bool = True, complete: bool = False) -> None:
+        self.prefix, self.shows_renewals, self.wants_complete = prefix, renewals, complete
+        self.is_complete = False
         self.values: dict[str, Value | None] = {}  # None only for a moment: the key is deleted.
         self.count = 0
         self.error: Exception | None = None
@@ -132,7 +133,7 @@ class Copy:
     def note(self, key: str, value: Value | None) -> None:
         self._round[key] = value
 
-    def commit(self, moment: int) -> None:
+    def commit(self, moment: int, is_complete: bool) -> None:
         values = self.values
         found = dict.fromkeys(values) | self._round if self._is_listing else self._round
         changes = {key: value for key, value in found.items() if values.get(key) != value}
@@ -142,6 +143,7 @@ class Copy:
         for key in deleted:
             del values[key]
         self.begin(False)
+        self.is_complete, self.wants_complete = is_complete, self.wants_complete and not is_complete
         self.shown, self.is_live = max(self.shown, moment), True
         for feed in self._followers if changes else []:
             try:

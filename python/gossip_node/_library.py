@@ -65,7 +65,7 @@ class gossip_value(Structure):
 class gossip_change(Structure):
     _fields_ = [("size", c_size_t), ("kind", c_int), ("key", c_char_p), ("data", c_void_p),
                 ("data_size", c_size_t), ("count", c_size_t), ("values", c_void_p),
-                ("cursor", c_char_p)]
+                ("cursor", c_char_p), ("is_complete", c_bool)]
 
 
 Now = CFUNCTYPE(c_uint64, c_void_p)
@@ -137,6 +137,7 @@ CORE: Functions = {
     "view_close": (QUICK, None, c_void_p),
     "view_next": (SLOW, c_int, c_void_p, POINTER(gossip_change)),
     "view_open": (SLOW, c_int, c_void_p, c_char_p, c_char_p, _RET),
+    "view_skip_renewals": (QUICK, None, c_void_p),
 }
 
 SERVER: Functions = {

@@ -476,14 +476,15 @@ class Remote(Threaded):
                 moment = self.moment
                 copy.begin(False)
                 try:
-                    target = _target("/v1/view", prefix=copy.prefix, after=copy.cursor)
+                    target = _target("/v1/view", prefix=copy.prefix, after=copy.cursor,
+                                     no_renewals=None if copy.shows_renewals else b"1")
                     stream.link = yield from self._accept(stream.doing, "GET", target)
                     while not is_awaited():
                         for line in (yield from stream.lines(is_awaited)):
                             if "current" in line:
                                 if copy.cursor is not None and not copy.is_live:
                                     self._log(logging.INFO, "a view is live again")
-                                copy.commit(moment)
+                                copy.commit(moment, "incomplete" not in line)
                                 copy.cursor, stream.breaks = line["current"].encode(), 0
                             elif "reset" in line:
                                 copy.begin(True)

@@ -230,9 +230,12 @@ class Node(BaseNode):
             found.update((key.decode(), value) for key, value in zip(part, values) if value)
         return found
 
-    async def view(self, prefix: str = "", *, timeout: Seconds = None) -> View:
-        """A mapping of the keys that begin with prefix. Returns once it has them all."""
-        view = View(self, self._port, prefix)
+    async def view(self, prefix: str = "", *, complete: bool = False, renewals: bool = True,
+                   timeout: Seconds = None) -> View:
+        """A mapping of the keys that begin with prefix. Returns once it has all that the node
+        holds; with complete=True, only once is_complete. With renewals=False it ignores a key that
+        is written again as it was, so get() a context before you write."""
+        view = View(self, self._port, prefix, renewals, complete)
         try:
             await self._call(self._limit(timeout), self._port.driver.view, view._copy)
             view._check_filled()

@@ -21,6 +21,7 @@ scripts = {
   'cli_metrics': {'args': [gossip_command, tree / 'docs/reference/metrics.md']},
   'cli_recover': {'timeout': 600},
   'cli_renew': {},
+  'cli_return': {},
   'cli_revocations': {},
   'cli_rights': {},
   'cli_retention': {'timeout': 600},

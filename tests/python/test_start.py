@@ -173,3 +173,22 @@ def test_a_missing_library_is_named_by_its_package(monkeypatch, file, package):
     monkeypatch.setattr("ctypes.CDLL", load)
     with pytest.raises(gossip_node.NotFound, match=f"apt-get install {package}$"):
         gossip_node._library._load("server", {})
+
+
+@pytest.mark.parametrize("is_remote", [False, True])
+def test_a_view_says_whether_it_is_complete(tmp_path, is_remote):
+    with Node(tmp_path / "n1", name="n1", founds=True, **QUICK) as first:
+        first.put("flag", b"on")
+        address = first.ask("GET /v1/status")["address"]
+        gossip("join", first.invite(), "--dir", tmp_path / "n2", "--name", "n2")
+    with Node(tmp_path / "n2", **QUICK | {"alone_after": "1ms"}) as new, connect(tmp_path / "n2") as remote:
+        node = remote if is_remote else new
+        early = node.view()
+        assert not early.is_complete and not early
+        with pytest.raises(gossip_node.TimedOut):
+            node.view(complete=True, timeout=0.1)
+        with Node(tmp_path / "n1", **QUICK | {"listen": address}):
+            flags = node.view(complete=True, renewals=False, timeout=PATIENCE)
+            context = flags["flag"].context
+            node.put("flag", b"on")
+            assert early.is_complete and early["flag"].context != context == flags["flag"].context

@@ -358,11 +358,34 @@ static void test_no_memory(void **state)
 
 #define IN_PLACE(test) cmocka_unit_test_setup_teardown(test, enter, leave)
 
+static void test_invited_node_joins_its_inviter(void **state)
+{
+    struct gossip_directory *inviter = opened("a", OPTIONS(.listen = ANY_PORT));
+    struct gossip_transport *transport = gossip_directory_transport(inviter);
+    struct gossip_directory *guest;
+    struct gossip_address address;
+    struct gossip_join join;
+    char command[64];
+
+    (void)state;
+    transport->ops->address(transport, &address);
+    snprintf(command, sizeof(command), "echo 127.0.0.1:%u >b/inviter", address.port);
+    shell(command);
+    guest = opened("b", OPTIONS(.listen = ANY_PORT));
+    assert_int_equal(gossip_join(gossip_directory_node(guest), 0, &join), GOSSIP_OK);
+    assert_int_equal(join.address.port, address.port);
+    gossip_directory_close(guest);
+    gossip_directory_close(inviter);
+    shell("echo nonsense >b/inviter");
+    is_refused("b", OPTIONS(.listen = ANY_PORT), GOSSIP_ERR_INVALID, "nonsense");
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         IN_PLACE(test_command_reads_what_a_program_wrote),
         IN_PLACE(test_nodes_join),
+        IN_PLACE(test_invited_node_joins_its_inviter),
         IN_PLACE(test_observer_keeps_its_clock),
         IN_PLACE(test_node_and_observer_take_turns),
         IN_PLACE(test_one_user_at_a_time),

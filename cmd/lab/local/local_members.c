@@ -12,6 +12,7 @@
 #include "cmd/base/allocate.h"
 #include "gossip/base/hex.h"
 #include "gossip/format/certificate.h"
+#include "gossip/membership.h"
 #include "gossip/renewal.h"
 
 bool local_prune(struct stage *stage, unsigned number, const struct gossip_retention *rules,
@@ -137,6 +138,8 @@ static bool ask_invitation(struct local *local, unsigned by, unsigned rights, st
     local_add_name(local, by, &target);
     if (rights_expiry_ms(rights) > 0)
         text_print(&target, "&expire_after_ms=%" PRIu64, rights_expiry_ms(rights));
+    if (rights & GOSSIP_MAY_RETURN)
+        text_add(&target, "&may_return=1");
     is_good = local_ask(local, by, "POST", room_text(&target), NULL, ret_line);
     if (!is_good && read_key(local, false, key)) {
         text_clear(ret_line);

@@ -14,6 +14,7 @@
 #include "cmd/server/node/own_addresses.h"
 #include "gossip/base/hex.h"
 #include "gossip/format/certificate.h"
+#include "gossip/format/datagram.h"
 #include "gossip/membership.h"
 #include "transport/address.h"
 
@@ -73,6 +74,7 @@ static void add_invitation(const struct invitation *invitation, bool plain, stru
     const char *state = invite_outcome_name(book_state(invitation, now_wall_ms()));
     const char *rights = rights_text(invitation->rights);
     uint64_t expiry_ms = rights_expiry_ms(invitation->rights);
+    bool may_return = (invitation->rights & GOSSIP_MAY_RETURN) != 0;
     char id[2 * INVITE_ID_SIZE + 1];
 
     hex_write(invitation->id, INVITE_ID_SIZE, id);
@@ -81,7 +83,8 @@ static void add_invitation(const struct invitation *invitation, bool plain, stru
                    invitation->uses, invitation->used, rights);
         text_add_time(text, invitation->until_ms);
         if (expiry_ms != 0)
-            text_print(text, "  (members expire after %" PRIu64 " s)", expiry_ms / 1000);
+            text_print(text, "  (members expire after %" PRIu64 " s%s)", expiry_ms / 1000,
+                       may_return ? ", and may return" : "");
         text_add(text, "\n");
         return;
     }
@@ -93,6 +96,8 @@ static void add_invitation(const struct invitation *invitation, bool plain, stru
     json_put_time(text, "until", invitation->until_ms);
     if (expiry_ms != 0)
         json_put_number(text, "expire_after_ms", expiry_ms);
+    if (may_return)
+        json_put_flag(text, "may_return", true);
 }
 
 static void answer_list(const struct invitation *invitations, size_t count, bool plain,
@@ -194,6 +199,10 @@ static bool read_terms(const struct api_request *request, struct invitation *inv
     else if (rights && !rights_read(rights, &invitation->rights))
         api_answer_error(response, 400, EXIT_USAGE, "the rights are not known",
                          "write admit, evict, remove, admit,evict or admit,remove");
+    else if (api_is_set(request, "may_return") && api_number(request, "expire_after_ms", 0) == 0)
+        api_answer_error(response, 400, EXIT_USAGE, "may_return is for members that expire",
+                         "add expire_after_ms");
+    invitation->rights |= api_is_set(request, "may_return") ? GOSSIP_MAY_RETURN : 0;
     invitation->rights |=
         GOSSIP_EXPIRE_AFTER((api_number(request, "expire_after_ms", 0) + 999) / 1000);
     invitation->uses = (uint32_t)api_number(request, "uses", 1);
@@ -231,6 +240,7 @@ void api_handle_invite(struct api *api, const struct subject *subject,
     const char *addresses = api_argument(request, "address");
     struct invitation invitation = {.state = INVITE_ADMITTED};
     struct invite_line line = {0};
+    struct gossip_address named;
     struct gossip_cluster *cluster = NULL;
     int error;
 
@@ -258,6 +268,9 @@ void api_handle_invite(struct api *api, const struct subject *subject,
                  addresses ? addresses : api->options.advertise);
     else
         find_addresses(subject->transport, &line, &response->notice);
+    if (addresses && address_from_text(addresses, &named) == GOSSIP_OK && address_is_any(&named))
+        text_add(&response->notice,
+                 "no other machine can use this line: --address names no machine");
     if (rights_expiry_ms(invitation.rights) != 0 &&
         !inviter_may_remove(api->options.inviter, subject->gossip))
         text_print(

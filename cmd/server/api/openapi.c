@@ -55,7 +55,8 @@ static const struct {
     {"Proof", "{proof:string,dot:string,key:string,epoch:string,author_id:string,seq:integer,"
               "cut:integer,a:string,b:string,held:string|null,contested:integer}"},
     {"Invitation", "{invitation?:string,address?:string,id:string,state:string,uses:integer,"
-                   "used:integer,rights:string,until:string,expire_after_ms?:integer}"},
+                   "used:integer,rights:string,until:string,expire_after_ms?:integer,"
+                   "may_return?:boolean}"},
 };
 
 static const struct {

@@ -185,7 +185,8 @@ bool api_await_left(const struct subject *subject, struct api_wait *wait,
         return false;
     }
     if (wait->dot.seq == 0) {
-        api_answer_error(response, 409, EXIT_NO, "this node has not left", "POST /v1/leave first");
+        api_answer_error(response, 409, EXIT_NO, "this node has not left",
+                         "it was not told to, or was still starting then; run `gossip leave` now");
         return false;
     }
     wait->by = 1;

@@ -87,10 +87,12 @@ const struct route routes[] = {
      FOR(READER), SLOW,
      .parameters = TAKES(TEXT("prefix", "only keys that begin with this"),
                          TEXT("after", "the cursor of a line current"),
-                         FLAG("dump", "end after the first line current")),
+                         FLAG("dump", "end after the first line current"),
+                         FLAG("complete", "no line current while the node lacks its values"),
+                         FLAG("no_renewals", "leave out a key that was written again as it was")),
      .form = ROUTE_LINES,
-     .answer = "{reset:boolean}|{current:string}|{key:string,count:integer,values:[Value],"
-               "concurrent_delete?:boolean,context:string}",
+     .answer = "{reset:boolean}|{current:string,incomplete?:boolean}|{key:string,count:integer,"
+               "values:[Value],concurrent_delete?:boolean,context:string}",
      .other_type = API_EVENTS, .handle = api_handle_view},
     {ROUTE("GET", "/v1/log", "log", "Events, each after all that could have caused it."),
      FOR(READER), SLOW,
@@ -183,6 +185,7 @@ const struct route routes[] = {
                          TYPED(TIME, "for_ms", "how long it is valid (1h)", INVITE_FOR_MAX_MS),
                          TYPED(TIME, "expire_after_ms", "remove its members after so long a silence",
                                EXPIRY_MAX_S * UINT64_C(1000)),
+                         FLAG("may_return", "remove them only --absent-after later"),
                          TEXT("rights", "admit, and evict or remove, with a comma"),
                          TEXT("address", "where others reach this node, with commas")),
      .body = CLUSTER_KEY, .answer = "Invitation", .handle = api_handle_invite},

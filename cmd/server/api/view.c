@@ -18,12 +18,17 @@ struct api_view {
     bool as_events;
     bool is_dump;
     bool has_ended;
+    bool wants_complete;
+    bool is_complete; /* As of the cursor. */
+    uint64_t quiet_ms;
     bool has_news;      /* Lines were shown since the last "current". */
     bool is_indexing;   /* The node could not read values at the last look. */
     struct text cursor; /* Of the copy; empty in the middle of a round. */
     uint64_t told_ms;
     uint64_t delivery; /* The node's state at the last look. */
     uint64_t revision;
+    bool had_values;
+    bool was_early;
 };
 
 static int add_plain_key(const struct gossip_change *change, struct text *line)
@@ -41,8 +46,10 @@ static int add_plain_key(const struct gossip_change *change, struct text *line)
 }
 
 /* "current"; without a cursor, "reset". */
-static void add_mark(bool plain, const char *cursor, struct text *line)
+static void add_mark(bool plain, const struct gossip_change *change, struct text *line)
 {
+    const char *cursor = change->cursor;
+
     if (plain) {
         text_print(line, "%s%s", cursor ? "current\t" : "reset", cursor ? cursor : "");
         return;
@@ -52,6 +59,8 @@ static void add_mark(bool plain, const char *cursor, struct text *line)
         json_put_string(line, "current", cursor);
     else
         json_put_flag(line, "reset", true);
+    if (cursor && !change->is_complete)
+        json_put_flag(line, "incomplete", true);
     json_close(line);
 }
 
@@ -66,7 +75,7 @@ static int add_change(struct api_view *view, const struct gossip_change *change,
     if (view->as_events)
         text_add(line, "data: ");
     if (change->kind != GOSSIP_CHANGE_KEY)
-        add_mark(view->stream.plain, change->cursor, line);
+        add_mark(view->stream.plain, change, line);
     else if (view->stream.plain)
         error = add_plain_key(change, line);
     else if ((error = names_refresh(&view->stream.names, view->stream.api->options.gossip)) >= 0)
@@ -82,15 +91,17 @@ static int add_current(struct api_view *view, struct text *line)
     view->told_ms = now_ms();
     view->stream.due_ms = view->told_ms + HEARTBEAT_MS;
     view->has_ended = view->is_dump;
-    return add_change(
-        view, &(struct gossip_change){.kind = GOSSIP_CHANGE_CURRENT, .cursor = view->cursor.data},
-        line);
+    return add_change(view,
+                      &(struct gossip_change){.kind = GOSSIP_CHANGE_CURRENT,
+                                              .cursor = view->cursor.data,
+                                              .is_complete = view->is_complete},
+                      line);
 }
 
 static int next_change(struct api_stream *stream, struct text *ret_line)
 {
     struct api_view *view = (struct api_view *)stream;
-    const struct gossip *gossip = stream->api->options.gossip;
+    struct gossip *gossip = stream->api->options.gossip;
     struct gossip_change change = {.size = sizeof(change)};
     int found;
 
@@ -104,6 +115,8 @@ static int next_change(struct api_stream *stream, struct text *ret_line)
     if (found == 0) {
         view->delivery = gossip_last_delivery(gossip);
         view->revision = values_revision(gossip);
+        view->had_values = health_has_values(gossip);
+        view->was_early = host_is_early(gossip);
         view->is_indexing = host_is_indexing(gossip);
         return stream->due_ms <= now_ms() ? add_current(view, ret_line) : API_STREAM_WAITS;
     }
@@ -113,8 +126,13 @@ static int next_change(struct api_stream *stream, struct text *ret_line)
     stream->due_ms = UINT64_MAX;
     if (change.kind != GOSSIP_CHANGE_CURRENT)
         return add_change(view, &change, ret_line);
+    if (view->is_complete != change.is_complete)
+        view->told_ms = 0;
+    view->is_complete = change.is_complete;
+    if (view->wants_complete && !view->is_complete)
+        return API_STREAM_AGAIN;
     text_add(&view->cursor, change.cursor);
-    stream->due_ms = view->has_news || view->told_ms == 0 ? 0 : view->told_ms + QUIET_MS;
+    stream->due_ms = view->has_news || view->told_ms == 0 ? 0 : view->told_ms + view->quiet_ms;
     if (view->cursor.failed)
         return GOSSIP_ERR_NOMEM;
     return stream->due_ms <= now_ms() ? add_current(view, ret_line) : API_STREAM_AGAIN;
@@ -123,9 +141,11 @@ static int next_change(struct api_stream *stream, struct text *ret_line)
 static bool is_ready(const struct api_stream *stream)
 {
     const struct api_view *view = (const struct api_view *)stream;
-    const struct gossip *gossip = stream->api->options.gossip;
+    struct gossip *gossip = stream->api->options.gossip;
 
-    return (view->is_indexing && !host_is_indexing(gossip)) ||
+    return view->had_values != health_has_values(gossip) ||
+           view->was_early != host_is_early(gossip) ||
+           (view->is_indexing && !host_is_indexing(gossip)) ||
            view->delivery != gossip_last_delivery(gossip) ||
            view->revision != values_revision(gossip) || stream->due_ms <= now_ms();
 }
@@ -165,6 +185,15 @@ void api_handle_view(struct api *api, const struct subject *subject,
     view->is_dump = api_is_set(request, "dump");
     error =
         gossip_view_open(subject->gossip, query.key, after && *after ? after : NULL, &view->view);
+    view->wants_complete = api_is_set(request, "complete");
+    view->quiet_ms = api_is_set(request, "no_renewals") ? HEARTBEAT_MS : QUIET_MS;
+    if (error >= 0 && api_is_set(request, "no_renewals"))
+        gossip_view_skip_renewals(view->view);
+    if (error >= 0 && view->wants_complete && !subject->transport &&
+        !health_has_values(subject->gossip))
+        api_answer_error(response, 503, EXIT_NO_NODE,
+                         "the node has never had all values, and is not running",
+                         "start it with `gossip node`");
     if (error == GOSSIP_ERR_INVALID)
         api_answer_error(response, 400, EXIT_USAGE, "this is no cursor of a view",
                          "copy it whole from a line `current`, or start without one");

@@ -290,7 +290,9 @@ static int next_event(struct api_stream *stream, struct text *ret_line)
         if (found <= 0)
             return found < 0 ? found : API_STREAM_WAITS;
         watch->has_passed = watch->is_strict;
-        if (found == READER_PASSED || (!watch->all && !log_is_published(&event)) ||
+        if (found == READER_PASSED ||
+            (!watch->all &&
+             (!log_is_published(&event) || host_reader_notes(watch->reader)->is_void)) ||
             (watch->only_keyed &&
              (!*key || strncmp(key, watch->prefix, strlen(watch->prefix)) != 0)))
             continue;

@@ -123,8 +123,9 @@ static int make_request(struct visit *visit)
     gossip_wipe(seed, sizeof(seed));
     if (error < 0)
         return error;
-    error = invite_write_request(&guest->line, visit->identity, guest->name, guest->old,
-                                 guest->old_signed, visit->request);
+    error = invite_write_request(&guest->line, visit->identity, guest->name,
+                                 guest->spares_old ? NULL : guest->old, guest->old_signed,
+                                 visit->request);
     return complain_of_making_key(guest->verb, error);
 }
 
@@ -215,6 +216,38 @@ void guest_forget_key(const struct directory *directory)
 {
     if (unlinkat(directory->descriptor, DIRECTORY_NEXT_KEY, 0) < 0 && errno != ENOENT)
         complain_of_system("cannot remove " DIRECTORY_NEXT_KEY " in", directory->path, "remove it");
+}
+
+int guest_save_inviter(const struct guest *guest)
+{
+    struct text line = {0};
+    bool is_written;
+
+    text_print(&line, "%s\n", guest->answered);
+    errno = ENOMEM;
+    is_written = !line.failed &&
+                 directory_replace(guest->directory, DIRECTORY_INVITER, line.data, line.size);
+    text_clear(&line);
+    return is_written ? GOSSIP_OK
+                      : complain_of_errno("cannot write to", guest->directory->path,
+                                          "check the disk and try again");
+}
+
+int guest_replace_key(const struct directory *directory, const struct gossip_identity *identity,
+                      const char *what)
+{
+    char text[GOSSIP_IDENTITY_TEXT_MAX];
+    int error = GOSSIP_OK;
+
+    gossip_identity_to_text(identity, text);
+    /* Open invitations name the old key, so nobody can use them any more. */
+    if ((unlinkat(directory->descriptor, DIRECTORY_INVITATIONS, 0) < 0 && errno != ENOENT) ||
+        !directory_replace(directory, DIRECTORY_KEY, text, strlen(text)))
+        error = complain_of_errno(what, directory->path, "check the disk, and repeat the command");
+    else
+        guest_forget_key(directory);
+    gossip_wipe(text, sizeof(text));
+    return error;
 }
 
 int guest_ask(struct guest *guest, struct gossip_identity **ret_identity)

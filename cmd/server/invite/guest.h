@@ -9,6 +9,8 @@
 
 enum { GUEST_TIMEOUT_MS = 10000 };
 
+#define GUEST_SAVE_KEY "save " DIRECTORY_KEY " again: an earlier copy opens no new backup\n"
+
 struct guest {
     const char *verb; /* For errors. */
     struct invite_line line;
@@ -16,6 +18,7 @@ struct guest {
     const char *name;
     const struct gossip_identity *old; /* The identity that the new one replaces; or NULL. */
     uint64_t old_signed;
+    bool spares_old; /* The inviter is not told of old, so it does not evict that key. */
     uint32_t timeout_ms;
     char answered[INVITE_ADDRESSES_SIZE]; /* Is set to the address at which the inviter is. */
 };
@@ -25,5 +28,12 @@ struct guest {
  * same one. Call guest_forget_key() after the identity is saved. */
 int guest_ask(struct guest *guest, struct gossip_identity **ret_identity);
 void guest_forget_key(const struct directory *directory);
+
+/* Save the address at which the inviter has answered; and an identity in place of the node's own,
+ * after which the next key is forgotten. Both print an error: for the second it begins with what.
+ */
+int guest_save_inviter(const struct guest *guest);
+int guest_replace_key(const struct directory *directory, const struct gossip_identity *identity,
+                      const char *what);
 
 #endif

@@ -36,8 +36,11 @@ static int check_empty(const struct new_node *node)
                  verb, directory->path, has[1] ? "move " DIRECTORY_STORE "* away and " : "");
     else if (has[0] && has[1])
         complain("%s: there is a node in %s already, which was left as it is; start it with "
-                 "`gossip node --dir %s`, or name another directory",
-                 verb, directory->path, shell_word(directory->path).text);
+                 "`gossip node --dir %s`, or name another directory%s",
+                 verb, directory->path, shell_word(directory->path).text,
+                 node->guest ? "; a stopped node joins again only once it has heard that it was "
+                               "removed, not evicted"
+                             : "");
     else
         complain("%s: %s has %s already, but is not a complete node; if an earlier `%s` was "
                  "interrupted, remove the directory and try again, else name another directory",
@@ -115,21 +118,6 @@ static int write_keys(const struct new_node *node)
     return error;
 }
 
-static int write_inviter(const struct new_node *node)
-{
-    struct text line = {0};
-    bool is_written;
-
-    text_print(&line, "%s\n", node->guest->answered);
-    errno = ENOMEM;
-    is_written = !line.failed &&
-                 directory_replace(&node->directory, DIRECTORY_INVITER, line.data, line.size);
-    text_clear(&line);
-    return is_written ? GOSSIP_OK
-                      : complain_of_errno("cannot write to", node->directory.path,
-                                          "check the disk and try again");
-}
-
 /* Removes what this verb has made, so that the user can try again. */
 static void unmake(const struct directory *directory, bool made_directory)
 {
@@ -167,7 +155,7 @@ static int fill_directory(const struct new_node *node)
     int error = make_store(node, &created);
 
     if (error == GOSSIP_OK && node->guest)
-        error = write_inviter(node);
+        error = guest_save_inviter(node->guest);
     if (error == GOSSIP_OK)
         error = write_keys(node);
     /* If the store could not be created, another process may have made one, or may be making it

@@ -208,6 +208,7 @@ struct admission {
     struct gossip_cluster *read; /* From the directory; or NULL. */
     struct grant grant;
     const char *trouble; /* With INVITE_UNABLE. */
+    bool is_postponed;   /* It gets no answer. The guest asks again. */
 };
 
 static enum invite_outcome unable(struct admission *admission, const char *trouble)
@@ -216,8 +217,8 @@ static enum invite_outcome unable(struct admission *admission, const char *troub
     return INVITE_UNABLE;
 }
 
-/* Whether a member that takes part has the name, or the key. */
-static bool is_taken(const struct admission *admission)
+/* Whether a member that takes part has the name, or the key. Removes one that has expired. */
+static bool is_taken(struct admission *admission)
 {
     const struct invite_request *request = &admission->request;
     struct gossip_member member = {.size = sizeof(member)};
@@ -225,10 +226,17 @@ static bool is_taken(const struct admission *admission)
     for (size_t i = 0; gossip_member_get(admission->gossip, i, &member) == GOSSIP_OK; i++) {
         bool is_old = request->has_old_key && !member.is_self &&
                       memcmp(member.key, request->old_key, GOSSIP_KEY_SIZE) == 0;
+        int error;
 
-        if (memcmp(member.key, request->key, GOSSIP_KEY_SIZE) == 0 ||
-            (member.state == GOSSIP_MEMBER_ACTIVE && !is_old &&
-             strcmp(member.name, request->name) == 0))
+        if (memcmp(member.key, request->key, GOSSIP_KEY_SIZE) == 0)
+            return true;
+        if (member.state != GOSSIP_MEMBER_ACTIVE || is_old ||
+            strcmp(member.name, request->name) != 0)
+            continue;
+        error = member.is_self ? GOSSIP_ERR_EXISTS
+                               : expiry_free_name(admission->gossip, i, admission->cluster);
+        admission->is_postponed = error == GOSSIP_ERR_NOT_FOUND;
+        if (error < 0)
             return true;
     }
     return false;
@@ -338,9 +346,11 @@ static void answer(struct inviter *inviter, const struct waiting *waiting, struc
                                                       inviter->identity, &admission.request))
         return;
     outcome = judge(inviter, &admission);
-    log_outcome(log, &admission, outcome, &waiting->address);
+    if (!admission.is_postponed)
+        log_outcome(log, &admission, outcome, &waiting->address);
     datagram.data = data;
-    if (invite_write_answer(admission.invitation->secret, inviter->identity, admission.request.key,
+    if (!admission.is_postponed &&
+        invite_write_answer(admission.invitation->secret, inviter->identity, admission.request.key,
                             outcome, &admission.grant, data) == GOSSIP_OK)
         inviter->inner->ops->send(inviter->inner, &datagram, 1);
     gossip_cluster_destroy(admission.read);

@@ -401,23 +401,6 @@ void joins_note_founder(struct joins *joins)
     joins->is_founder = true;
 }
 
-static int find_peer(void *context, const struct gossip_record *record)
-{
-    (void)context;
-    return record->kind == GOSSIP_RECORD_PEER;
-}
-
-/* gossip_create() reports a store that cannot be loaded. */
-bool joins_have_met(struct gossip_store *store)
-{
-    return store->ops->load(store, find_peer, NULL) != 0;
-}
-
-bool joins_need_inviter(const char *text, struct gossip_store *store)
-{
-    return is_name(text) || !joins_have_met(store);
-}
-
 int joins_open(const char *const *texts, size_t count, struct surroundings *around,
                struct joins **ret_joins)
 {

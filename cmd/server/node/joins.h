@@ -15,13 +15,6 @@
 
 struct joins;
 
-/* Whether the node has met another one. */
-bool joins_have_met(struct gossip_store *store);
-
-/* Whether a node without a --join joins its inviter, whose address is text. A name stays for ever,
- * since it follows a node that moves. An address in digits is needed only for the first meeting. */
-bool joins_need_inviter(const char *text, struct gossip_store *store);
-
 /* Reads texts, which must live as long as the joins, like around. Waits up to two seconds for the
  * addresses of names. Prints an error if a text can never be an address: INVALID. Also NOMEM. */
 int joins_open(const char *const *texts, size_t count, struct surroundings *around,

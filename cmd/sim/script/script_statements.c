@@ -535,9 +535,11 @@ static void read_invite(struct reader *reader, struct statement *statement)
                                                   EXPIRY_MAX_S * UINT64_C(1000)) +
                                  999) /
                                 1000);
+    if (rights_expiry_ms(statement->rights) != 0 && reader_take_word(reader, "may-return"))
+        statement->rights |= GOSSIP_MAY_RETURN;
     if (reader_peek(reader)->kind != TOKEN_END)
         reader_refuse(reader, reader_peek(reader),
-                      "rights LIST, then expire-after TIME, or the end of the line");
+                      "rights LIST, then expire-after TIME [may-return], or the end of the line");
 }
 
 static void read_verb(struct reader *reader, struct statement *statement)

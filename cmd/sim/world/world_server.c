@@ -13,6 +13,7 @@
 #include "cmd/server/node/pruner.h"
 #include "cmd/server/node/troubles.h"
 #include "gossip/library/host.h"
+#include "store/directory.h"
 
 struct world_server {
     struct surroundings around;
@@ -134,7 +135,7 @@ static void choose_joins(struct world_server *server, const struct gossip_option
     server->inviter = server->node->inviter;
     if (*server->inviter.text) {
         if (options->join_count == 0 &&
-            joins_need_inviter(server->inviter.text, server->node->store))
+            directory_needs_inviter(server->inviter.text, server->node->store))
             options->joins[options->join_count++] = server->inviter.text;
         return;
     }
