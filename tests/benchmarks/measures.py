@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import cluster
+import crowd
 import jetstream
 import links
 import redis_streams
@@ -34,6 +35,7 @@ class Sizes:
     busy: int = 20000  # at 4,000 a second,
     burst: int = 500  # and at once: what Serf's agents remember.
     idle_seconds: int = 30  # In which Serf's agents exchange their state once.
+    crowd: int = MANY_NODES
     keys: int = 1000000
     shared_keys: int = 100000  # Of a cluster,
     work_ms: int = 1000  # which does each kind of work for so long.
@@ -41,7 +43,7 @@ class Sizes:
 
 
 QUICK = Sizes(singly=100, batched=5000, stored=5000, calm=20, busy=4000, burst=100, idle_seconds=5,
-              keys=20000, shared_keys=2000, work_ms=200,
+              crowd=5, keys=20000, shared_keys=2000, work_ms=200,
               links=" 64 kbit/s  50 ms (1 %$|0 %, load  50)")
 
 
@@ -97,6 +99,13 @@ PARTS = {
     "idle": Part("Idle traffic of a node", [
         Column(f"{NODES} nodes", "bytes/s"),
         Column(f"{MANY_NODES} nodes", "bytes/s"),
+    ]),
+    "crowd": Part(f"{MANY_NODES} real nodes; {QUICK.crowd} in a short run", [
+        Column("until all have met", "s"),
+        Column("until all have an event", "ms"),
+        Column("until all know of a death", "s"),
+        Column("idle traffic of a node", "bytes/s"),
+        Column("memory of a node", "MiB"),
     ]),
     "values": Part("Values", [
         Column("a put, one at a time", "events"),
@@ -256,11 +265,23 @@ def gossip_latency(context: Context) -> Figures:
             calm["datagrams_per_event"]]
 
 
-def need_serf(context: Context) -> None:
-    need("serf", "serf")
+def need_own_network(context: Context) -> None:
     if not context.has_own_network:
         raise CannotRun("its traffic can be counted in a network namespace only, and this user may "
                         "make none")
+
+
+def need_serf(context: Context) -> None:
+    need("serf", "serf")
+    need_own_network(context)
+
+
+def of_crowd(kind: type[crowd.Crowd], check: Callable[[Context], None]) -> Callable[[Context], Figures]:
+    def measure(context: Context) -> Figures:
+        check(context)
+        with kind(context.programs, context.directory, context.sizes.crowd) as servers:
+            return servers.figures(context.sizes.idle_seconds)
+    return measure
 
 
 def serf_latency(context: Context) -> Figures:
@@ -333,6 +354,8 @@ MEASURES = [
     Measure("latency", "Serf", serf_latency, "signatures, storage, causal order"),
     Measure("idle", GOSSIP, gossip_idle, "word of a failed node within seconds; it takes half a minute"),
     Measure("idle", "Serf", serf_idle, "signatures, storage, causal order"),
+    Measure("crowd", GOSSIP, of_crowd(crowd.GossipCrowd, need_own_network)),
+    Measure("crowd", "Serf", of_crowd(crowd.SerfCrowd, need_serf), "signatures, storage, causal order"),
     Measure("values", GOSSIP, gossip_values),
     Measure("links", GOSSIP, gossip_links),
 ]
