@@ -78,7 +78,7 @@ static const struct {
      "\n"
      "    LINE         [WHEN] [STATEMENT or FAULT [for TIME]]    # comment\n"
      "                 set NAME=VALUE: the default of $NAME, which --set replaces\n"
-     "    WHEN         [at TIME | at +TIME] [every TIME END]\n"
+     "    WHEN         [at TIME | at [any] +TIME] [every TIME END]\n"
      "    STATEMENT    nodes COUNT [down NODES], nodes NAME ... [down NODES]\n"
      "                 config NODES SETTING [= VALUE], period TIME, absent-after TIME\n"
      "                 push, exchange or persistence on or off; keep COUNT, TIME, SIZE or all\n"

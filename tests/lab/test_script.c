@@ -120,6 +120,8 @@ static const struct {
     {BYTES("nodes\n"), "1: found the end of the line, expected a name for a node: a letter, then "
                        "letters, digits and . _ -, at most 32, and no word of the language"},
     {BYTES("nodes 0\n"), "1: found 0, expected how many nodes, a number from 1 to 300"},
+    {BYTES("nodes 2\nat any 5s kill n1\n"),
+     "2: found 5s, expected the longest pause, such as +20s"},
     {BYTES("nodes 301\n"), "1: found 301, expected how many nodes, a number from 1 to 300"},
     {BYTES("nodes 99999999999999999999\n"),
      "1: found 99999999999999999999, expected how many nodes, a number from 1 to 300"},

@@ -83,13 +83,21 @@ class StudiesTest(LabTest):
         _, err = self.lab("run", "forgotten-clock", "--set", "persistence=off", "--on", "local", code=DAMAGED)
         self.assertIn("play it with --on sim", err)
 
-    def test_all_notice_a_dead_node_within_a_minute(self):
+    def test_all_notice_a_dead_node_within_half_a_minute(self):
         self.lab("run", "detection", "--set", "loss=0", "--seeds", "1..30")
         for run in self.lines("seeds.jsonl"):
             self.assertLess(0, run["first_detection_ms"])
             self.assertLess(run["first_detection_ms"], run["detection_ms"])
-            self.assertLess(run["detection_ms"], 60000)
+            self.assertLess(run["detection_ms"], 30000)
             self.assertEqual(run["false_alarms"], 0)
+
+    def test_the_seed_draws_a_moment(self):
+        ends = set()
+        for seed in "1", "2", "3", "1":
+            self.play("nodes 1\nat 5s publish n1\nat any +20s\nkill n1\n", "--seed", seed)
+            ends |= {line["time_ms"] for line in self.lines("events.jsonl") if line.get("text") == "kill n1"}
+        self.assertEqual(len(ends), 3)
+        self.assertTrue(5000 <= min(ends) and max(ends) <= 25000, ends)
 
     def test_false_alarms_come_of_loss_and_not_of_a_partition(self):
         self.assertGreater(self.medians("detection", "loss", ["0", "40"], "false_alarms")[1], 0)

@@ -135,6 +135,7 @@ static void settle_times(struct script *script)
             is_known = true;
         } else if (statement->is_at) {
             now_ms += statement->at_ms;
+            is_known = is_known && !statement->is_time_drawn;
         }
         if (is_known && now_ms > 0) {
             statement->is_at = true;

@@ -383,6 +383,8 @@ static uint64_t wait_for(struct play *play, const struct statement *statement)
 {
     uint64_t at_ms = statement->at_ms + (statement->is_relative ? play_now(play) : 0);
 
+    if (statement->is_time_drawn)
+        at_ms -= splitmix_between(&play->lots[statement->kind], 0, statement->at_ms);
     wait_until(play, at_ms);
     if (!statement->is_relative)
         play_end_faults(play, at_ms);

@@ -96,8 +96,8 @@ static bool draws(const struct script_marks *marks)
 bool script_is_random(const struct script *script)
 {
     for (size_t i = 0; i < script->count; i++)
-        if (script->statements[i].is_random || draws(&script->statements[i].key_marks) ||
-            draws(&script->statements[i].text_marks))
+        if (script->statements[i].is_random || script->statements[i].is_time_drawn ||
+            draws(&script->statements[i].key_marks) || draws(&script->statements[i].text_marks))
             return true;
     return false;
 }
@@ -106,7 +106,10 @@ static void read_when(struct reader *reader, struct statement *statement)
 {
     if (reader_take_word(reader, "at")) {
         statement->is_at = true;
+        statement->is_time_drawn = reader_take_word(reader, "any");
         statement->is_relative = reader_take_plus(reader);
+        if (statement->is_time_drawn && !statement->is_relative)
+            reader_refuse(reader, reader_peek(reader), "the longest pause, such as +20s");
         statement->at_ms = reader_need_time(reader, "when", 0, SCRIPT_TIME_MAX);
     }
     if (reader_take_word(reader, "every")) {
@@ -167,6 +170,7 @@ static void read_line(struct reader *reader, struct statement *time)
     if (time->is_at) {
         statement.is_at = true;
         statement.is_relative = time->is_relative;
+        statement.is_time_drawn = time->is_time_drawn;
         statement.at_ms = time->at_ms;
         time->is_at = false;
     }
@@ -439,7 +443,8 @@ void script_print(const struct script *script, struct text *ret_text)
         if (statement->is_dropped)
             continue;
         if (statement->is_at) {
-            text_add(ret_text, statement->is_relative ? "at +" : "at ");
+            text_add(ret_text, statement->is_time_drawn ? "at any " : "at ");
+            text_add(ret_text, statement->is_relative ? "+" : "");
             text_add(ret_text, units_write_seconds(statement->at_ms).text);
             text_add(ret_text, " ");
         }

@@ -288,6 +288,7 @@ struct statement {
      * statement before. Without is_at, it happens right after that one. */
     bool is_at;
     bool is_relative;
+    bool is_time_drawn; /* With is_relative: the seed chooses a pause of up to at_ms. */
     uint64_t at_ms;
     uint64_t every_ms; /* 0: it happens once. */
     uint64_t until_ms; /* End of a repetition or of a load. */

@@ -52,7 +52,7 @@ static bool ends_in_time(const struct check *check, const struct statement *stat
 static bool check_time(struct check *check, const struct statement *statement)
 {
     if (statement->is_at && statement->is_relative) {
-        check->earliest_ms += statement->at_ms;
+        check->earliest_ms += statement->is_time_drawn ? 0 : statement->at_ms;
         check->latest_ms += statement->at_ms;
     } else if (statement->is_at) {
         if (statement->at_ms < check->latest_ms)
