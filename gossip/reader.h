@@ -20,7 +20,8 @@ struct gossip_reader;
 
 /* Opens a reader. after is a cursor or a token, "now", or NULL for the first event ever written. It
  * skips what after covers, also events that arrive later. An author's events come again only if
- * after means others than this node's, or covers own events that it has lost. *ret_reader is the
+ * after means others than this node's, or covers own events that it has lost; those of former
+ * authors also if after is short (c2) and builds on events that this node lacks. *ret_reader is the
  * caller's to close. INVALID, FOREIGN (another cluster or a newer version), OBSERVER, IO, DAMAGED,
  * NOMEM. */
 int gossip_reader_open(struct gossip *gossip, const char *after, struct gossip_reader **ret_reader);
@@ -61,7 +62,8 @@ void gossip_reader_close(struct gossip_reader *reader);
 int gossip_token(struct gossip *gossip, char **ret_token);
 
 /* Whether this node has all events of a token or cursor: 1 or 0, as `gossip wait clock` judges it.
- * To read your own write at another node, ask after each gossip_run(). INVALID, FOREIGN, NOMEM. */
+ * To read your own write at another node, ask after each gossip_run(). NOT_FOUND (a short token
+ * builds on an event that is cut: take a new one), INVALID, FOREIGN, IO, DAMAGED, NOMEM. */
 int gossip_has(struct gossip *gossip, const char *token);
 
 #ifdef __cplusplus

@@ -7,7 +7,7 @@
 #include "cmd/base/units.h"
 #include "gossip/library/host.h"
 
-enum { UNHEARD_PERIODS = 10, WARNINGS_SHOWN = 5 };
+enum { UNHEARD_PERIODS = 10, WARNINGS_SHOWN = 5, AUTHORS_WARNED = 8000 };
 
 bool health_of(const struct subject *subject, size_t index, struct gossip_health *ret_health)
 {
@@ -77,8 +77,16 @@ const char *health_explain(const struct subject *subject, size_t index,
 size_t health_add_warnings(const struct subject *subject, size_t label_width, struct text *ret_text)
 {
     size_t of_keys = revocations_add_warnings(subject, label_width, ret_text);
+    size_t authors = gossip_clock(subject->gossip)->count;
     size_t count = 0;
 
+    if (authors >= AUTHORS_WARNED) {
+        colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
+        text_print(ret_text,
+                   "the cluster has had %zu authors, and each makes joining slower; prune with "
+                   "--keep, and replace nodes less often\n",
+                   authors);
+    }
     if (host_outruns_budget(subject->gossip)) {
         colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
         text_add(
@@ -108,5 +116,5 @@ size_t health_add_warnings(const struct subject *subject, size_t label_width, st
         text_print(ret_text, "and %zu more; `gossip peers --json` has the progress of each\n",
                    count - WARNINGS_SHOWN);
     }
-    return of_keys + count + host_outruns_budget(subject->gossip);
+    return of_keys + count + (authors >= AUTHORS_WARNED) + host_outruns_budget(subject->gossip);
 }

@@ -52,6 +52,7 @@ static void put_clock(struct text *text, const char *field, const struct names *
                       const struct gossip_vclock *clock)
 {
     struct entry *entries = malloc((clock->count ? clock->count : 1) * sizeof(*entries));
+    size_t count = 0;
 
     if (!entries) {
         text->failed = true;
@@ -59,9 +60,10 @@ static void put_clock(struct text *text, const char *field, const struct names *
     }
     json_open(text, field);
     for (size_t i = 0; i < clock->count; i++)
-        entries[i] = (struct entry){names_rank(names, clock->authors[i]), i};
-    qsort(entries, clock->count, sizeof(*entries), compare_entries);
-    for (size_t i = 0; i < clock->count; i++)
+        if (!names_is_folded(names, clock->authors[i]))
+            entries[count++] = (struct entry){names_rank(names, clock->authors[i]), i};
+    qsort(entries, count, sizeof(*entries), compare_entries);
+    for (size_t i = 0; i < count; i++)
         json_put_number(text, names_get(names, clock->authors[entries[i].index]),
                         clock->counters[entries[i].index]);
     free(entries);
@@ -279,7 +281,7 @@ static void put_floor(struct text *text, const char *field, const struct subject
     json_put_number(text, "events", floor.events);
     json_open(text, "clock");
     for (uint32_t i = 0; subject_author(subject, i, &author); i++)
-        if (author.floor > 0)
+        if (author.floor > 0 && !names_is_folded(subject->names, i))
             json_put_number(text, author.name, author.floor);
     json_close(text);
     json_put_number(text, "kept", floor.kept);
@@ -343,12 +345,12 @@ static void put_authors(struct text *text, const struct subject *subject)
 
     json_open_list(text, "epochs");
     for (uint32_t i = 0; subject_author(subject, i, &author); i++)
-        if (author.is_own)
+        if (author.is_own && !names_is_folded(subject->names, i))
             json_put_row(text, NULL, epoch_fields, &author);
     json_close_list(text);
     json_open_list(text, "cuts");
     for (uint32_t i = 0; subject_author(subject, i, &author); i++)
-        if (author.cut != 0)
+        if (author.cut != 0 && (author.contested > 0 || !names_is_folded(subject->names, i)))
             json_put_row(text, NULL, cut_fields, &author);
     json_close_list(text);
 }

@@ -7,6 +7,7 @@
 
 #include "gossip/clocks/author_name.h"
 #include "gossip/base/hex.h"
+#include "gossip/library/host.h"
 
 enum {
     /* Epoch and id in hex. Somebody can copy another author's epoch, but then the ids differ. */
@@ -31,6 +32,7 @@ struct name {
 
 struct names {
     size_t count;
+    bool *is_folded;       /* By author number; NULL: none is. */
     struct name entries[]; /* By author number. */
 };
 
@@ -116,6 +118,7 @@ int names_create(const struct gossip_author *authors, size_t count, names_first 
         return GOSSIP_ERR_NOMEM;
     }
     names->count = count;
+    names->is_folded = NULL;
     for (size_t i = 0; i < count; i++) {
         struct name *name = &names->entries[i];
         char *digits = name->digits;
@@ -150,7 +153,31 @@ int names_create(const struct gossip_author *authors, size_t count, names_first 
 
 void names_destroy(struct names *names)
 {
+    if (names)
+        free(names->is_folded);
     free(names);
+}
+
+int names_fold(struct names *names, const struct gossip *gossip, enum folding folding)
+{
+    size_t shown = folding == FOLD_ALL ? 0 : FORMER_SHOWN_MAX;
+    size_t count = 0;
+
+    free(names->is_folded);
+    names->is_folded = NULL;
+    if (folding == FOLD_NONE || names->count <= shown)
+        return GOSSIP_OK;
+    names->is_folded = host_former_authors(gossip);
+    if (!names->is_folded)
+        return GOSSIP_ERR_NOMEM;
+    for (size_t i = 0; i < names->count; i++)
+        count += names->is_folded[i] && gossip_vclock_get(gossip_clock(gossip), (uint32_t)i) > 0;
+    return count > shown || shown == 0 ? GOSSIP_OK : names_fold(names, gossip, FOLD_NONE);
+}
+
+bool names_is_folded(const struct names *names, uint32_t author)
+{
+    return names->is_folded && author < names->count && names->is_folded[author];
 }
 
 static bool is_first_epoch(void *context, uint32_t author)
@@ -405,10 +432,12 @@ int names_refresh(struct names_cache *cache, const struct gossip *gossip)
 {
     size_t authors = gossip_author_count(gossip);
     size_t records = gossip_signed_count(gossip);
+    uint64_t revision = host_names_revision(gossip);
     struct names *names;
     int error;
 
-    if (cache->names && cache->authors == authors && cache->records == records)
+    if (cache->names && cache->authors == authors && cache->records == records &&
+        cache->revision == revision)
         return GOSSIP_OK;
     error = names_of(gossip, &names);
     if (error < 0)
@@ -416,6 +445,7 @@ int names_refresh(struct names_cache *cache, const struct gossip *gossip)
     if (cache->shows_all)
         names_show_all(names);
     names_destroy(cache->names);
-    *cache = (struct names_cache){names, cache->shows_all, authors, records};
-    return GOSSIP_OK;
+    *cache =
+        (struct names_cache){names, cache->shows_all, authors, records, revision, cache->folding};
+    return names_fold(names, gossip, cache->folding);
 }

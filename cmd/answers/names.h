@@ -38,12 +38,23 @@ int names_of(const struct gossip *gossip, struct names **ret_names);
  * names stay the same when other authors become known. */
 void names_show_all(struct names *names);
 
+/* Which former authors and members an answer leaves out: text for people does if there are more
+ * than FORMER_SHOWN_MAX. */
+enum folding { FOLD_NONE, FOLD_MANY, FOLD_ALL };
+enum { FORMER_SHOWN_MAX = 16 };
+
+/* Notes who is left out from now on. names must be up to date. NOMEM. */
+int names_fold(struct names *names, const struct gossip *gossip, enum folding folding);
+bool names_is_folded(const struct names *names, uint32_t author);
+
 /* Names that follow a node. All zero at first; the owner destroys names. */
 struct names_cache {
     struct names *names;
     bool shows_all;
     size_t authors; /* A new author or certificate can change them. */
     size_t records;
+    uint64_t revision;
+    enum folding folding;
 };
 
 /* Makes them anew if they are out of date. NOMEM. */

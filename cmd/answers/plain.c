@@ -22,17 +22,36 @@ enum {
     KEY_DIGITS = 8,
 };
 
+void plain_former(size_t count, const char *noun, struct text *ret_text)
+{
+    if (count < 1000)
+        text_print(ret_text, "and %zu", count);
+    else
+        text_print(ret_text, "and %zu,%03zu", count / 1000, count % 1000);
+    text_print(ret_text, " former %s%s", noun, count == 1 ? "" : "s");
+}
+
 void plain_clock(const struct names *names, const struct gossip_vclock *clock,
                  struct text *ret_text)
 {
-    char *text;
+    struct gossip_vclock shown = {0};
+    char *text = NULL;
+    int error = GOSSIP_OK;
 
+    for (size_t i = 0; i < clock->count && error >= 0; i++)
+        if (!names_is_folded(names, clock->authors[i]))
+            error = gossip_vclock_set(&shown, clock->authors[i], clock->counters[i]);
     /* gossip_vclock_to_text() only reads the names. */
-    if (gossip_vclock_to_text(clock, names_write, (void *)(uintptr_t)names, &text) < 0) {
+    if (error < 0 ||
+        gossip_vclock_to_text(&shown, names_write, (void *)(uintptr_t)names, &text) < 0)
         ret_text->failed = true;
-        return;
+    else
+        text_add(ret_text, text);
+    if (shown.count < clock->count) {
+        text_add(ret_text, " ");
+        plain_former(clock->count - shown.count, "author", ret_text);
     }
-    text_add(ret_text, text);
+    gossip_vclock_clear(&shown);
     free(text);
 }
 
@@ -308,7 +327,7 @@ int plain_peers(const struct subject *subject, struct text *ret_text)
     struct widths widths = {strlen("NAME"), strlen("unknown")};
     struct gossip_member member;
     struct gossip_peer peer;
-    size_t former = count - (size_t)subject_count_peers(subject).known;
+    size_t former = subject_count_folded(subject, FORMER_SHOWN);
     int error = GOSSIP_OK;
 
     if (count == 0) {
@@ -317,10 +336,8 @@ int plain_peers(const struct subject *subject, struct text *ret_text)
         add_strangers(subject, ret_text);
         return GOSSIP_OK;
     }
-    if (former <= FORMER_SHOWN)
-        former = 0;
     for (size_t i = 0; gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
-        if (former > 0 && subject_is_former(subject, i, &peer))
+        if (former > 0 && host_is_former(subject->gossip, i))
             continue;
         if (strlen(peer_name(subject, &peer)) > widths.name)
             widths.name = strlen(peer_name(subject, &peer));
@@ -330,10 +347,12 @@ int plain_peers(const struct subject *subject, struct text *ret_text)
     add_row(headings, widths, subject->colour, ret_text);
     for (size_t i = 0; i < count && error >= 0; i++)
         if (gossip_peer(subject->gossip, i, &peer) == GOSSIP_OK &&
-            (former == 0 || !subject_is_former(subject, i, &peer)))
+            (former == 0 || !host_is_former(subject->gossip, i)))
             error = add_peer(subject, i, widths, ret_text);
     if (former > 0)
-        text_print(ret_text, "and %zu that are out or have left; --json lists them\n", former);
+        text_print(ret_text,
+                   "and %zu that are out or have left, or are expired; --former lists them\n",
+                   former);
     health_add_warnings(subject, strlen("warning  "), ret_text);
     add_joins(subject, ret_text);
     add_strangers(subject, ret_text);
@@ -422,29 +441,47 @@ void plain_evicted(const struct subject *subject, const uint8_t key[GOSSIP_KEY_S
     char name[GOSSIP_NAME_MAX + 1];
     struct gossip_author author;
     size_t index = 0;
+    size_t count = 0;
 
     text_print(ret_text, "%s is out of the cluster", members_name(subject, key));
     for (uint32_t i = 0; subject_author(subject, i, &author); i++) {
-        if (author.cut == 0 || memcmp(author.key, key, GOSSIP_KEY_SIZE) != 0)
+        if (author.cut == 0 || memcmp(author.key, key, GOSSIP_KEY_SIZE) != 0 ||
+            count++ >= FORMER_SHOWN_MAX)
             continue;
         text_print(ret_text, "%s%s:%" PRIu64, separator, author.name, author.cut);
         separator = ", ";
     }
+    if (count > FORMER_SHOWN_MAX)
+        text_print(ret_text, " and the ends of %zu more epochs", count - FORMER_SHOWN_MAX);
     text_add(ret_text, *separator == ',' ? " on\n" : "\n");
     while (members_next_admitted(subject, key, &index, name))
         text_print(ret_text,
                    "%s, which it had admitted, stays; evict it too if you do not trust it\n", name);
 }
 
+static void add_folded(const struct subject *subject, const char *label, size_t count,
+                       struct text *ret_text)
+{
+    if (count == 0)
+        return;
+    colour_add_label(ret_text, subject->colour, label);
+    text_print(ret_text, "%zu of the former authors; --former lists them\n", count);
+}
+
 /* Adds a line for each author that is cut; usually there is none. */
 static void add_cuts(const struct subject *subject, struct text *ret_text)
 {
     const char *label = "cuts";
+    size_t folded = 0;
     struct gossip_author author;
 
     for (uint32_t i = 0; subject_author(subject, i, &author); i++) {
         if (author.cut == 0)
             continue;
+        if (author.contested == 0 && names_is_folded(subject->names, i)) {
+            folded++;
+            continue;
+        }
         colour_add_label(ret_text, subject->colour, label);
         text_print(ret_text, "%s: nothing counts from %" PRIu64 " on, by %s; ", author.name,
                    author.cut, author.is_forked ? "a fork" : "an eviction");
@@ -452,23 +489,30 @@ static void add_cuts(const struct subject *subject, struct text *ret_text)
         text_add(ret_text, " of its events here are contested\n");
         label = "";
     }
+    add_folded(subject, label, folded, ret_text);
 }
 
 /* Adds the earlier epochs of this node's key. */
 static void add_epochs(const struct subject *subject, struct text *ret_text)
 {
     const char *label = "before";
+    size_t folded = 0;
     struct gossip_author author;
 
     for (uint32_t i = 0; subject_author(subject, i, &author); i++) {
         if (!author.is_own || author.is_self)
             continue;
+        if (names_is_folded(subject->names, i)) {
+            folded++;
+            continue;
+        }
         colour_add_label(ret_text, subject->colour, label);
         text_print(ret_text, "%s, epoch ", author.name);
         text_add_hex(ret_text, author.epoch, GOSSIP_EPOCH_SIZE);
         text_print(ret_text, ", %" PRIu64 " events\n", author.have);
         label = "";
     }
+    add_folded(subject, label, folded, ret_text);
 }
 
 static void add_peers(const struct subject *subject, struct text *ret_text)

@@ -21,6 +21,10 @@ void plain_columns(const struct subject *subject, struct plain_columns *ret_colu
 
 void plain_event(const struct names *names, const struct gossip_event *event, const char *key,
                  const struct plain_columns *columns, struct text *ret_text);
+
+/* Adds "and 9,980 former authors", for the noun "author". */
+void plain_former(size_t count, const char *noun, struct text *ret_text);
+
 void plain_clock(const struct names *names, const struct gossip_vclock *clock,
                  struct text *ret_text);
 void plain_relation(const struct subject *subject, const struct shown_relation *relation,

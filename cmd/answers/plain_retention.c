@@ -4,10 +4,12 @@
 #include <string.h>
 
 #include "cmd/answers/members.h"
+#include "cmd/answers/plain.h"
 #include "cmd/args/amount.h"
 #include "cmd/args/rights.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/units.h"
+#include "gossip/library/host.h"
 
 enum { KEY_BYTES = 8, HOLDERS_MAX = 5, STATE_WIDTH = 9, RIGHTS_WIDTH = 14, EXPIRY_WIDTH = 11 };
 
@@ -18,6 +20,7 @@ static void add_events(struct text *text, uint64_t count)
 
 void plain_members(const struct subject *subject, struct text *ret_text)
 {
+    size_t folded = subject_count_folded(subject, FORMER_SHOWN_MAX);
     size_t width = strlen("NAME");
     struct gossip_member member;
 
@@ -32,8 +35,11 @@ void plain_members(const struct subject *subject, struct text *ret_text)
     colour_add(ret_text, subject->colour, COLOUR_HEADING, "ISSUER", 0);
     text_add(ret_text, "\n");
     for (size_t i = 0; subject_member(subject, i, &member); i++) {
-        const char *issuer = member.issuer ? members_name(subject, member.issuer) : "(cluster)";
+        const char *issuer;
 
+        if (folded > 0 && host_is_former(subject->gossip, i))
+            continue;
+        issuer = member.issuer ? members_name(subject, member.issuer) : "(cluster)";
         text_print(ret_text, "%-*s  ", (int)width, member.name);
         text_add_hex(ret_text, member.key, KEY_BYTES);
         text_add(ret_text, "  ");
@@ -51,6 +57,10 @@ void plain_members(const struct subject *subject, struct text *ret_text)
         else if (member.is_absent && subject->transport)
             text_add(ret_text, " (absent: no events are kept for it)");
         text_add(ret_text, "\n");
+    }
+    if (folded > 0) {
+        plain_former(folded, "member", ret_text);
+        text_add(ret_text, "; --former lists them\n");
     }
 }
 

@@ -105,6 +105,15 @@ enum reach subject_reach(const struct subject *subject, size_t index,
     return peer->state == GOSSIP_PEER_SILENT ? REACH_SILENT : REACH_UNREACHED;
 }
 
+size_t subject_count_folded(const struct subject *subject, size_t room)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; subject->folding != FOLD_NONE && i < gossip_peer_count(subject->gossip); i++)
+        count += host_is_former(subject->gossip, i);
+    return count > room || subject->folding == FOLD_ALL ? count : 0;
+}
+
 bool subject_is_former(const struct subject *subject, size_t index, const struct gossip_peer *peer)
 {
     return subject_is_out(subject, peer->key) || has_left(subject, index);
@@ -190,12 +199,11 @@ const char *subject_author_of(const struct subject *subject, const uint8_t key[G
     struct gossip_author author;
 
     /* A node writes in one epoch after the other, but they may become known here in any order. */
-    for (uint32_t i = 0; subject_author(subject, i, &author); i++) {
-        uint64_t hlc;
+    for (uint32_t i = host_next_late_epoch(subject->gossip, key, 0);
+         subject_author(subject, i, &author);
+         i = host_next_late_epoch(subject->gossip, key, i + 1)) {
+        uint64_t hlc = last_hlc(subject, i, &author);
 
-        if (memcmp(author.key, key, GOSSIP_KEY_SIZE) != 0)
-            continue;
-        hlc = last_hlc(subject, i, &author);
         if (name && hlc < newest)
             continue;
         name = author.name;

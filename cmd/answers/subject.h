@@ -46,6 +46,7 @@ struct subject {
     const struct shown_pruning *pruning; /* By --keep; or NULL. */
     uint64_t unheard_ms;                 /* --unheard-after; 0: none. */
     const struct key_count *keys;        /* NULL: they are not counted. */
+    enum folding folding;                /* Of members; names has that of authors. */
     bool colour;                         /* Use colours in text for people. */
 };
 
@@ -88,6 +89,9 @@ enum reach subject_reach(const struct subject *subject, size_t index,
 
 /* Whether the peer is out of the cluster, or has left it. */
 bool subject_is_former(const struct subject *subject, size_t index, const struct gossip_peer *peer);
+
+/* How many former members a list leaves out that has room for so many: all or none. */
+size_t subject_count_folded(const struct subject *subject, size_t room);
 
 /* The peers in numbers. Those that are out count only in out, and those that have left only in
  * by_reach. */

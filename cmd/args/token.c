@@ -32,7 +32,8 @@ static void explain_other_kind(const char *text, struct text *ret_explanation)
         length = 0;
     text_add(ret_explanation, "\"");
     text_add_escaped(ret_explanation, text, length < 40 ? length : 40, TEXT_ESCAPE_ASCII);
-    text_print(ret_explanation, "%s\" is no token, which begins with c1", length < 40 ? "" : "...");
+    text_print(ret_explanation, "%s\" is no token, which begins with c1 or c2",
+               length < 40 ? "" : "...");
 }
 
 int token_read(const uint8_t cluster[GOSSIP_KEY_SIZE], const char *text, struct token *ret_token,

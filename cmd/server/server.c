@@ -505,6 +505,7 @@ static void log_ready(struct gossip_server *server)
     log_add_address(server->log, FIELD_ADDRESS, &address);
     log_add_number(server->log, FIELD_BOOT, stats.boot);
     if (names_of(server->gossip, &names) == GOSSIP_OK) {
+        clock.failed = names_fold(names, server->gossip, FOLD_MANY) < 0;
         plain_clock(names, gossip_clock(server->gossip), &clock);
         if (!clock.failed)
             log_add(server->log, FIELD_CLOCK, clock.data);

@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { ASK_ARGUMENTS_MAX = 10, ASK_RETRY_MS = 10000, ASK_RETRY_MAX_MS = 3600000 };
+enum { ASK_ARGUMENTS_MAX = 12, ASK_RETRY_MS = 10000, ASK_RETRY_MAX_MS = 3600000 };
 
 struct ask {
     const char *method;
@@ -56,6 +56,11 @@ struct ask {
                 "code is 4, and it is written all the same"                                        \
     }
 #define ASK_TIMEOUT(type) OPTION_SECONDS(type, question.retry_ms, 0, ASK_RETRY_MAX_MS)
+
+/* The rows of --former and --short, but for how they are read. */
+#define ASK_FORMER                                                                                 \
+    .name = "former", .since = 4, .text = "list former authors and members, however many"
+#define ASK_SHORT .name = "short", .since = 4, .text = "leave them out, also in JSON"
 
 /* A node before 0.3.0 ignores arguments that it does not know. This refuses such a node before an
  * option is lost on it. */

@@ -1,9 +1,13 @@
 #include "cmd/args/command.h"
 
+#include "cmd/verbs/ask.h"
+
 static const struct command_option clock_options[] = {
     {.name = "token",
      .text =
          "as one word, for `gossip wait clock` and `gossip watch --after` at this node or another"},
+    {ASK_FORMER},
+    {ASK_SHORT},
     {.name = NULL},
 };
 
@@ -11,7 +15,7 @@ const struct command command_clock = {
     .name = "clock",
     .group = GROUP_EVENTS,
     .summary = "show the clock: how many events of each author are here",
-    .usage = "[--dir D] [--token] [--json]",
+    .usage = "[--dir D] [--token] [--former | --short] [--json]",
     .text =
         "Shows the number of the last event of each author that this node has. Works on a running\n"
         "and on a stopped node.\n",

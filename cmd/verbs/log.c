@@ -15,6 +15,7 @@ struct request {
     struct text since;
     struct text authors;
     enum export_format format;
+    bool is_short;
 };
 
 /* The request's arguments have the names of the options. */
@@ -69,6 +70,9 @@ static enum exit_code run_log(struct command_line *line)
 
     command_line_read(line, &request);
     export_check(line, request.format);
+    if (!line->ended && request.is_short && request.format != EXPORT_NONE)
+        command_line_refuse(line, "an export needs whole clocks: leave out --short");
+    ask_add(&request.ask, "short", request.is_short ? "1" : NULL);
     if (command_line_check(line, 0, 0)) {
         if (request.authors.size > 0)
             ask_add(&request.ask, "author", request.authors.data);
@@ -139,6 +143,8 @@ static const struct command_option log_options[] = {
     {.name = "contested",
      .read = pass_on,
      .text = "instead, events that no longer count: their author has forked or was evicted"},
+    {ASK_FORMER, .read = pass_on},
+    {ASK_SHORT, OPTION_FLAG(struct request, is_short)},
     {.name = "svg",
      OPTION_BY(export_read_option, struct request, format),
      .since = 2,
@@ -169,7 +175,7 @@ const struct command command_log = {
     .usage =
         "[--dir D] [--since TIME] [--author A]... [--before EVENT] [--after EVENT]\n"
         "           [--concurrent-with EVENT] [--key PREFIX] [--limit N] [--all] [--contested]\n"
-        "           [--json | --svg | --shiviz | --dot | --perfetto | --csv]",
+        "           [--former | --short] [--json | --svg | --shiviz | --dot | --perfetto | --csv]",
     .text =
         "Shows all events, each after everything that could have caused it. Nodes with the same\n"
         "events show the same order. Events must fit all options. Works on a running and on a\n"

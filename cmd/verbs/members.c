@@ -1,18 +1,22 @@
 #include "cmd/args/command.h"
 
 #include "cmd/answers/fields.h"
+#include "cmd/verbs/ask.h"
+
+static const struct command_option members_options[] = {{ASK_FORMER}, {ASK_SHORT}, {.name = NULL}};
 
 const struct command command_members = {
     .name = "members",
     .group = GROUP_STATE,
     .summary = "show who takes part, and with which rights",
-    .usage = "[--dir D] [--json]",
+    .usage = "[--dir D] [--former | --short] [--json]",
     .text = "Shows every member that this node knows, and the node itself: active, left,\n"
             "removed or evicted; its rights, after which silence it expires, and who has\n"
             "admitted it. Works on a running and on a stopped node.\n",
     .notes = "In JSON a removed member has the state evicted, and removed is true.\n",
     .json = "one object a line",
     .fields = member_fields,
+    .options = members_options,
     .examples = "  gossip members --dir n1\n"
                 "  gossip members --dir n1 --json | jq -r 'select(.absent).name'\n",
     .request = {"GET", "/v1/members", .files = true},

@@ -21,6 +21,6 @@ enum exit_code request_run(struct command_line *line)
     if (request->sends_cluster_key)
         return ask_with_cluster_key(&question, line->directory, line->values[0]);
     for (size_t i = 0; options && options[i].name; i++)
-        ask_add(&question, options[i].name, line->given >> i & 1 ? "1" : "0");
+        ask_add(&question, options[i].name, line->given >> i & 1 ? "1" : NULL);
     return ask(&question, line->directory);
 }

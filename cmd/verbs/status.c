@@ -26,13 +26,18 @@ static enum exit_code complain_of_problems(const char *directory)
 
 static enum exit_code run_status(struct command_line *line)
 {
+    enum { EXIT_CODE = 1, FORMER = 2, SHORT = 4 }; /* The rows, as bits. */
+    struct ask question = {.method = "GET", .path = "/v1/status"};
     enum exit_code code;
 
     if (!command_line_read(line, NULL) || !command_line_check(line, 0, 0))
         return line->code;
-    code = ask(&(struct ask){.method = "GET", .path = "/v1/status", .plain = !line->json},
-               line->directory);
-    return code == EXIT_OK && line->given != 0 ? complain_of_problems(line->directory) : code;
+    question.plain = !line->json;
+    ask_add(&question, "former", line->given & FORMER ? "1" : NULL);
+    ask_add(&question, "short", line->given & SHORT ? "1" : NULL);
+    code = ask(&question, line->directory);
+    return code == EXIT_OK && (line->given & EXIT_CODE) ? complain_of_problems(line->directory)
+                                                        : code;
 }
 
 static const struct command_option status_options[] = {
@@ -40,6 +45,8 @@ static const struct command_option status_options[] = {
      .text = "exit with 1 if something is wrong, and name it on standard error: read-only, "
              "waiting, set-back, evicted, alone, held, poisonous, stamps-ahead, left, gap, "
              "no-values, stuck, unheard, too-old or revoked-key"},
+    {ASK_FORMER},
+    {ASK_SHORT},
     {.name = NULL},
 };
 
@@ -47,7 +54,7 @@ const struct command command_status = {
     .name = "status",
     .group = GROUP_STATE,
     .summary = "show the node itself: identity, clock, problems, counters",
-    .usage = "[--dir D] [--exit-code] [--json]",
+    .usage = "[--dir D] [--exit-code] [--former | --short] [--json]",
     .options = status_options,
     .text =
         "Shows who the node is, its clock, whether it can write, which events wait for others,\n"

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "cmd/verbs/ask.h"
 #include "cmd/verbs/keyed.h"
 #include "cmd/verbs/watch_follow.h"
 
@@ -85,6 +86,8 @@ static const struct command_option watch_options[] = {
      OPTION_FLAG(struct watch, all),
      .since = 2,
      .text = "also events that nobody published, as `log --all`"},
+    {ASK_FORMER, OPTION_FLAG(struct watch, shows_former)},
+    {ASK_SHORT, OPTION_FLAG(struct watch, is_short)},
     {.name = "strict",
      OPTION_FLAG(struct watch, is_strict),
      .since = 3,
@@ -112,6 +115,7 @@ const struct command command_watch = {
     .summary = "show events as they are delivered",
     .usage = "[--dir D] [--after WHERE] [--count N] [--cursor FILE [--confirm]]\n"
              "                    [--key PREFIX] [--all] [--strict] [--reconnect] [--json]\n"
+             "                    [--former | --short]\n"
              "                    [[--pause TIME] [--tries N] -- COMMAND [ARGUMENT]...]",
     .text =
         "Shows events in the order in which this node delivered them, from the first one that it\n"

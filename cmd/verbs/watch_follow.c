@@ -487,6 +487,8 @@ static void follow(struct watch *watch)
     client_add_argument(&target, "cursors", "1");
     if (watch->all)
         client_add_argument(&target, "all", "1");
+    if (watch->shows_former || watch->is_short)
+        client_add_argument(&target, watch->shows_former ? "former" : "short", "1");
     if (watch->is_strict)
         client_add_argument(&target, "strict", "1");
     if (watch->key)

@@ -20,6 +20,8 @@ struct watch {
     uint64_t left;     /* Events still to show; 0: done. */
     bool json;
     bool all;
+    bool shows_former;
+    bool is_short;
     bool reconnects;
     bool is_strict;
     struct watch_command command;

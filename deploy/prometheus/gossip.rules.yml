@@ -144,7 +144,13 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          description: This node writes more than its peers take. Write less, or raise --budget at all nodes.
+          description: This node writes more events or epochs than its peers take. Write or restart less, or raise --budget at all nodes.
+      - alert: GossipManyAuthors
+        expr: gossip_clock_authors >= 8000
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          description: Each author that the cluster has had makes joining slower. Prune with --keep, and replace nodes less often.
       - alert: GossipConflicts
         expr: gossip_conflicts > 0
         for: 1d

@@ -9,6 +9,7 @@
 
 enum {
     VERSION = '1',
+    VERSION_SHORT = '2',
     PREFIX_SIZE = 2, /* The kind and the version. */
     CLUSTER_SIZE = 4,
     CHECK_SIZE = 4,
@@ -16,7 +17,7 @@ enum {
 };
 
 /* CRC-32 (ISO 3309), half a byte at a time. Finds typing errors. */
-static uint32_t check_of(const uint8_t *data, size_t size)
+static uint32_t check_of(char version, const uint8_t *data, size_t size)
 {
     static const uint32_t table[16] = {
         0x00000000, 0x1db71064, 0x3b6e20c8, 0x26d930ac, 0x76dc4190, 0x6b6b51f4,
@@ -30,7 +31,7 @@ static uint32_t check_of(const uint8_t *data, size_t size)
         check = check >> 4 ^ table[check & 15];
         check = check >> 4 ^ table[check & 15];
     }
-    return ~check;
+    return version == VERSION ? ~check : check; /* So a mistyped version is found too. */
 }
 
 static int compare_entries(const void *a, const void *b)
@@ -67,6 +68,21 @@ size_t token_room(size_t count)
     return text_room(count) + bytes_room(count);
 }
 
+static void write_entry(struct writer *writer, const struct token_entry *entry)
+{
+    write_bytes(writer, entry->id, TOKEN_ID_SIZE);
+    write_bytes(writer, entry->head, TOKEN_HEAD_SIZE);
+    write_varint(writer, entry->seq);
+}
+
+static void write_text(struct writer *writer, enum token_kind kind, char version, char *ret_text)
+{
+    write_fixed(writer, check_of(version, writer->data, writer->size), CHECK_SIZE);
+    ret_text[0] = (char)kind;
+    ret_text[1] = version;
+    base64_write(writer->data, writer->size, BASE64_URL, ret_text + PREFIX_SIZE);
+}
+
 void token_encode_into(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE],
                        struct token_entry *entries, size_t count, char *ret_text)
 {
@@ -80,14 +96,27 @@ void token_encode_into(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SI
         if (kind == TOKEN_CURSOR &&
             (repeats_id(entries, count, i) || repeats_id(entries, count, i + 1)))
             continue;
-        write_bytes(&writer, entries[i].id, TOKEN_ID_SIZE);
-        write_bytes(&writer, entries[i].head, TOKEN_HEAD_SIZE);
-        write_varint(&writer, entries[i].seq);
+        write_entry(&writer, &entries[i]);
     }
-    write_fixed(&writer, check_of(writer.data, writer.size), CHECK_SIZE);
-    ret_text[0] = (char)kind;
-    ret_text[1] = VERSION;
-    base64_write(writer.data, writer.size, BASE64_URL, ret_text + PREFIX_SIZE);
+    write_text(&writer, kind, VERSION, ret_text);
+}
+
+char *token_encode_short(const uint8_t cluster[GOSSIP_KEY_SIZE], const struct token *token)
+{
+    size_t room = token->count + 2; /* The hash and the base take less than two entries. */
+    char *text = malloc(token_room(room));
+    struct writer writer = {.capacity = bytes_room(room)};
+
+    if (text == NULL)
+        return NULL;
+    writer.data = (uint8_t *)text + text_room(room);
+    write_bytes(&writer, cluster, CLUSTER_SIZE);
+    write_bytes(&writer, token->hash, TOKEN_HASH_SIZE);
+    write_bytes(&writer, token->base.id, TOKEN_ID_SIZE);
+    for (size_t i = 0; i < token->count; i++)
+        write_entry(&writer, &token->entries[i]);
+    write_text(&writer, TOKEN_CURSOR, VERSION_SHORT, text);
+    return text;
 }
 
 char *token_encode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE],
@@ -101,7 +130,8 @@ char *token_encode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE],
 }
 
 /* Reads the entries between the cluster and the checksum. */
-static bool read_entries(enum token_kind kind, struct reader *reader, struct token *token)
+static bool read_entries(enum token_kind kind, uint64_t seq_least, struct reader *reader,
+                         struct token *token)
 {
     while (reader->offset < reader->size) {
         size_t i = token->count++;
@@ -110,7 +140,7 @@ static bool read_entries(enum token_kind kind, struct reader *reader, struct tok
         const uint8_t *head = read_bytes(reader, TOKEN_HEAD_SIZE);
 
         entry->seq = read_varint(reader);
-        if (reader->failed || entry->seq == 0 || entry->seq > GOSSIP_COUNTER_MAX)
+        if (reader->failed || entry->seq < seq_least || entry->seq > GOSSIP_COUNTER_MAX)
             return false;
         memcpy(entry->id, id, TOKEN_ID_SIZE);
         memcpy(entry->head, head, TOKEN_HEAD_SIZE);
@@ -121,23 +151,52 @@ static bool read_entries(enum token_kind kind, struct reader *reader, struct tok
     return true;
 }
 
+static int unseen_last(const void *a, const void *b)
+{
+    int order =
+        (((const struct token_entry *)a)->seq == 0) - (((const struct token_entry *)b)->seq == 0);
+
+    return order != 0 ? order : compare_entries(a, b);
+}
+
+static bool read_short(struct reader *reader, struct token *token)
+{
+    const uint8_t *hash = read_bytes(reader, TOKEN_HASH_SIZE);
+    const uint8_t *id = read_bytes(reader, TOKEN_ID_SIZE);
+
+    if (reader->failed || !read_entries(TOKEN_CURSOR, 0, reader, token))
+        return false;
+    memcpy(token->hash, hash, TOKEN_HASH_SIZE);
+    qsort(token->entries, token->count, sizeof(*token->entries), unseen_last);
+    for (size_t i = 0; i < token->count; i++) {
+        token->unseen_count += token->entries[i].seq == 0;
+        if (memcmp(token->entries[i].id, id, TOKEN_ID_SIZE) == 0)
+            token->base = token->entries[i];
+    }
+    token->count -= token->unseen_count;
+    return token->base.seq != 0;
+}
+
 /* room has length bytes, and token has room for all entries that text can hold. */
 static enum token_fault read_text(enum token_kind kind, const uint8_t *cluster, const char *text,
                                   size_t length, uint8_t *room, struct token *token)
 {
+    struct reader reader;
     size_t size;
 
     if (length < PREFIX_SIZE || text[0] != (char)kind || text[1] < '1' || text[1] > '9')
         return TOKEN_OTHER_KIND;
-    if (text[1] != VERSION)
+    if (text[1] > (kind == TOKEN_CURSOR ? VERSION_SHORT : VERSION))
         return TOKEN_NEWER;
     if (!base64_read(text + PREFIX_SIZE, length - PREFIX_SIZE, BASE64_URL, room, length, &size) ||
         size < CLUSTER_SIZE + CHECK_SIZE ||
-        get_fixed(room + size - CHECK_SIZE, CHECK_SIZE) != check_of(room, size - CHECK_SIZE))
+        get_fixed(room + size - CHECK_SIZE, CHECK_SIZE) !=
+            check_of(text[1], room, size - CHECK_SIZE))
         return TOKEN_ALTERED;
     if (memcmp(room, cluster, CLUSTER_SIZE) != 0)
         return TOKEN_OTHER_CLUSTER;
-    if (!read_entries(kind, &(struct reader){room, size - CHECK_SIZE, CLUSTER_SIZE, false}, token))
+    reader = (struct reader){room, size - CHECK_SIZE, CLUSTER_SIZE, false};
+    if (text[1] == VERSION ? !read_entries(kind, 1, &reader, token) : !read_short(&reader, token))
         return TOKEN_MALFORMED;
     return TOKEN_SOUND;
 }

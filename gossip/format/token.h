@@ -7,7 +7,7 @@
 
 #include "gossip/gossip.h"
 
-enum { TOKEN_ID_SIZE = 8, TOKEN_HEAD_SIZE = 4 };
+enum { TOKEN_ID_SIZE = 8, TOKEN_HEAD_SIZE = 4, TOKEN_HASH_SIZE = 16 };
 
 /* The first letter of a token. */
 enum token_kind {
@@ -25,6 +25,12 @@ struct token_entry {
 struct token {
     struct token_entry *entries; /* Sorted by id and seq. A cursor has each id once. */
     size_t count;
+
+    /* A short cursor also covers the context of its base, for authors that it does not list: see
+     * short_token.h. Code that looks only at entries takes too little as seen, never too much. */
+    struct token_entry base;       /* One of entries; seq 0: the token is not short. */
+    uint8_t hash[TOKEN_HASH_SIZE]; /* Of the text of its long form. */
+    size_t unseen_count; /* Entries behind count, sorted: authors of which it covers nothing. */
 };
 
 /* Why a text was refused. */
@@ -46,6 +52,10 @@ char *token_encode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE],
 size_t token_room(size_t count);
 void token_encode_into(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE],
                        struct token_entry *entries, size_t count, char *ret_text);
+
+/* Returns the text of a short cursor, the caller's to free; NULL without memory. Its entries are
+ * sorted, and those with seq 0 stand among them. */
+char *token_encode_short(const uint8_t cluster[GOSSIP_KEY_SIZE], const struct token *token);
 
 /* Reads a token, also one with blanks or line ends around it. The caller clears *ret_token. INVALID
  * (damaged, or not a token), FOREIGN (another cluster or a newer version), NOMEM. *ret_fault,

@@ -33,6 +33,7 @@ static void note(struct gossip_node *node, const uint8_t *key, bool has_left)
         node->has_left = has_left;
     if (peer != NO_PEER && has_left)
         targets_hand_over(&node->peers, peer);
+    node->lasting.departures++;
     targets_stir(&node->peers);
 }
 

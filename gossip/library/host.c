@@ -1,9 +1,12 @@
 #include "gossip/library/host.h"
 
+#include <string.h>
+
 #include "gossip/history/departure.h"
 #include "gossip/library/expiry.h"
 #include "gossip/library/reading.h"
 #include "gossip/members/cuts.h"
+#include "gossip/members/former.h"
 #include "gossip/members/members.h"
 #include "gossip/members/revocations.h"
 #include "gossip/sync/readiness.h"
@@ -183,4 +186,43 @@ uint64_t host_first_unread(const struct gossip *gossip)
     uint64_t first = readers_first_needed(gossip);
 
     return gossip->has_popped && gossip->after < first ? gossip->after + 1 : first;
+}
+
+bool host_is_former(const struct gossip *gossip, size_t index)
+{
+    return index < gossip->node->peers.count &&
+           former_is_member(gossip->node, gossip->node->peers.items[index]);
+}
+
+bool *host_former_authors(const struct gossip *gossip)
+{
+    return former_find(gossip->node);
+}
+
+uint32_t host_next_late_epoch(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+                              uint32_t number)
+{
+    /* A later epoch names more authors, but for those that a restore has made it forget. */
+    enum { FORGOTTEN_MAX = 64 };
+    const struct authors *authors = &gossip->node->authors;
+    uint32_t found = UINT32_MAX;
+    uint64_t mentions = 0;
+
+    for (size_t i = gossip_author_count(gossip); i-- > number;) {
+        const struct gossip_author_record *author = &authors->items[i]->stored;
+
+        if (memcmp(author->key, key, GOSSIP_KEY_SIZE) != 0)
+            continue;
+        mentions = author->mentions > mentions ? author->mentions : mentions;
+        if (author->mentions + FORGOTTEN_MAX >= mentions)
+            found = author->number;
+    }
+    return found;
+}
+
+uint64_t host_names_revision(const struct gossip *gossip)
+{
+    const struct gossip_node *node = gossip->node;
+
+    return node->boot.id + node->have.count + ((uint64_t)node->lasting.departures << 32);
 }

@@ -145,6 +145,17 @@ uint32_t host_rights_of(const struct gossip *gossip, const uint8_t key[GOSSIP_KE
 /* Whether this node knows that it was removed, and of no eviction of its key. */
 bool host_is_removed(const struct gossip *gossip);
 
+/* As former_is_member(), by the number of gossip_member_get(); and former_find(). */
+bool host_is_former(const struct gossip *gossip, size_t index);
+bool *host_former_authors(const struct gossip *gossip);
+
+/* The next author of key from number on that may be its latest epoch; UINT32_MAX: none. */
+uint32_t host_next_late_epoch(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
+                              uint32_t number);
+
+/* Changes when the names of authors can, though no author or record was added. */
+uint64_t host_names_revision(const struct gossip *gossip);
+
 /* The event by which this node has left the cluster; seq 0: it has not. */
 struct gossip_dot host_departure(const struct gossip *gossip);
 
@@ -203,7 +214,7 @@ int event_notes_read(struct gossip *gossip, struct gossip_dot dot, struct event_
 bool author_covers(const struct gossip_author *author, uint64_t seq);
 
 /* Like gossip_has(). */
-bool token_is_covered(const struct gossip *gossip, const struct token *token);
+int token_is_covered(const struct gossip *gossip, const struct token *token);
 
 /* Where a reader's place does not fit the events that are stored here. */
 enum misfit {
@@ -211,6 +222,7 @@ enum misfit {
     MISFIT_LOST,    /* The same, but dot is of this node's own key. */
     MISFIT_OTHER,   /* The reader has passed another event with this dot. */
     MISFIT_UNKNOWN, /* It has passed events of dot.seq authors that this node does not know. */
+    MISFIT_BASE,    /* Its cursor is short, and only the authors that it lists count. */
     MISFIT_PRUNED,  /* It has not passed the events up to dot, which are no longer held. */
 };
 

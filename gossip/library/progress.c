@@ -5,6 +5,7 @@
 
 #include "gossip/base/array.h"
 #include "gossip/library/service.h"
+#include "gossip/members/short_token.h"
 #include "gossip/state/outbox.h"
 #include "gossip/values.h"
 
@@ -173,12 +174,31 @@ static int check_fit(struct gossip *gossip, const struct author *author,
     return error < 0 ? error : token_entry_fits(entry, stored.hash);
 }
 
-int progress_resume(struct progress *progress, struct gossip *gossip, const struct token *cursor,
+static int expand(struct gossip *gossip, struct token *cursor, progress_report *report,
+                  void *context)
+{
+    struct token whole;
+    int error = short_token_expand(gossip->node, cursor, &whole);
+
+    if (error == GOSSIP_ERR_NOT_FOUND) {
+        report(context, MISFIT_BASE, (struct gossip_dot){NO_AUTHOR, 0});
+        return GOSSIP_OK;
+    }
+    if (error >= 0) {
+        token_clear(cursor);
+        *cursor = whole;
+    }
+    return error;
+}
+
+int progress_resume(struct progress *progress, struct gossip *gossip, struct token *cursor,
                     progress_report *report, void *context)
 {
     size_t found = 0;
     int error = progress_reserve(progress, gossip);
 
+    if (error >= 0 && cursor->base.seq != 0)
+        error = expand(gossip, cursor, report, context);
     if (error < 0)
         return error;
     if (cursor->count > 0) {
@@ -257,8 +277,7 @@ char *progress_write_cursor(const struct progress *progress, const struct gossip
     for (size_t i = 0; i < progress->unknown.count; i++)
         if (progress->unknown.entries[i].seq > 0)
             entries[count++] = progress->unknown.entries[i];
-    token_encode_into(TOKEN_CURSOR, node->identity->cluster, entries, count,
-                      (char *)(entries + count));
+    short_token_write(gossip->node, entries, count, (char *)(entries + count));
     return memmove(room, entries + count, strlen((char *)(entries + count)) + 1);
 }
 

@@ -37,8 +37,8 @@ int progress_pass_until(struct progress *progress, struct gossip *gossip, uint64
 
 /* Passes the events of a cursor, also those that are still to come. Reports each entry that does
  * not fit. If it may mean other events than the node's, passes none of that author's: better twice
- * than never. */
-int progress_resume(struct progress *progress, struct gossip *gossip, const struct token *cursor,
+ * than never. A short cursor becomes its long form, if that can be found. */
+int progress_resume(struct progress *progress, struct gossip *gossip, struct token *cursor,
                     progress_report *report, void *context);
 
 /* Passes the events below the floor, and reports each author of which the reader has missed some.

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "gossip/base/hex.h"
+#include "gossip/members/short_token.h"
 #include "gossip/state/outbox.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
@@ -408,25 +409,20 @@ int gossip_token(struct gossip *gossip, char **ret_token)
 {
     const struct gossip_vclock *clock = gossip_clock(gossip);
     struct token_entry *entries = calloc(clock->count + 1, sizeof(*entries));
-    struct event_copy copy = {0};
     int error = entries == NULL ? GOSSIP_ERR_NOMEM : check_readable(gossip);
-    char *token = NULL;
+    char *token = error < 0 ? NULL : malloc(token_room(clock->count));
 
-    for (size_t i = 0; error >= 0 && i < clock->count; i++) {
-        struct gossip_dot dot = {clock->authors[i], clock->counters[i]};
+    for (size_t i = 0; token != NULL && i < clock->count; i++) {
+        const struct author *author = gossip->node->authors.items[clock->authors[i]];
 
-        entries[i].seq = dot.seq;
-        memcpy(entries[i].id, gossip->node->authors.items[dot.author]->stored.id, TOKEN_ID_SIZE);
-        error = node_keeps_events(gossip->node) ? event_copy_read(gossip, dot, &copy)
-                                                : GOSSIP_ERR_PRUNED;
-        if (error >= 0)
-            memcpy(entries[i].head, copy.record.hash, TOKEN_HEAD_SIZE);
-        else if (error == GOSSIP_ERR_PRUNED)
-            error = GOSSIP_OK; /* The event counts as seen, though its hash is not known. */
+        entries[i].seq = clock->counters[i];
+        memcpy(entries[i].id, author->stored.id, TOKEN_ID_SIZE);
+        /* Before a cut below the floor, the event counts as seen, though its hash is not known. */
+        if (node_keeps_events(gossip->node) && entries[i].seq >= author->stored.floor)
+            memcpy(entries[i].head, author_head(author), TOKEN_HEAD_SIZE);
     }
-    if (error >= 0)
-        token = token_encode(TOKEN_CURSOR, gossip->node->identity->cluster, entries, clock->count);
-    event_copy_clear(&copy);
+    if (token != NULL)
+        short_token_write(gossip->node, entries, clock->count, token);
     free(entries);
     if (token == NULL)
         return error < 0 ? error : GOSSIP_ERR_NOMEM;
@@ -440,11 +436,14 @@ bool author_covers(const struct gossip_author *author, uint64_t seq)
            (author->cut != 0 && seq >= author->cut && author->have + 1 >= author->cut);
 }
 
-bool token_is_covered(const struct gossip *gossip, const struct token *token)
+int token_is_covered(const struct gossip *gossip, const struct token *token)
 {
     struct gossip_author author;
     size_t count = 0;
+    int has_base = token->base.seq == 0 ? 1 : short_token_has_base(gossip->node, token);
 
+    if (has_base <= 0)
+        return has_base;
     for (uint32_t i = 0; gossip_author(gossip, i, &author) == GOSSIP_OK; i++) {
         const struct token_entry *entry = token_find(token, author.id);
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/members/short_token.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
 
@@ -148,10 +149,24 @@ static int resolve_context(struct gossip_node *node, const struct publish_terms 
     return error < 0 ? error : gossip_vclock_merge(&seen->past, &seen->passed);
 }
 
+/* The past of a short cursor's base has all that the cursor does not list, if its hash fits. */
+static int check_base(struct gossip_node *node, const struct token *cursor)
+{
+    struct token whole = {0};
+    int result = short_token_has_base(node, cursor);
+
+    if (result >= 0)
+        result = result == 0 ? GOSSIP_ERR_NOT_FOUND : short_token_expand(node, cursor, &whole);
+    token_clear(&whole);
+    return result;
+}
+
 int seen_resolve(struct gossip_node *node, const struct publish_terms *terms, struct seen *seen)
 {
     int error = terms->has_context ? resolve_context(node, terms, seen) : GOSSIP_OK;
 
+    if (error >= 0 && terms->seen.base.seq != 0 && !terms->fails_over)
+        error = check_base(node, &terms->seen);
     for (size_t i = 0; i < terms->seen.count && error >= 0; i++) {
         struct gossip_dot dot;
 

@@ -43,6 +43,7 @@ struct lasting {
     uint64_t marks;                 /* Calls of goals_mark(). */
     uint64_t above[GOSSIP_BUDGETS]; /* How often something had no room in a budget. */
     uint32_t uncharged;             /* Epochs and certificates that a new node may still take. */
+    uint32_t departures;            /* Grows when a member may have left. */
     unsigned without;               /* Bits of enum without. */
     bool has_waited;                /* The wait for peers after the start is over. */
     enum supply supply;             /* As of the last batch that was saved. */

@@ -890,6 +890,7 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
     COUNT(world.copied_back, "fault: files copied back");
     COUNT(world.copied_over, "fault: files copied over");
     COUNT(world.clones, "fault: clones");
+    COUNT(world.short_cursors, "short cursors tried");
     COUNT(world.put_away, "clones put away");
     COUNT(world.flips, "fault: files with wrong bits");
     COUNT(world.flips_harmless, "of those, without effect");

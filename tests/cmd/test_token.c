@@ -84,7 +84,7 @@ static void test_refusals(void **state)
     assert_refused(cluster, "c1", GOSSIP_ERR_INVALID, "damaged");
     assert_refused(cluster, "n1:3", GOSSIP_ERR_INVALID, "\"n1:3\" is no token");
     assert_refused(cluster, "\x1b[2J", GOSSIP_ERR_INVALID, "\"\\x1b[2J\"");
-    assert_refused(cluster, "c2AAAA", GOSSIP_ERR_FOREIGN, "newer version");
+    assert_refused(cluster, "c3AAAA", GOSSIP_ERR_FOREIGN, "newer version");
     assert_refused(cluster, "c1AAAA\n", GOSSIP_ERR_INVALID, "damaged");
     assert_true(token_is(text));
     assert_false(token_is("n1#ab12:3"));

@@ -12,6 +12,7 @@ scripts = {
   'cli_files': {'timeout': 600, 'priority': 10},
   'cli_disk': {},
   'cli_finality': {'args': [gossip_command, tree], 'quick': true},
+  'cli_former': {'timeout': 600},
   'cli_guards': {},
   'cli_invite': {'quick': true},
   'cli_json': {'quick': true},
@@ -56,7 +57,7 @@ foreach name : ['kills', 'restart', 'restart_with_events', 'restored_backup', 'r
     'quick': name not in ['kills', 'clone']}}
 endforeach
 
-foreach name : ['cli_conditions', 'cli_disk', 'cli_files', 'cli_service', 'cli_tables', 'exports', 'kills',
+foreach name : ['cli_conditions', 'cli_disk', 'cli_files', 'cli_former', 'cli_service', 'cli_tables', 'exports', 'kills',
     'lab', 'lab_local', 'lab_netns', 'lab_studies', 'lab_sweeps', 'network']
   scripts += {name: scripts[name] + {'sanitized': false}}
 endforeach

@@ -1,5 +1,6 @@
 /*
- * Restorable nodes for ever: which starts open an epoch, and what many epochs mean for budgets.
+ * Restorable nodes for ever: which starts open an epoch, and what many epochs mean for budgets and
+ * tokens.
  */
 #include "tests/support/story_values.h"
 
@@ -7,9 +8,15 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
 #include <cmocka.h>
 
+#include "cmd/answers/health.h"
 #include "gossip/library/service.h"
+#include "gossip/members/short_token.h"
+#include "gossip/membership.h"
+#include "gossip/publish/seen.h"
 
 static size_t count_epochs(struct world *world, unsigned node)
 {
@@ -169,6 +176,142 @@ static void readers_skip_a_replaced_put(struct story *story)
     story_end(story);
 }
 
+/* How many events a reader gets after cursor; or its error. */
+static int count_after(struct world *world, unsigned node, const char *cursor)
+{
+    struct gossip_reader *reader;
+    struct gossip_event event;
+    int count = 0;
+    int found;
+
+    assert_int_equal(gossip_reader_open(world_gossip(world, node), cursor, &reader), GOSSIP_OK);
+    while ((found = gossip_reader_next(reader, &event)) == 1)
+        count++;
+    gossip_reader_close(reader);
+    return found < 0 ? found : count;
+}
+
+/* The short token of a node, without all events of one other node, unless that is the same. */
+static char *short_token(struct world *world, unsigned node, unsigned without)
+{
+    struct gossip *gossip = world_gossip(world, node);
+    const uint8_t *cluster = gossip->node->identity->cluster;
+    struct token token;
+    char *text;
+    char *brief;
+
+    assert_int_equal(gossip_token(gossip, &text), GOSSIP_OK);
+    assert_int_equal(token_decode(TOKEN_CURSOR, cluster, text, &token, NULL), GOSSIP_OK);
+    free(text);
+    if (without != node) {
+        ptrdiff_t place =
+            token_find(&token, gossip_node_own(world_gossip(world, without)->node)->id) -
+            token.entries;
+
+        token.entries[place] = token.entries[--token.count];
+    }
+    text = token_encode(TOKEN_CURSOR, cluster, token.entries, token.count);
+    assert_int_equal(short_token_make(gossip->node, &token, text, &brief), GOSSIP_OK);
+    token_clear(&token);
+    free(text);
+    return brief;
+}
+
+/* n2's last event is the base, and names n1:1. n4 has that base, and another n1:1. */
+static void short_cursor_on_another_branch(struct story *story)
+{
+    struct world *world = story_begin(story, 4);
+    struct author *first;
+    struct seen seen = {0};
+    struct publish_terms terms = {0};
+    struct gossip *n4 = world_gossip(world, 3);
+    char *token;
+
+    story_meet(world);
+    story_await(world, 1, 0, story_tells(world, 0, "a"));
+    story_tells(world, 1, "b");
+    story_meet(world);
+    first = n4->node->authors.items[story_author(world, 3, 0)];
+    assert_true(world_remove(world, 0, 2, false) && world_remove(world, 1, 2, false));
+    world_run(world, STORY_MINUTE_MS);
+    token = short_token(world, 2, 0);
+    assert_int_equal(count_after(world, 3, token), 1);
+    free(token);
+    token = short_token(world, 2, 2);
+    assert_int_equal(
+        token_decode(TOKEN_CURSOR, n4->node->identity->cluster, token, &terms.seen, NULL),
+        GOSSIP_OK);
+    assert_int_equal(terms.seen.count, 1);
+    for (int is_other = 0; is_other < 2; is_other++) {
+        assert_int_equal(count_after(world, 3, token), is_other);
+        assert_int_equal(seen_resolve(n4->node, &terms, &seen),
+                         is_other ? GOSSIP_ERR_NOT_FOUND : GOSSIP_OK);
+        first->stored.head_hash[0] ^= 1;
+    }
+    first = n4->node->authors.items[story_author(world, 3, 1)];
+    for (int is_other = 0; is_other < 2; is_other++) {
+        assert_int_equal(gossip_has(n4, token), !is_other);
+        first->stored.head_hash[0] ^= 1;
+    }
+    first->stored.cut = 1;
+    assert_int_equal(gossip_has(n4, token), GOSSIP_ERR_NOT_FOUND);
+    first->stored.cut = 0;
+    for (size_t size = strlen(token); size-- > 0;) {
+        token[size] = '\0';
+        assert_int_equal(gossip_has(n4, token), GOSSIP_ERR_INVALID);
+    }
+    seen_clear(&seen);
+    token_clear(&terms.seen);
+    free(token);
+    story_end(story);
+}
+
+static void short_tokens_outlast_floors(struct story *story)
+{
+    static const struct gossip_retention all = {.size = sizeof(all)};
+    struct world *world = story_begin_with(story, 1, &(struct world_options){.restorable = true});
+    struct gossip_pruned pruned = {.size = sizeof(pruned)};
+    char *tokens[3];
+
+    for (size_t i = 0; i < 2; i++) {
+        while (epochs_after_a_write(world) < 258 + i)
+            reboot(world, 0);
+        assert_int_equal(gossip_token(world_gossip(world, 0), &tokens[i]), GOSSIP_OK);
+        assert_in_range(strlen(tokens[i]), 1, 100);
+    }
+    assert_true(world_prune(world, 0, &all, &pruned) >= 0 && pruned.events > 500);
+    story_tells(world, 0, "new");
+    world_add(world);
+    story_meet(world);
+    assert_int_equal(gossip_has(world_gossip(world, 1), tokens[0]), 1);
+    assert_int_equal(count_after(world, 1, tokens[0]), GOSSIP_ERR_PRUNED);
+    assert_int_equal(count_after(world, 1, tokens[1]), 1);
+    world_gossip(world, 1)->node->peers.items[0]->holdings.version = GOSSIP_VERSION_NUMBER(0, 3, 0);
+    assert_int_equal(gossip_token(world_gossip(world, 1), &tokens[2]), GOSSIP_OK);
+    assert_memory_equal(tokens[2], "c1", 2);
+    for (size_t i = 0; i < 3; i++)
+        free(tokens[i]);
+    story_end(story);
+}
+
+static void many_authors_are_a_warning(struct story *story)
+{
+    struct world *world = story_begin(story, 1);
+    struct subject subject = {.gossip = world_gossip(world, 0),
+                              .identity = world_identity(world, 0)};
+    struct gossip_vclock *clock = &subject.gossip->node->have;
+    struct text text = {0};
+
+    for (uint32_t i = 0; i < 8000; i++) {
+        assert_int_equal(gossip_vclock_set(clock, i, 1), GOSSIP_OK);
+        assert_int_equal(health_add_warnings(&subject, 0, &text), i == 7999);
+    }
+    assert_non_null(strstr(text.data, "8000 authors"));
+    text_clear(&text);
+    gossip_vclock_clear(clock);
+    story_end(story);
+}
+
 static void test_story(void **state)
 {
     story_tell_over(*(story_teller **)*state, WORLD_SQLITE, 2);
@@ -187,7 +330,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TOLD(silent_member_costs_an_epoch), TOLD(snapshot_of_a_running_node),
         TOLD(each_start_is_a_reboot),       TOLD(new_nodes_take_all_epochs),
-        TOLD(readers_skip_a_replaced_put),
+        TOLD(readers_skip_a_replaced_put),  TOLD(short_cursor_on_another_branch),
+        TOLD(short_tokens_outlast_floors),  TOLD(many_authors_are_a_warning),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -773,9 +773,10 @@ static void authors_have_a_budget(struct story *story)
     world_run(world, 5 * STORY_MINUTE_MS); /* A node that was set back waits for members. */
     prunes_all(world, 0);
     world_add(world);
+    world_gossip(world, 1)->node->lasting.uncharged = 1; /* The last that a new node gets. */
     settle(world);
     assert_int_equal(floor_of(world, 1).gap, GOSSIP_GAP_WAITING);
-    assert_int_equal(world_gossip(world, 1)->node->authors.count, 1 + 10);
+    assert_int_equal(world_gossip(world, 1)->node->authors.count, 1 + 1 + 10);
     restart(world, 1); /* That fills the budget, as two days would. */
     settle(world);
     end_with(story, "V");

@@ -125,7 +125,7 @@ FIELD_OWNERS = {
     "values/key_index": ["gossip_node.keys"],
     "values/stretches": ["gossip_node.stretches"],
     "history/deliver": ["deliveries", "gossip_node.have", "gossip_node.delivery"],
-    "history/departure": ["gossip_node.has_left"],
+    "history/departure": ["gossip_node.has_left", "lasting.departures"],
     "history/issued": ["reissue.issued", "reissue.issued_count"],
     "members/absence": ["absence", "gossip_node.absences_ms"],
     "members/holdings": ["holdings"],

@@ -40,6 +40,8 @@ void api_destroy(struct api *api)
     if (api->backup.running)
         api->options.store->ops->backup_end(api->options.store);
     api_forget_backup(&api->backup);
+    names_destroy(api->names[0].names);
+    names_destroy(api->names[1].names);
     live_destroy(api->live);
     free(api);
 }
@@ -221,23 +223,36 @@ struct subject api_subject(const struct api *api)
                             .unheard_ms = api->options.unheard_ms};
 }
 
+const struct names *api_names(struct api *api, bool full, enum folding folding)
+{
+    struct names_cache *cache = &api->names[full];
+
+    cache->shows_all = full;
+    if (names_refresh(cache, api->options.gossip) < 0 ||
+        names_fold(cache->names, api->options.gossip, folding) < 0)
+        return NULL;
+    return cache->names;
+}
+
+enum folding api_folding(const struct api_request *request)
+{
+    if (api_is_set(request, "former"))
+        return FOLD_NONE;
+    return api_is_set(request, "short") ? FOLD_ALL : request->plain ? FOLD_MANY : FOLD_NONE;
+}
+
 static void handle_subject(struct api *api, api_handler *handle, const struct api_request *request,
                            struct api_response *response)
 {
     struct subject subject = api_subject(api);
-    struct names *names;
-    int error = names_of(api->options.gossip, &names);
 
-    if (error < 0) {
-        api_answer_failure(response, error);
-        return;
-    }
-    if (api_is_set(request, "full"))
-        names_show_all(names);
-    subject.names = names;
+    subject.folding = api_folding(request);
+    subject.names = api_names(api, api_is_set(request, "full"), subject.folding);
     subject.colour = request->plain && api_is_set(request, "colour");
-    handle(api, &subject, request, response);
-    names_destroy(names);
+    if (subject.names)
+        handle(api, &subject, request, response);
+    else
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
 }
 
 /* Turns the lines of an answer into one array of JSON. */

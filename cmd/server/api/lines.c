@@ -37,14 +37,11 @@ void api_add_fault(struct api_response *response, const struct api_fault *fault,
 void api_lines_answer(struct api_response *response, bool plain)
 {
     struct api_lines *lines = response->lines;
-    struct names *names;
+    const struct names *names = api_names(lines->api, lines->full, FOLD_NONE);
 
     *response = (struct api_response){.status = 200, .exit_code = EXIT_OK};
     response->type = plain ? API_TEXT : API_LINES;
-    if (names_of(lines->api->options.gossip, &names) < 0)
-        response->body.failed = true;
-    else if (lines->full)
-        names_show_all(names);
+    response->body.failed = !names;
     for (size_t i = 0; i < lines->count && !response->body.failed; i++) {
         const struct gossip_result *result = &lines->results[i];
         struct api_fault fault =
@@ -63,7 +60,6 @@ void api_lines_answer(struct api_response *response, bool plain)
         api_answer_error(response, 500, EXIT_INPUT_OUTPUT,
                          "there is no memory to tell which events were written",
                          "find them with `gossip log`");
-    names_destroy(names);
     free(lines);
 }
 

@@ -7,6 +7,7 @@
 
 #include "cmd/answers/health.h"
 #include "cmd/answers/problems.h"
+#include "cmd/answers/plain.h"
 #include "cmd/base/colour.h"
 
 enum { STATE_WIDTH = 9, CELL_SIZE = 128 };
@@ -116,9 +117,13 @@ static void add_member(const struct lag *lag, bool colour, size_t width, bool is
     text_add(text, "\n");
 }
 
-static void add_members(const struct lags *lags, bool colour, bool is_narrow, struct text *text)
+static void add_members(const struct lags *lags, const struct subject *subject, bool is_narrow,
+                        struct text *text)
 {
+    bool folds = subject_count_folded(subject, FORMER_SHOWN_MAX) > 0;
+    bool colour = subject->colour;
     size_t width = strlen("NAME");
+    size_t folded = 0;
 
     for (size_t i = 0; i < lags->count; i++)
         if (strlen(lags->items[i].name) > width)
@@ -127,8 +132,16 @@ static void add_members(const struct lags *lags, bool colour, bool is_narrow, st
     colour_add(text, colour, COLOUR_HEADING, "STATE       LACKS BEHIND", 0);
     colour_add(text, colour, COLOUR_HEADING, is_narrow ? "" : "  HEARD  WHY", 0);
     text_add(text, "\n");
-    for (size_t i = 0; i < lags->count; i++)
-        add_member(&lags->items[i], colour, width, is_narrow, text);
+    for (size_t i = 0; i < lags->count; i++) {
+        if (folds && lags->items[i].level == LAG_GONE && !lags->items[i].is_self)
+            folded++;
+        else
+            add_member(&lags->items[i], colour, width, is_narrow, text);
+    }
+    if (folded > 0) {
+        plain_former(folded, "member", text);
+        text_add(text, "\n");
+    }
 }
 
 static int write_dot(const struct subject *subject, struct gossip_dot dot, char ret_text[CELL_SIZE])
@@ -169,7 +182,7 @@ void live_plain(const struct live *live, const struct subject *subject, size_t l
 {
     add_node(live, subject, ret_text);
     text_add(ret_text, "\n");
-    add_members(&live->lags, subject->colour, is_narrow, ret_text);
+    add_members(&live->lags, subject, is_narrow, ret_text);
     text_add(ret_text, "\n");
     add_events(&live->recent, subject, limit, ret_text);
 }

@@ -343,7 +343,7 @@ bool api_result(struct api *api, const struct gossip_result *result, bool plain,
 {
     uint64_t received_by = response->received_by;
     bool full = response->full;
-    struct names *names;
+    const struct names *names;
 
     if (response->lines)
         return api_lines_result(result, plain, response);
@@ -354,15 +354,13 @@ bool api_result(struct api *api, const struct gossip_result *result, bool plain,
         response->error = result->error;
         return true;
     }
-    if (names_of(api->options.gossip, &names) < 0) {
+    names = api_names(api, full, FOLD_NONE);
+    if (!names) {
         answer_nameless(response);
         return true;
     }
-    if (full)
-        names_show_all(names);
     if (result->error == GOSSIP_ERR_EXISTS) {
         answer_other(response, names_get(names, result->dot.author), result->dot.seq);
-        names_destroy(names);
         return true;
     }
     api_answer(response, true);
@@ -371,7 +369,6 @@ bool api_result(struct api *api, const struct gossip_result *result, bool plain,
         answer_nameless(response);
     else if (!plain || response->status != 200)
         response->type = API_JSON;
-    names_destroy(names);
     return true;
 }
 

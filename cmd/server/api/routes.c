@@ -40,6 +40,8 @@
 
 const struct route_parameter route_common[] = {
     FLAG("full", "name authors with all their digits"),
+    FLAG("former", "in text, list former authors and members too"),
+    FLAG("short", "leave former authors and members out"),
     FLAG("colour", "colours in text"),
     TYPED(BYTES, "_", "ignored; against caches", 0),
     {.name = NULL},

@@ -7,7 +7,7 @@
 #include "cmd/answers/json.h"
 #include "cmd/answers/plain_retention.h"
 #include "cmd/answers/problems.h"
-#include "gossip/reader.h"
+#include "gossip/library/host.h"
 
 void api_answer_clock(const struct subject *subject, const char *token, bool plain,
                       struct api_response *response)
@@ -86,7 +86,12 @@ void api_handle_peers(struct api *api, const struct subject *subject,
     int error = request->plain ? plain_peers(subject, &response->body) : GOSSIP_OK;
     struct shown_peer peer;
 
-    for (size_t i = 0; i < count && (error = subject_peer(subject, i, &peer)) >= 0; i++) {
+    for (size_t i = 0; i < count && error >= 0; i++) {
+        if (subject->folding == FOLD_ALL && host_is_former(subject->gossip, i))
+            continue;
+        error = subject_peer(subject, i, &peer);
+        if (error < 0)
+            break;
         json_put_row(&response->body, NULL, peer_fields, &peer);
         text_add(&response->body, "\n");
     }
@@ -105,6 +110,8 @@ void api_handle_members(struct api *api, const struct subject *subject,
     if (request->plain)
         plain_members(subject, &response->body);
     for (size_t i = 0; !request->plain && subject_member(subject, i, &member); i++) {
+        if (subject->folding == FOLD_ALL && host_is_former(subject->gossip, i))
+            continue;
         json_member(subject, &member, &response->body);
         text_add(&response->body, "\n");
     }

@@ -52,7 +52,12 @@ struct api {
     uint64_t start_ms; /* About when the process started, by the wall clock. */
     struct live *live;
     struct census census;
+    struct names_cache names[2]; /* As usual, and with all digits. */
 };
+
+/* The names of authors, lent until the next call; NULL without memory. */
+const struct names *api_names(struct api *api, bool full, enum folding folding);
+enum folding api_folding(const struct api_request *request);
 
 /* The node, without names and colours. */
 struct subject api_subject(const struct api *api);

@@ -175,6 +175,8 @@ static void explain_clock(const struct subject *subject, const struct api_wait *
         text_print(ret_text, "%s it has %" PRIu64 " events of %s and needs %" PRIu64,
                    named > 1 ? "," : "", author.have, author.name, entry->seq);
     }
+    if (named == 0 && known == token->count)
+        text_add(ret_text, " that builds on another branch of a fork");
     if (named > NAMED_MAX)
         text_print(ret_text, ", and %zu more", named - NAMED_MAX);
     if (known < token->count)
@@ -184,13 +186,22 @@ static void explain_clock(const struct subject *subject, const struct api_wait *
 
 static bool has_clock(const struct subject *subject, const struct api_wait *wait)
 {
-    return token_is_covered(subject->gossip, &wait->token);
+    return token_is_covered(subject->gossip, &wait->token) != 0;
 }
 
 static void answer_clock(const struct subject *subject, const struct api_wait *wait,
                          struct api_response *response)
 {
-    api_answer_clock(subject, NULL, wait->plain, response);
+    int result = token_is_covered(subject->gossip, &wait->token);
+
+    if (result == GOSSIP_ERR_NOT_FOUND)
+        api_answer_error(response, 409, EXIT_NO,
+                         "the token builds on an event that no longer counts",
+                         "take a new one with `gossip clock --token`");
+    else if (result < 0)
+        api_answer_failure(response, result);
+    else
+        api_answer_clock(subject, NULL, wait->plain, response);
 }
 
 static const struct api_condition clock_reached = {
@@ -242,23 +253,20 @@ bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
 {
     struct api_response response = {0};
     struct subject subject = api_subject(api);
-    struct names *names;
     bool done = api->failed == GOSSIP_OK && wait->condition->is_met(&subject, wait);
     int error = api->failed;
 
     if (!done && !is_late && error == GOSSIP_OK)
         return false;
     if (error == GOSSIP_OK)
-        error = names_of(api->options.gossip, &names);
-    if (error < 0) {
-        api_answer_failure(&response, error);
+        subject.names = api_names(api, false, wait->folding);
+    if (!subject.names) {
+        api_answer_failure(&response, error < 0 ? error : GOSSIP_ERR_NOMEM);
     } else {
-        subject.names = names;
         if (done || !wait->condition->explain)
             wait->condition->answer(&subject, wait, &response);
         else
             answer_late(&subject, wait, &response);
-        names_destroy(names);
     }
     *ret_response = response;
     return true;
@@ -342,6 +350,7 @@ struct api_wait *api_wait_open(struct api *api, const struct api_request *reques
     }
     wait->api = api;
     wait->plain = request->plain;
+    wait->folding = api_folding(request);
     wait->asker = api->asker;
     api->watchers[wait->asker]++;
     return wait;

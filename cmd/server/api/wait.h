@@ -36,6 +36,7 @@ struct api_wait {
     struct text body;        /* Of a request that has made its change, and then waits. */
     struct text notice;
     bool plain;
+    enum folding folding;
 };
 
 /* Makes a wait without a condition. Returns NULL if it has answered with an error. */

@@ -88,6 +88,10 @@ static void tell_misfit(void *context, enum misfit misfit, struct gossip_dot dot
                    "know. They are skipped when they arrive",
                    dot.seq, dot.seq == 1 ? "" : "s");
         break;
+    case MISFIT_BASE:
+        text_add(notice->text, "the cursor builds on events that this node does not hold. Events "
+                               "of former authors are shown again");
+        break;
     case MISFIT_PRUNED:
         text_print(notice->text,
                    "events of %s up to %" PRIu64 " are pruned: no longer held here, and not shown",

@@ -247,6 +247,10 @@ void world_destroy(struct world *world)
         if (node->owns_identity)
             gossip_identity_destroy(node->identity);
     }
+    for (size_t i = 0; i < WORLD_CURSORS; i++) {
+        token_clear(&world->cursors[i].whole);
+        token_clear(&world->cursors[i].brief);
+    }
     if (world->rogue != NULL)
         world->options.rogue->destroy(world->rogue);
     checker_destroy(world->checker);

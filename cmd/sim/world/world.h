@@ -115,6 +115,7 @@ struct world_stats {
     uint64_t copied_back;        /* restored by copying: all files are new ones, */
     uint64_t copied_over;        /* restored by copying over the files that are there. */
     uint64_t clones;
+    uint64_t short_cursors;
     uint64_t put_away;
     uint64_t flips;          /* How often bits were flipped. */
     uint64_t flips_harmless; /* Of those: the store still held the same, */

@@ -11,6 +11,7 @@
 
 #include "cmd/sim/world/trace.h"
 #include "cmd/sim/world/world.h"
+#include "gossip/format/token.h"
 #include "gossip/base/splitmix.h"
 #include "gossip/format/eviction.h"
 #include "gossip/library/service.h"
@@ -159,7 +160,18 @@ struct world_node {
     uint64_t down_ms;  /* and for how long none has run, in all. */
 };
 
+enum { WORLD_CURSORS = 8 };
+
+struct cursor_forms {
+    struct token whole;
+    struct token brief;
+};
+
+/* Tries earlier short cursors at node, and keeps one for this long cursor. Errors of its store. */
+int world_check_cursors(struct world_node *node, const char *cursor);
+
 struct world {
+    struct cursor_forms cursors[WORLD_CURSORS];
     struct world_options options;
     const struct gossip_crypto *crypto;
     struct splitmix lots;

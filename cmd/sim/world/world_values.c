@@ -69,12 +69,18 @@ char *world_cursor(struct world *world, unsigned number)
 {
     struct world_node *node = &world->nodes[number];
     char *cursor;
+    int error;
 
     if (!world_can_read(node) || !world_end_read(node, gossip_cursor(node->gossip, &cursor)))
         return NULL;
-    if (world_checker_of(node) != NULL)
-        checker_read_cursor(world->checker, number, cursor);
-    return cursor;
+    if (world_checker_of(node) == NULL)
+        return cursor;
+    checker_read_cursor(world->checker, number, cursor);
+    error = world_check_cursors(node, cursor);
+    if (error >= 0 || world_end_read(node, error))
+        return cursor;
+    free(cursor);
+    return NULL;
 }
 
 void world_read_all(struct world *world)

@@ -1,0 +1,38 @@
+#include "gossip/members/former.h"
+
+#include <stdlib.h>
+
+#include "gossip/members/absence.h"
+#include "gossip/members/holdings.h"
+
+bool former_is_member(const struct gossip_node *node, const struct peer *peer)
+{
+    return !holdings_takes_part(peer) ||
+           (rights_expiry_ms(peer->certificate.rights) != 0 && absence_is_over_limit(node, peer));
+}
+
+bool *former_find(const struct gossip_node *node)
+{
+    const struct gossip_author_record **latest = calloc(node->peers.count + 1, sizeof(*latest));
+    bool *is_former = latest == NULL ? NULL : calloc(node->authors.count + 1, sizeof(*is_former));
+
+    for (uint32_t i = 0; is_former != NULL && i < node->authors.count; i++) {
+        const struct gossip_author_record *author = &node->authors.items[i]->stored;
+        uint32_t peer = peers_find_key(&node->peers, author->key);
+
+        if (peer == NO_PEER) {
+            is_former[i] = i != node->self && identity_had_key(node->identity, author->key);
+            continue;
+        }
+        /* An epoch names all that the one before had named, and that one too. */
+        is_former[i] = former_is_member(node, node->peers.items[peer]) ||
+                       (latest[peer] != NULL && latest[peer]->mentions > author->mentions);
+        if (is_former[i])
+            continue;
+        if (latest[peer] != NULL)
+            is_former[latest[peer]->number] = true;
+        latest[peer] = author;
+    }
+    free(latest);
+    return is_former;
+}

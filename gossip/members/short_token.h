@@ -1,0 +1,30 @@
+/*
+ * Short cursors. One event, the base, stands for the former authors in its context. On another
+ * branch of a fork the same names mean other events, so a hash of the long form decides whether the
+ * base may be used.
+ */
+#ifndef GOSSIP_SHORT_TOKEN_H
+#define GOSSIP_SHORT_TOKEN_H
+
+#include "gossip/format/token.h"
+#include "gossip/state/state.h"
+
+/* Writes a cursor as token_encode_into() does: the short form if it has many authors and no member
+ * is too old for that, else the long one. */
+void short_token_write(struct gossip_node *node, struct token_entry *entries, size_t count,
+                       char *ret_text);
+
+/* Makes the short form of a cursor that has this long text; *ret_text is the caller's to free.
+ * NOT_FOUND (it has none), DAMAGED, IO, NOMEM. */
+int short_token_make(struct gossip_node *node, const struct token *token, const char *text,
+                     char **ret_text);
+
+/* Finds the long form of a short cursor; the caller clears it. NOT_FOUND (this node lacks events of
+ * it, or has others), DAMAGED, IO, NOMEM. */
+int short_token_expand(struct gossip_node *node, const struct token *token, struct token *ret_long);
+
+/* Whether the base is here, and so all that it stands for: 1 or 0. NOT_FOUND (it is cut), DAMAGED,
+ * IO, NOMEM. */
+int short_token_has_base(struct gossip_node *node, const struct token *token);
+
+#endif
