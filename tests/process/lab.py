@@ -104,7 +104,7 @@ class LabTest(unittest.TestCase):
         """Each script that comes with the command is one of the examples, and holds."""
         names = self.names()
         self.assertEqual(sorted(name + ".lab" for name in names), sorted(os.listdir(EXAMPLES)))
-        names.remove("shops")  # It has a test of its own.
+        names = [name for name in names if name not in ("shops", "fleet")]  # They have tests of their own.
         for name in names:
             for seed in ("1",) if name in ("scale", "broadcast") else ("1", "2", "10"):
                 with self.subTest(name=name, seed=seed):

@@ -35,6 +35,7 @@ scripts = {
   'cli_watch_command': {'quick': true},
   'exports': {},
   'lab': {'args': with_scripts, 'timeout': 1200},
+  'lab_fleet': {'args': with_scripts, 'timeout': 1800, 'sanitized': false, 'less': {'GOSSIP_TEST_PODS': '4'}},
   'lab_hand': {'args': [gossip_command, tree / 'docs/reference/lab.md'], 'suites': ['long'], 'timeout': 600,
     'priority': 10},
   'lab_language': {'args': with_scripts, 'timeout': 600, 'quick': true},
