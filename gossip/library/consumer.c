@@ -24,6 +24,8 @@ int consumer_save(struct gossip *gossip, uint64_t set_back)
 
     if (error >= 0)
         gossip->set_back = set_back;
+    else if (error == GOSSIP_ERR_IO)
+        gossip->failed = error; /* Nobody knows whether the commit took place. */
     return error;
 }
 

@@ -178,12 +178,48 @@ static void test_grown_past_it(void **state)
     assert_string_equal(dealt, "ghijklmnopq");
 }
 
+static int fail_to_save(struct gossip_store *store, const struct gossip_record *records,
+                        size_t count)
+{
+    (void)store;
+    (void)records;
+    (void)count;
+    return GOSSIP_ERR_IO;
+}
+
+/* The first event after a restore costs a commit. */
+static void test_failed_commit_ends_the_node(void **state)
+{
+    const struct place *place = *state;
+    const struct gossip_store_ops *real;
+    struct gossip_store_ops failing;
+    struct gossip_store *store;
+    struct gossip_event event;
+    struct gossip *gossip;
+
+    live(place, 0, "a", NULL);
+    back_up(place);
+    restore(place);
+    live(place, 0, "b", NULL);
+    assert_int_equal(open_at(place, 1, &store, &gossip), GOSSIP_OK);
+    real = store->ops;
+    failing = *real;
+    failing.save = fail_to_save;
+    store->ops = &failing;
+    assert_int_equal(gossip_event_pop(gossip, &event), GOSSIP_ERR_IO);
+    store->ops = real;
+    assert_int_equal(gossip_run(gossip), GOSSIP_ERR_IO);
+    gossip_destroy(gossip);
+    store->ops->close(store);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_ordinary_restarts, begin, end),
         cmocka_unit_test_setup_teardown(test_past_the_end, begin, end),
         cmocka_unit_test_setup_teardown(test_grown_past_it, begin, end),
+        cmocka_unit_test_setup_teardown(test_failed_commit_ends_the_node, begin, end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
