@@ -220,20 +220,49 @@ static const struct keyring_entry *find_next(const struct gossip_node *node,
     }
 }
 
-int door_update(struct gossip_node *node, uint32_t peer, const struct keyring_entry *entry,
-                const struct gossip_address *address, const uint8_t *nonce)
+static const uint8_t no_secret[GOSSIP_CLUSTER_SECRET_SIZE];
+
+static int send_update(struct gossip_node *node, uint32_t peer, const struct keyring_entry *next,
+                       const struct gossip_address *address, const uint8_t *nonce)
 {
-    const struct keyring_entry *next = find_next(node, entry);
     uint8_t box_nonce[GOSSIP_BOX_NONCE_SIZE];
     uint8_t data[UPDATE_SIZE];
 
-    if (next == NULL || next->is_withheld || !node_pair(node, peer))
+    if (!node_pair(node, peer))
         return GOSSIP_OK;
     random_bytes(&node->random, box_nonce, sizeof(box_nonce));
     update_write(node->crypto, node->peers.items[peer]->pair_key,
                  &(struct update_header){nonce, node->identity->key}, box_nonce, &next->renewal,
-                 next->secret, data);
+                 takes_part(node, peer) ? next->secret : no_secret, data);
     return batch_send(&node->batch, address, data, sizeof(data));
+}
+
+int door_update(struct gossip_node *node, uint32_t peer, const struct keyring_entry *entry,
+                const struct gossip_address *address, const uint8_t *nonce)
+{
+    const struct keyring_entry *next = find_next(node, entry);
+
+    return next == NULL || next->is_withheld ? GOSSIP_OK
+                                             : send_update(node, peer, next, address, nonce);
+}
+
+/* Its hello does not show which renewals it has. So chance decides which one it gets, and one hello
+ * in four gets the welcome. It says hello again after each that it takes. */
+int door_update_former(struct gossip_node *node, uint32_t peer, const struct keyring_entry *entry,
+                       const struct gossip_address *address, const uint8_t *nonce)
+{
+    const struct keyring_entry *next = keyring_find(&node->keyring, &node->identity->renewal);
+
+    if (next == NULL || next->renewal.generation <= entry->renewal.generation ||
+        random_below(&node->random, 4) == 0)
+        return 0;
+    for (uint64_t i =
+             random_below(&node->random, next->renewal.generation - entry->renewal.generation);
+         i > 0 && next != NULL; i--)
+        next = keyring_parent(&node->keyring, next);
+    if (next == NULL)
+        return 0;
+    return send_update(node, peer, next, address, nonce) < 0 ? GOSSIP_ERR_NOMEM : 1;
 }
 
 /* Anybody may bring what our current key has signed. Whoever has a replaced key can sign a rival,
@@ -258,14 +287,19 @@ enum gossip_verdict door_receive_update(struct gossip_node *node,
 
     if (pair_key(node->crypto, node->identity, header.sender, key) &&
         update_open(node->crypto, key, datagram->data, &renewal, secret))
-        verdict = may_update(node, &renewal, header.sender)
-                      ? renewals_take(node, &renewal, secret, ret_error)
-                      : GOSSIP_DATAGRAM_REFUSED;
+        verdict =
+            may_update(node, &renewal, header.sender)
+                ? renewals_take(node, &renewal,
+                                gossip_equal(secret, no_secret, sizeof(secret)) ? NULL : secret,
+                                ret_error)
+                : GOSSIP_DATAGRAM_REFUSED;
     gossip_wipe(key, sizeof(key));
     gossip_wipe(secret, sizeof(secret));
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED && verdict != GOSSIP_DATAGRAM_DUPLICATE)
         return verdict;
     *ret_entry = keyring_find(&node->keyring, &renewal);
+    if (!(*ret_entry)->has_secret)
+        *ret_entry = door_newest(node);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 

@@ -38,6 +38,11 @@ enum gossip_verdict door_admit(struct gossip_node *node, const struct keyring_en
                                const struct gossip_address *address, uint32_t *ret_peer,
                                int *ret_error);
 
+/* A node that is out cannot check our welcome if a key that it does not know has certified us. So
+ * this may answer its hello with a renewal, without the secret. Returns 1 if it has, 0 or NOMEM. */
+int door_update_former(struct gossip_node *node, uint32_t peer, const struct keyring_entry *entry,
+                       const struct gossip_address *address, const uint8_t *nonce);
+
 /* Answers a member's hello that bore entry's replaced secret: with the next renewal. NOMEM. */
 int door_update(struct gossip_node *node, uint32_t peer, const struct keyring_entry *entry,
                 const struct gossip_address *address, const uint8_t *nonce);

@@ -424,9 +424,14 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
         return verdict;
     note_hello(&node->peers.items[peer]->hellos, greeting->message.nonce);
     if (node->peers.items[peer]->end != NULL) {
+        int result =
+            door_update_former(node, peer, entry, &datagram->address, greeting->message.nonce);
+
         /* The welcome carries a token. With it the peer can prove its address, and then learns why
          * it is out. */
-        *ret_error = send_welcome(node, entry, peer, &datagram->address, &greeting->message);
+        if (result == 0)
+            result = send_welcome(node, entry, peer, &datagram->address, &greeting->message);
+        *ret_error = result < 0 ? result : GOSSIP_OK;
         return GOSSIP_DATAGRAM_REFUSED;
     }
     if (!door_is_current(node, entry)) {

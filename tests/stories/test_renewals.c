@@ -366,6 +366,27 @@ static void away_while_all_keys_change(struct story *story)
     end(story, 3);
 }
 
+/* n2 can check neither the removal nor the only node that could tell of it. */
+static void removed_while_all_keys_change(struct story *story)
+{
+    struct world *world = begin(story, 2);
+    const struct gossip_cluster *cluster;
+    const struct gossip_node *removed;
+
+    world_stop(world, 1);
+    assert_true(world_remove(world, 1, 0, false));
+    cluster = renews(world, 0, renews(world, 0, world->cluster));
+    assert_int_equal(try_node_renewal(world, 0, cluster), GOSSIP_OK);
+    world_start(world, 1);
+    world_run(world, PATIENCE_MS);
+    removed = world_gossip(world, 1)->node;
+    assert_non_null(removed->standing.end);
+    assert_int_equal(removed->keyring.count, 3);
+    assert_false(removed->keyring.items[1]->has_secret || removed->keyring.items[2]->has_secret);
+    story_end(story);
+    forget_files();
+}
+
 /* Both keys work until one of them is renewed. */
 static void renewals_race(struct story *story)
 {
@@ -662,6 +683,7 @@ LONG_STORY(old_key_is_worthless, 3)
 LONG_STORY(new_key_evicts, 3)
 LONG_STORY(members_must_tell_their_version, 1)
 LONG_STORY(away_while_all_keys_change, 3)
+LONG_STORY(removed_while_all_keys_change, 3)
 LONG_STORY(renewals_race, 3)
 LONG_STORY(stranger_offers_rival, 1)
 LONG_STORY(node_keeps_its_name, 3)
@@ -705,6 +727,7 @@ int main(int argc, char **argv)
         STORY_TEST(new_key_evicts),
         STORY_TEST(members_must_tell_their_version),
         STORY_TEST(away_while_all_keys_change),
+        STORY_TEST(removed_while_all_keys_change),
         STORY_TEST(renewals_race),
         STORY_TEST(stranger_offers_rival),
         STORY_TEST(node_keeps_its_name),
