@@ -278,7 +278,10 @@ static int settle(struct gossip_node *node, int error)
 {
     if (error >= 0)
         return GOSSIP_OK;
-    if (error == GOSSIP_ERR_EXISTS)
+    /* If we lack no event, only the fork is left to explain the gap. */
+    if (error == GOSSIP_ERR_EXISTS ||
+        (error == GOSSIP_ERR_PERMISSION &&
+         node->peers.items[node->gap->fetch.peer]->holdings.gap.seq == 0))
         give_up(node, GOSSIP_GAP_FORKED);
     else if (error == GOSSIP_ERR_PERMISSION)
         give_up(node, GOSSIP_GAP_IGNORED);

@@ -782,6 +782,28 @@ static void authors_have_a_budget(struct story *story)
     end_with(story, "V");
 }
 
+/* n1 is restored from before it knew n2, so nobody keeps it from pruning its new branch. */
+static void values_of_a_pruned_branch_survive(struct story *story)
+{
+    struct world *world = begin(story, 1);
+
+    story_tells(world, 0, "first");
+    story_back_up(world, 0);
+    world_add(world);
+    for (unsigned i = 0; i < 3; i++)
+        story_tells(world, 0, "forgotten");
+    settle(world);
+    prunes_all(world, 1);
+    story_set_back(world, 0);
+    story_puts(world, 0, "V");
+    prunes_all(world, 0);
+    world_heal(world);
+    settle(world);
+    assert_string_equal(story_values(world, 0), "V");
+    assert_string_equal(story_values(world, 1), "V");
+    story_end(story);
+}
+
 /* Fifteen nodes have taken a floor. When idle, none polls all its peers every five minutes. */
 static void takers_are_quiet(struct story *story)
 {
@@ -805,6 +827,7 @@ static void takers_are_quiet(struct story *story)
     end_with(story, "V");
 }
 
+STORY_OF_DISKS(values_of_a_pruned_branch_survive)
 LONG_STORY(takers_are_quiet, 1)
 LONG_STORY(who_has_what, SEEDS)
 LONG_STORY(joiner, SEEDS)
@@ -851,6 +874,7 @@ int main(void)
         STORY_TEST(many_values),
         STORY_TEST(old_context),
         STORY_TEST(rules),
+        STORY_TEST(values_of_a_pruned_branch_survive),
         STORY_TEST(takers_are_quiet),
         STORY_TEST(revived_against_floor),
         STORY_TEST(revived_against_archive),
