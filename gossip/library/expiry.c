@@ -6,6 +6,7 @@
 #include "gossip/library/service.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
+#include "gossip/state/museum.h"
 #include "gossip/sync/reports.h"
 
 enum {
@@ -68,7 +69,7 @@ bool expiry_hears_most(const struct gossip_node *node)
 {
     size_t lasting = rights_expiry_ms(node->identity->certificate.rights) == 0;
     size_t heard = lasting;
-    bool hears_any = false;
+    bool hears_any = MUSEUM(DEAF_JUDGE);
 
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.items[i];

@@ -126,6 +126,8 @@ bool health_has_values(struct gossip *gossip)
         if (node->peers.items[i]->state == GOSSIP_PEER_ALIVE)
             (void)is_reached(gossip, node->peers.items[i], 1);
     }
+    if (MUSEUM(READY_EARLY))
+        return true;
     return supply != SUPPLY_LACKING && !floor_is_taking(&node->floor);
 }
 

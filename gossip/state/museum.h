@@ -34,6 +34,10 @@ enum museum_exhibit {
     MUSEUM_FIRST_COMES,    /* The first cut that a node hears of counts. */
     MUSEUM_ALL_IS_WELL,    /* A member that nobody hears counts as sound. */
     MUSEUM_CRY_WOLF,       /* A member that has sent nothing for a period counts as unheard. */
+    MUSEUM_NEVER_TOLD,     /* A restored node is not told that it has left. */
+    MUSEUM_READY_EARLY,    /* A node is ready before it has its values. */
+    MUSEUM_DEAF_JUDGE,     /* A node that hears nobody removes the members that expire. */
+    MUSEUM_ASK_AGAIN,      /* A node asks again at once for events that it has refused. */
     MUSEUM_REVIVE,       /* After a fork, a put that was replaced is written again with its key. */
     MUSEUM_REMOVE_CUTS,  /* A member that is gone is evicted. */
     MUSEUM_LOCK_OUT,     /* A stranger with an old key of the cluster is refused without a word. */

@@ -8,6 +8,7 @@
 #include "gossip/floors/prune.h"
 #include "gossip/history/departure.h"
 #include "gossip/members/holdings.h"
+#include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/flow.h"
 #include "gossip/sync/serve.h"
@@ -305,7 +306,7 @@ enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct
     if (message.failed ||
         !query_read(message.data + message.offset, message.size - message.offset, &query))
         return GOSSIP_DATAGRAM_MALFORMED;
-    if (node->peers.items[peer]->has_left && query.kind != QUERY_AUTHORS)
+    if (node->peers.items[peer]->has_left && (query.kind != QUERY_AUTHORS || MUSEUM(NEVER_TOLD)))
         return GOSSIP_DATAGRAM_REFUSED;
     if (!serve_may_answer(node) || !serve_may_read(node, peer))
         return GOSSIP_DATAGRAM_LIMITED;

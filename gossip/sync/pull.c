@@ -10,6 +10,7 @@
 
 #include "gossip/base/least.h"
 #include "gossip/members/lacks.h"
+#include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/flow.h"
@@ -180,7 +181,7 @@ static bool is_in_vain(const struct gossip_node *node, const struct peer *peer,
 {
     return (author->blocked ||
             (author->disagreed && peer->pull.refused_at == peer->holdings.revision + 1)) &&
-           gap_state(node, peer) == GOSSIP_GAP_FORKED;
+           gap_state(node, peer) == GOSSIP_GAP_FORKED && !MUSEUM(ASK_AGAIN);
 }
 
 int pull_begin(struct gossip_node *node, uint32_t number, const struct need *needs, size_t count,
@@ -330,7 +331,7 @@ static bool end_pull(struct gossip_node *node, uint32_t number)
     if (moved == 0)
         peer->failed = true;
     ask_others(node, number);
-    return moved > 0 || !had_failed;
+    return moved > 0 || !had_failed || MUSEUM(ASK_AGAIN);
 }
 
 /* Whether we have refused a part of the answer, or had no room for it. */

@@ -91,6 +91,10 @@ NOT_SHOWN = {
                    "language sets back one without the other",
     "ALL_IS_WELL": "no statement asks for a node's health",
     "CRY_WOLF": "no statement asks for a node's health",
+    "NEVER_TOLD": "only campaigns judge its invariant",
+    "READY_EARLY": "only campaigns judge its invariant",
+    "DEAF_JUDGE": "only campaigns judge its invariant",
+    "ASK_AGAIN": "only campaigns judge its invariant",
 }
 
 # Scripts that would show those if any did: who makes the mistake passes them.

@@ -1,5 +1,7 @@
 #include "tests/museum/plans.h"
 
+#include "gossip/membership.h"
+
 enum {
     SECOND_MS = 1000,
     MEET_MS = 10 * SECOND_MS, /* By then all nodes know each other. */
@@ -89,4 +91,82 @@ void plan_draw_flood(struct plan *plan, uint64_t seed)
     at_ms += splitmix_between(&lots, 100, 5000);
     add(plan, at_ms, ACTION_HEAL, 0, 0);
     plan->wild_ms = at_ms + SECOND_MS;
+}
+
+/* The last action ends the faults. */
+static void write_plan(struct plan *plan, uint64_t seed, unsigned nodes,
+                       const struct action *actions, size_t count)
+{
+    *plan = (struct plan){.options = {.seed = seed,
+                                      .nodes = nodes,
+                                      .store = WORLD_SQLITE,
+                                      .period_ms = SECOND_MS,
+                                      .fanout = 1,
+                                      .keys = 2,
+                                      .unconnected = true},
+                          .links = {.latency_ms = 10},
+                          .wild_ms = actions[count - 1].at_ms,
+                          .quiet_ms = 240 * SECOND_MS,
+                          .keyed_percent = 50,
+                          .retention = {.size = sizeof(plan->retention)},
+                          .is_joint = true};
+    for (size_t i = 0; i < count; i++)
+        plan_add(plan, &actions[i]);
+}
+
+void plan_draw_undone_leaving(struct plan *plan, uint64_t seed)
+{
+    static const struct action actions[] = {
+        {5000, ACTION_BACKUP_STORE, .node = 2},
+        {10000, ACTION_LEAVE, .node = 2},
+        {20000, ACTION_PUBLISH, .number = 3},
+        {90000, ACTION_RESTORE_STORE, .node = 2},
+    };
+
+    write_plan(plan, seed, 3, actions, sizeof(actions) / sizeof(*actions));
+}
+
+void plan_draw_late_start(struct plan *plan, uint64_t seed)
+{
+    static const struct action actions[] = {
+        {0, ACTION_ISOLATE, .node = 1, .is_early = true},
+        {1000, ACTION_PUBLISH, .number = 8},
+        {30000, ACTION_REJOIN, .node = 1},
+    };
+
+    write_plan(plan, seed, 2, actions, sizeof(actions) / sizeof(*actions));
+}
+
+void plan_draw_lonely_server(struct plan *plan, uint64_t seed)
+{
+    static const struct action actions[] = {
+        {1000, ACTION_INVITE, .number = GOSSIP_EXPIRE_AFTER(90)},
+        {2000, ACTION_INVITE, .number = GOSSIP_EXPIRE_AFTER(90)},
+        {20000, ACTION_ISOLATE, .node = 0},
+        {400000, ACTION_REJOIN, .node = 0},
+    };
+
+    write_plan(plan, seed, 1, actions, sizeof(actions) / sizeof(*actions));
+}
+
+void plan_draw_pruned_fork(struct plan *plan, uint64_t seed)
+{
+    static const struct action actions[] = {
+        {1000, ACTION_PUBLISH, .node = 2, .number = 3},
+        {5000, ACTION_BACKUP, .node = 2},
+        {10000, ACTION_SPLIT, .node = 3},
+        {15000, ACTION_PUBLISH, .node = 2, .number = 5},
+        {20000, ACTION_RESTORE, .node = 2},
+        {20000, ACTION_SPLIT, .node = 2},
+        {23000, ACTION_START, .node = 2},
+        {40000, ACTION_PUBLISH, .node = 2, .number = 30, .size = 100},
+        {50000, ACTION_PUBLISH, .number = 10},
+        {150000, ACTION_PRUNE, .node = 0, .retention = {.size = sizeof(struct gossip_retention)}},
+        {150000, ACTION_PRUNE, .node = 1, .retention = {.size = sizeof(struct gossip_retention)}},
+        {160000, ACTION_HEAL, .node = 0},
+    };
+
+    write_plan(plan, seed, 4, actions, sizeof(actions) / sizeof(*actions));
+    plan->options.absent_ms = 30 * SECOND_MS;
+    plan->retention.keep_events = 1000;
 }

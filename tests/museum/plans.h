@@ -21,4 +21,16 @@ void plan_draw_flood(struct plan *plan, uint64_t seed);
 /* The usual ones, some of which end in a split of hours. */
 plan_drawer plan_draw_nights;
 
+/* A node leaves, the others prune that, and the node is restored. */
+plan_drawer plan_draw_undone_leaving;
+
+/* A new node starts while it is cut off from a cluster with values. */
+plan_drawer plan_draw_late_start;
+
+/* The only lasting node is cut off from its guests for longer than they last. */
+plan_drawer plan_draw_lonely_server;
+
+/* Each branch of a fork reaches another node, and one side prunes its branch. */
+plan_drawer plan_draw_pruned_fork;
+
 #endif

@@ -53,6 +53,10 @@ static struct exhibit exhibits[] = {
     {MUSEUM_FIRST_COMES, INVARIANT_ORDER, NULL, scene_later_records, 0},
     {MUSEUM_ALL_IS_WELL, INVARIANT_HEALTH, plan_draw_nights, NULL, 0},
     {MUSEUM_CRY_WOLF, INVARIANT_HEALTH, plan_draw_usual, NULL, 0},
+    {MUSEUM_NEVER_TOLD, INVARIANT_RETURN, plan_draw_undone_leaving, NULL, 0},
+    {MUSEUM_READY_EARLY, INVARIANT_READY, plan_draw_late_start, NULL, 0},
+    {MUSEUM_DEAF_JUDGE, INVARIANT_LIVING, plan_draw_lonely_server, NULL, 0},
+    {MUSEUM_ASK_AGAIN, INVARIANT_TRAFFIC, plan_draw_pruned_fork, NULL, 0},
 };
 
 enum { EXHIBITS = sizeof(exhibits) / sizeof(exhibits[0]) };
