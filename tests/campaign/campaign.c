@@ -197,7 +197,10 @@ static void perform(struct campaign *campaign, const struct action *action)
         world_flip(world, node, action->number, (unsigned)action->times);
         break;
     case ACTION_EVICT:
-        world_evict(world, node, action->other, action->number);
+        if (campaign->plan->is_joint)
+            world_evict_by(world, node, action->other);
+        else
+            world_evict(world, node, action->other, action->number);
         break;
     case ACTION_DIE:
         world_kill(world, node, VIRTUAL_DAMAGE_LOST);
@@ -248,6 +251,10 @@ static void perform(struct campaign *campaign, const struct action *action)
         break;
     case ACTION_NAT:
         world_set_nat(world, node, (uint32_t)action->number);
+        break;
+    case ACTION_NAME:
+        world_point_name(world, node, (const unsigned[]){node, action->other},
+                         (size_t)action->number);
         break;
     case ACTION_RELOCATE:
         world_relocate(world, node);
@@ -309,6 +316,8 @@ static void end_faults(struct world *world)
         world_set_skew(world, i, 0);
         world_set_drift(world, i, 0);
         world_resume(world, i);
+        if (world->nodes[i].named != NULL && world->nodes[i].named_count == 0)
+            world_point_name(world, i, &i, 1);
     }
     world_put_copies_away(world);
     start_all(world);
@@ -466,6 +475,8 @@ static void require_quiet(struct campaign *campaign)
     while (campaign->plan->is_joint && world_is_sound(campaign->world) &&
            operator_take_step(campaign));
     traffic_require_idle(campaign);
+    if (campaign->plan->is_joint && !campaign->is_apart)
+        require_agreement(campaign); /* Also of those that a step has brought back. */
 }
 
 /* The excuse waives only their agreement. They must wait quietly, and agree after the step that
@@ -685,6 +696,10 @@ static void judge_end(struct campaign *campaign)
         reunite(campaign);
     if (world_is_sound(world))
         require_quiet(campaign);
+    if (world_is_sound(world) && campaign->is_apart) {
+        reunite(campaign);
+        require_quiet(campaign);
+    }
     health_require_sound(world);
     return_require(campaign);
     if (world_is_sound(world))

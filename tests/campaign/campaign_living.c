@@ -71,6 +71,7 @@ void living_judge_removals(struct campaign *campaign, unsigned number)
         if (!take_removal(campaign, i))
             continue;
         campaign->coverage.expired++;
+        campaign->nodes[i].has_expired = true;
         if (is_reached[i])
             checker_report(world->checker, INVARIANT_LIVING,
                            "n%u removes n%u, and reaches a member that hears it", number + 1,
@@ -130,6 +131,7 @@ void living_judge_report(struct checker *checker, unsigned number, uint32_t even
 {
     const struct history *history = &checker->history;
     const struct node_record *node = &checker->nodes[number];
+    const struct history_event *renewal = NULL; /* Which still stands. */
     const struct history_event *put;
     char text[HISTORY_TEXT_MAX];
 
@@ -139,15 +141,21 @@ void living_judge_report(struct checker *checker, unsigned number, uint32_t even
     if (history->authors[put->author].fork != 0)
         return; /* It may be a copy that has expired. */
     for (size_t i = 0; i < node->delivery_count && node->deliveries[i] != event; i++) {
-        const struct history_event *renewal =
+        const struct history_event *write =
             node->deliveries[i] == HISTORY_NONE ? put : &history->events[node->deliveries[i]];
 
-        if (renewal != put && renewal->author == put->author && renewal->payload != NULL &&
-            history_has_key(renewal, put->key) && history_replaces(renewal, put) &&
-            !history_is_contested(history, renewal->author, renewal->seq))
-            checker_report(
-                checker, INVARIANT_LIVING,
-                "the reader at n%u reports a value as deleted that was renewed in time\n  %s",
-                number + 1, checker_event_text(checker, event, text));
+        if (write == put || !history_has_key(write, put->key))
+            continue;
+        if (write->author == put->author && write->payload != NULL &&
+            history_replaces(write, put) &&
+            !history_is_contested(history, write->author, write->seq))
+            renewal = write;
+        else if (renewal != NULL && history_replaces(write, renewal))
+            renewal = NULL;
     }
+    if (renewal != NULL)
+        checker_report(
+            checker, INVARIANT_LIVING,
+            "the reader at n%u reports a value as deleted that was renewed in time\n  %s",
+            number + 1, checker_event_text(checker, event, text));
 }

@@ -198,6 +198,25 @@ static bool remove_left(struct campaign *campaign, unsigned node)
     return campaign->nodes[node].is_out;
 }
 
+/* For a guest that has expired while it was cut off or down. */
+static bool join_again(struct campaign *campaign, unsigned node)
+{
+    struct world *world = campaign->world;
+    int error;
+
+    if (!campaign->nodes[node].has_expired || world_has_left(world, node) ||
+        !host_is_removed(world_gossip(world, node)))
+        return false;
+    world_stop(world, node);
+    error = world_join_again(world, node, campaign->layout.parents[node]);
+    if (error < 0)
+        checker_report(world->checker, INVARIANT_RETURN, "n%u cannot join again: %s", node + 1,
+                       gossip_strerror(error));
+    campaign->nodes[node].has_expired = campaign->nodes[node].is_out = false;
+    world_start(world, node);
+    return true;
+}
+
 static const struct {
     const char *name;
     bool (*take)(struct campaign *campaign, unsigned node);
@@ -206,6 +225,7 @@ static const struct {
     [STEP_ADMIT] = {"admit a stranger", admit},
     [STEP_DISMISS] = {"dismiss an alarm", dismiss},
     [STEP_REMOVE_LEFT] = {"remove who has left", remove_left},
+    [STEP_JOIN_AGAIN] = {"join again", join_again},
     [STEP_CHOOSE_SIDE] = {"choose a side", NULL},
 };
 
@@ -222,7 +242,10 @@ bool operator_take_step(struct campaign *campaign)
         /* A step that must be taken again and again does not work. */
         for (unsigned i = 0; i < world->count && campaign->coverage.steps[step] < world->count;
              i++) {
-            if (!world_takes_part(world, i) || !steps[step].take(campaign, i))
+            bool is_concerned = step == STEP_JOIN_AGAIN ? world_state(world, i) == WORLD_UP
+                                                        : world_takes_part(world, i);
+
+            if (!is_concerned || !steps[step].take(campaign, i))
                 continue;
             campaign->coverage.steps[step]++;
             world_narrate(world, "the operator of n%u takes the step: %s", i + 1, steps[step].name);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cmd/base/allocate.h"
+#include "gossip/library/host.h"
 #include "gossip/library/reading.h"
 #include "gossip/values/key_index.h"
 #include "gossip/view.h"
@@ -198,7 +199,7 @@ void programs_view(struct programs *programs, unsigned number, uint64_t count)
         if (error < 0)
             found = error;
     }
-    if (found == 0 && key_index_backlog(node->gossip->node) == 0)
+    if (found == 0 && key_index_backlog(node->gossip->node) == 0 && !host_is_early(node->gossip))
         found = compare_copy(programs, number);
     world_end_read(node, found);
 }

@@ -55,13 +55,14 @@ static uint32_t find_lacking(const struct campaign *campaign, unsigned number, u
     return HISTORY_NONE;
 }
 
-static void judge_first_yes(struct campaign *campaign, unsigned number)
+/* Returns whether any peer answers. */
+static bool judge_yes(struct campaign *campaign, unsigned number)
 {
     struct world *world = campaign->world;
     const struct peers *peers = &world_gossip(world, number)->node->peers;
     char text[HISTORY_TEXT_MAX];
+    bool is_answered = false;
 
-    campaign->coverage.ready++;
     if (!campaign->nodes[number].was_ready && campaign->nodes[number].reached_ms == 0 &&
         campaign->layout.parents[number] != number)
         checker_report(world->checker, INVARIANT_READY,
@@ -74,12 +75,14 @@ static void judge_first_yes(struct campaign *campaign, unsigned number)
                              ? find_lacking(campaign, number, other)
                              : HISTORY_NONE;
 
+        is_answered = is_answered || peer->answers > 0;
         if (event != HISTORY_NONE)
             checker_report(
                 world->checker, INVARIANT_READY,
                 "n%u is ready, and lacks what n%u, which answers, had at its start\n  %s",
                 number + 1, other + 1, checker_event_text(world->checker, event, text));
     }
+    return is_answered;
 }
 
 static bool is_in_step(const struct gossip_node *node)
@@ -106,9 +109,12 @@ void ready_judge(struct campaign *campaign, unsigned number)
         return;
     }
     if (world_is_ready(world, number, &reason)) {
-        judge_first_yes(campaign, number);
+        /* A node that was ready alone is judged again at the first answer. */
+        if (judge_yes(campaign, number)) {
+            campaign->coverage.ready++;
+            ready_clear(campaign, number);
+        }
         node->was_ready = true;
-        ready_clear(campaign, number);
     } else if (node->is_complete && is_well && world_takes_part(world, number) &&
                most(node->reached_ms, node->steady_ms) + ALONE_MS < world->now_ms) {
         checker_report(world->checker, INVARIANT_READY,

@@ -19,6 +19,7 @@ struct campaign_node {
     bool was_ready;      /* In any process. */
     bool is_complete;    /* Its present store has been ready and in step, on a good disk. */
     bool is_out;         /* It was removed, and that is judged. */
+    bool has_expired;    /* No operator has asked for that. */
 };
 
 struct campaign {

@@ -76,6 +76,7 @@ static const char *const names[ACTIONS] = {
     [ACTION_READ] = "read",
     [ACTION_INVITE] = "invite",
     [ACTION_NAT] = "nat",
+    [ACTION_NAME] = "name",
     [ACTION_RELOCATE] = "relocate",
     [ACTION_RENEW_NODE] = "renew-node",
     [ACTION_RENEW_CLUSTER] = "renew-cluster",
@@ -217,6 +218,7 @@ void action_text(const struct action *action, char *ret_text, size_t size)
     case ACTION_READ:
     case ACTION_INVITE:
     case ACTION_NAT:
+    case ACTION_NAME:
         snprintf(detail, sizeof(detail), "n%u, %" PRIu64, node, action->number);
         break;
     case ACTION_RING:

@@ -50,11 +50,12 @@ enum action_kind {
     ACTION_DIE,    /* node ends for good. */
     ACTION_REMOVE, /* node is removed by other; if that cannot do it now, after the faults. */
     /* Only joint plans have the rest. */
-    ACTION_REGISTER,      /* node puts the key of its own service, with a ttl of number ms. */
-    ACTION_VIEW,          /* The program at node takes up to number changes, */
-    ACTION_READ,          /* or events. */
-    ACTION_INVITE,        /* node invites a new one; number has its rights. */
-    ACTION_NAT,           /* node is behind a new NAT that forgets after number ms. */
+    ACTION_REGISTER, /* node puts the key of its own service, with a ttl of number ms. */
+    ACTION_VIEW,     /* The program at node takes up to number changes, */
+    ACTION_READ,     /* or events. */
+    ACTION_INVITE,   /* node invites a new one; number has its rights. */
+    ACTION_NAT,      /* node is behind a new NAT that forgets after number ms. */
+    ACTION_NAME, /* The name of node has number addresses: none, its own, or also that of other. */
     ACTION_RELOCATE,      /* node gets another address while it runs, and its name follows. */
     ACTION_RENEW_NODE,    /* node stops, gets a new key, and starts. */
     ACTION_RENEW_CLUSTER, /* node renews the cluster's key. */

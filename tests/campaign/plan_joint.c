@@ -120,6 +120,8 @@ static void draw_guest(struct drawing *drawing)
     action.node = (unsigned)between(drawing, 0, count_parents(drawing->plan) - 1);
     if (!one_in(drawing, 4))
         action.number = GOSSIP_EXPIRE_AFTER(between(drawing, 60, 150));
+    if (action.number != 0 && one_in(drawing, 3))
+        action.number |= GOSSIP_MAY_RETURN;
     then(drawing, &action, 0, ACTION_INVITE);
 }
 
@@ -141,6 +143,17 @@ static void draw_relocation(struct drawing *drawing)
     struct action action = somewhere(drawing);
 
     then(drawing, &action, 0, ACTION_RELOCATE);
+}
+
+static void draw_name(struct drawing *drawing)
+{
+    struct action action = somewhere(drawing);
+
+    action.other = (unsigned)between(drawing, 0, drawing->plan->options.nodes - 1);
+    action.node %= count_parents(drawing->plan);
+    then(drawing, &action, 0, ACTION_NAME);
+    action.number = between(drawing, 1, 2);
+    then(drawing, &action, seconds(drawing, 1, 120), ACTION_NAME);
 }
 
 static void draw_node_key(struct drawing *drawing)
@@ -234,6 +247,7 @@ static const struct {
     {draw_isolation, 2, 2},
     {draw_blackout, 5, 1},
     {draw_undone_leaving, 12, 1},
+    {draw_name, 4, 1},
 };
 
 /* ---- The faults beneath. ---- */
@@ -261,7 +275,8 @@ static bool adapt(const struct plan *plan, struct action *action)
         action->node %= count_parents(plan);
         return true;
     case ACTION_EVICT:
-        action->kind = ACTION_REMOVE;
+        if (action->number % 2 == 0)
+            action->kind = ACTION_REMOVE;
         return action->node >= count_parents(plan);
     case ACTION_LEAVE:
         return action->node >= count_parents(plan);

@@ -1,8 +1,6 @@
 /*
  * Views, readers and values that expire, in a virtual world. Each node has a program with a copy of
  * the values under "k", and with the ids that it has read. Both outlive the process.
- *
- * scripts/soak --services runs more seeds of the last story.
  */
 #include "tests/support/story_values.h"
 
@@ -35,26 +33,16 @@ struct program {
     bool has_read[PUTS_MAX];
     unsigned resets;
     unsigned losses;
-    struct token_entry lost[64]; /* The floors of authors at its losses. */
-    size_t lost_count;
 };
 
 struct put {
-    uint64_t asked_ms;
-    uint64_t ttl_ms;
     char id[ID_SIZE];
 };
 
 static struct program programs[NODES];
 static struct put puts_made[PUTS_MAX];
 static unsigned put_count;
-static struct splitmix lots;
 static const struct gossip_retention keep_none = {.size = sizeof(keep_none)};
-
-static unsigned draw(unsigned bound)
-{
-    return (unsigned)splitmix_below(&lots, bound);
-}
 
 static void close_program(struct program *program)
 {
@@ -70,7 +58,6 @@ static struct world *begin(struct story *story, unsigned nodes)
         story, nodes,
         &(struct world_options){.unchecked = true, .index_every = 16, .budget = STORY_BUDGET});
 
-    lots.state = story->seed;
     put_count = 0;
     story_meet(world);
     return world;
@@ -117,33 +104,24 @@ static const char *values_of(struct world *world, unsigned node, unsigned number
 }
 
 /* The value is the number of the put, and so is the once key of every other one. */
-static void put_with(struct world *world, unsigned node, unsigned number, uint64_t ttl_ms,
-                     bool deletes)
+static void put(struct world *world, unsigned node, unsigned number, uint64_t ttl_ms)
 {
     char key[16];
     char text[16];
-    struct gossip_publication put = {
-        .size = sizeof(put), .key = key, .ttl_ms = ttl_ms, .deletes = deletes};
+    struct gossip_publication put = {.size = sizeof(put), .key = key, .ttl_ms = ttl_ms};
 
     assert_true(put_count < PUTS_MAX);
     snprintf(key, sizeof(key), "%c%u", number < KEYS ? 'k' : 'x', number);
     snprintf(text, sizeof(text), "%u", put_count);
-    if (!deletes) {
-        put.data = text;
-        put.data_size = strlen(text);
-    }
+    put.data = text;
+    put.data_size = strlen(text);
     if (put_count % 2 == 0) {
         put.once = text;
         put.once_size = strlen(text);
     }
-    puts_made[put_count++] = (struct put){.asked_ms = world_now(world), .ttl_ms = ttl_ms};
+    puts_made[put_count++] = (struct put){0};
     world_publish_with(world, node, &put);
     world_run(world, 1);
-}
-
-static void put(struct world *world, unsigned node, unsigned number, uint64_t ttl_ms)
-{
-    put_with(world, node, number, ttl_ms, false);
 }
 
 static unsigned number_in(const uint8_t *data, size_t size)
@@ -234,31 +212,6 @@ static void take_event(struct program *program, const struct gossip_event *event
     program->has_read[made - puts_made] = true;
 }
 
-static struct token_entry *lost_of(struct program *program, const struct gossip *gossip,
-                                   uint32_t number)
-{
-    const uint8_t *id = gossip->node->authors.items[number]->stored.id;
-    struct token_entry *entry = program->lost;
-
-    while (entry < program->lost + program->lost_count && memcmp(entry->id, id, TOKEN_ID_SIZE) != 0)
-        entry++;
-    program->lost_count += entry == program->lost + program->lost_count;
-    assert_true(program->lost_count < sizeof(program->lost) / sizeof(*entry));
-    memcpy(entry->id, id, TOKEN_ID_SIZE);
-    return entry;
-}
-
-static void note_loss(struct program *program, const struct gossip *gossip)
-{
-    struct gossip_author author;
-
-    for (uint32_t i = 0; gossip_author(gossip, i, &author) == GOSSIP_OK; i++) {
-        if (lost_of(program, gossip, i)->seq < author.floor)
-            lost_of(program, gossip, i)->seq = author.floor;
-    }
-    program->losses++;
-}
-
 static void read_events(struct world *world, unsigned node, unsigned most)
 {
     struct program *program = program_of(world, node);
@@ -271,7 +224,7 @@ static void read_events(struct world *world, unsigned node, unsigned most)
         if (found == GOSSIP_ERR_PRUNED) {
             assert_int_equal(gossip_reader_next(program->reader, &event), GOSSIP_ERR_PRUNED);
             assert_true(gossip_reader_accept_loss(program->reader) > 0);
-            note_loss(program, world_gossip(world, node));
+            program->losses++;
             continue;
         }
         assert_int_equal(found, 1);
@@ -565,131 +518,6 @@ static void value_of_a_floor_expires(struct story *story)
     end(story);
 }
 
-/* ---- Campaigns. ---- */
-
-/* A world_application. An expiry names its put only by the ttl, which is different for each. */
-static void judge_expiry(void *context, unsigned node, const struct gossip_event *event)
-{
-    struct world *world = context;
-    struct event_notes notes;
-    bool is_known = false;
-
-    assert_int_equal(event_notes_read(world_gossip(world, node), event->dot, &notes), GOSSIP_OK);
-    if (event->data != NULL || notes.ttl_ms == 0)
-        return;
-    for (unsigned i = 0; i < put_count; i++) {
-        if (puts_made[i].ttl_ms != notes.ttl_ms)
-            continue;
-        assert_true(world_now(world) >= puts_made[i].asked_ms + notes.ttl_ms);
-        is_known = true;
-    }
-    assert_true(is_known);
-}
-
-static void disturb(struct world *world, unsigned node)
-{
-    switch (draw(12)) {
-    case 0:
-    case 1:
-        if (world_state(world, node) == WORLD_UP)
-            world_kill(world, node, (enum virtual_damage)draw(VIRTUAL_DAMAGES));
-        break;
-    case 2:
-        world_split(world, 1 + draw(NODES - 1));
-        break;
-    case 3:
-    case 4:
-        world_heal(world);
-        break;
-    case 5:
-        world_stop(world, node);
-        if (node < 2 && !world_restore(world, node))
-            world_backup(world, node);
-        world_start(world, node);
-        break;
-    case 6:
-        if (draw(4) == 0 && node < NODES - 1 && world_state(world, node) == WORLD_UP)
-            world_evict_by(world, NODES - 1, node);
-        break;
-    case 7:
-        world_set_skew(world, node, ((int64_t)draw(120) - 60) * 24 * STORY_HOUR_MS);
-        break;
-    default:
-        if (world_state(world, node) == WORLD_UP)
-            prune(world, node);
-    }
-}
-
-static void act(struct world *world)
-{
-    unsigned node = draw(NODES);
-    unsigned lot = draw(20);
-
-    if (world_state(world, node) == WORLD_DOWN && !world_is_retired(world, node))
-        world_start(world, node);
-    else if (lot < 7)
-        put_with(world, node, draw(KEYS + 2), lot < 3 ? 1000 * draw(100) + put_count + 1 : 0,
-                 lot == 6);
-    else if (lot < 12)
-        view(world, node, draw(2) == 0 ? draw(4) : UINT32_MAX);
-    else if (lot < 16)
-        read_events(world, node, draw(2) == 0 ? draw(4) : UINT32_MAX);
-    else
-        disturb(world, node);
-    world_run(world, draw(4) == 0 ? draw(10000) : draw(50));
-}
-
-/* The reader has got each event and value that is here, or was told that it is lost. */
-static void judge_reader(struct world *world, unsigned node)
-{
-    struct program *program = &programs[node];
-    struct gossip *gossip = world_gossip(world, node);
-    struct gossip_values *values;
-    struct gossip_value value = {.size = sizeof(value)};
-    struct gossip_event event = {0};
-
-    while (gossip_event_after(world_gossip(world, node), event.delivery, &event) == 1) {
-        if (event.data != NULL && !event.contested)
-            assert_true(program->has_read[number_in(event.data, event.size)] ||
-                        event.dot.seq <= lost_of(program, gossip, event.dot.author)->seq);
-    }
-    assert_int_equal(gossip_values_open(world_gossip(world, node),
-                                        &(struct gossip_query){sizeof(struct gossip_query), "",
-                                                               GOSSIP_MATCH_PREFIX},
-                                        &values),
-                     GOSSIP_OK);
-    while (gossip_values_next(values, &value) == 1) {
-        assert_int_equal(puts_made[number_in(value.data, value.data_size)].ttl_ms, 0);
-        assert_true(program->has_read[number_in(value.data, value.data_size)] ||
-                    value.dot.seq <= lost_of(program, gossip, value.dot.author)->seq);
-    }
-    gossip_values_close(values);
-}
-
-static void all_under_faults(struct story *story)
-{
-    struct world *world = begin(story, NODES);
-
-    world_set_application(world, judge_expiry, world);
-    for (unsigned i = 0; i < 300; i++)
-        act(world);
-    world_heal(world);
-    for (unsigned i = 0; i < NODES; i++) {
-        if (world_state(world, i) == WORLD_DOWN && !world_is_retired(world, i))
-            world_start(world, i);
-    }
-    world_tell_evictions(world);
-    world_run(world, 2 * PATIENCE_MS);
-    for (unsigned i = 0; i < NODES; i++) {
-        if (!world_takes_part(world, i))
-            continue;
-        view(world, i, UINT32_MAX);
-        read_events(world, i, UINT32_MAX);
-        judge_reader(world, i);
-    }
-    end(story);
-}
-
 LONG_STORY(view_follows_an_eviction, 2)
 LONG_STORY(pruning_waits_for_them, 2)
 LONG_STORY(loss_stays_until_accepted, 2)
@@ -701,10 +529,8 @@ LONG_STORY(other_values_stay, 2)
 LONG_STORY(running_time_outlives_restarts, 1)
 LONG_STORY(full_disk_only_delays, 1)
 LONG_STORY(value_of_a_floor_expires, 2)
-STORY_OF_DISKS(all_under_faults)
 
-/* test_services [--counts FROM TO | --log SEED] */
-int main(int argc, char **argv)
+int main(void)
 {
     const struct CMUnitTest tests[] = {
         STORY_TEST(view_follows_an_eviction),       STORY_TEST(pruning_waits_for_them),
@@ -712,10 +538,8 @@ int main(int argc, char **argv)
         STORY_TEST(ids_survive_a_restore),          STORY_TEST(write_after_failing_over),
         STORY_TEST(one_delete_for_one_value),       STORY_TEST(other_values_stay),
         STORY_TEST(running_time_outlives_restarts), STORY_TEST(full_disk_only_delays),
-        STORY_TEST(value_of_a_floor_expires),       STORY_TEST(all_under_faults),
+        STORY_TEST(value_of_a_floor_expires),
     };
 
-    if (argc > 2)
-        return story_soak(all_under_faults, argv[2], argv[argc - 1]);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

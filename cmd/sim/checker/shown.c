@@ -174,6 +174,13 @@ void checker_result(struct checker *checker, unsigned number, const struct gossi
         return;
     }
     checker_dot_text(checker, author, result->dot.seq, dot);
+    /* A member has proven to the node that it has left, and holds that event. */
+    for (event = history_find(&checker->history, author, result->dot.seq);
+         result->repeated && event != HISTORY_NONE; event = checker->history.events[event].other) {
+        if (checker->history.events[event].kind == GOSSIP_EVENT_LEAVE &&
+            checker->history.events[event].is_spread && size == 0)
+            return;
+    }
     /* What was committed before a save that failed may still be returned after it. */
     if (result->dot.seq == 0 || result->dot.seq > counts_get(&node->durable, author)) {
         checker_report(checker, INVARIANT_DURABLE,

@@ -300,6 +300,9 @@ uint64_t world_sent(const struct world *world, unsigned node);
  * inviter cannot be told now), and the errors of admit_check() and admit_take(). */
 int world_invite(struct world *world, unsigned guest, unsigned inviter, unsigned rights);
 
+/* The same for a guest that was removed, and is down. It gets a new key and keeps its store. */
+int world_join_again(struct world *world, unsigned guest, unsigned inviter);
+
 /* What `gossip renew node` does at a node that is down. world_identity() is the new one afterwards.
  * INVALID (it is up, or has a clone), and the errors of gossip_renew_identity(). */
 int world_renew_node(struct world *world, unsigned node);

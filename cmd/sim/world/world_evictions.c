@@ -243,16 +243,27 @@ bool world_admit(struct world *world, unsigned number, unsigned told)
     return true;
 }
 
-int world_invite(struct world *world, unsigned number, unsigned inviter, unsigned rights)
+static void change_identity(struct world_node *node, struct gossip_identity *identity)
 {
-    struct world_node *guest = &world->nodes[number];
+    struct world *world = node->world;
+
+    *ROOM_ADD(node->former, node->former_count, node->former_capacity) = node->identity;
+    node->identity = identity;
+    if (world->checker != NULL)
+        checker_rekeyed(world->checker, node->number, identity);
+    world_narrate(world, "n%u has a new key", node->number + 1);
+}
+
+/* identity is that of guest, or takes its place on success. */
+static int invite(struct world_node *guest, struct gossip_identity *identity, unsigned inviter,
+                  unsigned rights)
+{
+    struct world *world = guest->world;
     struct world_node *node = &world->nodes[inviter];
     const struct gossip_cluster *cluster = world_newest_key(world);
     struct grant grant;
     int error;
 
-    if (guest->has_run || guest->has_double)
-        return GOSSIP_ERR_EXISTS;
     if (!can_be_told(node))
         return GOSSIP_ERR_STOPPED;
     if (!node->has_cluster_key && admit_check(node->gossip, NULL, rights) >= 0)
@@ -260,18 +271,47 @@ int world_invite(struct world *world, unsigned number, unsigned inviter, unsigne
     error = admit_check(node->gossip, cluster, rights);
     if (error < 0)
         return error;
-    admit_grant(node->gossip, cluster, guest->identity->key, gossip_identity_name(guest->identity),
-                rights, &grant);
+    admit_grant(node->gossip, cluster, identity->key, gossip_identity_name(identity), rights,
+                &grant);
     error = admit_take(node->gossip, cluster, &grant);
     world_wake(world, node);
     if (error < 0)
         return error;
-    if (!admit_accept(world->crypto, &grant, guest->identity))
+    if (!admit_accept(world->crypto, &grant, identity))
         return GOSSIP_ERR_FORGED;
+    if (identity != guest->identity)
+        change_identity(guest, identity);
     guest->inviter = world_name(inviter);
-    world_narrate(world, "n%u invites n%u", inviter + 1, number + 1);
+    world_narrate(world, "n%u invites n%u", inviter + 1, guest->number + 1);
     world_run(world, 0); /* The inviter saves the certificate before it answers. */
     return GOSSIP_OK;
+}
+
+int world_invite(struct world *world, unsigned number, unsigned inviter, unsigned rights)
+{
+    struct world_node *guest = &world->nodes[number];
+
+    return guest->has_run || guest->has_double ? GOSSIP_ERR_EXISTS
+                                               : invite(guest, guest->identity, inviter, rights);
+}
+
+int world_join_again(struct world *world, unsigned number, unsigned inviter)
+{
+    struct world_node *guest = &world->nodes[number];
+    struct gossip_identity *identity;
+    uint8_t seed[GOSSIP_SEED_SIZE];
+    int error;
+
+    guest->time.ops->random(&guest->time, seed, sizeof(seed));
+    error = identity_make(world->crypto, world->cluster, gossip_identity_name(guest->identity), 0,
+                          seed, &identity);
+    if (error < 0)
+        return error;
+    identity_succeed(identity, guest->identity);
+    error = invite(guest, identity, inviter, guest->identity->certificate.rights);
+    if (error < 0)
+        gossip_identity_destroy(identity);
+    return error;
 }
 
 int world_renew_node(struct world *world, unsigned number)
@@ -297,11 +337,7 @@ int world_renew_node(struct world *world, unsigned number)
     gossip_store_close(options.store);
     if (error < 0)
         return error;
-    *ROOM_ADD(node->former, node->former_count, node->former_capacity) = node->identity;
-    node->identity = identity;
-    if (world->checker != NULL)
-        checker_rekeyed(world->checker, number, identity);
-    world_narrate(world, "n%u has a new key", number + 1);
+    change_identity(node, identity);
     return GOSSIP_OK;
 }
 

@@ -242,8 +242,10 @@ static void keep(struct world_node *node)
     struct pruner *pruner = &node->server->pruner;
 
     node->server->pruned_ms = node->world->now_ms;
-    if (checker != NULL)
+    if (checker != NULL) {
+        checker_set_running(checker, node->number, world_passed(node) - node->down_ms);
         checker_set_retention(checker, &pruner->keeping.rules);
+    }
     pruner_keep(pruner, host_first_unread(node->gossip));
     if (checker != NULL)
         checker_set_retention(checker, NULL);
