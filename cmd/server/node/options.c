@@ -309,6 +309,7 @@ const struct command_option node_option_table[] = {
              "(10s)"},
     {.name = "restorable",
      OPTION_BY(read_restorable, struct node_options, restorable),
+     .words = "start",
      .since = 3,
      .text = "the machine may be restored from a snapshot: after a reboot, open a new epoch unless "
              "the node was stopped cleanly and all members answer; with --restorable=start, after "
