@@ -118,3 +118,15 @@ void writer_reserve(struct writer *writer, size_t more)
     else
         writer->data = data;
 }
+
+void append_varint(struct writer *writer, uint64_t value)
+{
+    writer_reserve(writer, VARINT_MAX_SIZE);
+    write_varint(writer, value);
+}
+
+void append_bytes(struct writer *writer, const void *data, size_t size)
+{
+    writer_reserve(writer, size);
+    write_bytes(writer, data, size);
+}

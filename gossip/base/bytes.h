@@ -40,6 +40,10 @@ void write_bytes(struct writer *writer, const void *data, size_t size);
  * memory the writer fails. */
 void writer_reserve(struct writer *writer, size_t more);
 
+/* These make that room themselves. */
+void append_varint(struct writer *writer, uint64_t value);
+void append_bytes(struct writer *writer, const void *data, size_t size);
+
 /* Size of a varint in bytes: 1 to 10. */
 size_t varint_size(uint64_t value);
 

@@ -5,17 +5,19 @@
 #include "gossip/members/members.h"
 
 void anchor_write(const struct gossip_node *node, const struct floor_marks *marks,
-                  const struct author *author, const struct base *base, const struct excerpt *last,
+                  const struct author *author, const struct base *base,
+                  const struct gossip_vclock *context, const struct excerpt *last,
                   const uint8_t *mentions, struct writer *blob)
 {
     const struct certificate *certificate = members_certificate(node, author->stored.key);
     size_t size = certificate == NULL ? 0 : certificate->size;
     struct writer own = {0};
 
-    for (size_t i = 0; mentions == NULL && i < base->context.count; i++) {
+    for (size_t i = 0; mentions == NULL && i < context->count; i++) {
         writer_reserve(&own, PAGE_MENTION_SIZE);
-        write_bytes(&own, node->authors.items[author->mentioned[i]]->stored.id, GOSSIP_ID_SIZE);
-        write_fixed(&own, gossip_vclock_get(&base->context, author->mentioned[i]), 8);
+        write_bytes(&own, node->authors.items[mentions_get(&node->authors, author, i)]->stored.id,
+                    GOSSIP_ID_SIZE);
+        write_fixed(&own, gossip_vclock_get(context, mentions_get(&node->authors, author, i)), 8);
     }
     writer_reserve(blob, 5 * VARINT_MAX_SIZE + size);
     write_varint(blob, author->stored.number);
@@ -34,7 +36,7 @@ void anchor_write(const struct gossip_node *node, const struct floor_marks *mark
                                               .last = *last,
                                               .is_first_epoch = base->is_first_epoch,
                                               .unsealed_size = base->chain.unsealed_size,
-                                              .mention_count = base->context.count,
+                                              .mention_count = context->count,
                                               .mentions = mentions == NULL ? own.data : mentions});
     free(own.data);
 }
@@ -42,6 +44,7 @@ void anchor_write(const struct gossip_node *node, const struct floor_marks *mark
 bool anchor_read(const uint8_t *bytes, size_t size, struct anchor *ret_anchor)
 {
     struct reader reader = {bytes, size, 0, false};
+    struct page_item item;
 
     ret_anchor->number = read_varint(&reader);
     ret_anchor->taken = read_varint(&reader);
@@ -49,8 +52,7 @@ bool anchor_read(const uint8_t *bytes, size_t size, struct anchor *ret_anchor)
     ret_anchor->side = read_varint(&reader);
     ret_anchor->certificate.size = (size_t)read_varint(&reader);
     ret_anchor->certificate.data = read_bytes(&reader, ret_anchor->certificate.size);
-    return page_next(&reader, &ret_anchor->item) && reader.offset == size &&
-           ret_anchor->side <= 1 && ret_anchor->item.kind == PAGE_AUTHOR &&
-           page_read_author(&ret_anchor->item, &ret_anchor->shown) &&
+    return page_next(&reader, &item) && reader.offset == size && ret_anchor->side <= 1 &&
+           item.kind == PAGE_AUTHOR && page_read_author(&item, &ret_anchor->shown) &&
            ret_anchor->shown.last.seq > 0;
 }

@@ -15,14 +15,14 @@ struct anchor {
     uint64_t passed;
     uint64_t side;
     struct wire_bytes certificate; /* May be empty. */
-    struct page_item item;         /* A PAGE_AUTHOR, */
-    struct page_author shown;      /* and what it says. */
+    struct page_author shown;
 };
 
 /* Appends an anchor to a writer that can grow. mentions are as in struct page_author; NULL: the
- * author's own, as far as the base has them. */
+ * author's own, as far as context has them. */
 void anchor_write(const struct gossip_node *node, const struct floor_marks *marks,
-                  const struct author *author, const struct base *base, const struct excerpt *last,
+                  const struct author *author, const struct base *base,
+                  const struct gossip_vclock *context, const struct excerpt *last,
                   const uint8_t *mentions, struct writer *blob);
 
 /* Whether the bytes have the form of an anchor. */

@@ -52,27 +52,22 @@ static int add_marks(struct floor_commit *commit)
     return blob_put(&commit->changes.table, marks_key, &blob, 0);
 }
 
-static void encode_base(const struct base *base, struct writer *blob)
+static int encode_base(struct gossip_node *node, const struct base *base,
+                       const struct gossip_vclock *context, struct writer *blob)
 {
-    size_t size = context_encoded_size(&base->context);
-
-    writer_reserve(blob, 2 * GOSSIP_HASH_SIZE + 3 * VARINT_MAX_SIZE + size);
+    writer_reserve(blob, 2 * GOSSIP_HASH_SIZE + 3 * VARINT_MAX_SIZE);
     write_bytes(blob, base->chain.hash, GOSSIP_HASH_SIZE);
     write_bytes(blob, base->chain.mentions_hash, GOSSIP_HASH_SIZE);
     write_varint(blob, base->chain.seq);
     write_varint(blob, base->chain.unsealed_size);
     write_varint(blob, base->is_first_epoch);
-    if (blob->failed)
-        return;
-    context_encode(&base->context, blob->data + blob->size);
-    blob->size += size;
+    return context_write(&node->contexts, context, blob);
 }
 
-static int decode_base(const struct writer *blob, size_t author_count, struct base *base)
+static int decode_base(const struct writer *blob, struct base *base)
 {
     struct reader reader = {blob->data, blob->size, 0, false};
     const uint8_t *hashes = read_bytes(&reader, 2 * GOSSIP_HASH_SIZE);
-    int error;
 
     base->chain.seq = read_varint(&reader);
     base->chain.unsealed_size = read_varint(&reader);
@@ -81,39 +76,41 @@ static int decode_base(const struct writer *blob, size_t author_count, struct ba
         return GOSSIP_ERR_DAMAGED;
     memcpy(base->chain.hash, hashes, GOSSIP_HASH_SIZE);
     memcpy(base->chain.mentions_hash, hashes + GOSSIP_HASH_SIZE, GOSSIP_HASH_SIZE);
-    error = context_decode(reader.data + reader.offset, reader.size - reader.offset, author_count,
-                           &base->context);
-    base->chain.mentions = base->context.count;
-    return error;
+    free(base->context.data);
+    base->context = (struct writer){0};
+    append_bytes(&base->context, reader.data + reader.offset, reader.size - reader.offset);
+    base->chain.mentions = context_count(base->context.data, base->context.size);
+    return base->context.failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
 
-int floor_read_base(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
-                    size_t author_count, struct base *base)
+int floor_read_base(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE], struct base *base)
 {
     struct writer blob = {0};
     int error = blob_get(table, (struct blob_key){SPACE_BASES, id, GOSSIP_ID_SIZE}, &blob);
 
     if (error >= 0)
-        error = decode_base(&blob, author_count, base);
+        error = decode_base(&blob, base);
     free(blob.data);
     return error;
 }
 
-int floor_read_author(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
+int floor_read_author(const struct gossip_node *node, const uint8_t id[GOSSIP_ID_SIZE],
                       struct writer *blob, struct page_author *ret_author)
 {
-    int found = blob_get(table, (struct blob_key){SPACE_LASTS, id, GOSSIP_ID_SIZE}, blob);
+    int found =
+        blob_get(node->floor.table, (struct blob_key){SPACE_LASTS, id, GOSSIP_ID_SIZE}, blob);
+    int error = found > 0 ? references_unpack_blob(node->contexts.references, blob) : found;
     struct anchor anchor;
 
-    if (found < 0)
-        return found;
+    if (error < 0)
+        return error;
     if (!found || !anchor_read(blob->data, blob->size, &anchor))
         return GOSSIP_ERR_DAMAGED;
     *ret_author = anchor.shown;
     return GOSSIP_OK;
 }
 
-static int load_base(struct gossip_node *node, struct author *author)
+int floor_load_base(struct gossip_node *node, struct author *author)
 {
     int error;
 
@@ -123,8 +120,7 @@ static int load_base(struct gossip_node *node, struct author *author)
         author->base = calloc(1, sizeof(*author->base));
     if (author->base == NULL)
         return GOSSIP_ERR_NOMEM;
-    error =
-        floor_read_base(node->floor.table, author->stored.id, node->authors.count, author->base);
+    error = floor_read_base(node->floor.table, author->stored.id, author->base);
     if (error < 0)
         return error;
     if (author->base->chain.seq != author->stored.floor ||
@@ -145,16 +141,50 @@ void floor_start(struct gossip_node *node)
         node->floor.table = table;
 }
 
+static int count_twin(void *context, const struct gossip_entry *entry)
+{
+    struct gossip_node *node = context;
+    const struct references *references = node->contexts.references;
+    size_t i = node->floor.twins++;
+
+    return i < references->count &&
+                   bytes_compare(entry->value, entry->value_size, references->items[i].data,
+                                 references->items[i].size) == 0
+               ? GOSSIP_OK
+               : GOSSIP_ERR_DAMAGED;
+}
+
+/* A recovery computes checkpoints again, so only a floor needs the twins. */
+static int add_references(const struct gossip_node *node, struct floor_commit *commit)
+{
+    const struct references *references = node->contexts.references;
+    int error = references_save(references, &commit->records);
+
+    for (size_t i = node->floor.twins; i < references->count && error >= 0; i++) {
+        uint8_t key[4];
+
+        put_fixed(key, i, sizeof(key));
+        error = table_changes_add(&commit->changes.table,
+                                  &(struct gossip_entry){SPACE_REFERENCES, key, sizeof(key),
+                                                         references->items[i].data,
+                                                         references->items[i].size});
+    }
+    return error;
+}
+
 int floor_load(struct gossip_node *node)
 {
     int error = GOSSIP_OK;
 
     for (size_t i = 0; i < node->authors.count && error >= 0 && node_keeps_events(node); i++) {
         if (node->authors.items[i]->stored.floor > 0)
-            error = load_base(node, node->authors.items[i]);
+            error = floor_load_base(node, node->authors.items[i]);
     }
     if (error >= 0 && node->floor.exists)
         error = floor_read_marks(node->floor.table, SPACE_MARKS, &node->floor.marks);
+    if (error >= 0 && node->floor.exists)
+        error = node->floor.table->ops->scan(node->floor.table, SPACE_REFERENCES,
+                                             (const uint8_t *)"", 0, count_twin, node);
     return error;
 }
 
@@ -193,46 +223,63 @@ void floor_commit_clear(struct floor_commit *commit)
     *commit = (struct floor_commit){0};
 }
 
-static int add_entries(const struct gossip_node *node, struct floor_commit *commit,
-                       const struct author *author, const struct base *base,
-                       const struct excerpt *last, const uint8_t *mentions)
+/* Frees the anchor's bytes. */
+static int add_entries(struct gossip_node *node, struct floor_commit *commit, const uint8_t *id,
+                       const struct base *base, const struct gossip_vclock *context,
+                       struct writer anchor)
 {
-    struct table_changes *changes = &commit->changes.table;
-    struct gossip_table *table = node->floor.table;
+    static const uint32_t spaces[] = {SPACE_BASES, SPACE_LASTS_AGAIN, SPACE_LASTS};
+    struct references *references = node->contexts.references;
     struct writer blob = {0};
-    int error;
+    int error = references_pack(references, context->count)
+                    ? references_pack_blob(references, &anchor)
+                    : GOSSIP_OK;
 
-    encode_base(base, &blob);
-    error = blob_replace(table, changes,
-                         (struct blob_key){SPACE_BASES, last->author, GOSSIP_ID_SIZE}, &blob);
-    blob.size = 0;
-    anchor_write(node, &commit->marks, author, base, last, mentions, &blob);
     if (error >= 0)
-        error =
-            blob_replace(table, changes,
-                         (struct blob_key){SPACE_LASTS_AGAIN, last->author, GOSSIP_ID_SIZE}, &blob);
-    if (error >= 0)
-        error = blob_replace(table, changes,
-                             (struct blob_key){SPACE_LASTS, last->author, GOSSIP_ID_SIZE}, &blob);
+        error = encode_base(node, base, context, &blob);
+    for (size_t i = 0; i < sizeof(spaces) / sizeof(*spaces) && error >= 0; i++)
+        error = blob_replace(node->floor.table, &commit->changes.table,
+                             (struct blob_key){spaces[i], id, GOSSIP_ID_SIZE},
+                             i == 0 ? &blob : &anchor);
+    commit->anchor_bytes += anchor.size;
     free(blob.data);
+    free(anchor.data);
+    return error;
+}
+
+int floor_commit_repack(struct gossip_node *node, struct floor_commit *commit,
+                        const struct author *author)
+{
+    const struct gossip_vclock *context;
+    struct writer anchor = {0};
+    int error = floor_read_author(node, author->stored.id, &anchor, &(struct page_author){0});
+
+    if (error >= 0)
+        error = context_of(&node->contexts, author->stored.number, author->stored.floor, &context);
+    if (error >= 0)
+        return add_entries(node, commit, author->stored.id, author->base, context, anchor);
+    free(anchor.data);
     return error;
 }
 
 int floor_commit_base(struct gossip_node *node, struct floor_commit *commit,
                       const struct gossip_author_record *record, const struct base *base,
-                      const struct excerpt *last, const uint8_t *mentions)
+                      const struct gossip_vclock *context, const struct excerpt *last,
+                      const uint8_t *mentions)
 {
     const struct author *author = node->authors.items[record->number];
     struct gossip_record saved = {.kind = GOSSIP_RECORD_AUTHOR, .as.author = *record};
+    struct writer anchor = {0};
     int error = batch_save(&commit->records, &saved);
 
     if (error >= 0 && last->frame.kind == GOSSIP_EVENT_LEAVE)
         error = departure_save(&commit->records, author, last->seq);
     if (error < 0)
         return error;
-    if (node_keeps_events(node))
-        return add_entries(node, commit, author, base, last, mentions);
-    return first_epoch_save(&commit->records, author, base->is_first_epoch);
+    if (!node_keeps_events(node))
+        return first_epoch_save(&commit->records, author, base->is_first_epoch);
+    anchor_write(node, &commit->marks, author, base, context, last, mentions, &anchor);
+    return add_entries(node, commit, last->author, base, context, anchor);
 }
 
 int floor_commit_raise(struct gossip_node *node, struct floor_commit *commit, struct gossip_dot dot)
@@ -252,10 +299,7 @@ int floor_commit_raise(struct gossip_node *node, struct floor_commit *commit, st
     if (error >= 0)
         error = context_of(&node->contexts, dot.author, dot.seq, &context);
     if (error >= 0)
-        error = gossip_vclock_copy(&base.context, context);
-    if (error >= 0)
-        error = floor_commit_base(node, commit, &record, &base, &last, NULL);
-    gossip_vclock_clear(&base.context);
+        error = floor_commit_base(node, commit, &record, &base, context, &last, NULL);
     free(blob.data);
     return error;
 }
@@ -291,12 +335,17 @@ int floor_commit_save(struct gossip_node *node, struct floor_commit *commit)
     if (error >= 0)
         error = add_marks(commit);
     if (error >= 0)
+        error = add_references(node, commit);
+    if (error >= 0)
         error = table->ops->commit(
             table, &(struct gossip_commit){
                        records->records, records->record_count, commit->changes.table.entries,
                        commit->changes.table.count, commit->removals, commit->removal_count});
-    if (error >= 0)
-        node->floor.marks = commit->marks;
+    if (error < 0)
+        return error;
+    node->floor.marks = commit->marks;
+    node->floor.twins = node->contexts.references->count;
+    references_note_saved(node->contexts.references);
     return error;
 }
 
@@ -342,7 +391,7 @@ int floor_commit_apply(struct gossip_node *node, const struct floor_commit *comm
             continue;
         author = node->authors.items[record->as.author.number];
         author->stored.floor = record->as.author.floor;
-        error = load_base(node, author);
+        error = floor_load_base(node, author);
     }
     return error;
 }
@@ -389,7 +438,7 @@ int floor_sweep(struct gossip_node *node)
     struct floor_commit commit;
     int result;
 
-    floor_commit_begin(node, (struct kept){spare.table, 1 - spare.side}, &commit);
+    floor_commit_begin(node, (struct kept){spare.table, 1 - spare.side, spare.references}, &commit);
     result = sweep_events(node, &commit, &swept);
     if (result == 0 && floor_is_patched(&node->floor))
         result = kept_apply_patch(&commit.changes);

@@ -19,10 +19,13 @@ int floor_read_marks(struct gossip_table *table, uint32_t space, struct floor_ma
 
 /* Reads the base that the store has for an author. base is all zero, or an earlier one. */
 int floor_read_base(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
-                    size_t author_count, struct base *base);
+                    struct base *base);
+
+/* Gives that base to an author of the node. */
+int floor_load_base(struct gossip_node *node, struct author *author);
 
 /* Reads an author's event at the floor, with its context. It is lent from blob. */
-int floor_read_author(struct gossip_table *table, const uint8_t id[GOSSIP_ID_SIZE],
+int floor_read_author(const struct gossip_node *node, const uint8_t id[GOSSIP_ID_SIZE],
                       struct writer *blob, struct page_author *ret_author);
 
 /* Finds when the first event that was delivered here was written; now, if there was none. */
@@ -33,6 +36,7 @@ struct floor_commit {
     struct floor_marks marks;
     struct kept_changes changes;
     struct batch records;
+    size_t anchor_bytes;
     struct gossip_removal *removals;
     size_t removal_count;
     size_t removal_capacity;
@@ -44,15 +48,20 @@ void floor_commit_begin(const struct gossip_node *node, struct kept side,
                         struct floor_commit *commit);
 void floor_commit_clear(struct floor_commit *commit);
 
-/* Adds an author's new record and base. last is its event at the floor; mentions are as for
- * anchor_write(). */
+/* Adds an author's new record and base. last is its event at the floor, with this context; mentions
+ * are as for anchor_write(). */
 int floor_commit_base(struct gossip_node *node, struct floor_commit *commit,
                       const struct gossip_author_record *record, const struct base *base,
-                      const struct excerpt *last, const uint8_t *mentions);
+                      const struct gossip_vclock *context, const struct excerpt *last,
+                      const uint8_t *mentions);
 
 /* The same for a floor at a stored event. NOT_FOUND as in proving_write(). */
 int floor_commit_raise(struct gossip_node *node, struct floor_commit *commit,
                        struct gossip_dot dot);
+
+/* Adds the base and the anchors that an author has, packed. */
+int floor_commit_repack(struct gossip_node *node, struct floor_commit *commit,
+                        const struct author *author);
 
 /* Adds the removal of an author's events up to this one. */
 int floor_commit_remove(struct floor_commit *commit, struct gossip_dot dot);

@@ -32,7 +32,7 @@ static int add_author(struct gossip_node *node, const struct author *author, str
     if (author->proof != NULL)
         page_add(page, PAGE_PROOF, author->proof->bytes, author->proof->size);
     if (author->base != NULL)
-        error = floor_read_author(node->floor.table, author->stored.id, &blob, &shown);
+        error = floor_read_author(node, author->stored.id, &blob, &shown);
     if (error >= 0)
         page_add_author(page, &shown);
     free(blob.data);

@@ -15,6 +15,9 @@
 
 enum { AUTHORS_BYTES_MAX = 256 << 20, MERGED_BYTES = 65536 };
 
+/* Bounds the work for a floor, as AUTHORS_BYTES_MAX does its memory. */
+#define PLAIN_BYTES_MAX (UINT64_C(16) << 30)
+
 int take_begin(struct take **ret_take)
 {
     *ret_take = calloc(1, sizeof(**ret_take));
@@ -36,6 +39,7 @@ void take_destroy(struct gossip_node *node, struct take *take)
     floor_commit_clear(&take->commit);
     taken_links_clear(&take->links);
     free(take->authors);
+    free(take->opened.data);
     free(take);
 }
 
@@ -78,25 +82,30 @@ static bool is_proven(const struct gossip_node *node, const struct page_author *
 
 int take_author(struct gossip_node *node, struct take *take, const struct page_item *item)
 {
-    struct page_item copy = *item;
+    struct page_author whole;
+    int size;
     struct page_author *shown;
     uint8_t id[GOSSIP_ID_SIZE];
 
     assert(take->state == TAKE_AUTHORS);
-    take->arena_bytes += item->size + sizeof(*shown);
-    if (take->arena_bytes > AUTHORS_BYTES_MAX)
+    take->arena_bytes += (item->kind == PAGE_PROOF ? item->size : 0) + sizeof(*shown);
+    take->plain_bytes += item->size;
+    if (take->arena_bytes > AUTHORS_BYTES_MAX || take->plain_bytes > PLAIN_BYTES_MAX)
         return GOSSIP_ERR_LIMIT;
     if (item->kind == PAGE_PROOF)
         return take_proof(node, item);
     shown = array_reserve(take->authors, &take->capacity, take->count + 1, sizeof(*shown));
-    if (shown != NULL)
-        take->authors = shown;
-    copy.bytes = arena_copy(&take->arena, item->bytes, item->size);
-    if (shown == NULL || copy.bytes == NULL)
+    if (shown == NULL)
         return GOSSIP_ERR_NOMEM;
+    take->authors = shown;
     shown += take->count;
-    if (!page_read_author(&copy, shown))
+    if (!page_read_author(item, &whole))
         return GOSSIP_ERR_FORGED;
+    *shown = whole;
+    size = roster_keep_author(take->roster, &take->arena, shown);
+    if (size < 0)
+        return size;
+    take->arena_bytes += (size_t)size;
     if (members_certificate(node, shown->key) == NULL)
         return GOSSIP_ERR_NOT_FOUND;
     author_id(node->crypto, shown->key, shown->epoch, id);
@@ -109,7 +118,7 @@ int take_author(struct gossip_node *node, struct take *take, const struct page_i
         return GOSSIP_ERR_FORGED;
     /* Without a seal, the cut of the author is needed. take_accept() has it. */
     if (shown->last.seal != NULL
-            ? !is_proven(node, shown)
+            ? !is_proven(node, &whole)
             : authors_get(&node->authors, id) == NULL && !cuts_key_is_evicted(node, shown->key))
         return shown->last.seal != NULL ? GOSSIP_ERR_FORGED : GOSSIP_ERR_NOT_FOUND;
     take->count++;
@@ -120,7 +129,7 @@ void take_forget_authors(struct take *take)
 {
     assert(take->state == TAKE_AUTHORS);
     arena_clear(&take->arena);
-    take->arena_bytes = take->count = 0;
+    take->plain_bytes = take->arena_bytes = take->count = 0;
 }
 
 bool take_skips(const struct gossip_node *node, const struct page_author *author)
@@ -157,12 +166,13 @@ static int drop_unnamed(const struct gossip_node *node, struct take *take)
         if (stays[i])
             queue[count++] = i;
     }
-    for (size_t i = 0; i < count && count < take->count; i++) {
-        const struct page_author *shown = &take->authors[queue[i]];
+    for (size_t i = 0; i < count && count < take->count && error >= 0; i++) {
+        struct page_author shown = take->authors[queue[i]];
 
-        for (size_t j = 0; j < shown->mention_count; j++) {
+        error = roster_open_author(take->roster, &take->opened, &shown);
+        for (size_t j = 0; j < shown.mention_count && error >= 0; j++) {
             const struct page_author *named =
-                bsearch(shown->mentions + j * PAGE_MENTION_SIZE, take->authors, take->count,
+                bsearch(shown.mentions + j * PAGE_MENTION_SIZE, take->authors, take->count,
                         sizeof(*named), find_id);
 
             if (named != NULL && !stays[named - take->authors]) {
@@ -201,7 +211,7 @@ static bool has_context(const struct gossip_node *node, const struct take *take,
     return true;
 }
 
-void take_narrow(const struct gossip_node *node, struct take *take)
+int take_narrow(const struct gossip_node *node, struct take *take)
 {
     size_t count;
 
@@ -209,35 +219,47 @@ void take_narrow(const struct gossip_node *node, struct take *take)
         count = take->count;
         for (size_t i = count; i-- > 0;) {
             struct page_author *shown = &take->authors[i];
+            struct page_author whole = *shown;
+            int error = roster_open_author(take->roster, &take->opened, &whole);
 
-            if (!has_context(node, take, shown) ||
-                (shown->last.seal == NULL && !is_proven(node, shown)))
+            if (error < 0)
+                return error;
+            if (!has_context(node, take, &whole) ||
+                (whole.last.seal == NULL && !is_proven(node, &whole)))
                 memmove(shown, shown + 1, (--take->count - i) * sizeof(*shown));
         }
     } while (take->count < count);
+    return GOSSIP_OK;
 }
 
-/* Reads the context of an author's last event. No entry of it may lie above the floor. */
+/* Reads the context of a whole author's last event, and its mentions. No entry may lie above the
+ * floor. Without context, it only checks. */
 static int read_context(const struct gossip_node *node, const struct take *take,
-                        const struct page_author *shown, struct gossip_vclock *context)
+                        const struct page_author *shown, struct gossip_vclock *context,
+                        struct words *mentions)
 {
-    int error = GOSSIP_OK;
+    uint64_t *counters = calloc(node->authors.count, sizeof(*counters));
+    int error = counters == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 
-    gossip_vclock_clear(context);
     for (size_t i = 0; i < shown->mention_count && error >= 0; i++) {
         const uint8_t *id = shown->mentions + i * PAGE_MENTION_SIZE;
-        const struct author *other = authors_get(&node->authors, id);
+        uint32_t other = authors_find(&node->authors, id);
         uint64_t seq = get_fixed(id + GOSSIP_ID_SIZE, 8);
 
-        if (other == NULL ||
-            counting(other, seq) > gossip_vclock_get(&take->floors, other->stored.number))
-            return GOSSIP_ERR_NOT_FOUND;
-        if (seq == 0 || seq > GOSSIP_COUNTER_MAX ||
-            gossip_vclock_get(context, other->stored.number) != 0 ||
-            memcmp(id, shown->last.author, GOSSIP_ID_SIZE) == 0)
-            return GOSSIP_ERR_FORGED;
-        error = gossip_vclock_set(context, other->stored.number, seq);
+        if (other == NO_AUTHOR ||
+            counting(node->authors.items[other], seq) > gossip_vclock_get(&take->floors, other))
+            error = GOSSIP_ERR_NOT_FOUND;
+        else if (seq == 0 || seq > GOSSIP_COUNTER_MAX || counters[other] != 0 ||
+                 memcmp(id, shown->last.author, GOSSIP_ID_SIZE) == 0)
+            error = GOSSIP_ERR_FORGED;
+        else
+            counters[other] = seq;
+        if (error >= 0 && context != NULL)
+            error = words_add(mentions, other);
     }
+    if (error >= 0 && context != NULL)
+        error = context_raise_all(&node->contexts, counters, context);
+    free(counters);
     return error;
 }
 
@@ -336,32 +358,41 @@ int take_admit(struct gossip_node *node, struct take *take, uint32_t giver)
     return error;
 }
 
+/* Contexts pack best if the authors have their numbers in the order of their age. */
 static int add_authors(struct gossip_node *node, struct take *take)
 {
-    struct gossip_vclock context = {0};
+    const size_t size = sizeof(const struct page_author *);
+    const struct page_author **sorted = calloc(take->count + 1, size);
     int error = GOSSIP_OK;
 
+    if (sorted == NULL)
+        return GOSSIP_ERR_NOMEM;
+    for (size_t i = 0; i < take->count; i++)
+        sorted[i] = &take->authors[i];
+    qsort(sorted, take->count, size, by_stamp);
     for (size_t i = 0; i < take->count && error >= 0; i++) {
-        const struct page_author *shown = &take->authors[i];
+        const struct page_author *shown = sorted[i];
         uint32_t number = authors_find(&node->authors, shown->last.author);
 
         if (number == NO_AUTHOR)
             error = cuts_add_author(node, shown->key, shown->epoch, &number);
-        if (error >= 0 && shown->last.seq > 0 && shown->last.seal == NULL &&
-            !is_proven(node, shown))
-            error = GOSSIP_ERR_NOT_FOUND;
         if (error >= 0)
             error = gossip_vclock_set(&take->floors, number, shown->last.seq);
     }
+    free(sorted);
     for (size_t i = 0; i < take->count && error >= 0; i++) {
-        const struct page_author *shown = &take->authors[i];
+        struct page_author shown = take->authors[i];
 
-        error = read_context(node, take, shown, &context);
+        error = roster_open_author(take->roster, &take->opened, &shown);
+        if (error >= 0 && shown.last.seq > 0 && shown.last.seal == NULL && !is_proven(node, &shown))
+            error = GOSSIP_ERR_NOT_FOUND;
         if (error >= 0)
-            error =
-                is_replaced(node, authors_get(&node->authors, shown->last.author), &shown->last);
+            error = read_context(node, take, &shown, NULL, NULL);
+        if (error >= 0)
+            error = is_replaced(node, authors_get(&node->authors, shown.last.author), &shown.last);
     }
-    gossip_vclock_clear(&context);
+    if (error >= 0 && references_pack(node->contexts.references, take->count))
+        error = references_update(node->contexts.references, &take->floors);
     return error;
 }
 
@@ -499,6 +530,7 @@ static int save_kept(struct gossip_node *node, struct take *take)
     take->commit.marks.is_littered = 1;
     error = floor_commit_save(node, &take->commit);
     kept_changes_clear(&take->commit.changes);
+    batch_clear(&take->commit.records);
     take->unsaved = 0;
     return error;
 }
@@ -581,7 +613,10 @@ static int replace_chain(struct gossip_node *node, struct take *take, const stru
     struct gossip_author_record record = author->stored;
     struct base base = {.chain = {.seq = shown->last.seq, .unsealed_size = shown->unsealed_size},
                         .is_first_epoch = shown->is_first_epoch};
-    int error = read_context(node, take, shown, &base.context);
+    struct gossip_vclock context = {0};
+    struct words mentions = {0};
+    struct words words = {0};
+    int error = read_context(node, take, shown, &context, &mentions);
 
     memcpy(base.chain.hash, shown->last.hash, GOSSIP_HASH_SIZE);
     memcpy(base.chain.mentions_hash, shown->last.mentions_hash, GOSSIP_HASH_SIZE);
@@ -595,17 +630,16 @@ static int replace_chain(struct gossip_node *node, struct take *take, const stru
                                     (struct gossip_dot){record.number, author->stored.have});
     if (error >= 0 && author->stored.have > record.have)
         error = diverged_cut(node, author, &shown->last, &take->commit, &record);
-    for (size_t i = 0; i < shown->mention_count && error >= 0; i++) {
-        uint32_t other = authors_find(&node->authors, shown->mentions + i * PAGE_MENTION_SIZE);
-
-        error = batch_save(&take->commit.records,
-                           &(struct gossip_record){.kind = GOSSIP_RECORD_MENTION,
-                                                   .as.mention = {record.number, i + 1, other}});
-    }
     if (error >= 0)
-        error =
-            floor_commit_base(node, &take->commit, &record, &base, &shown->last, shown->mentions);
-    gossip_vclock_clear(&base.context);
+        error = mentions_pack(&node->authors, &mentions, node->contexts.references->least, &words);
+    if (error >= 0)
+        error = batch_save_mentions(&take->commit.records, record.number, 0, &words);
+    if (error >= 0)
+        error = floor_commit_base(node, &take->commit, &record, &base, &context, &shown->last,
+                                  shown->mentions);
+    gossip_vclock_clear(&context);
+    free(mentions.items);
+    free(words.items);
     take->skipped += counting(author, record.have) -
                      (author->diverged != 0 ? author->diverged - 1 : author->stored.have);
     return error;
@@ -647,10 +681,17 @@ static int turn_author(struct gossip_node *node, struct take *take, const struct
 {
     const struct author *author = authors_get(&node->authors, shown->last.author);
     struct gossip_dot gone;
+    struct page_author whole = *shown;
     int result = find_gone(node, shown, &gone);
 
-    if (result > 0)
-        return replace_chain(node, take, author, shown);
+    /* What was short by the giver's roster need not be short here. */
+    if (result >= 0 && (take->commit.anchor_bytes > AUTHORS_BYTES_MAX ||
+                        take->commit.records.record_count > AUTHORS_BYTES_MAX / PAGE_MENTION_SIZE))
+        return GOSSIP_ERR_LIMIT;
+    if (result > 0) {
+        result = roster_open_author(take->roster, &take->opened, &whole);
+        return result < 0 ? result : replace_chain(node, take, author, &whole);
+    }
     if (result == 0 && gone.seq > author->stored.floor)
         return floor_commit_raise(node, &take->commit, gone);
     return result;

@@ -36,7 +36,10 @@ struct take {
     enum take_state state;
     struct arena arena;
     size_t arena_bytes;
-    struct page_author *authors; /* Ascending by id. */
+    uint64_t plain_bytes;
+    const struct roster *roster; /* The caller may lend one that fits the authors. */
+    struct writer opened;
+    struct page_author *authors; /* Ascending by id. As roster_keep_author() leaves them. */
     size_t count;
     size_t capacity;
     struct gossip_vclock floors; /* Of the other node. */
@@ -71,8 +74,8 @@ bool take_skips(const struct gossip_node *node, const struct page_author *author
 /* Whether the floor ends in an event of ours, and we hold another one under that dot: 1 or 0. */
 int take_has_other_branch(struct gossip_node *node, const struct take *take);
 
-/* For a floor that may lack authors: leaves out all that depend on missing ones. */
-void take_narrow(const struct gossip_node *node, struct take *take);
+/* For a floor that may lack authors: leaves out all that depend on missing ones. NOMEM. */
+int take_narrow(const struct gossip_node *node, struct take *take);
 
 /* For the floor of a peer, before take_accept(): adds its new authors, on the budgets of their
  * keys. After LIMIT those that had room stay, so a later attempt gets further. */

@@ -133,7 +133,7 @@ bool page_read_author(const struct page_item *item, struct page_author *ret_auth
     struct reader reader = {item->bytes, item->size, 0, false};
     uint64_t number;
 
-    *ret_author = (struct page_author){.key = read_bytes(&reader, GOSSIP_KEY_SIZE)};
+    *ret_author = (struct page_author){.key = read_bytes(&reader, GOSSIP_KEY_SIZE), .item = *item};
     ret_author->epoch = read_bytes(&reader, GOSSIP_EPOCH_SIZE);
     if (reader.failed || reader.offset == reader.size)
         return !reader.failed;

@@ -98,6 +98,7 @@ struct page_author {
     uint64_t unsealed_size;
     size_t mention_count;
     const uint8_t *mentions; /* The context of last: id and seq, in the order of mention. */
+    struct page_item item;   /* From which it was read. */
 };
 
 void page_add_author(struct writer *page, const struct page_author *author);

@@ -25,22 +25,15 @@ void roster_clear(struct roster *roster)
     *roster = (struct roster){0};
 }
 
-static void add_varint(struct writer *writer, uint64_t value)
+void roster_set_seq(struct roster *roster, size_t rank, uint64_t seq)
 {
-    writer_reserve(writer, VARINT_MAX_SIZE);
-    write_varint(writer, value);
-}
-
-static void add_bytes(struct writer *writer, const uint8_t *bytes, size_t size)
-{
-    writer_reserve(writer, size);
-    write_bytes(writer, bytes, size);
+    roster->entries[roster->by_rank[rank]].seq = seq;
 }
 
 void roster_write_entry(struct writer *bytes, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq)
 {
-    add_bytes(bytes, id, GOSSIP_ID_SIZE);
-    add_varint(bytes, seq);
+    append_bytes(bytes, id, GOSSIP_ID_SIZE);
+    append_varint(bytes, seq);
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -101,11 +94,40 @@ static bool list_add(struct list *list, uint32_t place)
     return true;
 }
 
+/* Sorts distinct numbers below the roster's count. A long list is quicker marked than compared. */
+static void list_sort(const struct roster *roster, struct list *list)
+{
+    uint8_t *is_in = list->count > roster->count / 64 ? calloc(roster->count, 1) : NULL;
+
+    if (is_in == NULL) {
+        qsort(list->places, list->count, sizeof(*list->places), compare_numbers);
+        return;
+    }
+    for (size_t i = 0; i < list->count; i++)
+        is_in[list->places[i]] = 1;
+    for (uint32_t i = 0, count = 0; count < list->count; count += is_in[i++])
+        list->places[count] = i;
+    free(is_in);
+}
+
 /* ---- Packing. ---- */
+
+/* The next entry of a long list stands soon after the last one. */
+static const struct roster_entry *find_entry(const struct roster *roster, const struct list *list,
+                                             const uint8_t *id)
+{
+    size_t next = list->count == 0 ? roster->count : list->places[list->count - 1] + 1;
+
+    for (size_t i = next; i < next + 16 && i < roster->count; i++) {
+        if (memcmp(roster->entries[i].id, id, GOSSIP_ID_SIZE) == 0)
+            return &roster->entries[i];
+    }
+    return bsearch(id, roster->entries, roster->count, sizeof(*roster->entries), compare_ids);
+}
 
 /* Reads an id of the roster and its seq. NULL: there is none, and the reader has not moved. */
 static const struct roster_entry *read_entry(const struct roster *roster, struct reader *reader,
-                                             bool is_fixed, uint64_t *ret_seq)
+                                             const struct list *list, uint64_t *ret_seq)
 {
     const uint8_t *id = reader->data + reader->offset;
     const struct roster_entry *entry;
@@ -114,9 +136,9 @@ static const struct roster_entry *read_entry(const struct roster *roster, struct
     if (reader->size - reader->offset <= GOSSIP_ID_SIZE ||
         (roster->filter[filter_bit(id) / 8] >> filter_bit(id) % 8 & 1) == 0)
         return NULL;
-    entry = bsearch(id, roster->entries, roster->count, sizeof(*entry), compare_ids);
+    entry = find_entry(roster, list, id);
     rest.offset += GOSSIP_ID_SIZE;
-    *ret_seq = is_fixed ? read_fixed(&rest, 8) : read_varint(&rest);
+    *ret_seq = list->is_fixed ? read_fixed(&rest, 8) : read_varint(&rest);
     if (entry == NULL || rest.failed)
         return NULL;
     *reader = rest;
@@ -132,7 +154,7 @@ static bool read_list(const struct roster *roster, struct reader *reader, struct
     struct reader rest = *reader;
     uint64_t seq;
 
-    while ((entry = read_entry(roster, &rest, list->is_fixed, &seq)) != NULL) {
+    while ((entry = read_entry(roster, &rest, list, &seq)) != NULL) {
         uint32_t place = (uint32_t)(entry - roster->entries);
 
         if (list->count > 0 && place <= list->places[list->count - 1])
@@ -140,8 +162,8 @@ static bool read_list(const struct roster *roster, struct reader *reader, struct
         if (!list_add(list, place))
             return false;
         if (seq != entry->seq) {
-            add_varint(exceptions, list->count);
-            add_varint(exceptions, seq);
+            append_varint(exceptions, list->count);
+            append_varint(exceptions, seq);
         }
         *reader = rest;
     }
@@ -156,15 +178,15 @@ static void write_stretches(const struct roster *roster, struct list *list, stru
 
     for (size_t i = 0; i < list->count; i++)
         ranks[i] = roster->entries[ranks[i]].rank;
-    qsort(ranks, list->count, sizeof(*ranks), compare_numbers);
+    list_sort(roster, list);
     for (size_t first = 0, end = 1; first < list->count; first = end++) {
         while (end < list->count && ranks[end] == ranks[end - 1] + 1)
             end++;
-        add_varint(packed, end - first);
-        add_varint(packed, ranks[first] - next);
+        append_varint(packed, end - first);
+        append_varint(packed, ranks[first] - next);
         next = ranks[end - 1] + 1;
     }
-    add_varint(packed, 0);
+    append_varint(packed, 0);
 }
 
 int roster_pack(const struct roster *roster, struct page_item *item, struct writer *buffer)
@@ -175,7 +197,7 @@ int roster_pack(const struct roster *roster, struct page_item *item, struct writ
     size_t start = 0; /* Of the bytes that are not written yet. */
 
     buffer->size = 0;
-    add_bytes(buffer, &item->kind, 1);
+    append_bytes(buffer, &item->kind, 1);
     while (reader.size - reader.offset > GOSSIP_ID_SIZE && !buffer->failed) {
         size_t offset = reader.offset;
 
@@ -187,16 +209,16 @@ int roster_pack(const struct roster *roster, struct page_item *item, struct writ
             reader.offset++;
             continue;
         }
-        add_varint(buffer, 2 * (offset - start) + list.is_fixed);
-        add_bytes(buffer, item->bytes + start, offset - start);
+        append_varint(buffer, 2 * (offset - start) + list.is_fixed);
+        append_bytes(buffer, item->bytes + start, offset - start);
         write_stretches(roster, &list, buffer);
-        add_varint(&exceptions, 0);
+        append_varint(&exceptions, 0);
         buffer->failed = buffer->failed || exceptions.failed;
-        add_bytes(buffer, exceptions.data, exceptions.size);
+        append_bytes(buffer, exceptions.data, exceptions.size);
         start = reader.offset;
     }
-    add_varint(buffer, 2 * (item->size - start));
-    add_bytes(buffer, item->bytes + start, item->size - start);
+    append_varint(buffer, 2 * (item->size - start));
+    append_bytes(buffer, item->bytes + start, item->size - start);
     free(list.places);
     free(exceptions.data);
     if (!buffer->failed && buffer->size < item->size)
@@ -223,7 +245,7 @@ static int read_stretches(const struct roster *roster, struct reader *packed, st
     }
     if (packed->failed || list->count == 0)
         return GOSSIP_ERR_FORGED;
-    qsort(list->places, list->count, sizeof(*list->places), compare_numbers);
+    list_sort(roster, list);
     return GOSSIP_OK;
 }
 
@@ -270,7 +292,7 @@ int roster_unpack(const struct roster *roster, struct page_item *item, struct wr
             error = GOSSIP_ERR_FORGED;
             break;
         }
-        add_bytes(buffer, bytes, (size_t)(head / 2));
+        append_bytes(buffer, bytes, (size_t)(head / 2));
         list.is_fixed = head % 2 == 1;
         if (packed.offset < packed.size)
             error = unpack_list(roster, &packed, &list, buffer);
@@ -281,4 +303,63 @@ int roster_unpack(const struct roster *roster, struct page_item *item, struct wr
     if (error >= 0)
         *item = (struct page_item){kind, buffer->data, buffer->size};
     return error;
+}
+
+/* Writes the item of an author without the two lists that can be long. */
+static void write_short(struct page_author author, struct writer *page)
+{
+    const struct frame *frame = &author.last.frame;
+    uint8_t start[8 + 3 * VARINT_MAX_SIZE];
+    struct writer body = {0};
+
+    frame_write(start, frame->hlc, frame->kind, NULL, 0);
+    append_bytes(&body, start, frame_size(frame->kind, NULL, 0));
+    append_bytes(&body, frame->fields, frame->fields_size);
+    author.mention_count = 0;
+    author.last.body = body.data;
+    author.last.body_size = body.size;
+    page->failed = body.failed;
+    page_add_author(page, &author);
+    free(body.data);
+}
+
+int roster_keep_author(const struct roster *roster, struct arena *arena, struct page_author *author)
+{
+    size_t count = author->mention_count;
+    struct page_item item = author->item;
+    struct page_item read;
+    struct writer buffer = {0};
+    int error = roster == NULL || count < ROSTER_LEAST || item.size > PAGE_MAX
+                    ? GOSSIP_OK
+                    : roster_pack(roster, &item, &buffer);
+
+    item.bytes = error < 0 ? NULL : arena_copy(arena, item.bytes, item.size);
+    read = item;
+    buffer.size = 0;
+    if (item.bytes != NULL && item.kind == PAGE_PACKED) {
+        write_short(*author, &buffer);
+        read.bytes =
+            !buffer.failed && page_next(&(struct reader){buffer.data, buffer.size, 0, false}, &read)
+                ? arena_copy(arena, read.bytes, read.size)
+                : NULL;
+    }
+    free(buffer.data);
+    if (read.bytes == NULL || !page_read_author(&read, author))
+        return GOSSIP_ERR_NOMEM;
+    author->item = item;
+    author->mention_count = count;
+    if (item.kind == PAGE_PACKED)
+        author->mentions = author->last.body = NULL;
+    return (int)(item.size + buffer.size);
+}
+
+int roster_open_author(const struct roster *roster, struct writer *buffer,
+                       struct page_author *author)
+{
+    struct page_item item = author->item;
+    int error = roster_unpack(roster, &item, buffer);
+
+    if (error < 0 || author->item.kind != PAGE_PACKED)
+        return error;
+    return page_read_author(&item, author) ? GOSSIP_OK : GOSSIP_ERR_FORGED;
 }

@@ -8,6 +8,7 @@
 #ifndef GOSSIP_ROSTER_H
 #define GOSSIP_ROSTER_H
 
+#include "gossip/base/arena.h"
 #include "gossip/format/page.h"
 
 enum { ROSTER_LEAST = 16 }; /* With fewer authors nothing is gained. */
@@ -30,10 +31,22 @@ void roster_write_entry(struct writer *bytes, const uint8_t id[GOSSIP_ID_SIZE], 
 /* Reads these bytes into an empty roster. FORGED, NOMEM. */
 int roster_read(const uint8_t *bytes, size_t size, struct roster *roster);
 
+/* Changes the seq of the entry that was written as number rank, from 0. */
+void roster_set_seq(struct roster *roster, size_t rank, uint64_t seq);
+
 /* Makes *item a PAGE_PACKED whose bytes are in buffer, if that is shorter. NOMEM. */
 int roster_pack(const struct roster *roster, struct page_item *item, struct writer *buffer);
 
 /* The reverse; other items stay as they are. FORGED, NOMEM. */
 int roster_unpack(const struct roster *roster, struct page_item *item, struct writer *buffer);
+
+/* Moves an author that was read into arena, packed if there is a roster. It then lacks its
+ * mentions, its event's body and that frame's entries. Returns how many bytes it takes. NOMEM. */
+int roster_keep_author(const struct roster *roster, struct arena *arena,
+                       struct page_author *author);
+
+/* Makes the copy of such an author whole again, lent from buffer. NOMEM. */
+int roster_open_author(const struct roster *roster, struct writer *buffer,
+                       struct page_author *author);
 
 #endif

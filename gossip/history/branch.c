@@ -101,7 +101,7 @@ int branch_chain(struct gossip_node *node, uint32_t number, uint64_t seq, struct
         return GOSSIP_ERR_DAMAGED;
     for (uint64_t i = 0; i < walk.chain.mentions; i++)
         mentions_hash_add(node->crypto, walk.chain.mentions_hash,
-                          node->authors.items[author->mentioned[i]]->stored.id);
+                          node->authors.items[mentions_get(&node->authors, author, i)]->stored.id);
     *ret_chain = walk.chain;
     return GOSSIP_OK;
 }

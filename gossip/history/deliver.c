@@ -24,21 +24,21 @@ static int add_checkpoint(struct gossip_node *node, const struct author *author,
                           const struct frame *frame, struct gossip_event_record *event)
 {
     const struct gossip_vclock *context;
-    uint8_t *encoded;
+    struct writer bytes = {0};
     int error;
 
     if (event->seq % GOSSIP_CHECKPOINT_EVERY != 0)
         return GOSSIP_OK;
     error = context_after(&node->contexts, author->stored.number, frame, &context);
-    if (error < 0)
-        return error;
-    event->context_size = context_encoded_size(context);
-    encoded = arena_alloc(&node->batch.arena, event->context_size);
-    if (encoded == NULL)
-        return GOSSIP_ERR_NOMEM;
-    context_encode(context, encoded);
-    event->context = encoded;
-    return GOSSIP_OK;
+    if (error >= 0)
+        error = context_write(&node->contexts, context, &bytes);
+    if (error >= 0)
+        error = references_save(node->contexts.references, &node->batch);
+    references_note_saved(node->contexts.references);
+    event->context = arena_copy(&node->batch.arena, bytes.data, bytes.size);
+    event->context_size = bytes.size;
+    free(bytes.data);
+    return event->context == NULL ? GOSSIP_ERR_NOMEM : error;
 }
 
 static int save_event(struct gossip_node *node, struct author *author, const uint8_t *body,
@@ -56,14 +56,14 @@ static int save_event(struct gossip_node *node, struct author *author, const uin
 }
 
 /* Notes which authors an event names. For an own event, also notes what it has told. */
-static int save_mentions(struct gossip_node *node, struct author *author, const struct frame *frame)
+static int note_named(struct gossip_node *node, struct author *author, const struct frame *frame,
+                      struct words *news)
 {
     struct frame_entries entries = frame_entries(frame);
     struct frame_entry entry;
 
     while (frame_next(&entries, &entry)) {
-        struct gossip_record record = {.kind = GOSSIP_RECORD_MENTION};
-        uint32_t named = entry.id == NULL ? author->mentioned[entry.mention - 1]
+        uint32_t named = entry.id == NULL ? mentions_get(&node->authors, author, entry.mention - 1)
                                           : authors_find(&node->authors, entry.id);
         int error;
 
@@ -79,20 +79,31 @@ static int save_mentions(struct gossip_node *node, struct author *author, const 
             author_note_named(node->authors.items[named], author, entry.seq);
         if (entry.id == NULL)
             continue;
-        record.as.mention.author = author->stored.number;
-        record.as.mention.mentioned = named;
         error = first_epoch_note(node, author, author->stored.have + 1, named);
-        if (error < 0)
-            return error;
-        error = author_mention(author, named, node->authors.count);
-        if (error < 0)
-            return error;
-        record.as.mention.index = author->stored.mentions;
-        error = batch_save(&node->batch, &record);
+        if (error >= 0)
+            error = words_add(news, named);
         if (error < 0)
             return error;
     }
     return GOSSIP_OK;
+}
+
+static int save_mentions(struct gossip_node *node, struct author *author, const struct frame *frame)
+{
+    struct words news = {0};
+    struct words words = {0};
+    int error = note_named(node, author, frame, &news);
+
+    if (error >= 0)
+        error = mentions_pack(&node->authors, &news, node->contexts.references->least, &words);
+    if (error >= 0)
+        error = batch_save_mentions(&node->batch, author->stored.number,
+                                    author->mentions.words.count, &words);
+    for (size_t i = 0; i < words.count && error >= 0; i++)
+        error = mentions_add(author, words.items[i], node->authors.count);
+    free(news.items);
+    free(words.items);
+    return error;
 }
 
 /* So that a node without values that expire never looks for them. */
@@ -180,14 +191,14 @@ static enum context_state context_state(const struct gossip_node *node, const st
         if (entry.id == NULL) {
             if (entry.mention > author->stored.mentions)
                 return CONTEXT_INVALID;
-            other = node->authors.items[author->mentioned[entry.mention - 1]];
+            other = node->authors.items[mentions_get(&node->authors, author, entry.mention - 1)];
         } else {
             uint32_t number = authors_find(&node->authors, entry.id);
 
             if (memcmp(entry.id, author->stored.id, GOSSIP_ID_SIZE) == 0)
                 return CONTEXT_INVALID;
             if (number != NO_AUTHOR) {
-                if (author_has_mentioned(author, number))
+                if (mentions_have(author, number))
                     return CONTEXT_INVALID;
                 other = node->authors.items[number];
             }

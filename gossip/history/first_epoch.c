@@ -24,7 +24,7 @@ static bool is_of_node(const struct gossip_node *node, uint32_t author, const ui
 static bool has_named_epoch(const struct gossip_node *node, const struct author *author)
 {
     for (uint64_t i = 0; i < author->stored.mentions; i++)
-        if (is_of_node(node, author->mentioned[i], author->stored.key))
+        if (is_of_node(node, mentions_get(&node->authors, author, i), author->stored.key))
             return true;
     return false;
 }

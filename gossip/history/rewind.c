@@ -133,8 +133,7 @@ static int start(void *context, const struct gossip_record *record)
 
     if (event->context == NULL || !read_event(event, &frame, &rewind->steps[0].event))
         return GOSSIP_ERR_DAMAGED;
-    error = context_decode(event->context, event->context_size, rewind->contexts->authors->count,
-                           &rewind->clock);
+    error = context_read(rewind->contexts, event->context, event->context_size, &rewind->clock);
     if (error < 0)
         return error;
     rewind->steps[0].raised = 0;
@@ -192,8 +191,9 @@ static int fill(struct rewind *rewind, uint64_t seq)
     rewind->count = rewind->raised_count = 0;
     if (floor != NULL && base <= floor->chain.seq) {
         base = rewind->last = floor->chain.seq;
-        error =
-            seq <= base ? GOSSIP_ERR_DAMAGED : gossip_vclock_copy(&rewind->clock, &floor->context);
+        error = seq <= base ? GOSSIP_ERR_DAMAGED
+                            : context_read(rewind->contexts, floor->context.data,
+                                           floor->context.size, &rewind->clock);
     } else if (base > 0) {
         error = events_read(rewind->contexts, rewind->author, base, base, start, rewind);
         if (error >= 0 && rewind->last != base)

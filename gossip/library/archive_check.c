@@ -19,6 +19,7 @@ struct checking {
     struct wire_arena arena;
     struct gossip_archive_floor floor;
     struct writer contexts; /* Of the floor's authors, until all of these are known. */
+    size_t *noted;          /* By some bits of an entry: where it may stand in contexts already. */
     struct place place;     /* Of the last kept event. */
 };
 
@@ -336,6 +337,30 @@ static bool start_fits(struct checking *checking, const struct author *author,
            excerpt_fits(checking, author, &shown->last);
 }
 
+/* Most contexts have the same entries. */
+static int note_context(struct checking *checking, const struct page_author *shown)
+{
+    enum { PLACES = 1 << 20 };
+    struct writer *all = &checking->contexts;
+
+    if (checking->noted == NULL && all->size > PLACES)
+        checking->noted = calloc(PLACES, sizeof(*checking->noted));
+    for (size_t i = 0; i < shown->mention_count; i++) {
+        const uint8_t *entry = shown->mentions + i * PAGE_MENTION_SIZE;
+
+        if (checking->noted != NULL) {
+            size_t *at =
+                &checking->noted[(get_fixed(entry, 4) + entry[PAGE_MENTION_SIZE - 1]) % PLACES];
+
+            if (*at < all->size && memcmp(all->data + *at, entry, PAGE_MENTION_SIZE) == 0)
+                continue;
+            *at = all->size;
+        }
+        append_bytes(all, entry, PAGE_MENTION_SIZE);
+    }
+    return all->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+}
+
 static int check_start(struct checking *checking, const struct archive_block *block)
 {
     size_t count = checking->authors.count;
@@ -359,11 +384,7 @@ static int check_start(struct checking *checking, const struct archive_block *bl
         return GOSSIP_OK;
     author->tail = page_author_chain(&shown);
     checking->floor.events += shown.last.seq;
-    if (block->kind == ARCHIVE_FLOOR && shown.mention_count > 0) {
-        writer_reserve(&checking->contexts, shown.mention_count * PAGE_MENTION_SIZE);
-        write_bytes(&checking->contexts, shown.mentions, shown.mention_count * PAGE_MENTION_SIZE);
-    }
-    return checking->contexts.failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+    return block->kind == ARCHIVE_FLOOR ? note_context(checking, &shown) : GOSSIP_OK;
 }
 
 static int check_contexts(struct checking *checking)
@@ -459,6 +480,7 @@ int gossip_archive_check_floor(gossip_archive_read *read, void *context,
         result = check_signer(checking);
     archive_floor_show(checking->floor, ret_floor);
     free(checking->contexts.data);
+    free(checking->noted);
     archive_close(&checking->reader);
     keyring_clear(&checking->keyring);
     records_clear(&checking->records);

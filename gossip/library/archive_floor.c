@@ -22,8 +22,10 @@ static int read_author(struct floor_import *import, const struct archive_block *
     import->is_needed = import->is_needed || (shown.last.seq > 0 && take_skips(node, &shown));
     if (import->take == NULL)
         error = take_begin(&import->take);
-    if (error >= 0)
-        error = take_author(node, import->take, &block->item);
+    if (error < 0)
+        return error;
+    import->take->roster = &import->reader->roster;
+    error = take_author(node, import->take, &block->item);
     if (error != GOSSIP_ERR_NOT_FOUND)
         return error;
     import->is_unsound = true; /* That matters only if the floor is needed. */

@@ -86,13 +86,19 @@ static int name_dropped(void *context, const struct place *place)
     struct gossip_notice notice = {
         .kind = GOSSIP_NOTICE_VALUE_DROPPED,
         .dot = {authors_find(&node->authors, place_author(place)), place_seq(place)}};
-    size_t i = 0;
-    int found;
+    struct writer buffer = {0};
+    int found = 0;
 
-    while (i < naming->take->count && !(spans_cut(node, &naming->take->authors[i]) &&
-                                        has_seen(&naming->take->authors[i], place)))
-        i++;
-    found = i == naming->take->count ? 1 : has_value(node, place_key(place));
+    for (size_t i = 0; i < naming->take->count && found == 0; i++) {
+        struct page_author shown = naming->take->authors[i];
+
+        if (spans_cut(node, &shown) &&
+            (found = roster_open_author(naming->take->roster, &buffer, &shown)) >= 0)
+            found = has_seen(&shown, place);
+    }
+    free(buffer.data);
+    if (found >= 0)
+        found = found == 0 ? 1 : has_value(node, place_key(place));
     if (found == 0)
         notice_push_text(naming->gossip, &notice, place_key(place));
     return found;

@@ -127,7 +127,7 @@ static int find_wait(struct gossip_log *log, uint32_t number)
         if (entry.id == NULL && entry.mention > author->stored.mentions)
             return GOSSIP_ERR_DAMAGED;
         other = entry.id != NULL ? authors_find(&node->authors, entry.id)
-                                 : author->mentioned[entry.mention - 1];
+                                 : mentions_get(&node->authors, author, entry.mention - 1);
         if (other == NO_AUTHOR || other >= log->count)
             return GOSSIP_ERR_DAMAGED;
         if (needed > log->heads[other].last)

@@ -327,11 +327,14 @@ static int happened_before(struct gossip_node *node, struct gossip_dot a, struct
         return error < 0 ? error : gossip_vclock_covers_dot(context, a.author, a.seq);
     }
     /* b has seen nothing above the floor, and no more than its author's event at the floor. */
-    if (a.seq > node->authors.items[a.author]->stored.floor ||
-        (!author_is_contested(author, author->stored.floor) &&
-         !gossip_vclock_covers_dot(&author->base->context, a.author, a.seq)))
+    if (a.seq > node->authors.items[a.author]->stored.floor)
         return 0;
-    return GOSSIP_ERR_PRUNED;
+    if (author_is_contested(author, author->stored.floor))
+        return GOSSIP_ERR_PRUNED;
+    error = context_of(&node->contexts, b.author, author->stored.floor, &context);
+    if (error < 0)
+        return error;
+    return gossip_vclock_covers_dot(context, a.author, a.seq) ? GOSSIP_ERR_PRUNED : 0;
 }
 
 int gossip_relation(struct gossip *gossip, struct gossip_dot a, struct gossip_dot b,

@@ -112,6 +112,8 @@ static int take_meta(struct recovery *recovery, const struct gossip_meta_record 
 
     if (salvaged_read(meta, &kind, &entry))
         return recovery->records_taken ? GOSSIP_OK : left_floor_add(&recovery->floor, kind, &entry);
+    if (references_is_in(meta))
+        return left_floor_offer(&recovery->floor, meta->bytes, meta->size);
     if (witness_is_in(meta))
         return take_witness(recovery, meta);
     if (meta->bytes != NULL && meta->size == CUT_LINK_VALUE_SIZE &&
@@ -664,10 +666,13 @@ static int write_waiting(struct recovery *recovery, gossip_salvage_source *sourc
         error = write_records(recovery);
     for (size_t i = 0; i < recovery->author_count && error >= 0; i++) {
         const struct left_author *author = &recovery->authors[i];
+        struct page_author whole;
 
         if (!author->waits || author->anchor == NULL)
             continue;
-        error = archive_write_item(&recovery->writer, ARCHIVE_START, &author->anchor->item);
+        error = left_floor_open(&recovery->floor, author->anchor, &whole);
+        if (error >= 0)
+            error = archive_write_item(&recovery->writer, ARCHIVE_START, &whole.item);
         if (error >= 0)
             error = write_out(recovery);
     }

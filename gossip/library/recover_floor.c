@@ -23,7 +23,7 @@ static struct gossip_table *table_of(const struct left_floor *floor)
 /* The side that the old store used, among the ROWS or the LISTED. */
 static struct kept side_of(const struct left_floor *floor, uint32_t spaces)
 {
-    return (struct kept){table_of(floor), spaces + (uint32_t)floor->marks.side};
+    return (struct kept){table_of(floor), spaces + (uint32_t)floor->marks.side, floor->references};
 }
 
 static int save_waiting(struct left_floor *floor)
@@ -73,6 +73,22 @@ static bool is_of_use(enum salvaged_kind kind, const struct gossip_entry *entry)
     }
 }
 
+int left_floor_offer(struct left_floor *floor, const uint8_t *bytes, size_t size)
+{
+    if (floor->references == NULL)
+        floor->references = references_create(NULL, NULL, 0);
+    return floor->references == NULL || references_offer(floor->references, bytes, size) < 0
+               ? GOSSIP_ERR_NOMEM
+               : GOSSIP_OK;
+}
+
+int left_floor_open(struct left_floor *floor, const struct anchor *anchor,
+                    struct page_author *ret_author)
+{
+    *ret_author = anchor->shown;
+    return roster_open_author(&floor->roster, &floor->opened, ret_author);
+}
+
 int left_floor_add(struct left_floor *floor, enum salvaged_kind kind,
                    const struct gossip_entry *entry)
 {
@@ -80,6 +96,8 @@ int left_floor_add(struct left_floor *floor, enum salvaged_kind kind,
     struct gossip_entry added = *entry;
     int error = GOSSIP_OK;
 
+    if (entry->space == SPACE_REFERENCES)
+        return left_floor_offer(floor, entry->value, entry->value_size);
     if (!is_of_use(kind, entry))
         return GOSSIP_OK;
     if (table == NULL)
@@ -114,17 +132,24 @@ static int past_damage(int result)
     return result == GOSSIP_ERR_DAMAGED ? 0 : result;
 }
 
-static int add_anchor(struct left_floor *floor, const struct writer *blob)
+static int add_anchor(struct left_floor *floor, struct writer *blob)
 {
     struct anchor *anchors =
         array_reserve(floor->anchors, &floor->capacity, floor->count + 1, sizeof(*anchors));
-    const uint8_t *bytes = arena_copy(&floor->arena, blob->data, blob->size);
+    struct anchor anchor;
+    int error = references_unpack_blob(floor->references, blob);
 
-    if (anchors != NULL)
-        floor->anchors = anchors;
-    if (anchors == NULL || bytes == NULL)
+    if (anchors == NULL)
         return GOSSIP_ERR_NOMEM;
-    floor->count += anchor_read(bytes, blob->size, &anchors[floor->count]);
+    floor->anchors = anchors;
+    if (error < 0 || !anchor_read(blob->data, blob->size, &anchor))
+        return past_damage(error);
+    anchor.certificate.data =
+        arena_copy(&floor->arena, anchor.certificate.data, anchor.certificate.size);
+    if (anchor.certificate.data == NULL ||
+        roster_keep_author(&floor->roster, &floor->arena, &anchor.shown) < 0)
+        return GOSSIP_ERR_NOMEM;
+    anchors[floor->count++] = anchor;
     return GOSSIP_OK;
 }
 
@@ -194,7 +219,8 @@ int left_floor_scan(struct left_floor *floor)
     struct gossip_table *old = floor->report->table;
     int error = GOSSIP_OK;
 
-    for (uint32_t space = SPACE_MARKS; old != NULL && space < OLD_SPACES && error >= 0; space++)
+    for (uint32_t space = SPACE_MARKS; old != NULL && space <= SPACE_REFERENCES && error >= 0;
+         space++)
         error = past_damage(old->ops->scan(old, space, (const uint8_t *)"", 0, add_scanned, floor));
     return error;
 }
@@ -206,6 +232,10 @@ int left_floor_read(struct left_floor *floor)
     if (!floor->has_entries)
         return GOSSIP_OK;
     error = save_waiting(floor);
+    if (error >= 0 && floor->references != NULL)
+        error = past_damage(references_use(floor->references));
+    if (error >= 0 && floor->references != NULL)
+        error = references_roster(floor->references, &floor->roster);
     if (error >= 0)
         error = read_anchors(floor, ROWS + SPACE_LASTS);
     if (error >= 0)
@@ -221,9 +251,13 @@ static int verify_anchors(struct left_floor *floor, struct take *take)
     size_t count = floor->count;
 
     floor->count = 0;
+    take->roster = &floor->roster;
     for (size_t i = 0; i < count; i++) {
-        int error = take_author(floor->gossip->node, take, &floor->anchors[i].item);
+        struct page_author whole;
+        int error = left_floor_open(floor, &floor->anchors[i], &whole);
 
+        if (error >= 0)
+            error = take_author(floor->gossip->node, take, &whole.item);
         if (error >= 0)
             floor->anchors[floor->count++] = floor->anchors[i];
         else if (error != GOSSIP_ERR_FORGED && error != GOSSIP_ERR_NOT_FOUND)
@@ -270,8 +304,13 @@ static int note_pieces(struct left_floor *floor)
             result = note_piece(floor, &event.excerpt);
     }
     kept_event_clear(&event);
-    for (size_t i = 0; i < floor->count && result >= 0; i++)
-        result = note_piece(floor, &floor->anchors[i].shown.last);
+    for (size_t i = 0; i < floor->count && result >= 0; i++) {
+        struct page_author whole;
+
+        result = left_floor_open(floor, &floor->anchors[i], &whole);
+        if (result >= 0)
+            result = note_piece(floor, &whole.last);
+    }
     return result < 0 ? result : save_waiting(floor);
 }
 
@@ -420,7 +459,8 @@ int left_floor_take(struct left_floor *floor, size_t expected)
     if (error < 0)
         return error;
     error = verify_anchors(floor, take);
-    take_narrow(floor->gossip->node, take);
+    if (error >= 0)
+        error = take_narrow(floor->gossip->node, take);
     if (error >= 0 && take->count > 0) {
         error = intake_close(floor->gossip, take, install(floor, take, expected));
     } else {
@@ -436,4 +476,7 @@ void left_floor_clear(struct left_floor *floor)
     table_changes_clear(&floor->waiting);
     arena_clear(&floor->arena);
     free(floor->anchors);
+    references_destroy(floor->references);
+    roster_clear(&floor->roster);
+    free(floor->opened.data);
 }

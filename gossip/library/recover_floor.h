@@ -19,6 +19,9 @@ struct left_floor {
     bool has_entries;
     struct table_changes waiting; /* Not saved yet. */
     struct arena arena;
+    struct references *references; /* Of the old store; NULL: it has none. */
+    struct roster roster;          /* By which the anchors are kept. */
+    struct writer opened;
     struct anchor *anchors; /* Ascending by id. After left_floor_take(), only verified ones. */
     size_t count;
     size_t capacity;
@@ -30,6 +33,13 @@ struct left_floor {
 
 int left_floor_add(struct left_floor *floor, enum salvaged_kind kind,
                    const struct gossip_entry *entry);
+
+/* Adds bytes that may be a reference. */
+int left_floor_offer(struct left_floor *floor, const uint8_t *bytes, size_t size);
+
+/* The whole author of an anchor, lent until the next call. */
+int left_floor_open(struct left_floor *floor, const struct anchor *anchor,
+                    struct page_author *ret_author);
 
 /* Adds the entries of report->table, if there is one. */
 int left_floor_scan(struct left_floor *floor);

@@ -1,6 +1,7 @@
 #include "gossip/retention.h"
 
 #include "gossip/base/options.h"
+#include "gossip/floors/repack.h"
 #include "gossip/floors/floor_store.h"
 #include "gossip/library/reading.h"
 #include "gossip/membership.h"
@@ -32,9 +33,19 @@ static bool may_sweep(const struct gossip *gossip)
            gossip->options.transport != NULL && gossip->sweep_retry_ms <= node->now_ms;
 }
 
+static bool may_repack(const struct gossip *gossip)
+{
+    const struct gossip_node *node = gossip->node;
+
+    return node->floor.repack != NULL && !node->floor.marks.is_littered &&
+           !floor_is_taking(&node->floor) && !node->space.is_read_only &&
+           gossip->options.transport != NULL;
+}
+
 bool retention_has_work(const struct gossip *gossip)
 {
-    return gap_has_work(gossip->node) || may_sweep(gossip) || room_has_work(gossip);
+    return gap_has_work(gossip->node) || may_sweep(gossip) || may_repack(gossip) ||
+           room_has_work(gossip);
 }
 
 static int take_floor(struct gossip *gossip, struct gossip_notice *ret_notice)
@@ -64,6 +75,8 @@ int retention_work(struct gossip *gossip)
         result = take_floor(gossip, &notice);
     else if (may_sweep(gossip) && (result = floor_sweep(node)) >= 0)
         room_note_freed(gossip);
+    else if (result >= 0 && may_repack(gossip))
+        result = repack_work(node);
     if (!floor_is_taking(&node->floor))
         floor_export_end(gossip);
     if (result == GOSSIP_ERR_FULL) {

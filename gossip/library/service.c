@@ -69,6 +69,7 @@ static int make_node(struct gossip *gossip, uint64_t boot_count, const struct la
         .is_read_only = gossip->read_only,
         .is_uncounted = gossip->is_uncounted,
         .index_every = gossip->index_every,
+        .pack_least = gossip->pack_least,
     };
     int error = time->ops->random(time, config.seed, sizeof(config.seed));
 
@@ -266,10 +267,10 @@ static int start_uncounted(struct gossip *gossip)
 
 int gossip_create(const struct gossip_options *options, struct gossip **ret_gossip)
 {
-    return service_create(options, KEY_INDEX_EVERY, ret_gossip);
+    return service_create(options, KEY_INDEX_EVERY, 0, ret_gossip);
 }
 
-int service_create(const struct gossip_options *given, size_t index_every,
+int service_create(const struct gossip_options *given, size_t index_every, size_t pack_least,
                    struct gossip **ret_gossip)
 {
     struct gossip_options options;
@@ -284,6 +285,9 @@ int service_create(const struct gossip_options *given, size_t index_every,
     if (gossip == NULL)
         return GOSSIP_ERR_NOMEM;
     gossip->index_every = index_every;
+    /* A store of the user's has no version by which an earlier release would refuse it. */
+    gossip->pack_least =
+        pack_least == 0 && gossip_store_table(options.store) != NULL ? PACK_LEAST : pack_least;
     gossip->read_only = options.identity->is_public;
     error = copy_options(gossip, &options);
     if (error >= 0)

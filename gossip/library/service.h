@@ -92,6 +92,7 @@ struct gossip {
     uint64_t counted_boot;   /* The boot of this start, when it is saved; 0: it is not. */
 
     size_t index_every;        /* As in struct gossip_node_config. */
+    size_t pack_least;         /* The same. */
     uint64_t index_retry_ms;   /* The index of keys had no room: do not save it before then. */
     uint64_t sweep_retry_ms;   /* The same for removing what a taken floor has left. */
     uint64_t returns_retry_ms; /* The same for saving that a member is back. */
@@ -138,8 +139,9 @@ struct gossip {
 };
 
 /* Like gossip_create(), but saves the index of keys after so many events. Simulations use a small
- * number, so that a few events fill several levels of it. */
-int service_create(const struct gossip_options *options, size_t index_every,
+ * number, so that a few events fill several levels of it. pack_least is as in struct
+ * gossip_node_config; 0: as usual. */
+int service_create(const struct gossip_options *options, size_t index_every, size_t pack_least,
                    struct gossip **ret_gossip);
 
 /* Saves a number under a name, in a commit of its own. Errors as of the store. */

@@ -95,13 +95,12 @@ static int follow_context(struct verification *verification, const struct author
 
     while (frame_next(&entries, &entry)) {
         uint32_t other;
-        int error;
 
         if (entry.id != NULL) {
             mention++;
             other = authors_find(&node->authors, entry.id);
             if (other == NO_AUTHOR || mention > author->stored.mentions ||
-                author->mentioned[mention - 1] != other) {
+                mentions_get(&node->authors, author, mention - 1) != other) {
                 fault(verification, "%s:%llu: a mention is not in the table of mentions",
                       name_of(node, author), (unsigned long long)seq);
                 return GOSSIP_OK;
@@ -112,7 +111,7 @@ static int follow_context(struct verification *verification, const struct author
                       name_of(node, author), (unsigned long long)seq);
                 return GOSSIP_OK;
             }
-            other = author->mentioned[entry.mention - 1];
+            other = mentions_get(&node->authors, author, entry.mention - 1);
         }
         /* Events behind a cut may be missing. This holds for old events too, because cuts never
          * rise. */
@@ -120,11 +119,8 @@ static int follow_context(struct verification *verification, const struct author
             verification->authors[other].chain.seq < counted_part(node, other, entry.seq))
             fault(verification, "%s:%llu: delivered before what its context names",
                   name_of(node, author), (unsigned long long)seq);
-        error = gossip_vclock_raise(&retraced->context, other, entry.seq);
-        if (error < 0)
-            return error;
     }
-    return GOSSIP_OK;
+    return context_apply(&node->contexts, author, frame, &retraced->context);
 }
 
 static int check_checkpoint(struct verification *verification, const struct author *author,
@@ -142,8 +138,7 @@ static int check_checkpoint(struct verification *verification, const struct auth
     }
     if (event->context == NULL)
         return GOSSIP_OK;
-    error =
-        context_decode(event->context, event->context_size, verification->author_count, &stored);
+    error = context_read(&node->contexts, event->context, event->context_size, &stored);
     if (error == GOSSIP_ERR_DAMAGED ||
         (error == GOSSIP_OK &&
          gossip_vclock_compare(&stored, &retraced->context) != GOSSIP_EQUAL)) {
@@ -229,7 +224,11 @@ static int begin_at_floor(struct verification *verification)
             continue;
         retraced->chain = base->chain;
         retraced->sealed = true; /* Its excerpt has the seal. */
-        error = gossip_vclock_copy(&retraced->context, &base->context);
+        if (node->authors.items[i]->stored.have > base->chain.seq)
+            error = context_read(&node->contexts, base->context.data, base->context.size,
+                                 &retraced->context);
+        if (error == GOSSIP_ERR_DAMAGED) /* verify_floor() has named it. */
+            error = GOSSIP_OK;
     }
     return error;
 }
@@ -307,9 +306,11 @@ static int check_event(void *context, const struct gossip_record *record)
     error = follow_context(verification, author, retraced, &frame, mentions_before, event->seq);
     if (error >= 0)
         error = note_keyed(verification, author, &frame, event);
-    if (error < 0)
-        return error;
-    return check_checkpoint(verification, author, retraced, event);
+    if (error >= 0)
+        error = check_checkpoint(verification, author, retraced, event);
+    if (event->seq == author->stored.have)
+        gossip_vclock_clear(&retraced->context);
+    return error;
 }
 
 static void check_author(struct verification *verification, uint32_t number)

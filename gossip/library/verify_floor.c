@@ -34,25 +34,25 @@ static bool is_proven(const struct gossip_node *node, const struct author *autho
 
 /* Whether the context has exactly the mentioned authors, and nothing above the floor. */
 static bool fits_mentions(const struct gossip_node *node, const struct author *author,
-                          const struct base *base)
+                          const struct base *base, const struct gossip_vclock *context)
 {
     uint8_t hash[GOSSIP_HASH_SIZE] = {0};
 
-    for (size_t i = 0; i < base->context.count && i < author->stored.mentions; i++) {
-        const struct author *other = node->authors.items[author->mentioned[i]];
-        uint64_t seq = gossip_vclock_get(&base->context, author->mentioned[i]);
+    for (size_t i = 0; i < context->count && i < author->stored.mentions; i++) {
+        const struct author *other = node->authors.items[mentions_get(&node->authors, author, i)];
+        uint64_t seq = gossip_vclock_get(context, mentions_get(&node->authors, author, i));
 
         if (seq == 0 ||
             (seq > other->stored.floor && !author_is_contested(other, other->stored.floor + 1)))
             return false;
         mentions_hash_add(node->crypto, hash, other->stored.id);
     }
-    return base->context.count <= author->stored.mentions &&
+    return context->count <= author->stored.mentions &&
            memcmp(hash, base->chain.mentions_hash, sizeof(hash)) == 0;
 }
 
 static bool covers_frame(const struct gossip_node *node, const struct author *author,
-                         const struct base *base, const struct frame *frame)
+                         const struct gossip_vclock *context, const struct frame *frame)
 {
     struct frame_entries entries = frame_entries(frame);
     struct frame_entry entry;
@@ -60,7 +60,7 @@ static bool covers_frame(const struct gossip_node *node, const struct author *au
     while (frame_next(&entries, &entry)) {
         uint32_t other = context_author(&node->contexts, author, &entry);
 
-        if (other == NO_AUTHOR || !gossip_vclock_covers_dot(&base->context, other, entry.seq))
+        if (other == NO_AUTHOR || !gossip_vclock_covers_dot(context, other, entry.seq))
             return false;
     }
     return true;
@@ -68,7 +68,8 @@ static bool covers_frame(const struct gossip_node *node, const struct author *au
 
 /* Returns the fault, or NULL. An event behind a cut was taken without a proof. */
 static const char *judge_base(const struct gossip_node *node, const struct author *author,
-                              const struct base *base, const struct excerpt *last)
+                              const struct base *base, const struct gossip_vclock *context,
+                              const struct excerpt *last)
 {
     bool counts = !author_is_contested(author, author->stored.floor);
 
@@ -80,8 +81,8 @@ static const char *judge_base(const struct gossip_node *node, const struct autho
         memcmp(base->chain.hash, last->hash, GOSSIP_HASH_SIZE) != 0 ||
         memcmp(base->chain.mentions_hash, last->mentions_hash, GOSSIP_HASH_SIZE) != 0)
         return "the chain at the floor does not fit this event";
-    if (!fits_mentions(node, author, base) ||
-        (counts && !covers_frame(node, author, base, &last->frame)))
+    if (!fits_mentions(node, author, base, context) ||
+        (counts && !covers_frame(node, author, context, &last->frame)))
         return "the context at the floor does not fit this event";
     return NULL;
 }
@@ -94,6 +95,8 @@ static int check_copy(const struct check *check, const struct author *author,
     struct writer copy = {0};
     int found = blob_get(check->node->floor.table, key, &copy);
 
+    if (found >= 0)
+        found = references_unpack_blob(check->node->contexts.references, &copy);
     if (found >= 0 &&
         (copy.size != anchor->size || memcmp(copy.data, anchor->data, copy.size) != 0))
         found = GOSSIP_ERR_DAMAGED;
@@ -107,13 +110,16 @@ static int check_base(const struct check *check, const struct author *author)
     const char *text = NULL;
     struct writer blob = {0};
     struct base base = {0};
+    struct gossip_vclock context = {0};
     struct page_author shown;
-    int error = floor_read_base(node->floor.table, author->stored.id, node->authors.count, &base);
+    int error = floor_read_base(node->floor.table, author->stored.id, &base);
 
     if (error >= 0)
-        error = floor_read_author(node->floor.table, author->stored.id, &blob, &shown);
+        error = context_read(&node->contexts, base.context.data, base.context.size, &context);
     if (error >= 0)
-        text = judge_base(node, author, &base, &shown.last);
+        error = floor_read_author(node, author->stored.id, &blob, &shown);
+    if (error >= 0)
+        text = judge_base(node, author, &base, &context, &shown.last);
     else if (error == GOSSIP_ERR_DAMAGED)
         text = "the state at the floor is missing or cannot be read";
     if (error >= 0 && text == NULL) {
@@ -123,7 +129,8 @@ static int check_base(const struct check *check, const struct author *author)
     }
     if (text != NULL)
         check->report(check->context, author, author->stored.floor, text);
-    gossip_vclock_clear(&base.context);
+    gossip_vclock_clear(&context);
+    free(base.context.data);
     free(blob.data);
     return text != NULL ? GOSSIP_OK : error;
 }

@@ -81,11 +81,12 @@ int lineage_begin(struct gossip_node *node, uint32_t number, uint64_t last,
     if (error >= 0 && last > 0)
         error = context_of(&node->contexts, number, last, &context);
     for (size_t i = 0; i < author->stored.mentions && error >= 0; i++) {
-        uint64_t seq = gossip_vclock_get(context, author->mentioned[i]);
+        uint64_t seq = gossip_vclock_get(context, mentions_get(&node->authors, author, i));
 
         if (seq == 0)
             break; /* The later mentions come from events behind the cut. */
-        error = add_mention(lineage, node->authors.items[author->mentioned[i]]->stored.id, seq);
+        error = add_mention(
+            lineage, node->authors.items[mentions_get(&node->authors, author, i)]->stored.id, seq);
     }
     if (error < 0) {
         lineage_release(lineage);

@@ -57,7 +57,7 @@ static int find_growth(struct gossip_node *node, const struct gossip_vclock *clo
 
         if (number == node->self || entry.seq <= gossip_vclock_get(&node->deliveries.told, number))
             continue;
-        entry.mention = author_mention_number(self, number);
+        entry.mention = mentions_find(&node->authors, self, number);
         if (entry.mention == 0)
             entry.id = node->authors.items[number]->stored.id;
         growth.entries[growth.count++] = entry;

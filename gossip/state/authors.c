@@ -13,19 +13,19 @@ void authors_clear(struct authors *authors)
 {
     for (size_t i = 0; i < authors->count; i++) {
         assert(authors->items[i]->held_first == NULL);
-        free(authors->items[i]->mentioned);
-        free(authors->items[i]->mentioned_bits);
+        mentions_clear(authors->items[i]);
         free(authors->items[i]->proof);
         free(authors->items[i]->refused_branch);
         free(authors->items[i]->tail_witness);
         free(authors->items[i]->stored_witness);
         if (authors->items[i]->base != NULL)
-            gossip_vclock_clear(&authors->items[i]->base->context);
+            free(authors->items[i]->base->context.data);
         free(authors->items[i]->base);
         free(authors->items[i]);
     }
     free(authors->items);
     free(authors->by_id);
+    free(authors->cache);
     free(authors->hints);
     trie_clear(&authors->trie);
     memset(authors, 0, sizeof(*authors));
@@ -83,6 +83,7 @@ static int authors_reserve(struct authors *authors)
     struct author **items;
     uint32_t *by_id;
     uint32_t *hints;
+    struct mentions_cache *cache;
 
     if (authors->count < authors->capacity)
         return GOSSIP_OK;
@@ -96,6 +97,12 @@ static int authors_reserve(struct authors *authors)
     authors->by_id = by_id;
     if (trie_reserve(&authors->trie, capacity) < 0)
         return GOSSIP_ERR_NOMEM;
+    cache = realloc(authors->cache, sizeof(*cache) + capacity * sizeof(*cache->spare));
+    if (cache == NULL)
+        return GOSSIP_ERR_NOMEM;
+    if (authors->cache == NULL)
+        cache->count = 0;
+    authors->cache = cache;
     hints = calloc(capacity * HINTS_PER_AUTHOR, sizeof(*hints));
     if (hints == NULL)
         return GOSSIP_ERR_NOMEM;
@@ -186,66 +193,6 @@ int authors_add_new(struct authors *authors, const struct gossip_crypto *crypto,
     return error;
 }
 
-int author_reserve_mentions(struct author *author, size_t more, size_t authors_count)
-{
-    size_t words = (authors_count + 63) / 64;
-    size_t needed = (size_t)author->stored.mentions + more;
-
-    if (author->mentioned_words < words) {
-        uint64_t *bits = realloc(author->mentioned_bits, words * sizeof(*bits));
-
-        if (bits == NULL)
-            return GOSSIP_ERR_NOMEM;
-        memset(bits + author->mentioned_words, 0,
-               (words - author->mentioned_words) * sizeof(*bits));
-        author->mentioned_bits = bits;
-        author->mentioned_words = words;
-    }
-    if (author->mentioned_capacity < needed) {
-        size_t capacity = author->mentioned_capacity == 0 ? 8 : author->mentioned_capacity * 2;
-        uint32_t *mentioned;
-
-        if (capacity < needed)
-            capacity = needed;
-        mentioned = realloc(author->mentioned, capacity * sizeof(*mentioned));
-        if (mentioned == NULL)
-            return GOSSIP_ERR_NOMEM;
-        author->mentioned = mentioned;
-        author->mentioned_capacity = capacity;
-    }
-    return GOSSIP_OK;
-}
-
-int author_mention(struct author *author, uint32_t mentioned, size_t authors_count)
-{
-    int error = author_reserve_mentions(author, 1, authors_count);
-
-    if (error < 0)
-        return error;
-    assert(mentioned < authors_count && !author_has_mentioned(author, mentioned));
-    author->mentioned[author->stored.mentions++] = mentioned;
-    author->mentioned_bits[mentioned / 64] |= UINT64_C(1) << mentioned % 64;
-    return GOSSIP_OK;
-}
-
-bool author_has_mentioned(const struct author *author, uint32_t mentioned)
-{
-    return mentioned / 64 < author->mentioned_words &&
-           (author->mentioned_bits[mentioned / 64] >> mentioned % 64 & 1) != 0;
-}
-
-uint64_t author_mention_number(const struct author *author, uint32_t other)
-{
-    if (!author_has_mentioned(author, other))
-        return 0;
-    for (uint64_t i = 0; i < author->stored.mentions; i++) {
-        if (author->mentioned[i] == other)
-            return i + 1;
-    }
-    assert(false);
-    return 0;
-}
-
 uint64_t author_have(const struct author *author)
 {
     if (author->stored.cut != 0 && author->stored.have >= author->stored.cut)
@@ -299,8 +246,9 @@ bool authors_next_wait(const struct authors *authors, const struct author *autho
                        struct frame_entries *entries, struct frame_entry *ret_entry)
 {
     while (frame_next(entries, ret_entry)) {
-        uint32_t number = ret_entry->id != NULL ? authors_find(authors, ret_entry->id)
-                                                : author->mentioned[ret_entry->mention - 1];
+        uint32_t number = ret_entry->id != NULL
+                              ? authors_find(authors, ret_entry->id)
+                              : mentions_get(authors, author, ret_entry->mention - 1);
         const struct author *other = number == NO_AUTHOR ? NULL : authors->items[number];
 
         ret_entry->seq = author_missing(other, ret_entry->seq);

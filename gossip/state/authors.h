@@ -5,7 +5,9 @@
 #ifndef GOSSIP_AUTHORS_H
 #define GOSSIP_AUTHORS_H
 
+#include "gossip/base/bytes.h"
 #include "gossip/format/event.h"
+#include "gossip/state/mentions.h"
 #include "gossip/store.h"
 #include "gossip/state/trie.h"
 #include "gossip/format/wire.h"
@@ -26,7 +28,7 @@ enum epoch_place { EPOCH_UNKNOWN, EPOCH_FIRST, EPOCH_FOLLOWS };
 /* An author's state at the floor: all that its later events need of the earlier ones. */
 struct base {
     struct chain chain;
-    struct gossip_vclock context;
+    struct writer context; /* As it is stored: context_read(). */
     bool is_first_epoch;
 };
 
@@ -45,10 +47,7 @@ struct author {
     ptrdiff_t batch_first;                /* Its events in this batch: see batch.h. */
     ptrdiff_t batch_last;
 
-    uint32_t *mentioned; /* The authors it has named: number i at index i - 1. */
-    size_t mentioned_capacity;
-    uint64_t *mentioned_bits; /* The same authors as a set. */
-    size_t mentioned_words;
+    struct mentions mentions;
 
     struct chain tail; /* The end of its verified chain, held-back events included. */
     struct held_event *held_first;
@@ -117,6 +116,7 @@ struct authors {
     size_t capacity;
     uint32_t *by_id; /* Numbers, ascending by id. */
     uint32_t *hints; /* By some bits of an id: the last author that was added with these. */
+    struct mentions_cache *cache;
     struct trie trie;
     /* Each dirty author has dirty_from <= number < dirty_end. A batch looks only at these. */
     uint32_t dirty_from;
@@ -151,12 +151,6 @@ int authors_add_new(struct authors *authors, const struct gossip_crypto *crypto,
  * the hash of the last one, or its cut. */
 void author_stir(struct authors *authors, struct author *author);
 
-/* Appends to the authors that author has named. NOMEM, but not after a call of
- * author_reserve_mentions() that made room. */
-int author_reserve_mentions(struct author *author, size_t more, size_t authors_count);
-int author_mention(struct author *author, uint32_t mentioned, size_t authors_count);
-bool author_has_mentioned(const struct author *author, uint32_t mentioned);
-
 /* Notes that an event of by had seen the events of author up to seq. */
 void author_note_named(struct author *author, const struct author *by, uint64_t seq);
 
@@ -166,9 +160,6 @@ static inline void author_note_confirmed(struct author *author, uint64_t seq)
     if (author->in_run.confirmed < seq)
         author->in_run.confirmed = seq;
 }
-
-/* The number under which author has named other; 0 if it has not. */
-uint64_t author_mention_number(const struct author *author, uint32_t other);
 
 /* The seq of the last event that counts: stored.have, or the event before the cut. */
 uint64_t author_have(const struct author *author);

@@ -104,6 +104,17 @@ int batch_save_signed(struct batch *batch, uint8_t type, const uint8_t id[GOSSIP
     return batch_save(batch, &record);
 }
 
+int batch_save_mentions(struct batch *batch, uint32_t author, size_t had, const struct words *words)
+{
+    int error = GOSSIP_OK;
+
+    for (size_t i = 0; i < words->count && error >= 0; i++)
+        error = batch_save(
+            batch, &(struct gossip_record){.kind = GOSSIP_RECORD_MENTION,
+                                           .as.mention = {author, had + i + 1, words->items[i]}});
+    return error;
+}
+
 int batch_save_event(struct batch *batch, struct author *author,
                      const struct gossip_event_record *event)
 {

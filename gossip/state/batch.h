@@ -66,4 +66,8 @@ int batch_save_bytes(struct batch *batch, const char *name, const void *bytes, s
 int batch_save_signed(struct batch *batch, uint8_t type, const uint8_t id[GOSSIP_HASH_SIZE],
                       const uint8_t *bytes, size_t size);
 
+/* Appends words of an author's mentions, after so many that it has. NOMEM. */
+int batch_save_mentions(struct batch *batch, uint32_t author, size_t had,
+                        const struct words *words);
+
 #endif

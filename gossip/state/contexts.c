@@ -1,6 +1,7 @@
 #include "gossip/state/contexts.h"
 
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "gossip/base/bytes.h"
@@ -15,8 +16,17 @@ void contexts_start(struct contexts *contexts, struct gossip_store *store,
     contexts->batch = batch;
 }
 
+int contexts_start_packing(struct contexts *contexts, const struct gossip_vclock *have,
+                           size_t least)
+{
+    contexts->references = references_create(contexts->authors, have, least);
+    return contexts->references == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+}
+
 void contexts_clear(struct contexts *contexts)
 {
+    references_destroy(contexts->references);
+    contexts->references = NULL;
     for (size_t i = 0; i < CONTEXTS_CACHED; i++) {
         gossip_vclock_clear(&contexts->slots[i].clock);
         contexts->slots[i].seq = 0;
@@ -153,35 +163,78 @@ int context_decode(const uint8_t *bytes, size_t size, size_t author_count,
     return reader.offset == size ? GOSSIP_OK : GOSSIP_ERR_DAMAGED;
 }
 
+int context_write(struct contexts *contexts, const struct gossip_vclock *clock,
+                  struct writer *bytes)
+{
+    size_t size;
+
+    if (references_pack(contexts->references, clock->count))
+        return references_pack_context(contexts->references, clock, bytes);
+    size = context_encoded_size(clock);
+    writer_reserve(bytes, size);
+    if (bytes->failed)
+        return GOSSIP_ERR_NOMEM;
+    context_encode(clock, bytes->data + bytes->size);
+    bytes->size += size;
+    return GOSSIP_OK;
+}
+
+int context_read(const struct contexts *contexts, const uint8_t *bytes, size_t size,
+                 struct gossip_vclock *clock)
+{
+    return context_is_packed(bytes, size)
+               ? references_unpack_context(contexts->references, bytes, size, clock)
+               : context_decode(bytes, size, contexts->authors->count, clock);
+}
+
 uint32_t context_author(const struct contexts *contexts, const struct author *author,
                         const struct frame_entry *entry)
 {
     if (entry->id != NULL)
         return authors_find(contexts->authors, entry->id);
-    return entry->mention > author->stored.mentions ? NO_AUTHOR
-                                                    : author->mentioned[entry->mention - 1];
+    return entry->mention > author->stored.mentions
+               ? NO_AUTHOR
+               : mentions_get(contexts->authors, author, entry->mention - 1);
 }
 
-/* Raises clock to what a frame of author names. */
-static int apply(const struct contexts *contexts, const struct author *author,
-                 const struct frame *frame, struct gossip_vclock *clock)
+int context_raise_all(const struct contexts *contexts, const uint64_t *counters,
+                      struct gossip_vclock *clock)
 {
+    int error = GOSSIP_OK;
+
+    for (uint32_t i = 0; i < contexts->authors->count && error >= 0; i++) {
+        if (counters[i] != 0)
+            error = gossip_vclock_raise(clock, i, counters[i]);
+    }
+    return error;
+}
+
+int context_apply(const struct contexts *contexts, const struct author *author,
+                  const struct frame *frame, struct gossip_vclock *clock)
+{
+    /* Many new authors in the order of their ids would each move half of the clock. */
+    uint64_t *counters =
+        frame->new_count < PACK_LEAST ? NULL : calloc(contexts->authors->count, sizeof(*counters));
     struct frame_entries entries = frame_entries(frame);
     struct frame_entry entry;
+    int error = GOSSIP_OK;
 
-    while (frame_next(&entries, &entry)) {
+    while (error >= 0 && frame_next(&entries, &entry)) {
         uint32_t number = context_author(contexts, author, &entry);
-        int error;
 
         if (number == NO_AUTHOR)
-            return GOSSIP_ERR_DAMAGED;
-        error = gossip_vclock_raise(clock, number, entry.seq);
+            error = GOSSIP_ERR_DAMAGED;
+        else if (counters != NULL && entry.id != NULL)
+            counters[number] = entry.seq;
+        else
+            error = gossip_vclock_raise(clock, number, entry.seq);
         if (MUSEUM(TICK_ON_MERGE) && error >= 0)
             error = gossip_vclock_increment(clock, author->stored.number, NULL);
-        if (error < 0)
-            return error;
     }
-    return GOSSIP_OK;
+    if (error >= 0 && counters != NULL)
+        error = context_raise_all(contexts, counters, clock);
+    free(counters);
+    return error;
 }
 
 struct advance {
@@ -200,8 +253,8 @@ static int advance(void *context, const struct gossip_record *record)
 
     if (event->seq != slot->seq + 1 || !frame_read(event->body, event->body_size, &frame))
         return GOSSIP_ERR_DAMAGED;
-    error = apply(advance->contexts, advance->contexts->authors->items[event->author], &frame,
-                  &slot->clock);
+    error = context_apply(advance->contexts, advance->contexts->authors->items[event->author],
+                          &frame, &slot->clock);
     if (error < 0)
         return error;
     slot->seq = event->seq;
@@ -216,8 +269,8 @@ static int load_checkpoint(void *context, const struct gossip_record *record)
 
     if (event->context == NULL)
         return GOSSIP_ERR_DAMAGED;
-    error = context_decode(event->context, event->context_size, advance->contexts->authors->count,
-                           &advance->slot->clock);
+    error =
+        context_read(advance->contexts, event->context, event->context_size, &advance->slot->clock);
     if (error < 0)
         return error;
     advance->slot->seq = event->seq;
@@ -240,7 +293,7 @@ static int fill(struct contexts *contexts, struct context_slot *slot, uint32_t a
         slot->seq = 0;
         gossip_vclock_clear(&slot->clock);
         if (floor != NULL && base == floor->chain.seq) {
-            error = gossip_vclock_copy(&slot->clock, &floor->context);
+            error = context_read(contexts, floor->context.data, floor->context.size, &slot->clock);
             if (error < 0)
                 return error;
             slot->seq = base;
@@ -318,7 +371,7 @@ int context_after(struct contexts *contexts, uint32_t number, const struct frame
     /* The slot is ahead of the store: mark it unused, so that no other call finds it. */
     slot->seq = 0;
     if (error >= 0)
-        error = apply(contexts, author, frame, &slot->clock);
+        error = context_apply(contexts, author, frame, &slot->clock);
     if (error < 0)
         return error;
     *ret_clock = &slot->clock;

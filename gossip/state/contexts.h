@@ -7,7 +7,7 @@
 #ifndef GOSSIP_CONTEXTS_H
 #define GOSSIP_CONTEXTS_H
 
-#include "gossip/state/batch.h"
+#include "gossip/state/references.h"
 
 enum { CONTEXTS_CACHED = 64 };
 
@@ -23,11 +23,16 @@ struct contexts {
     struct gossip_store *store;
     const struct authors *authors;
     const struct batch *batch;
+    struct references *references;
     struct context_slot slots[CONTEXTS_CACHED];
 };
 
 void contexts_start(struct contexts *contexts, struct gossip_store *store,
                     const struct authors *authors, const struct batch *batch);
+
+/* Lets the node pack lists of so many authors; 0: it only reads them. NOMEM. */
+int contexts_start_packing(struct contexts *contexts, const struct gossip_vclock *have,
+                           size_t least);
 void contexts_clear(struct contexts *contexts);
 
 /* Shows the stored events of author from first to last, those of the batch included. Returns what
@@ -65,5 +70,20 @@ size_t context_encoded_size(const struct gossip_vclock *clock);
 void context_encode(const struct gossip_vclock *clock, uint8_t *ret_bytes);
 int context_decode(const uint8_t *bytes, size_t size, size_t author_count,
                    struct gossip_vclock *clock);
+
+/* The same in either form: a long context is packed. The first appends to a writer that can grow.
+ */
+int context_write(struct contexts *contexts, const struct gossip_vclock *clock,
+                  struct writer *bytes);
+int context_read(const struct contexts *contexts, const uint8_t *bytes, size_t size,
+                 struct gossip_vclock *clock);
+
+/* Raises clock to what a frame of author names. DAMAGED, NOMEM. */
+int context_apply(const struct contexts *contexts, const struct author *author,
+                  const struct frame *frame, struct gossip_vclock *clock);
+
+/* Raises clock to the counters of all authors, by number. NOMEM. */
+int context_raise_all(const struct contexts *contexts, const uint64_t *counters,
+                      struct gossip_vclock *clock);
 
 #endif

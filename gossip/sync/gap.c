@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/least.h"
 #include "gossip/floors/proving.h"
 #include "gossip/floors/take.h"
 #include "gossip/format/roster.h"
@@ -19,6 +20,7 @@
 #include "gossip/sync/receipts.h"
 
 enum {
+    PACKED_SHARE = 64,
     /* For so many periods, other peers may bring the events. */
     GRACE_PERIODS = 3,
     /* The same, if some peer may still have the events. */
@@ -418,6 +420,7 @@ static int read_item(struct gossip_node *node, struct gap *gap, const struct pag
 
     if (error < 0)
         return error;
+    gap->take->roster = &gap->roster;
     if (gap->take->state == TAKE_AUTHORS && item->kind == PAGE_ROSTER)
         return roster_read(item->bytes, item->size, &gap->roster);
     if (gap->take->state == TAKE_AUTHORS)
@@ -472,6 +475,9 @@ static int read_page(struct gossip_node *node, struct gap *gap)
                                           : kind == QUERY_LINKS ? QUERY_BARE
                                                                 : 0))
         return GOSSIP_ERR_FORGED;
+    /* A floor that we need stays packed, and costs only the work to check it. */
+    if (kind == QUERY_AUTHORS && gap->screen == SCREEN_PASSED)
+        size = least(size, page.size + size / PACKED_SHARE);
     result = kind == QUERY_AUTHORS ? fetch_charge_giver(node, &gap->fetch, size) : 0;
     if (result > 0)
         pause_ms = BUDGET_PAUSE_MS * (1 + size / PAGE_ENOUGH);

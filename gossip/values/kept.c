@@ -17,17 +17,18 @@ struct shared_links {
 
 struct kept kept_of(const struct gossip_node *node)
 {
-    return (struct kept){node->floor.table, (uint32_t)node->floor.marks.side};
+    return (struct kept){node->floor.table, (uint32_t)node->floor.marks.side,
+                         node->contexts.references};
 }
 
 static struct kept unpatched(struct kept kept)
 {
-    return (struct kept){kept.table, kept.side & ~(uint32_t)SIDE_PATCHED};
+    return (struct kept){kept.table, kept.side & ~(uint32_t)SIDE_PATCHED, kept.references};
 }
 
 static struct kept other_side(struct kept kept)
 {
-    return (struct kept){kept.table, unpatched(kept).side ^ 1};
+    return (struct kept){kept.table, unpatched(kept).side ^ 1, kept.references};
 }
 
 struct kept kept_spare(const struct gossip_node *node)
@@ -39,7 +40,8 @@ struct kept kept_spare(const struct gossip_node *node)
 struct kept kept_taken(const struct gossip_node *node)
 {
     return node->floor.marks.kept > 0 && node->options.transport != NULL
-               ? (struct kept){node->floor.table, kept_of(node).side | SIDE_PATCHED}
+               ? (struct kept){node->floor.table, kept_of(node).side | SIDE_PATCHED,
+                               node->contexts.references}
                : kept_spare(node);
 }
 
@@ -140,11 +142,15 @@ int kept_get(struct kept kept, struct kept_event *event)
     int found = kept.side & SIDE_PATCHED
                     ? blob_get(kept.table, key_of(other_side(kept), &event->place), &event->bytes)
                     : 0;
+    int error;
 
     if (found > 0 && event->bytes.size == TOMBSTONE_SIZE)
         return 0;
     if (found == 0)
         found = blob_get(kept.table, key_of(kept, &event->place), &event->bytes);
+    error = found > 0 ? references_unpack_blob(kept.references, &event->bytes) : found;
+    if (error < 0)
+        return error;
     if (found > 0 && !excerpt_read(event->bytes.data, event->bytes.size, &event->excerpt))
         return GOSSIP_ERR_DAMAGED;
     return found;
@@ -236,6 +242,19 @@ uint64_t kept_summand(const struct place *place)
     return gossip_short_hash(key, place->bytes, place->size);
 }
 
+int kept_repack(struct kept_changes *changes, struct kept_event *event)
+{
+    size_t size = event->bytes.size;
+    int error;
+
+    if (!references_pack(changes->kept.references, event->excerpt.frame.new_count))
+        return GOSSIP_OK;
+    error = references_pack_blob(changes->kept.references, &event->bytes);
+    return error < 0 ? error
+                     : blob_put(&changes->table, key_of(changes->kept, &event->place),
+                                &event->bytes, size);
+}
+
 int kept_add_bare(struct kept_changes *changes, const struct place *place,
                   const struct excerpt *excerpt)
 {
@@ -246,7 +265,11 @@ int kept_add_bare(struct kept_changes *changes, const struct place *place,
     if (shares_links(excerpt))
         stored.links = NULL;
     excerpt_write(&stored, &blob);
-    error = blob_put(&changes->table, key_of(changes->kept, place), &blob, 0);
+    error = references_pack(changes->kept.references, excerpt->frame.new_count)
+                ? references_pack_blob(changes->kept.references, &blob)
+                : GOSSIP_OK;
+    if (error >= 0)
+        error = blob_put(&changes->table, key_of(changes->kept, place), &blob, 0);
     free(blob.data);
     changes->growth++;
     changes->sum += kept_summand(place);

@@ -23,6 +23,7 @@ enum { LINKS_KEY_SIZE = GOSSIP_ID_SIZE + GOSSIP_SIGNATURE_SIZE };
 struct kept {
     struct gossip_table *table;
     uint32_t side;
+    struct references *references;
 };
 
 /* The side that is in use, and the other one. */
@@ -91,6 +92,9 @@ int kept_add_tombstone(struct kept_changes *changes, const struct place *place);
 
 /* Moves a part of the patch to the side of changes. Returns 1, or 0 if the patch was empty. */
 int kept_apply_patch(struct kept_changes *changes);
+
+/* Stores an event that was read anew, if it names many authors. Its bytes are used up. */
+int kept_repack(struct kept_changes *changes, struct kept_event *event);
 
 /* Completes changes->table. */
 int kept_finish(struct kept_changes *changes);

@@ -30,6 +30,7 @@ enum {
     SPACE_LINKS = 10,      /* And 11. By author and seal: the links that these excerpts share. */
     SPACE_ARRIVALS = 12,   /* When events have arrived. */
     SPACE_TTL = 13,        /* By time: when to look at a value that expires. */
+    SPACE_REFERENCES = 20, /* By index: the twin of a reference, for a recovery. */
     SPACE_RECOVERY = 32,   /* Up to 63. Empty, except during a recovery. */
 };
 

@@ -68,6 +68,17 @@ static const struct migration own_steps[] = {
         "    PRIMARY KEY (space, key)\n"
         ") STRICT;\n"
         "CREATE INDEX onces_by_delivery ON onces (delivery)"},
+    /* Rows may be packed from now on. The node packs the old ones while it runs. */
+    {5, "PRAGMA writable_schema = ON;\n"
+        "UPDATE sqlite_schema SET sql = 'CREATE TABLE mentions (\n"
+        "    -- Which author (number) each author named as its 1st, 2nd, 3rd ...\n"
+        "    -- From 2^31 on, a number begins a packed set of authors.\n"
+        "    author INTEGER NOT NULL,\n"
+        "    position INTEGER NOT NULL,\n"
+        "    mentioned INTEGER NOT NULL,\n"
+        "    PRIMARY KEY (author, position)\n"
+        ") STRICT, WITHOUT ROWID' WHERE name = 'mentions';\n"
+        "PRAGMA writable_schema = RESET"},
 };
 enum { OWN_STEPS = sizeof(own_steps) / sizeof(own_steps[0]) };
 

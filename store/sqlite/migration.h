@@ -33,7 +33,7 @@ struct migration {
 const struct migration *migration_from(int version);
 
 /* Version 5 had an early form, without floors. The first SQL answers 1 for such a file; the second
- * turns it into the present form. */
+ * turns it into the released form. */
 extern const char migration_is_early_5[];
 extern const char migration_from_early_5[];
 

@@ -28,6 +28,7 @@ const struct schema_object schema_objects[] = {
     {"table", "mentions",
      "CREATE TABLE mentions (\n"
      "    -- Which author (number) each author named as its 1st, 2nd, 3rd ...\n"
+     "    -- From 2^31 on, a number begins a packed set of authors.\n"
      "    author INTEGER NOT NULL,\n"
      "    position INTEGER NOT NULL,\n"
      "    mentioned INTEGER NOT NULL,\n"

@@ -8,7 +8,7 @@
 
 enum {
     SCHEMA_APPLICATION_ID = 0x67737031, /* "gsp1", in the header of each of our files. */
-    SCHEMA_VERSION = 5,                 /* user_version: the version of the tables. */
+    SCHEMA_VERSION = 6,                 /* user_version: the version of the tables. */
 
     /* A commit writes whole pages, usually three. 8192 takes as much disk space for an event. */
     SCHEMA_PAGE_SIZE = 4096,

@@ -612,15 +612,20 @@ static int run_step(sqlite3 *db, const char *sql)
 static int migrate(struct sqlite_database *database, uint64_t version)
 {
     char text[64];
+    char is_early[2] = "";
     int code = add_functions(database->db);
-    int error;
+    int error = version == 5 ? sqlite_database_ask(database, migration_is_early_5, is_early,
+                                                   sizeof(is_early))
+                             : GOSSIP_OK;
 
+    if (error < 0)
+        return error;
     database->old_version = version;
     if (code == SQLITE_OK)
         code = sqlite3_db_config(database->db, SQLITE_DBCONFIG_DEFENSIVE, 0, NULL);
     if (code == SQLITE_OK)
         code = sqlite3_exec(database->db, "BEGIN IMMEDIATE", NULL, NULL, NULL);
-    if (code == SQLITE_OK && version == SCHEMA_VERSION)
+    if (code == SQLITE_OK && is_early[0] == '1')
         code = run_step(database->db, migration_from_early_5);
     while (code == SQLITE_OK && version < SCHEMA_VERSION) {
         const struct migration *step = migration_from((int)version);
@@ -648,15 +653,7 @@ static int migrate(struct sqlite_database *database, uint64_t version)
 
 static int check_or_migrate(struct sqlite_database *database, uint64_t version)
 {
-    char is_early[2];
-    int error;
-
-    if (version != SCHEMA_VERSION)
-        return migrate(database, version);
-    error = sqlite_database_ask(database, migration_is_early_5, is_early, sizeof(is_early));
-    if (error < 0)
-        return error;
-    return is_early[0] == '1' ? migrate(database, version) : check_schema(database);
+    return version != SCHEMA_VERSION ? migrate(database, version) : check_schema(database);
 }
 
 /* If the commit fails, SQLite rolls back to the old tables, which nobody here can read. So they are

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "gossip/gossip.h"
+#include "gossip/state/mentions.h"
 #include "store/base/process.h"
 #include "store/base/record.h"
 #include "store/sqlite/checksum.h"
@@ -20,6 +21,7 @@ enum statement {
     PUT_META,
     PUT_AUTHOR,
     PUT_MENTION,
+    END_MENTIONS,
     PUT_RECORD,
     FORGET_RECORD,
     PUT_PEER,
@@ -61,6 +63,7 @@ static const char *const statement_texts[STATEMENTS] = {
         "mentions_hash = excluded.mentions_hash, unsealed_size = excluded.unsealed_size",
     [PUT_MENTION] = "INSERT INTO mentions (author, position, mentioned) VALUES (?1, ?2, ?3) "
                     "ON CONFLICT (author, position) DO UPDATE SET mentioned = excluded.mentioned",
+    [END_MENTIONS] = "DELETE FROM mentions WHERE author = ?1 AND position >= ?2",
     [PUT_RECORD] = "INSERT INTO records (id, type, bytes) VALUES (?1, ?2, ?3) "
                    "ON CONFLICT (id) DO UPDATE SET type = excluded.type, bytes = excluded.bytes",
     [FORGET_RECORD] = "DELETE FROM records WHERE id = ?1",
@@ -426,11 +429,13 @@ static int put_author(struct sqlite_rows *rows, const struct gossip_author_recor
 
 static int put_mention(struct sqlite_rows *rows, const struct gossip_mention_record *mention)
 {
-    struct binder binder = bind(rows, PUT_MENTION);
+    struct binder binder =
+        bind(rows, mention->mentioned == MENTIONS_SET ? END_MENTIONS : PUT_MENTION);
 
     bind_number(&binder, mention->author);
     bind_number(&binder, mention->index);
-    bind_number(&binder, mention->mentioned);
+    if (mention->mentioned != MENTIONS_SET)
+        bind_number(&binder, mention->mentioned);
     return put(rows, &binder);
 }
 

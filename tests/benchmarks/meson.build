@@ -21,5 +21,9 @@ scripts = {
 # meson test --benchmark NAME -v
 benchmark('links', find_program('links.py'), args: gossip_command, timeout: 900,
   env: ['PYTHONDONTWRITEBYTECODE=1'])
+benchmark_former = executable('benchmark_former', 'former.c', '../support/former.c',
+  dependencies: gossip_internal)
+benchmark('former', find_program('former.py'), args: [gossip_command, benchmark_former, '10000'],
+  timeout: 7200)
 benchmark('disk', find_program('disk.py'), args: gossip_command, timeout: 600,
   env: ['PYTHONDONTWRITEBYTECODE=1'])

@@ -833,6 +833,7 @@ void plan_draw(struct plan *plan, uint64_t seed, const struct plan_faults *fault
     *plan = (struct plan){.quiet_ms = QUIET_MS};
     draw_world(&drawing, seed);
     draw_kind_of_world(&drawing, seed);
+    plan->options.pack_least = plan->options.nodes > 3 && seed % 2 == 0 ? 2 : 1;
     draw_weights(&drawing, faults);
     events = 10 + skewed(&drawing, DELIVERIES_MAX / plan->options.nodes);
     if (drawing.is_heavy && events < HEAVY_EVENTS_MIN)

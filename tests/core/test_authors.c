@@ -160,15 +160,13 @@ static void check_mentions(const struct author *author, const uint32_t *named, s
 
     assert_true(author->stored.mentions == count);
     for (size_t i = 0; i < count; i++) {
-        assert_int_equal(author->mentioned[i], named[i]);
+        assert_int_equal(mentions_get(NULL, author, i), named[i]);
         numbers[named[i]] = i + 1;
     }
-    for (uint32_t other = 0; other < AUTHORS; other++) {
-        assert_int_equal(author_has_mentioned(author, other), numbers[other] != 0);
-        assert_true(author_mention_number(author, other) == numbers[other]);
-    }
-    assert_false(author_has_mentioned(author, 100000)); /* One that nobody knows. */
-    assert_false(author_has_mentioned(author, NO_AUTHOR - 1));
+    for (uint32_t other = 0; other < AUTHORS; other++)
+        assert_int_equal(mentions_have(author, other), numbers[other] != 0);
+    assert_false(mentions_have(author, 100000)); /* One that nobody knows. */
+    assert_false(mentions_have(author, NO_AUTHOR - 1));
 }
 
 /* Authors are named in any order while more of them become known. */
@@ -198,10 +196,10 @@ static void test_mentions(void **state)
                 known += (size_t)random_below(&seed, 3);
             if (known > AUTHORS)
                 known = AUTHORS;
-            if (author_has_mentioned(author, other))
+            if (mentions_have(author, other))
                 continue;
-            allocation_fail(may_fail ? 1 + (size_t)random_below(&seed, 2) : 0);
-            error = author_mention(author, other, known);
+            allocation_fail(may_fail ? 1 : 0);
+            error = mentions_add(author, other, known);
             allocation_fail(0);
             if (error < 0) {
                 assert_true(may_fail);
@@ -215,34 +213,6 @@ static void test_mentions(void **state)
         authors_clear(&authors);
     }
     assert_true(failures > 20);
-}
-
-/* Once there is room, naming cannot fail. */
-static void test_reserved_mentions(void **state)
-{
-    struct authors authors = {0};
-    struct gossip_author_record record = {.number = 0};
-    struct author *author;
-    uint32_t named[AUTHORS] = {0};
-
-    (void)state;
-    assert_int_equal(authors_add(&authors, &record), GOSSIP_OK);
-    author = authors.items[0];
-    for (size_t nth = 1; nth <= 2; nth++) {
-        allocation_fail(nth);
-        assert_int_equal(author_reserve_mentions(author, AUTHORS, AUTHORS), GOSSIP_ERR_NOMEM);
-        allocation_fail(0);
-        check_mentions(author, named, 0);
-    }
-    assert_int_equal(author_reserve_mentions(author, AUTHORS, AUTHORS), GOSSIP_OK);
-    for (uint32_t i = 0; i < AUTHORS; i++) {
-        named[i] = AUTHORS - 1 - i;
-        allocation_fail(1);
-        assert_int_equal(author_mention(author, named[i], AUTHORS), GOSSIP_OK);
-        allocation_fail(0);
-    }
-    check_mentions(author, named, AUTHORS);
-    authors_clear(&authors);
 }
 
 static void test_dirty_range(void **state)
@@ -270,7 +240,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_find_and_add), cmocka_unit_test(test_as_stored),
         cmocka_unit_test(test_dirty_range),  cmocka_unit_test(test_have),
-        cmocka_unit_test(test_mentions),     cmocka_unit_test(test_reserved_mentions),
+        cmocka_unit_test(test_mentions),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -220,7 +220,7 @@ static void write_event(struct world *world, uint32_t number, uint64_t *seed)
     /* Some it has named before, ascending by mention, ... */
     for (uint64_t i = 1; i <= author->stored.mentions && count < 4; i++) {
         if (random_below(seed, 6) == 0) {
-            others[count] = author->mentioned[i - 1];
+            others[count] = mentions_get(&world->authors, author, i - 1);
             entries[count++].mention = i;
         }
     }
@@ -229,7 +229,7 @@ static void write_event(struct world *world, uint32_t number, uint64_t *seed)
          place++) {
         uint32_t other = world->authors.by_id[place];
 
-        if (other == number || author_has_mentioned(author, other) || random_below(seed, 3) != 0)
+        if (other == number || mentions_have(author, other) || random_below(seed, 3) != 0)
             continue;
         others[count] = other;
         entries[count++].id = world->authors.items[other]->stored.id;
@@ -259,7 +259,7 @@ static void write_event(struct world *world, uint32_t number, uint64_t *seed)
     }
     for (size_t i = 0; i < count; i++) {
         if (entries[i].id != NULL)
-            assert_int_equal(author_mention(author, others[i], AUTHORS), GOSSIP_OK);
+            assert_int_equal(mentions_add(author, others[i], AUTHORS), GOSSIP_OK);
     }
     assert_int_equal(batch_save_event(&world->batch, author, &event), GOSSIP_OK);
     author->stored.have++;

@@ -44,7 +44,7 @@ static void create(size_t every, struct gossip_table *table)
                                            .identity = identity,
                                            .table = table};
 
-    assert_int_equal(service_create(&options, every, &gossip), GOSSIP_OK);
+    assert_int_equal(service_create(&options, every, 0, &gossip), GOSSIP_OK);
 }
 
 static void start(enum gossip_sqlite_mode mode, size_t every)

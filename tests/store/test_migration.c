@@ -65,13 +65,12 @@ static const char back_to_version_3[] =
 static const char back_to_version_2[] = TO_VERSION_2 "PRAGMA user_version = 2";
 static const char back_to_version_1[] = TO_VERSION_2 "DROP TABLE onces; PRAGMA user_version = 1";
 
-static const struct migration steps[] = {
-    {0, to_version_1}, {1, to_version_2}, {2, to_version_3}, {3, to_version_4}, {4, to_version_5}};
-static const struct migration no_way[] = {{0, "DROP TABLE facts; DROP TABLE nothing"},
-                                          {1, "DROP TABLE meta; DROP TABLE nothing"},
-                                          {2, "DROP TABLE meta; DROP TABLE nothing"},
-                                          {3, "DROP TABLE meta; DROP TABLE nothing"},
-                                          {4, "DROP TABLE meta; DROP TABLE nothing"}};
+static const struct migration steps[] = {{0, to_version_1}, {1, to_version_2}, {2, to_version_3},
+                                         {3, to_version_4}, {4, to_version_5}, {5, ""}};
+static const struct migration no_way[] = {
+    {0, "DROP TABLE facts; DROP TABLE nothing"}, {1, "DROP TABLE meta; DROP TABLE nothing"},
+    {2, "DROP TABLE meta; DROP TABLE nothing"},  {3, "DROP TABLE meta; DROP TABLE nothing"},
+    {4, "DROP TABLE meta; DROP TABLE nothing"},  {5, "DROP TABLE meta; DROP TABLE nothing"}};
 
 static void run_sql(struct virtual_disk *disk, const char *sql)
 {
@@ -288,6 +287,17 @@ static void test_version_4(void **state)
     crash_at_every_operation(back_to_version_4, NULL, 0);
 }
 
+/* Version 5 had no packed rows. */
+static void test_version_5(void **state)
+{
+    (void)state;
+    crash_at_every_operation(
+        "PRAGMA user_version = 5; PRAGMA writable_schema = ON; "
+        "UPDATE sqlite_schema SET sql = replace(sql, "
+        "'    -- From 2^31 on, a number begins a packed set of authors.\n', '')",
+        NULL, 0);
+}
+
 static int find_entry(void *context, const struct gossip_entry *entry)
 {
     (void)context;
@@ -299,7 +309,8 @@ static int find_entry(void *context, const struct gossip_entry *entry)
 static void test_early_version_5(void **state)
 {
     struct virtual_disk_image *image =
-        make_old("DROP INDEX onces_by_delivery; INSERT INTO entries VALUES (1, x'01', x'02', 0)",
+        make_old("DROP INDEX onces_by_delivery; INSERT INTO entries VALUES (1, x'01', x'02', 0); "
+                 "PRAGMA user_version = 5",
                  "PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = replace(sql, "
                  "'The index of keys, the floor, and the values below it.', "
                  "'What the node computes from its events: the index of keys. Local, unsigned.')");
@@ -345,7 +356,8 @@ static void test_refusals(void **state)
                                            {1, to_version_2},
                                            {2, to_version_3},
                                            {3, to_version_4},
-                                           {4, to_version_5}};
+                                           {4, to_version_5},
+                                           {5, ""}};
     static const struct migration nowhere[] = {{0, ""}};
 
     (void)state;
@@ -354,7 +366,7 @@ static void test_refusals(void **state)
     refuse(NULL, too_little, COUNT(too_little), GOSSIP_ERR_DAMAGED, "is not as it must be");
     refuse(NULL, no_way, COUNT(no_way), GOSSIP_ERR_DAMAGED, "opening failed");
     refuse("CREATE TABLE extra (x)", steps, COUNT(steps), GOSSIP_ERR_FOREIGN, "table extra");
-    refuse("PRAGMA user_version = 6", steps, COUNT(steps), GOSSIP_ERR_FOREIGN, "newer version");
+    refuse("PRAGMA user_version = 7", steps, COUNT(steps), GOSSIP_ERR_FOREIGN, "newer version");
 }
 
 /* There is room to open an old store, but none to commit its new tables. It can be read, and saves
@@ -503,7 +515,7 @@ static int count_sound(void *context, const struct gossip_record *record)
 static int64_t memory_for(uint64_t events)
 {
     static char sql[16384];
-    const struct migration way[] = {{2, sql}, {3, to_version_4}, {4, to_version_5}};
+    const struct migration way[] = {{2, sql}, {3, to_version_4}, {4, to_version_5}, {5, ""}};
     struct gossip_store *store;
     char directory[64];
     char path[96];
@@ -554,6 +566,7 @@ int main(void)
         cmocka_unit_test(test_version_2),
         cmocka_unit_test(test_version_3),
         cmocka_unit_test(test_version_4),
+        cmocka_unit_test(test_version_5),
         cmocka_unit_test(test_early_version_5),
         cmocka_unit_test(test_refusals),
         cmocka_unit_test(test_refusal_by_a_node),

@@ -24,6 +24,8 @@ programs = {
   'leaving': {'timeout': 600},
   'newest': {'joined': 'worlds', 'timeout': 600},
   'order_free': {'sources': files('order_set.c'), 'suites': ['long']},
+  'packing': {'sources': files('../support/former.c'), 'suites': ['long'], 'quick': false,
+    'less': {'GOSSIP_TEST_SEEDS': '2'}},
   'paths': {'suites': ['long']},
   'quiet': {'suites': ['long']},
   'received': {'joined': 'worlds'},

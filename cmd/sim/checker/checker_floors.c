@@ -106,8 +106,7 @@ int checker_load_floors(struct checker *checker, unsigned number, const struct c
     for (uint32_t i = 0; i < stored->capacity && error >= 0; i++) {
         if (stored->items[i] == 0)
             continue;
-        error =
-            floor_read_base(node->table, checker->history.authors[i].id, node->number_count, &base);
+        error = floor_read_base(node->table, checker->history.authors[i].id, &base);
         lasts[count++] =
             history_find_content(&checker->history, i, stored->items[i], base.chain.hash);
     }
@@ -118,7 +117,7 @@ int checker_load_floors(struct checker *checker, unsigned number, const struct c
         else
             checker_raise_floor(checker, number, lasts[i]);
     }
-    gossip_vclock_clear(&base.context);
+    free(base.context.data);
     free(lasts);
     return error;
 }
@@ -459,7 +458,7 @@ int checker_is_kept(const struct checker *checker, struct gossip_table *table,
     int error = checker_read_marks(table, &marks);
 
     place_make(value->key, checker->history.authors[value->author].id, value->seq, &place);
-    return error < 0 ? error : kept_has((struct kept){table, (uint32_t)marks.side}, &place);
+    return error < 0 ? error : kept_has((struct kept){table, .side = (uint32_t)marks.side}, &place);
 }
 
 int checker_lost_values(struct checker *checker, struct gossip_store *store)

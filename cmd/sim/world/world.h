@@ -73,6 +73,7 @@ struct world_options {
     uint64_t examine_every; /* Steps between two examinations of all stores; 0: 1000. */
     bool goes_on; /* The run goes on after a violation; from then on the checker judges nothing. */
     uint64_t budgets[GOSSIP_BUDGETS_ROOM]; /* As in gossip_options. */
+    uint32_t pack_least;  /* Most processes pack lists of so many authors; 0: as real nodes. */
     uint32_t index_every; /* Most processes save their index of keys after so many events; 0: as
                              shipped. */
     unsigned keys;        /* Campaigns and the rogue write the first so many of world_key(). */
@@ -102,6 +103,8 @@ enum world_state {
 struct world_stats {
     uint64_t steps; /* How often a node has run. */
     uint64_t sent;  /* Datagrams of nodes; the rogue is none. */
+    uint64_t sent_hash;   /* Over their bytes and times. */
+    uint64_t packed_sets; /* Words of packed mentions that were saved. */
     uint64_t starts;
     uint64_t kills;
     uint64_t stops;

@@ -269,6 +269,14 @@ static size_t index_every(const struct world *world)
     return world->stats.starts % 4 == 0 ? 0 : world->options.index_every;
 }
 
+/* Some processes store lists plain, as an earlier version does. */
+static size_t pack_least(const struct world *world)
+{
+    return world->options.pack_least == 0 || world->stats.starts % 5 == 4
+               ? PACK_LEAST
+               : world->options.pack_least;
+}
+
 void world_set_restorable(struct world *world, unsigned number)
 {
     world->nodes[number].is_restorable = true;
@@ -415,12 +423,12 @@ void world_start(struct world *world, unsigned number)
     options.transport = node->transport;
     if (world_stands_still(world))
         return;
-    error = service_create(&options, index_every(world), &node->gossip);
+    error = service_create(&options, index_every(world), pack_least(world), &node->gossip);
     if (error == GOSSIP_ERR_SET_BACK) { /* Then a program starts anew: docs/reference/library.md. */
         node->cursor = options.after = 0;
         if (world_checker_of(node) != NULL)
             checker_cursor(world->checker, number, 0);
-        error = service_create(&options, index_every(world), &node->gossip);
+        error = service_create(&options, index_every(world), pack_least(world), &node->gossip);
     }
     if (error < 0) {
         node->gossip = NULL;

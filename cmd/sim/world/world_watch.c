@@ -188,8 +188,11 @@ static int watched_save(struct gossip_store *store, const struct gossip_record *
         count == 1 && records->kind == GOSSIP_RECORD_META && absence_is_in(&records->as.meta);
     trace_number(&world->trace, node->number);
     trace_number(&world->trace, (uint64_t)-result);
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count; i++) {
         trace_record(&world->trace, &records[i]);
+        world->stats.packed_sets += records[i].kind == GOSSIP_RECORD_MENTION &&
+                                    records[i].as.mention.mentioned > MENTIONS_SET;
+    }
     /* No store may lose in a crash what it has acknowledged. */
     if (node->is_observer && result == GOSSIP_OK && world->checker != NULL &&
         (virtual_disk_is_unsynced(node->disk, "clock.json") ||
@@ -457,16 +460,18 @@ bool world_overhear(void *context, unsigned from, unsigned to,
                     const struct gossip_datagram *datagram)
 {
     struct world *world = context;
+    struct trace sent = {world->now_ms};
     enum datagram_kind kind;
 
-    trace_number(&world->trace, world->now_ms);
-    trace_number(&world->trace, (uint64_t)from << 32 | to);
-    trace_bytes(&world->trace, datagram->data, datagram->size);
+    trace_number(&sent, (uint64_t)from << 32 | to);
+    trace_bytes(&sent, datagram->data, datagram->size);
+    trace_number(&world->trace, sent.hash);
     if (to != UINT_MAX && to >= world->count)
         to = UINT_MAX; /* The rogue is no node. */
     if (from >= world->count)
         return world->tap != NULL && world->tap(world->tap_context, UINT_MAX, to, datagram);
     world->stats.sent++;
+    world->stats.sent_hash += sent.hash;
     world->nodes[from].sent++;
     if (world->rogue != NULL)
         world->options.rogue->record(world->rogue, to, &world->nodes[from].address, datagram);

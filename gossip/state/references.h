@@ -1,0 +1,76 @@
+/*
+ * References: earlier states of the node's clock, with the ids of its authors. Long contexts are
+ * stored as their difference from one. A reference never changes, and is itself stored as its
+ * difference from the one before. docs/stores.md, "Packing".
+ *
+ * Errors: DAMAGED, NOMEM. A node whose packing has failed must be made again.
+ */
+#ifndef GOSSIP_REFERENCES_H
+#define GOSSIP_REFERENCES_H
+
+#include "gossip/format/roster.h"
+#include "gossip/state/batch.h"
+
+struct references {
+    const struct authors *authors; /* These two are the node's. */
+    const struct gossip_vclock *have;
+    size_t least; /* As PACK_LEAST; 0: nothing is packed. */
+
+    struct writer *items; /* As they are stored. Those that were not offered are empty. */
+    size_t capacity;
+    size_t count; /* So many are in use, */
+    size_t saved; /* and so many are meta records. */
+
+    struct reference_author *named; /* By number. */
+    size_t named_count;
+    size_t named_capacity;
+    struct reference_change *changes;
+    size_t change_count;
+    size_t change_capacity;
+    struct roster roster;
+    size_t roster_of; /* The roster has the seqs of so many references. */
+};
+
+/* NULL without memory. A recovery reads an old store with all arguments zero. */
+struct references *references_create(const struct authors *authors,
+                                     const struct gossip_vclock *have, size_t least);
+void references_destroy(struct references *references); /* NULL is allowed. */
+
+/* Whether a list of so many authors is to be packed. */
+static inline bool references_pack(const struct references *references, uint64_t count)
+{
+    return references->least != 0 && count >= references->least;
+}
+
+/* Loading: offer stored references in any order. That returns 1, or 0 if the bytes are none. Then
+ * use them, up to the first that is missing. With a node's authors, that one means DAMAGED. */
+bool references_is_in(const struct gossip_meta_record *meta);
+int references_offer(struct references *references, const uint8_t *bytes, size_t size);
+int references_use(struct references *references);
+
+/* Adds a reference if there are new authors, or many new counters. coming is a clock that the node
+ * is about to reach, or NULL. */
+int references_update(struct references *references, const struct gossip_vclock *coming);
+
+/* Whoever saves packed bytes adds the new references to the same save, and then says so. */
+int references_save(const struct references *references, struct batch *batch);
+void references_note_saved(struct references *references);
+
+/* Appends a packed context to a writer that can grow, or reads one. */
+int references_pack_context(struct references *references, const struct gossip_vclock *clock,
+                            struct writer *bytes);
+int references_unpack_context(const struct references *references, const uint8_t *bytes,
+                              size_t size, struct gossip_vclock *clock);
+
+/* Whether a stored context is packed, and how many entries it has. */
+bool context_is_packed(const uint8_t *bytes, size_t size);
+uint64_t context_count(const uint8_t *bytes, size_t size);
+
+/* Packs an anchor or an excerpt in its place, if that is shorter; and the reverse. */
+int references_pack_blob(struct references *references, struct writer *blob);
+int references_unpack_blob(struct references *references, struct writer *blob);
+
+/* Reads the newest reference into an empty roster. */
+int references_roster(const struct references *references, struct roster *roster);
+
+#endif
