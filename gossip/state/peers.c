@@ -41,6 +41,16 @@ void peer_note_heard(struct peer *peer, uint64_t now_ms)
     peer->suspicion = SUSPICION_NONE;
 }
 
+void peer_note_alive(struct peers *peers, struct peer *peer)
+{
+    peer->state = GOSSIP_PEER_ALIVE;
+    peers->met_count = 0;
+    for (uint32_t i = 0; i < peers->count; i++) {
+        if (peers->items[i]->state == GOSSIP_PEER_ALIVE)
+            peers->met[peers->met_count++] = i;
+    }
+}
+
 void peer_note_lost(struct peer *peer, enum gossip_peer_state state)
 {
     peer->state = state;
@@ -52,7 +62,7 @@ void peer_note_lost(struct peer *peer, enum gossip_peer_state state)
     if (state == GOSSIP_PEER_SILENT)
         peer->pull.fails = 0;
     if (peer->end != NULL || peer->has_left) /* Else each former member would keep a clock. */
-        gossip_vclock_clear(&peer->holdings.clock);
+        peer_forget_holdings(peer);
 }
 
 void peer_note_rtt(struct peer *peer, uint64_t rtt_ms)
@@ -154,6 +164,7 @@ void peers_clear(struct peers *peers)
     free(peers->items);
     free(peers->by_node);
     free(peers->by_key);
+    free(peers->met);
     free(peers->targets);
     deadlines_clear(&peers->due);
     memset(peers, 0, sizeof(*peers));
@@ -247,6 +258,10 @@ static int peers_reserve(struct peers *peers)
     if (numbers == NULL)
         return GOSSIP_ERR_NOMEM;
     peers->by_key = numbers;
+    numbers = realloc(peers->met, capacity * sizeof(*numbers));
+    if (numbers == NULL)
+        return GOSSIP_ERR_NOMEM;
+    peers->met = numbers;
     if (deadlines_reserve(&peers->due, capacity) < 0)
         return GOSSIP_ERR_NOMEM;
     peers->capacity = capacity;

@@ -329,6 +329,8 @@ struct peers {
     uint32_t *by_node; /* Peer numbers, ascending by node id. */
     uint32_t *by_key;  /* Peer numbers, ascending by key. */
     size_t count;
+    uint32_t *met; /* Ascending: all alive peers, and some that were alive. */
+    size_t met_count;
     size_t out_count; /* Of those, how many are out of the cluster. */
     size_t capacity;
     struct target *targets;
@@ -371,6 +373,8 @@ void peer_end_exchange(struct peer *peer); /* It was answered, or we wait no lon
 /* Notes that something valid has come from peer. So the peer is there: it has missed nothing, and
  * nobody need be asked about it any more. */
 void peer_note_heard(struct peer *peer, uint64_t now_ms);
+
+void peer_note_alive(struct peers *peers, struct peer *peer);
 
 /* Notes that peer is silent, or out. We wait for nothing of it any more. */
 void peer_note_lost(struct peer *peer, enum gossip_peer_state state);

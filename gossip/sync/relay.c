@@ -76,8 +76,8 @@ static size_t count_groups(const struct gossip_node *node, struct groups *ret_gr
     size_t alive = 0;
 
     memset(ret_groups, 0, sizeof(*ret_groups));
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.items[i];
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.met[i]];
 
         if (peer->state != GOSSIP_PEER_ALIVE)
             continue;
@@ -135,7 +135,7 @@ void relay_share_out(const struct gossip_node *node, uint32_t source, enum relay
     struct groups groups;
     unsigned first = 0;
 
-    memset(ret_parts, 0, node->peers.count * sizeof(*ret_parts));
+    memset(ret_parts, 0, node->peers.met_count * sizeof(*ret_parts));
     if (source != NO_PEER) {
         const struct peer *peer = node->peers.items[source];
 
@@ -144,8 +144,8 @@ void relay_share_out(const struct gossip_node *node, uint32_t source, enum relay
         first = group_of(node, peer) / 4 * 4 + 4;
     }
     count_groups(node, &groups);
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.items[i];
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.met[i]];
         unsigned group = group_of(node, peer);
 
         if (peer->state != GOSSIP_PEER_ALIVE || group < first || groups.alive[group] == 0)

@@ -345,13 +345,13 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
         return GOSSIP_OK;
     if (!is_own && author->source >= node->peers.count)
         return GOSSIP_OK; /* The events come from an archive. */
-    parts = arena_alloc(&node->batch.arena, node->peers.count * sizeof(*parts) + 1);
-    receivers = arena_alloc(&node->batch.arena, node->peers.count * sizeof(*receivers) + 1);
+    parts = arena_alloc(&node->batch.arena, node->peers.met_count * sizeof(*parts) + 1);
+    receivers = arena_alloc(&node->batch.arena, node->peers.met_count * sizeof(*receivers) + 1);
     if (parts == NULL || receivers == NULL)
         return GOSSIP_ERR_NOMEM;
     relay_share_out(node, is_own ? NO_PEER : author->source, parts);
-    for (uint32_t i = 0; i < node->peers.count; i++) {
-        struct peer *peer = node->peers.items[i];
+    for (uint32_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer = node->peers.items[node->peers.met[i]];
 
         bool is_passed_on = peer->state == GOSSIP_PEER_ALIVE && !is_own &&
                             parts[i] == RELAY_NOTHING && passes_on(node, author, peer);
@@ -362,7 +362,7 @@ static int push_author(struct gossip_node *node, uint32_t number, uint64_t first
             round_confirm(node, peer);
         if (!flow_takes_push(node, peer))
             continue;
-        receivers[count++] = i;
+        receivers[count++] = peer->number;
         room = least(room, parts[i] == RELAY_FOR_GROUP ? 0 : flow_push_room(peer));
     }
     limit = (size_t)most(room, limit);
