@@ -42,6 +42,7 @@ static int look(void *context, const struct gossip_record *record)
     struct first_event *first = context;
     struct frame_entries entries;
     struct frame_entry entry;
+    const char *name = name_of(first->node, first->author->stored.key);
     struct frame frame;
 
     if (!frame_read(event->body, event->body_size, &frame))
@@ -52,7 +53,9 @@ static int look(void *context, const struct gossip_record *record)
 
         first->follows =
             first->follows ||
-            (named != NO_AUTHOR && is_of_node(first->node, named, first->author->stored.key));
+            (named != NO_AUTHOR &&
+             strcmp(name_of(first->node, first->node->authors.items[named]->stored.key), name) ==
+                 0);
     }
     first->is_here = true;
     return 1;

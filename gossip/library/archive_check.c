@@ -28,9 +28,11 @@ struct checking {
 static bool find_certificate(struct checking *checking, const uint8_t *key, uint32_t rights,
                              struct certificate *ret_certificate)
 {
-    for (size_t i = 0; i < checking->records.count; i++) {
-        const struct signed_record *record = checking->records.items[i];
+    const struct signed_record *record;
+    size_t place = 0;
 
+    while ((record = records_next_about(&checking->records, GOSSIP_SIGNED_CERTIFICATE, key,
+                                        &place)) != NULL) {
         if (record_certificate(checking->crypto, record, ret_certificate) &&
             memcmp(ret_certificate->key, key, GOSSIP_KEY_SIZE) == 0 &&
             (rights == 0 ||
@@ -282,9 +284,10 @@ static int check_run(struct checking *checking, const struct archive_run *run)
 static uint64_t find_cut(struct checking *checking, const struct gossip_author_record *author)
 {
     uint64_t least = 0;
+    const struct signed_record *record;
+    size_t place = 0;
 
-    for (size_t i = 0; i < checking->records.count; i++) {
-        const struct signed_record *record = checking->records.items[i];
+    while ((record = records_next_about(&checking->records, 0, author->key, &place)) != NULL) {
         struct eviction eviction;
         struct proof proof;
         uint64_t cut = 0;

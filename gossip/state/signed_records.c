@@ -87,7 +87,10 @@ static void add_names(struct records *records, const struct gossip_crypto *crypt
 {
     struct certificate certificate;
     struct eviction eviction;
+    struct proof proof;
 
+    if (record_proof(crypto, record, &proof))
+        add_name(records, proof.key, record);
     if (record_certificate(crypto, record, &certificate))
         add_name(records, certificate.key, record);
     if (!record_eviction(crypto, record, &eviction))
@@ -108,7 +111,7 @@ const struct signed_record *records_next_about(const struct records *records, ui
     while (*place < records->name_count && records->names[*place].digits == name.digits) {
         const struct signed_record *record = records->names[(*place)++].record;
 
-        if (record->type == type)
+        if (record->type == type || type == 0)
             return record;
     }
     return NULL;

@@ -50,9 +50,9 @@ size_t records_place(const struct records *records, const uint8_t id[GOSSIP_ID_S
 int records_add(struct records *records, const struct gossip_crypto *crypto, const uint8_t *bytes,
                 size_t size, const struct signed_record **ret_record);
 
-/* Goes through the records of a type that may be about a key, ascending by id: its certificates, or
- * the evictions that have it as their key or in an entry. Others are rare among them. *place is 0
- * at first. NULL: there are no more. */
+/* Goes through the records of a type (0: any) that may be about a key, ascending by id: its
+ * certificates, its proofs, or the evictions that have it as their key or in an entry. Others are
+ * rare among them. *place is 0 at first. NULL: there are no more. */
 const struct signed_record *records_next_about(const struct records *records, uint8_t type,
                                                const uint8_t *key, size_t *place);
 
