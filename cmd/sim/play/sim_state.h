@@ -29,6 +29,13 @@ struct sim {
     unsigned nodes[SCRIPT_NODES_MAX];   /* From the world's nodes. */
     bool is_up[SCRIPT_NODES_MAX];       /* As the journal has it. */
     uint64_t deliveries[SCRIPT_NODES_MAX]; /* The last one seen since the start; 0: none. */
+    /* What the journal has since the start. With many authors, copying it again would be slow. */
+    struct sim_copied {
+        uint64_t pruned; /* Events below the floor, plus 1. */
+        uint64_t taken;
+        uint64_t delivery; /* With the next, it tells whether the clock has changed. */
+        uint64_t counted;
+    } copied[SCRIPT_NODES_MAX];
     struct sim_peers {
         struct sim_peer *items;
         size_t capacity;

@@ -60,10 +60,14 @@ void sim_see_floor(struct sim *sim, unsigned number)
     struct gossip *gossip = world_gossip(sim->world, number);
     struct gossip_floor floor = {.size = sizeof(floor)};
     struct gossip_author author;
+    struct sim_copied *copied = &sim->copied[sim->nodes[number]];
     struct counts counts = {0};
 
     if (!sim->base.journal->may_have_floors || gossip_floor(gossip, &floor) < 0)
         return; /* After an error the node ends. */
+    if (copied->pruned == floor.events + 1 && copied->taken == floor.taken)
+        return;
+    *copied = (struct sim_copied){.pruned = floor.events + 1, .taken = floor.taken};
     for (uint32_t i = 0; gossip_author(gossip, i, &author) == GOSSIP_OK; i++) {
         uint64_t seq = author.floor;
 

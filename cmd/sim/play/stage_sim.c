@@ -23,6 +23,8 @@ enum {
     KILLED = 128 + 9,
     LATENCY_MS = 1, /* Of every link, besides what the script says. */
     STEP_MS = 10,
+    LIFE_MS = 2 * 3600 * 1000,
+    LIFE_EXAMINE_STEPS = 100000,
     SAVE_OPERATIONS = 16, /* A few more file operations than the save of one event has. */
     RENEW_TRIES = 1000,   /* Until the members have told their versions. */
     REAL_EVERY = 10,      /* One seed in so many uses libsodium; the others use the stand-in. */
@@ -80,6 +82,7 @@ static bool sim_start(struct stage *stage, unsigned line, unsigned node)
     free(sim->peers[node].items);
     sim->peers[node] = (struct sim_peers){0};
     sim->deliveries[node] = 0;
+    sim->copied[node] = (struct sim_copied){0};
     sim->is_up[node] = true;
     world_start(sim->world, sim->numbers[node]);
     sim_see_ends(sim, line);
@@ -521,6 +524,19 @@ static bool sim_read_state(struct stage *stage, unsigned node)
     return true;
 }
 
+static bool note_clock_change(struct sim_copied *copied, const struct gossip *gossip)
+{
+    const struct gossip_vclock *clock = gossip_clock(gossip);
+    const struct sim_copied before = *copied;
+
+    copied->delivery = gossip_last_delivery(gossip);
+    copied->counted = 0;
+    for (size_t i = 0; i < clock->count; i++)
+        copied->counted += clock->counters[i];
+    return copied->delivery != before.delivery || copied->counted != before.counted ||
+           copied->counted == 0;
+}
+
 static bool sim_read_clocks(struct stage *stage)
 {
     struct sim *sim = sim_of(stage);
@@ -535,6 +551,8 @@ static bool sim_read_clocks(struct stage *stage)
             continue;
         gossip = world_gossip(sim->world, sim->numbers[i]);
         sim_see_floor(sim, sim->numbers[i]);
+        if (!note_clock_change(&sim->copied[i], gossip))
+            continue;
         sim_copy_clock(sim, gossip, gossip_clock(gossip), &clock);
         journal_clock(stage->journal, world_now(sim->world), i, &clock);
         counts_clear(&clock);
@@ -657,6 +675,8 @@ struct stage *stage_sim_open(const struct script *script, uint64_t seed, struct 
         .forgets = script_is_off(script, STATEMENT_PERSISTENCE),
         /* The checker must be told of each write, and holds nodes to the promises of gossip. */
         .unchecked = program || script_is_off(script, STATEMENT_PERSISTENCE),
+        /* What is wrong with a store stays wrong, so a long life reads the stores less often. */
+        .examine_every = is_released(script) || script->end_ms < LIFE_MS ? 0 : LIFE_EXAMINE_STEPS,
         .stopped = true,
         .goes_on = true,
     };
