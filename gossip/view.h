@@ -63,6 +63,10 @@ void gossip_view_skip_renewals(struct gossip_view *view);
  * NOMEM; then the next call tries again. */
 int gossip_view_next(struct gossip_view *view, struct gossip_change *ret_change);
 
+/* Lets the keys after a RESET come in any order, which is faster for many. Call it before the first
+ * gossip_view_next(). The node then prunes nothing while the view lists them. */
+void gossip_view_unsorted(struct gossip_view *view);
+
 /* Closes it. This is the only call that is allowed after gossip_destroy(). NULL is allowed. */
 void gossip_view_close(struct gossip_view *view);
 

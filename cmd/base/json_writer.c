@@ -11,8 +11,17 @@ enum { ESCAPE_SIZE = 16 };
 /* The number of bytes at the start of data that stand for themselves. */
 static size_t count_plain(const uint8_t *data, size_t size)
 {
+    const uint64_t ones = UINT64_MAX / 255;
     size_t count = 0;
 
+    /* Eight at a time. Any other byte sets a top bit in one of these words. */
+    for (uint64_t word; size - count >= sizeof(word); count += sizeof(word)) {
+        memcpy(&word, data + count, sizeof(word));
+        if (((word - ones * ' ') | (word + ones) | ((word ^ ones * '"') - ones) |
+             ((word ^ ones * '\\') - ones)) &
+            ones * 0x80)
+            break;
+    }
     while (count < size && data[count] >= ' ' && data[count] <= '~' && data[count] != '"' &&
            data[count] != '\\')
         count++;

@@ -162,6 +162,13 @@ void text_add_escaped(struct text *text, const void *data, size_t size, enum tex
     for (size_t i = 0; i < size; i += length) {
         uint32_t point = 0;
 
+        for (length = 0; i + length < size && bytes[i + length] >= ' ' &&
+                         bytes[i + length] <= '~' && bytes[i + length] != '\\';)
+            length++;
+        if (length > 0) {
+            text_add_bytes(text, bytes + i, length);
+            continue;
+        }
         length = utf8_decode(bytes + i, size - i, &point);
         if (length == 0 || steers_terminal(point) ||
             (point == '\\' && escape != TEXT_ESCAPE_SCRIPT) ||
@@ -214,18 +221,32 @@ void text_add_quoted(struct text *text, const char *word)
 
 _Static_assert(sizeof(time_t) == 8, "times after 2038 need glibc 2.34 or musl 1.2");
 
+/* Writes a number over the zeros that end at last. A view shows a time for each value, and printf()
+ * would take as long as to read the value. */
+static void write_digits(char *last, int number)
+{
+    for (int i = 0; i < 4 && number > 0; i++, number /= 10)
+        last[-i] = (char)('0' + number % 10);
+}
+
 void text_add_time(struct text *text, uint64_t time_ms)
 {
     static const uint64_t last_ms = UINT64_C(253402300799999); /* 9999-12-31T23:59:59.999Z */
     uint64_t shown_ms = time_ms < last_ms ? time_ms : last_ms;
     time_t seconds = (time_t)(shown_ms / 1000);
-    char buffer[32];
+    char buffer[] = "0000-00-00T00:00:00.000Z";
     struct tm parts;
 
-    if (!gmtime_r(&seconds, &parts) ||
-        strftime(buffer, sizeof(buffer), "%Y-%m-%dT%H:%M:%S", &parts) == 0) {
+    if (!gmtime_r(&seconds, &parts)) {
         text->failed = true;
         return;
     }
-    text_print(text, "%s.%03uZ", buffer, (unsigned)(shown_ms % 1000));
+    write_digits(buffer + 3, parts.tm_year + 1900);
+    write_digits(buffer + 6, parts.tm_mon + 1);
+    write_digits(buffer + 9, parts.tm_mday);
+    write_digits(buffer + 12, parts.tm_hour);
+    write_digits(buffer + 15, parts.tm_min);
+    write_digits(buffer + 18, parts.tm_sec);
+    write_digits(buffer + 22, (int)(shown_ms % 1000));
+    text_add(text, buffer);
 }

@@ -15,6 +15,7 @@ struct viewing {
     bool skips_renewals;
     const char *file;
     bool json;
+    bool is_unsorted;
     struct text lines;
     struct output output;
     enum exit_code code;
@@ -109,6 +110,7 @@ static enum exit_code run(struct command_line *line)
     ask_add_number(question, "complete", viewing.wants_complete);
     ask_add_number(question, "no_renewals", viewing.skips_renewals);
     viewing.json = line->json;
+    ask_add_number(question, "unsorted", viewing.is_unsorted);
     question->files = !viewing.follows;
     question->plain = !line->json;
     return show(&viewing, question, line->directory);
@@ -118,6 +120,10 @@ static const struct command_option options[] = {
     {.name = "follow",
      OPTION_FLAG(struct viewing, follows),
      .text = "go on with each change; needs a running node"},
+    {.name = "unsorted",
+     OPTION_FLAG(struct viewing, is_unsorted),
+     .since = 4,
+     .text = "list keys in any order, which is faster; pruning waits meanwhile"},
     {.name = "cursor",
      OPTION_TEXT(struct viewing, file),
      .value = "FILE",
@@ -142,7 +148,7 @@ const struct command command_view = {
     .takes_text = true,
     .summary = "print the values under a prefix, and follow their changes",
     .usage = "[--dir D] [--follow] [--cursor FILE] [--timeout TIME] [--json]\n"
-             "                   [--complete] [--no-renewals] [PREFIX]",
+             "                   [--complete] [--no-renewals] [--unsorted] [PREFIX]",
     .text =
         "Prints the values under PREFIX. Apply the lines in order, and your copy is right.\n"
         "Works on a running and on a stopped node. The fields of a line have tabs between them:\n"

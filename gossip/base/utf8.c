@@ -1,5 +1,7 @@
 #include "gossip/base/utf8.h"
 
+#include <string.h>
+
 size_t utf8_decode(const uint8_t *data, size_t size, uint32_t *ret_point)
 {
     /* The smallest code point for each length. Smaller ones have a shorter
@@ -41,6 +43,11 @@ bool utf8_is_valid(const void *data, size_t size)
     const uint8_t *bytes = data;
     uint32_t point;
 
+    for (uint64_t word; size >= sizeof(word); bytes += sizeof(word), size -= sizeof(word)) {
+        memcpy(&word, bytes, sizeof(word));
+        if (word & UINT64_MAX / 255 * 0x80)
+            break;
+    }
     for (size_t i = 0, length; i < size; i += length) {
         length = bytes[i] < 0x80 ? 1 : utf8_decode(bytes + i, size - i, &point);
         if (length == 0)

@@ -36,8 +36,9 @@ int values_set_back(struct gossip_values *values, const struct gossip_reader *re
 
 /* With these two, gossip_values_next() of a prefix shows only one key. The first moves to the next
  * key, and returns 1 or 0. The second moves to the key of an event, and returns whether no later
- * event of the values has written it. Errors as of gossip_values_next(). */
-int values_go_on(struct gossip_values *values);
+ * event of the values has written it. Errors as of gossip_values_next(). An unsorted listing makes
+ * steps that show nothing, and fails with PRUNED if one of its events is pruned meanwhile. */
+int values_go_on(struct gossip_values *values, bool is_unsorted);
 int values_go_to(struct gossip_values *values, const char *key, uint64_t delivery);
 
 /* The key that they have moved to. Its values are then shown from the first again. */

@@ -10,6 +10,7 @@
 #include "gossip/base/options.h"
 #include "gossip/library/reading.h"
 #include "gossip/state/outbox.h"
+#include "gossip/values/deferred.h"
 #include "gossip/values/kept.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
@@ -39,6 +40,10 @@ struct gossip_values {
     struct event_copy copy;
     struct kept_event kept;
     uint64_t checked; /* The clock covers the floor as of this version. */
+    size_t listed;    /* Keys so far. */
+    bool defers;
+    bool has_walked; /* Through the index. Only deferred keys are left. */
+    struct deferred deferred;
 };
 
 void gossip_values_close(struct gossip_values *values)
@@ -49,6 +54,7 @@ void gossip_values_close(struct gossip_values *values)
     siblings_clear(&values->siblings);
     event_copy_clear(&values->copy);
     kept_event_clear(&values->kept);
+    deferred_clear(&values->deferred);
     free(values->context);
     free(values);
 }
@@ -71,10 +77,10 @@ static char *context_of_siblings(const struct gossip_node *node, const struct si
     return context;
 }
 
-static int read_key(struct gossip_values *values, const char *key)
+/* Goes to a key whose siblings were found with this result. */
+static int take_key(struct gossip_values *values, const char *key, int error)
 {
     struct gossip_node *node = values->gossip->node;
-    int error = siblings_find(node, key, &values->clock, &values->siblings);
 
     free(values->context);
     values->context = error < 0 ? NULL : context_of_siblings(node, &values->siblings);
@@ -91,6 +97,49 @@ static int read_key(struct gossip_values *values, const char *key)
     return GOSSIP_OK;
 }
 
+static int read_key(struct gossip_values *values, const char *key)
+{
+    return take_key(values, key,
+                    siblings_find(values->gossip->node, key, &values->clock, &values->siblings));
+}
+
+/* Returns 1 if the key can wait. It then shows no value for now. */
+static int defer_key(struct gossip_values *values, const char *key)
+{
+    struct gossip_dot dot;
+    int found = siblings_find_sole(values->gossip->node, key, &values->clock, &dot);
+
+    if (found <= 0 || !deferred_add(values->gossip->node, &values->deferred, dot))
+        return found < 0 ? found : 0;
+    values->siblings.count = 0;
+    memcpy(values->key, key, strlen(key) + 1);
+    return 1;
+}
+
+/* Goes to the next deferred key, or a step towards it. Returns 1, or 0 if there is none. */
+static int read_deferred_key(struct gossip_values *values)
+{
+    struct deferred *deferred = &values->deferred;
+    struct gossip_node *node = values->gossip->node;
+    char key[GOSSIP_VALUE_KEY_MAX + 1];
+    const struct gossip_record *record;
+    struct frame frame;
+    int error = key_index_prepare(node);
+
+    values->has_walked = true;
+    values->siblings.count = 0;
+    if (error < 0 || deferred->used == deferred->events.record_count)
+        return error < 0 ? error : deferred_read(node, deferred);
+    record = &deferred->events.records[deferred->used];
+    if (!frame_read(record->as.event.body, record->as.event.body_size, &frame) ||
+        !frame_copy_key(&frame, key) || strncmp(key, values->prefix, strlen(values->prefix)) != 0)
+        return GOSSIP_ERR_DAMAGED;
+    error = take_key(values, key,
+                     siblings_of_sole(node, key, &values->clock, record, &values->siblings));
+    deferred->used += error >= 0;
+    return error < 0 ? error : 1;
+}
+
 /* Reads the next key with the prefix. Returns 1, or 0 if there is none. */
 static int read_next_key(struct gossip_values *values)
 {
@@ -99,6 +148,8 @@ static int read_next_key(struct gossip_values *values)
     char key[GOSSIP_VALUE_KEY_MAX + 1];
     int found = key_index_prepare(node); /* The node may have been made again. */
 
+    if (found >= 0) /* As far as it has come, so that a short listing reads little. */
+        found = key_index_read_ahead(node, values->key, values->listed++);
     if (found >= 0)
         found = key_index_next_key(node, has_begun ? values->key : values->prefix, has_begun, key);
     if (found > 0 && values->skips)
@@ -107,6 +158,8 @@ static int read_next_key(struct gossip_values *values)
         return found;
     if (strncmp(key, values->prefix, strlen(values->prefix)) != 0)
         return 0;
+    if (values->defers && (found = defer_key(values, key)) != 0)
+        return found;
     found = read_key(values, key);
     if (found >= 0 && values->puts == 0 && values->skips && values->delivery == node->delivery &&
         gossip_vclock_covers(&values->clock, &node->have))
@@ -273,11 +326,14 @@ static int stay(struct gossip_values *values)
     return error >= 0 && is_overtaken(values) ? GOSSIP_ERR_PRUNED : error;
 }
 
-int values_go_on(struct gossip_values *values)
+int values_go_on(struct gossip_values *values, bool is_unsorted)
 {
     int error = stay(values);
 
-    return error < 0 ? error : read_next_key(values);
+    values->defers = is_unsorted;
+    if (error >= 0 && !values->has_walked)
+        error = read_next_key(values);
+    return error != 0 ? error : read_deferred_key(values);
 }
 
 int values_go_to(struct gossip_values *values, const char *key, uint64_t delivery)

@@ -34,6 +34,7 @@ enum phase {
 struct gossip_view {
     struct gossip_reader *reader;
     enum phase phase;
+    bool is_unsorted;
     uint64_t revision;
     struct gossip_values *values; /* Of this round, which ends at */
     uint64_t end;                 /* this delivery number. */
@@ -121,11 +122,18 @@ static int resume(struct gossip_view *view, const char *cursor)
     return GOSSIP_OK;
 }
 
+void gossip_view_unsorted(struct gossip_view *view)
+{
+    view->is_unsorted = true;
+}
+
 static void hold_pruning(struct gossip_view *view)
 {
     struct gossip_reader *reader = view->reader;
 
     reader->keep_from = reader->after + !view->has_event;
+    if (view->is_unsorted && view->phase == PHASE_LISTING)
+        reader->keep_from = 1;
     reader->keep_ms = view->phase == PHASE_LOST ? 0 : service_now_ms(reader->gossip) + PATIENCE_MS;
 }
 
@@ -261,7 +269,7 @@ static int show_key(struct gossip_view *view, struct gossip_change *change)
 
 static int find_listed(struct gossip_view *view, struct gossip_change *change)
 {
-    int found = values_go_on(view->values);
+    int found = values_go_on(view->values, view->is_unsorted);
 
     view->has_key = found > 0;
     if (found == 0)
@@ -338,6 +346,8 @@ int gossip_view_next(struct gossip_view *view, struct gossip_change *ret_change)
     for (unsigned i = 0; result == GO_ON && i < LOOK_AT_ONCE; i++) {
         result = step(view, &change);
         if (result == GOSSIP_ERR_PRUNED) {
+            /* A limit that prunes all the time would never let an unsorted listing end. */
+            view->is_unsorted &= view->phase != PHASE_LISTING;
             view->phase = PHASE_LOST;
             result = GO_ON;
         }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "gossip/base/bytes.h"
+#include "gossip/values/ahead.h"
 #include "gossip/values/deleted.h"
 #include "gossip/values/kept.h"
 #include "gossip/values/siblings.h"
@@ -31,6 +32,7 @@ struct key_index {
     bool is_damaged; /* A reader was told so. No work is left that could end the node. */
     bool is_listed;  /* A program has listed keys, so deleted is kept up. */
     struct deleted *deleted;
+    struct ahead *ahead;
     struct writer deletes; /* The keys of deletes in the batch, each with its zero byte. */
 };
 
@@ -50,6 +52,7 @@ void key_index_destroy(struct key_index *index)
     sorted_set_close(index->set);
     deleted_destroy(index->deleted);
     free(index->deletes.data);
+    free(index->ahead);
     free(index);
 }
 
@@ -362,6 +365,16 @@ static int next_listed_key(struct gossip_node *node, const char *from, bool is_a
     return 1;
 }
 
+int key_index_read_ahead(struct gossip_node *node, const char *from, size_t count)
+{
+    return ahead_read(node, &node->keys->ahead, from, count);
+}
+
+struct kept key_index_kept(const struct gossip_node *node)
+{
+    return ahead_kept(node, node->keys->ahead);
+}
+
 int key_index_next_key(struct gossip_node *node, const char *from, bool is_after,
                        char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
 {
@@ -376,7 +389,7 @@ int key_index_next_key(struct gossip_node *node, const char *from, bool is_after
     is_listed = next_listed_key(node, from, is_after, ret_key);
     if (is_listed < 0 || !node->floor.exists)
         return is_listed;
-    is_kept = kept_next_place(kept_of(node), &place);
+    is_kept = kept_next_place(key_index_kept(node), &place);
     if (is_kept > 0 && (!is_listed || strcmp(place_key(&place), ret_key) < 0))
         memcpy(ret_key, place_key(&place), strlen(place_key(&place)) + 1);
     return is_kept == 0 ? is_listed : is_kept;

@@ -44,6 +44,10 @@ int key_index_work(struct gossip_node *node, bool may_save);
 int key_index_next_key(struct gossip_node *node, const char *from, bool is_after,
                        char ret_key[GOSSIP_VALUE_KEY_MAX + 1]);
 
+/* ahead_read() and ahead_kept() with the node's own copy. */
+int key_index_read_ahead(struct gossip_node *node, const char *from, size_t count);
+struct kept key_index_kept(const struct gossip_node *node);
+
 /* For listings. The first notes that a key has no value now: DAMAGED, IO, NOMEM. The second moves
  * key past those that are known to have had none at this delivery. It returns 0 if none is left. */
 int key_index_note_deleted(struct gossip_node *node, const char *key);

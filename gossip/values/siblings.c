@@ -89,7 +89,7 @@ static int add_kept(const struct walk *walk, struct siblings *siblings)
     int result = GOSSIP_OK;
 
     while (node->floor.exists && result >= 0 &&
-           (result = kept_next(kept_of(node), walk->key, &kept)) > 0) {
+           (result = kept_next(key_index_kept(node), walk->key, &kept)) > 0) {
         const struct excerpt *excerpt = &kept.excerpt;
         struct keyed_event event = {
             .dot = {authors_find(&node->authors, excerpt->author), excerpt->seq},
@@ -372,6 +372,44 @@ int siblings_find(struct gossip_node *node, const char *key, const struct gossip
     if (siblings->count > 1)
         qsort(siblings->events, siblings->count, sizeof(*siblings->events), newest_first);
     return GOSSIP_OK;
+}
+
+int siblings_find_sole(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
+                       struct gossip_dot *ret_dot)
+{
+    static const uint8_t least[GOSSIP_ID_SIZE];
+    struct gossip_dot other = {0, GOSSIP_COUNTER_MAX};
+    struct place place;
+    int found;
+
+    /* The floor comes first: to look at a key twice, the index would read a block anew. */
+    if (node->floor.exists) {
+        place_make(key, least, 0, &place);
+        found = kept_next_place(key_index_kept(node), &place);
+        if (found < 0 || (found > 0 && strcmp(place_key(&place), key) == 0))
+            return found < 0 ? found : 0;
+    }
+    found = key_index_next_event(node, key, other, ret_dot);
+    if (found <= 0 || !gossip_vclock_covers_dot(clock, ret_dot->author, ret_dot->seq) ||
+        ret_dot->seq > author_have(node->authors.items[ret_dot->author]))
+        return found < 0 ? found : 0;
+    other.author = ret_dot->author + 1;
+    found = key_index_next_event(node, key, other, &other);
+    return found < 0 ? found : !found;
+}
+
+int siblings_of_sole(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
+                     const struct gossip_record *event, struct siblings *siblings)
+{
+    struct walk walk = {.node = node, .key = key, .found = siblings};
+    int error = take_event(&walk, event);
+
+    siblings->count = 0;
+    if (error < 0 || walk.beside.count > 0)
+        return error < 0 ? error : siblings_find(node, key, clock, siblings);
+    memcpy(walk.event.author, node->authors.items[walk.event.dot.author]->stored.id,
+           GOSSIP_ID_SIZE);
+    return siblings_add(siblings, &walk.event);
 }
 
 int siblings_count_with(struct gossip_node *node, const char *key, struct gossip_dot dot)

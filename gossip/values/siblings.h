@@ -44,6 +44,14 @@ void siblings_clear(struct siblings *siblings);
 int siblings_find(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
                   struct siblings *siblings);
 
+/* siblings_find() in two steps, for a key that one author has written, and only above the floor.
+ * The first reads no event. It returns 1 with the dot of the newest, or 0 for any other key. The
+ * second takes that event. */
+int siblings_find_sole(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
+                       struct gossip_dot *ret_dot);
+int siblings_of_sole(struct gossip_node *node, const char *key, const struct gossip_vclock *clock,
+                     const struct gossip_record *event, struct siblings *siblings);
+
 /* How many values key has now, if dot is one of them; else 0. */
 int siblings_count_with(struct gossip_node *node, const char *key, struct gossip_dot dot);
 

@@ -34,6 +34,10 @@ struct sorted_set {
     size_t count;
     size_t sorted; /* So many at the start of recent are in order. */
     size_t capacity;
+    /* No item lies from sought up to found, which is one or item_end. Its size is 0 after a change.
+     * A listing asks for each item three times. */
+    struct item sought;
+    struct item found;
 };
 
 int sorted_set_open(struct gossip_table *table, struct sorted_set **ret_set)
@@ -81,6 +85,7 @@ int sorted_set_add(struct sorted_set *set, const struct item *item)
     bytes = arena_copy(&set->arena, item->bytes, item->size);
     if (bytes == NULL)
         return GOSSIP_ERR_NOMEM;
+    set->found.size = 0;
     recent[set->count++] = (struct recent){bytes, item->size};
     return GOSSIP_OK;
 }
@@ -160,10 +165,16 @@ static int seek(struct sorted_set *set, const struct item *from, const uint16_t 
                 struct item *ret_item)
 {
     struct recent least = {item_end.bytes, item_end.size};
+    bool has_asked_all = true;
     size_t place;
 
     if (item_compare(from, &item_end) >= 0)
         return 0;
+    if (set->found.size > 0 && item_compare(from, &set->found) <= 0 &&
+        item_compare(&set->sought, from) <= 0) {
+        item_set(ret_item, set->found.bytes, set->found.size);
+        return item_compare(ret_item, &item_end) < 0;
+    }
     sort_recent(set);
     place = place_of(set, &(struct recent){from->bytes, from->size});
     if (place < set->count)
@@ -175,8 +186,13 @@ static int seek(struct sorted_set *set, const struct item *from, const uint16_t 
 
         if (found < 0)
             return found;
+        has_asked_all &= found > 0 || set->manifest.segments[i].state != SEGMENT_LIVE;
         if (item != NULL && bytes_compare(item->bytes, item->size, least.bytes, least.size) < 0)
             least = (struct recent){item->bytes, item->size};
+    }
+    if (has_asked_all) {
+        item_set(&set->sought, from->bytes, from->size);
+        item_set(&set->found, least.bytes, least.size);
     }
     if (least.bytes == item_end.bytes)
         return 0;
@@ -232,6 +248,7 @@ static int commit(struct sorted_set *set, const struct manifest *next,
         return error;
     move_filters(set, next);
     set->manifest = *next;
+    set->found.size = 0;
     return error;
 }
 
@@ -307,6 +324,7 @@ bool sorted_set_needs_compaction(const struct sorted_set *set)
 
 void sorted_set_expire(struct sorted_set *set, uint64_t mark)
 {
+    set->found.size = 0;
     if (full_level(&set->manifest) < LEVELS)
         return; /* A merge must keep its segments. */
     for (size_t i = 0; i < set->manifest.count; i++) {

@@ -152,6 +152,8 @@ static struct program *program_of(struct world *world, unsigned node)
                                           *program->view_cursor ? program->view_cursor : NULL,
                                           &program->view),
                          GOSSIP_OK);
+        if (node % 2 == 1)
+            gossip_view_unsorted(program->view);
     }
     return program;
 }

@@ -196,6 +196,7 @@ static const struct symbol {
     SYMBOL(gossip_verify),
     SYMBOL(gossip_version),
     SYMBOL(gossip_view_close),
+    SYMBOL(gossip_view_unsorted),
     SYMBOL(gossip_view_next),
     SYMBOL(gossip_view_open),
     SYMBOL(gossip_view_skip_renewals),

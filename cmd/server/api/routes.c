@@ -88,6 +88,7 @@ const struct route routes[] = {
     {ROUTE("GET", "/v1/view", "view", "The values of a prefix, and then each change."),
      FOR(READER), SLOW,
      .parameters = TAKES(TEXT("prefix", "only keys that begin with this"),
+                         FLAG("unsorted", "keys in any order, which is faster"),
                          TEXT("after", "the cursor of a line current"),
                          FLAG("dump", "end after the first line current"),
                          FLAG("complete", "no line current while the node lacks its values"),

@@ -197,6 +197,8 @@ void api_handle_view(struct api *api, const struct subject *subject,
     if (error == GOSSIP_ERR_INVALID)
         api_answer_error(response, 400, EXIT_USAGE, "this is no cursor of a view",
                          "copy it whole from a line `current`, or start without one");
+    if (error >= 0 && api_is_set(request, "unsorted"))
+        gossip_view_unsorted(view->view);
     api_answer_stream(&view->stream, error,
                       view->as_events  ? API_EVENTS
                       : request->plain ? API_TEXT
