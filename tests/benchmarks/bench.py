@@ -92,6 +92,13 @@ class Bench(unittest.TestCase):
         self.assertLessEqual({figure["figure"] for figure in own}, set(chart.itertext()))
         self.assert_nothing_is_left()
 
+    def test_many_values(self) -> None:
+        with self.start("bulk", "wear") as process:
+            tables, errors = process.communicate()
+        self.assertEqual(process.returncode, 0, errors)
+        self.assertRegex(tables, r"when pruned, ms +\d")
+        self.assert_nothing_is_left()
+
     def test_long_history(self) -> None:
         done = subprocess.run([sys.executable, ROOT / "tests/benchmarks/history.py", BUILD, "1000",
                                "--tries", "1"], capture_output=True, text=True, check=False,

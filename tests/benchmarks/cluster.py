@@ -85,7 +85,7 @@ class Cluster(contextlib.ExitStack):
         figures: dict[str, float] = json.loads(run(
             self.programs / "benchmark_load", self.protocol, self.address(self.leader), work,
             clients, first, count, time_ms, *more, directory=self.directory))
-        if work != "get":
+        if work not in ("get", "gets", "list"):
             self.settle()
         return figures
 
@@ -139,6 +139,8 @@ class Cluster(contextlib.ExitStack):
 
 class Gossip(Cluster):
     protocol = "gossip"
+    init_options: tuple[str, ...] = ()
+    node_options: tuple[str, ...] = ()
 
     def verb(self, node: int, *words: object) -> list[str]:
         return [str(word) for word in (self.programs.parent.parent / "cmd/gossip", *words,
@@ -147,9 +149,10 @@ class Gossip(Cluster):
     def start(self) -> None:
         for node in self.nodes:
             if not (self.directory / f"n{node}").exists():
-                run(*self.verb(node, "init", "--name", f"n{node}"),
+                run(*self.verb(node, "init", "--name", f"n{node}", *self.init_options),
                     *(["--cluster", self.directory / "n0/cluster.key"] if node > 0 else []))
             self.spawn(*self.verb(node, "node", "--listen", f"{LOOPBACK}:{self.ports[node]}"),
+                       *self.node_options,
                        *(["--join", f"{LOOPBACK}:{self.ports[0]}"] if node > 0 else []))
             run(*self.verb(node, "wait", "up"))
         for node in self.nodes[1:]:

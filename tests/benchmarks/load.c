@@ -8,6 +8,8 @@
  * copied  the same, and each answer waits for a second node
  * fill    the same as put, with as many keys in a request as the system takes
  * get     reads random ones of these keys for that time
+ * gets    the same, with as many keys in a request as for fill
+ * list    reads all of them with one request
  * watch   writes keys, about so many milliseconds apart, each until the watched node shows it
  *
  * ADDRESS is the path of a socket, or a port of 127.0.0.1. Keys come in random order.
@@ -30,11 +32,11 @@
 #include "gossip/base/hex.h"
 #include "gossip/base/splitmix.h"
 
-enum { LETTERS = 65536, CLIENTS_MAX = 256, PUTS_MAX = 50, PATIENCE_S = 30, SETTLE_US = 200000 };
+enum { LETTERS = 65536, CLIENTS_MAX = 256, PUTS_MAX = 1000, PATIENCE_S = 30, SETTLE_US = 200000 };
 
 struct client {
     struct link link;
-    const char *value; /* That a get must bring. */
+    const char *value; /* That a get must bring; of several, the last. */
     double began;
 };
 
@@ -153,9 +155,14 @@ static bool ask(struct load *load, struct client *client)
     if ((load->end > 0 && client->began > load->end) || (!load->reads && load->sent >= load->count))
         return false;
     if (load->reads) {
-        make_pair(load, 'k', load->first + splitmix_below(&load->lots, load->count), pairs);
-        client->value = pairs[0].value;
-        load->protocol->get(&client->link, pairs[0].key);
+        for (size_t i = 0; i < load->at_once; i++) {
+            make_pair(load, 'k', load->first + splitmix_below(&load->lots, load->count), &pairs[i]);
+            client->value = pairs[i].value;
+        }
+        if (load->at_once == 1)
+            load->protocol->get(&client->link, pairs[0].key);
+        else
+            load->protocol->get_many(&client->link, pairs, load->at_once);
     } else {
         for (size_t i = 0; i < load->at_once; i++)
             make_pair(load, 'k', load->first + load->sent + i, &pairs[i]);
@@ -258,6 +265,32 @@ static double run_watch(struct load *load, const char *address, const char *watc
     return now() - began;
 }
 
+/* Keeps only a byte of the answer, so that the client's memory is not measured. */
+static double run_list(struct load *load, const char *address)
+{
+    struct client reader = {.value = NULL};
+    struct link *link = &reader.link;
+    size_t size = 0;
+
+    dial(load, address, 0, link);
+    reader.began = now();
+    load->protocol->list(link);
+    flush(link);
+    while (!has_answer(load, &reader)) {
+        size += link->answer.size - (link->answer.size > 0);
+        link->answer.size = link->answer.size > 0;
+        link->in.size -= link->at;
+        memmove(link->in.data, link->in.data + link->at, link->in.size + 1);
+        link->at = 0;
+    }
+    note_time(load, reader.began);
+    need(size + link->answer.size > load->count * (KEY_SIZE + VALUE_SIZE), "values are missing",
+         NULL);
+    load->sent = load->count;
+    hang_up(link);
+    return load->times[0];
+}
+
 static int by_size(const void *a, const void *b)
 {
     return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b);
@@ -274,16 +307,21 @@ int main(int argc, char **argv)
     need(load.protocol && clients > 0 && clients <= CLIENTS_MAX &&
              argc == (strcmp(argv[3], "watch") == 0 ? 9 : 8),
          "the head of tests/benchmarks/load.c says how to call this", NULL);
-    load.reads = strcmp(argv[3], "get") == 0;
+    load.reads = strncmp(argv[3], "get", 3) == 0;
     load.is_copied = strcmp(argv[3], "copied") == 0;
-    load.at_once = strcmp(argv[3], "fill") == 0 ? load.protocol->puts_max : 1;
+    load.at_once =
+        strcmp(argv[3], "fill") == 0 || strcmp(argv[3], "gets") == 0 ? load.protocol->puts_max : 1;
+    need((load.protocol->list || strcmp(argv[3], "list") != 0) &&
+             (load.protocol->get_many || strcmp(argv[3], "gets") != 0),
+         "this system has no such request", NULL);
     load.first = strtoull(argv[5], NULL, 10);
     load.count = strtoull(argv[6], NULL, 10);
     need(load.count > 0 && (seconds > 0 || !load.reads), "there must be keys, and an end", NULL);
     for (size_t i = 0; i < sizeof(load.letters); i++)
         load.letters[i] = letters[splitmix_below(&load.lots, sizeof(letters) - 1)];
-    seconds = argc == 9 ? run_watch(&load, argv[2], argv[8], seconds)
-                        : run_clients(&load, argv[2], clients, seconds);
+    seconds = argc == 9                      ? run_watch(&load, argv[2], argv[8], seconds)
+              : strcmp(argv[3], "list") == 0 ? run_list(&load, argv[2])
+                                             : run_clients(&load, argv[2], clients, seconds);
     need(load.time_count > 0, "there was no time for a request", NULL);
     qsort(load.times, load.time_count, sizeof(*load.times), by_size);
     printf("{\"count\":%" PRIu64 ",\"per_second\":%.1f,\"p50_ms\":%.4f,\"p99_ms\":%.4f}\n",

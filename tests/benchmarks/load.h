@@ -18,6 +18,7 @@ struct link {
     size_t at;
     struct text answer;
     bool is_refused;
+    bool is_chunked;   /* HTTP/1.1: in the middle of such a body. */
     bool awaits_two;   /* Redis: the answer to WAIT follows that to SET. */
     uint32_t stream;   /* HTTP/2: the last one. */
     size_t unreturned; /* HTTP/2: bytes of the window. */
@@ -39,6 +40,9 @@ struct protocol {
     void (*watch)(struct link *link); /* The keys that begin with "w/". */
     /* Moves what has come from in to answer. Returns whether that is whole now. */
     bool (*parse)(struct link *link);
+    /* These may be NULL. The second asks for all keys that begin with "k/", in any order. */
+    void (*get_many)(struct link *link, const struct pair *pairs, size_t count);
+    void (*list)(struct link *link);
 };
 
 /* NULL if there is none of this name. */

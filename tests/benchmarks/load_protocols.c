@@ -18,7 +18,17 @@ static void add_value(struct link *link, const struct pair *pair)
 
 static void gossip_put(struct link *link, const struct pair *pairs, size_t count, bool is_copied)
 {
-    (void)count;
+    if (count > 1) {
+        text_print(&link->out, "PUT /v1/values HTTP/1.1\r\nHost: n\r\nContent-Length: %zu\r\n\r\n",
+                   count * (KEY_SIZE + VALUE_SIZE + 2));
+        for (size_t i = 0; i < count; i++) {
+            text_add(&link->out, pairs[i].key);
+            text_add_char(&link->out, '\t');
+            add_value(link, &pairs[i]);
+            text_add_char(&link->out, '\n');
+        }
+        return;
+    }
     text_add(&link->out, "PUT /v1/value?key=");
     text_add(&link->out, pairs->key);
     text_add(&link->out, is_copied ? "&received_by=1" : "");
@@ -38,13 +48,46 @@ static void gossip_watch(struct link *link)
     text_add(&link->out, "GET /v1/view?prefix=w/ HTTP/1.1\r\nHost: n\r\n\r\n");
 }
 
+static void gossip_get_many(struct link *link, const struct pair *pairs, size_t count)
+{
+    text_print(&link->out, "POST /v1/values/get HTTP/1.1\r\nHost: n\r\nContent-Length: %zu\r\n\r\n",
+               count * (KEY_SIZE + 1));
+    for (size_t i = 0; i < count; i++) {
+        text_add(&link->out, pairs[i].key);
+        text_add_char(&link->out, '\n');
+    }
+}
+
+static void gossip_list(struct link *link)
+{
+    text_add(&link->out, "GET /v1/view?prefix=k/&dump=1&unsorted=1 HTTP/1.1\r\nHost: n\r\n\r\n");
+}
+
+static bool parse_chunks(struct link *link)
+{
+    for (link->is_chunked = true; link->is_chunked;) {
+        char *data;
+        size_t size = strtoul(link->in.data + link->at, &data, 16);
+
+        if (size + 4 > (size_t)(link->in.data + link->in.size - data))
+            return false;
+        take(link, data + 2, size, data + size + 4);
+        link->is_chunked = size > 0;
+    }
+    return true;
+}
+
 static bool gossip_parse(struct link *link)
 {
     const char *head = link->in.data + link->at;
-    const char *body = strstr(head, "\r\n\r\n");
+    const char *body = link->is_chunked ? NULL : strstr(head, "\r\n\r\n");
     const char *length = body ? strstr(head, "Content-Length: ") : NULL;
     size_t size = length ? strtoul(length + strlen("Content-Length: "), NULL, 10) : 0;
 
+    if (body && !length)
+        take(link, body, 0, body + 4);
+    if (link->is_chunked || (body && !length))
+        return parse_chunks(link);
     if (!length || body + 4 + size > link->in.data + link->in.size)
         return false;
     link->is_refused = strncmp(head, "HTTP/1.1 200", 12) != 0;
@@ -148,6 +191,16 @@ static void etcd_get(struct link *link, const char *key)
 
     add_field(&range, 1, key, KEY_SIZE);
     text_add(&range, "\x38\x01"); /* serializable: true */
+    call(link, "/etcdserverpb.KV/Range", &range, END_STREAM);
+}
+
+static void etcd_list(struct link *link)
+{
+    struct text range = {0};
+
+    add_field(&range, 1, "k/", 2);
+    add_field(&range, 2, "k0", 2);
+    text_add(&range, "\x38\x01");
     call(link, "/etcdserverpb.KV/Range", &range, END_STREAM);
 }
 
@@ -315,10 +368,11 @@ static bool redis_parse(struct link *link)
 const struct protocol *protocol_find(const char *name)
 {
     static const struct protocol protocols[] = {
-        {"gossip", NULL, gossip_put, 1, gossip_get, gossip_watch, gossip_parse},
-        {"etcd", etcd_greet, etcd_put, 50, etcd_get, etcd_watch, etcd_parse},
-        {"nats", nats_greet, nats_put, 1, nats_get, nats_watch, nats_parse},
-        {"redis", NULL, redis_put, 1, redis_get, redis_watch, redis_parse},
+        {"gossip", NULL, gossip_put, 1000, gossip_get, gossip_watch, gossip_parse, gossip_get_many,
+         gossip_list},
+        {"etcd", etcd_greet, etcd_put, 50, etcd_get, etcd_watch, etcd_parse, NULL, etcd_list},
+        {"nats", nats_greet, nats_put, 1, nats_get, nats_watch, nats_parse, NULL, NULL},
+        {"redis", NULL, redis_put, 1, redis_get, redis_watch, redis_parse, NULL, NULL},
     };
 
     for (size_t i = 0; i < sizeof(protocols) / sizeof(protocols[0]); i++)

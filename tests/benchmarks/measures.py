@@ -9,6 +9,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
+import bulk
 import cluster
 import crowd
 import jetstream
@@ -39,11 +40,12 @@ class Sizes:
     keys: int = 1000000
     shared_keys: int = 100000  # Of a cluster,
     work_ms: int = 1000  # which does each kind of work for so long.
+    renewals: int = 300
     links: str = "^(?!.* 100000 )"  # The rows of links.py: up to 10 Mbit/s.
 
 
 QUICK = Sizes(singly=100, batched=5000, stored=5000, calm=20, busy=4000, burst=100, idle_seconds=5,
-              crowd=5, keys=20000, shared_keys=2000, work_ms=200,
+              crowd=5, keys=20000, shared_keys=2000, work_ms=200, renewals=20,
               links=" 64 kbit/s  50 ms (1 %$|0 %, load  50)")
 
 
@@ -80,6 +82,20 @@ CLUSTER_COLUMNS = {
 
 PARTS = {
     "cluster": Part("Clusters of three", list(CLUSTER_COLUMNS.values())),
+    "bulk": Part("Many values", [
+        Column("view of 100,000 values, unsorted", "ms", "etcd"),
+        Column("the same when pruned", "ms", "etcd"),
+        Column("view of a million", "times that of 100,000"),
+        Column("batches of one client: puts", f"times those of {cluster.MANY} clients"),
+        Column("batches of one client: gets", f"times those of {cluster.MANY} clients"),
+        Column("pruning beside 100 puts/s", "% of the rate of putting"),
+        Column("a put meanwhile: p99", "ms"),
+    ]),
+    "wear": Part("Written for a put of 13 bytes", [
+        Column("usually", "kB"),
+        Column("with --keep", "kB"),
+        Column("and with small pages", "kB"),
+    ]),
     "publish": Part("Publishing", [
         Column("one at a time", "events/s"),
         Column(f"{BATCH} in flight", "events/s"),
@@ -142,7 +158,7 @@ class Kept(contextlib.ExitStack):
             node = self.enter_context(kind(programs, directory, 1))
             node.start()
             if not (directory / "filled").exists():
-                node.load("fill", cluster.MANY, 0, sizes.keys, 0)
+                node.load("fill", 4 if kind is cluster.Gossip else cluster.MANY, 0, sizes.keys, 0)
                 (directory / "filled").touch()
                 os.sync()
             node.load("get", cluster.MANY, 0, sizes.keys, 3 * sizes.work_ms)  # For the caches.
@@ -204,6 +220,39 @@ def of_cluster(kind: type[cluster.Cluster], **packages: str) -> Callable[[Contex
             figures["many keys"] = node.gets(context.sizes.keys, context.sizes.work_ms)
         return [figures.get(name) for name in CLUSTER_COLUMNS]
     return measure
+
+
+def gossip_bulk(context: Context) -> Figures:
+    keys = context.sizes.shared_keys
+    many = context.kept.node(cluster.Gossip, context.programs, context.sizes)
+    with cluster.Gossip(context.programs, context.place("three")) as nodes:
+        nodes.start()
+        puts, gets = bulk.batches(nodes, keys, context.sizes.work_ms)
+    with cluster.Gossip(context.programs, context.place("one"), 1) as node:
+        node.start()
+        rate = node.load("put", cluster.MANY, 0, keys, 0)["per_second"]
+        view, long_view = bulk.view_ms(node, keys), bulk.view_ms(many, context.sizes.keys)
+        pruned, p99_ms = bulk.pruning(node)
+        return [view, bulk.view_ms(node, keys), long_view / view, puts, gets, 100 * pruned / rate, p99_ms]
+
+
+def etcd_bulk(context: Context) -> Figures:
+    need("etcd", "etcd-server")
+    need("etcdctl", "etcd-client")
+    with cluster.Etcd(context.programs, context.directory, 1) as node:
+        node.start()
+        node.load("fill", cluster.MANY, 0, context.sizes.shared_keys, 0)
+        view = bulk.view_ms(node, context.sizes.shared_keys)
+    return [view, view, None, None, None, None, None]
+
+
+def gossip_wear(context: Context) -> Figures:
+    with contextlib.ExitStack() as stack:
+        pairs = [stack.enter_context(cluster.Gossip(context.programs, context.place(name), 2))
+                 for name in ("usual", "keep", "small")]
+        pairs[1].node_options = pairs[2].node_options = "--keep", "30"
+        pairs[2].init_options = ("--small-pages",)
+        return [*bulk.written_kb(pairs, context.sizes.renewals)]
 
 
 def gossip_publish(context: Context) -> Figures:
@@ -341,6 +390,9 @@ MEASURES = [
     Measure("cluster", "Redis",
             of_cluster(cluster.Redis, redis_server="redis-server", redis_cli="redis-tools"),
             "signatures; a promise that the replica has synced"),
+    Measure("bulk", GOSSIP, gossip_bulk, "one order of all writes"),
+    Measure("bulk", "etcd", etcd_bulk, "signatures"),
+    Measure("wear", GOSSIP, gossip_wear),
     Measure("publish", GOSSIP, gossip_publish),
     Measure("publish", LIMIT, sqlite_publish, "hashes, signatures"),
     Measure("publish", "Redis Streams, appendfsync always", redis_publish("always"), "signatures"),
