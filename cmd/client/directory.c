@@ -92,8 +92,11 @@ void directory_address(const struct directory *directory, const char *name,
 struct file_system *directory_files(const struct directory *directory)
 {
     static struct file_system_owned files;
+    struct file_system *owned =
+        file_system_own(directory->files ? directory->files : &files, directory->owner);
 
-    return file_system_own(directory->files ? directory->files : &files, directory->owner);
+    owned->page_size = directory->has_small_pages ? SMALL_PAGE_SIZE : 0;
+    return owned;
 }
 
 int directory_create(const struct directory *directory, const char *name)

@@ -20,6 +20,7 @@ struct directory {
     int descriptor;
     struct owner owner;              /* The node's owner. New files get this owner. */
     struct file_system_owned *files; /* For directory_files(); NULL: that of the process. */
+    bool has_small_pages;            /* For a store that is made here. */
 };
 
 /* If there is no directory at path, the first returns NOT_FOUND, and the second missing. */

@@ -58,6 +58,20 @@ static enum exit_code tell(const struct new_node *node, bool json)
     return output_print(&text);
 }
 
+#define SMALL_PAGES_OPTION                                                                         \
+    {                                                                                              \
+        .name = "small-pages", .since = 4,                                                         \
+        .text = "for flash memory: a commit writes half as much, and the store is a little larger" \
+    }
+
+static bool wants_small_pages(const struct command_line *line)
+{
+    static const char name[] = "small-pages";
+    const struct command_option *option = command_find_option(line->command, name, strlen(name));
+
+    return line->given >> command_option_index(line->command, option) & 1;
+}
+
 struct init_options {
     const char *name;
     const char *cluster;
@@ -75,6 +89,7 @@ static enum exit_code run_init(struct command_line *line)
         !check_name(line, options.name))
         return line->code;
     keep_secrets_from_dumps();
+    node.has_small_pages = wants_small_pages(line);
     code = options.cluster ? directory_cluster(options.cluster, &cluster) : EXIT_OK;
     if (code == EXIT_OK)
         code = exit_for(new_node_make_keys(&node, options.name, options.rights, cluster));
@@ -107,6 +122,7 @@ static const struct command_option init_options[] = {
      .words = "admit evict remove admit,evict admit,remove",
      .text = "let the node admit others, evict any, or remove those that expire (none); to evict "
              "is as dangerous as the cluster's key"},
+    SMALL_PAGES_OPTION,
     {.name = NULL},
 };
 
@@ -114,7 +130,7 @@ const struct command command_init = {
     .name = "init",
     .group = GROUP_RUN,
     .summary = "make a node: its key, certificate and store",
-    .usage = "--dir D --name N [--cluster KEYFILE] [--rights LIST] [--json]",
+    .usage = "--dir D --name N [--cluster KEYFILE] [--rights LIST] [--small-pages] [--json]",
     .text =
         "Makes the directory D and in it a node called N. Without --cluster the node starts a new\n"
         "cluster and writes the cluster's key to D/cluster.key: whoever has that file can admit\n"
@@ -190,6 +206,7 @@ static enum exit_code run_join(struct command_line *line)
     if (!command_line_read(line, &guest) || !command_line_check(line, 1, 1) ||
         !check_name(line, guest.name))
         return line->code;
+    node.has_small_pages = wants_small_pages(line);
     code = invite_line_take("join", line->arguments[0], &guest.line);
     if (code == EXIT_OK && has_file(line->directory, DIRECTORY_KEY) &&
         has_file(line->directory, DIRECTORY_STORE))
@@ -212,6 +229,7 @@ static const struct command_option join_options[] = {
      OPTION_SECONDS(struct guest, timeout_ms, 1, TIMEOUT_MAX_MS),
      .value = "TIME",
      .text = "how long to wait for the inviter (10s)"},
+    SMALL_PAGES_OPTION,
     {.name = NULL},
 };
 
@@ -219,7 +237,7 @@ const struct command command_join = {
     .name = "join",
     .group = GROUP_RUN,
     .summary = "make a node of a cluster, with an invitation",
-    .usage = "LINE --dir D --name N [--timeout TIME] [--json]",
+    .usage = "LINE --dir D --name N [--timeout TIME] [--small-pages] [--json]",
     .text =
         "Makes the directory D and in it a node called N, which the inviter admits to its "
         "cluster.\n"

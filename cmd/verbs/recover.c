@@ -214,12 +214,26 @@ static enum exit_code fill_store(struct recovering *recovering, struct gossip_st
     return exit_for(error);
 }
 
+/* By SQLite's header. A store that has lost it gets the usual pages. */
+static bool had_small_pages(const struct directory *directory)
+{
+    int file = openat(directory->descriptor, DIRECTORY_STORE, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    uint8_t size[2];
+    bool is_small =
+        file >= 0 && pread(file, size, 2, 16) == 2 && size[0] * 256 + size[1] == SMALL_PAGE_SIZE;
+
+    if (file >= 0)
+        close(file);
+    return is_small;
+}
+
 static enum exit_code build_store(struct recovering *recovering)
 {
     struct gossip_store *store;
-    enum exit_code code =
-        directory_store(&recovering->directory, ASIDE_BUILDING, GOSSIP_SQLITE_CREATE, &store);
+    enum exit_code code;
 
+    recovering->directory.has_small_pages = had_small_pages(&recovering->directory);
+    code = directory_store(&recovering->directory, ASIDE_BUILDING, GOSSIP_SQLITE_CREATE, &store);
     if (code != EXIT_OK)
         return code;
     code = fill_store(recovering, store);

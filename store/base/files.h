@@ -91,10 +91,14 @@ struct file_system_ops {
                struct explanation *explanation);
 };
 
+/* A commit writes whole pages, so small ones wear flash memory less. */
+enum { SMALL_PAGE_SIZE = 1024 };
+
 /* An implementation embeds this as its first member. */
 struct file_system {
     const struct file_system_ops *ops;
-    const char *vfs; /* Name of SQLite's VFS for these files. NULL: its default. */
+    const char *vfs;    /* Name of SQLite's VFS for these files. NULL: its default. */
+    uint32_t page_size; /* Of the stores that are made here; 0: the usual one. */
 };
 
 /* The real file system. If root makes a file beside a store, the file gets the store's owner. */

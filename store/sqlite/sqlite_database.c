@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <sqlite3.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "gossip/gossip.h"
@@ -12,8 +13,8 @@
 #include "store/sqlite/schema.h"
 
 enum {
-    /* Pages in the log that start a checkpoint: SQLite's own default. The store starts checkpoints
-     * itself, because SQLite's automatic ones do not report failures. */
+    /* Usual pages in the log that start a checkpoint: SQLite's own default. The store starts
+     * checkpoints itself, because SQLite's automatic ones do not report failures. */
     CHECKPOINT_PAGES = 1000,
 
     /* The largest body that a store takes, and room for the other columns of the row. */
@@ -363,9 +364,19 @@ static int note_wal_pages(void *context, sqlite3 *db, const char *name, int page
     return SQLITE_OK;
 }
 
-void sqlite_database_count_log(struct sqlite_database *database)
+int sqlite_database_count_log(struct sqlite_database *database)
 {
+    char answer[16];
+    int error = sqlite_database_ask(database, "PRAGMA page_size", answer, sizeof(answer));
+    uint64_t size = error < 0 ? 0 : strtoull(answer, NULL, 10);
+
+    if (size == 0)
+        return error < 0 ? error : GOSSIP_ERR_NOMEM;
+    database->page_size = size;
+    database->checkpoint_at = database->checkpoint_pages =
+        CHECKPOINT_PAGES * SCHEMA_PAGE_SIZE / size;
     sqlite3_wal_hook(database->db, note_wal_pages, database);
+    return GOSSIP_OK;
 }
 
 int sqlite_database_copy_log(struct sqlite_database *database)

@@ -27,8 +27,9 @@ enum sqlite_phase {
 struct sqlite_database {
     struct file_system *files;
     char *path;
-    struct sqlite3 *db;        /* NULL: not connected. */
-    int pin;                   /* From files->ops->pin(), or -1. */
+    struct sqlite3 *db; /* NULL: not connected. */
+    int pin;            /* From files->ops->pin(), or -1. */
+    uint64_t page_size;
     uint64_t wal_pages;        /* Pages in the log after the last commit. */
     uint64_t checkpoint_at;    /* The next checkpoint comes at this many pages. */
     uint64_t checkpoint_pages; /* The usual distance of checkpoints. */
@@ -53,10 +54,10 @@ int sqlite_database_connect(struct sqlite_database *database, const char *path);
  * must have read the file. LOCKED, PERMISSION, IO. */
 int sqlite_database_lock(struct sqlite_database *database);
 
-/* The first makes SQLite write commits to a log (WAL). The second counts the log's pages from then
- * on. */
+/* The first makes SQLite write commits to a log (WAL). The second reads page_size, and counts the
+ * log's pages from then on. */
 int sqlite_database_use_log(struct sqlite_database *database);
-void sqlite_database_count_log(struct sqlite_database *database);
+int sqlite_database_count_log(struct sqlite_database *database);
 
 /* Copies the log into the database now, so that the next save uses the log's room again. FULL,
  * DAMAGED, IO, NOMEM. */
@@ -67,7 +68,7 @@ int sqlite_database_empty_log(struct sqlite_database *database);
 
 /* Copies the log into the database when it has grown long. Lack of room or memory is no error: the
  * log grows on, and the next try comes when it has grown by as much again. DAMAGED, IO. Pruning
- * changes scattered pages, which take longer to copy: then a quarter is enough. */
+ * changes many scattered pages: where room is short, a quarter is enough then. */
 int sqlite_database_checkpoint(struct sqlite_database *database, bool is_scattered);
 bool sqlite_database_log_is_long(const struct sqlite_database *database, bool is_scattered);
 

@@ -256,7 +256,7 @@ static int build(struct sqlite_database *database, const char *path)
     if (error < 0)
         return error;
     snprintf(text, sizeof(text), "PRAGMA page_size = %d; PRAGMA auto_vacuum = INCREMENTAL",
-             SCHEMA_PAGE_SIZE);
+             database->files->page_size > 0 ? (int)database->files->page_size : SCHEMA_PAGE_SIZE);
     code = sqlite3_exec(database->db, text, NULL, NULL, NULL);
     if (code != SQLITE_OK)
         return sqlite_database_failed(database, PHASE_OPENING, code);
@@ -757,7 +757,10 @@ int sqlite_file_peek(struct sqlite_database *database, uint8_t ret_key[GOSSIP_KE
 
 int sqlite_file_keep(struct sqlite_database *database)
 {
-    sqlite_database_count_log(database);
+    int error = sqlite_database_count_log(database);
+
+    if (error < 0)
+        return error;
     return database->files->ops->sync_directory(database->files, database->path,
                                                 &database->explanation);
 }

@@ -25,14 +25,22 @@ int sqlite_pack_is_needed(sqlite3 *db, bool *ret_is_needed)
 /* The new file has no name of its own yet, so it needs no journal. */
 int sqlite_pack_begin(struct sqlite_pack *pack)
 {
+    sqlite3_stmt *statement = NULL;
+    int code = sqlite3_prepare_v2(pack->from, "PRAGMA page_size", -1, &statement, NULL);
     char text[256];
-    int code;
+    int page_size;
 
+    if (code == SQLITE_OK)
+        code = sqlite3_step(statement);
+    page_size = code == SQLITE_ROW ? sqlite3_column_int(statement, 0) : 0;
+    sqlite3_finalize(statement);
+    if (code != SQLITE_ROW)
+        return code;
     snprintf(text, sizeof(text),
              "PRAGMA page_size = %d; PRAGMA journal_mode = OFF; PRAGMA auto_vacuum = INCREMENTAL; "
              "BEGIN; "
              "PRAGMA application_id = %d; PRAGMA user_version = %d",
-             SCHEMA_PAGE_SIZE, SCHEMA_APPLICATION_ID, SCHEMA_VERSION);
+             page_size, SCHEMA_APPLICATION_ID, SCHEMA_VERSION);
     code = sqlite3_exec(pack->to, text, NULL, NULL, NULL);
     for (size_t i = 0; i < schema_object_count && code == SQLITE_OK; i++)
         code = sqlite3_exec(pack->to, schema_objects[i].sql, NULL, NULL, NULL);

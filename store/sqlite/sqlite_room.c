@@ -35,6 +35,11 @@ static uint64_t less(uint64_t from, uint64_t part)
     return from > part ? from - part : 0;
 }
 
+static uint64_t frame_size(const struct sqlite_room *room)
+{
+    return room->database->page_size + FRAME - PAGE;
+}
+
 /* The share of a limit that the log gets. */
 static uint64_t log_share(uint64_t limit)
 {
@@ -56,8 +61,9 @@ static int count_pages(struct sqlite_room *room, size_t which, uint64_t *ret_byt
 
     if (code == SQLITE_OK)
         code = sqlite3_step(room->counts[which]);
-    *ret_bytes =
-        code == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(room->counts[which], 0) * PAGE : 0;
+    *ret_bytes = code == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(room->counts[which], 0) *
+                                          room->database->page_size
+                                    : 0;
     sqlite3_reset(room->counts[which]);
     return code == SQLITE_ROW ? SQLITE_OK : code;
 }
@@ -165,8 +171,9 @@ void sqlite_room_limit(struct sqlite_room *room, uint64_t bytes)
     room->limit = bytes;
     if (room->is_lent && database->failure == GOSSIP_OK)
         take_back(room);
-    if (bytes > 0 && database->checkpoint_pages > log_share(bytes) / 2 / FRAME)
-        database->checkpoint_at = database->checkpoint_pages = 1 + log_share(bytes) / 2 / FRAME;
+    if (bytes > 0 && database->checkpoint_pages > log_share(bytes) / 2 / frame_size(room))
+        database->checkpoint_at = database->checkpoint_pages =
+            1 + log_share(bytes) / 2 / frame_size(room);
 }
 
 int sqlite_room_measure(struct sqlite_room *room, struct gossip_usage *ret_usage)
@@ -262,7 +269,8 @@ int sqlite_room_begin(struct sqlite_room *room, const struct gossip_commit *comm
 
     if (!room->is_held)
         return GOSSIP_OK;
-    is_long = room->limit > 0 && database->wal_pages * FRAME + most > log_share(room->limit);
+    is_long =
+        room->limit > 0 && database->wal_pages * frame_size(room) + most > log_share(room->limit);
     if (is_long || room->need != GOSSIP_NEED_WRITE)
         error = read_some(room, OF_PAGES | OF_FREE, &sizes);
     room->used_before = sizes.pages - sizes.free;
@@ -328,7 +336,7 @@ int sqlite_room_end(struct sqlite_room *room, bool is_scattered)
     int error;
 
     if (room->limit == 0 || !sqlite_database_log_is_long(database, is_scattered))
-        return sqlite_database_checkpoint(database, is_scattered);
+        return sqlite_database_checkpoint(database, is_scattered && room->headroom > 0);
     error = read_sizes(room, &sizes);
     if (error >= 0)
         error = copy_log(room, spare_of(&sizes));

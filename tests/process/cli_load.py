@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Many values at once: the requests for batches, and `gossip load`.
+"""Many values at once: batches, `gossip load`, long views, and small pages.
 
 usage: cli_load.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
 """
@@ -8,6 +8,7 @@ import base64
 import contextlib
 import gzip
 import json
+import random
 import sys
 import unittest
 from pathlib import Path
@@ -125,6 +126,44 @@ class LoadTest(CommandFixture):
             self.assertEqual(self.held(), {"a": [b"1"], "b": [b"2"]})
         self.check(self.load(b"key,value\na,1\nb,0\nb,2\nc,3\n", "--skip-same"), OK, b"4 keys: 3 written, 1 skipped\n")
         self.assertEqual(self.held(), {"a": [b"1"], "b": [b"2"], "c": [b"3"]})
+
+    def verb(self, *words):
+        result = gossip(*words, "--dir", self.directory)
+        self.assertEqual(result.code, OK, result)
+        return result.out
+
+    def test_all_ways_to_read_agree(self):
+        """Above the floor, below it and across it; also for values that fill a read ahead."""
+        self.begin()
+        lots, values = random.Random(1), {}
+        for keep in "400", "1", None:
+            rows = [(f"k{lots.randrange(900)}", [lots.randbytes(lots.choice([9] * 60 + [30000, 65536]))
+                                                 for _ in range(lots.choice([1] * 60 + [0, 2]))]) for _ in range(600)]
+            self.check(self.load(b"".join(line_of(key, *held) for key, held in rows)), OK)
+            values = {key: held for key, held in (values | dict(rows)).items() if held}
+            if keep:
+                self.assertGreater(json.loads(self.verb("prune", "--json", "--keep", keep))["pruned"], 0)
+            self.assertEqual(list(self.held().items()), sorted(values.items()))
+            self.assertEqual(self.verb("keys").decode().split(), sorted(values))
+            for prefix in "k1", "":
+                usual, unsorted = (self.verb("view", "--json", *more, prefix).splitlines() for more in ([], ["--unsorted"]))
+                self.assertEqual(sorted(unsorted), sorted(usual))
+        self.assertNotEqual(unsorted, usual)
+
+    def test_small_pages_stay_small(self):
+        self.directory = self.path("n1")
+        self.verb("init", "--name", "n1", "--small-pages")
+        node = self.start(self.directory, "--alone-after", "1ms", "--store-max", "4MiB")
+        self.check(self.load(b"".join(line_of(str(i), b"v" * 8000) for i in range(100))), OK)
+        self.verb("prune", "--keep", "50")
+        self.verb("backup", self.path("copy"))
+        self.check(self.load(b"".join(line_of(str(i), b"v" * 8000) for i in range(600))), NO, b"", "--store-max")
+        self.assertLessEqual(sum(Path(self.directory, "store.db" + end).stat().st_size for end in ("", "-wal")), 4 << 20)
+        node.end()
+        for words in ["compact"], ["restore", self.path("copy")], ["recover", "--force"], ["verify"]:
+            self.verb(*words)
+            self.assertEqual(Path(self.directory, "store.db").read_bytes()[16:18], b"\4\0", words)
+        self.assertEqual(len(self.verb("keys").split()), 100)
 
     def test_a_full_store_ends_it(self):
         self.begin("--store-max", "4MiB")

@@ -173,6 +173,7 @@ static int begin(struct new_node *node, const char *path)
     int error = make_directory(path, &node->has_made_directory, &node->directory);
 
     node->directory.files = &node->files;
+    node->directory.has_small_pages = node->has_small_pages;
     if (error == GOSSIP_OK)
         error = check_empty(node);
     if (error == GOSSIP_OK && faccessat(node->directory.descriptor, ".", W_OK, AT_EACCESS) < 0)

@@ -15,6 +15,7 @@ struct new_node {
     struct directory directory;
     struct file_system_owned files;
     bool has_made_directory;
+    bool has_small_pages;
 };
 
 /* Makes the node's key, and has cluster admit it. If that is NULL, makes a cluster too. */
