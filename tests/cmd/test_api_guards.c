@@ -335,6 +335,38 @@ static void pruning_waits_for_the_slowest(struct story *story)
 }
 GUARD(pruning_waits_for_the_slowest, WORLD_MEMORY)
 
+/* Lets --keep look so many times, each after some puts. Returns how often it has pruned. */
+static unsigned count_prunings(struct pruner *pruner, unsigned periods, unsigned puts)
+{
+    unsigned count = 0;
+
+    while (periods-- > 0) {
+        uint64_t before = pruner->keeping.events;
+
+        for (unsigned i = 0; i < puts; i++)
+            put(gossip, "a", 0);
+        pruner_keep(pruner, UINT64_MAX);
+        count += pruner->keeping.events > before;
+    }
+    return count;
+}
+
+static void keep_prunes_when_enough_is_due(struct story *story)
+{
+    struct pruner pruner;
+
+    open_api(story, 1, 2);
+    pruner =
+        pruner_make(gossip, gossip->options.time, &(struct gossip_retention){.keep_events = 1});
+    pruner.keeping.rules.alone_ms = 0;
+    assert_int_equal(count_prunings(&pruner, 61, 1), 2);
+    assert_int_equal(count_prunings(&pruner, 5, 32), 1);
+    assert_int_equal(count_prunings(&pruner, 6, 0), 1);
+    assert_int_equal(pruner.keeping.events, gossip_last_delivery(gossip) - 1);
+    close_api(story);
+}
+GUARD(keep_prunes_when_enough_is_due, WORLD_MEMORY)
+
 static void stream_that_is_overtaken_says_so(struct story *story)
 {
     static const struct {
@@ -706,6 +738,7 @@ int main(void)
         STORY_TEST(stalled_client_that_has_missed_nothing_goes_on),
         STORY_TEST(pruning_waits_for_the_slowest),
         STORY_TEST(stream_that_is_overtaken_says_so),
+        STORY_TEST(keep_prunes_when_enough_is_due),
         STORY_TEST(strict_watch_misses_nothing),
         STORY_TEST(half_a_copy_gets_no_cursor),
         STORY_TEST(conflict_is_not_hidden),

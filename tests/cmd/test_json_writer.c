@@ -56,6 +56,21 @@ static void test_escape_stops_between_characters(void **state)
     }
 }
 
+static void test_each_byte_at_each_place_of_a_word(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 256 * 17; i++) {
+        uint8_t data[] = "~ !#[]~ ~ !#[]~ a";
+        struct text text = {0};
+        unsigned byte = data[i / 256] = (uint8_t)i;
+
+        json_escape(&text, data, 17, SIZE_MAX);
+        assert_int_equal(text.size > 17, byte < ' ' || byte > '~' || byte == '"' || byte == '\\');
+        assert_int_equal(utf8_is_valid(data, 17), byte < 0x80);
+        text_clear(&text);
+    }
+}
+
 /* Jansson reads any string, and gets the same bytes if they were UTF-8. */
 static void test_another_reader_agrees(void **state)
 {
@@ -97,6 +112,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_commas_follow_every_kind_of_value),
         cmocka_unit_test(test_escape_stops_between_characters),
+        cmocka_unit_test(test_each_byte_at_each_place_of_a_word),
         cmocka_unit_test(test_another_reader_agrees),
     };
 

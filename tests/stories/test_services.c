@@ -297,6 +297,32 @@ static void pruning_waits_for_them(struct story *story)
     end(story);
 }
 
+/* Node 0 has read kept values ahead when more join them. Node 1 has deferred events that go. */
+static void listing_outlasts_pruning(struct story *story)
+{
+    struct world *world = begin(story, 2);
+
+    for (unsigned i = 0; i < 9; i++)
+        put(world, 0, i, 0);
+    assert_int_equal(prune(world, 0), 9);
+    put(world, 1, 9, 0);
+    put(world, 1, 7, 0);
+    world_run(world, STORY_MINUTE_MS);
+    for (unsigned node = 0; node < 2; node++) {
+        struct gossip *gossip = world_gossip(world, node);
+
+        read_events(world, node, UINT32_MAX);
+        view(world, node, 8);
+        assert_int_equal(readers_first_needed(gossip) == 1, node == 1);
+        world_run(world, 2 * STORY_MINUTE_MS);
+        assert_true(prune(world, node) > 0);
+        view(world, node, UINT32_MAX);
+        assert_int_equal(programs[node].resets, 1 + node);
+        assert_string_equal(programs[node].copy[9], "9");
+    }
+    end(story);
+}
+
 static void loss_stays_until_accepted(struct story *story)
 {
     struct world *world = begin(story, 2);
@@ -522,6 +548,7 @@ static void value_of_a_floor_expires(struct story *story)
 
 LONG_STORY(view_follows_an_eviction, 2)
 LONG_STORY(pruning_waits_for_them, 2)
+LONG_STORY(listing_outlasts_pruning, 1)
 LONG_STORY(loss_stays_until_accepted, 2)
 STORY_OF_DISKS(restore_is_no_loss)
 STORY_OF_DISKS(ids_survive_a_restore)
@@ -540,7 +567,7 @@ int main(void)
         STORY_TEST(ids_survive_a_restore),          STORY_TEST(write_after_failing_over),
         STORY_TEST(one_delete_for_one_value),       STORY_TEST(other_values_stay),
         STORY_TEST(running_time_outlives_restarts), STORY_TEST(full_disk_only_delays),
-        STORY_TEST(value_of_a_floor_expires),
+        STORY_TEST(value_of_a_floor_expires),       STORY_TEST(listing_outlasts_pruning),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,6 +2,7 @@
 
 #include "cmd/args/amount.h"
 #include "cmd/base/now.h"
+#include "gossip/base/least.h"
 #include "gossip/library/host.h"
 
 enum {
@@ -9,10 +10,16 @@ enum {
      * for a slice in each. */
     PAUSE_MS = 2,
     /* Values that one slice keeps: as many as writers have earned, between these. */
-    BUSY_VALUES = 24,
+    BUSY_VALUES = 128,
     IDLE_VALUES = 512,
     BUSY_MS = 1000,
     DEBT_MAX = 8192,
+    /* Pruning writes a dozen pages even for one event. So afterwards --keep rests until so many
+     * events or bytes have come, or so many periods have passed in all or without an event. */
+    REST_EVENTS = 128,
+    REST_BYTES = 256 << 10,
+    REST_PERIODS = 60,
+    QUIET_PERIODS = 6,
 };
 
 struct pruner pruner_make(struct gossip *gossip, struct gossip_time *time,
@@ -68,10 +75,30 @@ int pruner_timeout_ms(const struct pruner *pruner)
     return amount_has_rule(&pruner->keeping.rules) ? timeout_of(pruner->time, pruner->due_ms) : -1;
 }
 
+static bool rests(struct pruner *pruner)
+{
+    uint64_t delivery = gossip_last_delivery(pruner->gossip);
+
+    pruner->quiet = delivery == pruner->looked ? pruner->quiet + 1 : 0;
+    pruner->looked = delivery;
+    if (delivery >= pruner->rests_until || ++pruner->rested >= REST_PERIODS ||
+        pruner->quiet >= QUIET_PERIODS)
+        pruner->rests_until = pruner->rested = pruner->quiet = 0;
+    return pruner->rests_until > 0;
+}
+
 void pruner_keep(struct pruner *pruner, uint64_t unread)
 {
-    bool has_more = pruner_slice(pruner, &pruner->keeping, unread, UINT64_MAX) &&
-                    pruner->keeping.kept == GOSSIP_KEPT_FOR_NOW;
+    struct shown_pruning *keeping = &pruner->keeping;
+    uint64_t events = keeping->events;
+    uint64_t bytes = keeping->bytes;
+    bool has_more = !rests(pruner) && pruner_slice(pruner, keeping, unread, UINT64_MAX) &&
+                    keeping->kept == GOSSIP_KEPT_FOR_NOW;
 
+    /* The next events are taken to be as large as these. */
+    if (!has_more && keeping->bytes > bytes)
+        pruner->rests_until =
+            pruner->looked +
+            least(REST_EVENTS, REST_BYTES * (keeping->events - events) / (keeping->bytes - bytes));
     pruner_pause(pruner, has_more, host_period_ms(pruner->gossip));
 }
