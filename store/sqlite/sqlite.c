@@ -118,6 +118,16 @@ static int begin_writing(struct sqlite_store *store)
     return sqlite_file_renew(&store->database);
 }
 
+/* Small slices of pruning stay short that way. Large ones would copy the log every other time, so
+ * they do that only where room is short. */
+static bool wants_short_log(const struct sqlite_room *room, const struct gossip_commit *commit)
+{
+    enum { LARGE_SLICE = 100 };
+
+    return commit->removal_count > 0 &&
+           (commit->entry_count < LARGE_SLICE || room->limit > 0 || room->headroom > 0);
+}
+
 static int save(struct sqlite_store *store, const struct gossip_commit *commit)
 {
     int error = begin_writing(store);
@@ -125,7 +135,7 @@ static int save(struct sqlite_store *store, const struct gossip_commit *commit)
     if (error < 0 || commit->record_count + commit->entry_count + commit->removal_count == 0)
         return error;
     error = save_rows(store, commit);
-    return error < 0 ? error : sqlite_room_end(&store->room, commit->removal_count > 0);
+    return error < 0 ? error : sqlite_room_end(&store->room, wants_short_log(&store->room, commit));
 }
 
 static int sqlite_save(struct gossip_store *base, const struct gossip_record *records, size_t count)

@@ -68,7 +68,7 @@ int sqlite_database_empty_log(struct sqlite_database *database);
 
 /* Copies the log into the database when it has grown long. Lack of room or memory is no error: the
  * log grows on, and the next try comes when it has grown by as much again. DAMAGED, IO. Pruning
- * changes many scattered pages: where room is short, a quarter is enough then. */
+ * changes scattered pages, which take longer to copy: then a quarter is enough. */
 int sqlite_database_checkpoint(struct sqlite_database *database, bool is_scattered);
 bool sqlite_database_log_is_long(const struct sqlite_database *database, bool is_scattered);
 

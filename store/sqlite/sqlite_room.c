@@ -336,7 +336,7 @@ int sqlite_room_end(struct sqlite_room *room, bool is_scattered)
     int error;
 
     if (room->limit == 0 || !sqlite_database_log_is_long(database, is_scattered))
-        return sqlite_database_checkpoint(database, is_scattered && room->headroom > 0);
+        return sqlite_database_checkpoint(database, is_scattered);
     error = read_sizes(room, &sizes);
     if (error >= 0)
         error = copy_log(room, spare_of(&sizes));
