@@ -314,7 +314,7 @@ const char *json_read_loaded(const char *line, bool *is_open, struct json_values
 
     *ret_values = (struct json_values){0};
     if (!json_object_get(object, "key") && (is_reset || json_object_get(object, "current")))
-        *is_open = is_reset;
+        *is_open = is_reset || json_is_true(json_object_get(object, "incomplete"));
     else
         fault = read_loaded(object, ret_values);
     json_decref(object);

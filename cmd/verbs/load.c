@@ -90,7 +90,9 @@ static enum exit_code send_rows(struct loading *loading, struct ask question, st
         json_read_error(error, strcspn(error, "\n"), &reason);
     if (error && strstr(answer.data, "{\"dot\":"))
         text_add(&reason, "; some of the next lines are written");
-    if (code != EXIT_OK)
+    if (code != EXIT_OK && status == 0 && loading->written == 0)
+        complain("%s", fault); /* No line is to blame. */
+    else if (code != EXIT_OK)
         complain_of_line(loading, number, reason.data ? reason.data : fault, code);
     text_clear(&reason);
     text_clear(&answer);
@@ -275,7 +277,7 @@ static enum exit_code report(const struct loading *loading, bool json)
         complain("load: left out %" PRIu64 " line%s above the header", loading->file.titles,
                  loading->file.titles == 1 ? "" : "s");
     if (loading->file.is_cut)
-        complain("load: the view in %s has no last line `current`, so keys may be missing",
+        complain("load: the view in %s is cut short or incomplete, so keys may be missing",
                  loading->name);
     if (json) {
         json_open(&text, NULL);

@@ -81,7 +81,7 @@ ROWS = {
     "help":     (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
     "version":  (OK, None, None, None, None, None, None, INPUT_OUTPUT, None),
 }
-ROWS.update(dict.fromkeys(["put", "delete", "resolve", "prune"], ROWS["publish"]))
+ROWS.update(dict.fromkeys(["put", "delete", "resolve", "load", "prune"], ROWS["publish"]))
 ROWS.update(dict.fromkeys(["remove", "admit", "take-floor"], ROWS["evict"]))
 ROWS["restore"] = ROWS["compact"] = ROWS["verify"]
 ROWS.update(dict.fromkeys(["get", "keys", "view", "members"], ROWS["log"]))
@@ -99,6 +99,7 @@ ARGUMENTS = {
     "get": ["k"],
     "delete": ["other"],
     "resolve": ["k", "--with", "cat"],
+    "load": ["/dev/null"],
     "evict": ["nobody"],
     "remove": ["nobody"],
     "admit": ["ab" * 32],

@@ -76,7 +76,7 @@ class LoadTest(CommandFixture):
                   "conflict": [b"new", b"old", b"oldest"], **{f"k{i}": [b"%d" % i] for i in range(1100)}}
         data = b"".join(line_of(key, *held, ttl_ms=3600000) for key, held in values.items())
         self.check(self.load(data + line_of("gone", b"") + line_of("gone")), OK)
-        view = gossip("view", "--dir", self.directory, "--json").out
+        view = gossip("view", "--dir", self.directory, "--json", "--complete").out
         self.begin("--payload-max", "1000000", name="n2")
         self.check(self.load(view, "--check"), OK, b"1104 keys: 0 written, 0 skipped\n")
         self.check(self.load(view, "--skip-same"), OK, b"1104 keys: 1104 written, 0 skipped\n")
@@ -84,6 +84,7 @@ class LoadTest(CommandFixture):
         self.check(self.load(data, "--skip-same", "--json"), OK, b'{"keys":1104,"written":0,"skipped":1104}\n')
         self.check(self.load(line_of("empty", b""), "--skip-same"), OK, b"1 key: 1 written, 0 skipped\n")
         self.assertIn("keys may be missing", self.load(b"\n".join(view.split(b"\n")[:3])).err)
+        self.assertIn("keys may be missing", self.load(b'{"current":"w1","incomplete":true}').err)
 
     def test_csv_as_it_is_saved(self):
         self.begin()

@@ -184,11 +184,12 @@ class UsersTest(Fixture):
         self.share()
         reading = {"value", "keys", "view", "log", "watch", "wait", "clock", "relation", "peers", "members",
                    "status", "live", "start", "problems", "openapi.json", "/healthz", "/readyz", "/metrics"}
-        writing = {("post", "/v1/events"), ("put", "/v1/value"), ("delete", "/v1/value")}
+        writing = {("post", "/v1/events"), ("put", "/v1/value"), ("put", "/v1/values"), ("delete", "/v1/value")}
         for path, methods in json.load(self.request("a", "GET", "/v1/openapi.json"))["paths"].items():
             for method in methods:
                 reads = method == "get" and (path.removeprefix("/v1/") in reading or
                                              path.removeprefix("/v1/").removesuffix(".json") in reading)
+                reads = reads or path.startswith("/v1/values/get")
                 for name, may in ("r", reads), ("w", reads or (method, path) in writing):
                     self.assertEqual(self.request(name, method.upper(), path).status != 403, may,
                                      (name, method, path))

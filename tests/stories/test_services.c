@@ -312,6 +312,8 @@ static void listing_outlasts_pruning(struct story *story)
         struct gossip *gossip = world_gossip(world, node);
 
         read_events(world, node, UINT32_MAX);
+        world_run(world, STORY_MINUTE_MS);
+        read_events(world, node, 1); /* Now it holds nothing back. */
         view(world, node, 8);
         assert_int_equal(readers_first_needed(gossip) == 1, node == 1);
         world_run(world, 2 * STORY_MINUTE_MS);
