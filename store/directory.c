@@ -147,10 +147,15 @@ int directory_check_store(const char *path, const struct gossip_identity *identi
     return has_key < 0 ? has_key : GOSSIP_OK;
 }
 
+/* context points to the text of an address, or is NULL for any. */
 static int find_peer(void *context, const struct gossip_record *record)
 {
-    (void)context;
-    return record->kind == GOSSIP_RECORD_PEER;
+    char text[GOSSIP_ADDRESS_TEXT_MAX];
+
+    if (record->kind != GOSSIP_RECORD_PEER)
+        return 0;
+    gossip_address_to_text(&record->as.peer.address, text);
+    return context == NULL || strcmp(text, *(const char **)context) == 0;
 }
 
 /* gossip_create() reports a store that cannot be loaded. */
@@ -164,7 +169,7 @@ bool directory_needs_inviter(const char *text, struct gossip_store *store)
     bool is_name =
         text[0] != '[' && text[strspn(text, "0123456789.")] != ':' && strchr(text, ':') != NULL;
 
-    return is_name || !directory_has_met(store);
+    return is_name || store->ops->load(store, find_peer, &text) > 0 || !directory_has_met(store);
 }
 
 int directory_start(const char *path, struct gossip_options options, struct complaint *complaint,

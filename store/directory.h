@@ -25,7 +25,8 @@ int directory_check_store(const char *path, const struct gossip_identity *identi
 bool directory_has_met(struct gossip_store *store);
 
 /* Whether a node without a --join joins its inviter, whose address is text. A name stays for ever,
- * since it follows a node that moves. An address in digits is needed only for the first meeting. */
+ * since it follows a node that moves. An address in digits stays until the inviter has moved:
+ * if it leaves, another machine may take its place. */
 bool directory_needs_inviter(const char *text, struct gossip_store *store);
 
 /* Calls gossip_create(), which counts a boot if there is a transport. Fills in the size of options,

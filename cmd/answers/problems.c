@@ -66,7 +66,7 @@ void problem_text(enum problem_kind kind, struct text *ret_text)
     text_print(ret_text, "%s: %s", problems[kind].word, problems[kind].sentence);
 }
 
-/* Each member that has left explains one address to join that does not answer. */
+/* Each member that has left or is out explains one address to join that does not answer. */
 static bool expects_others(const struct subject *subject, const struct peer_counts *peers)
 {
     struct shown_join join;
@@ -74,7 +74,7 @@ static bool expects_others(const struct subject *subject, const struct peer_coun
 
     for (size_t i = 0; subject_join(subject, i, &join); i++)
         unanswered += join.trouble != NULL;
-    return peers->known > 0 || unanswered > peers->by_reach[REACH_LEFT];
+    return peers->known > 0 || unanswered > gossip_peer_count(subject->gossip);
 }
 
 static void look_at_members(const struct subject *subject, bool has[PROBLEMS])

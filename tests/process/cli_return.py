@@ -42,6 +42,23 @@ class ReturnTest(MembersFixture):
     def test_evicted_node_does_not(self):
         self.check(self.join("b", self.put_out("evict")), NO, err="not evicted")
 
+    def test_another_hub_in_the_place_of_one_that_has_left(self):
+        self.add("b")
+        self.do("a", "leave")
+        self.down("b")
+        self.up("b")
+        self.do("c", "init", "--name", "c", "--cluster", self.key)
+        self.running["c"] = self.running["a"]
+        self.up("c").wait_line("event=peer-alive")
+
+    def test_last_member_does_not_miss_its_inviter(self):
+        self.add("b")
+        self.down("a")
+        self.do("b", "remove", "a", "--cluster", self.key)
+        self.down("b")
+        self.up("b", "--alone-after", "1ms")
+        wait_until(lambda: self.call("b", "status", "--exit-code").code == OK, "it is healthy")
+
     def test_newcomer_takes_the_name_of_an_expired_member(self):
         self.check(self.call("a", "invite", "--may-return"), USAGE, err="--expire-after")
         self.add("witness", "--rights", "admit")

@@ -404,6 +404,7 @@ static void who_removes_guests(struct story *story)
     struct peer *witness = add_member(world, 2, GUEST);
 
     witness->state = GOSSIP_PEER_ALIVE;
+    witness->address.port = 1;
     witness->reporter.surveyed_ms = UINT64_MAX;
     gossip->node->now_ms += STORY_HOUR_MS;
     set_silent(gossip, guest, EXPIRY_MS);
@@ -422,6 +423,30 @@ static void who_removes_guests(struct story *story)
     story_end(story);
 }
 GUARD(who_removes_guests, WORLD_MEMORY)
+
+static void only_a_thousand_wait(struct story *story)
+{
+    struct world *world = begin_with(story, 2, (struct world_options){.expiry_s = EXPIRY_S});
+    struct gossip *gossip = pause_all(world);
+    struct peer *guests[1002];
+
+    for (unsigned i = 0; i < COUNT_OF(guests); i++) {
+        uint8_t key[GOSSIP_KEY_SIZE] = {(uint8_t)i, (uint8_t)(i >> 8), 1};
+        struct grant grant;
+
+        admit_grant(gossip, world_cluster(world), key, "m", GUEST | GOSSIP_MAY_RETURN, &grant);
+        assert_int_equal(members_add(gossip->node, &grant.certificate), GOSSIP_OK);
+        guests[i] = peer_with(gossip, key);
+    }
+    peer_of(world, 1)->reporter.surveyed_ms = UINT64_MAX;
+    gossip->node->now_ms += STORY_HOUR_MS;
+    for (unsigned i = 0; i < COUNT_OF(guests); i++)
+        set_silent(gossip, guests[i], EXPIRY_MS + i % 501);
+    assert_true(has_expired(gossip, guests[500]) && has_expired(gossip, guests[1001]));
+    assert_int_equal(gossip->node->peers.out_count, 2);
+    story_end(story);
+}
+GUARD(only_a_thousand_wait, WORLD_MEMORY)
 
 /* n1 has missed all word of a guest that n2 hears. */
 static void neighbours_are_asked_first(struct story *story)
@@ -595,6 +620,7 @@ int main(void)
         STORY_TEST(who_counts_as_silent),
         STORY_TEST(who_counts_for_a_majority),
         STORY_TEST(who_removes_guests),
+        STORY_TEST(only_a_thousand_wait),
         STORY_TEST(neighbours_are_asked_first),
         STORY_TEST(whose_receipt_counts),
         STORY_TEST(too_few_receipts_confirm_nothing),
