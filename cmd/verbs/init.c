@@ -188,6 +188,8 @@ static enum exit_code join_again(struct new_node *node, const char *path)
         code = replace_removed(node, files.identity);
     else if (code == EXIT_LOCKED)
         code = EXIT_OK;
+    else if (code != EXIT_OK)
+        code = EXIT_NO; /* As for any directory that has a node. */
     files_close(&files);
     /* The new key takes the store over when it first opens it. */
     if (code == EXIT_OK && node->identity && files_open(&node->directory, NULL, &files) == EXIT_OK)

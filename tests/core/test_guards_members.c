@@ -133,9 +133,9 @@ GUARD(saved_absence_is_never_longer_than_the_real_one)
     static const struct {
         uint64_t quarters; /* Of the limit. */
         bool is_indirect;
-        uint64_t saved;
-    } cases[] = {{3, false, 3}, {3, true, 0},  {4, false, 4},
-                 {7, false, 4}, {8, false, 8}, {15, false, 8}};
+        uint64_t saved; /* In half days. Past the limit, whole days count. */
+    } cases[] = {{3, false, 45},  {3, true, 0},    {4, false, 60},
+                 {7, false, 104}, {8, false, 120}, {15, false, 224}};
 
     for (int i = 0; is_case(i, sizeof(cases) / sizeof(cases[0])); i++) {
         struct peer *peer;
@@ -145,10 +145,10 @@ GUARD(saved_absence_is_never_longer_than_the_real_one)
         pass(n1, cases[i].quarters * ABSENT_MS / 4);
         peer->reported.fresh_ms = n1->now_ms + cases[i].is_indirect;
         OK(absence_time(n1));
-        assert_int_equal(peer->absence.saved_ms, cases[i].saved * ABSENT_MS / 4);
+        assert_int_equal(peer->absence.saved_ms, cases[i].saved * ABSENT_MS / 60);
         commit(n1);
         reload(n1);
-        assert_int_equal(n1->peers.items[0]->absence.saved_ms, cases[i].saved * ABSENT_MS / 4);
+        assert_int_equal(n1->peers.items[0]->absence.saved_ms, cases[i].saved * ABSENT_MS / 60);
     }
 }
 

@@ -178,6 +178,17 @@ class VerdictTest(labs.LabTest):
                 expect events shop 1 within 1m
                 """), "--seeds", "1..8")
 
+    def test_expired_member_may_return(self):
+        self.verdict("""nodes hub desk pod1 pod2 down pod1 pod2
+            invite pod1 by hub expire-after 5s may-return
+            invite pod2 by hub expire-after 5s
+            expect member pod1 pod2 alive on hub within 60s
+            kill pod1 pod2
+            at 10m expect not member pod2 active on hub
+            start pod1
+            expect member pod1 alive on hub within 60s
+            """, "sim")
+
     def test_invited_node_keeps_the_name_of_its_inviter(self):
         self.play("""nodes hub shop down shop
             nat shop
