@@ -352,7 +352,7 @@ class NetworkTest(unittest.TestCase):
         guest.start("--listen", "127.0.0.1:7002", "--period", "100ms")
         guest.gossip("wait", "received", guest.gossip("publish", "kept").strip())
         # A node that hears nobody removes nobody.
-        self.node("n3").start("--listen", "127.0.0.1:7003", "--join", "127.0.0.1:7001", "--period", "100ms")
+        self.node("n3", "n1").start("--listen", "127.0.0.1:7003", "--join", "127.0.0.1:7001", "--period", "100ms")
         one.gossip("wait", "received", one.gossip("publish", "all").strip(), "--by", "2")
         guest.stop()
         until(lambda: one.lines("expired"), "the guest is removed")
