@@ -114,6 +114,7 @@ int repack_work(struct gossip_node *node)
 {
     struct repack *repack = node->floor.repack;
     struct floor_commit commit;
+    bool gives_up;
     int error;
 
     floor_commit_begin(node, kept_of(node), &commit);
@@ -122,7 +123,9 @@ int repack_work(struct gossip_node *node)
     else if ((error = add_values(node, repack, &commit)) >= 0)
         error = save(node, &commit);
     floor_commit_clear(&commit);
-    if (error == GOSSIP_ERR_FULL || repack->author == node->authors.count)
+    /* Whoever needs what is damaged is told. This work must not end the node at each start. */
+    gives_up = error == GOSSIP_ERR_FULL || error == GOSSIP_ERR_DAMAGED;
+    if (gives_up || repack->author == node->authors.count)
         repack_end(node);
-    return error == GOSSIP_ERR_FULL ? GOSSIP_OK : error;
+    return gives_up ? GOSSIP_OK : error;
 }

@@ -10,7 +10,7 @@
 /* Finds whether there is work, after the floor is loaded. Then node->floor.repack is not NULL. */
 int repack_start(struct gossip_node *node);
 
-/* Saves at most one commit. If that finds no room, the rest waits for the next start. */
+/* Saves at most one commit. Without room, or at damage, the rest waits for the next start. */
 int repack_work(struct gossip_node *node);
 
 void repack_end(struct gossip_node *node);

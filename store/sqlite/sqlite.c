@@ -115,7 +115,16 @@ static int begin_writing(struct sqlite_store *store)
     if (store->database.failure != GOSSIP_OK)
         return store->database.failure;
     store->is_used = true;
-    return sqlite_file_renew(&store->database);
+    error = sqlite_file_renew(&store->database);
+    if (error != GOSSIP_ERR_FULL || !store->database.is_migrating ||
+        store->database.failure != GOSSIP_OK || store->room.reserve == 0)
+        return error;
+    /* No save that makes room can come before the migration, so that may use the reserve. */
+    error = sqlite_room_free_reserve(&store->room);
+    if (error >= 0)
+        error = sqlite_file_renew(&store->database);
+    sqlite_room_regain(&store->room);
+    return error;
 }
 
 /* Small slices of pruning stay short that way. Large ones would copy the log every other time, so

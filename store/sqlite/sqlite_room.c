@@ -205,6 +205,11 @@ static int copy_log(struct sqlite_room *room, uint64_t reserve)
     return error;
 }
 
+int sqlite_room_free_reserve(struct sqlite_room *room)
+{
+    return allocate(room, 0);
+}
+
 int sqlite_room_release(struct sqlite_room *room)
 {
     return copy_log(room, 0);

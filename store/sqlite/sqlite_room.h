@@ -56,4 +56,7 @@ int sqlite_room_lend(struct sqlite_room *room);
  * room for its contents twice. */
 int sqlite_room_compact(struct sqlite_room *room);
 
+/* Frees the reserve, and leaves the log as it is. IO. */
+int sqlite_room_free_reserve(struct sqlite_room *room);
+
 #endif

@@ -398,6 +398,34 @@ static void test_full_disk(void **state)
     virtual_disk_image_destroy(image);
 }
 
+/* Else a node that is upgraded on a full disk could never prune. */
+static void test_full_disk_with_a_reserve(void **state)
+{
+    const struct gossip_record record = {.kind = GOSSIP_RECORD_META, .as.meta.name = "late"};
+    struct virtual_disk_image *image = make_old("", NULL);
+    struct virtual_disk *disk = disk_with(image, 1);
+    char explanation[512];
+
+    (void)state;
+    for (unsigned is_full = 0; is_full < 2; is_full++) {
+        struct gossip_store *store;
+        struct gossip_table *table;
+
+        if (is_full) {
+            run_sql(disk, "PRAGMA user_version = 5");
+            virtual_disk_set_room(disk, virtual_disk_used(disk));
+        }
+        assert_int_equal(open_store(disk, explanation, &store), GOSSIP_OK);
+        table = gossip_store_table(store);
+        table->ops->limit(table, 0);
+        table->ops->need(table, is_full ? GOSSIP_NEED_DELETE : GOSSIP_NEED_WRITE);
+        assert_int_equal(store->ops->save(store, &record, 1), GOSSIP_OK);
+        store->ops->close(store);
+    }
+    virtual_disk_destroy(disk);
+    virtual_disk_image_destroy(image);
+}
+
 /* A number that depends on all that the disk shows, durable or not. */
 static uint64_t hash_of(const struct virtual_disk *disk)
 {
@@ -571,6 +599,7 @@ int main(void)
         cmocka_unit_test(test_refusals),
         cmocka_unit_test(test_refusal_by_a_node),
         cmocka_unit_test(test_full_disk),
+        cmocka_unit_test(test_full_disk_with_a_reserve),
         cmocka_unit_test(test_memory),
     };
 

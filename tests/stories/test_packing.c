@@ -306,6 +306,16 @@ static void test_upgrade_on_a_full_disk(void **state)
 #define META  "WHERE name LIKE 'reference %';"
 #define TWIN  "WHERE space = 20;"
 
+static void test_upgrade_of_a_damaged_store(void **state)
+{
+    struct site site = make_site(7, NEVER);
+
+    (void)state;
+    run_sql(&site, "UPDATE entries" SPOIL "WHERE space = 8");
+    OK(open_and_repack(&site, 2));
+    destroy_site(&site);
+}
+
 static void test_damaged_references(void **state)
 {
     static const char *const damages[] = {
@@ -489,6 +499,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_upgrade_floor_and_recovery),
         cmocka_unit_test(test_crash_at_every_write_of_an_upgrade),
         cmocka_unit_test(test_upgrade_on_a_full_disk),
+        cmocka_unit_test(test_upgrade_of_a_damaged_store),
         cmocka_unit_test(test_damaged_references),
         cmocka_unit_test(test_same_campaigns),
     };
