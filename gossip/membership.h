@@ -55,6 +55,9 @@ struct gossip_member {
     bool lacks_revocation;
     const uint8_t *issuer; /* Lent: the key of the member that admitted it. NULL: the cluster's. */
     unsigned rights;       /* What all its certificates give together; also after it is out. */
+    const char
+        *writes; /* Lent: "none", or the prefix to which it is limited. NULL: it has no limit. */
+    bool has_overstepped; /* Since its start, this node has refused an event beyond that limit. */
 };
 
 /* Add this to the rights in gossip_identity_create() for a member that goes by itself: after so
@@ -69,6 +72,15 @@ struct gossip_member {
 /* A right in place of GOSSIP_RIGHT_EVICT: to remove members that expire, and nothing else. Versions
  * before 0.3.0 take it for the right to evict. */
 #define GOSSIP_RIGHT_REMOVE (GOSSIP_RIGHT_EVICT | 4U)
+
+/* Like gossip_identity_create(), for a member that writes only keys under a prefix, and events
+ * without a key. Other publications have the result PERMISSION, and no node takes them. writes is
+ * that prefix, which ends in a separator such as /; or "none", or "all". Name and prefix have at
+ * most 46 bytes together. A limited member may expire, but has no rights. First see that each
+ * gossip_member has version 0.4.0 or later: older nodes stop at its events. INVALID, IO, NOMEM. */
+int gossip_identity_create_limited(const struct gossip_cluster *cluster, const char *name,
+                                   unsigned rights, const char *writes, struct gossip_time *time,
+                                   struct gossip_identity **ret_identity);
 
 /* How many members are known. Their numbers are those of gossip_peer(); the last one is this node.
  */
@@ -86,7 +98,7 @@ enum gossip_progress {
     GOSSIP_PROGRESS_BEHIND,    /* It has lacked an event for ten periods, and advances. */
     GOSSIP_PROGRESS_STUCK,     /* It has not advanced for thirty periods. */
     GOSSIP_PROGRESS_BUDGET,    /* It takes an author's events no faster than a budget allows. */
-    GOSSIP_PROGRESS_TOO_OLD,   /* It lacks pruned events, and its version cannot take a floor. */
+    GOSSIP_PROGRESS_TOO_OLD,   /* Its version cannot take a floor, or read limited members. */
     GOSSIP_PROGRESS_UNHEARD,   /* No node hears it; this node hears none. */
 };
 

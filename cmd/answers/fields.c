@@ -35,6 +35,7 @@ const struct json_field member_fields[] = {
     {JSON_FIELD(struct shown_member, "rights", rights)},
     {JSON_FIELD(struct shown_member, "issuer", issuer), OR_NULL},
     {JSON_FIELD(struct shown_member, "expire_after_ms", expiry_ms), OR_NULL},
+    {JSON_FIELD(struct shown_member, "writes", writes)},
     {0},
 };
 

@@ -52,6 +52,11 @@ const char *health_explain(const struct subject *subject, size_t index,
                    units_write_roughly(health->for_ms).text);
         return "start it or mend the network; if it is gone, use `gossip remove`";
     }
+    if (health->progress == GOSSIP_PROGRESS_TOO_OLD && health->seq == 0) {
+        text_add(ret_text,
+                 "its version takes no event of a limited member, nor any that has seen one");
+        return "upgrade it to 0.4.0 or later";
+    }
     text_add(ret_text, "it lacks ");
     subject_add_author(subject, health->author, ret_text);
     text_print(ret_text, ":%" PRIu64 ", which %s has, and ", health->seq,

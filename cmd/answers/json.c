@@ -216,6 +216,7 @@ void json_member(const struct subject *subject, const struct gossip_member *memb
                                  .is_absent = subject->transport ? &member->is_absent : NULL,
                                  .is_removed = subject_is_removed(subject, member),
                                  .rights = rights_text(member->rights),
+                                 .writes = member->writes ? member->writes : "all",
                                  .expiry_ms =
                                      member->expiry_ms != 0 ? member->expiry_ms : UINT64_MAX};
 

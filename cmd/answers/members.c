@@ -196,6 +196,14 @@ bool members_lacks_revocation(const struct subject *subject, size_t index)
     return subject_member(subject, index, &member) && member.lacks_revocation;
 }
 
+bool members_has_overstepped(const struct subject *subject, size_t index)
+{
+    struct gossip_member member;
+
+    return host_knows_limited(subject->gossip) && takes_part(subject, index, &member) &&
+           member.has_overstepped;
+}
+
 bool members_is_before_0_3(const struct subject *subject, size_t index)
 {
     struct gossip_member member;

@@ -25,6 +25,7 @@ typedef bool members_test(const struct subject *subject, size_t index);
 members_test members_is_unheard;       /* It takes part, and does not answer here. */
 members_test members_is_out_of_reach;  /* Nor do others hear it. */
 members_test members_lacks_revocation; /* As in struct gossip_member. */
+members_test members_has_overstepped;  /* Likewise, and it takes part. */
 members_test members_is_before_0_3;    /* It takes part, and has told such a version. */
 
 /* Finds the next peer that passes test, other than except (which may be NULL). Start with *index =

@@ -22,20 +22,27 @@ void plain_members(const struct subject *subject, struct text *ret_text)
 {
     size_t folded = subject_count_folded(subject, FORMER_SHOWN_MAX);
     size_t width = strlen("NAME");
+    size_t writes_width = strlen("WRITES");
     struct gossip_member member;
 
-    for (size_t i = 0; subject_member(subject, i, &member); i++)
+    for (size_t i = 0; subject_member(subject, i, &member); i++) {
         if (strlen(member.name) > width)
             width = strlen(member.name);
+        if (member.writes && strlen(member.writes) > writes_width)
+            writes_width = strlen(member.writes);
+    }
     colour_add(ret_text, subject->colour, COLOUR_HEADING, "NAME", width + 2);
     colour_add(ret_text, subject->colour, COLOUR_HEADING, "KEY", 2 * KEY_BYTES + 2);
     colour_add(ret_text, subject->colour, COLOUR_HEADING, "STATE", STATE_WIDTH);
+    colour_add(ret_text, subject->colour, COLOUR_HEADING, "WRITES", writes_width + 2);
     colour_add(ret_text, subject->colour, COLOUR_HEADING, "RIGHTS", RIGHTS_WIDTH);
     colour_add(ret_text, subject->colour, COLOUR_HEADING, "EXPIRY", EXPIRY_WIDTH);
     colour_add(ret_text, subject->colour, COLOUR_HEADING, "ISSUER", 0);
     text_add(ret_text, "\n");
     for (size_t i = 0; subject_member(subject, i, &member); i++) {
+        const char *writes = member.writes ? member.writes : "all";
         const char *issuer;
+        size_t column;
 
         if (folded > 0 && host_is_former(subject->gossip, i))
             continue;
@@ -48,6 +55,9 @@ void plain_members(const struct subject *subject, struct text *ret_text)
                    subject_is_removed(subject, &member) ? "removed"
                                                         : subject_member_state(member.state),
                    STATE_WIDTH);
+        column = ret_text->size + writes_width + 2;
+        text_add_escaped(ret_text, writes, strlen(writes), TEXT_ESCAPE_TERMINAL);
+        text_pad(ret_text, column);
         text_print(ret_text, "%-*s%-*s%s", RIGHTS_WIDTH, rights_text(member.rights), EXPIRY_WIDTH,
                    member.expiry_ms != 0 ? units_write(MEASURE_TIME, member.expiry_ms).text
                                          : "never",
@@ -132,8 +142,11 @@ static const char *obstacle(enum gossip_kept kept)
     return NULL;
 }
 
-static const char *gap_sentence(enum gossip_gap gap)
+static const char *gap_sentence(enum gossip_gap gap, bool is_limited)
 {
+    if (is_limited && (gap == GOSSIP_GAP_WAITING || gap == GOSSIP_GAP_IGNORED))
+        return "that peer is limited, so this node ignores its floor: let this node reach a member "
+               "without a limit; if none is left, run `gossip take-floor`";
     switch (gap) {
     case GOSSIP_GAP_NONE:
         break;
@@ -183,7 +196,7 @@ static void add_floor(const struct subject *subject, struct text *text)
                floor.gap == GOSSIP_GAP_FORKED ? "other events under the same names"
                                               : "pruned events that this node lacks");
     colour_add_label(text, subject->colour, "");
-    text_print(text, "%s\n", gap_sentence(floor.gap));
+    text_print(text, "%s\n", gap_sentence(floor.gap, member.writes != NULL));
 }
 
 static void add_overtaken(const struct subject *subject, struct text *text)

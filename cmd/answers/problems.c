@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "cmd/answers/health.h"
+#include "cmd/answers/members.h"
 #include "cmd/base/full_disk.h"
 #include "gossip/library/host.h"
 
@@ -47,13 +48,15 @@ static const struct {
                        "a member has events that do not arrive here; look at `gossip status`"},
     [PROBLEM_UNHEARD] = {"unheard",
                          "no node has heard a member for --unheard-after; look at `gossip status`"},
-    [PROBLEM_TOO_OLD] =
-        {"too-old",
-         "a member lacks pruned events, and its version cannot catch up; look at `gossip status`"},
+    [PROBLEM_TOO_OLD] = {"too-old", "the version of a member cannot catch up, past pruned events "
+                                    "or limited members; look at `gossip status`"},
     [PROBLEM_REVOKED_KEY] =
         {"revoked-key",
          "a key that is out or replaced has signed, in a partition or in a thief's hands; `gossip "
          "status` says what it did, and `gossip dismiss` ends this"},
+    [PROBLEM_OVERSTEPPED] =
+        {"overstepped",
+         "a limited member has signed a write beyond its limit; `gossip status` names it"},
 };
 
 const char *problem_word(enum problem_kind kind)
@@ -124,6 +127,8 @@ void problems_look(const struct subject *subject, bool ret_has[PROBLEMS])
                                  !ret_has[PROBLEM_LEFT];
     ret_has[PROBLEM_STUCK] = health.progress == GOSSIP_PROGRESS_STUCK;
     ret_has[PROBLEM_REVOKED_KEY] = host_alarm_count(subject->gossip) > 0;
+    ret_has[PROBLEM_OVERSTEPPED] =
+        members_next(subject, members_has_overstepped, NULL, &(size_t){0}) != NULL;
     look_at_members(subject, ret_has);
 }
 

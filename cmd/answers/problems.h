@@ -24,6 +24,7 @@ enum problem_kind {
     PROBLEM_UNHEARD,
     PROBLEM_TOO_OLD,
     PROBLEM_REVOKED_KEY,
+    PROBLEM_OVERSTEPPED,
     PROBLEMS,
 };
 

@@ -110,6 +110,13 @@ size_t revocations_add_warnings(const struct subject *subject, size_t label_widt
         text_add(ret_text,
                  count + 1 == alarms || count + 1 == ALARMS_SHOWN ? "; " ALARM_ADVICE "\n" : "\n");
     }
+    if (members_next(subject, members_has_overstepped, NULL, &(size_t){0})) {
+        colour_add(ret_text, subject->colour, COLOUR_BAD, "alarm ", label_width);
+        members_add_names(subject, members_has_overstepped, NULL, ret_text);
+        text_add(ret_text, " has signed a write beyond its limit, which was refused; no honest "
+                           "node does that, so `gossip evict` it\n");
+        count++;
+    }
     if (!members_next(subject, members_lacks_revocation, NULL, &index))
         return count;
     colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);

@@ -336,12 +336,18 @@ uint64_t subject_kept_for(const struct subject *subject, const struct gossip_mem
 
 struct shown_full subject_full(const struct subject *subject)
 {
+    struct gossip_member self;
     struct gossip_room room;
 
     if (!subject_room(subject, &room) || !room.is_full)
         return strstr(host_store_explanation(subject->gossip), FILE_NO_DESCRIPTOR)
                    ? SHOWN_FULL(FILE_NO_DESCRIPTOR, NO_DESCRIPTOR_REMEDY)
                    : SHOWN_FULL(FULL_DISK, FULL_DISK_REMEDY);
+    if (room.kept == GOSSIP_KEPT_ONLY_COPY &&
+        subject_member(subject, gossip_peer_count(subject->gossip), &self) && self.writes)
+        return SHOWN_FULL(
+            "the store is at --store-max, and no unlimited member has confirmed its oldest event",
+            "let this node reach such a member, or raise the limit");
     if (room.kept == GOSSIP_KEPT_ONLY_COPY)
         return SHOWN_FULL("the store is at --store-max, and no other member has its oldest event",
                           "bring another member back, or raise the limit");

@@ -162,11 +162,12 @@ struct shown_member {
     const char *state;
     bool is_removed; /* Its state is "evicted" then, as released. */
     const char *rights;
+    const char *writes;
     char issuer[2 * GOSSIP_KEY_SIZE + 1]; /* Empty: the cluster's key. */
     uint64_t expiry_ms;                   /* UINT64_MAX: it does not expire. */
-    const bool *is_absent; /* NULL: only a running node has a limit of absence. */
-    uint64_t lacks;        /* UINT64_MAX: it has not told what it has. */
-    uint64_t kept_bytes;   /* As of subject_kept_for(). */
+    const bool *is_absent;                /* NULL: only a running node has a limit of absence. */
+    uint64_t lacks;                       /* UINT64_MAX: it has not told what it has. */
+    uint64_t kept_bytes;                  /* As of subject_kept_for(). */
 };
 
 /* Whether the member is removed, and not evicted as well. */

@@ -62,9 +62,13 @@ static void hide_invitations(char *message)
 {
     static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-    for (char *at = message; (at = strstr(at, "gossip1_")) != NULL;) {
-        size_t size = strspn(at += strlen("gossip1_"), digits);
+    for (char *at = message; (at = strstr(at, "gossip")) != NULL;) {
+        size_t size;
 
+        at += strlen("gossip");
+        if (strncmp(at, "1_", 2) != 0 && strncmp(at, "2_", 2) != 0)
+            continue;
+        size = strspn(at += 2, digits);
         if (size < INVITATION_LEAST)
             continue;
         memset(at, '.', 3);

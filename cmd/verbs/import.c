@@ -31,6 +31,8 @@ struct source {
     bool may_drop;     /* Its floor may drop values of the node. */
     bool is_confirmed; /* Do not ask about records of revoked keys. */
     struct gossip_archive_floor floor;
+    bool has_limited;        /* It has the certificate of a limited member. */
+    bool is_by_unlimited;    /* It has one of its signer without a limit. */
     struct text revocations; /* The ids of those in it that the node lacks. */
 };
 
@@ -305,7 +307,16 @@ static int find_revocations(struct source *source, const struct subject *subject
     while (result >= 0 && (result = archive_next(&reader, &block)) > 0) {
         const struct wire_bytes *record = &block.record;
         uint8_t id[GOSSIP_HASH_SIZE];
+        struct certificate certificate;
+        struct wire_arena arena;
 
+        if (block.kind == ARCHIVE_RECORD &&
+            certificate_read(crypto, &arena, record->data, record->size, &certificate)) {
+            source->has_limited |= certificate.limit.is_set;
+            source->is_by_unlimited |=
+                !certificate.limit.is_set &&
+                memcmp(certificate.key, source->floor.signer, GOSSIP_KEY_SIZE) == 0;
+        }
         if (block.kind != ARCHIVE_RECORD ||
             (record->data[0] != GOSSIP_SIGNED_EVICTION && record->data[0] != GOSSIP_SIGNED_RENEWAL))
             continue;
@@ -336,6 +347,13 @@ static enum exit_code look_at_revocations(struct source *source, const struct su
     if (count < 0)
         return complain_of_archive(source, archive,
                                    count == GOSSIP_ERR_DAMAGED ? GOSSIP_ERR_IO : count);
+    if (source->floor.events > 0 && !source->is_by_unlimited &&
+        (source->has_limited || host_knows_limited(subject->gossip))) {
+        complain(
+            "import: no member without a limit has signed %s, and its floor could change any value",
+            source->path);
+        count++;
+    }
     return count == 0 || source->is_confirmed ||
                    input_confirm("import",
                                  "that counts at every node, for ever; import all the same?")

@@ -17,6 +17,7 @@ struct invite_options {
     uint64_t expiry_ms;
     bool may_return;
     unsigned rights;
+    const char *writes;
     char addresses[INVITE_ADDRESSES_SIZE];
     const char *cluster;
     bool lists;
@@ -74,6 +75,14 @@ static enum exit_code run(struct command_line *line)
     if (options.revoked)
         return revoke_one(line, options.revoked);
     question.plain = !line->json;
+    if (options.writes) {
+        enum exit_code code = ask_check_option(line->directory, "--writes");
+
+        if (code != EXIT_OK)
+            return code;
+        ask_add(&question, "writes", options.writes);
+        question.retry_ms = ASK_RETRY_MS; /* Members may have yet to tell their versions. */
+    }
     if (!options.lists) {
         question.method = "POST";
         question.unsure = "an invitation may be open that nobody has: see `gossip invite --list`";
@@ -120,6 +129,12 @@ static const struct command_option options[] = {
      .words = "admit evict remove admit,evict admit,remove",
      .text = "let the new nodes admit others, evict any, or remove those that expire; needs the "
              "cluster's key (none)"},
+    {.name = "writes",
+     OPTION_TEXT(struct invite_options, writes),
+     .since = 4,
+     .value = "PREFIX",
+     .text = "let the new nodes put and delete only keys under PREFIX, such as shops/7/; or none, "
+             "or all. Needed once the cluster has a limited member (all)"},
     {.name = "cluster",
      OPTION_TEXT(struct invite_options, cluster),
      .since = 3,
@@ -143,7 +158,7 @@ const struct command command_invite = {
     .summary = "print a line with which another machine can join",
     .usage = "[--dir D] [--uses N] [--for TIME] [--address ADDR:PORT]...\n"
              "                     [--expire-after TIME [--may-return]] [--rights LIST]\n"
-             "                     [--cluster KEYFILE] [--json]\n"
+             "                     [--writes PREFIX] [--cluster KEYFILE] [--json]\n"
              "       gossip invite [--dir D] --list | --revoke ID [--json]",
     .text =
         "Prints an invitation for `gossip join`. Whoever has the line is admitted, until its uses\n"
@@ -151,11 +166,12 @@ const struct command command_invite = {
         "the cluster's key or the right to admit. The cluster's key does not travel.\n",
     .json = "{\"invitation\":\"gossip1_...\",\"address\":\"n1:7001\",\"id\":\"16 hex digits\","
             "\"state\":\"open\",\"uses\":1,\"used\":0,\"rights\":\"none\",\"until\":\"...\"}; with "
-            "--expire-after also expire_after_ms, and perhaps may_return",
+            "--expire-after also expire_after_ms, and perhaps may_return; with a limit also writes",
     .options = options,
     .examples = "  gossip invite --dir n1\n"
                 "  gossip invite --dir n1 --uses 5 --for 2d --address n1.example.org:7001\n"
                 "  gossip invite --dir n1 --uses 1000 --for 30d --expire-after 1h\n"
+                "  gossip invite --dir n1 --writes shops/7/\n"
                 "  gossip invite --dir n1 --list\n"
                 "  gossip invite --dir n1 --revoke 5df6e0e2761359d3\n",
     .run = run,

@@ -11,7 +11,7 @@ const struct command command_members = {
     .summary = "show who takes part, and with which rights",
     .usage = "[--dir D] [--former | --short] [--json]",
     .text = "Shows every member that this node knows, and the node itself: active, left,\n"
-            "removed or evicted; its rights, after which silence it expires, and who has\n"
+            "removed or evicted; what it may write, its rights and expiry, and who has\n"
             "admitted it. Works on a running and on a stopped node.\n",
     .notes = "In JSON a removed member has the state evicted, and removed is true.\n",
     .json = "one object a line",

@@ -374,22 +374,36 @@ static enum exit_code refuse_newer(const struct recovering *recovering)
 
 /* ---- Keys. ---- */
 
+/* A new key must not free a limited member. The old one may be lost, and its limit with it. */
+static struct write_limit old_limit(const struct directory *directory)
+{
+    struct gossip_identity *old = NULL;
+    struct write_limit limit = {0};
+    struct complaint complaint;
+
+    if (node_files_identity(directory->descriptor, directory->path, &complaint, &old) >= 0)
+        limit = old->certificate.limit;
+    gossip_identity_destroy(old);
+    return limit;
+}
+
 static enum exit_code make_key(struct command_line *line, const struct recover_options *options,
                                struct recovering *recovering)
 {
     struct gossip_cluster *cluster;
+    struct write_limit limit = old_limit(&recovering->directory);
     enum exit_code code = directory_cluster(options->cluster, &cluster);
     int error;
 
     if (code != EXIT_OK)
         return code;
-    error = gossip_identity_create(cluster, options->name, 0, gossip_system_time(),
-                                   &recovering->identity);
+    error = gossip_identity_create_limited(cluster, options->name, 0, limit_text(&limit),
+                                           gossip_system_time(), &recovering->identity);
     gossip_cluster_destroy(cluster);
     if (error == GOSSIP_ERR_INVALID) {
         command_line_refuse(
-            line, "the name \"%s\" does not fit: 1 to 32 of A-Z a-z 0-9 . _ - are allowed",
-            options->name);
+            line, "the name \"%s\" does not fit: 1 to 32 of A-Z a-z 0-9 . _ - are allowed%s",
+            options->name, limit.is_set ? ", and 46 bytes together with the node's prefix" : "");
         return line->code;
     }
     if (error < 0)

@@ -1,11 +1,40 @@
 #include "cmd/args/command.h"
 
+#include "cmd/verbs/ask.h"
+
+struct take_options {
+    bool force;
+};
+
+static enum exit_code run(struct command_line *line)
+{
+    struct take_options options = {0};
+
+    if (!command_line_read(line, &options) || !command_line_check(line, 1, 1))
+        return line->code;
+    return ask(&(struct ask){.method = "POST",
+                             .path = "/v1/take-floor",
+                             .arguments = {{"name", line->arguments[0]},
+                                           {options.force ? "force" : NULL, "1"}},
+                             .plain = !line->json,
+                             .unsure = "look with `gossip status`"},
+               line->directory);
+}
+
+static const struct command_option options[] = {
+    {.name = "force",
+     OPTION_FLAG(struct take_options, force),
+     .since = 4,
+     .text = "also from a limited member, which can then change any value"},
+    {.name = NULL},
+};
+
 const struct command command_take_floor = {
     .name = "take-floor",
     .group = GROUP_FILES,
     .offers = OFFER_AUTHOR,
     .summary = "go on without the events that a member has pruned too early",
-    .usage = "[--dir D] [--json] NAME",
+    .usage = "[--dir D] [--force] [--json] NAME",
     .text =
         "Ends the gap `ignored` that `gossip status` shows. The running node takes the values of\n"
         "the member NAME in place of the events that this member has pruned.\n",
@@ -14,5 +43,6 @@ const struct command command_take_floor = {
         "that it loses as an export in its directory, and its log names the file.\n",
     .json = "{\"taking\":\"n2\",\"key\":\"64 hex digits\"}",
     .examples = "  gossip take-floor --dir n1 n2\n",
-    .request = {"POST", "/v1/take-floor", {"name"}, .unsure = "look with `gossip status`"},
+    .options = options,
+    .run = run,
 };

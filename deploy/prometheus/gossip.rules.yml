@@ -80,7 +80,7 @@ groups:
         annotations:
           description: Events wait for others that no reachable node has. Start the nodes that are down.
       - alert: GossipNodeHarmed
-        expr: gossip_problem{problem=~"evicted|set-back|poisonous"} == 1
+        expr: gossip_problem{problem=~"evicted|set-back|poisonous|overstepped"} == 1
         for: 5m
         labels: {severity: critical}
         annotations:

@@ -1,8 +1,10 @@
 #include "gossip/floors/prune.h"
 
 #include "gossip/floors/raise.h"
+#include "gossip/history/coverage.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/members.h"
+#include "gossip/state/museum.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
 
@@ -148,7 +150,9 @@ static bool may_meet_first_member(const struct gossip_node *node)
 static int ask_members(struct slice *slice, struct gossip_dot dot)
 {
     const struct gossip_node *node = slice->node;
-    bool is_alone = !may_meet_first_member(node);
+    /* Nobody takes the floor of a limited node, so only a copy at an unlimited one counts. */
+    bool is_limited = node->identity->certificate.limit.is_set && !MUSEUM(ANY_HOLDER);
+    bool is_alone = !is_limited && !may_meet_first_member(node);
     uint64_t least = GOSSIP_COUNTER_MAX;
     uint64_t most = 0;
     int error;
@@ -164,7 +168,7 @@ static int ask_members(struct slice *slice, struct gossip_dot dot)
             least = has;
             slice->pruned->member = i;
         }
-        if (!holdings_takes_part(peer) ||
+        if (!holdings_takes_part(peer) || (is_limited && coverage_is_limited(peer)) ||
             (holdings->has_receipt && !holdings_keeps_events(node, peer)))
             continue;
         is_alone = false;
@@ -183,7 +187,7 @@ static int ask_members(struct slice *slice, struct gossip_dot dot)
 }
 
 /* A limit lets one kind of only copy go: an own put that was to expire and is replaced, while all
- * members are absent. Returns an enum gossip_kept. */
+ * members are absent. Not at a limited member. Returns an enum gossip_kept. */
 static int judge_only_copy(struct slice *slice, struct gossip_dot dot, const struct frame *frame)
 {
     struct gossip_node *node = slice->node;
@@ -193,6 +197,7 @@ static int judge_only_copy(struct slice *slice, struct gossip_dot dot, const str
     int result;
 
     if ((slice->flags & PRUNE_FORCED) == 0 || node->keys == NULL || node->peers.count == 0 ||
+        node->identity->certificate.limit.is_set ||
         !members_is_self(node, node->authors.items[dot.author]->stored.key) ||
         frame_ttl_ms(frame) == 0 || !payload_find(frame, &bytes, &size) ||
         !frame_copy_key(frame, key))

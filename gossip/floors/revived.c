@@ -1,5 +1,6 @@
 #include "gossip/floors/revived.h"
 
+#include "gossip/history/coverage.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/publish/publish.h"
 #include "gossip/state/outbox.h"
@@ -40,6 +41,7 @@ int revived_is(struct gossip_node *node, const struct gossip_vclock *clock,
     int error;
 
     if (dot.author == NO_AUTHOR || place_key(place)[0] == '\0' ||
+        !coverage_may_write(node, place_key(place)) ||
         dot.seq > author_have(node->authors.items[dot.author]) ||
         dot.seq > gossip_vclock_get(clock, dot.author))
         return 0;

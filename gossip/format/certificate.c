@@ -21,6 +21,42 @@ bool name_is_valid(const char *name, size_t size)
     return true;
 }
 
+bool limit_allows(const struct write_limit *limit, const void *key, size_t size)
+{
+    size_t length = strlen(limit->prefix);
+
+    return !limit->is_set ||
+           (length > 0 &&
+            (size == 0 || (size >= length && memcmp(key, limit->prefix, length) == 0)));
+}
+
+bool limit_fits(const struct write_limit *limit, const char *name)
+{
+    return strlen(name) + strlen(limit->prefix) <= NAME_AND_PREFIX_MAX;
+}
+
+const char *limit_read(const char *text, struct write_limit *ret_limit)
+{
+    struct write_limit limit = {.is_set = strcmp(text, "all") != 0};
+    size_t size = strlen(text);
+
+    if (limit.is_set && strcmp(text, "none") != 0) {
+        if (size >= sizeof(limit.prefix) || !key_is_valid(text, size))
+            return "write all, none, or a prefix of 1 to 45 bytes of UTF-8";
+        if (strchr(" !\"#$%&'()+,-./:;<=>?@[\\]^_`{|}~", text[size - 1]) == NULL)
+            return "end the prefix with a separator, as in shop1/: shop1 would cover shop10 too, "
+                   "and * is no wildcard";
+        memcpy(limit.prefix, text, size);
+    }
+    *ret_limit = limit;
+    return NULL;
+}
+
+const char *limit_text(const struct write_limit *limit)
+{
+    return !limit->is_set ? "all" : limit->prefix[0] == '\0' ? "none" : limit->prefix;
+}
+
 void record_id(const struct gossip_crypto *crypto, const uint8_t *bytes, size_t size,
                uint8_t ret_id[GOSSIP_HASH_SIZE])
 {
@@ -73,19 +109,31 @@ void certificate_make(const struct gossip_crypto *crypto, const struct signer *s
                       const uint8_t key[GOSSIP_KEY_SIZE], const char *name, uint32_t rights,
                       struct certificate *ret_certificate)
 {
+    certificate_make_limited(crypto, signer, key, name, rights, &(struct write_limit){0},
+                             ret_certificate);
+}
+
+void certificate_make_limited(const struct gossip_crypto *crypto, const struct signer *signer,
+                              const uint8_t key[GOSSIP_KEY_SIZE], const char *name, uint32_t rights,
+                              const struct write_limit *limit, struct certificate *ret_certificate)
+{
     const uint8_t *issuer = signer->issuer;
     struct wire_certificate message = {
         .key = key,
         .name = {(const uint8_t *)name, strlen(name)},
-        .rights = rights,
+        .rights = limit->is_set ? rights & ~(uint32_t)RIGHTS_MASK : rights,
+        .is_limited = limit->is_set,
+        .prefix = {(const uint8_t *)limit->prefix, strlen(limit->prefix)},
         .issuer = issuer,
         .generation = signer->generation,
     };
-    struct certificate certificate = {
-        .rights = rights, .has_issuer = issuer != NULL, .generation = signer->generation};
+    struct certificate certificate = {.rights = message.rights,
+                                      .limit = *limit,
+                                      .has_issuer = issuer != NULL,
+                                      .generation = signer->generation};
     size_t body_size;
 
-    assert(name_is_valid(name, strlen(name)));
+    assert(name_is_valid(name, strlen(name)) && limit_fits(limit, name));
     memcpy(certificate.key, key, GOSSIP_KEY_SIZE);
     node_id(crypto, key, certificate.node);
     memcpy(certificate.name, name, strlen(name));
@@ -114,6 +162,13 @@ bool certificate_read(const struct gossip_crypto *crypto, struct wire_arena *are
         return false;
     if (!name_is_valid((const char *)message.name.data, message.name.size))
         return false;
+    if ((message.is_limited && (message.rights & RIGHTS_MASK) != 0) ||
+        message.name.size + message.prefix.size > NAME_AND_PREFIX_MAX ||
+        (message.prefix.size > 0 && !key_is_valid(message.prefix.data, message.prefix.size)))
+        return false;
+    certificate.limit.is_set = message.is_limited;
+    if (message.prefix.size > 0)
+        memcpy(certificate.limit.prefix, message.prefix.data, message.prefix.size);
     memcpy(certificate.key, message.key, GOSSIP_KEY_SIZE);
     node_id(crypto, message.key, certificate.node);
     memcpy(certificate.name, message.name.data, message.name.size);

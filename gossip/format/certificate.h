@@ -11,16 +11,36 @@
 #include "gossip/format/wire.h"
 
 enum {
-    /* The longest one: type, key, name, rights, issuer, signature. */
-    CERTIFICATE_MAX = 1 + 34 + 34 + 6 + 34 + 64,
+    /* More would not fit into a welcome, beside an issuer. */
+    NAME_AND_PREFIX_MAX = 46,
+    /* The longest one: type, key, name and prefix, rights, issuer, signature. */
+    CERTIFICATE_MAX = 1 + 34 + 4 + NAME_AND_PREFIX_MAX + 6 + 34 + 64,
 };
+
+/* Which application events a member may write. All zero: any. */
+struct write_limit {
+    bool is_set;
+    char
+        prefix[NAME_AND_PREFIX_MAX]; /* Those with a key under it, or without a key. Empty: none. */
+};
+
+/* Whether it allows an application event with this key; with size 0, one without a key. */
+bool limit_allows(const struct write_limit *limit, const void *key, size_t size);
+
+/* Whether a certificate has room for both. */
+bool limit_fits(const struct write_limit *limit, const char *name);
+
+/* As people write it: "all", "none", or a prefix. Reading returns what is wrong, or NULL. */
+const char *limit_read(const char *text, struct write_limit *ret_limit);
+const char *limit_text(const struct write_limit *limit);
 
 struct certificate {
     uint8_t key[GOSSIP_KEY_SIZE];
     uint8_t node[GOSSIP_ID_SIZE]; /* The node id that belongs to key. */
     char name[GOSSIP_NAME_MAX + 1];
     uint32_t rights;
-    bool has_issuer; /* Else the cluster's key has signed it. */
+    struct write_limit limit; /* With one it has no rights, but may expire. */
+    bool has_issuer;          /* Else the cluster's key has signed it. */
     uint8_t issuer[GOSSIP_KEY_SIZE];
     uint32_t generation;          /* Of the cluster's key that has signed it. */
     uint8_t id[GOSSIP_HASH_SIZE]; /* Id of the record. */
@@ -77,6 +97,11 @@ bool record_verify(const struct gossip_crypto *crypto, const char *domain,
 void certificate_make(const struct gossip_crypto *crypto, const struct signer *signer,
                       const uint8_t key[GOSSIP_KEY_SIZE], const char *name, uint32_t rights,
                       struct certificate *ret_certificate);
+
+/* The same with a limit, which must fit. If that is set, only the expiry of rights counts. */
+void certificate_make_limited(const struct gossip_crypto *crypto, const struct signer *signer,
+                              const uint8_t key[GOSSIP_KEY_SIZE], const char *name, uint32_t rights,
+                              const struct write_limit *limit, struct certificate *ret_certificate);
 
 /* Reads a record. Does not check the signature. */
 bool certificate_read(const struct gossip_crypto *crypto, struct wire_arena *arena,

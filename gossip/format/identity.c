@@ -7,6 +7,7 @@
 #include "gossip/format/event.h"
 #include "gossip/base/typed.h"
 #include "gossip/base/hex.h"
+#include "gossip/membership.h"
 #include "gossip/renewal.h"
 
 int cluster_make(const struct gossip_crypto *crypto, const uint8_t *seed, const uint8_t *gate,
@@ -117,6 +118,15 @@ int identity_make(const struct gossip_crypto *crypto, const struct gossip_cluste
     return GOSSIP_OK;
 }
 
+void identity_limit(const struct gossip_crypto *crypto, const struct gossip_cluster *cluster,
+                    const struct write_limit *limit, struct gossip_identity *identity)
+{
+    struct signer signer = cluster_signer(cluster);
+    struct certificate *own = &identity->certificate;
+
+    certificate_make_limited(crypto, &signer, own->key, own->name, own->rights, limit, own);
+}
+
 void identity_succeed(struct gossip_identity *identity, const struct gossip_identity *older)
 {
     size_t kept = older->previous_count - (older->previous_count == PREVIOUS_KEYS_MAX);
@@ -144,6 +154,22 @@ int gossip_identity_create(const struct gossip_cluster *cluster, const char *nam
     if (error >= 0)
         error = identity_make(gossip_crypto_sodium(), cluster, name, rights, seed, ret_identity);
     gossip_wipe(seed, sizeof(seed));
+    return error;
+}
+
+int gossip_identity_create_limited(const struct gossip_cluster *cluster, const char *name,
+                                   unsigned rights, const char *writes, struct gossip_time *time,
+                                   struct gossip_identity **ret_identity)
+{
+    struct write_limit limit;
+    int error;
+
+    if (writes == NULL || limit_read(writes, &limit) != NULL || !limit_fits(&limit, name) ||
+        (limit.is_set && (rights & RIGHTS_MASK) != 0))
+        return GOSSIP_ERR_INVALID;
+    error = gossip_identity_create(cluster, name, rights, time, ret_identity);
+    if (error >= 0)
+        identity_limit(gossip_crypto_sodium(), cluster, &limit, *ret_identity);
     return error;
 }
 

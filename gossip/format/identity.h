@@ -46,6 +46,10 @@ int identity_make(const struct gossip_crypto *crypto, const struct gossip_cluste
                   const char *name, unsigned rights, const uint8_t *seed,
                   struct gossip_identity **ret_identity);
 
+/* Gives an identity that cluster has made, and that nobody has seen, a limit that fits. */
+void identity_limit(const struct gossip_crypto *crypto, const struct gossip_cluster *cluster,
+                    const struct write_limit *limit, struct gossip_identity *identity);
+
 /* The cluster's signing key, lent from cluster. */
 struct signer cluster_signer(const struct gossip_cluster *cluster);
 

@@ -696,6 +696,8 @@ bool wire_decode_certificate(struct wire_arena *arena, const uint8_t *data, size
     certificate = (struct wire_certificate){
         .name = take_bytes(&message->name),
         .rights = message->rights,
+        .is_limited = message->has_prefix,
+        .prefix = take_bytes(&message->prefix),
         .generation = message->generation,
     };
     if (!take_fixed(&message->key, GOSSIP_KEY_SIZE, &certificate.key) ||
@@ -721,6 +723,8 @@ size_t wire_encode_certificate(const struct wire_certificate *certificate, uint8
     message.issuer = give(certificate->issuer, GOSSIP_KEY_SIZE);
     message.has_generation = certificate->generation != 0;
     message.generation = certificate->generation;
+    message.has_prefix = certificate->is_limited;
+    message.prefix = give_bytes(&certificate->prefix);
     return message_pack(&message.base, buffer, capacity);
 }
 

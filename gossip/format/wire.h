@@ -173,6 +173,8 @@ struct wire_certificate {
     uint32_t rights;
     const uint8_t *issuer; /* GOSSIP_KEY_SIZE, or NULL. */
     uint32_t generation;   /* 0 to GOSSIP_RENEWALS_MAX; 0 with an issuer. */
+    bool is_limited;
+    struct wire_bytes prefix;
 };
 
 struct wire_last_event {

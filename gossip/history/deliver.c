@@ -9,6 +9,7 @@
 
 #include "gossip/history/branch.h"
 #include "gossip/clocks/hlc.h"
+#include "gossip/history/coverage.h"
 #include "gossip/state/museum.h"
 #include "gossip/history/once.h"
 #include "gossip/history/witness.h"
@@ -291,6 +292,14 @@ static int deliver_author(struct gossip_node *node, uint32_t number)
             return error < 0 ? error : delivered;
         case CONTEXT_SATISFIED:
             break;
+        }
+        if (!coverage_by_any(node, author->stored.key, &frame)) {
+            uint32_t peer = peers_find_key(&node->peers, author->stored.key);
+
+            if (peer != NO_PEER)
+                node->peers.items[peer]->has_overstepped = true;
+            error = refuse(node, author);
+            return error < 0 ? error : delivered;
         }
         author->source = event->source;
         error = deliver_event(node, number, &event->chain, event->body, event->body_size, &frame,

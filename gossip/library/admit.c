@@ -59,7 +59,7 @@ static unsigned inherit_expiry(unsigned rights, unsigned own)
 
 void admit_grant(const struct gossip *gossip, const struct gossip_cluster *cluster,
                  const uint8_t key[GOSSIP_KEY_SIZE], const char *name, unsigned rights,
-                 struct grant *ret_grant)
+                 const struct write_limit *limit, struct grant *ret_grant)
 {
     const struct gossip_node *node = gossip->node;
     struct signer signer =
@@ -69,7 +69,8 @@ void admit_grant(const struct gossip *gossip, const struct gossip_cluster *clust
         rights = inherit_expiry(rights, node->identity->certificate.rights);
     *ret_grant = (struct grant){0};
     memcpy(ret_grant->cluster, node->identity->cluster, GOSSIP_KEY_SIZE);
-    certificate_make(node->crypto, &signer, key, name, rights, &ret_grant->certificate);
+    certificate_make_limited(node->crypto, &signer, key, name, rights, limit,
+                             &ret_grant->certificate);
     if (cluster == NULL) {
         grant_as_issuer(node, ret_grant);
         return;
@@ -148,7 +149,8 @@ int gossip_admit(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
     for (size_t i = 0; (stranger = find_stranger(gossip->node, i)) != NULL; i++) {
         if (memcmp(stranger->key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
-        admit_grant(gossip, cluster, key, stranger->name, stranger->expiry, &grant);
+        admit_grant(gossip, cluster, key, stranger->name, stranger->expiry, &stranger->limit,
+                    &grant);
         error = admit_take(gossip, cluster, &grant);
         gossip_wipe(&grant, sizeof(grant));
         return error;

@@ -19,11 +19,11 @@ struct grant {
  * cluster is NULL. PERMISSION, RENEWED, FOREIGN, EVICTED, LEFT, FULL, NOMEM. */
 int admit_check(const struct gossip *gossip, const struct gossip_cluster *cluster, unsigned rights);
 
-/* Signs, and changes nothing. admit_check() must have agreed, and the name must be valid. The same
- * arguments give the same certificate. */
+/* Signs, and changes nothing. admit_check() must have agreed, and the name must be valid and fit
+ * the limit. The same arguments give the same certificate. */
 void admit_grant(const struct gossip *gossip, const struct gossip_cluster *cluster,
                  const uint8_t key[GOSSIP_KEY_SIZE], const char *name, unsigned rights,
-                 struct grant *ret_grant);
+                 const struct write_limit *limit, struct grant *ret_grant);
 
 /* Whether the node has this certificate already, and its key is not out. */
 bool admit_has(const struct gossip *gossip, const struct grant *grant);

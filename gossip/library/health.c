@@ -88,6 +88,11 @@ static void judge_member(struct gossip_node *node, const struct peer *peer,
         health->for_ms = unheard_ms(node, peer);
         return;
     }
+    if (node->standing.knows_limited && peer->holdings.version != 0 &&
+        peer->holdings.version < LIMITS_VERSION) {
+        health->progress = GOSSIP_PROGRESS_TOO_OLD;
+        return;
+    }
     health->progress = lacks_judge_theirs(node, peer);
     show_lack(node, lack, node->peers.count, health);
     if (health->progress < GOSSIP_PROGRESS_BEHIND)

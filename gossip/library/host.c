@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "gossip/history/coverage.h"
 #include "gossip/history/departure.h"
 #include "gossip/library/expiry.h"
 #include "gossip/library/reading.h"
@@ -109,10 +110,22 @@ uint32_t host_rights_of(const struct gossip *gossip, const uint8_t key[GOSSIP_KE
 
 bool host_is_removed(const struct gossip *gossip)
 {
-    const uint8_t *key = gossip->node->identity->key;
+    return evict_is_only_removed(gossip, gossip->node->identity->key);
+}
 
-    return gossip_standing(gossip, key) == GOSSIP_STANDING_EVICTED &&
-           !cuts_key_is_evicted(gossip->node, key);
+bool host_knows_limited(const struct gossip *gossip)
+{
+    return gossip->node->standing.knows_limited;
+}
+
+bool host_is_unlimited(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    const struct gossip_node *node = gossip->node;
+    uint32_t peer = peers_find_key(&node->peers, key);
+
+    return peer != NO_PEER
+               ? !coverage_is_limited(node->peers.items[peer])
+               : members_is_self(node, key) && !node->identity->certificate.limit.is_set;
 }
 
 struct gossip_dot host_departure(const struct gossip *gossip)

@@ -156,6 +156,13 @@ uint32_t host_next_late_epoch(const struct gossip *gossip, const uint8_t key[GOS
 /* Changes when the names of authors can, though no author or record was added. */
 uint64_t host_names_revision(const struct gossip *gossip);
 
+/* The first version that reads the certificate of a limited member. */
+#define LIMITS_VERSION GOSSIP_VERSION_NUMBER(0, 4, 0)
+
+/* Whether the cluster has or had such a member; and whether key is known as one without a limit. */
+bool host_knows_limited(const struct gossip *gossip);
+bool host_is_unlimited(const struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE]);
+
 /* The event by which this node has left the cluster; seq 0: it has not. */
 struct gossip_dot host_departure(const struct gossip *gossip);
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "gossip/base/options.h"
+#include "gossip/history/coverage.h"
 #include "gossip/history/departure.h"
 #include "gossip/library/service.h"
 #include "gossip/members/absence.h"
@@ -53,6 +54,7 @@ int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_m
         certificate = &peer->certificate;
         member.state = state_of(peer->end, peer->has_left);
         member.rights = rights_of(peer->rights, peer->may_evict);
+        member.has_overstepped = peer->has_overstepped;
         member.hold = holdings_hold(node, peer);
         member.is_absent = holdings_takes_part(peer) && !holdings_is_present(node, peer);
         member.has = peer->holdings.is_known ? &peer->holdings.clock : NULL;
@@ -66,6 +68,8 @@ int gossip_member_get(const struct gossip *gossip, size_t index, struct gossip_m
     }
     member.expiry_ms = rights_expiry_ms(certificate->rights);
     member.issuer = certificate->has_issuer ? certificate->issuer : NULL;
+    if (member.is_self ? certificate->limit.is_set : coverage_is_limited(node->peers.items[index]))
+        member.writes = limit_text(&certificate->limit);
     member.name = certificate->name;
     memcpy(member.key, certificate->key, GOSSIP_KEY_SIZE);
     options_write(ret_member, &member, sizeof(member));

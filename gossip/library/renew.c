@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "gossip/history/coverage.h"
 #include "gossip/library/service.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
@@ -36,11 +37,15 @@ static int certify(struct gossip *gossip, const struct gossip_cluster *cluster,
                    const struct certificate *known)
 {
     struct signer signer = cluster_signer(cluster);
+    const struct peers *peers = &gossip->node->peers;
+    uint32_t peer = peers_find_key(peers, known->key);
+    bool is_free = peer != NO_PEER && !coverage_is_limited(peers->items[peer]);
     struct certificate certificate;
     int error;
 
-    certificate_make(gossip->node->crypto, &signer, known->key, known->name,
-                     rights_of(gossip->node, known), &certificate);
+    certificate_make_limited(gossip->node->crypto, &signer, known->key, known->name,
+                             rights_of(gossip->node, known),
+                             is_free ? &(struct write_limit){0} : &known->limit, &certificate);
     error = service_take_record(gossip, certificate.bytes, certificate.size);
     return error == GOSSIP_ERR_EXISTS ? GOSSIP_OK : error;
 }
@@ -195,9 +200,11 @@ static int make_successor(struct gossip *gossip, const struct gossip_cluster *cl
         error = identity_make(node->crypto, cluster, own->name, rights_of(node, own), seed,
                               ret_identity);
     gossip_wipe(seed, sizeof(seed));
-    if (error >= 0)
-        identity_succeed(*ret_identity, node->identity);
-    return error;
+    if (error < 0)
+        return error;
+    identity_limit(node->crypto, cluster, &own->limit, *ret_identity);
+    identity_succeed(*ret_identity, node->identity);
+    return GOSSIP_OK;
 }
 
 int gossip_renew_identity(struct gossip *gossip, const struct gossip_cluster *cluster,

@@ -5,6 +5,7 @@
 #include "gossip/base/bytes.h"
 #include "gossip/base/least.h"
 #include "gossip/floors/floor_store.h"
+#include "gossip/history/coverage.h"
 #include "gossip/library/reading.h"
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
@@ -330,7 +331,7 @@ static bool may_be_coming(const struct gossip_node *node, struct gossip_dot dot)
 }
 
 /* The writer has had its turn, whether or not this node has noticed its end. */
-static uint64_t find_turn(struct gossip *gossip, struct gossip_dot dot)
+static uint64_t find_turn(struct gossip *gossip, struct gossip_dot dot, const char *key)
 {
     const struct gossip_node *node = gossip->node;
     uint32_t writer = peers_find_key(&node->peers, node->authors.items[dot.author]->stored.key);
@@ -340,6 +341,7 @@ static uint64_t find_turn(struct gossip *gossip, struct gossip_dot dot)
         const struct peer *peer = node->peers.items[i];
 
         if (i != writer && peer->state == GOSSIP_PEER_ALIVE &&
+            limit_allows(&peer->certificate.limit, key, strlen(key)) &&
             memcmp(peer->certificate.key, node->identity->key, GOSSIP_KEY_SIZE) < 0)
             turn += node_periods(node, TURN_PERIODS);
     }
@@ -363,6 +365,8 @@ static int look_at(struct gossip *gossip, struct entry entry)
         if (gossip->ttl.saved_scanned == gossip->ttl.scanned)
             entry.step = most(entry.step, entry.ttl_ms / IDLE_SAVES);
         entry.look = least(entry.due, now + entry.step);
+    } else if (!coverage_may_write(node, entry.key)) {
+        return GOSSIP_OK;
     } else if (count > GOSSIP_BESIDE_MAX + 1) {
         entry.look = now + STEP_FIRST_MS; /* A delete cannot spare so many others. */
     } else if (entry.step == 0 || is_own(node, entry.dot)) {
@@ -373,7 +377,7 @@ static int look_at(struct gossip *gossip, struct entry entry)
         entry.look = now + TURN_PERIODS * period_ms + (now - entry.due);
     } else {
         entry.step = 0;
-        entry.look = find_turn(gossip, entry.dot);
+        entry.look = find_turn(gossip, entry.dot, entry.key);
     }
     return add(&gossip->ttl, &entry);
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "gossip/history/coverage.h"
 #include "gossip/members/renewals.h"
 #include "gossip/members/revocations.h"
 #include "gossip/members/standing.h"
@@ -54,6 +55,7 @@ int members_add(struct gossip_node *node, const struct certificate *certificate)
     }
     if (members_is_self(node, certificate->key)) {
         renewals_note_own(node, certificate);
+        coverage_note(node, NULL, certificate);
         return standing_note_right(node, NULL, certificate);
     }
     if (number == NO_PEER) {
@@ -66,6 +68,7 @@ int members_add(struct gossip_node *node, const struct certificate *certificate)
     peer = node->peers.items[number];
     if (counts_before(certificate, &peer->certificate))
         peer->certificate = *certificate;
+    coverage_note(node, peer, certificate);
     error = standing_note_right(node, peer, certificate);
     return error < 0 ? error : standing_review(node, number);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "gossip/base/array.h"
+#include "gossip/history/coverage.h"
 #include "gossip/history/issued.h"
 #include "gossip/members/members.h"
 #include "gossip/publish/branch_fetch.h"
@@ -121,6 +122,8 @@ int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t s
     if (error < 0 || (frame->kind != GOSSIP_EVENT_APPLICATION && !original.has_lost_key) ||
         (!payload_find(frame, &payload, &original.size) && !is_keyed))
         return error;
+    if (!coverage_by(&node->identity->certificate, frame))
+        return GOSSIP_OK;
     original.bytes = original.size + (is_keyed ? keyed_original_size(lineage) : 0);
     if (supersedes_find(frame, &first))
         hash = first; /* This event was a copy itself: keep the hash of the original. */

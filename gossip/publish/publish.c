@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "gossip/base/least.h"
+#include "gossip/history/coverage.h"
 #include "gossip/publish/epoch.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/state/museum.h"
@@ -198,9 +199,13 @@ int publish_fields(struct gossip_node *node, const struct publication_fields *fi
 {
     struct growth growth;
     size_t done = 0;
-    int error = epoch_is_due(node) ? epoch_open(node) : GOSSIP_OK;
-    uint64_t delivery = node->delivery;
+    uint64_t delivery;
+    int error;
 
+    if (!fields->leaves && !fields->has_lost_key && !coverage_may_write(node, fields->key))
+        return GOSSIP_ERR_PERMISSION;
+    error = epoch_is_due(node) ? epoch_open(node) : GOSSIP_OK;
+    delivery = node->delivery;
     if (MUSEUM(REUSE_COUNTER) && error >= 0 && node->stats.published == 0)
         error = museum_take_back(node);
     if (error >= 0)
@@ -318,7 +323,8 @@ static int write_request(struct gossip_node *node, const struct gossip_input *in
 static bool is_refusal(int error)
 {
     return error == GOSSIP_ERR_LIMIT || error == GOSSIP_ERR_NOT_FOUND ||
-           error == GOSSIP_ERR_INVALID || error == GOSSIP_ERR_INDEXING || error == GOSSIP_ERR_STALE;
+           error == GOSSIP_ERR_INVALID || error == GOSSIP_ERR_INDEXING ||
+           error == GOSSIP_ERR_STALE || error == GOSSIP_ERR_PERMISSION;
 }
 
 static int result_after_leaving(struct gossip_node *node, const struct gossip_input *input)

@@ -33,7 +33,7 @@ int publish_write(struct gossip_node *node, enum gossip_event_kind kind,
 int publish_opening(struct gossip_node *node, uint32_t before);
 
 /* Writes an application event, and before it what has to come first: a new epoch, context events.
- * LIMIT (the counter is at its end), NOMEM. */
+ * LIMIT (the counter is at its end), PERMISSION (this node is limited), NOMEM. */
 int publish_fields(struct gossip_node *node, const struct publication_fields *fields);
 int publish_seal(struct gossip_node *node); /* Seals our last event in this batch. */
 

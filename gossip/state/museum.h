@@ -38,6 +38,8 @@ enum museum_exhibit {
     MUSEUM_READY_EARLY,    /* A node is ready before it has its values. */
     MUSEUM_DEAF_JUDGE,     /* A node that hears nobody removes the members that expire. */
     MUSEUM_ASK_AGAIN,      /* A node asks again at once for events that it has refused. */
+    MUSEUM_TRUST_WRITER,   /* Only the writer checks its limit. */
+    MUSEUM_ANY_FLOOR,      /* A node takes the floor of a limited member. */
     MUSEUM_REVIVE,       /* After a fork, a put that was replaced is written again with its key. */
     MUSEUM_REMOVE_CUTS,  /* A member that is gone is evicted. */
     MUSEUM_LOCK_OUT,     /* A stranger with an old key of the cluster is refused without a word. */
@@ -46,6 +48,8 @@ enum museum_exhibit {
                           */
     MUSEUM_NEED_TWO,     /* A floor that only one member has is ignored. */
     MUSEUM_DROP_UNSAVED, /* A floor removes events that the node was to keep, without an export. */
+    MUSEUM_EXPIRE_ANY,   /* A limited node deletes expired values beyond its limit. */
+    MUSEUM_ANY_HOLDER,   /* A limited node prunes what only limited members have. */
     MUSEUM_EXHIBITS,
 };
 

@@ -284,9 +284,11 @@ struct peer {
     uint64_t audit_ms;    /* Do not compare values with it before then. */
     uint64_t renewals_ms; /* Do not ask it for renewals before then. */
     bool has_left;
-    uint64_t left_ms; /* When we learnt that; 0: before this start. */
-    bool may_evict;   /* Some certificate gives it the whole right. */
-    uint8_t rights;   /* The bits of all its certificates. */
+    uint64_t left_ms;     /* When we learnt that; 0: before this start. */
+    bool may_evict;       /* Some certificate gives it the whole right. */
+    uint8_t rights;       /* The bits of all its certificates. */
+    bool has_unlimited;   /* One of them has no limit. */
+    bool has_overstepped; /* We have refused an event that none of them covers. */
 };
 
 /* An address that we say hello to. */
@@ -344,7 +346,7 @@ struct peers {
     uint64_t verdict_ms;    /* No peer's verdict_ms is earlier. */
     size_t next_woken;      /* The target that an own event wakes first. */
     struct hearing hearing;
-    bool has_leaning;       /* Some peer hears of events only from us, or did. */
+    bool has_leaning; /* Some peer hears of events only from us, or did. */
 };
 
 /* Call these when something may now be due earlier for a peer, for all peers or for a target. The

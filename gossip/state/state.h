@@ -92,6 +92,7 @@ struct own_standing {
     const struct signed_record *end; /* The eviction that excludes us, or NULL. */
     bool may_evict;                  /* As in struct peer. */
     uint8_t rights;                  /* The bits of all its certificates. */
+    bool knows_limited;              /* Some certificate in records has a limit. */
     bool has_evictions;              /* Whether records holds any. */
     bool has_untold;                 /* An evicted peer must still be told of it. */
 };

@@ -4,7 +4,7 @@
 #ifndef GOSSIP_STRANGERS_H
 #define GOSSIP_STRANGERS_H
 
-#include "gossip/gossip.h"
+#include "gossip/format/certificate.h"
 
 enum { STRANGERS_MAX = 16 };
 
@@ -14,6 +14,7 @@ struct stranger {
     struct gossip_address address;
     uint64_t heard_ms;
     uint32_t expiry; /* The upper bits of its rights. */
+    struct write_limit limit;
 };
 
 struct strangers {

@@ -8,6 +8,7 @@
 #include "gossip/floors/proving.h"
 #include "gossip/floors/prune.h"
 #include "gossip/floors/revived.h"
+#include "gossip/history/coverage.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/cuts.h"
 #include "gossip/state/outbox.h"
@@ -71,7 +72,7 @@ static bool corrects(const struct gossip_node *node, const struct peer *peer)
 
 bool audit_concerns(const struct gossip_node *node, const struct peer *peer)
 {
-    return corrects(node, peer) || audit_is_needed(node);
+    return !coverage_is_limited(peer) && (corrects(node, peer) || audit_is_needed(node));
 }
 
 static bool has_our_floor(const struct gossip_node *node, const struct peer *peer)

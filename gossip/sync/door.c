@@ -157,6 +157,7 @@ static enum gossip_verdict refuse(struct gossip_node *node, const struct certifi
         place = &refused->items[refused->count++];
     *place = (struct stranger){.address = *address,
                                .heard_ms = node->now_ms,
+                               .limit = certificate->limit,
                                .expiry = certificate->rights & ~(uint32_t)RIGHTS_MASK};
     memcpy(place->key, certificate->key, GOSSIP_KEY_SIZE);
     memcpy(place->name, certificate->name, sizeof(place->name));

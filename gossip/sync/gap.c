@@ -8,6 +8,7 @@
 #include "gossip/floors/proving.h"
 #include "gossip/floors/take.h"
 #include "gossip/format/roster.h"
+#include "gossip/history/coverage.h"
 #include "gossip/history/departure.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/cuts.h"
@@ -312,12 +313,18 @@ static int begin(struct gossip_node *node)
 
     gap->due_ms = UINT64_MAX;
     for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.items[i];
+        struct peer *peer = node->peers.items[i];
         enum gossip_gap state = lack_state(node, peer);
 
         if (state == GOSSIP_GAP_NONE || state == GOSSIP_GAP_UNABLE)
             continue;
         gap->due_ms = node->now_ms + node->options.period_ms;
+        /* No check of prefixes would notice a value that it leaves out. */
+        if (coverage_is_limited(peer) && !peer->holdings.gap.is_trusted && !MUSEUM(ANY_FLOOR)) {
+            if (peer->holdings.gap.since_ms + node_periods(node, PROOF_PERIODS) <= node->now_ms)
+                peer->holdings.gap.state = GOSSIP_GAP_IGNORED;
+            continue;
+        }
         receipts_need(node); /* They tell who is an observer. */
         if (peer->holdings.gap.due_ms <= node->now_ms &&
             peer->holdings.gap.since_ms + grace_ms <= node->now_ms &&

@@ -3,13 +3,14 @@
 #include <string.h>
 
 #include "gossip/base/least.h"
+#include "gossip/history/coverage.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/lacks.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/goals.h"
 
 /* The word stands in the nonce of an exchange. */
-enum { EARLY_MS = 3000, WORD_OFFSET = 4, WORD_SIZE = 4 };
+enum { EARLY_MS = 3000, LIMITED_MS = 60000, WORD_OFFSET = 4, WORD_SIZE = 4 };
 
 static const char name[] = "stage";
 static const char *const words[] = {
@@ -65,6 +66,10 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
         return;
     tally->in_step += peer->in_step;
     tally->has_elder |= peer->stage > FILL_NEW;
+    /* A limited member must not keep the values of others from being served. */
+    if (coverage_is_limited(peer) && node->now_ms - node->lasting.start.ms >= LIMITED_MS &&
+        (peer->stage == FILL_UNKNOWN || !(peer->in_step || goals_has_start(node, peer))))
+        return;
     if ((peer->goal.answered == 0 && !peer->in_step) ||
         (peer->stage == FILL_UNKNOWN && node->goals.readiness.stage != FILL_DONE)) {
         tally->awaited++;

@@ -5,12 +5,12 @@ import operator
 import weakref
 from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView, Mapping, ValuesView
 from datetime import timedelta
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar
 from urllib.parse import urlencode
 
 from ._data import Batch, Value
 from ._driver import Port, Write
-from ._errors import Closed, Invalid, TimedOut, advise, again
+from ._errors import Closed, Invalid, Old, TimedOut, advise, again
 from ._handover import Copy, Feed
 from ._library import encode
 
@@ -65,10 +65,18 @@ def gets_of(keys: Iterable[str]) -> Iterator[list[bytes]]:
     return _in_parts((encode(key, "key") for key in keys), len)
 
 
-def invitation_of(uses: int, valid_for: Seconds, rights: str | None, address: str | None) -> str:
+def invitation_of(uses: int, valid_for: Seconds, rights: str | None, address: str | None,
+                  writes: str | None) -> str:
     given = {"uses": uses, "for_ms": _ms_of(valid_for, "valid_for") or None, "rights": rights,
-             "address": address}
+             "address": address, "writes": writes}
     return "POST /v1/invitations?" + urlencode({name: one for name, one in given.items() if one is not None})
+
+
+def line_of(answer: Any, writes: str | None) -> str:
+    line = str(answer["invitation"])
+    if writes not in (None, "all") and not line.startswith("gossip2_"):
+        raise Old("the node is too old to limit a member; upgrade it")
+    return line
 
 
 def _ms_of(seconds: Seconds, what: str) -> int:

@@ -21,7 +21,7 @@ from ._data import Batch, Value
 from ._driver import Port, Request, Write
 from ._errors import Invalid, TimedOut, again
 from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, bytes_of, gets_of,
-                     invitation_of, late, puts_of, read_events, seconds_of, when_dropped, write_of)
+                     invitation_of, late, line_of, puts_of, read_events, seconds_of, when_dropped, write_of)
 from ._handover import Feed
 from ._library import encode
 from ._options import Options, Path
@@ -274,10 +274,11 @@ class Node(BaseNode):
         return dict(await self.ask("GET /v1/status", timeout=timeout))
 
     async def invite(self, *, uses: int = 1, valid_for: Seconds = None, rights: str | None = None,
-                     address: str | None = None, timeout: Seconds = None) -> str:
-        """An invitation for Node(), as `gossip invite` makes it. It is valid for an hour."""
-        request = invitation_of(uses, valid_for, rights, address)
-        return str((await self.ask(request, timeout=timeout))["invitation"])
+                     address: str | None = None, writes: str | None = None, timeout: Seconds = None) -> str:
+        """An invitation for Node(), as `gossip invite` makes it. It is valid for an hour. writes limits
+        its members to a prefix of keys, or is "none" or "all"."""
+        request = invitation_of(uses, valid_for, rights, address, writes)
+        return line_of(await self.ask(request, timeout=timeout), writes)
 
     async def wait_caught_up(self, timeout: Seconds = None) -> bool:
         """Waits until this node and its views have what the members that answer have now, as

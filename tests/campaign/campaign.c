@@ -747,6 +747,8 @@ void campaign_run(const struct plan *plan, world_narrator *narrator, void *conte
     campaign.programs = programs_create(world);
     campaign.nodes = room_new(world->options.nodes_max * sizeof(*campaign.nodes));
     campaign.layout = layout_make(plan->layout, world->options.nodes_max);
+    for (unsigned i = 0; i < options.nodes; i++)
+        limits_draw(&campaign, i);
     world_set_tap(world, traffic_pass, &campaign);
     if (plan->is_joint) {
         world_set_observer(world, observe, &campaign);

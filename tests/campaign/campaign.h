@@ -14,6 +14,8 @@ enum operator_step {
     STEP_DISMISS,
     STEP_REMOVE_LEFT,
     STEP_JOIN_AGAIN,
+    STEP_EVICT_LIAR,
+    STEP_TAKE_FLOOR,
     STEP_CHOOSE_SIDE,
     OPERATOR_STEPS,
 };

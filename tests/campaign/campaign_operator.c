@@ -46,6 +46,7 @@ unsigned operator_add(struct campaign *campaign, unsigned parent)
     if (node == UINT_MAX)
         return node;
     campaign->layout.parents[node] = parent;
+    limits_draw(campaign, node);
     world_start(campaign->world, operator_set_up(campaign, node));
     return node;
 }
@@ -58,6 +59,7 @@ unsigned operator_invite(struct campaign *campaign, unsigned parent, unsigned ri
     if (node == UINT_MAX)
         return node;
     campaign->layout.parents[node] = parent;
+    limits_draw(campaign, node);
     if (world_invite(world, node, parent, rights) < 0) {
         world_retire(world, node);
         return UINT_MAX;
@@ -226,6 +228,8 @@ static const struct {
     [STEP_DISMISS] = {"dismiss an alarm", dismiss},
     [STEP_REMOVE_LEFT] = {"remove who has left", remove_left},
     [STEP_JOIN_AGAIN] = {"join again", join_again},
+    [STEP_EVICT_LIAR] = {"evict a limited liar", limits_evict_liar},
+    [STEP_TAKE_FLOOR] = {"take a limited floor", limits_take_floor},
     [STEP_CHOOSE_SIDE] = {"choose a side", NULL},
 };
 

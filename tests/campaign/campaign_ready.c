@@ -9,7 +9,7 @@
 #include "gossip/base/least.h"
 
 /* By then a node has given up waiting for peers, also for those that had answered. */
-enum { ALONE_MS = 90 * SECOND_MS };
+enum { ALONE_MS = 90 * SECOND_MS, LIMITED_MS = 59 * SECOND_MS };
 
 void ready_clear(struct campaign *campaign, unsigned number)
 {
@@ -42,6 +42,11 @@ static uint32_t find_lacking(const struct campaign *campaign, unsigned number, u
     const struct checker *checker = campaign->world->checker;
     const struct node_record *peer = &checker->nodes[other];
 
+    /* A node takes no floor of a limited member, and waits for it only so long. */
+    if (peer->identity->certificate.limit.is_set &&
+        (!counts_cover(&checker->nodes[number].have, &peer->floors) ||
+         campaign->nodes[number].started_ms + LIMITED_MS <= campaign->world->now_ms))
+        return HISTORY_NONE;
     if (peer->was_set_back && peer->set_back_ms >= campaign->nodes[number].started_ms)
         return HISTORY_NONE;
     for (uint32_t i = 0; i < checker->history.author_count; i++) {

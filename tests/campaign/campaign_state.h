@@ -69,6 +69,11 @@ bool operator_take_step(struct campaign *campaign);
 /* The step for the gap `forked`: keeps the side of the first member. */
 void operator_choose_side(struct campaign *campaign);
 
+/* campaign_limits.c. Call the first before a node has run; the others are steps of the operator. */
+void limits_draw(struct campaign *campaign, unsigned node);
+bool limits_evict_liar(struct campaign *campaign, unsigned node);
+bool limits_take_floor(struct campaign *campaign, unsigned node);
+
 /* campaign_return.c, I14: the nodes agree and are quiet. */
 void return_require(struct campaign *campaign);
 

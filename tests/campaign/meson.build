@@ -2,6 +2,7 @@
 campaign_sources = files(
   'campaign.c',
   'campaign_health.c',
+  'campaign_limits.c',
   'campaign_living.c',
   'campaign_operator.c',
   'campaign_programs.c',

@@ -102,6 +102,7 @@ struct plan {
     uint64_t prune_every_ms;
     enum layout_kind layout;
     bool is_joint; /* Nodes run as `gossip node` with plan_settings(), and join their parents. */
+    bool has_limits;
     unsigned ttl_percent;      /* How many puts expire, */
     unsigned received_percent; /* and how many publications wait for members. */
     bool late_joiner; /* At the end a node joins over bad links, and must come to the same state. */
@@ -131,6 +132,9 @@ void plan_clear(struct plan *plan);
 /* Draws a plan in which all features meet. The last of each so many seeds has up to 100 nodes. */
 enum { PLAN_LARGE_EVERY = 250 };
 void plan_draw_joint(struct plan *plan, uint64_t seed);
+
+/* Limits most nodes of a joint plan that are no parents, and adds a limited rogue. */
+void plan_limited(struct plan *plan, uint64_t seed);
 
 /* Adds the lines that all nodes of a joint plan have in their configuration files. */
 void plan_settings(const struct plan *plan, struct text *ret_lines);

@@ -94,6 +94,11 @@ void world_go_wrong(struct world *world, const struct world_wrongs *wrongs)
                   wrongs->every_ms);
 }
 
+void rogue_limit(struct world *world, const struct write_limit *limit)
+{
+    identity_limit(world->crypto, world->cluster, limit, world->rogue->identity);
+}
+
 static uint64_t rogue_due(const struct rogue *rogue)
 {
     return rogue->wake_ms;
@@ -453,6 +458,10 @@ static void rogue_run(struct rogue *rogue)
     if (node == rogue->world->count)
         return;
     if (!is_met(rogue, node)) {
+        /* It follows new keys of the cluster and of the node. */
+        memcpy(rogue->identity->gate, world_newest_key(rogue->world)->gate,
+               sizeof(rogue->identity->gate));
+        rogue->ties[node].has_key = false;
         rogue_write_hello(rogue, node, hello);
         rogue_send(rogue, node, hello, sizeof(hello));
         return;

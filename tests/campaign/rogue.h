@@ -45,6 +45,9 @@ struct world_wrongs {
 /* Sets what the rogue of world does from now on. */
 void world_go_wrong(struct world *world, const struct world_wrongs *wrongs);
 
+/* Limits the rogue, before it has spoken. It then writes on both sides of its limit. */
+void rogue_limit(struct world *world, const struct write_limit *limit);
+
 struct rogue_stats {
     uint64_t wrongs[WRONGS]; /* How often it did each. */
     uint64_t pages;          /* Pages of floors that it has given. */

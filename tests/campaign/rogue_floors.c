@@ -105,13 +105,17 @@ void rogue_give_page(struct rogue *rogue, unsigned node, struct reader ask)
     uint8_t hash[PAGE_HASH_SIZE];
     struct writer whole = {0};
     struct writer page = {0};
-    struct query query;
+    struct query query = {0};
 
     read_bytes(&ask, 2 + 8); /* It sends all chunks, whichever are wanted. */
     if (!ask.failed && query_read(ask.data + ask.offset, ask.size - ask.offset, &query) &&
         (query.kind == QUERY_AUTHORS || query.kind == QUERY_KEPT) &&
         borrow_page(rogue->world, node, &query, &whole))
         spoil(rogue, &whole, &page);
+    if (rogue->identity->certificate.limit.is_set && query.kind >= QUERY_AUTHORS &&
+        query.kind <= QUERY_BARE)
+        checker_report(rogue->world->checker, INVARIANT_LIMITS,
+                       "n%u asks a limited member for its floor or its values", node + 1);
     rogue_fill(rogue, hash, sizeof(hash));
     for (size_t at = 0; at < page.size; at += PAGE_CHUNK) {
         uint8_t bytes[GOSSIP_PLAIN_MAX - 1];

@@ -23,6 +23,9 @@ static void write_key(struct rogue *rogue, struct writer *writer)
     char key[GOSSIP_VALUE_KEY_MAX + 1];
     size_t size = strlen(world_key((unsigned)below(rogue, rogue->world->options.keys), key));
 
+    /* The first write beyond its limit ends an epoch, so most stay within. */
+    if (*rogue->identity->certificate.limit.prefix && below(rogue, 4) > 0)
+        size = strlen(strcpy(key, rogue->identity->certificate.limit.prefix));
     switch (below(rogue, 16)) {
     case 0:
         size = 0;
@@ -38,6 +41,8 @@ static void write_key(struct rogue *rogue, struct writer *writer)
         memset(key, 'k', size);
         break;
     case 4:
+        if (rogue->identity->certificate.limit.is_set)
+            break;            /* The programs of joint campaigns know only world_key(). */
         key[size++] = '\x01'; /* The very next key. */
         break;
     case 5:

@@ -41,6 +41,7 @@ static const char usage[] =
     "  --layouts        the same as --retention, in a star, a line or two sites, over narrow "
     "links\n"
     "  --joint          all features together: ttl, views, readers, guests, new keys, NATs, names\n"
+    "  --limited        with --joint: limited members, and one of them lies\n"
     "  --budget N       fail after N steps or N datagrams; a low one makes --shrink of a flood "
     "fast\n"
     "These repeat what --shrink has printed:\n"
@@ -67,6 +68,7 @@ struct arguments {
     bool small_disks;
     bool layouts;
     bool joint;
+    bool limited;
     const char *keep;
     const char *crypto;
     uint64_t nodes;
@@ -291,6 +293,8 @@ static int make_plan(const struct arguments *arguments, uint64_t seed, struct pl
         plan_draw_joint(plan, seed);
     else
         plan_draw(plan, seed, &faults);
+    if (arguments->limited)
+        plan_limited(plan, seed);
     if (arguments->small_disks)
         plan_small_disks(plan, seed);
     if (arguments->layouts)
@@ -369,6 +373,7 @@ static bool set_flag(struct arguments *arguments, const char *argument)
         {"--small-disks", &arguments->small_disks},
         {"--layouts", &arguments->layouts},
         {"--joint", &arguments->joint},
+        {"--limited", &arguments->limited},
     };
 
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
@@ -442,6 +447,8 @@ static int parse(int argc, char **argv, struct arguments *arguments)
     if (arguments->joint && (arguments->small_disks || arguments->layouts ||
                              arguments->restorable || arguments->no_values))
         return refuse("--joint draws its own features", "give no other kind");
+    if (arguments->limited && !arguments->joint)
+        return refuse("--limited changes a joint plan", "add --joint");
     return seeds > 0 ? EXIT_OK : refuse("there is no seed", "give one, or a range");
 }
 
@@ -494,7 +501,9 @@ int main(int argc, char **argv)
     snprintf(program, sizeof(program), "%s%s%s%s%s%s%s", argv[0], budget,
              arguments.retention ? " --retention" : "", arguments.restorable ? " --restorable" : "",
              arguments.small_disks ? " --small-disks" : "", arguments.layouts ? " --layouts" : "",
-             arguments.joint ? " --joint" : "");
+             arguments.limited ? " --joint --limited"
+             : arguments.joint ? " --joint"
+                               : "");
     for (uint64_t seed = arguments.from; code != EXIT_USAGE && seed <= arguments.to; seed++) {
         int result = run_seed(&arguments, program, seed, &sum, &agreement);
 

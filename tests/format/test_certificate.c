@@ -148,7 +148,7 @@ static void test_golden(void **state)
     vectors_close(vectors);
 }
 
-/* What is made is read, at all lengths, and nothing else is longer. */
+/* What is made is read, at all lengths, and only a prefix makes it longer. */
 static void test_round_trip(void **state)
 {
     static const char *const names[] = {"a", "a-longer.name", LONGEST_NAME};
@@ -176,7 +176,7 @@ static void test_round_trip(void **state)
             longest = made.size > longest ? made.size : longest;
         }
     }
-    assert_int_equal(longest, CERTIFICATE_MAX);
+    assert_int_equal(longest + 2 + NAME_AND_PREFIX_MAX - GOSSIP_NAME_MAX, CERTIFICATE_MAX);
 }
 
 static void test_damaged(void **state)

@@ -350,8 +350,10 @@ static void test_longest_greeting(void **state)
 
     certificate_make(crypto, &(struct signer){world->cluster->key, NULL, world->cluster->secret},
                      issuer->key, LONGEST_NAME, UINT32_MAX, &issuers);
-    certificate_make(crypto, &(struct signer){world->cluster->key, issuer->key, issuer->secret},
-                     world->alice->key, LONGEST_NAME, UINT32_MAX, &longest);
+    certificate_make_limited(crypto,
+                             &(struct signer){world->cluster->key, issuer->key, issuer->secret},
+                             world->alice->key, LONGEST_NAME, UINT32_MAX,
+                             &(struct write_limit){true, "123456789/123/"}, &longest);
     assert_int_equal(longest.size, CERTIFICATE_MAX);
     for (enum datagram_kind kind = DATAGRAM_HELLO; kind <= DATAGRAM_WELCOME; kind++) {
         struct wire_hello message = message_of(world->alice, kind);

@@ -83,10 +83,14 @@ SHOWN = {
     "KEEP_BRANCH": ("pruned-fork", 'expect values * "order" "paid"', r"n2 has none", None),
     "NEED_TWO": ("only-pruner", 'expect values s1 s2 laptop "note" "written away" within 2m', r"s1 has none", None),
     "DROP_UNSAVED": ("archive-behind", INVARIANTS, r"that it was to keep, without an export", "I11 retention"),
+    "EXPIRE_ANY": ("foreign-ttl", INVARIANTS, r"beyond its author's limit", "I18 limits"),
+    "ANY_HOLDER": ("shops-alone", INVARIANTS, r"that no unlimited member has", "I18 limits"),
 }
 
 # And of each that no script can provoke, why; the page says the same.
 NOT_SHOWN = {
+    "TRUST_WRITER": "no statement makes a member lie",
+    "ANY_FLOOR": "no statement makes a member lie",
     "IGNORE_SIDE": "`restore` sets the side file back together with the database, and nothing in the "
                    "language sets back one without the other",
     "ALL_IS_WELL": "no statement asks for a node's health",

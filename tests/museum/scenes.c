@@ -376,3 +376,19 @@ void scene_later_records(uint64_t seed, world_narrator *narrator,
     }
     end(&scene, ret_result);
 }
+
+void scene_lying_shop(uint64_t seed, world_narrator *narrator, struct campaign_result *ret_result)
+{
+    struct scene scene = {.world = world_create(&(struct world_options){
+                              .seed = seed, .nodes = 2, .keys = 6, .rogue = &rogue_ops})};
+
+    world_set_narrator(scene.world, narrator, NULL);
+    rogue_limit(scene.world, &(struct write_limit){true, "k1"});
+    world_go_wrong(scene.world,
+                   &(struct world_wrongs){.kinds = 1U << WRONG_EVENTS | 1U << WRONG_FLOORS,
+                                          .every_ms = 500,
+                                          .events_max = 128});
+    world_run(scene.world, 3 * MEET_MS);
+    world_go_wrong(scene.world, &(struct world_wrongs){0});
+    end(&scene, ret_result);
+}

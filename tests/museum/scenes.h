@@ -31,4 +31,7 @@ scene_player scene_uneven_fork;
  * than the two whose fork was proven first, or its key is evicted. */
 scene_player scene_later_records;
 
+/* A limited member writes beyond its prefix, and offers floors that lack values. */
+scene_player scene_lying_shop;
+
 #endif

@@ -57,6 +57,8 @@ static struct exhibit exhibits[] = {
     {MUSEUM_READY_EARLY, INVARIANT_READY, plan_draw_late_start, NULL, 0},
     {MUSEUM_DEAF_JUDGE, INVARIANT_LIVING, plan_draw_lonely_server, NULL, 0},
     {MUSEUM_ASK_AGAIN, INVARIANT_TRAFFIC, plan_draw_pruned_fork, NULL, 0},
+    {MUSEUM_TRUST_WRITER, INVARIANT_LIMITS, NULL, scene_lying_shop, 0},
+    {MUSEUM_ANY_FLOOR, INVARIANT_LIMITS, NULL, scene_lying_shop, 0},
 };
 
 enum { EXHIBITS = sizeof(exhibits) / sizeof(exhibits[0]) };

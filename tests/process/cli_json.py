@@ -44,7 +44,7 @@ RUNNING = [
     ("publish", "--received-by 1 x", ["dot received_by"]),
     ("peers", "", ["name key address state standing in_step heard_ms exchanges answered author "
                    "lacks lacks_since version progress lacks_revocation removed"]),
-    ("members", "", ["name key state self absent removed rights issuer expire_after_ms"] * 2),
+    ("members", "", ["name key state self absent removed rights issuer expire_after_ms writes"] * 2),
     ("wait", "received n1:1", ["dot received_by indirect"]),
     ("prune", "--older-than 30d", ["pruned bytes kept why waits_for floor"]),
     ("status", "", ["node version cluster key author author_id epoch address boot clock read_only start "

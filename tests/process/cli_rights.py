@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Who has which rights, and taking a thief's writes back. tests/stories/test_rights.c has the rules.
+"""Who has which rights, limited members, and taking a thief's writes back.
 
 usage: cli_rights.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
 """
@@ -8,7 +8,7 @@ import json
 import sys
 import unittest
 
-from fixture import NO, OK, Connection, wait_until
+from fixture import NO, OK, PERMISSION, USAGE, Connection, wait_until
 from members import MembersFixture
 
 
@@ -37,8 +37,8 @@ class RightsTest(MembersFixture):
         self.assertIn("`gossip remove door`", self.call("door", "leave").err)
         self.do("a", "remove", "door", "g1")
         self.do("a", "evict", "g1")
-        self.assertRegex(self.do("a", "members"), r"door +\w+ +removed +admit,remove +2h +\(cluster\)")
-        self.assertRegex(self.do("a", "members"), r"g1 +\w+ +evicted +none +2h +door")
+        self.assertRegex(self.do("a", "members"), r"door +\w+ +removed +all +admit,remove +2h +\(cluster\)")
+        self.assertRegex(self.do("a", "members"), r"g1 +\w+ +evicted +all +none +2h +door")
         self.assertRegex(self.do("a", "peers"), r"door .* removed ")
         self.assertEqual([(self.member("a", name)["state"], self.member("a", name)["removed"])
                           for name in ("door", "g1")], [("evicted", True), ("evicted", False)])
@@ -65,6 +65,53 @@ class RightsTest(MembersFixture):
         self.assertTrue(self.lines("a", "evict", "laptop", "--after", "laptop:1")[0]["repeated"])
         self.do("a", "evict", "laptop", "--after", "none")
         self.assertEqual(self.do("a", "keys"), "pay")
+
+    def test_limits(self):
+        for writes in "", "shop1", "münchen", "shops/*", "x" * 45 + "/":
+            self.check(self.call("a", "invite", "--writes", writes), USAGE)
+        self.check(self.call("a", "invite", "--writes", "none", "--rights", "admit"), USAGE, err="no rights")
+        self.check(self.join("mute", self.do("a", "invite")), OK)
+        status, answer = self.request("a", "POST", "/v1/invitations?writes=none")
+        self.assertEqual((status, answer["error"][:5]), (503, "mute:"))
+        self.do("a", "remove", "mute")
+        lines = [self.do("a", "invite", "--writes", writes) for writes in ("shops/number 7/", "none")]
+        self.assertRegex(lines[0], "^gossip2_")
+        self.assertNotIn(lines[0][8:32], self.call("a", "evict", lines[0]).err)
+        self.down("a")
+        self.up("a")
+        self.refuse("n" * 32, lines[0], NO, "46 bytes")
+        for name, line in zip(("shop", "screen"), lines):
+            self.check(self.join(name, '"%s"' % line), OK)
+            self.up(name)
+        self.check(self.call("a", "invite"), USAGE, err="--writes all")
+        self.assertRegex(self.do("a", "invite", "--writes", "all"), "^gossip1_")
+        self.do("shop", "put", "shops/number 7/till", "9")
+        self.do("shop", "publish", "sold")
+        self.shows("screen", "shops/number 7/till", b"9")
+        for words in ["shop", "put", "pay", "off"], ["shop", "delete", "pay"], ["screen", "publish", "x"]:
+            self.assertEqual(self.call(*words).code, PERMISSION)
+        self.assertEqual(self.request("shop", "PUT", "/v1/value?key=pay", b"off")[0], 403)
+        self.assertRegex(self.do("a", "members"), r"shop +\w+ +active +shops/number 7/ +none")
+        self.check(self.call("a", "take-floor", "shop"), NO, err="--force")
+        self.check(self.call("a", "take-floor", "shop", "--force"), NO, err="ignores no floor")
+        self.do("screen", "leave")
+
+    def test_limit_outlasts_new_keys(self):
+        self.add("shop", "--writes", "shop/")
+        self.do("shop", "put", "shop/till", "9")
+        wait_until(lambda: self.call("shop", "prune", "--older-than", "1ms") and not self.do("shop", "log"), "pruned")
+        self.do("shop", "export", self.path("file"))
+        self.init("new", cluster=self.key)
+        self.assertIn("no member without a limit", self.call("new", "import", self.path("file")).err)
+        self.do("a", "renew", "cluster")
+        self.assertEqual(self.member("a", "shop")["writes"], "shop/")
+        self.do("a", "wait", "revocations")
+        self.down("shop")
+        self.do("shop", "renew", "node", "--invitation", self.do("a", "invite", "--writes", "other/"))
+        self.do("shop", "renew", "node", "--cluster", self.key)
+        self.assertEqual(self.lines("shop", "members")[-1]["writes"], "other/")
+        self.do("shop", "recover", "--new-key", "--name", "shop2", "--cluster", self.key)
+        self.assertEqual(self.lines("shop", "members")[-1]["writes"], "other/")
 
 
 if __name__ == "__main__":

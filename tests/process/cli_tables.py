@@ -32,7 +32,7 @@ NEEDED = {"/v1/value": "key=k", "/v1/relation": "a=n1:1&b=n1:2", "/v1/watch": "c
 ANSWERS = {"publish": ("post", "events"), "put": ("put", "value"), "delete": ("delete", "value"),
            "get": ("get", "value", "base", "base_pruned"), "invite": ("post", "invitations"),
            "log": ("get", "log", "delivery", "cursor", "from", "via"),
-           "evict": ("post", "evict", "alive", "taken_back", "unlisted", "keys", "values"),
+           "evict": ("post", "evict", "alive", "taken_back", "unlisted", "keys"),
            "wait": ("get", "wait", "node", "token"),
            **{verb: ("get", verb) for verb in ("keys", "clock", "relation", "peers", "members", "proof", "backup")},
            **{verb: ("post", verb) for verb in ("remove", "admit", "dismiss", "take-floor", "prune", "stop")}}

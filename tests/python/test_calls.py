@@ -346,6 +346,13 @@ def test_invite(node):
     assert (made["uses"], made["rights"]) == (3, "admit")
 
 
+def test_a_limited_node(place, node):
+    with gossip_node.Node(place.folder / "n2", name="n2", invitation=node.invite(writes="n2/"), **QUICK) as shop:
+        shop.put("n2/till", b"9")
+        with pytest.raises(gossip_node.Permission):
+            shop.put("pay", b"off")
+
+
 def test_with_closes_views_and_iterators(node):
     view, events = node.view(), node.events()
     with getattr(view, "inner", view) as entered, getattr(events, "inner", events):

@@ -21,7 +21,7 @@ IS_FIRST = VERSION == "0.1.0"
 IS_BEFORE_THIRD = VERSION in ("0.1.0", "0.2.0")
 sys.path.insert(0, os.path.join(HERE, "../process"))
 
-from fixture import GOSSIP, OK, CommandFixture, gossip, wait_until  # pylint: disable=wrong-import-position
+from fixture import GOSSIP, NO, OK, CommandFixture, gossip, wait_until  # pylint: disable=wrong-import-position
 from set_back import put_back, set_back  # pylint: disable=wrong-import-position
 
 MANY = 3000
@@ -199,6 +199,37 @@ class ReleaseFirstTest(EitherWay, TogetherFixture):
 
 class ReleaseSecondTest(EitherWay, TogetherFixture):
     first, second = GOSSIP, RELEASE
+
+
+class RightsTest(TogetherFixture):
+    def test_limits_need_new_nodes(self):
+        a = self.member("a", GOSSIP)
+        old = self.member("old", RELEASE, a)
+        wait_until(lambda: any(peer["version"] for peer in a.lines("peers")), "its version is known")
+        self.check(gossip("invite", "--dir", a.directory, "--writes", "shop/"), NO, err=["old: ", "upgrade"])
+        self.assertNotEqual(gossip("invite", "--dir", old.directory, "--writes", "shop/").code, OK)
+        old.stop()
+        a.run("remove", "old")
+        join = "join", a.run("invite", "--writes", "shop/").strip(), "--dir", self.path("shop"), "--name", "shop"
+        self.assertNotEqual(gossip(*join, command=RELEASE).code, OK)
+        self.check(gossip(*join), OK)
+        late = self.member("late", RELEASE, a)
+        wait_until(lambda: "too-old" in gossip("status", "--dir", a.directory, "--exit-code").err, "it is told")
+        self.assertRegex(a.run("status"), "late is too-old: .*limited.*upgrade it")
+        self.start(self.path("shop"))
+        self.assertEqual(gossip("put", "--dir", self.path("shop"), "shop/till", "9").code, OK)
+        late.stop()
+        late.command = GOSSIP
+        late.start(a)
+        self.assert_agree([a, late], {"shop": 1})
+
+    def test_evict_after(self):
+        a = self.member("a", GOSSIP)
+        members = [a, self.member("b", RELEASE, a), self.member("lost", GOSSIP, a)]
+        members[2].publish_many(5)
+        self.assert_agree(members, {"lost": 5})
+        a.run("evict", "--after", "lost:2", "lost")
+        self.assert_agree([a, members[1], self.member("c", RELEASE, a)], {"lost": 2})
 
 
 class EvictTest(TogetherFixture):

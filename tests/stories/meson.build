@@ -22,6 +22,7 @@ programs = {
   'joins': {'joined': 'worlds', 'timeout': 600},
   'layouts': {'suites': ['long']},
   'leaving': {'timeout': 600},
+  'limited': {'timeout': 600},
   'newest': {'joined': 'worlds', 'timeout': 600},
   'order_free': {'sources': files('order_set.c'), 'suites': ['long']},
   'packing': {'sources': files('../support/former.c'), 'suites': ['long'], 'quick': false,

@@ -208,7 +208,8 @@ static void dismiss_alarms(struct story *story, bool has_key)
     struct grant grant;
     size_t records;
 
-    admit_grant(gossip, world_cluster(world), thief->key, "thief", GOSSIP_RIGHT_EVICT, &grant);
+    admit_grant(gossip, world_cluster(world), thief->key, "thief", GOSSIP_RIGHT_EVICT,
+                &(struct write_limit){0}, &grant);
     assert_int_equal(admit_take(gossip, world_cluster(world), &grant), GOSSIP_OK);
 
     assert_int_equal(gossip_evict(gossip, thief->key, world_cluster(world)), GOSSIP_OK);
@@ -434,7 +435,8 @@ static void only_a_thousand_wait(struct story *story)
         uint8_t key[GOSSIP_KEY_SIZE] = {(uint8_t)i, (uint8_t)(i >> 8), 1};
         struct grant grant;
 
-        admit_grant(gossip, world_cluster(world), key, "m", GUEST | GOSSIP_MAY_RETURN, &grant);
+        admit_grant(gossip, world_cluster(world), key, "m", GUEST | GOSSIP_MAY_RETURN,
+                    &(struct write_limit){0}, &grant);
         assert_int_equal(members_add(gossip->node, &grant.certificate), GOSSIP_OK);
         guests[i] = peer_with(gossip, key);
     }

@@ -131,7 +131,8 @@ static inline struct peer *add_member(struct world *world, uint8_t number, unsig
     char name[8];
 
     snprintf(name, sizeof(name), "m%u", number);
-    admit_grant(gossip, world_cluster(world), identity->key, name, rights, &grant);
+    admit_grant(gossip, world_cluster(world), identity->key, name, rights, &(struct write_limit){0},
+                &grant);
     gossip_identity_destroy(identity);
     assert_int_equal(admit_take(gossip, world_cluster(world), &grant), GOSSIP_OK);
     assert_int_equal(service_save(gossip), GOSSIP_OK);

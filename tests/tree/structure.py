@@ -127,6 +127,7 @@ FIELD_OWNERS = {
     "format/keyring": ["keyring"],
     "values/key_index": ["gossip_node.keys"],
     "values/stretches": ["gossip_node.stretches"],
+    "history/coverage": ["own_standing.knows_limited"],
     "history/deliver": ["deliveries", "gossip_node.have", "gossip_node.delivery"],
     "history/departure": ["gossip_node.has_left", "lasting.departures"],
     "history/issued": ["reissue.issued", "reissue.issued_count"],

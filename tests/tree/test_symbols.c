@@ -139,6 +139,7 @@ static const struct symbol {
     SYMBOL(gossip_relation_name),
     SYMBOL(gossip_remove),
     SYMBOL(gossip_evict_after),
+    SYMBOL(gossip_identity_create_limited),
     SYMBOL(gossip_renew_cluster),
     SYMBOL(gossip_renew_identity),
     SYMBOL(gossip_result_pop),

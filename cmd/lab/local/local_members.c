@@ -128,7 +128,8 @@ bool local_verb(struct stage *stage, enum statement_kind kind, unsigned number)
 }
 
 /* The inviter gets the cluster's key only if it cannot admit by itself. */
-static bool ask_invitation(struct local *local, unsigned by, unsigned rights, struct text *ret_line)
+static bool ask_invitation(struct local *local, unsigned by, unsigned rights,
+                           const struct write_limit *limit, struct text *ret_line)
 {
     char key[GOSSIP_IDENTITY_TEXT_MAX] = "";
     struct text target = {0};
@@ -136,6 +137,9 @@ static bool ask_invitation(struct local *local, unsigned by, unsigned rights, st
 
     text_print(&target, "/v1/invitations?rights=%s&address=", rights_text(rights));
     local_add_name(local, by, &target);
+    text_add(&target, limit ? "&writes=" : "");
+    for (const char *at = limit ? limit_text(limit) : ""; *at; at++)
+        text_print(&target, "%%%02x", (uint8_t)*at);
     if (rights_expiry_ms(rights) > 0)
         text_print(&target, "&expire_after_ms=%" PRIu64, rights_expiry_ms(rights));
     if (rights & GOSSIP_MAY_RETURN)
@@ -151,15 +155,17 @@ static bool ask_invitation(struct local *local, unsigned by, unsigned rights, st
     return is_good;
 }
 
-bool local_invite(struct stage *stage, unsigned number, unsigned by, unsigned rights)
+bool local_invite(struct stage *stage, unsigned number, unsigned by, unsigned rights,
+                  const struct write_limit *limit)
 {
     struct local *local = local_of(stage);
     struct local_node *node = &local->nodes[number];
     struct text answer = {0};
     bool is_good = local_tell_links(local) &&
                    (!local->network->prepare || local->network->prepare(local, number, true)) &&
-                   ask_invitation(local, by, rights, &answer);
-    char *line = is_good ? strstr(answer.data, "gossip1_") : NULL;
+                   ask_invitation(local, by, rights, limit, &answer);
+    char *line =
+        is_good ? strstr(answer.data, limit && limit->is_set ? "gossip2_" : "gossip1_") : NULL;
 
     if (is_good && (!line || !local_remove_files(node->path))) {
         local_fail(local, "%s cannot be made a guest", local_name(local, number));

@@ -193,7 +193,8 @@ bool local_prune(struct stage *stage, unsigned number, const struct gossip_reten
                  uint32_t patience_ms, struct stage_pruned *pruned);
 bool local_order(struct stage *stage, enum statement_kind kind, unsigned number, unsigned by);
 bool local_verb(struct stage *stage, enum statement_kind kind, unsigned number);
-bool local_invite(struct stage *stage, unsigned number, unsigned by, unsigned rights);
+bool local_invite(struct stage *stage, unsigned number, unsigned by, unsigned rights,
+                  const struct write_limit *limit);
 bool local_read_state(struct stage *stage, unsigned number);
 bool local_read_members(struct stage *stage, unsigned number);
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cmd/answers/members.h"
 #include "cmd/args/rights.h"
 #include "cmd/base/full_disk.h"
 #include "cmd/base/json_writer.h"
@@ -73,6 +74,7 @@ static void add_invitation(const struct invitation *invitation, bool plain, stru
 {
     const char *state = invite_outcome_name(book_state(invitation, now_wall_ms()));
     const char *rights = rights_text(invitation->rights);
+    const char *writes = limit_text(&invitation->limit);
     uint64_t expiry_ms = rights_expiry_ms(invitation->rights);
     bool may_return = (invitation->rights & GOSSIP_MAY_RETURN) != 0;
     char id[2 * INVITE_ID_SIZE + 1];
@@ -82,6 +84,10 @@ static void add_invitation(const struct invitation *invitation, bool plain, stru
         text_print(text, "%s  %-7s  %5" PRIu32 "  %5" PRIu32 "  %-11s  ", id, state,
                    invitation->uses, invitation->used, rights);
         text_add_time(text, invitation->until_ms);
+        if (invitation->limit.is_set) {
+            text_add(text, "  writes ");
+            text_add_escaped(text, writes, strlen(writes), TEXT_ESCAPE_TERMINAL);
+        }
         if (expiry_ms != 0)
             text_print(text, "  (members expire after %" PRIu64 " s%s)", expiry_ms / 1000,
                        may_return ? ", and may return" : "");
@@ -94,6 +100,8 @@ static void add_invitation(const struct invitation *invitation, bool plain, stru
     json_put_number(text, "used", invitation->used);
     json_put_string(text, "rights", rights);
     json_put_time(text, "until", invitation->until_ms);
+    if (invitation->limit.is_set)
+        json_put_string(text, "writes", writes);
     if (expiry_ms != 0)
         json_put_number(text, "expire_after_ms", expiry_ms);
     if (may_return)
@@ -211,6 +219,62 @@ static bool read_terms(const struct api_request *request, struct invitation *inv
     return response->status == 0;
 }
 
+static bool may_be_old(const struct subject *subject, size_t index)
+{
+    struct gossip_member member;
+
+    return subject_member(subject, index, &member) && member.state == GOSSIP_MEMBER_ACTIVE &&
+           member.version < LIMITS_VERSION;
+}
+
+static bool is_old(const struct subject *subject, size_t index)
+{
+    struct gossip_member member;
+
+    return may_be_old(subject, index) && subject_member(subject, index, &member) &&
+           member.version != 0;
+}
+
+/* Answers with an error unless all members can follow a limited one. */
+static void check_versions(const struct subject *subject, struct api_response *response)
+{
+    struct text message = {0};
+
+    if (members_add_names(subject, is_old, NULL, &message) > 0) {
+        text_add(&message, ": a version before 0.4.0 would stop at the events of a limited member");
+        api_answer_explained(response, 409, EXIT_NO, &message,
+                             "upgrade or remove such members first");
+    } else if (members_add_names(subject, may_be_old, NULL, &message) > 0) {
+        text_add(&message,
+                 ": the version is not known, and a limited member needs 0.4.0 everywhere");
+        api_answer_explained(response, 503, EXIT_TIMED_OUT, &message,
+                             "start or remove such members, and try again");
+        gossip_members_ask(subject->gossip);
+    }
+}
+
+/* Returns false if it has answered with an error. */
+static bool read_limit(const struct subject *subject, const struct api_request *request,
+                       struct invitation *invitation, struct api_response *response)
+{
+    const char *writes = api_argument(request, "writes");
+    const char *fault = writes ? limit_read(writes, &invitation->limit) : NULL;
+
+    if (fault)
+        api_answer_error(response, 400, EXIT_USAGE, "the value of writes does not fit", fault);
+    else if (invitation->limit.is_set && (invitation->rights & RIGHTS_MASK) != 0)
+        api_answer_error(response, 400, EXIT_USAGE, "a limited member has no rights",
+                         "leave --rights out, or give --writes all");
+    else if (!writes && host_knows_limited(subject->gossip))
+        api_answer_error(
+            response, 400, EXIT_USAGE,
+            "this cluster has limited members, so an invitation must say what its members write",
+            "add --writes PREFIX, --writes none or --writes all");
+    else if (invitation->limit.is_set && !host_knows_limited(subject->gossip))
+        check_versions(subject, response);
+    return response->status == 0;
+}
+
 static void answer_line(const struct invite_line *line, const struct invitation *invitation,
                         bool plain, struct api_response *response)
 {
@@ -245,6 +309,7 @@ void api_handle_invite(struct api *api, const struct subject *subject,
     int error;
 
     if (!book || !read_terms(request, &invitation, response) ||
+        !read_limit(subject, request, &invitation, response) ||
         !api_read_cluster(request, &cluster, response))
         return;
     invitation.has_given_key = cluster != NULL;
@@ -260,6 +325,7 @@ void api_handle_invite(struct api *api, const struct subject *subject,
         answer_unsaved(response);
         return;
     }
+    line.is_limited = invitation.limit.is_set;
     memcpy(line.cluster, gossip_identity_cluster(subject->identity), sizeof(line.cluster));
     memcpy(line.inviter, gossip_identity_key(subject->identity), sizeof(line.inviter));
     memcpy(line.secret, invitation.secret, sizeof(line.secret));

@@ -56,7 +56,7 @@ static const struct {
               "cut:integer,a:string,b:string,held:string|null,contested:integer}"},
     {"Invitation", "{invitation?:string,address?:string,id:string,state:string,uses:integer,"
                    "used:integer,rights:string,until:string,expire_after_ms?:integer,"
-                   "may_return?:boolean}"},
+                   "may_return?:boolean,writes?:string}"},
 };
 
 static const struct {

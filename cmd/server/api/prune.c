@@ -8,6 +8,7 @@
 #include "cmd/base/full_disk.h"
 #include "cmd/base/now.h"
 #include "cmd/server/api/wait.h"
+#include "gossip/library/host.h"
 
 enum { PATIENCE_MS = 2000, LOOK_MS = 20 };
 
@@ -134,6 +135,14 @@ void api_handle_take_floor(struct api *api, const struct subject *subject,
     (void)api;
     if (!api_read_member(subject, api_argument(request, "name"), key, response))
         return;
+    if (!host_is_unlimited(subject->gossip, key) && !api_is_set(request, "force")) {
+        api_answer_error(
+            response, 409, EXIT_NO,
+            "that member is limited, and its floor could change any value here; nothing was "
+            "changed",
+            "let this node reach a member without a limit; if none is left, add --force");
+        return;
+    }
     error = gossip_take_floor(subject->gossip, key);
     if (error == GOSSIP_ERR_NOT_FOUND) {
         api_answer_error(response, 409, EXIT_NO,

@@ -55,6 +55,11 @@ struct api_fault api_publish_fault(const struct api *api, int error)
         return (struct api_fault){403, EXIT_PERMISSION,
                                   "the cluster has evicted this node; the event was not written",
                                   "ask whoever looks after the cluster"};
+    case GOSSIP_ERR_PERMISSION:
+        return (struct api_fault){
+            403, EXIT_PERMISSION,
+            "this node is limited, and may not write that; nothing was written",
+            "`gossip members` shows what each member may write"};
     case GOSSIP_ERR_LEFT:
         return (struct api_fault){
             409, EXIT_NO, "this node has left the cluster; the event was not written",

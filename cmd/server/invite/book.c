@@ -14,20 +14,38 @@
 
 #define TITLE "gossip-invitations 1"
 
-enum { LINE_SIZE = 160, CLOCK_BEHIND_MS = 3600 * 1000 };
+enum { LINE_SIZE = 256, CLOCK_BEHIND_MS = 3600 * 1000 };
 
-/* A line has: secret, state, uses, used, rights, made_ms, until_ms, and perhaps guest. */
+/* A line has: secret, state, uses, used, rights, made_ms, until_ms, perhaps guest, and perhaps =
+ * with the prefix in hex. */
 static void write_line(const struct invitation *invitation, char ret_line[LINE_SIZE])
 {
     char secret[2 * INVITE_SECRET_SIZE + 1];
     char guest[1 + 2 * GOSSIP_ID_SIZE + 1] = {invitation->has_guest ? ' ' : '\0'};
+    char limit[2 + 2 * NAME_AND_PREFIX_MAX] = {invitation->limit.is_set ? ' ' : '\0', '='};
 
+    hex_write((const uint8_t *)invitation->limit.prefix, strlen(invitation->limit.prefix),
+              limit + 2);
     hex_write(invitation->guest, GOSSIP_ID_SIZE, guest + 1);
     hex_write(invitation->secret, INVITE_SECRET_SIZE, secret);
     snprintf(ret_line, LINE_SIZE,
-             "%s %s %" PRIu32 " %" PRIu32 " %" PRIu32 " %" PRIu64 " %" PRIu64 "%s", secret,
+             "%s %s %" PRIu32 " %" PRIu32 " %" PRIu32 " %" PRIu64 " %" PRIu64 "%s%s", secret,
              invite_outcome_name(invitation->state), invitation->uses, invitation->used,
-             invitation->rights, invitation->made_ms, invitation->until_ms, guest);
+             invitation->rights, invitation->made_ms, invitation->until_ms, guest, limit);
+}
+
+/* Takes the limit off the end of a line. */
+static bool read_limit(char *line, struct write_limit *limit)
+{
+    char *at = strstr(line, " =");
+    size_t size = at ? strlen(at + 2) / 2 : 0;
+    char text[NAME_AND_PREFIX_MAX] = "";
+
+    *limit = (struct write_limit){.is_set = at != NULL};
+    if (at)
+        *at = '\0';
+    return size == 0 || (size < sizeof(text) && hex_read(at + 2, size, (uint8_t *)text) &&
+                         !limit_read(text, limit));
 }
 
 /* Accepts only what write_line() writes. */
@@ -38,7 +56,7 @@ static bool read_line(const char *text, size_t size, struct invitation *invitati
     char *at = line + 2 * (size_t)INVITE_SECRET_SIZE + 1;
 
     snprintf(line, sizeof(line), "%.*s", (int)size, text);
-    if (strlen(line) <= (size_t)(at - line) ||
+    if (!read_limit(line, &invitation->limit) || strlen(line) <= (size_t)(at - line) ||
         !hex_read(line, INVITE_SECRET_SIZE, invitation->secret))
         return false;
     invite_id(invitation->secret, invitation->id);

@@ -19,6 +19,7 @@ struct invitation {
     uint32_t uses;
     uint32_t used;
     uint32_t rights;
+    struct write_limit limit;
     uint64_t made_ms; /* By the wall clock. */
     uint64_t until_ms;
     bool has_guest;

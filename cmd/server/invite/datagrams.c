@@ -28,6 +28,7 @@ const char *invite_outcome_name(enum invite_outcome outcome)
         [INVITE_UNABLE] = "unable",
         [INVITE_MAY_NOT_EVICT] = "may-not-evict",
         [INVITE_BEHIND] = "behind",
+        [INVITE_NAME_TOO_LONG] = "name-too-long",
     };
 
     return names[outcome];

@@ -23,6 +23,7 @@ enum invite_outcome {
     INVITE_UNABLE,        /* The inviter cannot admit now. Its log says why. */
     INVITE_MAY_NOT_EVICT, /* These two concern the old key of a node that renews it. */
     INVITE_BEHIND,
+    INVITE_NAME_TOO_LONG, /* Beside the prefix of a limited member. */
     INVITE_OUTCOMES,
 };
 

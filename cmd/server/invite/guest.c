@@ -174,6 +174,8 @@ static int complain_of_refusal(const struct guest *guest, enum invite_outcome ou
         [INVITE_LATE] = "the invitation's time is over; ask for a new one",
         [INVITE_REVOKED] = "the invitation was taken back; ask for a new one",
         [INVITE_NAME_TAKEN] = "a member has this name; choose another, or remove that member first",
+        [INVITE_NAME_TOO_LONG] =
+            "the name and the invitation's prefix have more than 46 bytes together; shorten one",
         [INVITE_UNABLE] = "the inviter cannot admit nodes now; its log says why",
         [INVITE_MAY_NOT_EVICT] = "the inviter may not evict the old key; invite at a node with "
                                  "that right, or with the cluster's key",

@@ -10,7 +10,8 @@
 #include "gossip/base/typed.h"
 #include "transport/address.h"
 
-#define PREFIX "gossip1_"
+#define PREFIX  "gossip1_"
+#define LIMITED "gossip2_"
 
 enum {
     FIXED_SIZE = INVITE_CLUSTER_SIZE + GOSSIP_KEY_SIZE + INVITE_SECRET_SIZE,
@@ -59,20 +60,30 @@ void invite_line_write(const struct invite_line *line, struct text *ret_text)
     check_of(bytes, writer.size, check);
     write_bytes(&writer, check, CHECK_SIZE);
     base64_write(bytes, writer.size, BASE64_URL, encoded);
-    text_print(ret_text, PREFIX "%s", encoded);
+    text_print(ret_text, "%s%s", line->is_limited ? LIMITED : PREFIX, encoded);
+}
+
+static const char *find_prefix(const char *text, size_t size)
+{
+    for (size_t i = 0; i + strlen(PREFIX) <= size; i++) {
+        if (memcmp(text + i, PREFIX, strlen(PREFIX)) == 0 ||
+            memcmp(text + i, LIMITED, strlen(LIMITED)) == 0)
+            return text + i;
+    }
+    return NULL;
 }
 
 /* Narrows text to an invitation between quotes, as in the JSON of `gossip invite`, if it has
  * exactly one. */
 static void unquote(const char **text, size_t *size)
 {
-    const char *start = *size > 0 ? memmem(*text, *size, PREFIX, strlen(PREFIX)) : NULL;
+    const char *start = find_prefix(*text, *size);
     size_t rest = start ? *size - (size_t)(start - *text) : 0;
     const char *end = start && start > *text && (start[-1] == '"' || start[-1] == '\'')
                           ? memchr(start, start[-1], rest)
                           : NULL;
 
-    if (!end || memmem(start + 1, rest - 1, PREFIX, strlen(PREFIX)))
+    if (!end || find_prefix(start + 1, rest - 1))
         return;
     *text = start;
     *size = (size_t)(end - start);
@@ -94,9 +105,9 @@ const char *invite_line_read(const char *text, size_t size, struct invite_line *
         return "the invitation is in UTF-16, and must be in UTF-8";
     unquote(&text, &size);
     typed_begin(&typed, text, size);
-    if (!typed_next(&typed, &word, &size) || size < prefix_size ||
-        memcmp(word, PREFIX, prefix_size) != 0)
-        return "this is no invitation, which begins with " PREFIX;
+    if (!typed_next(&typed, &word, &size) || size < prefix_size || !find_prefix(word, prefix_size))
+        return "this is no invitation, which begins with " PREFIX " or " LIMITED;
+    line.is_limited = memcmp(word, LIMITED, prefix_size) == 0;
     if (typed_next(&typed, &rest, &rest_size))
         return "the invitation has more than one line";
     if (!base64_read(word + prefix_size, size - prefix_size, BASE64_URL, bytes, sizeof(bytes),

@@ -20,6 +20,7 @@ struct invite_line {
     uint8_t inviter[GOSSIP_KEY_SIZE];
     uint8_t secret[INVITE_SECRET_SIZE];
     char addresses[INVITE_ADDRESSES_SIZE]; /* HOST:PORT, several separated by commas. */
+    bool is_limited; /* It then begins otherwise, so that versions before 0.4.0 waste no use. */
 };
 
 /* Why addresses cannot stand in an invitation; NULL: they can. */

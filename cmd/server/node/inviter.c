@@ -307,8 +307,10 @@ static enum invite_outcome judge(struct inviter *inviter, struct admission *admi
     admission->cluster = is_given ? inviter->given : admission->read;
     if (error < 0)
         return outcome != INVITE_ADMITTED ? outcome : unable(admission, gossip_strerror(error));
+    if (!limit_fits(&invitation->limit, request->name))
+        return outcome != INVITE_ADMITTED ? outcome : INVITE_NAME_TOO_LONG;
     admit_grant(admission->gossip, admission->cluster, request->key, request->name,
-                rights_for(admission), &admission->grant);
+                rights_for(admission), &invitation->limit, &admission->grant);
     if (admit_has(admission->gossip, &admission->grant))
         return INVITE_ADMITTED; /* Our answer was lost. */
     if (outcome == INVITE_ADMITTED)

@@ -38,6 +38,7 @@ static const struct {
     [INVARIANT_READY] = {"I15", "ready"},
     [INVARIANT_LIVING] = {"I16", "living"},
     [INVARIANT_TRAFFIC] = {"I17", "traffic"},
+    [INVARIANT_LIMITS] = {"I18", "limits"},
 };
 
 const char *invariant_name(enum invariant invariant)
@@ -636,6 +637,7 @@ static void save_event(struct checker *checker, unsigned number,
     }
     if (history->events[event].node != number)
         history->events[event].is_shown = true;
+    checker_check_covered(checker, number, event);
     missing = missing_cause(checker, node, event, &excused);
     checker->stats.excused += excused;
     if (missing != HISTORY_NONE) {

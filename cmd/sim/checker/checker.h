@@ -40,6 +40,7 @@ enum invariant {
     INVARIANT_READY,     /* I15 A node is ready when it has the values, and not before. */
     INVARIANT_LIVING,    /* I16 No living member is removed, and no living value. */
     INVARIANT_TRAFFIC,   /* I17 Traffic is bounded by what there is to tell. */
+    INVARIANT_LIMITS,    /* I18 A limited member changes nothing beyond its limit. */
     INVARIANTS,
 };
 

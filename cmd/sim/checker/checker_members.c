@@ -76,6 +76,9 @@ void checker_rekeyed(struct checker *checker, unsigned number,
                                 .own = HISTORY_NONE,
                                 .boot_most = node->boot_most,
                                 .is_away = true};
+    if (memcmp(&identity->certificate.limit, &old->identity->certificate.limit,
+               sizeof(struct write_limit)) != 0)
+        checker_report(checker, INVARIANT_LIMITS, "a new key changes the limit of n%u", number + 1);
     event_set_copy(&old->delivered, &node->delivered);
     counts_copy(&old->durable, &node->have);
     node->identity = identity;
@@ -224,6 +227,23 @@ static bool is_renewed(const struct checker *checker, unsigned number, uint32_t 
     return false;
 }
 
+/* No node takes a limited one's floor, so what that prunes must be at an unlimited one. */
+static void check_unlimited_holder(struct checker *checker, unsigned number, uint32_t event)
+{
+    char text[HISTORY_TEXT_MAX];
+
+    for (unsigned i = 0; i < checker->node_max; i++) {
+        const struct gossip_identity *identity = checker->nodes[i].identity;
+
+        if (identity != NULL && !identity->certificate.limit.is_set &&
+            may_believe(checker, number, i, event))
+            return;
+    }
+    checker_report(checker, INVARIANT_LIMITS,
+                   "n%u is limited, and prunes an event that no unlimited member has\n  %s",
+                   number + 1, checker_event_text(checker, event, text));
+}
+
 void checker_check_holders(struct checker *checker, unsigned number, uint32_t event)
 {
     char text[HISTORY_TEXT_MAX];
@@ -250,6 +270,8 @@ void checker_check_holders(struct checker *checker, unsigned number, uint32_t ev
                                number + 1, i + 1, checker_event_text(checker, event, text));
         }
     }
+    if (checker->nodes[number].identity->certificate.limit.is_set)
+        check_unlimited_holder(checker, number, event);
     checker->stats.pruned_past_absent += !is_alone;
     if (!is_alone && !is_held &&
         !(checker->is_forced && are_absent && is_renewed(checker, number, event)))
@@ -313,6 +335,7 @@ void checker_ask_members(struct checker *checker, unsigned number, struct gossip
         check_received(checker, number, gossip, i);
     for (size_t i = 0; gossip_member_get(gossip, i, &member) == GOSSIP_OK; i++) {
         checker->stats.checks++;
+        checker_check_limit(checker, number, &member);
         if (member.state != GOSSIP_MEMBER_EVICTED &&
             (member.state == GOSSIP_MEMBER_LEFT) != has_left(checker, number, member.key) &&
             !(member.state == GOSSIP_MEMBER_LEFT && may_be_told(checker, number, member.key)))

@@ -368,6 +368,9 @@ void checker_refused(struct checker *checker, unsigned number,
         checker->stats.refused_indexing++;
         has_reason = needs_index;
         break;
+    case GOSSIP_ERR_PERMISSION:
+        has_reason = !checker_may_write(checker, number, publication->key);
+        break;
     case GOSSIP_ERR_INVALID:
         has_reason = has_foreign_context(checker, number, publication);
         break;

@@ -280,6 +280,20 @@ bool checker_judge_copy(struct checker *checker, unsigned number, uint32_t copy)
 /* The same hash for an original and its copies. */
 const uint8_t *checker_original_hash(const struct history_event *event);
 
+/* Whether the limit of node allows an application event with this key, or with NULL without one. */
+bool checker_may_write(const struct checker *checker, unsigned number, const char *key);
+
+/* Checks that an event that node delivers is within the limit of its author. */
+void checker_check_covered(struct checker *checker, unsigned number, uint32_t event);
+
+/* Checks that no later certificate has changed the limit of a member of node. */
+struct gossip_member;
+void checker_check_limit(struct checker *checker, unsigned number,
+                         const struct gossip_member *member);
+
+/* Whether some event with this dot of node is beyond that limit. */
+bool checker_is_beyond(const struct checker *checker, unsigned number, struct gossip_dot dot);
+
 /* Notes a record if it is a member's certificate. is_saved is as in checker_learn_author(). */
 void checker_learn_member(struct checker *checker, unsigned number,
                           const struct gossip_record *record, bool is_saved);

@@ -266,7 +266,7 @@ void checker_notice(struct checker *checker, unsigned number, const struct gossi
     uint32_t author = checker_author(&checker->nodes[number], notice->dot.author);
 
     checker->stats.checks++;
-    if (notice->kind == GOSSIP_NOTICE_REFUSED)
+    if (notice->kind == GOSSIP_NOTICE_REFUSED && !checker_is_beyond(checker, number, notice->dot))
         checker_report(checker, INVARIANT_ORDER, "n%u refuses seq %" PRIu64 " of %s for ever",
                        number + 1, notice->dot.seq, notice->name);
     if (notice->kind == GOSSIP_NOTICE_DISAGREES && !checker->has_liar &&

@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 enum { RECEIPTS_MS = 1000 };
 
@@ -60,6 +62,7 @@ bool play_invite(struct play *play, const struct statement *statement, unsigned 
     struct stage *stage = play->stage;
     const struct script_node *nodes = play->script->nodes;
     unsigned by = node_set_first(&statement->others);
+    struct write_limit limit = {0};
 
     if (stage->journal->nodes[node].has_run)
         return statement->is_all || statement->every_ms > 0 ||
@@ -69,7 +72,17 @@ bool play_invite(struct play *play, const struct statement *statement, unsigned 
     if (!wiring_passes(play->wiring, node, by) || !wiring_passes(play->wiring, by, node) ||
         node_set_has(&play->hidden, by))
         return stage_refuse(stage, "%s cannot reach %s", nodes[node].name, nodes[by].name);
-    return stage->ops->invite(stage, node, by, statement->rights) &&
+    if (statement->text) {
+        struct script_text text =
+            play_fill(play, statement->text, statement->size, &statement->text_marks, node);
+        const char *fault = limit_read(strlen(text.data) == text.size ? text.data : "", &limit);
+
+        free(text.data);
+        if (fault || !limit_fits(&limit, nodes[node].name) || !limit_fits(&limit, "n1000"))
+            return stage_refuse(stage, "writes: %s", fault ? fault : "the prefix is too long");
+    }
+    return stage->ops->invite(stage, node, by, statement->rights,
+                              statement->text ? &limit : NULL) &&
            stage->ops->start(stage, statement->line, node);
 }
 

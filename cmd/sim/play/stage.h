@@ -12,6 +12,7 @@
 #include "cmd/sim/judge/journal.h"
 #include "cmd/sim/script/script.h"
 #include "cmd/sim/script/script_check.h"
+#include "gossip/format/certificate.h"
 #include "gossip/retention.h"
 #include "gossip/sim.h"
 #include "gossip/transport.h"
@@ -113,7 +114,8 @@ struct stage_ops {
     bool (*verb)(struct stage *stage, enum statement_kind kind, unsigned node);
 
     /* Makes node, which has never run, a guest of the running node by. It does not start it. */
-    bool (*invite)(struct stage *stage, unsigned node, unsigned by, unsigned rights);
+    bool (*invite)(struct stage *stage, unsigned node, unsigned by, unsigned rights,
+                   const struct write_limit *limit);
 
     /* The node that acts must run. prune() has one rule at most, waits up to patience_ms while it
      * is held back, and leaves *pruned alone if the node fails. leave() asks like publish(). */

@@ -16,6 +16,7 @@
 #include "cmd/sim/script/topology.h"
 #include "cmd/sim/world/world.h"
 #include "gossip/base/splitmix.h"
+#include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 
@@ -286,13 +287,20 @@ static bool sim_verb(struct stage *stage, enum statement_kind kind, unsigned nod
                             : gossip_strerror(error));
 }
 
-static bool sim_invite(struct stage *stage, unsigned node, unsigned by, unsigned rights)
+static bool sim_invite(struct stage *stage, unsigned node, unsigned by, unsigned rights,
+                       const struct write_limit *limit)
 {
     struct sim *sim = sim_of(stage);
     int error;
 
     if (!await_disk(sim, by))
         return false;
+    if (limit)
+        world_limit(sim->world, sim->numbers[node], limit);
+    else if (world_gossip(sim->world, sim->numbers[by]) &&
+             host_knows_limited(world_gossip(sim->world, sim->numbers[by])))
+        return stage_refuse(stage,
+                            "the cluster has limited members: add writes \"PREFIX\", none or all");
     error = world_invite(sim->world, sim->numbers[node], sim->numbers[by], rights);
     sim_see_ends(sim, 0);
     return error >= 0 || stage_refuse(stage, "%s admits nobody: %s", sim->script->nodes[by].name,

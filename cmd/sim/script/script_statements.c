@@ -513,6 +513,22 @@ static void read_name(struct reader *reader, struct statement *statement)
     statement->others = reader_need_nodes(reader, NULL);
 }
 
+static void read_writes(struct reader *reader, struct statement *statement)
+{
+    bool is_all = reader_take_word(reader, "all");
+    struct script_text text;
+
+    if (is_all || reader_take_word(reader, "none"))
+        text = (struct script_text){room_print("%s", is_all ? "all" : "none"), is_all ? 3 : 4};
+    else
+        text =
+            reader_need_text(reader, "all, none, or a prefix", "shops/7/", &statement->text_marks);
+    statement->text = text.data;
+    statement->size = text.size;
+    if (!is_all && statement->rights != 0)
+        reader_fail(reader, "found rights and a limit, expected only one of them");
+}
+
 static void read_invite(struct reader *reader, struct statement *statement)
 {
     reader_need_choice(reader, statement);
@@ -529,6 +545,8 @@ static void read_invite(struct reader *reader, struct statement *statement)
         if (!rights_read(list, &statement->rights))
             reader_refuse(reader, token, "admit, evict, remove, admit,evict or admit,remove");
     }
+    if (reader_take_word(reader, "writes"))
+        read_writes(reader, statement);
     if (reader_take_word(reader, "expire-after"))
         statement->rights |=
             GOSSIP_EXPIRE_AFTER((reader_need_time(reader, "after how long a silence", 1,
@@ -539,7 +557,8 @@ static void read_invite(struct reader *reader, struct statement *statement)
         statement->rights |= GOSSIP_MAY_RETURN;
     if (reader_peek(reader)->kind != TOKEN_END)
         reader_refuse(reader, reader_peek(reader),
-                      "rights LIST, then expire-after TIME [may-return], or the end of the line");
+                      "rights LIST, writes PREFIX, then expire-after TIME [may-return], or the end "
+                      "of the line");
 }
 
 static void read_verb(struct reader *reader, struct statement *statement)

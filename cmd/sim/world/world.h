@@ -306,6 +306,10 @@ int world_invite(struct world *world, unsigned guest, unsigned inviter, unsigned
 /* The same for a guest that was removed, and is down. It gets a new key and keeps its store. */
 int world_join_again(struct world *world, unsigned guest, unsigned inviter);
 
+/* Limits a node that has never run. An invitation keeps that. */
+struct write_limit;
+void world_limit(struct world *world, unsigned node, const struct write_limit *limit);
+
 /* What `gossip renew node` does at a node that is down. world_identity() is the new one afterwards.
  * INVALID (it is up, or has a clone), and the errors of gossip_renew_identity(). */
 int world_renew_node(struct world *world, unsigned node);

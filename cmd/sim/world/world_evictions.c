@@ -243,6 +243,11 @@ bool world_admit(struct world *world, unsigned number, unsigned told)
     return true;
 }
 
+void world_limit(struct world *world, unsigned number, const struct write_limit *limit)
+{
+    identity_limit(world->crypto, world->cluster, limit, world->nodes[number].identity);
+}
+
 static void change_identity(struct world_node *node, struct gossip_identity *identity)
 {
     struct world *world = node->world;
@@ -272,7 +277,7 @@ static int invite(struct world_node *guest, struct gossip_identity *identity, un
     if (error < 0)
         return error;
     admit_grant(node->gossip, cluster, identity->key, gossip_identity_name(identity), rights,
-                &grant);
+                &guest->identity->certificate.limit, &grant);
     error = admit_take(node->gossip, cluster, &grant);
     world_wake(world, node);
     if (error < 0)

@@ -1,0 +1,28 @@
+/*
+ * Which events the certificates of a key cover. Certificates only accumulate, and the widest
+ * counts, so every order of arrival ends alike. docs/reference/protocol.md, "Limited members".
+ */
+#ifndef GOSSIP_COVERAGE_H
+#define GOSSIP_COVERAGE_H
+
+#include "gossip/state/state.h"
+
+/* Whether all certificates of peer have a limit. Its word about values then counts for nothing. */
+static inline bool coverage_is_limited(const struct peer *peer)
+{
+    return peer->certificate.limit.is_set && !peer->has_unlimited;
+}
+
+/* Whether one certificate covers an event; and whether any of this key does, also a void one. */
+bool coverage_by(const struct certificate *certificate, const struct frame *frame);
+bool coverage_by_any(const struct gossip_node *node, const uint8_t *key, const struct frame *frame);
+
+/* Whether this node may write an application event with this key, or with NULL without one. It
+ * obeys the certificate of its identity. */
+bool coverage_may_write(const struct gossip_node *node, const char *key);
+
+/* Notes a certificate of peer, or with NULL of this node. Refused events get another chance. */
+void coverage_note(struct gossip_node *node, struct peer *peer,
+                   const struct certificate *certificate);
+
+#endif

@@ -1,0 +1,297 @@
+/*
+ * Limited members: what the campaigns of `simulate --joint --limited` do not draw.
+ */
+#include "tests/support/story_values.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <string.h>
+
+#include "cmd/sim/world/world_state.h"
+#include "gossip/floors/prune.h"
+#include "gossip/history/coverage.h"
+#include "gossip/library/service.h"
+#include "gossip/membership.h"
+#include "tests/campaign/rogue.h"
+
+enum { OFFICE, SHOP, OTHER };
+
+static const struct write_limit shop = {true, "shop/"};
+
+static struct world *begin(struct story *story)
+{
+    struct world *world = story_begin_with(
+        story, 3,
+        &(struct world_options){
+            .unchecked = true, .stopped = true, .absent_ms = 10 * STORY_MINUTE_MS});
+
+    world_limit(world, SHOP, &shop);
+    for (unsigned i = 0; i < 3; i++)
+        world_start(world, i);
+    story_meet(world);
+    story_puts(world, OFFICE, "on");
+    story_meet(world);
+    return world;
+}
+
+/* A thief's program does not ask. The signed bytes stay as they are. */
+static void steal(struct world *world, bool is_stolen)
+{
+    world->nodes[SHOP].identity->certificate.limit.is_set = !is_stolen;
+}
+
+static struct gossip_member member_at(struct world *world, unsigned at, unsigned node)
+{
+    const struct gossip *gossip = world_gossip(world, at);
+    struct gossip_member member = {.size = sizeof(member)};
+
+    assert_int_equal(
+        gossip_member_get(gossip,
+                          peers_find_key(&gossip->node->peers, world_identity(world, node)->key),
+                          &member),
+        GOSSIP_OK);
+    return member;
+}
+
+static void certify(struct world *world, unsigned node, const struct write_limit *limit)
+{
+    struct signer signer = cluster_signer(world->cluster);
+    const struct certificate *known = &world_identity(world, node)->certificate;
+    struct certificate made;
+
+    certificate_make_limited(world->crypto, &signer, known->key, known->name, 0, limit, &made);
+    assert_int_equal(service_take_record(world_gossip(world, OTHER), made.bytes, made.size),
+                     GOSSIP_OK);
+    world_wake(world, &world->nodes[OTHER]);
+    world_run(world, 2 * STORY_MINUTE_MS);
+}
+
+static void widest_certificate_counts(struct story *story)
+{
+    struct world *world = begin(story);
+    struct text reason = {0};
+
+    assert_int_equal(story_try_put(world, SHOP, "off", NULL), GOSSIP_ERR_PERMISSION);
+    assert_int_equal(story_try_put(world, SHOP, NULL, NULL), GOSSIP_ERR_PERMISSION);
+    steal(world, true);
+    story_puts(world, SHOP, "off");
+    certify(world, SHOP, &(struct write_limit){true, STORY_KEY "/"});
+    assert_string_equal(story_values(world, OFFICE), "on");
+    assert_true(member_at(world, OFFICE, SHOP).has_overstepped);
+    assert_false(world_is_healthy(world, OFFICE, &reason));
+    assert_non_null(strstr(reason.data, "overstepped"));
+    text_clear(&reason);
+    certify(world, SHOP, &(struct write_limit){true, STORY_KEY});
+    assert_string_equal(story_values(world, OFFICE), "off");
+    assert_false(member_at(world, OFFICE, SHOP).has_overstepped);
+    certify(world, OFFICE, &(struct write_limit){true, ""});
+    story_puts(world, OFFICE, "again");
+    story_meet(world);
+    assert_string_equal(story_values(world, OTHER), "again");
+    assert_null(member_at(world, OTHER, OFFICE).writes);
+    story_end(story);
+}
+
+/* One node takes a branch, and another refuses the other. The owner copies only what it may. */
+static void fork_across_the_limit(struct story *story)
+{
+    struct world *world = begin(story);
+
+    story_back_up(world, SHOP);
+    story_meet(world);
+    world_stop(world, OTHER);
+    story_tells(world, SHOP, "sold");
+    story_meet(world);
+    story_puts(world, OFFICE, "still");
+    world_stop(world, OFFICE);
+    story_set_back(world, SHOP);
+    steal(world, true);
+    story_puts(world, SHOP, "off");
+    steal(world, false);
+    world_heal(world);
+    world_start(world, OTHER);
+    world_run(world, 2 * STORY_MINUTE_MS);
+    assert_true(member_at(world, OTHER, SHOP).has_overstepped);
+    world_start(world, OFFICE);
+    story_settle(world);
+    for (unsigned i = 0; i < 3; i++)
+        assert_string_equal(story_values(world, i), "still");
+    assert_non_null(strstr(story_log(world, OTHER), "sold"));
+    story_end(story);
+}
+
+static void floor_only_by_order(struct story *story)
+{
+    const struct gossip_retention all = {.size = sizeof(all), .prunes_unread = true};
+    const struct gossip_publication beat = {
+        .size = sizeof(beat), .key = "shop/up", .ttl_ms = STORY_HOUR_MS};
+    struct gossip_pruned pruned = {.size = sizeof(pruned)};
+    struct gossip_floor floor = {.size = sizeof(floor)};
+    struct world *world = begin(story);
+    unsigned node;
+
+    world_ask_members(world, SHOP);
+    world_run(world, STORY_MINUTE_MS);
+    world_stop(world, OFFICE);
+    world_stop(world, OTHER);
+    for (int i = 0; i < 2; i++)
+        assert_int_equal(world_tell_with(world, SHOP, &beat), GOSSIP_OK);
+    world_run(world, STORY_HOUR_MS / 4);
+    assert_int_equal(world_prune(world, SHOP, &all, &pruned), GOSSIP_OK);
+    assert_int_equal(pruned.events, 1);
+    /* At --store-max, an unlimited node would let the first beat go. */
+    pruned.events = 0;
+    assert_int_equal(prune_slice(world_gossip(world, SHOP)->node, &all, PRUNE_FORCED, 0, &pruned),
+                     GOSSIP_OK);
+    assert_int_equal(pruned.events, 0);
+    assert_int_equal(pruned.kept, GOSSIP_KEPT_ONLY_COPY);
+    node = world_add(world);
+    world_run(world, STORY_HOUR_MS / 4);
+    assert_int_equal(gossip_floor(world_gossip(world, node), &floor), GOSSIP_OK);
+    assert_int_equal(floor.gap, GOSSIP_GAP_IGNORED);
+    assert_int_equal(floor.taken, 0);
+    assert_true(world_take_floor(world, SHOP, node));
+    world_run(world, STORY_MINUTE_MS);
+    assert_string_equal(story_values(world, node), "on");
+    story_end(story);
+}
+
+/* It stays alive, and never says what it has. */
+static void liar_keeps_nobody_unready(struct story *story)
+{
+    struct world *world = story_begin_with(story, 2, &(struct world_options){.rogue = &rogue_ops});
+    struct text reason = {0};
+
+    rogue_limit(world, &shop);
+    story_meet(world);
+    world_go_wrong(world, &(struct world_wrongs){.kinds = 1U << WRONG_RECEIPTS | 1U << WRONG_CLAIMS,
+                                                 .every_ms = 200});
+    world_stop(world, 1);
+    world_stop(world, OFFICE);
+    world_start(world, OFFICE);
+    world_run(world, 3 * STORY_MINUTE_MS);
+    assert_true(world_is_ready(world, OFFICE, &reason));
+    story_end(story);
+}
+
+static void test_what_a_certificate_covers(void **state)
+{
+    const struct certificate some = {.limit = shop};
+    const struct certificate none = {.limit = {true, ""}};
+
+    (void)state;
+    for (struct frame frame = {0}; frame.kind < 7; frame.kind++) {
+        assert_int_equal(coverage_by(&some, &frame), frame.kind >= 1 && frame.kind <= 4);
+        assert_int_equal(coverage_by(&none, &frame), frame.kind >= 2 && frame.kind <= 4);
+    }
+    assert_true(limit_allows(&shop, "shop/", 5));
+    assert_false(limit_allows(&shop, "shop/", 4));
+}
+
+static void test_certificates_that_no_node_reads(void **state)
+{
+    static const uint8_t key[GOSSIP_KEY_SIZE];
+    static const struct {
+        const char *prefix;
+        size_t size;
+        uint32_t rights;
+        bool is_valid;
+    } cases[] = {
+        {"", 0, GOSSIP_EXPIRE_AFTER(9), true},
+        {"", 0, GOSSIP_RIGHT_ADMIT, false},
+        {"a\0b", 3, 0, false},
+        {"\xff", 1, 0, false},
+        {"123456789/123456789/123456789/123456789/1234/", 45, 0, true},
+        {"123456789/123456789/123456789/123456789/12345/", 46, 0, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct wire_certificate message = {
+            .key = key,
+            .name = {(const uint8_t *)"n", 1},
+            .rights = cases[i].rights,
+            .is_limited = true,
+            .prefix = {(const uint8_t *)cases[i].prefix, cases[i].size}};
+        uint8_t bytes[CERTIFICATE_MAX] = {GOSSIP_SIGNED_CERTIFICATE};
+        size_t size = 1 + wire_encode_certificate(&message, bytes + 1, sizeof(bytes) - 1);
+        struct certificate read = {0};
+        struct wire_arena arena;
+
+        assert_int_equal(certificate_read(gossip_crypto_sodium(), &arena, bytes,
+                                          size + GOSSIP_SIGNATURE_SIZE, &read),
+                         cases[i].is_valid);
+        assert_int_equal(read.limit.is_set, cases[i].is_valid);
+    }
+}
+
+/* With a renewed issuer, and the greatest counters. */
+static void test_longest_certificate_fits(void **state)
+{
+    static const char name[] = "123456789_123456789_123456789_12";
+    static const uint8_t zeros[GOSSIP_SEED_SIZE];
+    const struct gossip_crypto *crypto = gossip_crypto_sodium();
+    struct wire_hello welcome = {.boot_count = GOSSIP_COUNTER_MAX,
+                                 .nonce = zeros,
+                                 .echo = zeros,
+                                 .token = zeros,
+                                 .has_counter = true,
+                                 .counter = GOSSIP_COUNTER_MAX};
+    char text[GOSSIP_IDENTITY_TEXT_MAX];
+    uint8_t data[GOSSIP_HELLO_SIZE];
+    struct gossip_identity *guest;
+    struct gossip_cluster *cluster;
+    struct signer signer;
+
+    (void)state;
+    assert_int_equal(cluster_make(crypto, zeros, zeros, &cluster), GOSSIP_OK);
+    cluster->renewal.generation = GOSSIP_RENEWALS_MAX;
+    assert_int_equal(gossip_identity_create_limited(cluster, name, 0, "123456789/1234/",
+                                                    gossip_system_time(), &guest),
+                     GOSSIP_ERR_INVALID);
+    assert_int_equal(gossip_identity_create_limited(cluster, name, GOSSIP_RIGHT_ADMIT, "none",
+                                                    gossip_system_time(), &guest),
+                     GOSSIP_ERR_INVALID);
+    assert_int_equal(gossip_identity_create_limited(cluster, name, 0, "123456789/123/",
+                                                    gossip_system_time(), &guest),
+                     GOSSIP_OK);
+    signer = cluster_signer(cluster);
+    certificate_make(crypto, &signer, guest->key, name, UINT32_MAX, &guest->issuer);
+    signer = identity_signer(guest);
+    certificate_make_limited(crypto, &signer, guest->key, name, UINT32_MAX,
+                             &guest->certificate.limit, &guest->certificate);
+    assert_int_equal(guest->certificate.size, CERTIFICATE_MAX);
+    welcome.certificate = (struct wire_bytes){guest->certificate.bytes, guest->certificate.size};
+    welcome.issuer = (struct wire_bytes){guest->issuer.bytes, guest->issuer.size};
+    assert_in_range(greeting_write(crypto, guest, DATAGRAM_WELCOME, &welcome, zeros, data), 1,
+                    sizeof(data));
+    guest->has_issuer = true;
+    guest->previous_count = PREVIOUS_KEYS_MAX;
+    gossip_identity_to_text(guest, text);
+    gossip_identity_destroy(guest);
+    gossip_cluster_destroy(cluster);
+}
+
+LONG_STORY(widest_certificate_counts, 4)
+STORY_OF_DISKS(fork_across_the_limit)
+LONG_STORY(floor_only_by_order, 1)
+LONG_STORY(liar_keeps_nobody_unready, 1)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_what_a_certificate_covers),
+        cmocka_unit_test(test_certificates_that_no_node_reads),
+        cmocka_unit_test(test_longest_certificate_fits),
+        STORY_TEST(widest_certificate_counts),
+        STORY_TEST(fork_across_the_limit),
+        STORY_TEST(floor_only_by_order),
+        STORY_TEST(liar_keeps_nobody_unready),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
