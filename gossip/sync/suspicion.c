@@ -138,12 +138,17 @@ int suspicion_note_answer(struct gossip_node *node, struct peer *peer)
     return error;
 }
 
+static bool is_first_word(const struct gossip_node *node, const struct peer *peer)
+{
+    return peer->vouched_ms < peer->silent_ms + node_periods(node, 3);
+}
+
 /* Until when we believe the last node that has said that it hears the peer; 0: none has. */
 static uint64_t vouched_until(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t ms = HEARD_BY_OTHERS_MS;
 
-    if (peer->vouched_ms < peer->silent_ms + node_periods(node, 3))
+    if (is_first_word(node, peer))
         ms = least(ms, node_periods(node, FIRST_WORD_PERIODS));
     return peer->vouched_ms == 0 ? 0 : peer->vouched_ms + ms;
 }
@@ -183,6 +188,11 @@ static int judge(struct gossip_node *node, uint32_t number)
     }
     if (peer->has_left)
         return GOSSIP_OK;
+    /* In an idle cluster the first word can end before a report has newer news. */
+    if (peer->vouched_ms != 0 && is_first_word(node, peer)) {
+        suspicion_confirm(node, peer);
+        return judge(node, number);
+    }
     return node_notice(node, GOSSIP_NOTICE_PEER_SILENT, number, (struct gossip_dot){0},
                        peer_key_digits(&peer->certificate));
 }
