@@ -90,6 +90,8 @@ int admit_take(struct gossip *gossip, const struct gossip_cluster *cluster,
 {
     int error = cluster != NULL ? service_take_cluster(gossip, cluster) : GOSSIP_OK;
 
+    if (error >= 0 && cluster != NULL)
+        error = renew_certify_self(gossip, cluster);
     return error < 0
                ? error
                : service_take_record(gossip, grant->certificate.bytes, grant->certificate.size);

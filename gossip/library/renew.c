@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "gossip/history/coverage.h"
+#include "gossip/library/admit.h"
 #include "gossip/library/service.h"
 #include "gossip/members/cuts.h"
 #include "gossip/members/holdings.h"
@@ -48,6 +49,17 @@ static int certify(struct gossip *gossip, const struct gossip_cluster *cluster,
                              is_free ? &(struct write_limit){0} : &known->limit, &certificate);
     error = service_take_record(gossip, certificate.bytes, certificate.size);
     return error == GOSSIP_ERR_EXISTS ? GOSSIP_OK : error;
+}
+
+int renew_certify_self(struct gossip *gossip, const struct gossip_cluster *cluster)
+{
+    const struct gossip_node *node = gossip->node;
+    const struct keyring_entry *entry = keyring_find(&node->keyring, &cluster->renewal);
+
+    return entry == NULL || entry->has_certificate ||
+                   node->identity->renewal.generation >= cluster->renewal.generation
+               ? GOSSIP_OK
+               : certify(gossip, cluster, &node->identity->certificate);
 }
 
 /* ---- The cluster's key. ---- */

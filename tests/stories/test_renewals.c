@@ -525,6 +525,21 @@ static void restored_node_waits(struct story *story)
     end(story, 0);
 }
 
+/* A restore has undone the renewal, and the file of the new key is still there. */
+static void restored_node_invites(struct story *story)
+{
+    struct world *world = begin(story, 1);
+
+    story_back_up(world, 0);
+    assert_true(world_renew(world, 0));
+    world_stop(world, 0);
+    assert_true(world_restore(world, 0));
+    world_start(world, 0);
+    assert_int_equal(world_invite(world, world_add_stopped(world), 0, 0), GOSSIP_OK);
+    world_start(world, 1);
+    end(story, 1);
+}
+
 /* ---- Everything at once. ---- */
 
 static struct {
@@ -684,6 +699,7 @@ LONG_STORY(new_key_evicts, 3)
 LONG_STORY(members_must_tell_their_version, 1)
 LONG_STORY(away_while_all_keys_change, 3)
 LONG_STORY(removed_while_all_keys_change, 3)
+STORY_OF_DISKS(restored_node_invites)
 LONG_STORY(renewals_race, 3)
 LONG_STORY(stranger_offers_rival, 1)
 LONG_STORY(node_keeps_its_name, 3)
@@ -728,6 +744,7 @@ int main(int argc, char **argv)
         STORY_TEST(members_must_tell_their_version),
         STORY_TEST(away_while_all_keys_change),
         STORY_TEST(removed_while_all_keys_change),
+        STORY_TEST(restored_node_invites),
         STORY_TEST(renewals_race),
         STORY_TEST(stranger_offers_rival),
         STORY_TEST(node_keeps_its_name),
