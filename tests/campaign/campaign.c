@@ -889,6 +889,7 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
         snprintf(name, sizeof(name), "step: %s", operator_step_name(i));
         COUNT(steps[i], name);
     }
+    COUNT(slow_nats, "quiet only after learning NATs");
     COUNT(invited, "joint: guests invited");
     COUNT(expired, "joint: members expired");
     COUNT(expiries, "joint: expiries shown");

@@ -6,6 +6,8 @@
 
 enum {
     IDLE_MS = 120 * SECOND_MS,
+    /* A node learns that it is behind a NAT from ways to peers that close, one by one. */
+    NAT_LEARNING_MS = 1800 * SECOND_MS,
     JUDGED_EVERY = 1024,
     /* What each node may send: for each peer that it asks in a period, to meet a member, and for
      * each event and each kilobyte of events. */
@@ -111,6 +113,13 @@ void traffic_require_idle(struct campaign *campaign)
                        "in %d s %" PRIu64 " nodes gave only %" PRIu64 " signs of life; %" PRIu64
                        " are needed",
                        IDLE_MS / 1000, nodes, after.sent - before.sent, needed);
+    if (after.sent - before.sent > allowed && after.lost_at_nats > before.lost_at_nats &&
+        campaign->coverage.slow_nats == 0) {
+        campaign->coverage.slow_nats++;
+        world_run(world, NAT_LEARNING_MS);
+        traffic_require_idle(campaign);
+        return;
+    }
     if (after.sent - before.sent > allowed)
         checker_report(world_checker(world), INVARIANT_TRAFFIC,
                        "in %d s without an event %" PRIu64 " nodes sent %" PRIu64
