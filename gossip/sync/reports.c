@@ -137,6 +137,23 @@ static uint64_t round_ms(const struct gossip_node *node)
     return most(ms, node->options.period_ms);
 }
 
+/* Each lost report holds the word of a member up for a round, and on a long way that adds up. So
+ * rounds come faster once half of its expiry has passed. */
+static uint64_t next_round_ms(const struct gossip_node *node)
+{
+    uint64_t ms = round_ms(node);
+
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *member = node->peers.items[i];
+        uint64_t expiry_ms = rights_expiry_ms(member->certificate.rights);
+
+        if (expiry_ms != 0 && is_unheard(node, member, SCOPE_PRESENT) &&
+            absence_ms(node, member) >= expiry_ms / 2)
+            ms = least(ms, expiry_ms / HOPS);
+    }
+    return most(ms, node->options.period_ms);
+}
+
 /* ---- Asking. ---- */
 
 static bool is_old(const struct peer *neighbour)
@@ -372,7 +389,7 @@ int reports_time(struct gossip_node *node)
             reports->absent_pause_ms =
                 least(2 * reports->absent_pause_ms + round_ms(node), ABSENT_ROUND_MS);
         }
-        reports->round_ms = node->now_ms + round_ms(node);
+        reports->round_ms = node->now_ms + next_round_ms(node);
     } else if (node->lasting.start.wants_receipts && reports->pruning_ms <= node->now_ms &&
                any_member(node, SCOPE_PRESENT, true)) {
         result = ask_about(node, SCOPE_PRESENT, 0, true);
@@ -599,6 +616,9 @@ static int note_member(struct gossip_node *node, const struct peer *neighbour, s
         }
         return GOSSIP_OK;
     }
+    /* Newer word may be on its way. Remove nobody whom a neighbour still counts as heard. */
+    if (node->reports.surveying_ms > node->now_ms)
+        absence_end(node, member, absence_limit_ms(node, &member->certificate) / 4 * 3);
     if (heard_ms > most(reported->heard_ms, member->heard_ms)) {
         bool is_first = !absence_is_indirect(node, member);
 
