@@ -222,6 +222,8 @@ static uint64_t count_lost(const struct gossip_reader *reader)
 
         if (claim != NULL && claim->seq > seq &&
             (claim->seq != floor.seq || authors->items[i]->base == NULL ||
+             memcmp(claim->head, floor.head, TOKEN_HEAD_SIZE) ==
+                 0 || /* The base may be behind a cut. */
              token_entry_fits(claim, authors->items[i]->base->chain.hash)))
             seq = claim->seq;
         lost += floor.seq > seq ? floor.seq - seq : 0;

@@ -386,6 +386,28 @@ static void restore_is_no_loss(struct story *story)
     end(story);
 }
 
+/* An eviction cuts n3 below the floor of n2, where the cursor of the reader ends. */
+static void cut_below_the_floor_is_no_loss(struct story *story)
+{
+    struct world *world = begin(story, 3);
+    struct gossip_event event;
+
+    put(world, 2, 1, 0);
+    story_meet(world);
+    read_events(world, 1, UINT32_MAX);
+    close_program(&programs[1]);
+    world_isolate(world, 0);
+    put(world, 2, 2, 0);
+    world_gossip(world, 1)->node->options.absent_ms = STORY_MINUTE_MS;
+    world_run(world, 3 * STORY_MINUTE_MS);
+    assert_int_equal(prune(world, 1), 2);
+    assert_true(world_evict_by(world, 2, 0));
+    world_rejoin(world, 0);
+    world_run(world, 5 * STORY_MINUTE_MS);
+    assert_int_equal(gossip_reader_next(program_of(world, 1)->reader, &event), 0);
+    end(story);
+}
+
 /* One put is copied after the fork, and the other is asked for twice. */
 static void ids_survive_a_restore(struct story *story)
 {
@@ -553,6 +575,7 @@ LONG_STORY(pruning_waits_for_them, 2)
 LONG_STORY(listing_outlasts_pruning, 1)
 LONG_STORY(loss_stays_until_accepted, 2)
 STORY_OF_DISKS(restore_is_no_loss)
+LONG_STORY(cut_below_the_floor_is_no_loss, 1)
 STORY_OF_DISKS(ids_survive_a_restore)
 LONG_STORY(write_after_failing_over, 2)
 LONG_STORY(one_delete_for_one_value, 4)
@@ -564,12 +587,19 @@ LONG_STORY(value_of_a_floor_expires, 2)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        STORY_TEST(view_follows_an_eviction),       STORY_TEST(pruning_waits_for_them),
-        STORY_TEST(loss_stays_until_accepted),      STORY_TEST(restore_is_no_loss),
-        STORY_TEST(ids_survive_a_restore),          STORY_TEST(write_after_failing_over),
-        STORY_TEST(one_delete_for_one_value),       STORY_TEST(other_values_stay),
-        STORY_TEST(running_time_outlives_restarts), STORY_TEST(full_disk_only_delays),
-        STORY_TEST(value_of_a_floor_expires),       STORY_TEST(listing_outlasts_pruning),
+        STORY_TEST(view_follows_an_eviction),
+        STORY_TEST(pruning_waits_for_them),
+        STORY_TEST(loss_stays_until_accepted),
+        STORY_TEST(restore_is_no_loss),
+        STORY_TEST(cut_below_the_floor_is_no_loss),
+        STORY_TEST(ids_survive_a_restore),
+        STORY_TEST(write_after_failing_over),
+        STORY_TEST(one_delete_for_one_value),
+        STORY_TEST(other_values_stay),
+        STORY_TEST(running_time_outlives_restarts),
+        STORY_TEST(full_disk_only_delays),
+        STORY_TEST(value_of_a_floor_expires),
+        STORY_TEST(listing_outlasts_pruning),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
