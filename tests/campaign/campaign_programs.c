@@ -236,16 +236,21 @@ void programs_read(struct programs *programs, unsigned number, uint64_t count)
 {
     struct program *program = open_program(programs, number);
     struct gossip_event event;
+    bool has_accepted = false;
     int found = 1;
 
     if (program == NULL)
         return;
-    for (; count > 0 && found > 0; count--) {
+    for (; count > 0 && found > 0 && world_is_sound(programs->world); count--) {
         found = gossip_reader_next(program->reader, &event);
         if (found == 1)
             take_event(programs, number, &event);
         if (found != GOSSIP_ERR_PRUNED)
             continue;
+        if (has_accepted)
+            checker_report(programs->world->checker, INVARIANT_CLOSED,
+                           "the reader at n%u tells of a loss that was accepted", number + 1);
+        has_accepted = true;
         found = gossip_reader_accept_loss(program->reader);
         counts_merge(&program->lost, &programs->world->checker->nodes[number].floors);
     }

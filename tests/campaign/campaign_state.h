@@ -14,7 +14,7 @@ struct campaign_node {
     uint64_t starts;     /* Of the checker's record, when its process first ran, */
     uint64_t started_ms; /* and when that was. */
     uint64_t steady_ms;  /* Since then it has run, and no fault has met it. */
-    uint64_t reached_ms; /* When a box last had a way to it. */
+    uint64_t reached_ms; /* Just after a box last had a way to it; 0: none had. */
     struct counts *had;  /* By node: what each had at this one's start. NULL once it is ready. */
     bool was_ready;      /* In any process. */
     bool is_complete;    /* Its present store has been ready and in step, on a good disk. */

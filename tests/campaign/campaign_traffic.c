@@ -56,7 +56,7 @@ bool traffic_pass(void *context, unsigned from, unsigned to, const struct gossip
     if (campaign->plan->is_joint && traffic_has_way(campaign, from, to) &&
         datagram_kind(datagram->data, datagram->size, &kind) == GOSSIP_DATAGRAM_ACCEPTED &&
         kind == DATAGRAM_BOX)
-        campaign->nodes[to].reached_ms = world_now(campaign->world);
+        campaign->nodes[to].reached_ms = world_now(campaign->world) + 1;
     /* Other plans make their layout of cuts while the faults last. */
     return (campaign->plan->is_joint || campaign->is_calm) &&
            !layout_links(&campaign->layout, from, to);

@@ -49,12 +49,20 @@ void checker_note_heard(struct checker *checker, unsigned number, unsigned membe
 void checker_learn_member(struct checker *checker, unsigned number,
                           const struct gossip_record *record, bool is_saved)
 {
-    for (unsigned i = 0; record->kind == GOSSIP_RECORD_SIGNED && i < checker->node_max; i++) {
+    struct certificate certificate;
+
+    /* Each key of the cluster gives a member another certificate. */
+    if (record->kind != GOSSIP_RECORD_SIGNED ||
+        record->as.signed_record.type != GOSSIP_SIGNED_CERTIFICATE ||
+        !certificate_read(checker->crypto, &checker->arena, record->as.signed_record.bytes,
+                          record->as.signed_record.size, &certificate))
+        return;
+    for (unsigned i = 0; i < checker->node_max; i++) {
         const struct gossip_identity *identity = checker->nodes[i].identity;
         struct pair *pair = pair_of(checker, number, i);
 
         if (identity == NULL || identity == checker->nodes[number].identity ||
-            memcmp(identity->certificate.id, record->as.signed_record.id, GOSSIP_HASH_SIZE) != 0)
+            memcmp(identity->key, certificate.key, GOSSIP_KEY_SIZE) != 0)
             continue;
         if (is_saved && !pair->is_member)
             pair->present_ms = present_until(checker, number, i);
