@@ -7,6 +7,7 @@
 #include "gossip/members/holdings.h"
 #include "gossip/members/lacks.h"
 #include "gossip/state/outbox.h"
+#include "gossip/sync/gap.h"
 #include "gossip/sync/goals.h"
 
 /* The word stands in the nonce of an exchange. */
@@ -56,6 +57,14 @@ struct tally {
     size_t joined;
 };
 
+/* Then the missing events are more than a promise, and the status says how to get them. */
+static bool has_shown_floor(const struct gossip_node *node, const struct peer *peer)
+{
+    enum gossip_gap gap = gap_state(node, peer);
+
+    return gap == GOSSIP_GAP_IGNORED || gap == GOSSIP_GAP_UNSAVED || gap == GOSSIP_GAP_TAKING;
+}
+
 static void count_peer(struct gossip_node *node, struct peer *peer, struct tally *tally)
 {
     tally->has_met |= peer->saved.port != 0;
@@ -76,7 +85,8 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
     } else if (peer->in_step || goals_has_start(node, peer)) {
         tally->reached++;
         tally->has_source |= peer->stage == FILL_DONE;
-    } else if (lacks_judge_ours(node, peer) == GOSSIP_PROGRESS_STUCK) {
+    } else if (lacks_judge_ours(node, peer) == GOSSIP_PROGRESS_STUCK &&
+               !has_shown_floor(node, peer)) {
         tally->stuck++;
     } else {
         tally->ahead++;
