@@ -3,6 +3,7 @@
 #include "gossip/base/options.h"
 #include "gossip/floors/repack.h"
 #include "gossip/floors/floor_store.h"
+#include "gossip/history/once.h"
 #include "gossip/library/reading.h"
 #include "gossip/membership.h"
 #include "gossip/state/outbox.h"
@@ -96,13 +97,21 @@ int retention_work(struct gossip *gossip)
     return service_make_again(gossip);
 }
 
-/* The event that such a request repeats must stay until the node has looked for it. A request that
- * waits for room counts as not yet made: else it would wait for itself. */
+/* The event that such a request repeats must stay until the node has looked for it. Requests that
+ * wait for room would wait for themselves, so this looks for them. */
 static bool waits_with_once(const struct gossip *gossip)
 {
     for (const struct publication *request = gossip->next; request != NULL;
          request = request->next) {
-        if (request->once_size > 0)
+        struct gossip_input input = {.payload = request->payload,
+                                     .payload_size = request->size,
+                                     .terms = request->terms,
+                                     .once = request->payload + request->size,
+                                     .once_size = request->once_size};
+        struct once_event before;
+
+        if (request->once_size > 0 &&
+            (!room_is_awaited(gossip) || once_find(gossip->node, &input, &before) != 0))
             return true;
     }
     return false;
@@ -112,7 +121,7 @@ bool retention_must_wait(const struct gossip *gossip, bool ignores_exports)
 {
     return (gossip->exports > 0 && gossip->exports_end_ms > gossip->node->now_ms &&
             !ignores_exports) ||
-           (waits_with_once(gossip) && !room_is_awaited(gossip));
+           waits_with_once(gossip);
 }
 
 static int prune(struct gossip *gossip, struct gossip_retention *retention,

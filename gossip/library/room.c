@@ -279,6 +279,8 @@ static int force_slice(struct gossip *gossip)
     if (!retention_must_wait(gossip, is_impatient))
         error =
             room_prune(gossip, &all, PRUNE_FORCED | (is_impatient ? PRUNE_IMPATIENT : 0), &pruned);
+    else if (room_is_awaited(gossip) && retention_must_wait(gossip, true))
+        room->wait_ms = 0; /* A repeated request gets its answer first. */
     room->is_forcing = false;
     room->kept = pruned.kept;
     if (error == GOSSIP_ERR_FULL) {

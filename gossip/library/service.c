@@ -544,11 +544,12 @@ static int stop_as_clone(struct gossip *gossip, const struct gossip_effects *eff
     return GOSSIP_ERR_CLONED;
 }
 
-/* A node knows when its limit has room again. Of its disk it must find that out. */
+/* A node that is full to its limit knows when that ends. Else only a try tells. */
 static uint64_t later(const struct gossip *gossip)
 {
-    return least(gossip->retry_after_ms * 2,
-                 gossip->room.is_limited ? RETRY_MAX_MS : RETRY_DISK_MAX_MS);
+    return least(gossip->retry_after_ms * 2, gossip->room.is_limited && gossip->room.is_full
+                                                 ? RETRY_MAX_MS
+                                                 : RETRY_DISK_MAX_MS);
 }
 
 int service_fall_read_only(struct gossip *gossip, bool is_floor)

@@ -28,7 +28,7 @@ static int add_key(struct gossip_node *node, const char *key, struct weight *wei
     }
     weight->keys++;
     siblings_clear(&siblings);
-    return error;
+    return error == GOSSIP_ERR_DAMAGED ? GOSSIP_OK : error; /* Its reader is told. */
 }
 
 int weighing_work(struct gossip_node *node, struct weighing *weighing)
@@ -54,11 +54,11 @@ int weighing_work(struct gossip_node *node, struct weighing *weighing)
                                   .due_ms = node->now_ms + node_periods(node, PAUSE_PERIODS) +
                                             PAUSE_MS_A_KEY * weighing->so_far.keys};
         if (result <= 0)
-            return result;
+            break;
         memcpy(weighing->after, key, strlen(key) + 1);
         result = add_key(node, key, &weighing->so_far);
     }
     if (result < 0)
-        return result == GOSSIP_ERR_INDEXING ? 0 : result;
-    return 1;
+        return result == GOSSIP_ERR_INDEXING || result == GOSSIP_ERR_DAMAGED ? 0 : result;
+    return weighing->due_ms == 0;
 }

@@ -26,7 +26,8 @@ struct weighing {
     uint64_t due_ms;  /* No pass begins before then; 0: one is under way. */
 };
 
-/* Looks at a few keys, if a pass is due. Returns 1 if more are left. DAMAGED, IO, NOMEM. */
+/* Looks at a few keys, if a pass is due. Returns 1 if more are left. It leaves damage to readers.
+ * IO, NOMEM. */
 int weighing_work(struct gossip_node *node, struct weighing *weighing);
 
 #endif

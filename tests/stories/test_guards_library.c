@@ -437,6 +437,46 @@ static void limit_waits_a_moment(struct story *story)
 }
 GUARD(limit_waits_a_moment, WORLD_SQLITE)
 
+static void repeated_request_waits_for_no_room(struct story *story)
+{
+    const struct gossip_publication once = {.once = "x", .once_size = 1};
+    struct gossip *gossip = begin_limited(story);
+    struct gossip_result result;
+    uint64_t ticket;
+
+    assert_int_equal(write_with(gossip, once), GOSSIP_OK);
+    settle(story->world);
+    assert_int_equal(gossip_publish_once(gossip, "", 0, "x", 1, &ticket), GOSSIP_OK);
+    use(gossip, FULL_AT + 1);
+    assert_int_equal(use(gossip, FULL_AT + 1), 0);
+    assert_int_equal(gossip_run(gossip), GOSSIP_OK);
+    assert_int_equal(gossip_result_pop(gossip, &result), 1);
+    assert_true(result.repeated);
+    story_end(story);
+}
+GUARD(repeated_request_waits_for_no_room, WORLD_SQLITE)
+
+static int scan_damaged(struct gossip_table *table, uint32_t space, const uint8_t *from,
+                        size_t from_size, gossip_entry_visit *visit, void *context)
+{
+    (void)table, (void)space, (void)from, (void)from_size, (void)visit, (void)context;
+    return GOSSIP_ERR_DAMAGED;
+}
+
+static void damaged_value_does_not_stop_the_limit(struct story *story)
+{
+    struct gossip *gossip = begin_limited(story);
+    struct gossip_table_ops sound = mocked_ops;
+
+    assert_int_equal(prune_with(gossip, keep_none), 2);
+    use(gossip, 0);
+    mocked_ops.scan = scan_damaged;
+    use(gossip, USABLE / 2);
+    mocked_ops = sound;
+    story_end(story);
+}
+GUARD(damaged_value_does_not_stop_the_limit, WORLD_SQLITE)
+
 static void other_files_count_against_the_limit(struct story *story)
 {
     struct gossip *gossip = begin_limited(story);
@@ -1591,6 +1631,8 @@ int main(void)
         STORY_TEST(wrong_publications_are_refused),
         STORY_TEST(limit_prunes_only_when_it_must),
         STORY_TEST(limit_waits_a_moment),
+        STORY_TEST(repeated_request_waits_for_no_room),
+        STORY_TEST(damaged_value_does_not_stop_the_limit),
         STORY_TEST(other_files_count_against_the_limit),
         STORY_TEST(full_disk_is_no_reason_to_prune),
         STORY_TEST(delete_and_removal_get_the_reserve),
