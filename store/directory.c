@@ -5,9 +5,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "gossip/base/options.h"
@@ -53,6 +57,25 @@ static int no_memory(const char *path, struct complaint *complaint)
 
 /* ---- The steps. ---- */
 
+/* On btrfs, overwriting a page needs new room, so a full store could not be pruned. New files
+ * inherit this flag. The store works without it, as on every other file system that copies on
+ * write. */
+static void overwrite_in_place(const char *path)
+{
+    struct statfs volume;
+    int descriptor;
+    int flags = 0;
+
+    if (statfs(path, &volume) < 0 || (uint32_t)volume.f_type != BTRFS_SUPER_MAGIC)
+        return;
+    descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (descriptor < 0)
+        return;
+    if (ioctl(descriptor, FS_IOC_GETFLAGS, &flags) == 0)
+        ioctl(descriptor, FS_IOC_SETFLAGS, &(int){flags | FS_NOCOW_FL});
+    close(descriptor);
+}
+
 int directory_open_store(struct file_system *files, const char *path, const char *name,
                          enum gossip_sqlite_mode mode, struct complaint *complaint,
                          struct gossip_store **ret_store)
@@ -60,6 +83,8 @@ int directory_open_store(struct file_system *files, const char *path, const char
     char file[PATH_MAX + 1 + NAME_MAX];
     int error;
 
+    if (mode == GOSSIP_SQLITE_CREATE)
+        overwrite_in_place(path);
     snprintf(file, sizeof(file), "%s/%s", path, name);
     error =
         sqlite_store_open(files, file, mode, complaint->text, sizeof(complaint->text), ret_store);

@@ -6,6 +6,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -109,7 +110,14 @@ static bool is_of_store(const char *name)
     return false;
 }
 
-/* In a node's directory all files are the node's; elsewhere only its exports. */
+/* What a repair has set aside, or a backup that is being printed, must push out no events. */
+static bool is_set_aside(const char *name)
+{
+    return fnmatch(DIRECTORY_STORE ".[0-9]*T*Z*", name, 0) == 0 ||
+           fnmatch("printing-*.db*", name, 0) == 0;
+}
+
+/* In a node's directory all other files are the node's; elsewhere only its exports. */
 static int saver_measure(struct gossip_saver *base, uint64_t *ret_bytes)
 {
     DIR *entries = opendir(((struct file_saver *)base)->directory);
@@ -122,7 +130,7 @@ static int saver_measure(struct gossip_saver *base, uint64_t *ret_bytes)
     is_own = fstatat(dirfd(entries), DIRECTORY_KEY, &status, 0) == 0;
     *ret_bytes = 0;
     while ((entry = readdir(entries)) != NULL) {
-        if ((is_own ? !is_of_store(entry->d_name)
+        if ((is_own ? !is_of_store(entry->d_name) && !is_set_aside(entry->d_name)
                     : strstr(entry->d_name, "before-floor") == entry->d_name) &&
             fstatat(dirfd(entries), entry->d_name, &status, AT_SYMLINK_NOFOLLOW) == 0)
             *ret_bytes += strcmp(entry->d_name, "..") == 0 ? 0 : (uint64_t)status.st_blocks * 512;

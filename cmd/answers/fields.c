@@ -159,5 +159,7 @@ const struct json_field room_fields[] = {
     {ROOM(limit), METRIC("gossip_store_limit_bytes", "The --store-max; 0 without one.")},
     {ROOM(prunes_at)},
     {ROOM(pruned)},
+    {ROOM(values)},
+    {ROOM(values_most)},
     {0},
 };

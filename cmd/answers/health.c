@@ -79,8 +79,23 @@ const char *health_explain(const struct subject *subject, size_t index,
     }
 }
 
+static bool warn_of_values(const struct subject *subject, size_t label_width, struct text *text)
+{
+    struct gossip_room room;
+
+    if (!subject_room(subject, &room) || room.values <= room.values_most / 5 * 4)
+        return false;
+    colour_add(text, subject->colour, COLOUR_UNSURE, "warning", label_width);
+    text_print(text,
+               "values take about %s, and above %s a floor may not fit into --store-max; delete "
+               "values, or raise the limit\n",
+               units_write_size(room.values).text, units_write_size(room.values_most).text);
+    return true;
+}
+
 size_t health_add_warnings(const struct subject *subject, size_t label_width, struct text *ret_text)
 {
+    size_t of_values = warn_of_values(subject, label_width, ret_text);
     size_t of_keys = revocations_add_warnings(subject, label_width, ret_text);
     size_t authors = gossip_clock(subject->gossip)->count;
     size_t count = 0;
@@ -121,5 +136,6 @@ size_t health_add_warnings(const struct subject *subject, size_t label_width, st
         text_print(ret_text, "and %zu more; `gossip peers --json` has the progress of each\n",
                    count - WARNINGS_SHOWN);
     }
-    return of_keys + count + (authors >= AUTHORS_WARNED) + host_outruns_budget(subject->gossip);
+    return of_values + of_keys + count + (authors >= AUTHORS_WARNED) +
+           host_outruns_budget(subject->gossip);
 }

@@ -118,6 +118,21 @@ static void add_holders(const struct subject *subject, struct text *text)
     text_print(text, "and %zu more: see `gossip peers`\n", count - HOLDERS_MAX);
 }
 
+static void add_reader(const struct subject *subject, const struct shown_pruning *pruning,
+                       struct text *text)
+{
+    if (!pruning || pruning->kept != GOSSIP_KEPT_UNREAD)
+        return;
+    colour_add_label(text, subject->colour, "reader");
+    if (subject->slowest_reader < 0)
+        text_add(text, "the program in which this node runs");
+    else
+        text_add(text, "an open watch, view, log, keys or export");
+    if (subject->slowest_reader > 0)
+        text_print(text, " of process %d", subject->slowest_reader);
+    text_add(text, "\n");
+}
+
 /* Why events stay that the rules would let go; NULL: there are none. */
 static const char *obstacle(enum gossip_kept kept)
 {
@@ -127,8 +142,7 @@ static const char *obstacle(enum gossip_kept kept)
     case GOSSIP_KEPT_RETAINED:
         break;
     case GOSSIP_KEPT_UNREAD:
-        return "an open watch, log, keys or export still needs the oldest event; let it read on, "
-               "or end it";
+        return "a reader still needs the oldest event; let it read on, or end it";
     case GOSSIP_KEPT_MEMBER:
         return "a member may still need the oldest event; if it will not return, run `gossip "
                "remove`";
@@ -254,6 +268,7 @@ void plain_retention(const struct subject *subject, struct text *ret_text)
         text_add(ret_text, "only by `gossip prune`: the node runs without --keep");
     }
     text_add(ret_text, "\n");
+    add_reader(subject, pruning, ret_text);
     add_holders(subject, ret_text);
 }
 
@@ -276,6 +291,7 @@ void plain_pruned(const struct subject *subject, const struct shown_pruning *pru
         text_add(ret_text, ": newer than this request");
     }
     text_add(ret_text, "\n");
+    add_reader(subject, pruning, ret_text);
     if (pruning->kept == GOSSIP_KEPT_MEMBER)
         add_holders(subject, ret_text);
     add_floor(subject, ret_text);

@@ -339,10 +339,16 @@ struct shown_full subject_full(const struct subject *subject)
     struct gossip_member self;
     struct gossip_room room;
 
-    if (!subject_room(subject, &room) || !room.is_full)
-        return strstr(host_store_explanation(subject->gossip), FILE_NO_DESCRIPTOR)
-                   ? SHOWN_FULL(FILE_NO_DESCRIPTOR, NO_DESCRIPTOR_REMEDY)
-                   : SHOWN_FULL(FULL_DISK, FULL_DISK_REMEDY);
+    if (!subject_room(subject, &room))
+        room = (struct gossip_room){0};
+    if (!room.is_full && strstr(host_store_explanation(subject->gossip), FILE_NO_DESCRIPTOR))
+        return SHOWN_FULL(FILE_NO_DESCRIPTOR, NO_DESCRIPTOR_REMEDY);
+    if (room.limit == 0 && subject->pruning && subject->pruning->kept == GOSSIP_KEPT_MEMBER)
+        return SHOWN_FULL(
+            FULL_DISK ", and a member lacks the oldest event",
+            "free some space, or start the full nodes with a --store-max that fits the disk");
+    if (!room.is_full)
+        return SHOWN_FULL(FULL_DISK, FULL_DISK_REMEDY);
     if (room.kept == GOSSIP_KEPT_ONLY_COPY &&
         subject_member(subject, gossip_peer_count(subject->gossip), &self) && self.writes)
         return SHOWN_FULL(
@@ -354,6 +360,11 @@ struct shown_full subject_full(const struct subject *subject)
     if (room.kept == GOSSIP_KEPT_BUSY || room.kept == GOSSIP_KEPT_UNSEALED)
         return SHOWN_FULL("the store is at --store-max, and cannot be pruned right now",
                           "try again in a moment");
+    if (room.values < room.limit / 8)
+        return SHOWN_FULL(
+            "--store-max leaves no room beside values, contested events and other files",
+            "move other files out of the node's directory, write smaller events, or raise the "
+            "limit");
     return SHOWN_FULL("the store is at --store-max, and values fill it",
                       "delete values, or raise the limit");
 }

@@ -47,7 +47,9 @@ struct subject {
     uint64_t unheard_ms;                 /* --unheard-after; 0: none. */
     const struct key_count *keys;        /* NULL: they are not counted. */
     enum folding folding;                /* Of members; names has that of authors. */
-    bool colour;                         /* Use colours in text for people. */
+    int slowest_reader; /* The process whose stream needs the oldest event; 0: unknown; -1: no
+                           stream does. */
+    bool colour;        /* Use colours in text for people. */
 };
 
 /* How two events relate, and why. */

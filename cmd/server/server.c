@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -395,6 +396,24 @@ static int open_transport(struct gossip_server *server, const struct node_option
     return error == GOSSIP_ERR_NOT_FOUND ? GOSSIP_ERR_LOCKED : error;
 }
 
+static int find_store_max(const struct directory *directory, struct node_options *options)
+{
+    struct statvfs volume;
+
+    if (fstatvfs(directory->descriptor, &volume) < 0)
+        return complain_of_errno("cannot measure the volume of", directory->path,
+                                 "give --store-max a size");
+    options->node.store_max =
+        (uint64_t)volume.f_blocks * volume.f_frsize / 1024 * options->store_percent / 100 >>
+        10 << 20;
+    if (options->node.store_max >= GOSSIP_STORE_MAX_LEAST)
+        return GOSSIP_OK;
+    complain(
+        "--store-max %u%% of the volume of %s is less than 4MiB; give a larger share, or a size",
+        (unsigned)options->store_percent, directory->path);
+    return GOSSIP_ERR_INVALID;
+}
+
 static int open_node(struct gossip_server *server, struct node_options *options)
 {
     const char *failure = microhttpd_load();
@@ -405,6 +424,8 @@ static int open_node(struct gossip_server *server, struct node_options *options)
                  failure);
         error = GOSSIP_ERR_INVALID;
     }
+    if (error == GOSSIP_OK && options->store_percent > 0)
+        error = find_store_max(&server->directory, options);
     if (error == GOSSIP_OK)
         error = options->is_check ? check_store(server) : open_store(server);
     if (error == GOSSIP_OK)
@@ -519,6 +540,9 @@ static void log_ready(struct gossip_server *server)
     log_add(server->log, FIELD_DIR, server->directory.path);
     log_add_number(server->log, FIELD_PID, (uint64_t)getpid());
     log_add(server->log, FIELD_VERSION, gossip_version());
+    if (stats.boot == 1 && server->options.node.store_max == 0)
+        log_add(server->log, FIELD_NEXT,
+                "the store has no limit, and can fill the disk; --store-max 30% sets one");
     log_end(server->log);
 }
 

@@ -490,11 +490,11 @@ static enum exit_code tell(const struct recovering *recovering, const char *stat
         if (recovering->archive)
             tell_of_waiting(recovering, &text);
         if (recovering->stamp[0])
-            text_print(&text,
-                       "The old files are kept in %s, with .%s in their names.\n"
-                       "They count against --store-max: if you use that, move them away before the "
-                       "start.\n",
-                       path, recovering->stamp);
+            text_print(
+                &text,
+                "The old files are kept in %s, with .%s in their names.\n"
+                "They take room beside --store-max: remove them once the node has caught up.\n",
+                path, recovering->stamp);
         tell_of_start(recovering, &text);
     }
     return output_print(&text);

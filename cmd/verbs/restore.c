@@ -53,11 +53,10 @@ static enum exit_code tell(const struct command_line *line, const char *stamp)
     }
     text_add(&text, "the backup is sound, and is the node's store now\n");
     if (stamp)
-        text_print(
-            &text,
-            "the old files are kept as " DIRECTORY_STORE ".%s*\n"
-            "they count against --store-max: if you use that, move them away before the start\n",
-            stamp);
+        text_print(&text,
+                   "the old files are kept as " DIRECTORY_STORE ".%s*\n"
+                   "they take room beside --store-max: remove them once the node has caught up\n",
+                   stamp);
     text_add(
         &text,
         "start the node: it fetches later events from its peers, and goes on in a new epoch\n");
@@ -136,8 +135,9 @@ const struct command command_restore = {
     .text =
         "Checks that FILE is a sound backup of this node, and only then makes it the node's "
         "store.\n"
-        "The old files are kept, with a date in their names. At its next start the node fetches\n"
-        "later events from other nodes, its own too, and goes on in a new epoch.\n",
+        "It needs room for FILE beside the old files, which are kept with a date in their names.\n"
+        "At its next start the node fetches later events from other nodes, its own too, and goes\n"
+        "on in a new epoch.\n",
     .json = "{\"restored\":\"n1\",\"kept\":\"20260102T030405Z\"}",
     .examples = "  gossip stop --dir n1; gossip restore --dir n1 n1-monday.db\n",
     .run = run,

@@ -80,7 +80,7 @@ spec:
             - --http=:9464
             - --http-open
             # Lets the node prune its oldest events before the volume is full: docs/how-to/disk.md.
-            # - --store-max=900MiB
+            # - --store-max=30%
             # For the sidecar below; or --readers, if it only reads.
             # - --writers=/run/gossip
             - --join=gossip-0.gossip:7001

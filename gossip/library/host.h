@@ -271,6 +271,8 @@ char *host_reader_cursor(const struct gossip_reader *reader);
 
 /* The delivery number of the next event that the reader will look at. */
 uint64_t host_reader_unread(const struct gossip_reader *reader);
+struct gossip_view;
+uint64_t host_view_unread(const struct gossip_view *view);
 
 /* The first one that the program needs, for a reader or gossip_event_pop(); UINT64_MAX: none. */
 uint64_t host_first_unread(const struct gossip *gossip);

@@ -137,6 +137,11 @@ static void hold_pruning(struct gossip_view *view)
     reader->keep_ms = view->phase == PHASE_LOST ? 0 : service_now_ms(reader->gossip) + PATIENCE_MS;
 }
 
+uint64_t host_view_unread(const struct gossip_view *view)
+{
+    return view->reader->keep_from;
+}
+
 int gossip_view_open(struct gossip *gossip, const char *prefix, const char *cursor,
                      struct gossip_view **ret_view)
 {

@@ -289,6 +289,37 @@ static void stalled_client_holds_pruning_for_a_minute(struct story *story)
 }
 GUARD(stalled_client_holds_pruning_for_a_minute, WORLD_MEMORY)
 
+/* It reads all the time, but does not catch up. */
+static void slow_client_holds_pruning_for_two_minutes(struct story *story)
+{
+    static const char *const lines[] = {"GET /v1/log", "GET /v1/watch", "GET /v1/view"};
+
+    for (unsigned i = 0; i < 2 * COUNT_OF(lines); i++) {
+        enum api_asker asker = i % 2 ? API_READER : API_OPERATOR;
+        struct api_response stream;
+
+        open_api(story, 1, 30);
+        stream = ask_as(asker, lines[i / 2]);
+        api_stream_set_process(stream.stream, 4711);
+        api->pruner.keeping.kept = GOSSIP_KEPT_UNREAD;
+        for (unsigned turn = 0; turn < 10; turn++) {
+            for (unsigned j = 0; j < 10; j++)
+                put(gossip, "a", 0);
+            read_some(&stream, 100);
+            if (turn < 3)
+                assert_int_equal(api_subject(api).slowest_reader, 4711);
+            pass(world, gossip, STORY_MINUTE_MS / 2);
+        }
+        if (asker == API_READER)
+            assert_int_equal(api_first_unread(api), UINT64_MAX);
+        else if (i / 2 < 2)
+            assert_in_range(api_first_unread(api), 1, 30);
+        api_response_clear(&stream);
+        close_api(story);
+    }
+}
+GUARD(slow_client_holds_pruning_for_two_minutes, WORLD_MEMORY)
+
 static void stalled_client_that_has_missed_nothing_goes_on(struct story *story)
 {
     struct api_response log;
@@ -735,6 +766,7 @@ int main(void)
         STORY_TEST(readers_cannot_crowd_others_out),
         STORY_TEST(unclear_write_changes_nothing),
         STORY_TEST(stalled_client_holds_pruning_for_a_minute),
+        STORY_TEST(slow_client_holds_pruning_for_two_minutes),
         STORY_TEST(stalled_client_that_has_missed_nothing_goes_on),
         STORY_TEST(pruning_waits_for_the_slowest),
         STORY_TEST(stream_that_is_overtaken_says_so),

@@ -22,14 +22,17 @@ import subprocess
 import sys
 import termios
 import time
+import types
 import unittest
 
+import strace_faults
 from cli_retention import ALL, RetentionFixture
 from clients import Clients, request
 from fixture import GOSSIP, INPUT_OUTPUT, NO, OK, PATIENCE, USAGE, Connection, environment, wait_until
 
 MIB = 1 << 20
 PAGE = 4096
+EVERY_CASE = os.environ.get("GOSSIP_CRASH_ALL") == "1"
 LIMIT = ("--store-max", "4MiB")
 
 
@@ -66,7 +69,7 @@ class DiskTest(RetentionFixture):
         self.do(name, "wait", "clock", self.do(other, "clock", "--token").strip(), "--timeout", "5min")
 
     def write_all(self, name, count, size):
-        """At the limit a write may be refused for a moment, until a member has confirmed older ones."""
+        """At the limit a write is refused if the member takes seconds to confirm older ones."""
         for _ in range(count // 20):
             lines = (b"x" * size + b"\n") * 20
             wait_until(lambda lines=lines: self.call(name, "publish", "--lines", stdin=lines).code == 0, "is written")
@@ -120,6 +123,7 @@ class DiskTest(RetentionFixture):
 
         wait_until(fill, "values fill the store")
         self.assertGreater(len(taken), 50)
+        self.assertIn("a floor may not fit", self.do("a", "status"))
         self.assertEqual(len(self.do("a", "keys", "k").split()), len(taken) + 1)
         for number in taken[:40]:
             wait_until(lambda number=number: self.call("a", "delete", f"k{number}").code == 0, "deletes")
@@ -127,6 +131,21 @@ class DiskTest(RetentionFixture):
 
     def test_limit_is_checked(self):
         self.refuse_node(self.init(), USAGE, "--store-max", "--store-max", "1MB")
+        for share in "0%", "101%", "%", "1.5%":
+            self.check(self.call("a", "node", "--store-max", share), USAGE)
+
+    def test_first_start_tells_of_no_limit(self):
+        for is_first in True, False:
+            a = self.up("a")
+            self.assertEqual("has no limit" in a.wait_line("event=ready"), is_first)
+            a.end()
+
+    def test_slowest_reader_is_named(self):
+        self.up("a")
+        reader = self.request("a", "/v1/watch")
+        self.write("a", 400, 5000)
+        self.assertIn(f"of process {os.getpid()}\n", self.do("a", "prune", *ALL))
+        reader.close()
 
     def test_room_comes_back(self):
         self.up("a")
@@ -186,7 +205,7 @@ class DiskTest(RetentionFixture):
         size = os.path.getsize(self.path("copy"))
         for verb in ["recover", "--force"], ["restore", self.path("copy")]:
             codes = set()
-            for room in [*range(size - 4 * PAGE, size + 24 * PAGE, PAGE), *range(size, 4 * size, size // 4)]:
+            for room in range(0, 4 * size, PAGE) if EVERY_CASE else [0, *range(size - 4 * PAGE, size + 24 * PAGE, PAGE), *range(size, 4 * size, size // 4)]:
                 with self.subTest(verb=verb[0], room=room):
                     with self.only_free("a-volume", room):
                         result = self.call("a", *verb)
@@ -205,6 +224,111 @@ class DiskTest(RetentionFixture):
                     with open(os.open(self.path("a/" + name), os.O_WRONLY | os.O_CREAT, 0o600), "wb") as file:
                         file.write(content)
             self.assertEqual(codes, {OK, INPUT_OUTPUT})
+
+    def check_sound(self, result, clock):
+        """The verb has worked or said why not. The store, and a backup that has a name, are whole."""
+        if result.code != OK:
+            self.assertRegex(result.err, "^gossip: .+")
+            self.assertGreater(result.code, 0)
+        if not os.path.exists(self.path("a/store.db")):
+            self.assertNotEqual(result.code, OK)
+            self.do("a", "recover")  # It completes the switch.
+        self.do("a", "verify")
+        self.assertEqual(self.do("a", "clock"), clock)
+        if os.path.exists(self.path("a/copy")):
+            self.assertEqual(subprocess.run([GOSSIP, "verify", self.path("a/copy")], capture_output=True, check=False).returncode, OK)
+
+    def prepare_repairs(self):
+        """Makes a store with a floor, a value and events. Returns its clock."""
+        self.up("a")
+        self.do("a", "put", "key", "value")
+        self.write("a", 30, 3000)
+        self.prune("a", "--keep", "20")
+        self.do("a", "stop")
+        self.do("a", "backup", self.path("copy"))
+        shutil.copytree(self.path("a"), self.path("before"))
+        return self.do("a", "clock")
+
+    def put_back(self):
+        for name in os.listdir(self.path("a")):
+            os.unlink(self.path("a/" + name))
+        shutil.copytree(self.path("before"), self.path("a"), dirs_exist_ok=True)
+
+    @with_mounts
+    def test_copies_with_little_room(self):
+        self.mount("a", 2 * MIB)
+        clock = self.prepare_repairs()
+        for verb in ["compact"], ["backup", self.path("a/copy")]:
+            for room in range(0, MIB, PAGE if EVERY_CASE else 5 * PAGE):
+                self.put_back()
+                with self.only_free("a-volume", room):
+                    result = self.call("a", *verb)
+                self.check_sound(result, clock)
+                if result.code == OK:
+                    break
+            self.assertEqual((result.code, room > 0), (OK, True))
+
+    def test_repairs_with_a_failed_write(self):
+        if reason := strace_faults.can_inject():
+            self.skipTest(reason)
+        clock = self.prepare_repairs()
+
+        def run(verb, call, *more):
+            self.put_back()
+            done = subprocess.run(["strace", "-qq", "-o", self.path("trace"), "-e", "trace=" + call, *more, GOSSIP, *verb,
+                                   "--dir", self.path("a")], capture_output=True, text=True, check=False,
+                                  env=environment(ASAN_OPTIONS="detect_leaks=0"))
+            self.check_sound(types.SimpleNamespace(code=done.returncode, err=done.stderr), clock)
+            with open(self.path("trace"), encoding="utf-8") as trace:
+                return len(trace.readlines())
+
+        for verb in ["recover", "--force"], ["restore", self.path("copy")], ["compact"], ["backup", self.path("a/copy")]:
+            for call in "pwrite64", "write", "fdatasync", "fsync", "ftruncate":
+                count = run(verb, call)
+                for number in range(count, 0, -1 if EVERY_CASE else -1 - count // 3):
+                    with self.subTest(verb=verb[0], call=call, number=number):
+                        run(verb, call, "-e", f"inject={call}:error={'EIO' if number % 3 == 0 else 'ENOSPC'}:when={number}")
+
+    @with_mounts
+    def test_volume_by_the_manual(self):
+        self.mount("a", 20 * MIB)
+        self.assertIn("less than 4MiB", self.call("a", "node", "--listen", "127.0.0.1:0", "--store-max", "10%").err)
+        self.up("a", "--store-max", "30%")
+        self.write("a", 1000, 5000)
+        self.assertAlmostEqual(self.one("a", "status")["disk"]["limit"], 6 * MIB, delta=MIB)
+        self.do("a", "stop")
+        self.do("a", "backup", self.path("copy"))
+        for verb in ["compact"], ["restore", self.path("copy")], ["recover", "--force"]:
+            self.do("a", *verb)
+        self.up("a", "--store-max", "30%", "--alone-after", "100ms")
+        disk = self.one("a", "status")["disk"]
+        self.assertLess(disk["used"], disk["prunes_at"] * 1.1)  # The old files take nothing of the limit.
+
+    @with_mounts
+    def test_nightly_backups_leave_room(self):
+        self.mount("a", 16 * MIB)
+        self.up("a", *LIMIT)
+        self.write("a", 100, 5000)
+        folder = self.path("a-volume/backups")
+        os.mkdir(folder)
+        old = [f"2020010{day}T000000Z.db" for day in range(1, 7)]
+        for name in old:
+            with open(f"{folder}/{name}", "wb") as file:
+                file.write(bytes(2 * MIB))
+
+        def back_up():
+            script = os.path.join(os.path.dirname(__file__), "../../deploy/systemd/backup")
+            return subprocess.run(["sh", script, self.path("a"), folder, "7"], capture_output=True, check=False,
+                                  env=environment(PATH=os.path.dirname(GOSSIP) + ":" + os.environ["PATH"])).returncode
+
+        self.assertEqual(back_up(), OK)
+        self.assertIn(old[-1], os.listdir(folder))
+        self.assertGreater(shutil.disk_usage(folder).free, 4 * MIB)
+        for name in set(old) & set(os.listdir(folder)):
+            os.unlink(f"{folder}/{name}")
+        with self.only_free("a-volume", 4 * MIB):
+            self.assertEqual(back_up(), INPUT_OUTPUT)
+        self.assertEqual(len(os.listdir(folder)), 1)
 
     @contextlib.contextmanager
     def only_free(self, volume, room):
@@ -226,6 +350,20 @@ class DiskTest(RetentionFixture):
         self.do("a", "remove", "b", "--cluster", self.path("a/cluster.key"))
         self.assertGreater(self.prune("a", "--keep", "10")[0], 1000)
         wait_until(lambda: self.call("a", "put", "k", "v").code == 0, "writes again")
+
+    @with_mounts
+    def test_full_volume_names_the_limit_as_a_way_out(self):
+        self.mount("a", 6 * MIB)
+        a, _ = self.pair("--keep", "10")
+        self.up("c", join=a)
+        self.do("a", "wait", "received", "a:1", "--by", "2")
+        self.do("c", "stop")
+        lines = (b"x" * 5000 + b"\n") * 200
+        wait_until(lambda: "--store-max" in self.call("a", "publish", "--lines", stdin=lines).err, "names the step")
+        a.end()
+        self.up("a", "--store-max", "90%")
+        wait_until(lambda: self.call("a", "publish", "--lines", stdin=lines).code == OK, "writes again")
+        self.assertRegex(self.do("a", "top"), r"; disk .* of 5.2 MB")
 
     def test_left_alone(self):
         """128 clients write as fast as they can, c is down for half of the time, and nodes are killed."""

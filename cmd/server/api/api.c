@@ -220,6 +220,7 @@ struct subject api_subject(const struct api *api)
                             .joins = api->options.joins,
                             .pruning =
                                 pruner_timeout_ms(&api->pruner) >= 0 ? &api->pruner.keeping : NULL,
+                            .slowest_reader = api_slowest_reader(api),
                             .unheard_ms = api->options.unheard_ms};
 }
 

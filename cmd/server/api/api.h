@@ -165,6 +165,9 @@ enum { API_STREAM_WAITS = -1001 };
 int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity);
 void api_stream_close(struct api_stream *stream); /* NULL is allowed. */
 
+/* Says which process reads the stream, for `status`. */
+void api_stream_set_process(struct api_stream *stream, int process);
+
 /* False if api_stream_read() would return API_STREAM_WAITS. */
 bool api_stream_is_ready(const struct api_stream *stream);
 

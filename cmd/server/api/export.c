@@ -23,6 +23,11 @@ static int next_block(struct api_stream *stream, struct text *ret_block)
     return result;
 }
 
+static uint64_t first_kept(const struct api_stream *stream)
+{
+    return stream->needs_from;
+}
+
 static void clear(struct api_stream *stream)
 {
     gossip_export_close(((struct export_stream *)stream)->archive);
@@ -62,7 +67,7 @@ void api_handle_export(struct api *api, const struct subject *subject,
                        const struct api_request *request, struct api_response *response)
 {
     static const struct api_stream_kind kind = {sizeof(struct export_stream), .next = next_block,
-                                                .clear = clear};
+                                                .clear = clear, .first_kept = first_kept};
     const char *name = api_argument(request, "author");
     struct export_stream *out = api_stream_open(api, request, &kind, response);
 

@@ -404,6 +404,16 @@ static void forget_body(struct exchange *exchange)
     exchange->body = NULL;
 }
 
+static int process_of(struct MHD_Connection *connection)
+{
+    struct ucred peer;
+    socklen_t size = sizeof(peer);
+
+    return getsockopt(descriptor_of(connection), SOL_SOCKET, SO_PEERCRED, &peer, &size) < 0
+               ? 0
+               : peer.pid;
+}
+
 /* Returns false without memory. */
 static bool answer(struct exchange *exchange, const char *method, const char *path)
 {
@@ -432,6 +442,8 @@ static bool answer(struct exchange *exchange, const char *method, const char *pa
                                      .size = exchange->size,
                                      .plain = exchange->plain},
                &exchange->response);
+    if (exchange->response.stream)
+        api_stream_set_process(exchange->response.stream, process_of(exchange->connection));
     free(arguments);
     forget_body(exchange);
     /* A read can be repeated. The answer to a write is always given. */

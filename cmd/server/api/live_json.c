@@ -78,6 +78,8 @@ void live_json_begin(const struct live *live, const struct subject *subject, uin
                      struct text *ret_text)
 {
     struct text summary = {0};
+    struct gossip_room room;
+    bool has_room = subject_room(subject, &room);
 
     json_open(ret_text, NULL);
     json_put_string(ret_text, "node", gossip_identity_name(subject->identity));
@@ -88,6 +90,8 @@ void live_json_begin(const struct live *live, const struct subject *subject, uin
     json_put_text(ret_text, "summary", &summary);
     add_problems(subject, ret_text);
     json_put_number(ret_text, "kept", subject_events_kept(subject));
+    json_put_number(ret_text, "files", has_room ? room.files : 0);
+    json_put_number(ret_text, "limit", has_room ? room.limit : 0);
     add_rates(live, ret_text);
     json_open_list(ret_text, "members");
     for (size_t i = 0; i < live->lags.count; i++)

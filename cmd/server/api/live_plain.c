@@ -9,6 +9,7 @@
 #include "cmd/answers/problems.h"
 #include "cmd/answers/plain.h"
 #include "cmd/base/colour.h"
+#include "cmd/base/units.h"
 
 enum { STATE_WIDTH = 9, CELL_SIZE = 128 };
 
@@ -81,6 +82,8 @@ static void add_health(const struct subject *subject, struct text *text)
 
 static void add_node(const struct live *live, const struct subject *subject, struct text *text)
 {
+    struct gossip_room room;
+
     colour_add(text, subject->colour, COLOUR_HEADING, gossip_identity_name(subject->identity), 0);
     text_add(text, " at ");
     add_time_of_day(text, live->wall_ms);
@@ -92,7 +95,13 @@ static void add_node(const struct live *live, const struct subject *subject, str
     add_rate(text, live->rates[RATE_PUBLISHED], "/s written, ");
     add_rate(text, live->rates[RATE_DELIVERED], "/s received, in ");
     add_rate(text, live->rates[RATE_COMMITS], " commits/s; ");
-    text_print(text, "%" PRIu64 " kept\n", subject_events_kept(subject));
+    text_print(text, "%" PRIu64 " kept", subject_events_kept(subject));
+    if (subject_room(subject, &room)) {
+        text_print(text, "; disk %s", units_write_size(room.files).text);
+        if (room.limit > 0)
+            text_print(text, " of %s", units_write_size(room.limit).text);
+    }
+    text_add(text, "\n");
     colour_add(text, subject->colour, COLOUR_HEADING, "network", 9);
     add_rate(text, live->rates[RATE_BYTES_RECEIVED] / 1000, " kB/s in, ");
     add_rate(text, live->rates[RATE_BYTES_SENT] / 1000, " kB/s out; ");

@@ -47,7 +47,8 @@ static const struct {
      "waits_for:[Holder]},renewals:integer,transport?:<integer>,joins?:[{@join}]}"},
     {"Live",
      "{node:string,version:string,started_ms:integer,time_ms:integer,summary:string,"
-     "problems:[string],kept:integer,rates:<number>,members:[{name:string,key:string,self:boolean,"
+     "problems:[string],kept:integer,files:integer,limit:integer,"
+     "rates:<number>,members:[{name:string,key:string,self:boolean,"
      "address:string|null,state:string,level:string,why:string,lacks:integer|null,"
      "behind_ms:integer|null,heard_ms:integer|null}],authors:[{name:string,id:string,key:string}],"
      "next:integer,sample:boolean,events:[{author:integer,seq:integer,time_ms:integer,"

@@ -39,7 +39,8 @@ struct api_fault api_queue_fault(struct api *api, uint64_t received_by)
 
 static struct api_fault full_fault(const struct api *api)
 {
-    struct shown_full full = subject_full(&(struct subject){.gossip = api->options.gossip});
+    struct subject subject = api_subject(api);
+    struct shown_full full = subject_full(&subject);
 
     return (struct api_fault){507, EXIT_NO, full.refusal, full.remedy};
 }

@@ -65,6 +65,9 @@ struct subject api_subject(const struct api *api);
 /* The first delivery number that an open stream needs; UINT64_MAX: none. */
 uint64_t api_first_unread(const struct api *api);
 
+/* As in struct subject. */
+int api_slowest_reader(const struct api *api);
+
 /* ---- Answers. ---- */
 
 /* Like api_answer_error(), with the error in a text, which is cleared. */

@@ -6,8 +6,9 @@
 #include "cmd/base/now.h"
 #include "gossip/library/host.h"
 
-/* A stream of another user holds pruning back for so long after it was last read. */
-enum { STALLED_MS = 60000 };
+/* A stream of another user holds pruning back for so long after it was last read, and has so long
+ * to catch up with the events of one moment. */
+enum { STALLED_MS = 60000, LATE_MS = 120000 };
 
 /* A stream may keep the others of its socket waiting for so long after it was last read. */
 enum { UNREAD_MS = 10000 };
@@ -86,7 +87,8 @@ void api_answer_stream(struct api_stream *stream, int error, const char *type,
     }
     stream->floors_taken = api_floor(stream->api).taken;
     stream->forced = gossip_limit_pruned_until(stream->api->options.gossip);
-    stream->read_ms = now_ms();
+    stream->read_ms = stream->goal_ms = now_ms();
+    stream->goal = gossip_last_delivery(stream->api->options.gossip);
     response->stream = stream;
     api_answer_as(response, type);
 }
@@ -108,9 +110,31 @@ void api_stream_close(struct api_stream *stream)
     free(stream);
 }
 
+void api_stream_set_process(struct api_stream *stream, int process)
+{
+    stream->process = process;
+}
+
+static uint64_t first_needed(const struct api_stream *stream)
+{
+    return stream->kind->first_kept ? stream->kind->first_kept(stream) : stream->needs_from;
+}
+
+static bool is_late(const struct api_stream *stream)
+{
+    return stream->asker != API_OPERATOR && first_needed(stream) <= stream->goal &&
+           now_ms() - stream->goal_ms >= LATE_MS;
+}
+
 static bool is_stalled(const struct api_stream *stream)
 {
-    return stream->asker != API_OPERATOR && now_ms() - stream->read_ms >= STALLED_MS;
+    return is_late(stream) ||
+           (stream->asker != API_OPERATOR && now_ms() - stream->read_ms >= STALLED_MS);
+}
+
+static bool is_held_up(const struct shown_pruning *pruning)
+{
+    return pruning->kept == GOSSIP_KEPT_UNREAD || pruning->kept == GOSSIP_KEPT_BUSY;
 }
 
 uint64_t api_first_unread(const struct api *api)
@@ -123,11 +147,25 @@ uint64_t api_first_unread(const struct api *api)
     return first;
 }
 
+int api_slowest_reader(const struct api *api)
+{
+    uint64_t first = api_first_unread(api);
+
+    for (const struct api_stream *stream = api->streams; stream; stream = stream->next)
+        if (!stream->ended && first_needed(stream) == first)
+            return stream->process;
+    return host_first_unread(api->options.gossip) == UINT64_MAX ? 0 : -1;
+}
+
 /* The node's own pruning waits for streams. Its limit does not, nor does taking a peer's floor. */
 static bool is_overtaken(const struct api_stream *stream)
 {
     uint64_t forced = gossip_limit_pruned_until(stream->api->options.gossip);
 
+    /* The library lets go only when such a stream is no longer read. */
+    if (stream->kind->first_kept && is_late(stream) &&
+        (is_held_up(&stream->api->pruner.keeping) || is_held_up(&stream->api->prune.pruning)))
+        return true;
     if (stream->needs_from == UINT64_MAX)
         return false;
     if (api_floor(stream->api).taken > stream->floors_taken ||
@@ -176,6 +214,10 @@ int api_stream_read(struct api_stream *stream, void *buffer, size_t capacity)
     char *out = buffer;
     size_t size = 0;
 
+    if (first_needed(stream) > stream->goal) {
+        stream->goal = gossip_last_delivery(stream->api->options.gossip);
+        stream->goal_ms = now_ms();
+    }
     if (!was_overtaken) {
         stream->read_ms = now_ms();
         stream->pruned = api_floor(stream->api).events;

@@ -24,6 +24,8 @@ struct api_stream_kind {
     bool (*has_missed)(const struct api_stream *stream);
     /* In place of next, once it has missed something. NULL: it fails with PRUNED. */
     int (*overtake)(struct api_stream *stream, struct text *ret_part);
+    /* If the library keeps events for it while it is read: the first delivery number of these. */
+    uint64_t (*first_kept)(const struct api_stream *stream);
 };
 
 struct api_stream {
@@ -41,6 +43,9 @@ struct api_stream {
     uint64_t floors_taken; /* By the node, when the stream was opened. */
     uint64_t forced;       /* Up to where the limit had pruned then. */
     uint64_t read_ms;
+    uint64_t goal; /* The last delivery at goal_ms. Both are renewed when it has passed that. */
+    uint64_t goal_ms;
+    int process;
     uint64_t pruned;  /* Events below the floor at that time. */
     struct text part; /* What to hand out next, from offset on. */
     size_t offset;

@@ -150,6 +150,11 @@ static bool is_ready(const struct api_stream *stream)
            view->revision != values_revision(gossip) || stream->due_ms <= now_ms();
 }
 
+static uint64_t first_kept(const struct api_stream *stream)
+{
+    return host_view_unread(((const struct api_view *)stream)->view);
+}
+
 static void clear(struct api_stream *stream)
 {
     gossip_view_close(((struct api_view *)stream)->view);
@@ -160,7 +165,8 @@ void api_handle_view(struct api *api, const struct subject *subject,
                      const struct api_request *request, struct api_response *response)
 {
     static const struct api_stream_kind kind = {sizeof(struct api_view), .next = next_change,
-                                                .clear = clear, .is_ready = is_ready};
+                                                .clear = clear, .first_kept = first_kept,
+                                                .is_ready = is_ready};
     const char *after = request->last_id ? request->last_id : api_argument(request, "after");
     struct gossip_query query = {.size = sizeof(query), .match = GOSSIP_MATCH_PREFIX};
     struct gossip_values *values;

@@ -47,6 +47,22 @@ static void read_unheard(struct command_line *line, void *field)
         option_read_amount(line, field);
 }
 
+static void read_store_max(struct command_line *line, void *fields)
+{
+    struct node_options *options = fields;
+    size_t size = strlen(line->value);
+
+    options->node.store_max = options->store_percent = 0;
+    if (size == 0 || line->value[size - 1] != '%')
+        option_find_amount(line, line->option->range, &options->node.store_max);
+    else if (units_read(line->value, size - 1, MEASURE_COUNT, 1, &options->store_percent) ||
+             options->store_percent < 1 || options->store_percent > 100)
+        command_line_refuse(
+            line,
+            "--store-max as a share of the volume is a whole number from 1%% to 100%%, not \"%s\"",
+            line->value);
+}
+
 static void read_log_fd(struct command_line *line, void *field)
 {
     int *descriptor = field;
@@ -249,6 +265,10 @@ int node_options_read_text(const char *text, struct node_options *ret_options, c
         error = settings_read_text(&ret_options->settings, &line, copy, ret_options,
                                    sizeof(*ret_options));
     error = finish(&line, ret_options, error);
+    if (error == GOSSIP_OK && ret_options->store_percent > 0) {
+        complain("a node of the lab has no volume of its own; give store-max a size");
+        error = GOSSIP_ERR_INVALID;
+    }
     complain_into(NULL, 0);
     free(copy);
     return error;
@@ -322,13 +342,14 @@ const struct command_option node_option_table[] = {
      .text = "prune all but the newest events: keep a time (30d), a size (10GB) or a number (1e6); "
              "with several rules, an event stays if any of them keeps it (keep all)"},
     {.name = "store-max",
-     OPTION_AMOUNT(struct node_options, node.store_max, MEASURE_SIZE, 1, GOSSIP_STORE_MAX_LEAST,
-                   UNITS_MAX),
+     .read = read_store_max,
+     .range = {MEASURE_SIZE, 1, GOSSIP_STORE_MAX_LEAST, UNITS_MAX},
      .since = 3,
      .value = "SIZE",
-     .text = "the most that the node's files may take, from 4MiB; near it the oldest events are "
-             "pruned, whatever would keep them, but never a value, nor the only copy in a cluster "
-             "(any size)"},
+     .text = "the most that the node's files may take, from 4MiB, or a share of the volume such as "
+             "30%; near it the oldest events are pruned, whatever would keep them, but never a "
+             "value, nor the only copy in a cluster, except an own replaced put with a ttl while "
+             "all members are absent (any size)"},
     {.name = "rate-max",
      OPTION_AMOUNT(struct node_options, node.rate_max, MEASURE_RATE, 1, GOSSIP_RATE_LEAST,
                    UNITS_MAX),

@@ -22,9 +22,10 @@ struct node_options {
     const char *joins[JOINS_MAX];
     size_t join_count;
     struct gossip_retention keep;
-    const char *advertise; /* NULL: none. */
-    uint8_t restorable;    /* Bits of enum gossip_option_flag. */
-    uint64_t unheard_ms;   /* 0: never. */
+    uint64_t store_percent; /* Of the volume; the server makes node.store_max of it. 0: none. */
+    const char *advertise;  /* NULL: none. */
+    uint8_t restorable;     /* Bits of enum gossip_option_flag. */
+    uint64_t unheard_ms;    /* 0: never. */
     const char *http_text;
     bool is_http_open;
     bool has_http;

@@ -33,7 +33,7 @@ function showSummary(text, className) {
   document.title = `${panel('node').textContent}: ${text}`;
 }
 
-function showRates({problems, rates, kept, time_ms, started_ms}) {
+function showRates({problems, rates, kept, files, limit, time_ms, started_ms}) {
   const figures = [
     ['health', problems.length ? counted(problems.length, 'problem') : 'ok', problems.length ? 'bad' : 'ok'],
     ['events written', `${rateText(rates.published)}/s`],
@@ -42,6 +42,7 @@ function showRates({problems, rates, kept, time_ms, started_ms}) {
     ['commits', `${rateText(rates.commits)}/s`],
     ['network in', `${rateText(rates.bytes_received / 1000)} kB/s`],
     ['network out', `${rateText(rates.bytes_sent / 1000)} kB/s`],
+    ['disk', `${rateText(files / 1e6)}${limit ? ` of ${rateText(limit / 1e6)}` : ''} MB`],
     ['running for', ageText(Math.max(0, time_ms - started_ms))],
   ];
   figures.forEach(([name, value, className = ''], index) => {
