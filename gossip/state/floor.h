@@ -68,9 +68,9 @@ enum floor_reason {
 struct floor {
     struct gossip_table *table; /* NULL: the store cannot have a floor, or keeps no events. */
     struct floor_marks marks;
-    bool exists;    /* The node keeps events, and some author's floor is above 0. */
-    uint32_t swept; /* The authors before this one have no litter. */
-    size_t twins;   /* So many references are in the table too. */
+    bool exists;           /* The node keeps events, and some author's floor is above 0. */
+    uint32_t swept;        /* The authors before this one have no litter. */
+    size_t twins;          /* So many references are in the table too. */
     struct repack *repack; /* repack.c; NULL: it has no work. */
     enum floor_stage stage;
     uint64_t still_ms; /* A peer needs our floor: it must not move before then. prune.c. */
