@@ -65,11 +65,10 @@ int expiry_find_silent(struct gossip *gossip, uint64_t silent_ms, struct writer 
     return survey(gossip);
 }
 
-bool expiry_hears_most(const struct gossip_node *node)
+static bool hears_most(const struct gossip_node *node, bool hears_any)
 {
     size_t lasting = rights_expiry_ms(node->identity->certificate.rights) == 0;
     size_t heard = lasting;
-    bool hears_any = MUSEUM(DEAF_JUDGE);
 
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct peer *peer = node->peers.items[i];
@@ -83,6 +82,11 @@ bool expiry_hears_most(const struct gossip_node *node)
     return hears_any && 2 * heard > lasting;
 }
 
+bool expiry_hears_most(const struct gossip_node *node)
+{
+    return hears_most(node, MUSEUM(DEAF_JUDGE));
+}
+
 static void note_hearing(struct gossip *gossip)
 {
     if (!expiry_hears_most(gossip->node))
@@ -91,19 +95,25 @@ static void note_hearing(struct gossip *gossip)
         gossip->hearing_ms = gossip->node->now_ms;
 }
 
+/* A member that was only just missed gets time to call: an idle node hears a member rarely. */
+static bool is_overdue(const struct gossip_node *node, const struct peer *peer)
+{
+    uint64_t expiry_ms = rights_expiry_ms(peer->certificate.rights);
+
+    return is_silent(node, peer, expiry_ms) &&
+           (peer->silent_ms == 0 ||
+            node->now_ms - peer->silent_ms >= least(expiry_ms, CALL_BACK_MS));
+}
+
 /* A silence proves nothing while this node is cut off or down. Afterwards members come back one by
- * one, and their hellos have slowed down. So each gets time for that. So does one that was only
- * just missed: an idle node hears a member rarely. */
+ * one, and their hellos have slowed down. So each gets time for that. */
 static bool has_expired(const struct gossip *gossip, const struct peer *peer)
 {
     const struct gossip_node *node = gossip->node;
-    uint64_t expiry_ms = rights_expiry_ms(peer->certificate.rights);
     uint64_t heard_ms = node->now_ms - gossip->hearing_ms;
     uint64_t deaf_ms = absence_ms(node, peer) - least(heard_ms, absence_ms(node, peer));
 
-    return gossip->hearing_ms != 0 && is_silent(node, peer, expiry_ms) &&
-           (peer->silent_ms == 0 ||
-            node->now_ms - peer->silent_ms >= least(expiry_ms, CALL_BACK_MS)) &&
+    return gossip->hearing_ms != 0 && is_overdue(node, peer) &&
            heard_ms >=
                (peer->heard || deaf_ms == 0 ? least(4 * deaf_ms, CALL_BACK_MS) : CALL_BACK_MS);
 }
@@ -170,8 +180,8 @@ int expiry_free_name(struct gossip *gossip, size_t index, const struct gossip_cl
 {
     struct peer *peer = gossip->node->peers.items[index];
 
-    note_hearing(gossip);
-    if (!has_expired(gossip, peer))
+    /* The newcomer is heard. If all workers are replaced, nobody else ever will be. */
+    if (!hears_most(gossip->node, true) || !is_overdue(gossip->node, peer))
         return GOSSIP_ERR_EXISTS;
     return remove_expired(
         gossip, &(struct writer){.data = peer->certificate.key, .size = GOSSIP_KEY_SIZE}, cluster);

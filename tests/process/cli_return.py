@@ -72,6 +72,12 @@ class ReturnTest(MembersFixture):
         wait_until(lambda: self.call("c", "join", line, "--name", "b").code == OK, "the name is free")
         self.running["a"].wait_line("event=expired")
 
+    def test_newcomer_takes_the_name_of_the_last_worker(self):
+        self.add("b", "--expire-after", "1s")
+        self.down("b")
+        line = self.do("a", "invite")
+        wait_until(lambda: self.call("c", "join", line, "--name", "b").code == OK, "the name is free")
+
     def test_view_waits_until_it_is_complete(self):
         self.do("a", "put", "k", "v")
         self.check(self.join("b", self.do("a", "invite")), OK)
