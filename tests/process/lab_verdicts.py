@@ -161,6 +161,12 @@ class VerdictTest(labs.LabTest):
             for verb in ("gossip renew node", "gossip renew node", "gossip restore")) +
             "publish n2\nexpect events * 7 within 1m\nexpect converged within 1m\n")
 
+    def test_copy_without_its_key_is_seen(self):
+        self.lab("run", self.write(
+            'nodes 3\nat 15s stop n1\nbackup n1\nstart n1\nat 20s put n1 "tea" "3"\nat 22s put n2 "tea" "4"\n'
+            'at 25s partition n1 | *\nstop n1\nrestore n1 machine\nstart n1\nat 40s publish n1\nat 45s heal\n'
+            'at 200s expect converged\nexpect no-loss\nexpect values * "tea" "4"\n'))
+
     def test_shops_find_the_new_key_of_their_hub(self):
         """Both keys were last heard at one address. Which is loaded last depends on the seed."""
         renewal = "at +2m stop hub\ngossip renew node hub\nstart hub\n"

@@ -132,8 +132,9 @@ static void see_event(struct sim *sim, unsigned number, const struct gossip_even
     counts_clear(&clock);
 }
 
-/* Applications are not shown the event that opens an epoch, but scripts can name it, and other
- * events depend on it. Shows those up to this delivery. Returns whether it has read the store. */
+/* Applications are not shown the event that opens an epoch, nor a copy that has lost its key. But
+ * expectations need them. Shows those up to this delivery. Returns whether it has read the store.
+ */
 static bool see_openings(struct sim *sim, unsigned number, uint64_t last)
 {
     struct gossip *gossip = world_gossip(sim->world, number);
@@ -147,7 +148,9 @@ static bool see_openings(struct sim *sim, unsigned number, uint64_t last)
            (after = event.delivery) <= last) {
         uint32_t known = journal_find_hash(journal, event.hash);
 
-        if (event.kind == GOSSIP_EVENT_EPOCH_OPEN && !event.contested &&
+        if ((event.kind == GOSSIP_EVENT_EPOCH_OPEN ||
+             (event.kind == GOSSIP_EVENT_CONTEXT && event.supersedes)) &&
+            !event.contested &&
             (known == JOURNAL_NONE || !event_set_has(&journal->nodes[node].shown, known)))
             see_event(sim, number, &event);
     }
