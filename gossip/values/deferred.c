@@ -77,8 +77,8 @@ int deferred_read(struct gossip_node *node, struct deferred *deferred)
     uint64_t seq;
     int error;
 
-    deferred->used = events->record_count = events->record_bytes = 0;
-    arena_reset(&events->arena);
+    deferred->used = 0;
+    batch_start(events, &node->authors);
     if (deferred->author == deferred->author_count)
         return 0;
     author = &deferred->authors[deferred->author];
@@ -97,7 +97,7 @@ int deferred_read(struct gossip_node *node, struct deferred *deferred)
     if (error >= 0 && (count == 0 || events->records[count - 1].as.event.seq != seq + count - 1))
         error = GOSSIP_ERR_PRUNED;
     if (error < 0)
-        events->record_count = 0;
+        batch_start(events, &node->authors);
     author->next += events->record_count;
     return error < 0 ? error : 1;
 }

@@ -101,8 +101,8 @@ enum world_state {
 
 /* How often each thing was done to the world. The network and the disks have their own counts. */
 struct world_stats {
-    uint64_t steps; /* How often a node has run. */
-    uint64_t sent;  /* Datagrams of nodes; the rogue is none. */
+    uint64_t steps;       /* How often a node has run. */
+    uint64_t sent;        /* Datagrams of nodes; the rogue is none. */
     uint64_t sent_hash;   /* Over their bytes and times. */
     uint64_t packed_sets; /* Words of packed mentions that were saved. */
     uint64_t starts;
