@@ -329,7 +329,8 @@ void peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
     peer->boot_id = boot_id;
     peer->keep_ms = 0;
     peer->unanswered = 0;
-    peer->acks = false;
+    peer->acks = peer->searches = false;
+    peer->search_turn = 0;
     peer->advertised.port = 0;
     peer->reporter.unanswered = 0;
     peer->reporter.surveyed_ms = 0;

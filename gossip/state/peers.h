@@ -206,7 +206,8 @@ struct peer {
     uint64_t near_ms;     /* Its round trip without delays: falls at once, rises slowly. */
     size_t list_place;    /* Where our next list of authors for it begins. */
     size_t records_place; /* Where our next list of records for it begins. */
-    uint64_t search_ms;   /* Begin no search for records before then. */
+    bool searches;        /* Its process can search for records. */
+    uint8_t search_turn;
     /* Lately more authors differed than the messages of a trie walk can hold. */
     bool is_crowded;
 

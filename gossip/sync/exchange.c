@@ -254,16 +254,6 @@ static bool list_all(struct gossip_node *node, struct peer *peer, bool records_d
     return true;
 }
 
-/* Exchanges may follow each other at once while a record cannot be taken. A search takes a few
- * round trips, so not each of them begins one. */
-static bool may_search(const struct gossip_node *node, struct peer *peer)
-{
-    if (node->now_ms < peer->search_ms)
-        return false;
-    peer->search_ms = node->now_ms + peer_patience(peer);
-    return true;
-}
-
 static int answer(struct gossip_node *node, uint32_t number, const struct wire_digest *opening)
 {
     struct peer *peer = node->peers.items[number];
@@ -288,9 +278,9 @@ static int answer(struct gossip_node *node, uint32_t number, const struct wire_d
         memcpy(peer->answered_exchange, opening->exchange, GOSSIP_NONCE_SIZE);
     }
     error = send_digest(node, number, &digest);
-    if (error >= 0 && digest.records.present && !is_whole(&digest.records) &&
-        may_search(node, peer))
-        error = record_search_begin(node, number, opening->exchange);
+    if (error >= 0)
+        error = record_search_offer(node, peer, opening->exchange,
+                                    digest.records.present && !is_whole(&digest.records));
     return error < 0 || !walks ? error : walk_begin(node, number, opening->exchange);
 }
 

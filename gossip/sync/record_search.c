@@ -11,7 +11,8 @@ enum {
     WORD_SIZE = 4, /* Of the beginning of an id, and of a sum. */
     DEPTH_MAX = 2 * WORD_SIZE,
     HEAD_SIZE = WORD_SIZE + 3,
-    LISTED_MAX = 4, /* So many ids are as long as the sums. */
+    SEARCH_EVERY = 4, /* Exchanges may follow each other at once, and a search takes longer. */
+    LISTED_MAX = 4,   /* So many ids are as long as the sums. */
 };
 
 enum content { SUMS, ALL_IDS, LACKED_IDS, CONTENTS };
@@ -87,16 +88,18 @@ static void describe(const struct records *records, struct range range, struct w
     }
 }
 
-int record_search_begin(struct gossip_node *node, uint32_t peer,
-                        const uint8_t exchange[GOSSIP_NONCE_SIZE])
+int record_search_offer(struct gossip_node *node, struct peer *peer,
+                        const uint8_t exchange[GOSSIP_NONCE_SIZE], bool is_needed)
 {
     uint8_t bytes[GOSSIP_PLAIN_MAX - 1];
     struct writer message = {bytes, sizeof(bytes), 0, false};
 
-    if (memcmp(exchange + MARK_OFFSET, mark, sizeof(mark)) != 0)
+    peer->searches = peer->searches || memcmp(exchange + MARK_OFFSET, mark, sizeof(mark)) == 0;
+    peer->search_turn = is_needed ? (uint8_t)(peer->search_turn % SEARCH_EVERY + 1) : 0;
+    if (!peer->searches || peer->search_turn != 1)
         return GOSSIP_OK;
     describe(&node->records, (struct range){0}, &message);
-    return node_send(node, peer, MESSAGE_RECORD_SEARCH, bytes, message.size);
+    return node_send(node, peer->number, MESSAGE_RECORD_SEARCH, bytes, message.size);
 }
 
 /* These two return false for malformed bytes. */
