@@ -408,6 +408,16 @@ struct start {
     bool is_mended;
 };
 
+/* The second page is SQLite's map of pointers, which begins with those of our tables' roots. */
+static bool has_small_pages(sqlite3_file *file)
+{
+    static const uint8_t roots[] = {1, 0, 0, 0, 0, 1, 0, 0, 0, 0};
+    uint8_t found[sizeof(roots)];
+
+    return file->pMethods->xRead(file, found, sizeof(found), SMALL_PAGE_SIZE) == SQLITE_OK &&
+           memcmp(found, roots, sizeof(roots)) == 0;
+}
+
 static void mend_start(sqlite3_file *file, struct start *ret_start)
 {
     uint8_t sound[START_SIZE + 1] = "SQLite format 3\0\0\0\2\2\0\x40\x20\x20";
@@ -419,7 +429,7 @@ static void mend_start(sqlite3_file *file, struct start *ret_start)
         return;
     page_size = get_fixed(found + 16, 2);
     if (page_size == 0 || (page_size & (page_size - 1)) != 0)
-        page_size = SCHEMA_PAGE_SIZE;
+        page_size = has_small_pages(file) ? SMALL_PAGE_SIZE : SCHEMA_PAGE_SIZE;
     put_fixed(sound + 16, page_size, 2);
     ret_start->is_mended = memcmp(found, sound, START_SIZE) != 0 &&
                            file->pMethods->xWrite(file, sound, START_SIZE, 0) == SQLITE_OK;
