@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, Protocol
 from urllib.parse import quote
 
 from ._data import Batch, Value
-from ._errors import Invalid, of_answer
+from ._errors import Invalid, Unconfirmed, of_answer
 from ._handover import Copy, Feed, Receiver, Reply
 
 
@@ -85,6 +85,7 @@ class _Part:
         if len(self._results) == self._count:
             results = [self._results[index] for index in range(self._count)]
             errors = [one for one in results if isinstance(one, Exception)]
+            errors.sort(key=lambda error: isinstance(error, Unconfirmed))
             self._whole.fail(errors[0]) if errors else self._whole.set(results)
 
     def fail(self, error: Exception) -> None:

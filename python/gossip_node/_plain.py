@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 from . import _system
 from ._data import Batch, Value
 from ._driver import Port, Request, Write
-from ._errors import Invalid, TimedOut, again
+from ._errors import Invalid, TimedOut, Unconfirmed, again
 from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, bytes_of, gets_of,
                      invitation_of, late, line_of, puts_of, read_events, seconds_of, when_dropped, write_of)
 from ._handover import Feed
@@ -215,10 +215,16 @@ class Node(BaseNode):
                  timeout: Seconds = None) -> list[str]:
         """Writes the values of a mapping or of pairs, in order and with shared commits, and returns
         the names of their events. It is not atomic: after an error, any of them may be written.
-        Timeouts count anew for each part of up to 1,024 values."""
+        After Unconfirmed, all are. Timeouts count anew for each part of up to 1,024 values."""
         dots: list[str] = []
+        unconfirmed: Exception | None = None
         for part in puts_of(items, ttl, received_by, timeout):
-            dots += self._call(self._limit_of(part[0]), self._port.driver.put_many, part)
+            try:
+                dots += self._call(self._limit_of(part[0]), self._port.driver.put_many, part)
+            except Unconfirmed as error:
+                unconfirmed = unconfirmed or again(error)
+        if unconfirmed:
+            raise again(unconfirmed)
         return dots
 
     def get_many(self, keys: Iterable[str], *, timeout: Seconds = None) -> dict[str, Value]:

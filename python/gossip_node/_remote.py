@@ -332,7 +332,8 @@ class Remote(Threaded):
         if link.status == 404:
             raise Old(f"cannot {doing}: the node is too old for that; start it with this version")
         if link.status >= 300:
-            error = next((one for one in answers if one.startswith(b'{"error"')), b"{}")
+            errors = (one for one in answers if one.startswith(b'{"error"'))
+            error = min(errors, key=lambda one: b'"dot":' in one, default=b"{}")
             if number := json.loads(error).get("line"):
                 key = lines[number - 1].partition(b"\t")[0].decode(errors="replace")
                 doing = f"{verb} {key!r:.80}"

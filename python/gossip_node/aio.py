@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from ._data import Batch, Value
 from ._driver import Port, Request, Write
-from ._errors import Invalid, TimedOut, again
+from ._errors import Invalid, TimedOut, Unconfirmed, again
 from ._front import (ANSWER_S, BaseNode, BaseSteps, BaseView, Data, Items, Seconds, bytes_of, gets_of,
                      invitation_of, late, line_of, puts_of, read_events, seconds_of, when_dropped, write_of)
 from ._handover import Feed
@@ -218,8 +218,14 @@ class Node(BaseNode):
                        timeout: Seconds = None) -> list[str]:
         """Writes many values with shared commits. It is not atomic."""
         dots: list[str] = []
+        unconfirmed: Exception | None = None
         for part in puts_of(items, ttl, received_by, timeout):
-            dots += await self._call(self._limit_of(part[0]), self._port.driver.put_many, part)
+            try:
+                dots += await self._call(self._limit_of(part[0]), self._port.driver.put_many, part)
+            except Unconfirmed as error:
+                unconfirmed = unconfirmed or again(error)
+        if unconfirmed:
+            raise again(unconfirmed)
         return dots
 
     async def get_many(self, keys: Iterable[str], *, timeout: Seconds = None) -> dict[str, Value]:

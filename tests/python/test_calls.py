@@ -73,6 +73,17 @@ def test_errors_of_many_name_the_key(node):
         node.get_many("ab")
 
 
+def test_unconfirmed_means_that_all_of_many_are_written(node, monkeypatch):
+    monkeypatch.setattr("gossip_node._front.ANSWER_S", PATIENCE)
+    items = {f"k/{i}": b"x" * 65536 for i in range(9)}
+    node.put("first", b"")
+    with pytest.raises(gossip_node.Unconfirmed):
+        node.put_many(items, received_by=1, timeout=0.001)
+    assert node.get_many(items).keys() == items.keys()
+    with pytest.raises(gossip_node.Limit, match="'big'"):
+        node.put_many({"a": b"", "big": b"x" * 65537}, received_by=1, timeout=0.001)
+
+
 def test_once(node):
     assert node.publish(b"pay", once="17") == node.publish(b"pay", once="17") == "n1:1"
     with pytest.raises(gossip_node.Exists, match="use a new"):

@@ -16,6 +16,7 @@
 struct api_lines {
     struct api *api;
     bool full; /* Show authors with all their digits. */
+    bool has_puts;
     uint64_t received_by;
     size_t count;             /* Lines accepted for publishing. */
     size_t done;              /* Results so far. */
@@ -34,6 +35,17 @@ void api_add_fault(struct api_response *response, const struct api_fault *fault,
     response->exit_code = fault->exit_code;
 }
 
+/* A batch is called unconfirmed only if all of it is written. */
+static void add_failure(const struct api_lines *lines, const struct api_fault *fault, int error,
+                        size_t line, struct api_response *response)
+{
+    if (lines->has_puts && response->error == GOSSIP_ERR_UNCONFIRMED)
+        response->status = 200;
+    if (response->status == 200)
+        response->error = error;
+    api_add_fault(response, fault, line);
+}
+
 void api_lines_answer(struct api_response *response, bool plain)
 {
     struct api_lines *lines = response->lines;
@@ -47,15 +59,13 @@ void api_lines_answer(struct api_response *response, bool plain)
         struct api_fault fault =
             result->ticket != 0 ? api_publish_fault(lines->api, result->error) : api_unknown_fault;
 
-        if (response->status == 200)
-            response->error = result->error;
         if (result->ticket == 0 || (result->error < 0 && result->error != GOSSIP_ERR_UNCONFIRMED))
-            api_add_fault(response, &fault, i + 1);
+            add_failure(lines, &fault, result->error, i + 1, response);
         else
             api_add_written(lines->api, names, result, lines->received_by, i + 1, plain, response);
     }
     if (lines->refused.status != 0)
-        api_add_fault(response, &lines->refused, lines->count + 1);
+        add_failure(lines, &lines->refused, GOSSIP_OK, lines->count + 1, response);
     if (response->body.failed)
         api_answer_error(response, 500, EXIT_INPUT_OUTPUT,
                          "there is no memory to tell which events were written",
@@ -160,6 +170,7 @@ void api_handle_puts(struct api *api, const struct api_request *request,
 
     count = api_is_set(request, "check") ? 0 : count;
     if (rows && begin(api, request, count, response)) {
+        response->lines->has_puts = true;
         for (size_t i = 0; i < count && publish_line(response->lines, &rows[i], all, response); i++)
             continue;
         await_results(request, response);

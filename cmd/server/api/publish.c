@@ -59,7 +59,7 @@ struct api_fault api_publish_fault(const struct api *api, int error)
     case GOSSIP_ERR_PERMISSION:
         return (struct api_fault){
             403, EXIT_PERMISSION,
-            "this node is limited, and may not write that; nothing was written",
+            "this node is limited, and may not write that; the event was not written",
             "`gossip members` shows what each member may write"};
     case GOSSIP_ERR_LEFT:
         return (struct api_fault){
