@@ -61,6 +61,24 @@ static enum exit_code complain_of_file(const struct loading *loading)
                                             : EXIT_NO);
 }
 
+/* An answer has a line for each row that was written before its first error. Counts them, and
+ * returns the number of the row that has failed. */
+static uint64_t pass_written(struct loading *loading, const char *answer, const char *error)
+{
+    const struct row *row = loading->rows;
+
+    for (; row + 1 < loading->rows + loading->count; row++) {
+        if (row->is_skipped)
+            continue;
+        answer = memchr(answer, '\n', (size_t)(error - answer));
+        if (!answer)
+            break;
+        answer++;
+        loading->written++;
+    }
+    return row->number;
+}
+
 /* Sends the rows from the line number on, and clears body. */
 static enum exit_code send_rows(struct loading *loading, struct ask question, struct text *body,
                                 uint64_t number)
@@ -88,7 +106,9 @@ static enum exit_code send_rows(struct loading *loading, struct ask question, st
         text_add(&reason, "the node is too old for this; start it with this version");
     else if (error)
         json_read_error(error, strcspn(error, "\n"), &reason);
-    if (error && strstr(answer.data, "{\"dot\":"))
+    if (error && loading->count > 0 && !question.take)
+        number = pass_written(loading, answer.data, error);
+    if (error && strstr(error, "{\"dot\":"))
         text_add(&reason, "; some of the next lines are written");
     if (code != EXIT_OK && status == 0 && loading->written == 0)
         complain("%s", fault); /* No line is to blame. */
@@ -279,6 +299,10 @@ static enum exit_code report(const struct loading *loading, bool json)
     if (loading->file.is_cut)
         complain("load: the view in %s is cut short or incomplete, so keys may be missing",
                  loading->name);
+    if (loading->file.restart > 0)
+        complain("load: the view in %s begins anew at line %" PRIu64 "; the keys above it count "
+                 "too, though they may have been deleted since",
+                 loading->name, loading->file.restart);
     if (json) {
         json_open(&text, NULL);
         json_put_number(&text, "keys", keys);

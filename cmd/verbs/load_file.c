@@ -110,6 +110,17 @@ static bool is_header(struct load_file *file)
     return found[LOAD_KEY] > 0 && found[LOAD_VALUE] > 0;
 }
 
+/* Whether a blank follows a separator, outside of quotes. */
+static bool is_spaced(const char *line, char separator)
+{
+    for (bool is_quoted = false; *line; line++) {
+        is_quoted ^= *line == '"';
+        if (!is_quoted && *line == separator && line[1] == ' ')
+            return true;
+    }
+    return false;
+}
+
 /* The separator is the one under which a line is the header. */
 static void find_header(struct load_file *file, const char *line)
 {
@@ -117,7 +128,7 @@ static void find_header(struct load_file *file, const char *line)
         file->separator = *separator;
         file->trims = true;
         if (split(file, line, CELL_START) == CELL_START && is_header(file)) {
-            file->trims = strstr(line, (char[]){*separator, ' ', '\0'}) != NULL;
+            file->trims = is_spaced(line, *separator);
             return;
         }
     }
@@ -197,10 +208,17 @@ static bool read_row(struct load_file *file, struct json_values *row)
         file->is_json = true;
     if (file->is_json) {
         file->fault = json_read_loaded(line, &file->is_cut, row);
+        if (!row->key && file->has_keys && strstr(line, "\"reset\""))
+            file->restart = file->number;
+        file->has_keys = file->has_keys || row->key;
         return !file->fault && row->key;
     }
     if (is_first && !file->has_no_header) {
         find_header(file, line);
+        return false;
+    }
+    if (is_first && strncmp(line, "sep=", 4) == 0 && strcspn(line, "\r\n") == 5) {
+        find_separator(file, line);
         return false;
     }
     return (!is_first || find_separator(file, line)) && read_csv(file, line, row);

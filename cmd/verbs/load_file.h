@@ -21,11 +21,13 @@ struct load_file {
     int error;         /* errno, if the fault is the system's. */
     uint64_t titles;   /* Lines above the header that are not empty. */
     bool is_cut;       /* A view has begun and not ended. */
+    uint64_t restart;  /* The last line `reset` that follows keys; or 0. */
 
     /* The rest belongs to load_file.c. */
     uint64_t lines;
     struct text line;
     bool is_json;
+    bool has_keys;
     char separator; /* 0: not known yet. */
     bool trims;     /* Blanks around a cell are layout. */
     size_t columns[LOAD_COLUMNS];

@@ -166,6 +166,51 @@ class LoadTest(CommandFixture):
             self.assertEqual(Path(self.directory, "store.db").read_bytes()[16:18], b"\4\0", words)
         self.assertEqual(len(self.verb("keys").split()), 100)
 
+    def test_recover_finds_the_size_of_pages(self):
+        for name, *options in ["usual"], ["small", "--small-pages"]:
+            self.directory = self.path(name)
+            self.verb("init", "--name", name, *options)
+            node = self.start(self.directory, "--alone-after", "1ms")
+            self.verb("put", "k", "v")
+            node.end()
+            with open(Path(self.directory, "store.db"), "r+b") as store:
+                store.write(bytes(24))
+            self.verb("recover")
+            self.assertEqual(self.verb("keys"), b"k\n")
+
+    def test_only_layout_is_taken_for_layout(self):
+        self.begin()
+        self.check(self.load(b'key,value,"size, in cm"\na, 1 ,5\n'), OK)
+        self.check(self.load(b"sep=;\nb;2\n", "--no-header"), OK)
+        self.assertEqual(self.held(), {"a": [b" 1 "], "b": [b"2"]})
+
+    def test_a_view_that_begins_anew_is_told(self):
+        self.begin()
+        reset, current = b'{"reset":true}\n', b'{"current":"w1"}\n'
+        self.assertEqual(self.load(reset + reset + line_of("k", b"v") + current).err, "")
+        self.assertIn("anew at line 3", self.load(reset + line_of("gone", b"v") + reset + current).err)
+
+    def begin_limited(self):
+        self.begin()
+        line = self.verb("invite", "--writes", "a/").decode().strip()
+        self.directory = self.path("n2")
+        self.verb("join", line, "--name", "n2")
+        self.start(self.directory)
+        self.verb("put", "a/1", "v", "--timeout", "60s")
+
+    def test_a_refused_line_is_named(self):
+        self.begin_limited()
+        result = self.load(b"key,value\na/1,v\na/2,v\nb,v\na/3,v\n", "--skip-same")
+        self.assertRegex(result.err, "line 4:.*the lines before it are loaded")
+        self.assertNotIn("nothing was written", result.err)
+        self.assertIn("some of the next lines are written", result.err)
+        self.assertEqual(list(self.held()), ["a/1", "a/2", "a/3"])
+
+    def test_a_refused_line_outranks_unconfirmed_ones(self):
+        self.begin_limited()
+        status, lines = self.http("PUT", "values?received_by=2&timeout_ms=1", b"a/1\t1\nb\t2")
+        self.assertEqual((status, ["dot" in line for line in lines]), (403, [True, False]))
+
     def test_a_full_store_ends_it(self):
         self.begin("--store-max", "4MiB")
         result = self.load(b"key,value\n" + b"".join(b"%d,%b\n" % (i, b"v" * 20000) for i in range(300)))
