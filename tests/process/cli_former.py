@@ -29,7 +29,9 @@ class FormerTest(RetentionFixture):
         self.up("b", join=self.up("a"))
         self.do("b", "wait", "clock", self.do("a", "clock", "--former").strip(), *PATIENTLY)
         self.assertEqual(self.do("b", "clock"), self.do("a", "clock"))
-        self.assertEqual(self.call("b", "wait", "clock", self.do("a", "clock").strip()).code, USAGE)
+        folded = self.call("b", "wait", "clock", self.do("a", "clock").strip())
+        self.assertEqual(folded.code, USAGE)
+        self.assertIn("print it with --former", folded.err)
         for words in ["clock"], ["status"], ["log"], ["watch", "--count", "18"]:
             self.assertRegex(self.do("a", *words), r"\{a#\w+:2\} and 17 former authors")
             self.assertNotIn("former", self.do("a", *words, "--former"))

@@ -99,6 +99,12 @@ def main():
             run("put", "--dir", "n1", key, "v")
         offers("gossip get --dir n1 ca", ["cart/ann", "cart:bob"], exactly=True)
         offers("gossip watch --dir n1 --key cart:", ["bob"], exactly=True)
+        # The count of former authors is no event.
+        os.unlink(os.path.join(root, "gossip"))
+        with open(os.path.join(root, "gossip"), "w", encoding="ascii") as mock:
+            mock.write("#!/bin/sh\necho '{n1:3} and 17 former authors'\n")
+        os.chmod(mock.name, 0o700)
+        offers("gossip relation --dir n1 ", ["n1:3"], exactly=True)
     finally:
         if node is not None:
             node.terminate()

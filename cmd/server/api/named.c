@@ -25,6 +25,10 @@ static int read_clock(const struct gossip *gossip, const char *text, struct goss
 
     if (error == GOSSIP_ERR_INVALID)
         text_print(ret_explanation, "names of events have at most %d bytes together", NAMES_MAX);
+    if (error >= 0 && strstr(text, " former author")) {
+        text_add(ret_explanation, "this clock leaves former authors out; print it with --former");
+        error = GOSSIP_ERR_INVALID;
+    }
     for (text += strspn(text, separators); *text && error >= 0; text += strspn(text, separators)) {
         struct gossip_dot dot;
 
