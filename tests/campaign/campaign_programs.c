@@ -104,6 +104,8 @@ static struct program *open_program(struct programs *programs, unsigned number)
             gossip_view_open(node->gossip, prefix_of(number), program->view_cursor, &program->view);
     if (error < 0)
         close_program(program);
+    else if (number % 4 < 2)
+        gossip_view_unsorted(program->view);
     return world_end_read(node, error) ? program : NULL;
 }
 
