@@ -600,11 +600,29 @@ static uint64_t repair_delay(struct gossip_node *node)
     return node->pulls.repair_delay_ms;
 }
 
+/* A peer that is out brings nothing more, so what it has left here could wait for ever. If a member
+ * has these events, exchanges show them again. */
+static void drop_orphans(struct gossip_node *node)
+{
+    for (uint32_t i = held_next(&node->held, 0); i != NO_AUTHOR;
+         i = held_next(&node->held, i + 1)) {
+        struct author *author = node->authors.items[i];
+        uint32_t source = author->held_first->source;
+
+        if (author->blocked && source != NO_PEER && node->peers.items[source]->end != NULL) {
+            node->stats.dropped += author->tail.seq - author->stored.have;
+            held_drop_all(&node->held, author);
+        }
+    }
+}
+
 static int repair(struct gossip_node *node)
 {
     bool is_waiting = false;
 
     held_note_wait(&node->held, false);
+    if (node->pulls.repair_delay_ms == REPAIR_MAX_MS)
+        drop_orphans(node);
     if (node->now_ms > RUN_PATIENCE_MS)
         node->stats.dropped += runs_expire(&node->runs, node->now_ms - RUN_PATIENCE_MS);
     for (uint32_t i = 0; i < node->peers.count; i++) {
