@@ -74,7 +74,8 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
     if (peer->state != GOSSIP_PEER_ALIVE)
         return;
     tally->in_step += peer->in_step;
-    tally->has_elder |= peer->stage > FILL_NEW;
+    tally->has_elder |=
+        peer->stage == FILL_BEGUN || (peer->stage == FILL_DONE && !coverage_is_limited(peer));
     /* A limited member must not keep the values of others from being served. */
     if (coverage_is_limited(peer) && node->now_ms - node->lasting.start.ms >= LIMITED_MS &&
         (peer->stage == FILL_UNKNOWN || !(peer->in_step || goals_has_start(node, peer))))
@@ -145,6 +146,8 @@ static void judge(struct gossip_node *node, const struct tally *tally)
 {
     struct readiness *own = &node->goals.readiness;
     bool is_late = node->amnesia.end_ms <= node->now_ms;
+    /* Before that it says nothing, so a peer that answers meanwhile still counts. */
+    bool is_serving = start_is_over(&node->amnesia) && !node->space.is_read_only;
     bool is_alone = tally->joins == 0 && (!tally->has_met || tally->members == 0);
 
     if (own->stage == FILL_NEW && tally->has_elder)
@@ -160,7 +163,7 @@ static void judge(struct gossip_node *node, const struct tally *tally)
         end_filling(node);
     if (own->stage != FILL_DONE)
         own->supply = is_alone ? SUPPLY_SO_FAR : SUPPLY_LACKING;
-    else if (tally->reached > 0 && (is_late || tally->reached == tally->members))
+    else if (is_serving && tally->reached > 0 && (is_late || tally->reached == tally->members))
         own->supply = SUPPLY_SETTLED;
     else if (tally->reached > 0 || is_late || is_alone ||
              (tally->members == 0 && start_is_over(&node->amnesia)))
