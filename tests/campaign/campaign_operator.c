@@ -272,16 +272,24 @@ bool operator_take_step(struct campaign *campaign)
     return false;
 }
 
-/* Whether two nodes hold different events under a name that counts at both. */
-static bool are_forked(const struct checker *checker, unsigned first, unsigned second)
+/* Whether two nodes hold or show different events under a name that counts at both. */
+static bool are_forked(struct world *world, unsigned first, unsigned second)
 {
+    const struct checker *checker = world->checker;
     const struct node_record *a = &checker->nodes[first];
     const struct node_record *b = &checker->nodes[second];
 
     for (uint32_t i = 0; i < checker->history.author_count; i++) {
         uint64_t seq = least(checker_have(a, i), checker_have(b, i));
+        const uint8_t *id = checker->history.authors[i].id;
+        const struct author *x = authors_get(&world_gossip(world, first)->node->authors, id);
+        const struct author *y = authors_get(&world_gossip(world, second)->node->authors, id);
 
         if (checker_held_event(a, i, seq) != checker_held_event(b, i, seq))
+            return true;
+        /* A node that has pruned past a cut shows the hash of the cut's record. */
+        if (seq > 0 && author_have(x) == author_have(y) &&
+            memcmp(author_head(x), author_head(y), GOSSIP_HASH_SIZE) != 0)
             return true;
     }
     return false;
@@ -295,7 +303,7 @@ void operator_choose_side(struct campaign *campaign)
     campaign->coverage.steps[STEP_CHOOSE_SIDE]++;
     for (unsigned i = 0; i < world->count; i++) {
         for (unsigned kept = 0; kept < i && world_takes_part(world, i); kept++) {
-            if (!world_takes_part(world, kept) || !are_forked(world->checker, kept, i))
+            if (!world_takes_part(world, kept) || !are_forked(world, kept, i))
                 continue;
             world_retire(world, i);
             world_remove(world, i, first, true);

@@ -110,7 +110,9 @@ void ready_judge(struct campaign *campaign, unsigned number)
     if (node->starts != world->checker->nodes[number].starts)
         note_start(campaign, number);
     if (node->had == NULL) {
-        node->is_complete = node->is_complete || (is_well && is_in_step(machine->gossip->node));
+        node->is_complete = node->is_complete || (is_well && is_in_step(machine->gossip->node) &&
+                                                  world_is_ready(world, number, &reason));
+        text_clear(&reason);
         return;
     }
     if (world_is_ready(world, number, &reason)) {
