@@ -78,7 +78,8 @@ class Locked(Error):
 
 
 class Permission(Error):
-    """The system does not allow it; check the owner and the mode of the node's directory."""
+    """It is not allowed. A limited node writes only what `gossip members` shows; otherwise check the
+    owner and the mode of the node's directory."""
 
     code = -11
 

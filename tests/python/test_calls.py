@@ -360,7 +360,7 @@ def test_invite(node):
 def test_a_limited_node(place, node):
     with gossip_node.Node(place.folder / "n2", name="n2", invitation=node.invite(writes="n2/"), **QUICK) as shop:
         shop.put("n2/till", b"9")
-        with pytest.raises(gossip_node.Permission):
+        with pytest.raises(gossip_node.Permission, match="limited"):
             shop.put("pay", b"off")
 
 
