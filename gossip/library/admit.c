@@ -50,9 +50,12 @@ static unsigned inherit_expiry(unsigned rights, unsigned own)
 {
     uint64_t expiry_ms = rights_expiry_ms(rights);
 
-    if (rights_expiry_ms(own) != 0)
-        rights &= own | ~GOSSIP_MAY_RETURN;
-    if (rights_expiry_ms(own) == 0 || (expiry_ms != 0 && expiry_ms <= rights_expiry_ms(own)))
+    if (rights_expiry_ms(own) == 0)
+        return rights;
+    if (expiry_ms == 0)
+        return (rights & RIGHTS_MASK) | (own & ~(unsigned)RIGHTS_MASK);
+    rights &= own | ~GOSSIP_MAY_RETURN;
+    if (expiry_ms <= rights_expiry_ms(own))
         return rights;
     return (rights & (GOSSIP_EXPIRE_AFTER(1) - 1)) | GOSSIP_EXPIRE_AFTER(own >> EXPIRY_SHIFT);
 }

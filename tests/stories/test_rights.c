@@ -56,6 +56,24 @@ static void removed_key_opens_no_door(struct story *story)
     story_end(story);
 }
 
+static void guest_may_return_like_its_issuer(struct story *story)
+{
+    const unsigned expiry = GOSSIP_EXPIRE_AFTER(3600) | GOSSIP_MAY_RETURN;
+    struct world *world =
+        story_begin_with(story, 1, &(struct world_options){.unchecked = true, .nodes_max = 3});
+    unsigned door = world_add_stopped(world);
+    unsigned guest = world_add_stopped(world);
+
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(world_invite(world, door, OFFICE, GOSSIP_RIGHT_ADMIT | expiry), GOSSIP_OK);
+    world_start(world, door);
+    world_run(world, STORY_MINUTE_MS);
+    assert_int_equal(world_invite(world, guest, door, 0), GOSSIP_OK);
+    assert_int_equal(world_identity(world, guest)->certificate.rights, expiry);
+    world_start(world, guest);
+    story_end(story);
+}
+
 static int evict_after(struct world *world, struct gossip_dot last)
 {
     int error =
@@ -144,6 +162,7 @@ static void last_good_event_is_at_the_floor(struct story *story)
 }
 
 LONG_STORY(removed_key_opens_no_door, 2)
+LONG_STORY(guest_may_return_like_its_issuer, 1)
 STORY_OF_DISKS(writes_are_taken_back_in_all_epochs)
 LONG_STORY(last_good_event_is_at_the_floor, 1)
 
@@ -151,6 +170,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         STORY_TEST(removed_key_opens_no_door),
+        STORY_TEST(guest_may_return_like_its_issuer),
         STORY_TEST(writes_are_taken_back_in_all_epochs),
         STORY_TEST(last_good_event_is_at_the_floor),
     };
