@@ -34,6 +34,8 @@ struct loading {
     uint64_t total; /* Keys in the file; 0 for a pipe. */
     uint64_t written;
     uint64_t skipped;
+    char first[GOSSIP_VALUE_KEY_MAX + 1];
+    size_t shared; /* So many bytes of the first key begin all keys so far. */
 
     struct row rows[ROWS_MAX]; /* Those that wait. */
     size_t count;
@@ -214,15 +216,34 @@ static enum exit_code write_alone(struct loading *loading, const struct json_val
     return code;
 }
 
-/* Asks whether the node takes a value of this size. */
-static enum exit_code check_size(struct loading *loading, size_t size, uint64_t number)
+/* Asks whether the node takes a value of this size under key. With NULL: whether it answers. */
+static enum exit_code check_row(struct loading *loading, const char *key, size_t size,
+                                uint64_t number)
 {
     struct text body = {0};
 
-    text_add(&body, "k\t");
-    text_pad(&body, body.size + size);
+    if (key) {
+        batch_add_row(&body, &(struct batch_row){.key = key, .data = ""});
+        body.size -= !body.failed; /* The line goes on. */
+        text_pad(&body, body.size + size);
+    }
     return send_rows(loading, (struct ask){"PUT", "/v1/values", .arguments = {{"check", "1"}}},
                      &body, number);
+}
+
+/* Returns whether key is the first, or shortens what all keys begin with. The first key beyond a
+ * limited node's prefix is such a one. */
+static bool note_key(struct loading *loading, const char *key)
+{
+    size_t before = loading->shared;
+
+    if (loading->first[0] == '\0') {
+        snprintf(loading->first, sizeof(loading->first), "%s", key);
+        loading->shared = strlen(loading->first);
+    }
+    while (strncmp(loading->first, key, loading->shared) != 0)
+        loading->shared--;
+    return loading->shared != before;
 }
 
 /* Returns whether the row has raised *largest, the size of a value. */
@@ -237,13 +258,19 @@ static bool note_largest(const struct json_values *row, size_t *largest)
 
 static enum exit_code check_all(struct loading *loading, size_t *largest)
 {
+    enum exit_code code = EXIT_OK;
     uint64_t number = 1;
 
-    for (struct json_values row; load_file_next(&loading->file, &row); json_values_clear(&row)) {
+    for (struct json_values row; code == EXIT_OK && load_file_next(&loading->file, &row);
+         json_values_clear(&row)) {
+        if (note_key(loading, row.key))
+            code = check_row(loading, row.key, 0, loading->file.number);
         number = note_largest(&row, largest) ? loading->file.number : number;
         ticker_count("keys checked", ++loading->total, 0);
     }
-    return loading->file.fault ? complain_of_file(loading) : check_size(loading, *largest, number);
+    if (code != EXIT_OK || loading->file.fault)
+        return code != EXIT_OK ? code : complain_of_file(loading);
+    return check_row(loading, loading->total > 0 ? loading->first : NULL, *largest, number);
 }
 
 /* The node is known to take values up to the size largest. */
@@ -278,7 +305,7 @@ static enum exit_code load(struct loading *loading)
     off_t start = ftello(loading->file.stream);
     size_t largest = 0;
     enum exit_code code = start >= 0 || loading->only_checks ? check_all(loading, &largest)
-                                                             : check_size(loading, 0, 1);
+                                                             : check_row(loading, NULL, 0, 1);
 
     if (code != EXIT_OK || loading->only_checks)
         return code;

@@ -18,6 +18,7 @@
 #include "cmd/base/text.h"
 #include "gossip/base/crypto.h"
 #include "gossip/format/identity.h"
+#include "gossip/membership.h"
 #include "store/base/lock.h"
 #include "store/sqlite/sqlite.h"
 
@@ -45,6 +46,7 @@ struct recovering {
     uint8_t key[GOSSIP_KEY_SIZE];
     bool has_resumed; /* An interrupted recovery was completed, and another one follows. */
     bool has_new_key;
+    struct write_limit limit; /* Of the old store's key, as that store has it. */
     bool has_double; /* The node does not know yet whether it is the original or the copy. */
     struct gossip_salvaged salvaged;
     struct gossip_recovered recovered;
@@ -153,6 +155,18 @@ static enum exit_code check_owner(const struct recovering *recovering, const str
     return EXIT_OK;
 }
 
+static void note_limit(struct recovering *recovering, const struct gossip *gossip)
+{
+    struct gossip_member member = {.size = sizeof(member)};
+
+    for (size_t i = 0; recovering->has_key && gossip_member_get(gossip, i, &member) >= 0; i++) {
+        if (!member.writes || memcmp(member.key, recovering->key, GOSSIP_KEY_SIZE) != 0)
+            continue;
+        if (limit_read(member.writes, &recovering->limit) != NULL)
+            recovering->limit = (struct write_limit){.is_set = true};
+    }
+}
+
 /* Opens a node on a store, without a network. */
 static int open_node(const struct recovering *recovering, struct gossip_store *store,
                      struct complaint *complaint, struct gossip **ret_gossip)
@@ -193,6 +207,7 @@ static enum exit_code fill_store(struct recovering *recovering, struct gossip_st
                                  &recovering->recovered, &recovering->floor);
     error = close_waiting(recovering, error);
     code = error == GOSSIP_OK ? check_owner(recovering, gossip) : EXIT_OK;
+    note_limit(recovering, gossip);
     gossip_destroy(gossip);
     if (code != EXIT_OK)
         return code;
@@ -374,11 +389,12 @@ static enum exit_code refuse_newer(const struct recovering *recovering)
 
 /* ---- Keys. ---- */
 
-/* A new key must not free a limited member. The old one may be lost, and its limit with it. */
-static struct write_limit old_limit(const struct directory *directory)
+/* A new key must not free a limited member. If the old one is lost, the store tells. */
+static struct write_limit old_limit(const struct recovering *recovering)
 {
+    const struct directory *directory = &recovering->directory;
     struct gossip_identity *old = NULL;
-    struct write_limit limit = {0};
+    struct write_limit limit = recovering->limit;
     struct complaint complaint;
 
     if (node_files_identity(directory->descriptor, directory->path, &complaint, &old) >= 0)
@@ -391,7 +407,7 @@ static enum exit_code make_key(struct command_line *line, const struct recover_o
                                struct recovering *recovering)
 {
     struct gossip_cluster *cluster;
-    struct write_limit limit = old_limit(&recovering->directory);
+    struct write_limit limit = old_limit(recovering);
     enum exit_code code = directory_cluster(options->cluster, &cluster);
     int error;
 
@@ -602,6 +618,15 @@ static enum exit_code rebuild(struct command_line *line, const struct recover_op
     if (code != EXIT_OK)
         return code;
     code = build(line, options, recovering);
+    /* Only now is the store's limit verified, and the new store has a certificate without it. */
+    if (code == EXIT_OK && options->new_key && !recovering->identity->certificate.limit.is_set &&
+        old_limit(recovering).is_set) {
+        gossip_identity_destroy(recovering->identity);
+        recovering->identity = NULL;
+        recovering->has_waiting = false;
+        recovering->lost_keys[0] = '\0';
+        code = build(line, options, recovering);
+    }
     if (code == EXIT_OK)
         code = check_unused(recovering);
     if (code != EXIT_OK) {

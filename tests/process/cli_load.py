@@ -200,7 +200,7 @@ class LoadTest(CommandFixture):
 
     def test_a_refused_line_is_named(self):
         self.begin_limited()
-        result = self.load(b"key,value\na/1,v\na/2,v\nb,v\na/3,v\n", "--skip-same")
+        result = gossip("load", "--dir", self.directory, "--skip-same", "-", stdin=b"key,value\na/1,v\na/2,v\nb,v\na/3,v\n")
         self.assertRegex(result.err, "line 4:.*the lines before it are loaded")
         self.assertNotIn("nothing was written", result.err)
         self.assertIn("some of the next lines are written", result.err)

@@ -5,6 +5,7 @@ usage: cli_rights.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tes
 """
 
 import json
+import os
 import sys
 import unittest
 
@@ -95,6 +96,30 @@ class RightsTest(MembersFixture):
         self.check(self.call("a", "take-floor", "shop"), NO, err="--force")
         self.check(self.call("a", "take-floor", "shop", "--force"), NO, err="ignores no floor")
         self.do("screen", "leave")
+
+    def test_limit_of_many_values(self):
+        self.add("shop", "--writes", "s/")
+        rows = b"key,value\ns/a,1\ns/b,2\nsale,3\ns/c,4\n"
+        with open(self.path("rows"), "wb") as file:
+            file.write(rows)
+        for words in ["--check"], []:
+            self.check(self.call("shop", "load", *words, self.path("rows")), PERMISSION, err="line 4: this node is limited")
+        status, answer = self.request("shop", "PUT", "/v1/values?check=1", b"s/a\t1\npay\t2\ns/b\t3\n")
+        self.assertEqual((status, answer["line"]), (403, 2))
+        self.assertEqual(self.do("shop", "keys"), "")
+        with open(self.path("rows"), "wb") as file:
+            file.write(rows.replace(b"sale", b"s/d"))
+        self.assertIn("4 written", self.do("shop", "load", self.path("rows")))
+
+    def test_limit_outlasts_a_lost_key(self):
+        self.add("shop", "--writes", "shop/")
+        self.do("shop", "put", "shop/till", "9")
+        os.mkdir(self.path("new"), 0o700)
+        self.do("shop", "backup", self.path("backup"))
+        os.rename(self.path("backup"), self.path("new/store.db"))
+        self.do("new", "recover", "--new-key", "--name", "new", "--cluster", self.key)
+        self.assertEqual([one["writes"] for one in self.lines("new", "members") if one["name"] == "new"], ["shop/"])
+        self.assertEqual(self.do("new", "keys"), "shop/till")
 
     def test_limit_outlasts_new_keys(self):
         self.add("shop", "--writes", "shop/")

@@ -11,6 +11,7 @@
 #include "gossip/base/hex.h"
 #include "gossip/base/typed.h"
 #include "gossip/format/frame.h"
+#include "gossip/format/identity.h"
 
 enum { FIELDS_MAX = 3 };
 
@@ -146,6 +147,10 @@ struct batch_row *batch_read_rows(const struct api *api, const struct api_reques
             read_row(line, stop - (stop > line && stop[-1] == '\r'), has_values, &rows[done]);
         if (!fault.error && rows[done].size > api->options.payload_max)
             fault = api_size_fault(api, message);
+        if (!fault.error && has_values && api_is_set(request, "check") &&
+            !limit_allows(&api->options.identity->certificate.limit, rows[done].key,
+                          strlen(rows[done].key)))
+            fault = api_publish_fault(api, GOSSIP_ERR_PERMISSION);
     }
     if (!fault.error)
         return rows;
