@@ -790,7 +790,8 @@ static int recover(struct gossip *gossip, gossip_salvage_source *source, void *c
     recovery->floor = (struct left_floor){.gossip = gossip, .report = report};
     recovery->write = write;
     recovery->write_context = write_context;
-    error = left_floor_scan(&recovery->floor);
+    /* A node whose start has found no room would refuse each event, as if it were damaged. */
+    error = gossip->is_uncounted ? GOSSIP_ERR_FULL : left_floor_scan(&recovery->floor);
     do {
         delivered = gossip->node->delivery;
         if (error >= 0)

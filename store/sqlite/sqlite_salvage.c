@@ -435,12 +435,20 @@ static void mend_start(sqlite3_file *file, struct start *ret_start)
                            file->pMethods->xWrite(file, sound, START_SIZE, 0) == SQLITE_OK;
 }
 
-/* Copies the log into the file. If that fails, the file is read as it is. */
-static void take_log(sqlite3 *db)
+/* Copies the log into the file. After damage the file is read as it is. A failed write is an error:
+ * the newest events would be left out. */
+static int take_log(sqlite3 *db)
 {
     /* SQLite opens the log at the first read. */
-    if (sqlite3_exec(db, "PRAGMA schema_version", NULL, NULL, NULL) == SQLITE_OK)
-        sqlite3_wal_checkpoint_v2(db, "main", SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+    int code = sqlite3_exec(db, "PRAGMA schema_version", NULL, NULL, NULL);
+
+    if (code == SQLITE_OK)
+        code = sqlite3_wal_checkpoint_v2(db, "main", SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+    if (code == SQLITE_FULL || code == SQLITE_IOERR_SHMSIZE)
+        return GOSSIP_ERR_FULL;
+    return code == SQLITE_IOERR_WRITE || code == SQLITE_IOERR_FSYNC || code == SQLITE_IOERR_SHMOPEN
+               ? GOSSIP_ERR_IO
+               : GOSSIP_OK;
 }
 
 int sqlite_store_salvage(struct file_system *files, const char *path, gossip_record_visit *visit,
@@ -466,12 +474,12 @@ int sqlite_store_salvage(struct file_system *files, const char *path, gossip_rec
         sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, &file) == SQLITE_OK &&
         file->pMethods != NULL) {
         mend_start(file, &start);
-        take_log(db);
-        error = tree_open(file, &tree);
-        if (error == GOSSIP_OK)
+        error = take_log(db);
+        code = error == GOSSIP_OK ? tree_open(file, &tree) : error;
+        if (code == GOSSIP_OK)
             error = show_tables(&salvage, tree);
-        else if (error != GOSSIP_ERR_NOMEM)
-            error = GOSSIP_OK; /* Nothing is left that has a form. */
+        else if (code == GOSSIP_ERR_NOMEM)
+            error = code; /* After another error, nothing is left that has a form. */
         tree_close(tree);
         free(salvage.entry.data);
         if (start.is_mended) /* So that nobody takes the copy for a sound store. */

@@ -282,12 +282,24 @@ class DiskTest(RetentionFixture):
             with open(self.path("trace"), encoding="utf-8") as trace:
                 return len(trace.readlines())
 
+        for number in range(2, 20, 3):  # Among them is the start of the node that fills the new store.
+            run(["recover", "--force"], "pwrite64", "-P", self.path("a/store.db.recovering-wal"),
+                "-e", f"inject=pwrite64:error=ENOSPC:when={number}")
         for verb in ["recover", "--force"], ["restore", self.path("copy")], ["compact"], ["backup", self.path("a/copy")]:
             for call in "pwrite64", "write", "fdatasync", "fsync", "ftruncate":
                 count = run(verb, call)
                 for number in range(count, 0, -1 if EVERY_CASE else -1 - count // 3):
                     with self.subTest(verb=verb[0], call=call, number=number):
                         run(verb, call, "-e", f"inject={call}:error={'EIO' if number % 3 == 0 else 'ENOSPC'}:when={number}")
+        # The newest events of a killed node are only in its log.
+        self.put_back()
+        a = self.up("a", "--alone-after", "100ms")
+        self.write("a", 5)
+        clock = self.do("a", "clock")
+        a.end(signal.SIGKILL)
+        shutil.copytree(self.path("a"), self.path("before"), dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.sock"))
+        self.assertGreater(run(["recover", "--force"], "pwrite64", "-P", self.path("a/store.db.salvage"),
+                               "-e", "inject=pwrite64:error=ENOSPC"), 0)
 
     @with_mounts
     def test_volume_by_the_manual(self):
