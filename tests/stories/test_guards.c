@@ -174,18 +174,19 @@ static void sum_up(void)
     qsort(cost->late_ms, cost->deliveries, sizeof(cost->late_ms[0]), compare);
 }
 
+enum { SEED = 7, FLOOD_SEEDS = 5 };
+
 /* The nodes write in turn, while a member does what kinds say. */
-static void live(uint32_t kinds, struct cost *ret_cost)
+static void live(uint64_t seed, uint32_t kinds, struct cost *ret_cost)
 {
     static const struct virtual_link link = {.latency_ms = 5, .jitter_ms = 35};
-    static const struct world_options options = {
-        .seed = 7,
-        .nodes = NODES,
-        .rogue = &rogue_ops,
-        .budgets = {[GOSSIP_BUDGET_EVENTS] = EVENTS_A_MINUTE,
-                    [GOSSIP_BUDGET_EPOCHS] = EPOCHS_A_DAY,
-                    [GOSSIP_BUDGET_HELD_BYTES] = HELD_BYTES,
-                    [GOSSIP_BUDGET_SEALS] = SEALS_A_MINUTE}};
+    const struct world_options options = {.seed = seed,
+                                          .nodes = NODES,
+                                          .rogue = &rogue_ops,
+                                          .budgets = {[GOSSIP_BUDGET_EVENTS] = EVENTS_A_MINUTE,
+                                                      [GOSSIP_BUDGET_EPOCHS] = EPOCHS_A_DAY,
+                                                      [GOSSIP_BUDGET_HELD_BYTES] = HELD_BYTES,
+                                                      [GOSSIP_BUDGET_SEALS] = SEALS_A_MINUTE}};
     const struct world_wrongs wrongs = {.kinds = kinds,
                                         .every_ms = WRONG_EVERY_MS,
                                         .size = WRONG_SIZE,
@@ -223,6 +224,21 @@ static uint64_t within(const struct cost *of, unsigned percent)
     return of->late_ms[of->deliveries * percent / 100];
 }
 
+/* In a flood nearly one delivery in a hundred is late, so one seed's 99th percentile is chance. */
+static uint64_t median_of_floods(const struct cost *first)
+{
+    static struct cost other;
+    uint64_t ms[FLOOD_SEEDS] = {within(first, 99)};
+
+    for (unsigned i = 1; i < FLOOD_SEEDS; i++) {
+        live(i, 1u << WRONG_EVENTS, &other);
+        assert_int_equal(other.deliveries, DELIVERIES);
+        ms[i] = within(&other, 99);
+    }
+    qsort(ms, FLOOD_SEEDS, sizeof(ms[0]), compare);
+    return ms[FLOOD_SEEDS / 2];
+}
+
 static uint64_t excess(uint64_t with, uint64_t without)
 {
     return with > without ? with - without : 0;
@@ -234,11 +250,11 @@ static void test_one_member_at_its_worst(void **state)
     static struct cost with;
 
     (void)state;
-    live(0, &without);
+    live(SEED, 0, &without);
     assert_int_equal(without.deliveries, DELIVERIES);
     assert_int_equal(without.deeds, 0);
     for (enum world_wrong kind = 0; kind < WRONGS; kind++) {
-        live(1u << kind, &with);
+        live(SEED, 1u << kind, &with);
         print_message("%s: 99 of 100 within %" PRIu64 " ms, all within %" PRIu64 " ms; %" PRIu64
                       " deeds, %" PRIu64 " signatures, %" PRIu64 " datagrams, %" PRIu64
                       " bytes read\n",
@@ -247,7 +263,8 @@ static void test_one_member_at_its_worst(void **state)
                       excess(with.read_bytes, without.read_bytes));
         assert_true(with.deeds > EVENTS);
         assert_int_equal(with.deliveries, DELIVERIES);
-        assert_in_range(within(&with, 99), 0, 2 * within(&without, 99));
+        assert_in_range(kind == WRONG_EVENTS ? median_of_floods(&with) : within(&with, 99), 0,
+                        2 * within(&without, 99));
         assert_in_range(with.late_ms[DELIVERIES - 1], 0, LATEST_MS);
 
         /* What is stored and held. */
