@@ -66,8 +66,9 @@ class NetnsTest(LabTest):
     def test_links(self):
         """The kernel cuts and loses, in one direction; of what it does the nodes are not told."""
         out, _ = self.lab("run", self.write(
-            "nodes 3 down n3\nperiod 100ms\npublish * 1\nexpect no-loss within 60s\n"
-            "cut n1 -> n2\ncut n3 <-> *\nstart n3\nat +1s publish n2 \"told\"\n"
+            "nodes 3 down n3\nperiod 3s\npublish * 1\nexpect no-loss within 60s\n"
+            # n2 must push before it has missed n1 for some periods.
+            "cut n3 <-> *\nstart n3\nat +1s cut n1 -> n2\npublish n2 \"told\"\n"
             "publish n1 \"lost\"\nexpect events n1 4 within 60s\n"
             "link n2 -> n1 loss 100%\nat +1s publish n2 \"lost, too\"\n"
             "at +2s expect events n1 4\nexpect events n2 4\nexpect events n3 0\n"
