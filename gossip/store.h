@@ -397,8 +397,8 @@ struct gossip_salvaged {
  * authors (number, key and epoch), signed records, peers, and events in order of delivery. Nothing
  * is verified. Of a pruned store it also shows each author's floor, and before the events the
  * values below the floor, as meta records named "entry": pass these on unchanged. SQLite may write
- * to the file and to its log, so give it a copy. NOMEM, and what visit returns if that is negative.
- */
+ * to the file and to its log, so give it a copy. FULL or IO (such a write has failed), NOMEM, and
+ * what visit returns if that is negative. */
 int gossip_sqlite_salvage(const char *path, gossip_record_visit *visit, void *context,
                           struct gossip_salvaged *ret_salvaged);
 

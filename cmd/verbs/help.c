@@ -93,6 +93,7 @@ static const struct {
      "                 gossip backup, restore or renew node SOME\n"
      "                 prune SOME [keep COUNT or older-than TIME], run SOME \"COMMAND\"\n"
      "                 invite SOME by NODE [rights LIST] [expire-after TIME [may-return]]\n"
+     "                      [writes \"PREFIX\", none or all]\n"
      "                 leave NODES, remove NODES by NODE, evict NODE by NODE\n"
      "                 renew by NODE, admit NODE by NODE, take-floor NODE by NODE\n"
      "                 expect [not] EXPECTATION [within TIME]\n"
