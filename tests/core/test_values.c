@@ -492,8 +492,8 @@ static void test_flipped_bit(void **state)
     (void)state;
     put_many(EVERY);
     stop();
-    assert_true(
-        virtual_disk_flip(disk, "node.db", virtual_disk_size(disk, "node.db") - 4096 - 12, 0));
+    /* Page 15 is the index of the table entries. */
+    assert_true(virtual_disk_flip(disk, "node.db", 15 * 4096 - 12, 0));
     start(GOSSIP_SQLITE_OPEN, EVERY);
     result = store->ops->backup_begin(store, "copy.db");
     while (result == 0)
