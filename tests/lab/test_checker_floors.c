@@ -12,6 +12,8 @@
 #include <cmocka.h>
 #include <string.h>
 
+#include "cmd/sim/checker/checker_state.h"
+#include "cmd/sim/world/world_state.h"
 #include "gossip/floors/floor_store.h"
 #include "gossip/library/service.h"
 
@@ -59,6 +61,23 @@ static void give_up_early(struct world *world)
     world_run(world, ABSENT / 2);
     n1(world)->options.absent_ms = ABSENT / 4;
     prune(world);
+}
+
+/* A member's time begins with the first certificate of its key, even if it shows another itself. */
+static void give_up_recertified(struct world *world)
+{
+    struct signer signer = identity_signer(world_identity(world, 1));
+    struct gossip_record record = {.kind = GOSSIP_RECORD_SIGNED};
+    struct certificate other;
+
+    certificate_make(world->crypto, &signer, world_identity(world, 2)->key, "n3", 0, &other);
+    record.as.signed_record.type = GOSSIP_SIGNED_CERTIFICATE;
+    record.as.signed_record.bytes = other.bytes;
+    record.as.signed_record.size = other.size;
+    memcpy(record.as.signed_record.id, other.id, GOSSIP_HASH_SIZE);
+    checker_forget_members(world_checker(world), 0);
+    checker_learn_member(world_checker(world), 0, &record, true);
+    give_up_early(world);
 }
 
 static void prune_only_copy(struct world *world)
@@ -219,6 +238,7 @@ static void test_crimes(void **state)
         {prune, INVARIANT_NONE, ""},
         {ignore_member, INVARIANT_RETENTION, "n2 lacks, which is present"},
         {give_up_early, INVARIANT_RETENTION, "n3 lacks, which is present"},
+        {give_up_recertified, INVARIANT_RETENTION, "n3 lacks, which is present"},
         {prune_only_copy, INVARIANT_RETENTION, "no other member has"},
         {overcount, INVARIANT_RETENTION, "2 members have an event, and 0 have"},
         {invent_leaving, INVARIANT_RETENTION, "has left"},
