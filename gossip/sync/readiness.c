@@ -67,6 +67,8 @@ static bool has_shown_floor(const struct gossip_node *node, const struct peer *p
 
 static void count_peer(struct gossip_node *node, struct peer *peer, struct tally *tally)
 {
+    bool has_answered = peer->goal.answered > 0 || peer->in_step;
+
     tally->has_met |= peer->saved.port != 0;
     if (!holdings_takes_part(peer) || peer->stage == FILL_NEVER)
         return;
@@ -74,13 +76,13 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
     if (peer->state != GOSSIP_PEER_ALIVE)
         return;
     tally->in_step += peer->in_step;
-    tally->has_elder |=
-        peer->stage == FILL_BEGUN || (peer->stage == FILL_DONE && !coverage_is_limited(peer));
     /* A limited member must not keep the values of others from being served. */
+    if (!coverage_is_limited(peer) || has_answered)
+        tally->has_elder |= peer->stage > FILL_NEW;
     if (coverage_is_limited(peer) && node->now_ms - node->lasting.start.ms >= LIMITED_MS &&
         (peer->stage == FILL_UNKNOWN || !(peer->in_step || goals_has_start(node, peer))))
         return;
-    if ((peer->goal.answered == 0 && !peer->in_step) ||
+    if (!has_answered ||
         (peer->stage == FILL_UNKNOWN && node->goals.readiness.stage != FILL_DONE)) {
         tally->awaited++;
     } else if (peer->in_step || goals_has_start(node, peer)) {
@@ -157,13 +159,17 @@ static void judge(struct gossip_node *node, const struct tally *tally)
         own->supply = SUPPLY_LACKING;
         return;
     }
-    if (tally->awaited > 0)
+    /* A first node that serves already is judged at the first answer, so that a restart finds
+     * what it has said. */
+    if (tally->awaited > 0 &&
+        (own->stage == FILL_DONE || own->supply == SUPPLY_LACKING || tally->reached == 0))
         return;
     if (own->stage != FILL_DONE && is_filled(node, tally))
         end_filling(node);
     if (own->stage != FILL_DONE)
         own->supply = is_alone ? SUPPLY_SO_FAR : SUPPLY_LACKING;
-    else if (is_serving && tally->reached > 0 && (is_late || tally->reached == tally->members))
+    else if (tally->reached > 0 && tally->awaited == 0 && is_serving &&
+             (is_late || tally->reached == tally->members))
         own->supply = SUPPLY_SETTLED;
     else if (tally->reached > 0 || is_late || is_alone ||
              (tally->members == 0 && start_is_over(&node->amnesia)))

@@ -178,6 +178,59 @@ static void liar_keeps_nobody_unready(struct story *story)
     story_end(story);
 }
 
+/* The first node hears it before any other member, and gets no answer. */
+static void mute_member_stops_no_new_cluster(struct story *story)
+{
+    struct world *world = story_begin_with(story, 1, &(struct world_options){.rogue = &rogue_ops});
+    struct text reason = {0};
+
+    rogue_limit(world, &shop);
+    world_go_wrong(world, &(struct world_wrongs){.kinds = 1U << WRONG_RECEIPTS, .every_ms = 200});
+    world_run(world, 5 * STORY_SECOND_MS);
+    world_add(world);
+    world_run(world, 3 * STORY_SECOND_MS);
+    for (; !world_is_ready(world, OFFICE, &reason); world_run(world, STORY_SECOND_MS))
+        assert_true(world_now(world) <= STORY_MINUTE_MS + STORY_SECOND_MS);
+    world_isolate(world, OFFICE);
+    world_stop(world, OFFICE);
+    world_start(world, OFFICE);
+    world_run(world, STORY_MINUTE_MS);
+    assert_true(world_is_ready(world, OFFICE, &reason));
+    world_rejoin(world, OFFICE);
+    world_run(world, STORY_MINUTE_MS);
+    assert_true(world_is_ready(world, 1, &reason));
+    text_clear(&reason);
+    story_end(story);
+}
+
+/* A new node has only a part from a limited member, and then meets another new node. */
+static void part_from_a_shop_is_not_the_whole(struct story *story)
+{
+    static const uint8_t payload[1500];
+    struct world *world = story_begin_with(
+        story, 4, &(struct world_options){.rate_max = 16000, .stopped = true, .unconnected = true});
+    struct text reason = {0};
+
+    world_limit(world, SHOP, &shop);
+    for (unsigned i = 1; i < 4; i++)
+        world_introduce(world, i, i - 1);
+    world_start(world, OFFICE);
+    world_start(world, SHOP);
+    for (unsigned i = 0; i < 200; i++)
+        assert_true(world_publish(world, OFFICE, payload, sizeof(payload)));
+    world_run(world, 2 * STORY_MINUTE_MS);
+    world_stop(world, OFFICE);
+    world_start(world, OTHER);
+    story_await(world, OTHER, OFFICE, 1);
+    world_stop(world, SHOP);
+    world_start(world, 3);
+    world_run(world, 2 * STORY_MINUTE_MS);
+    assert_in_range(story_have(world, 3, OFFICE), 1, 199);
+    assert_false(world_is_ready(world, OTHER, &reason) || world_is_ready(world, 3, &reason));
+    text_clear(&reason);
+    story_end(story);
+}
+
 static void test_what_a_certificate_covers(void **state)
 {
     const struct certificate some = {.limit = shop};
@@ -280,6 +333,8 @@ LONG_STORY(widest_certificate_counts, 4)
 STORY_OF_DISKS(fork_across_the_limit)
 LONG_STORY(floor_only_by_order, 1)
 LONG_STORY(liar_keeps_nobody_unready, 1)
+LONG_STORY(mute_member_stops_no_new_cluster, 3)
+LONG_STORY(part_from_a_shop_is_not_the_whole, 2)
 
 int main(void)
 {
@@ -291,6 +346,8 @@ int main(void)
         STORY_TEST(fork_across_the_limit),
         STORY_TEST(floor_only_by_order),
         STORY_TEST(liar_keeps_nobody_unready),
+        STORY_TEST(mute_member_stops_no_new_cluster),
+        STORY_TEST(part_from_a_shop_is_not_the_whole),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -136,6 +136,28 @@ static void new_cluster_starts_in_any_order(struct story *story)
     story_end(story);
 }
 
+/* It has caught up with all that it knows, but is not ready yet when another member answers. */
+static void late_answer_counts_while_asking(struct story *story)
+{
+    struct world *world = story_begin_with(
+        story, 3, &(struct world_options){.rate_max = 16000, .stopped = true, .unconnected = true});
+
+    world_introduce(world, 2, 1);
+    for (unsigned i = 0; i < 3; i++)
+        world_start(world, i);
+    write_bulk(world);
+    world_stop(world, 2);
+    world_backup(world, 2);
+    assert_true(world_copy_back(world, 2));
+    world_start(world, 2);
+    world_run(world, 500);
+    assert_false(is_ready(world, 2));
+    world_introduce(world, 0, 2);
+    restart(world, 0);
+    gets_ready_with_all(world, 2);
+    story_end(story);
+}
+
 /* A letter for each change that waits: Reset, Key, and Complete or Incomplete. */
 static const char *changes_of(struct gossip_view *view)
 {
@@ -342,6 +364,7 @@ LONG_STORY(restarted_node_catches_up_first, 2)
 LONG_STORY(complete_node_is_ready_alone, 2)
 LONG_STORY(a_part_is_not_the_whole, 4)
 LONG_STORY(new_cluster_starts_in_any_order, 3)
+STORY_OF_DISKS(late_answer_counts_while_asking)
 LONG_STORY(view_says_when_it_is_complete, 2)
 LONG_STORY(view_skips_renewals, 1)
 LONG_STORY(renewed_value_is_not_reported_as_deleted, 2)
@@ -356,6 +379,7 @@ int main(void)
         STORY_TEST(complete_node_is_ready_alone),
         STORY_TEST(a_part_is_not_the_whole),
         STORY_TEST(new_cluster_starts_in_any_order),
+        STORY_TEST(late_answer_counts_while_asking),
         STORY_TEST(view_says_when_it_is_complete),
         STORY_TEST(view_skips_renewals),
         STORY_TEST(renewed_value_is_not_reported_as_deleted),
