@@ -319,7 +319,7 @@ static void test_upgrade_of_a_damaged_store(void **state)
 static void test_damaged_references(void **state)
 {
     static const char *const damages[] = {
-        "UPDATE meta" SPOIL META, "UPDATE entries" SPOIL TWIN, "DELETE FROM meta " META,
+        "UPDATE meta" SPOIL META, "UPDATE entries" SPOIL TWIN, ("DELETE FROM meta " META),
         "DELETE FROM authors; DELETE FROM meta",
         "UPDATE mentions SET mentioned = mentioned / 2 WHERE position = 3 AND author = 9"};
     struct site site = make_site(40, 2);
