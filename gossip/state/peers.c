@@ -61,8 +61,12 @@ void peer_note_lost(struct peer *peer, enum gossip_peer_state state)
     peer->pull.open = false;
     if (state == GOSSIP_PEER_SILENT)
         peer->pull.fails = 0;
-    if (peer->end != NULL || peer->has_left) /* Else each former member would keep a clock. */
+    if (peer->end != NULL || peer->has_left) { /* Else each former member would keep a clock. */
+        uint32_t version = peer->holdings.version;
+
         peer_forget_holdings(peer);
+        peer->holdings.version = version;
+    }
 }
 
 void peer_note_rtt(struct peer *peer, uint64_t rtt_ms)
@@ -340,6 +344,7 @@ void peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
     path_drop_pieces(&peer->path);
     /* Its store may have been set back. */
     peer_forget_holdings(peer);
+    free(peer->spread.ids);
     peer->spread =
         /* The new process has told us nothing yet, and we have told it nothing. */
         (struct spread_peer){0};
