@@ -1,6 +1,8 @@
 /* The rogue's puts and deletes. Many have fields that no node would write. */
 #include "tests/campaign/rogue_state.h"
 
+#include <stdio.h>
+
 #include "cmd/sim/world/world_state.h"
 
 /* The first byte of a field: its number and its type. */
@@ -25,7 +27,7 @@ static void write_key(struct rogue *rogue, struct writer *writer)
 
     /* The first write beyond its limit ends an epoch, so most stay within. */
     if (*rogue->identity->certificate.limit.prefix && below(rogue, 4) > 0)
-        size = strlen(strcpy(key, rogue->identity->certificate.limit.prefix));
+        size = (size_t)snprintf(key, sizeof(key), "%s", rogue->identity->certificate.limit.prefix);
     switch (below(rogue, 16)) {
     case 0:
         size = 0;
