@@ -5,8 +5,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/fs.h>
-#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +19,12 @@
 #include "store/base/lock.h"
 #include "store/observer/file.h"
 #include "store/sqlite/sqlite.h"
+
+/* As in the kernel's headers, which musl does not bring. */
+#define BTRFS_SUPER_MAGIC 0x9123683E
+#define FS_IOC_GETFLAGS   _IOR('f', 1, long)
+#define FS_IOC_SETFLAGS   _IOW('f', 2, long)
+#define FS_NOCOW_FL       0x00800000
 
 enum {
     ADDRESSES_OF_NAME_MAX = 16,
