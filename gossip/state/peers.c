@@ -64,8 +64,8 @@ void peer_note_lost(struct peer *peer, enum gossip_peer_state state)
     if (peer->end != NULL || peer->has_left) { /* Else each former member would keep a clock. */
         uint32_t version = peer->holdings.version;
 
-        peer_forget_holdings(peer);
-        peer->holdings.version = version;
+        gossip_vclock_clear(&peer->holdings.clock);
+        peer->holdings = (struct holdings){.version = version};
     }
 }
 
