@@ -3,11 +3,20 @@
 #include <inttypes.h>
 
 #include "cmd/answers/revocations.h"
-#include "cmd/base/colour.h"
 #include "cmd/base/units.h"
 #include "gossip/library/host.h"
 
 enum { UNHEARD_PERIODS = 10, WARNINGS_SHOWN = 5, AUTHORS_WARNED = 8000 };
+
+const struct state_word state_words[SHOWN_STATES] = {
+    [SHOWN_ALIVE] = {"alive", COLOUR_GOOD},       [SHOWN_INDIRECT] = {"indirect", COLOUR_UNSURE},
+    [SHOWN_BEHIND] = {"behind", COLOUR_UNSURE},   [SHOWN_THROTTLED] = {"throttled", COLOUR_UNSURE},
+    [SHOWN_STUCK] = {"stuck", COLOUR_BAD},        [SHOWN_TOO_OLD] = {"too-old", COLOUR_BAD},
+    [SHOWN_UNHEARD] = {"unheard", COLOUR_UNSURE}, [SHOWN_UNKNOWN] = {"unknown", COLOUR_NONE},
+    [SHOWN_SELF] = {"self", COLOUR_NONE},         [SHOWN_LEFT] = {"left", COLOUR_NONE},
+    [SHOWN_REMOVED] = {"removed", COLOUR_BAD},    [SHOWN_EVICTED] = {"evicted", COLOUR_BAD},
+    [SHOWN_ORPHANED] = {"orphaned", COLOUR_BAD},
+};
 
 bool health_of(const struct subject *subject, size_t index, struct gossip_health *ret_health)
 {
@@ -21,6 +30,42 @@ struct gossip_health health_of_self(const struct subject *subject)
 
     (void)health_of(subject, gossip_peer_count(subject->gossip), &health);
     return health;
+}
+
+enum shown_state health_state(const struct subject *subject, size_t index)
+{
+    struct gossip_member member;
+    struct gossip_health health;
+
+    if (!subject_member(subject, index, &member))
+        return SHOWN_UNKNOWN;
+    if (member.state == GOSSIP_MEMBER_LEFT)
+        return SHOWN_LEFT;
+    if (member.state == GOSSIP_MEMBER_EVICTED) {
+        if (gossip_standing(subject->gossip, member.key) == GOSSIP_STANDING_ORPHANED)
+            return SHOWN_ORPHANED;
+        return subject_is_removed(subject, &member) ? SHOWN_REMOVED : SHOWN_EVICTED;
+    }
+    if (!subject->transport || !health_of(subject, index, &health))
+        return member.is_self ? SHOWN_SELF : SHOWN_UNKNOWN;
+    switch (health.progress) {
+    case GOSSIP_PROGRESS_BEHIND:
+        return SHOWN_BEHIND;
+    case GOSSIP_PROGRESS_BUDGET:
+        return SHOWN_THROTTLED;
+    case GOSSIP_PROGRESS_STUCK:
+        return SHOWN_STUCK;
+    case GOSSIP_PROGRESS_TOO_OLD:
+        return SHOWN_TOO_OLD;
+    case GOSSIP_PROGRESS_UNHEARD:
+        return member.is_self ? SHOWN_SELF : SHOWN_UNHEARD;
+    case GOSSIP_PROGRESS_CAUGHT_UP:
+    case GOSSIP_PROGRESS_FOLLOWING:
+        break;
+    }
+    if (member.is_self)
+        return SHOWN_SELF;
+    return gossip_peer_is_indirect(subject->gossip, index) ? SHOWN_INDIRECT : SHOWN_ALIVE;
 }
 
 bool health_is_warning(const struct subject *subject, size_t index,
@@ -126,14 +171,13 @@ size_t health_add_warnings(const struct subject *subject, size_t label_width, st
             continue;
         colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
         text_print(ret_text, "%s is %s: ", name_of(subject, index),
-                   health.progress == GOSSIP_PROGRESS_BUDGET ? "held by a budget"
-                                                             : progress_words[health.progress]);
+                   state_words[health_state(subject, index)].word);
         next = health_explain(subject, index, &health, ret_text);
         text_print(ret_text, "; %s\n", next);
     }
     if (count > WARNINGS_SHOWN) {
         colour_add(ret_text, subject->colour, COLOUR_UNSURE, "warning", label_width);
-        text_print(ret_text, "and %zu more; `gossip peers --json` has the progress of each\n",
+        text_print(ret_text, "and %zu more; `gossip peers` has the state of each\n",
                    count - WARNINGS_SHOWN);
     }
     return of_values + of_keys + count + (authors >= AUTHORS_WARNED) +

@@ -5,10 +5,39 @@
 #define CMD_ANSWERS_HEALTH_H
 
 #include "cmd/answers/subject.h"
+#include "cmd/base/colour.h"
 #include "cmd/base/text.h"
 #include "gossip/membership.h"
 
 enum { PROGRESSES = GOSSIP_PROGRESS_UNHEARD + 1 };
+
+/* What people read of a member, in every verb and on the live page: docs/how-to/live.md. JSON and
+ * metrics have their own, released words. */
+enum shown_state {
+    SHOWN_ALIVE,
+    SHOWN_INDIRECT,
+    SHOWN_BEHIND,
+    SHOWN_THROTTLED,
+    SHOWN_STUCK,
+    SHOWN_TOO_OLD,
+    SHOWN_UNHEARD,
+    SHOWN_UNKNOWN,
+    SHOWN_SELF, /* From here on it is no peer that takes part. */
+    SHOWN_LEFT,
+    SHOWN_REMOVED,
+    SHOWN_EVICTED,
+    SHOWN_ORPHANED,
+    SHOWN_STATES,
+};
+
+struct state_word {
+    const char *word;
+    enum colour colour;
+};
+
+extern const struct state_word state_words[SHOWN_STATES];
+
+enum shown_state health_state(const struct subject *subject, size_t index);
 
 /* False if the member takes no part. health_of_self() leaves all zero after a failure. */
 bool health_of(const struct subject *subject, size_t index, struct gossip_health *ret_health);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "cmd/answers/health.h"
 #include "gossip/base/hex.h"
 #include "gossip/format/certificate.h"
 #include "gossip/library/host.h"
@@ -16,7 +17,6 @@ enum {
 struct member {
     const char *name;
     uint8_t key[GOSSIP_KEY_SIZE];
-    const char *state;
     bool is_out;
 };
 
@@ -28,7 +28,6 @@ static bool get_member(const struct subject *subject, size_t index, struct membe
     if (index == 0) {
         ret_member->name = gossip_identity_name(subject->identity);
         memcpy(ret_member->key, gossip_identity_key(subject->identity), GOSSIP_KEY_SIZE);
-        ret_member->state = "this node";
         ret_member->is_out = subject_is_out(subject, ret_member->key);
         return true;
     }
@@ -36,7 +35,6 @@ static bool get_member(const struct subject *subject, size_t index, struct membe
         return false;
     ret_member->name = peer.name;
     memcpy(ret_member->key, peer.key, GOSSIP_KEY_SIZE);
-    ret_member->state = reach_words[subject_reach(subject, index - 1, &peer)];
     ret_member->is_out = subject_is_out(subject, ret_member->key);
     return true;
 }
@@ -79,7 +77,8 @@ static void explain_several(const struct subject *subject, const char *text, mem
             continue;
         text_add(ret_explanation, separator);
         text_add_hex(ret_explanation, member.key, shown);
-        text_print(ret_explanation, " (%s)", member.state);
+        text_print(ret_explanation, " (%s)",
+                   i == 0 ? "this node" : state_words[health_state(subject, i - 1)].word);
         separator = ", ";
     }
 }

@@ -206,17 +206,6 @@ static void add_row(const struct cell cells[PEER_COLUMNS], struct widths of, boo
     }
 }
 
-static enum colour state_colour(enum reach state)
-{
-    static const enum colour colours[REACHES] = {
-        [REACH_UNREACHED] = COLOUR_NONE, [REACH_ALIVE] = COLOUR_GOOD,
-        [REACH_SILENT] = COLOUR_UNSURE,  [REACH_INDIRECT] = COLOUR_UNSURE,
-        [REACH_LEFT] = COLOUR_NONE,
-    };
-
-    return colours[state];
-}
-
 /* The author's name, as in clocks, because several nodes may share the name
  * in their certificates. */
 static const char *peer_name(const struct subject *subject, const struct gossip_peer *peer)
@@ -236,6 +225,7 @@ static int add_peer(const struct subject *subject, size_t index, struct widths w
     struct text heard = {0};
     struct text answered = {0};
     struct text lack = {0};
+    struct state_word state = state_words[health_state(subject, index)];
     struct shown_peer shown;
     const struct gossip_peer *peer = &shown.peer;
     int error = subject_peer(subject, index, &shown);
@@ -263,7 +253,7 @@ static int add_peer(const struct subject *subject, size_t index, struct widths w
         add_row((struct cell[]){{peer_name(subject, peer), COLOUR_NONE},
                                 {key, COLOUR_NONE},
                                 {address, COLOUR_NONE},
-                                {reach_words[shown.reach], state_colour(shown.reach)},
+                                {state.word, state.colour},
                                 {shown.is_removed ? "removed" : shown.standing,
                                  is_sound ? COLOUR_NONE : COLOUR_BAD},
                                 {peer->in_step ? "yes" : "no", COLOUR_NONE},
@@ -518,20 +508,21 @@ static void add_epochs(const struct subject *subject, struct text *ret_text)
 static void add_peers(const struct subject *subject, struct text *ret_text)
 {
     struct peer_counts peers = subject_count_peers(subject);
-    uint64_t alive = peers.by_reach[REACH_ALIVE];
-    uint64_t indirect = peers.by_reach[REACH_INDIRECT];
+    uint64_t counts[SHOWN_STATES] = {0};
 
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++)
+        counts[health_state(subject, i)]++;
     colour_add_label(ret_text, subject->colour, "peers");
-    text_print(ret_text, "%" PRIu64 " known, %" PRIu64 " ", peers.known, alive);
+    text_print(ret_text, "%" PRIu64 " known, %" PRIu64 " ", peers.known, counts[SHOWN_ALIVE]);
     colour_add(ret_text, subject->colour,
-               alive > 0         ? COLOUR_GOOD
-               : peers.known > 0 ? COLOUR_UNSURE
-                                 : COLOUR_NONE,
-               "alive", 0);
-    text_print(ret_text, ", %" PRIu64 " in step", peers.in_step);
-    if (indirect > 0)
-        text_print(ret_text, ", %" PRIu64 " heard through others", indirect);
-    text_add(ret_text, "\n");
+               counts[SHOWN_ALIVE] > 0 ? COLOUR_GOOD
+               : peers.known > 0       ? COLOUR_UNSURE
+                                       : COLOUR_NONE,
+               state_words[SHOWN_ALIVE].word, 0);
+    for (int i = SHOWN_ALIVE + 1; i < SHOWN_SELF; i++)
+        if (counts[i] > 0)
+            text_print(ret_text, ", %" PRIu64 " %s", counts[i], state_words[i].word);
+    text_print(ret_text, ", %" PRIu64 " in step\n", peers.in_step);
 }
 
 static void add_progress(const struct subject *subject, struct text *ret_text)
@@ -540,8 +531,12 @@ static void add_progress(const struct subject *subject, struct text *ret_text)
 
     colour_add_label(&label, false, "warning");
     if (subject->transport) {
+        enum shown_state state = health_state(subject, gossip_peer_count(subject->gossip));
+
         colour_add_label(ret_text, subject->colour, "progress");
-        text_print(ret_text, "%s\n", progress_words[health_of_self(subject).progress]);
+        text_print(ret_text, "%s\n",
+                   state == SHOWN_SELF ? progress_words[health_of_self(subject).progress]
+                                       : state_words[state].word);
     }
     health_add_warnings(subject, label.size, ret_text);
     text_clear(&label);

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "cmd/answers/health.h"
 #include "cmd/answers/members.h"
 #include "cmd/answers/plain.h"
 #include "cmd/args/amount.h"
@@ -11,7 +12,7 @@
 #include "cmd/base/units.h"
 #include "gossip/library/host.h"
 
-enum { KEY_BYTES = 8, HOLDERS_MAX = 5, STATE_WIDTH = 9, RIGHTS_WIDTH = 14, EXPIRY_WIDTH = 11 };
+enum { KEY_BYTES = 8, HOLDERS_MAX = 5, STATE_WIDTH = 11, RIGHTS_WIDTH = 14, EXPIRY_WIDTH = 11 };
 
 static void add_events(struct text *text, uint64_t count)
 {
@@ -42,19 +43,17 @@ void plain_members(const struct subject *subject, struct text *ret_text)
     for (size_t i = 0; subject_member(subject, i, &member); i++) {
         const char *writes = member.writes ? member.writes : "all";
         const char *issuer;
+        struct state_word state;
         size_t column;
 
         if (folded > 0 && host_is_former(subject->gossip, i))
             continue;
+        state = state_words[health_state(subject, i)];
         issuer = member.issuer ? members_name(subject, member.issuer) : "(cluster)";
         text_print(ret_text, "%-*s  ", (int)width, member.name);
         text_add_hex(ret_text, member.key, KEY_BYTES);
         text_add(ret_text, "  ");
-        colour_add(ret_text, subject->colour,
-                   member.state == GOSSIP_MEMBER_EVICTED ? COLOUR_BAD : COLOUR_NONE,
-                   subject_is_removed(subject, &member) ? "removed"
-                                                        : subject_member_state(member.state),
-                   STATE_WIDTH);
+        colour_add(ret_text, subject->colour, state.colour, state.word, STATE_WIDTH);
         column = ret_text->size + writes_width + 2;
         text_add_escaped(ret_text, writes, strlen(writes), TEXT_ESCAPE_TERMINAL);
         text_pad(ret_text, column);
@@ -65,7 +64,7 @@ void plain_members(const struct subject *subject, struct text *ret_text)
         if (member.is_self)
             text_add(ret_text, " (this node)");
         else if (member.is_absent && subject->transport)
-            text_add(ret_text, " (absent: no events are kept for it)");
+            text_add(ret_text, " (no events are kept for it)");
         text_add(ret_text, "\n");
     }
     if (folded > 0) {

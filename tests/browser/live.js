@@ -62,7 +62,7 @@ test('three nodes: events, their relation, and who lags', async ({open}) => {
   }
   await kill(cleo);
   command('put', 'bob', 'cart/ann', 'book, pen');
-  await shows(page, '#members tr:first-child', /^cleo1.*does not answer/);
+  await shows(page, '#members tr:first-child', /^cleounheard1.*does not answer/);
   await shows(page, '#summary', '1 of 2 peers');
   assert.equal(await page.evaluate(() => livePage.timeline.picture.nodes.find(node => node.name === 'cleo').lacking.at(-1).count), 1);
 
@@ -74,7 +74,7 @@ test('three nodes: events, their relation, and who lags', async ({open}) => {
   await pointAt(page, 'cleo:1');
   await shows(page, '.tip', 'ada:1 before cleo:1');
   command('publish', 'ada', 'pay');
-  await shows(page, '#members tr:first-child', /^cleo2/);
+  await shows(page, '#members tr:first-child', /^cleounheard2/);
   assert.deepEqual(await drawn(page), ['ada:1', 'bob:1', 'cleo:1', 'bob:2']);
   await page.click('#hold');
   await shows(page, '#showing', /The last .*: 5 events/);
@@ -133,7 +133,17 @@ function playAnswers([perAnswer, isPaused]) {
   for (let second = 1; second <= 800; second++) {
     const time_ms = first.time_ms + 1000 * second;
     const events = Array.from({length: perAnswer}, (_, i) => second * perAnswer + i).map(seq => ({author: 0, seq, time_ms, clock: [seq], text: ''}));
-    const answer = {...first, time_ms, events, members: [{...first.members[0], level: 'bad', lacks: second, state: second % 2 ? 'silent' : 'self'}]};
+    const answer = {
+        ...first,
+        time_ms,
+        events,
+        members : [ {
+            ...first.members[0],
+            level : 'bad',
+            lacks : second,
+            shown_as : second % 2 ? 'unheard' : 'self'
+        } ]
+    };
     if (isPaused) livePage.take(answer);
     else timeline.add(answer);
     if (second % 400 === 0) sizes.push(reach([timeline, livePage.timeline, livePage.waiting]));

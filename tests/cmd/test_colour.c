@@ -170,16 +170,16 @@ static void test_answers(void **state)
 
     /* One that answers no more. */
     world->queues[1].cut = true;
-    for (int i = 0; i < ROUNDS_MAX && !strstr(plain, "silent"); i++) {
+    for (int i = 0; i < ROUNDS_MAX && !strstr(plain, "unheard"); i++) {
         run_world(world);
         answer(node, "/v1/peers", (struct arguments){{0}}, false, PLAIN, plain, sizeof(plain));
     }
     answer(node, "/v1/peers", (struct arguments){{0}}, true, PLAIN, text, sizeof(text));
-    assert_non_null(strstr(text, "  \x1b[33msilent\x1b[0m     member"));
+    assert_non_null(strstr(text, "  \x1b[33munheard\x1b[0m    member"));
     strip(text);
     assert_string_equal(text, plain);
     answer(node, "/v1/status", (struct arguments){{0}}, true, PLAIN, text, sizeof(text));
-    assert_non_null(strstr(text, "1 known, 0 \x1b[33malive\x1b[0m, 0 in step\n"));
+    assert_non_null(strstr(text, "1 known, 0 \x1b[33malive\x1b[0m, 1 unheard, 0 in step\n"));
     destroy_world(world);
 }
 

@@ -89,8 +89,8 @@ class ColourTest(CommandFixture):
         self.shown("watch", "--dir", first, "--count", "2")
         self.check_peers(first, GREEN + b"alive" + END)
         two.end(signal.SIGKILL)
-        wait_until(lambda: b" silent " in gossip("peers", "--dir", first).out, "it is silent")
-        self.check_peers(first, YELLOW + b"silent" + END)
+        wait_until(lambda: b" unheard " in gossip("peers", "--dir", first).out, "it is silent")
+        self.check_peers(first, YELLOW + b"unheard" + END)
 
         # Not where it was refused, nor where there is no terminal, nor for programs.
         verbs = (["status"], ["peers"], ["log"], ["key"], ["relation", "n1:1", "n1:1"],

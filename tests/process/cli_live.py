@@ -148,6 +148,29 @@ class Fixture(CommandFixture):
 
 
 class Answers(Fixture):
+    def assert_called(self, word, **released):
+        member(self.n1, "n2", shown_as=word, **released)
+        for verb, between in ("top", ""), ("members", r"\w+ +"), ("peers", r"\w+ +\S+ +"), ("status", None):
+            if between is not None or word != "removed":
+                pattern = rf"\npeers .* 1 {word}," if between is None else rf"\nn2 +{between}{word} "
+                wait_until(lambda: re.search(pattern, gossip(verb, "--dir", self.n1).out.decode()), verb + pattern)
+
+    def test_all_verbs_have_one_word_for_a_member(self):
+        first = self.start(self.n1, "--period", "20")
+        second = self.join("n2", first)
+        self.assert_called("alive")
+        second.end()
+        self.assert_called("unheard", state="silent")
+        first.end()
+        self.assertRegex(gossip("members", "--dir", self.n1).out.decode(), r"\nn2 +\w+ +unknown .*\nn1 +\w+ +self ")
+        first = self.start(self.n1)
+        self.assert_called("unheard", state="unreached")
+        first.end()
+        self.start(self.n1, "--period", "20", "--absent-after", "1s")
+        self.assert_called("unheard", state="absent")
+        self.assertEqual(gossip("remove", "--dir", self.n1, "n2").code, OK)
+        self.assert_called("removed", state="evicted")
+
     def test_a_peer_stops_and_catches_up_and_leaves(self):
         first = self.start(self.n1, "--period", "20")
         second = self.join("n2", first)
@@ -163,7 +186,7 @@ class Answers(Fixture):
         self.assertEqual(silent["behind_ms"], answer["time_ms"] - answer["events"][1]["time_ms"])
         self.assertEqual(answer["summary"], "its peer lags or does not answer")
         self.assertRegex(answer["problems"][0], "^alone: ")
-        self.assertRegex(gossip("top", "--dir", self.n1).out.decode(), r"\nn2 +silent +2 .*  " + silent["why"])
+        self.assertRegex(gossip("top", "--dir", self.n1).out.decode(), r"\nn2 +unheard +2 .*  " + silent["why"])
         self.start(second.directory, "--join", first.address)
         member(self.n1, "n2", state="in-step", lacks=0)
         self.assertEqual(gossip("leave", "--dir", second.directory).code, OK)

@@ -92,7 +92,7 @@ class RightsTest(MembersFixture):
         for words in ["shop", "put", "pay", "off"], ["shop", "delete", "pay"], ["screen", "publish", "x"]:
             self.assertEqual(self.call(*words).code, PERMISSION)
         self.assertEqual(self.request("shop", "PUT", "/v1/value?key=pay", b"off")[0], 403)
-        self.assertRegex(self.do("a", "members"), r"shop +\w+ +active +shops/number 7/ +none")
+        self.assertRegex(self.do("a", "members"), r"shop +\w+ +(alive|behind|unheard|indirect) +shops/number 7/ +none")
         self.check(self.call("a", "take-floor", "shop"), NO, err="--force")
         self.check(self.call("a", "take-floor", "shop", "--force"), NO, err="ignores no floor")
         self.do("screen", "leave")

@@ -313,7 +313,7 @@ class NetworkTest(unittest.TestCase):
         self.assertEqual(json.loads(two.gossip("wait", "received", dot, "--by", "2", "--json")),
                          {"dot": dot, "received_by": 2, "indirect": 1})
         two.gossip("wait", "received", dot, "--by", "2", "--direct", "--timeout", "0", codes=(4,))
-        self.assertIn("1 heard through others", two.gossip("status"))
+        self.assertIn("1 indirect", two.gossip("status"))
         self.assertIn("no member", two.gossip("remove", "--cluster", key, "--silent-for", "1ms"))
         two.stop()
         two.gossip("renew", "node", "--cluster", key)

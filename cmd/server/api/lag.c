@@ -308,6 +308,7 @@ static int judge(const struct lags *lags, struct survey *survey, size_t index, s
     *lag = (struct lag){.is_self = member.is_self, .behind_ms = UINT64_MAX, .heard_ms = UINT64_MAX};
     memcpy(lag->key, member.key, sizeof(lag->key));
     snprintf(lag->name, sizeof(lag->name), "%s", member.name);
+    lag->shown_as = state_words[health_state(survey->subject, index)].word;
     if (member.state == GOSSIP_MEMBER_LEFT)
         say(lag, LAG_GONE, "left", "has left the cluster");
     else if (member.state == GOSSIP_MEMBER_EVICTED)

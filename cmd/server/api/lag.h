@@ -22,8 +22,9 @@ struct lag {
     uint64_t behind_ms; /* The age of the oldest of them. */
     uint64_t heard_ms;  /* How long ago it was heard. */
     enum lag_level level;
-    const char *state; /* One word: docs/how-to/live.md. */
-    struct text why;   /* The same as a sentence without its subject. */
+    const char *shown_as; /* The state for people, by health_state(). */
+    const char *state;    /* The released word of the JSON. */
+    struct text why;      /* The same as a sentence without its subject. */
 };
 
 /* All zero: empty. */

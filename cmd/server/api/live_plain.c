@@ -113,7 +113,7 @@ static void add_member(const struct lag *lag, bool colour, size_t width, bool is
                        struct text *text)
 {
     colour_add(text, colour, COLOUR_NONE, lag->name, width + 2);
-    colour_add(text, colour, colour_of(lag->level), lag->state, STATE_WIDTH);
+    colour_add(text, colour, colour_of(lag->level), lag->shown_as, STATE_WIDTH);
     if (lag->is_known)
         text_print(text, " %7" PRIu64, lag->lacks);
     else

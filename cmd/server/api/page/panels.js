@@ -58,11 +58,19 @@ function showNode(answer) {
   showSummary(answer.summary, worst === 'good' ? 'ok' : worst ?? 'gone');
   setText(panel('problems'), answer.problems.join('\n'));
   showRates(answer);
-  fillTable(panel('members'), answer.members.map(({name, address, level, lacks, behind_ms, heard_ms, why}) => ({
-    className: level,
-    title: `${name}${address ? ` at ${address}` : ''} ${why}`,
-    cells: [name, lacks !== null ? count(lacks) : level === 'gone' ? '–' : '?', ageText(behind_ms), ageText(heard_ms), why],
-  })));
+  fillTable(
+      panel('members'),
+      answer.members.map(({name, shown_as, address, level, lacks, behind_ms, heard_ms, why}) => ({
+                             className : level,
+                             title : `${name}${address ? ` at ${address}` : ''} ${why}`,
+                             cells : [
+                                 name, shown_as,
+                                 lacks !== null     ? count(lacks)
+                                 : level === 'gone' ? '–'
+                                                    : '?',
+                                 ageText(behind_ms), ageText(heard_ms), why
+                             ],
+                         })));
 }
 
 // events: {name, time_ms, text}, the newest first.

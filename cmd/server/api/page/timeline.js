@@ -1,7 +1,7 @@
 // Builds a Picture from the answers of a node, and forgets what is old.
 
 const TIMELINE = {ms: 300000, events: 3000, pauseMs: 5000, inFlightMs: 2000};
-const UNHEARD = ['silent', 'unreached', 'absent', 'left', 'evicted'];
+const UNHEARD = [ 'unheard', 'left', 'removed', 'evicted', 'orphaned' ];
 
 class Timeline {
   picture = new Picture();
@@ -46,9 +46,16 @@ class Timeline {
     node.name = member.name;
     if (member.self) this.#self = node;
     this.#addLacking(node, member, now);
-    if (!UNHEARD.includes(member.state)) return;
-    if (down?.to === this.picture.end && down.text === member.state) down.to = now;
-    else node.downs.push({from: Math.max(down?.to ?? 0, now - (member.heard_ms ?? 0)), to: now, text: member.state});
+    if (!UNHEARD.includes(member.shown_as))
+        return;
+    if (down?.to === this.picture.end && down.text === member.shown_as)
+        down.to = now;
+    else
+        node.downs.push({
+            from : Math.max(down?.to ?? 0, now - (member.heard_ms ?? 0)),
+            to : now,
+            text : member.shown_as
+        });
   }
 
   // Under load all members lack the events that are on their way. That would hide those that lag.
