@@ -1,9 +1,10 @@
 # Alerts for gossip nodes: docs/reference/metrics.md. Name this file under rule_files.
+# Label a target `closes: node` if it is switched off at times, or `closes: peers` if its peers are.
 groups:
   - name: gossip
     rules:
       - alert: GossipDown
-        expr: up{job=~".*gossip.*"} == 0
+        expr: up{job=~".*gossip.*", closes!="node"} == 0
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -33,17 +34,23 @@ groups:
         annotations:
           description: The disk is nearly full. Free some space, or set --store-max.
       - alert: GossipAlone
-        expr: gossip_problem{problem="alone"} == 1
+        expr: gossip_problem{problem="alone", closes!="peers"} == 1
         for: 5m
         labels: {severity: critical}
         annotations:
           description: No other node answers. Check the network, and gossip peers.
       - alert: GossipMemberUnheard
-        expr: gossip_problem{problem="unheard"} == 1
+        expr: gossip_problem{problem="unheard", closes=""} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           description: No node that this one reaches has heard a member for --unheard-after. It is down, or the cluster is split. gossip status names it.
+      - alert: GossipClosedLong
+        expr: gossip_problem{problem="unheard", closes="peers"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          description: A member has been off for longer than --unheard-after. gossip status names it.
       - alert: GossipStuck
         expr: gossip_problem{problem="stuck"} == 1
         for: 2m

@@ -61,3 +61,22 @@ tests:
               description: Something has happened to this node. gossip status --exit-code says what.
       - eval_time: 10m
         alertname: GossipNodeHarmed
+  # docs/how-to/shops.md: all shops are closed, and for too long. In the end the office is down too.
+  - interval: 1m
+    input_series:
+      - series: up{job="gossip", closes="node"}
+        values: 0+0x40
+      - series: up{job="gossip", closes="peers"}
+        values: 1+0x30 0+0x9
+      - series: gossip_problem{problem="alone", closes="peers"}
+        values: 1+0x30
+      - series: gossip_problem{problem="unheard", closes="peers"}
+        values: 0+0x20 1+0x9
+    promql_expr_test:
+      - {eval_time: 20m, expr: ALERTS, exp_samples: []}
+      - eval_time: 30m
+        expr: count by (alertname, severity) (ALERTS)
+        exp_samples: [{labels: '{alertname="GossipClosedLong", severity="warning"}', value: 1}]
+      - eval_time: 40m
+        expr: count by (alertname, closes) (ALERTS{severity="critical", alertstate="firing"})
+        exp_samples: [{labels: '{alertname="GossipDown", closes="peers"}', value: 1}]
