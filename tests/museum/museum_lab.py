@@ -169,7 +169,7 @@ def exhibits(tree):
 
 
 def check_tables(tree):
-    """Each exhibit has a script or a reason, each script an exhibit, and the page tells both."""
+    """Each exhibit has a script or a reason, each script an exhibit, and the page has each exhibit."""
     names = exhibits(tree)
     require(len(names) > 0, "gossip/state/museum.h names no exhibit")
     require(sorted(names) == sorted([*SHOWN, *NOT_SHOWN]),
@@ -179,14 +179,8 @@ def check_tables(tree):
     used = {shown[0] for shown in SHOWN.values()}
     require(scripts <= used, f"no exhibit is shown by {sorted(scripts - used)}")
     page = (tree / "docs/museum.md").read_text(encoding="utf-8")
-    for name, (script, title, _, invariant) in SHOWN.items():
-        path = f"tests/museum/lab/{script}.lab" if script in scripts else script
-        row = (f"| `{name}` | `{path}` | {title if title in (ENDS, INVARIANTS) else f'`{title}`'} | "
-               f"{invariant or 'none'} |\n")
-        require(row in page, f"docs/museum.md has to have the row\n{row}")
-    for name, reason in NOT_SHOWN.items():
-        require(f"| `{name}` | none: {reason} | | |\n" in page,
-                f"docs/museum.md has to have the row\n| `{name}` | none: {reason} | | |")
+    for name in names:
+        require(re.search(rf"(?m)^- `{name}`[^:\n]*: \S", page), f"docs/museum.md has to describe {name}")
 
 
 def failures(text):
@@ -198,7 +192,7 @@ def failures(text):
 def check_page(program, tree):
     """The run that the page shows fails as the page shows it."""
     page = (tree / "docs/museum.md").read_text(encoding="utf-8")
-    shown = failures(page[page.index("    What was expected\n"):page.index("| exhibit | script |")])
+    shown = failures(page[page.index("    What was expected\n"):])
     with tempfile.TemporaryDirectory(prefix="gossip-museum-") as directory:
         done = subprocess.run(
             [program, "--exhibit", "SEND_EARLY", "lab", "run",

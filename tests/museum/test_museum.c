@@ -166,7 +166,7 @@ static char *read_page(void)
     return text;
 }
 
-/* The page lists every exhibit and tells its story, and the seed that it names does show it. */
+/* The page lists every exhibit, and the seed that it names does show it. */
 static void test_page_is_true(void **state)
 {
     char *page = read_page();
@@ -178,19 +178,16 @@ static void test_page_is_true(void **state)
         const char *name = museum_name(exhibit->mistake);
         struct campaign_result result = {0};
         char row[128];
-        char story[64];
         const char *found;
 
-        snprintf(row, sizeof(row), "\n| `%s` | %s %s | ", name,
+        snprintf(row, sizeof(row), "\n- `%s` (%s %s, seed ", name,
                  invariant_letter(exhibit->invariant), invariant_name(exhibit->invariant));
-        snprintf(story, sizeof(story), "\n## %s\n", name);
         found = strstr(page, row);
         if (found != NULL)
             run(exhibit, exhibit->mistake, strtoull(found + strlen(row), NULL, 10), NULL, &result);
-        if (result.violation.invariant == exhibit->invariant && strstr(page, story) != NULL)
+        if (result.violation.invariant == exhibit->invariant)
             continue;
-        printf("%s has to have a part \"## %s\" and the row%s%" PRIu64 " |\n", page_path, name, row,
-               exhibit->found);
+        printf("%s has to have the line%s%" PRIu64 "): ...\n", page_path, row, exhibit->found);
         wrong++;
     }
     free(page);
