@@ -12,6 +12,8 @@
 
 #include "cmd/base/text.h"
 
+enum { USUAL_BURST = 20 }; /* The page names only other rates. */
+
 static char *read_page(void)
 {
     static char page[1 << 17];
@@ -65,15 +67,14 @@ static void add_fields(struct text *line, uint32_t bits)
 /* In any order: a page reads better with what matters first. */
 static void check_fields(const char *line, const struct message_row *row)
 {
-    static const char known[] = "where known ";
+    static const char known[] = "perhaps ";
     struct text text = {0};
     uint32_t found[2] = {0};
     int which = 0;
 
     text_add_bytes(&text, line, strcspn(line, "\n"));
     assert_false(text.failed);
-    assert_memory_equal(text.data, "- fields: ", 10);
-    for (char *at = text.data + 10; *at;) {
+    for (char *at = text.data; *at;) {
         if (strncmp(at, known, strlen(known)) == 0) {
             which = 1;
             at += strlen(known);
@@ -96,23 +97,10 @@ static void check_fields(const char *line, const struct message_row *row)
     text_clear(&text);
     if (found[0] != row->always || found[1] != row->sometimes) {
         add_fields(&text, row->always);
-        text_add(&text, "; where known ");
+        text_add(&text, "; perhaps ");
         add_fields(&text, row->sometimes);
         fail_msg("%s: its fields are %s", row->name, text.data);
     }
-}
-
-static const char *check_item(const char *line, const struct message_row *row, const char *item,
-                              const char *value)
-{
-    char expected[128];
-
-    snprintf(expected, sizeof(expected), "- %s: %s", item, value ? value : "");
-    if (value ? !is_line(line, expected)
-              : strncmp(line, expected, strlen(expected)) != 0 || line[strlen(expected)] == '\n')
-        fail_msg("%s: instead of \"%s\" there is \"%.*s\"", row->name, expected,
-                 (int)strcspn(line, "\n"), line);
-    return next_line(line);
 }
 
 /* Each message has a section, with what the code has of it. */
@@ -125,7 +113,7 @@ static void test_messages_are_in_the_page(void **state)
         const struct message_row *row = message_row(i);
         const struct message_budget *budget = row->budget;
         char heading[80];
-        char rate[64] = "all";
+        char rate[32] = ", rate all";
         const char *line;
 
         snprintf(heading, sizeof(heading), "### `%s`", row->name);
@@ -133,17 +121,18 @@ static void test_messages_are_in_the_page(void **state)
         if (!line)
             fail_msg("%s is not in docs/reference/messages.md", row->name);
         line = next_line(next_line(line));
-        line = check_item(line, row, "priority", level_row(row->level)->name);
-        check_fields(line, row);
-        line = next_line(line);
-        if (budget->burst > 0)
-            snprintf(rate, sizeof(rate), "%u, %u/s", budget->burst, budget->per_second);
-        line = check_item(line, row, "rate", rate);
-        line = check_item(line, row, "means", NULL);
-        line += *line == ' ' ? strcspn(line, "\n") + 1 : 0; /* It may go on in a second. */
-        check_item(line, row, "do", NULL);
-        snprintf(heading, sizeof(heading), "| %s | ", rate);
-        assert_non_null(strstr(page, heading)); /* What that rate is, is explained. */
+        if (budget->burst > 0) {
+            snprintf(heading, sizeof(heading), "%u lines at once, then %u a second", budget->burst,
+                     budget->per_second);
+            assert_non_null(strstr(page, heading));
+            snprintf(rate, sizeof(rate), ", rate %u", budget->burst);
+        }
+        snprintf(heading, sizeof(heading), "*%s%s*: ", level_row(row->level)->name,
+                 budget->burst == USUAL_BURST ? "" : rate);
+        if (strncmp(line, heading, strlen(heading)) != 0)
+            fail_msg("%s: its section must begin with %s", row->name, heading);
+        check_fields(line + strlen(heading), row);
+        assert_null(strchr("#\n", *next_line(next_line(line)))); /* What it means. */
     }
 }
 
@@ -159,15 +148,15 @@ static void test_sections_are_messages(void **state)
     assert_int_equal(sections, MESSAGES);
 }
 
-/* The rows of a table that begin with a word in ticks, from its heading to its end. */
+/* The rows of a table or list that begin with a word in ticks, from its heading to its end. */
 static unsigned count_rows(const char *page, const char *heading)
 {
     const char *line = find_line(page, heading);
     unsigned count = 0;
 
     assert_non_null(line);
-    for (line = next_line(line); *line == '|'; line = next_line(line))
-        count += line[2] == '`';
+    for (line = next_line(line); *line && *line != '#'; line = next_line(line))
+        count += *line != '\n' && line[2] == '`';
     return count;
 }
 
@@ -178,18 +167,12 @@ static void test_fields_and_levels(void **state)
 
     (void)state;
     for (enum field i = 0; i < FIELDS; i++) {
-        const char *line;
-        const char *kind = field_row(i)->is_number ? " | number |" : " | text |";
-
-        snprintf(row, sizeof(row), "\n| `%s` | ", field_row(i)->name);
-        line = strstr(page, row);
-        if (!line)
-            fail_msg("the field %s is not in docs/reference/messages.md", field_row(i)->name);
-        line++;
-        if (strncmp(line + strcspn(line, "\n") - strlen(kind), kind, strlen(kind)) != 0)
-            fail_msg("%s: a row should end with \"%s\"", field_row(i)->name, kind);
+        snprintf(row, sizeof(row), "\n- `%s`%s: ", field_row(i)->name,
+                 field_row(i)->is_number ? " (number)" : "");
+        if (!strstr(page, row))
+            fail_msg("docs/reference/messages.md lacks the field%s", row);
     }
-    assert_int_equal(count_rows(page, "| field | is | in JSON |"), FIELDS);
+    assert_int_equal(count_rows(page, "## Fields"), FIELDS);
     for (enum message_level i = LEVEL_INFO; i <= LEVEL_ERROR; i++) {
         snprintf(row, sizeof(row), "\n| `%s` | %c | ", level_row(i)->name, level_row(i)->priority);
         assert_non_null(strstr(page, row));

@@ -35,10 +35,10 @@ def read_page():
         page = file.read()
     events = {}
     for name, level, fields in re.findall(
-            r"^### `(\S+)`\n\n- priority: (\w+)\n- fields: (.*)$", page, re.M):
-        always, _, known = fields.partition("where known ")
+            r"^### `(\S+)`\n\n\*(\w+)[^*]*\*: (.*)$", page, re.M):
+        always, _, known = fields.partition("perhaps ")
         events[name] = (level, re.findall("`(.+?)`", always), re.findall("`(.+?)`", known))
-    numbers = re.findall(r"^\| `(\w+)` \|.*\| number \|$", page, re.M)
+    numbers = re.findall(r"^- `(\w+)` \(number\):", page, re.M)
     return events, set(numbers)
 
 
