@@ -490,7 +490,7 @@ def limits(root):
     in_header = re.findall(r"GOSSIP_(\w+) = (\d+)", enum)
     in_header += [(name, f"2^{shift}") for name, shift in
                   re.findall(r"#define GOSSIP_(\w+) \(UINT64_C\(1\) << (\d+)\)", plain)]
-    in_document = re.findall(r"^\| `(\w+)` \| (\S+) \|", document, re.M)
+    in_document = re.findall(r"([A-Z_]+)\*? (\d\S*)", document.partition("\n## Constants\n")[2])
     if len(in_header) < 40:
         yield f"gossip/limits.h: only {len(in_header)} limits could be read"
     if len(re.findall(r"=", enum)) != len(in_header) - 1:

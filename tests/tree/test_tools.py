@@ -107,8 +107,8 @@ class Structure(unittest.TestCase):
         for name, old, new, pieces in [
                 ("gossip/limits.h", "HELLO_SIZE = 512", "HELLO_SIZE = 513",
                  ["lacks HELLO_SIZE = 513", "lacks GOSSIP_HELLO_SIZE = 512"]),
-                ("docs/reference/protocol.md", "| `FANOUT_MAX` | 3 |", "", ["lacks FANOUT_MAX"]),
-                ("docs/reference/protocol.md", "2^62 |", "2^61 |", ["2^62", "2^61"]),
+                ("docs/reference/protocol.md", "FANOUT_MAX 3", "", ["lacks FANOUT_MAX"]),
+                ("docs/reference/protocol.md", "* 2^62", "* 2^61", ["2^62", "2^61"]),
                 ("docs/reference/protocol.md", 'D("gossip/seal/1")', "", ["gossip/seal/1"]),
                 ("gossip/limits.h", '"gossip/seal/1"', '"gossip/seal/2"',
                  ["gossip/seal/2", "gossip/seal/1"]),
