@@ -289,13 +289,29 @@ static void put_markdown_option(const char *name, const char *value, const char 
     putchar('\n');
 }
 
+/* The first verb that has this very option. */
+static const struct command *first_with(const struct command_option *wanted)
+{
+    for (size_t i = 0; i < command_count; i++)
+        for (const struct command_option *option = commands[i]->options; option && option->name;
+             option++)
+            if (strcmp(option->name, wanted->name) == 0 && strcmp(option->text, wanted->text) == 0)
+                return commands[i];
+    abort();
+}
+
 static void put_markdown_verb(const struct command *command)
 {
     putchar('\n');
     put_synopsis(command);
     put_markdown(command->text);
-    for (const struct command_option *option = command->options; option && option->name; option++)
-        put_markdown_option(option->name, option->value, option->text);
+    for (const struct command_option *option = command->options; option && option->name; option++) {
+        const struct command *first = first_with(option);
+        char link[80];
+
+        snprintf(link, sizeof(link), "see [%s](#%s)", first->name, first->name);
+        put_markdown_option(option->name, option->value, first == command ? option->text : link);
+    }
     if (command->json)
         put_markdown_option("json", NULL, command_json_text(command));
     if (command->options || command->json)

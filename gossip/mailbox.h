@@ -19,7 +19,7 @@
  * gossip_mailbox_submit(), and a descriptor tells it of the results.
  *
  * A mailbox starts no thread and calls nobody back. It holds a limited number of posts, and every
- * post that it has accepted gets one result. docs/reference/library.md has the whole way of a post.
+ * post that it has accepted gets one result.
  */
 #ifndef GOSSIP_MAILBOX_H
 #define GOSSIP_MAILBOX_H

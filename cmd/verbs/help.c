@@ -26,8 +26,10 @@ static const struct {
      "before another if the other's clock holds it. If neither clock holds the other event, the\n"
      "two are concurrent.\n"},
     {"words", "what floor, epoch, fork and other words mean",
-     "  absent      A member that was not heard for 30 days. Nodes keep no events for it.\n"
+     "  absent      Unheard for 30 days (--absent-after). Nodes keep no events for such a member.\n"
+     "  alarm       A node's report that a revoked key has signed something.\n"
      "  author      One chain of events, written by one key in one epoch: n1, or n1#ab12.\n"
+     "  budget      How much a node takes from one member in a given time (rate limit).\n"
      "  clock       The last event of each author that was seen: {n1:3 n2:1} (vector clock).\n"
      "  conflict    A key with several values whose writers did not know of each other\n"
      "              (siblings).\n"
@@ -53,10 +55,14 @@ static const struct {
      "  period      The time between a node's exchanges, one second by default.\n"
      "  prune       To remove old events from a node. Values stay.\n"
      "  remove      To put out a member that is gone. All its events still count.\n"
+     "  renewal     A new key for the cluster or for a node (key rotation).\n"
+     "  reserve     Room that a node holds back, so that it can prune on a full disk.\n"
      "  revocation  An eviction, a removal, or a renewal of the cluster's key.\n"
      "  seal        An author's signature over its events up to one of them.\n"
      "  set back    A store is older than what its node has told others, as after a restore\n"
      "              (rollback).\n"
+     "  stamp       An event's time, which never goes back (hybrid logical clock).\n"
+     "  stranger    A node that is refused because a revoked key has admitted it.\n"
      "  value       The data of a put that no later put or delete of its key has replaced.\n"},
     {"exit", "what the exit codes mean",
      "   0  ok\n"

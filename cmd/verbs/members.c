@@ -10,10 +10,10 @@ const struct command command_members = {
     .group = GROUP_STATE,
     .summary = "show who takes part, and with which rights",
     .usage = "[--dir D] [--former | --short] [--json]",
-    .text = "Shows every member that this node knows, and the node itself: active, left,\n"
-            "removed or evicted; what it may write, its rights and expiry, and who has\n"
-            "admitted it. Works on a running and on a stopped node.\n",
-    .notes = "In JSON a removed member has the state evicted, and removed is true.\n",
+    .text = "Shows every member that this node knows, and the node itself: its state, what it\n"
+            "may write, its rights and expiry, and who has admitted it. Works on a running and\n"
+            "on a stopped node.\n",
+    .notes = "In JSON the state is active, left or evicted; a removed member is evicted there.\n",
     .json = "one object a line",
     .fields = member_fields,
     .options = members_options,

@@ -10,7 +10,7 @@ const struct command command_peers = {
     .group = GROUP_STATE,
     .summary = "show the other nodes",
     .usage = "[--dir D] [--former | --short] [--json]",
-    .text = "Shows each known node: its address, whether it answers, and whether it had the same\n"
+    .text = "Shows each known node: its address, its state, and whether it had the same\n"
             "events at the last exchange. LACKS counts the events that it has not confirmed, and\n"
             "tells when the oldest of them was written. Needs a running node.\n",
     .json = "one object a line",

@@ -84,7 +84,7 @@ INSIDE = {
 def section_of(verb):
     """The part of docs/reference/cli.md that tells of a verb."""
     text = (TREE / "docs/reference/cli.md").read_text(encoding="utf-8")
-    part = re.search(r"(?ms)^## %s$(.*?)(?=^## )" % verb, text)
+    part = re.search(r"(?ms)^## %s$(.*?)(?=^## |\Z)" % verb, text)
     return part[1]
 
 

@@ -78,11 +78,11 @@ def read_kinds(text):
 def read_document():
     """What docs/reference/metrics.md says of each metric: its kind, and its labels."""
     with open(DOCUMENT, encoding="utf-8") as file:
-        rows = re.findall(r"^\| `([a-z_]+)(?:\{([a-z_,]*)\})?` \| (\w+) \| \S", file.read(), re.M)
+        rows = re.findall(r"^- `((?:gossip|process)_[a-z_]+)(?:\{([a-z_,]*)\})?`: (?:a (histogram) )?\S", file.read(), re.M)
     document = {}
     for name, labels, kind in rows:
         assert name not in document, name
-        document[name] = (kind, labels)
+        document[name] = (kind or ("counter" if name.endswith("_total") else "gauge"), labels)
     return document
 
 
@@ -212,7 +212,7 @@ class MetricsTest(CommandFixture):
         self.assertGreater(len(alerts), 10)
         for alert in alerts:
             for name, label, compared, value in re.findall(
-                    r'(gossip_[a-z_]+)(?:\{([a-z]+)(=~?)"([^"]*)"\})?', alert):
+                    r'(gossip_[a-z_]+)(?:\{([a-z]+)(=~?)"([^"]*)"[,}])?', alert):
                 for wanted in value.split("|") if compared == "=~" else [value]:
                     whole = '%s{%s="%s"' % (name, label, wanted) if label else name
                     self.assertTrue([one for one in figures if one.startswith(whole)], alert)

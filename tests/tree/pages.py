@@ -94,13 +94,25 @@ class Texts(unittest.TestCase):
     def test_the_readme_leads_to_each_page(self):
         linked = re.findall(r"\]\(docs/([^)#]+)", readme.section(read(ROOT / "README.md"), "Pages"))
         pages = {str(page.relative_to(ROOT / "docs")) for page in ALL[1:]}
-        self.assertEqual(pages - set(linked), set(RELEASED_PATHS))
+        self.assertEqual(pages - set(linked), set())
+
+    def test_guides_have_the_settings_of_their_scripts(self):
+        for name in "shops", "fleet":
+            played = re.findall(r"(?m)^config \S+ ([a-z-]+)(?: = \S|$)", read(ROOT / f"examples/lab/{name}.lab"))
+            shown = re.findall(r"(?m)^([a-z-]+) = ", read(ROOT / f"docs/how-to/{name}.md"))
+            self.assertTrue(played)
+            self.assertLessEqual(set(played), set(shown), name)
+
+    def test_one_table_has_the_states_of_members(self):
+        words = re.findall(r'\[SHOWN_\w+\] = \{"(\S+)"', read(ROOT / "cmd/answers/health.c"))
+        cells = re.findall(r"(?m)^\| (`[^|]*)", read(ROOT / "docs/how-to/live.md"))
+        self.assertEqual(re.findall(r"[a-z-]+", "".join(cells)), words)
 
     def test_installed_pages(self):
         with tempfile.TemporaryDirectory(prefix="gossip-") as place:
             folder = Path(place) / "docs"
             output(ROOT / "scripts/install-pages", folder)
-            self.assertEqual(len(list(folder.rglob("*.md"))), len(ALL) - 1)
+            self.assertEqual(len(list(folder.rglob("*.md"))), len(ALL) - 1 + len(RELEASED_PATHS))
             self.assertEqual(list(structure.links(Path(place))), [])
             named = [path for unit in ROOT.glob("deploy/systemd/*")
                      for path in re.findall(r"/usr/share/doc/gossip/(\S+)", read(unit))]
