@@ -4,6 +4,7 @@ import contextlib
 import ctypes
 import fcntl
 import os
+import shutil
 import signal
 import socket
 import struct
@@ -22,6 +23,7 @@ SIOCGIFFLAGS = 0x8913
 SIOCSIFFLAGS = 0x8914
 IFF_UP = 1
 PR_SET_PDEATHSIG = 1
+PR_SET_CHILD_SUBREAPER = 36
 
 LIBC = ctypes.CDLL(None, use_errno=True)
 
@@ -76,6 +78,33 @@ def free_port() -> int:
 def end_with_parent() -> None:
     """For a new process: it ends when this one does, however that comes."""
     LIBC.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+
+
+def children() -> Iterator[int]:
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError):  # It has just ended.
+            if int(Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()[1]) == os.getpid():
+                yield int(pid)
+
+
+def clean_up_at_signals(directory: Path) -> None:
+    """Makes Ctrl-C and its like end all descendants, remove the directory, and exit with 130.
+
+    An exception would not do: inside Popen() it leaves a child that nobody waits for.
+    """
+    def end(*_: object) -> None:
+        LIBC.prctl(PR_SET_CHILD_SUBREAPER, 1)
+        while left := list(children()):
+            for pid in left:
+                with contextlib.suppress(ProcessLookupError, ChildProcessError):  # A thread was first.
+                    os.kill(pid, signal.SIGKILL)
+                    os.waitpid(pid, 0)
+        shutil.rmtree(directory, ignore_errors=True)
+        os._exit(130)
+
+    for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
+        if signal.getsignal(number) != signal.SIG_IGN:  # As nohup has it.
+            signal.signal(number, end)
 
 
 @contextlib.contextmanager
