@@ -47,7 +47,10 @@ class Exists(Error):
 
 
 class Full(Error):
-    """The disk is full, or the store is at store_max. Nothing was written; make room."""
+    """The disk is full, or the store is at store_max. Make room.
+
+    Nothing was written, except that put_many() may have written some of its items.
+    """
 
     code = -6
 
