@@ -48,6 +48,8 @@ uint64_t read_varint(struct reader *reader)
 {
     uint64_t value = 0;
 
+    if (!reader->failed && reader->offset < reader->size && reader->data[reader->offset] < 0x80)
+        return reader->data[reader->offset++];
     for (unsigned shift = 0; shift < 64; shift += 7) {
         const uint8_t *byte = read_bytes(reader, 1);
 

@@ -394,7 +394,7 @@ int siblings_find_sole(struct gossip_node *node, const char *key, const struct g
         ret_dot->seq > author_have(node->authors.items[ret_dot->author]))
         return found < 0 ? found : 0;
     other.author = ret_dot->author + 1;
-    found = key_index_next_event(node, key, other, &other);
+    found = other.author < node->authors.count ? key_index_next_event(node, key, other, &other) : 0;
     return found < 0 ? found : !found;
 }
 
