@@ -211,25 +211,10 @@ bool checker_is_own(const struct checker *checker, unsigned node, uint32_t autho
            0;
 }
 
-uint32_t checker_author(const struct node_record *node, uint32_t number)
-{
-    return number < node->number_count ? node->numbers[number] : HISTORY_NONE;
-}
-
 uint32_t checker_held_event(const struct node_record *node, uint32_t author, uint64_t seq)
 {
     return seq == 0 || seq > counts_get(&node->have, author) ? HISTORY_NONE
                                                              : node->chains[author].events[seq - 1];
-}
-
-uint64_t checker_counted(uint64_t have, uint64_t cut)
-{
-    return cut != 0 && have >= cut ? cut - 1 : have;
-}
-
-uint64_t checker_have(const struct node_record *node, uint32_t author)
-{
-    return checker_counted(counts_get(&node->have, author), counts_get(&node->cuts, author));
 }
 
 bool checker_is_cut(const struct node_record *node, uint32_t author, uint64_t seq)

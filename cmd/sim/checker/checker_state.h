@@ -155,13 +155,25 @@ const char *checker_dot_text(const struct checker *checker, uint32_t author, uin
                              char text[DOT_TEXT]);
 
 /* The history's number for the node's author number; HISTORY_NONE: the node has no such author. */
-uint32_t checker_author(const struct node_record *node, uint32_t number);
+static inline uint32_t checker_author(const struct node_record *node, uint32_t number)
+{
+    return number < node->number_count ? node->numbers[number] : HISTORY_NONE;
+}
 
 /* The event with this dot that node holds, or HISTORY_NONE. */
 uint32_t checker_held_event(const struct node_record *node, uint32_t author, uint64_t seq);
 
+/* How many of the first `have` events count with this cut. */
+static inline uint64_t checker_counted(uint64_t have, uint64_t cut)
+{
+    return cut != 0 && have >= cut ? cut - 1 : have;
+}
+
 /* How many events of author count at node. */
-uint64_t checker_have(const struct node_record *node, uint32_t author);
+static inline uint64_t checker_have(const struct node_record *node, uint32_t author)
+{
+    return checker_counted(counts_get(&node->have, author), counts_get(&node->cuts, author));
+}
 
 /* Whether node has cut author at this seq or before. */
 bool checker_is_cut(const struct node_record *node, uint32_t author, uint64_t seq);
@@ -189,9 +201,6 @@ void checker_learn_author(struct checker *checker, unsigned number,
 
 /* The highest boot of all processes with this node's key. */
 uint64_t checker_most_boots(const struct checker *checker, const struct node_record *node);
-
-/* How many of the first `have` events count with this cut. */
-uint64_t checker_counted(uint64_t have, uint64_t cut);
 
 /* Adds an event that nobody has seen before. Only its author can have written it, in this save. */
 uint32_t checker_create_event(struct checker *checker, unsigned number, uint32_t author,

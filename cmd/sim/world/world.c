@@ -21,7 +21,8 @@ enum {
     EXAMINE_EVERY = 1000,
     SMALL_STORE = 2000,   /* Events. */
     RUNS_AT_ONCE = 2000,  /* A node that runs more often in one millisecond spins. */
-    STEPS_MAX = 20000000, /* If nodes run more often in a world, something feeds on itself. */
+    STEPS_MAX = 20000000, /* If nodes run more often in a day, something feeds on itself. */
+    DAY_MS = 24 * 3600 * 1000,
     FIRST_PORT = 7001,
     PROGRAM_WORK_MS = 10, /* Until peers have answered what was written just now. */
 };
@@ -490,7 +491,8 @@ static void check_spin(struct world_node *node)
     if (++node->runs > RUNS_AT_ONCE && (world->checker != NULL || world->options.goes_on))
         snprintf(world->obstacle, sizeof(world->obstacle), "n%u has run %u times in a millisecond",
                  node->number + 1, node->runs);
-    else if (world->stats.steps > STEPS_MAX && world->checker != NULL)
+    else if (world->stats.steps > STEPS_MAX * (1 + world->now_ms / DAY_MS) &&
+             world->checker != NULL)
         snprintf(world->obstacle, sizeof(world->obstacle),
                  "nodes have run %" PRIu64 " times: something feeds on itself", world->stats.steps);
     else
