@@ -18,7 +18,7 @@ struct authors;
 enum { PACK_LEAST = 256 };
 
 /* This word plus its number of pairs begins a set. Alone, it tells a store that it may drop the
- * author's words from there on. */
+ * author's words after it. */
 #define MENTIONS_SET UINT32_C(0x80000000)
 
 struct words {

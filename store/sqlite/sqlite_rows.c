@@ -63,7 +63,7 @@ static const char *const statement_texts[STATEMENTS] = {
         "mentions_hash = excluded.mentions_hash, unsealed_size = excluded.unsealed_size",
     [PUT_MENTION] = "INSERT INTO mentions (author, position, mentioned) VALUES (?1, ?2, ?3) "
                     "ON CONFLICT (author, position) DO UPDATE SET mentioned = excluded.mentioned",
-    [END_MENTIONS] = "DELETE FROM mentions WHERE author = ?1 AND position >= ?2",
+    [END_MENTIONS] = "DELETE FROM mentions WHERE author = ?1 AND position > ?2",
     [PUT_RECORD] = "INSERT INTO records (id, type, bytes) VALUES (?1, ?2, ?3) "
                    "ON CONFLICT (id) DO UPDATE SET type = excluded.type, bytes = excluded.bytes",
     [FORGET_RECORD] = "DELETE FROM records WHERE id = ?1",
@@ -427,15 +427,21 @@ static int put_author(struct sqlite_rows *rows, const struct gossip_author_recor
     return put(rows, &binder);
 }
 
+/* The bits or the checksum of a set can equal the word that ends mentions, so that is saved too. */
 static int put_mention(struct sqlite_rows *rows, const struct gossip_mention_record *mention)
 {
-    struct binder binder =
-        bind(rows, mention->mentioned == MENTIONS_SET ? END_MENTIONS : PUT_MENTION);
+    struct binder binder = bind(rows, PUT_MENTION);
+    int error;
 
     bind_number(&binder, mention->author);
     bind_number(&binder, mention->index);
-    if (mention->mentioned != MENTIONS_SET)
-        bind_number(&binder, mention->mentioned);
+    bind_number(&binder, mention->mentioned);
+    error = put(rows, &binder);
+    if (error < 0 || mention->mentioned != MENTIONS_SET)
+        return error;
+    binder = bind(rows, END_MENTIONS);
+    bind_number(&binder, mention->author);
+    bind_number(&binder, mention->index);
     return put(rows, &binder);
 }
 

@@ -302,6 +302,27 @@ static void test_upgrade_on_a_full_disk(void **state)
     destroy_site(&site);
 }
 
+/* A set that has only the last author of a block has the word that also ends mentions. */
+static void test_set_with_the_end_word(void **state)
+{
+    struct site site = make_site(31, 1);
+    struct gossip_record record = {.kind = GOSSIP_RECORD_MENTION};
+    struct words words = {0};
+
+    (void)state;
+    OK(mentions_pack(&site.gossip->node->authors, &(struct words){(uint32_t[]){31}, 1, 1}, 1,
+                     &words));
+    assert_int_equal(words.items[2], MENTIONS_SET);
+    for (size_t i = 0; i < words.count; i++) {
+        record.as.mention = (struct gossip_mention_record){
+            .author = 1, .index = i + 1, .mentioned = words.items[i]};
+        OK(site.store->ops->save(site.store, &record, 1));
+    }
+    assert_int_equal(run_sql(&site, "SELECT count(*) FROM mentions WHERE author = 1"), words.count);
+    free(words.items);
+    destroy_site(&site);
+}
+
 #define SPOIL " SET value = CAST(substr(value, 1, 30) || 'spoilt' || substr(value, 37) AS BLOB) "
 #define META  "WHERE name LIKE 'reference %';"
 #define TWIN  "WHERE space = 20;"
@@ -499,6 +520,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_upgrade_floor_and_recovery),
         cmocka_unit_test(test_crash_at_every_write_of_an_upgrade),
         cmocka_unit_test(test_upgrade_on_a_full_disk),
+        cmocka_unit_test(test_set_with_the_end_word),
         cmocka_unit_test(test_upgrade_of_a_damaged_store),
         cmocka_unit_test(test_damaged_references),
         cmocka_unit_test(test_same_campaigns),
