@@ -344,7 +344,7 @@ static int sqlite_backup_start(struct gossip_store *base, const char *path)
     if (store->database.failure != GOSSIP_OK)
         return store->database.failure;
     store->is_used = true;
-    error = sqlite_file_settle(&store->database);
+    error = sqlite_file_end_transaction(&store->database);
     if (error < 0)
         return error;
     return sqlite_backup_begin(store->database.db, store->database.files, path,
@@ -475,7 +475,7 @@ static void sqlite_close(struct gossip_store *base)
     /* If the new tables cannot be committed, the next start makes them. */
     if (!is_refused && store->database.failure == GOSSIP_OK &&
         sqlite_rows_check_process(store->rows) == GOSSIP_OK)
-        sqlite_file_settle(&store->database);
+        sqlite_file_end_transaction(&store->database);
     if (store->room.is_held && store->database.failure == GOSSIP_OK &&
         sqlite_rows_check_process(store->rows) == GOSSIP_OK && !store->database.is_renewal_due &&
         sqlite_room_release(&store->room) >= 0)
@@ -668,7 +668,7 @@ int gossip_sqlite_check(struct gossip_store *base, gossip_sqlite_report *report,
 
     assert(base->ops == &sqlite_ops && !store->database.busy);
     store->is_used = true;
-    error = sqlite_file_settle(&store->database);
+    error = sqlite_file_end_transaction(&store->database);
     return error < 0 ? error : sqlite_database_check(&store->database, report, context);
 }
 

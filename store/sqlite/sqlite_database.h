@@ -38,6 +38,7 @@ struct sqlite_database {
     bool had_log;              /* There was a log when the file was opened. */
     bool is_renewal_due;       /* The log is not durable yet for lack of room: no saves. */
     bool is_migrating;         /* New tables are there, but not committed: see sqlite_file.h. */
+    bool reads_old;            /* The old tables can be read as they are. */
     uint64_t old_version;      /* Of the tables before. */
     struct explanation explanation;
 };

@@ -621,6 +621,7 @@ static int migrate(struct sqlite_database *database, uint64_t version)
     if (error < 0)
         return error;
     database->old_version = version;
+    database->reads_old = version == 5 && is_early[0] != '1';
     if (code == SQLITE_OK)
         code = sqlite3_db_config(database->db, SQLITE_DBCONFIG_DEFENSIVE, 0, NULL);
     if (code == SQLITE_OK)
@@ -666,6 +667,9 @@ int sqlite_file_settle(struct sqlite_database *database)
 
     if (!database->is_migrating)
         return GOSSIP_OK;
+    if (sqlite3_get_autocommit(database->db) &&
+        (error = migrate(database, database->old_version)) < 0)
+        return database->failure = error;
     code = sqlite3_exec(database->db, "COMMIT", NULL, NULL, NULL);
     if (code == SQLITE_OK) {
         database->is_migrating = false;
@@ -678,6 +682,17 @@ int sqlite_file_settle(struct sqlite_database *database)
         database->failure = error;
     database->explanation = explanation;
     return error;
+}
+
+int sqlite_file_end_transaction(struct sqlite_database *database)
+{
+    int code = SQLITE_OK;
+
+    if (!database->is_migrating || !database->reads_old)
+        return sqlite_file_settle(database);
+    if (!sqlite3_get_autocommit(database->db))
+        code = sqlite3_exec(database->db, "ROLLBACK", NULL, NULL, NULL);
+    return code == SQLITE_OK ? GOSSIP_OK : sqlite_database_failed(database, PHASE_READING, code);
 }
 
 int sqlite_file_renew(struct sqlite_database *database)

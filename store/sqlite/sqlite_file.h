@@ -36,9 +36,13 @@ int sqlite_file_create(struct sqlite_database *database);
  * nothing was written. */
 int sqlite_file_open(struct sqlite_database *database);
 
-/* Commits new tables, if there are any. Comes before anything else is written, and before the store
- * that was in use is closed. FULL: nothing was changed. NOMEM, IO. */
+/* Commits new tables, if there are any. Comes before anything else is written. FULL: nothing was
+ * changed. NOMEM, IO. */
 int sqlite_file_settle(struct sqlite_database *database);
+
+/* The same for a caller that only reads. Old tables that can be read stay, so that their release
+ * can still open the store. */
+int sqlite_file_end_transaction(struct sqlite_database *database);
 
 /* Comes before each save. Makes the log durable if there was no room for that when the file was
  * opened, and commits new tables. FULL: there is still no room. NOMEM, IO. */

@@ -517,6 +517,17 @@ class RenewalTest(TogetherFixture):
 
 
 class UpgradeTest(TogetherFixture):
+    def test_store_of_a_running_release(self):
+        """Verbs leave it alone, also if they find neither the node's socket nor its lock file."""
+        old = self.member("old", RELEASE)
+        old.publish("before")
+        for name in "api.sock", "store.db.lock":
+            os.remove(os.path.join(old.directory, name))
+        for verb in "verify", "compact":
+            self.assertNotEqual(gossip(verb, "--dir", old.directory).code, OK)
+        old.stop()
+        old.run("verify")
+
     def test_upgrade(self):
         """One node after the other goes on with this version, after a kill too, among those that
         have not yet."""
