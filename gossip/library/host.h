@@ -223,6 +223,9 @@ bool author_covers(const struct gossip_author *author, uint64_t seq);
 /* Like gossip_has(). */
 int token_is_covered(const struct gossip *gossip, const struct token *token);
 
+/* As gossip_token(), but tries the short form above so many authors. */
+int token_of_clock(struct gossip *gossip, size_t long_max, char **ret_token);
+
 /* Where a reader's place does not fit the events that are stored here. */
 enum misfit {
     MISFIT_AHEAD,   /* The reader has passed dot, which this node does not have yet. */

@@ -277,7 +277,7 @@ char *progress_write_cursor(const struct progress *progress, const struct gossip
     for (size_t i = 0; i < progress->unknown.count; i++)
         if (progress->unknown.entries[i].seq > 0)
             entries[count++] = progress->unknown.entries[i];
-    short_token_write(gossip->node, entries, count, (char *)(entries + count));
+    short_token_write(gossip->node, entries, count, LONG_AUTHORS_MAX, (char *)(entries + count));
     return memmove(room, entries + count, strlen((char *)(entries + count)) + 1);
 }
 

@@ -409,6 +409,11 @@ const char *gossip_reader_cursor(struct gossip_reader *reader)
 
 int gossip_token(struct gossip *gossip, char **ret_token)
 {
+    return token_of_clock(gossip, LONG_AUTHORS_MAX, ret_token);
+}
+
+int token_of_clock(struct gossip *gossip, size_t long_max, char **ret_token)
+{
     const struct gossip_vclock *clock = gossip_clock(gossip);
     struct token_entry *entries = calloc(clock->count + 1, sizeof(*entries));
     int error = entries == NULL ? GOSSIP_ERR_NOMEM : check_readable(gossip);
@@ -424,7 +429,7 @@ int gossip_token(struct gossip *gossip, char **ret_token)
             memcpy(entries[i].head, author_head(author), TOKEN_HEAD_SIZE);
     }
     if (token != NULL)
-        short_token_write(gossip->node, entries, clock->count, token);
+        short_token_write(gossip->node, entries, clock->count, long_max, token);
     free(entries);
     if (token == NULL)
         return error < 0 ? error : GOSSIP_ERR_NOMEM;

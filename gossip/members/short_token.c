@@ -8,8 +8,6 @@
 #include "gossip/membership.h"
 #include "gossip/state/outbox.h"
 
-enum { LONG_AUTHORS_MAX = 256 };
-
 static void hash_text(const struct gossip_node *node, const char *text,
                       uint8_t ret_hash[TOKEN_HASH_SIZE])
 {
@@ -36,9 +34,10 @@ static const struct author *choose_base(const struct gossip_node *node, const st
     const struct author *base = NULL;
 
     for (size_t i = node->authors.count; i-- > 0;) {
-        const struct author *author = node->authors.items[i];
+        const struct author *author = node->authors.items[node->authors.by_id[i]];
 
-        if (is_former[i] && (base == NULL || author->stored.mentions > base->stored.mentions) &&
+        if (is_former[author->stored.number] &&
+            (base == NULL || author->stored.mentions > base->stored.mentions) &&
             is_last(author, token_find(token, author->stored.id)))
             base = author;
     }
@@ -114,13 +113,13 @@ static bool has_old_member(const struct gossip_node *node)
 }
 
 void short_token_write(struct gossip_node *node, struct token_entry *entries, size_t count,
-                       char *ret_text)
+                       size_t long_max, char *ret_text)
 {
     char *text = NULL;
 
     token_encode_into(TOKEN_CURSOR, node->identity->cluster, entries, count, ret_text);
     /* A reader's cursor cannot fail, and the long form says the same. */
-    if (count > LONG_AUTHORS_MAX && node_keeps_events(node) && !has_old_member(node) &&
+    if (count > long_max && node_keeps_events(node) && !has_old_member(node) &&
         short_token_make(node, &(struct token){.entries = entries, .count = count}, ret_text,
                          &text) >= 0 &&
         strlen(text) < strlen(ret_text))

@@ -9,10 +9,12 @@
 #include "gossip/format/token.h"
 #include "gossip/state/state.h"
 
-/* Writes a cursor as token_encode_into() does: the short form if it has many authors and no member
- * is too old for that, else the long one. */
+enum { LONG_AUTHORS_MAX = 256 };
+
+/* Writes a cursor as token_encode_into() does: the short form if it has over long_max authors and
+ * no member is too old for that, else the long one. */
 void short_token_write(struct gossip_node *node, struct token_entry *entries, size_t count,
-                       char *ret_text);
+                       size_t long_max, char *ret_text);
 
 /* Makes the short form of a cursor that has this long text; *ret_text is the caller's to free.
  * NOT_FOUND (it has none), DAMAGED, IO, NOMEM. */

@@ -161,12 +161,24 @@ static int check_base(struct gossip_node *node, const struct token *cursor)
     return result;
 }
 
+/* Whether some events here may be in the past of a short cursor's base, but are not known to be. */
+static bool needs_base(const struct gossip_node *node, const struct token *cursor,
+                       const struct gossip_vclock *known)
+{
+    for (size_t i = 0; i < node->have.count; i++) {
+        uint32_t author = node->have.authors[i];
+
+        if (gossip_vclock_get(known, author) < node->have.counters[i] &&
+            token_find(cursor, node->authors.items[author]->stored.id) == NULL)
+            return true;
+    }
+    return false;
+}
+
 int seen_resolve(struct gossip_node *node, const struct publish_terms *terms, struct seen *seen)
 {
     int error = terms->has_context ? resolve_context(node, terms, seen) : GOSSIP_OK;
 
-    if (error >= 0 && terms->seen.base.seq != 0 && !terms->fails_over)
-        error = check_base(node, &terms->seen);
     for (size_t i = 0; i < terms->seen.count && error >= 0; i++) {
         struct gossip_dot dot;
 
@@ -176,6 +188,9 @@ int seen_resolve(struct gossip_node *node, const struct publish_terms *terms, st
         else if (error == GOSSIP_ERR_NOT_FOUND && terms->fails_over)
             error = add_before_missing(node, &terms->seen.entries[i], &seen->cursor);
     }
+    if (error >= 0 && terms->seen.base.seq != 0 &&
+        (!terms->fails_over || needs_base(node, &terms->seen, &seen->cursor)))
+        error = check_base(node, &terms->seen);
     return error < 0 || terms->key[0] == '\0' ? error : key_index_prepare(node);
 }
 

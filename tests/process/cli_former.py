@@ -26,10 +26,14 @@ class FormerTest(RetentionFixture):
         self.assertEqual(self.do("a", "clock").count(":"), 17)
         self.assertEqual(len(self.one("a", "clock", "--short")["clock"]), 1)
         self.epochs(1)
-        self.up("b", join=self.up("a"))
+        clock = self.do("a", "clock").strip()
+        b = self.up("b")
+        self.assertEqual(self.call("b", "wait", "clock", clock, *AT_ONCE).code, TIMED_OUT)
+        self.up("a", join=b)
+        self.do("b", "wait", "clock", clock, *PATIENTLY)
         self.do("b", "wait", "clock", self.do("a", "clock", "--former").strip(), *PATIENTLY)
         self.assertEqual(self.do("b", "clock"), self.do("a", "clock"))
-        folded = self.call("b", "wait", "clock", self.do("a", "clock").strip())
+        folded = self.call("b", "wait", "clock", self.do("a", "clock", "--short").strip())
         self.assertEqual(folded.code, USAGE)
         self.assertIn("print it with --former", folded.err)
         for words in ["clock"], ["status"], ["log"], ["watch", "--count", "18"]:
@@ -39,6 +43,21 @@ class FormerTest(RetentionFixture):
             self.assertEqual(len(self.lines("a", *words, "--short")[-1]["clock"]), 1)
         self.assertEqual(self.do("a", "status").count(", epoch "), 1)
         self.assertEqual(self.call("a", "log", "--short", "--svg").code, USAGE)
+        self.do("b", "put", "k", "new", "--seen", clock)
+        self.assertEqual(self.do("b", "get", "k"), "new")
+
+    def test_failover_without_the_base(self):
+        """Only the base could tell that the cursor covers the value of a former author."""
+        self.epochs(17)
+        self.up("b").end()
+        self.do("a", "export", self.path("early"))
+        self.do("b", "import", self.path("early"))
+        self.epochs(2)
+        clock = self.do("a", "clock").strip()
+        self.up("b")
+        self.assertEqual(self.call("b", "delete", "k", "--seen", clock, "--failover", *AT_ONCE).code, TIMED_OUT)
+        self.up("c")
+        self.do("c", "put", "k", "new", "--seen", clock, "--failover")
 
     def test_members(self):
         self.up("a")

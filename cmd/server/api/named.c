@@ -11,9 +11,18 @@ enum { NAMES_MAX = 16384 };
 
 static const char separators[] = "{}, \t\r\n";
 
-bool api_names_events(const char *text)
+bool api_names_events(struct text *text)
 {
-    return strpbrk(text, ":{") != NULL;
+    static const char before[] = " former authors (";
+    const char *token = strstr(text->data, before);
+
+    if (!token)
+        return strpbrk(text->data, ":{") != NULL;
+    token += strlen(before);
+    text->size = strcspn(token, ")");
+    memmove(text->data, token, text->size);
+    text->data[text->size] = '\0';
+    return false;
 }
 
 static int read_clock(const struct gossip *gossip, const char *text, struct gossip_vclock *clock,

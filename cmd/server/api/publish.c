@@ -197,7 +197,7 @@ static bool read_shown(const struct api *api, const struct api_request *request,
         publication->data_size -= (size_t)size;
     }
     if (shown->kind == TOKEN_CURSOR && !ret_text->failed &&
-        strlen(ret_text->data) == ret_text->size && api_names_events(ret_text->data) &&
+        strlen(ret_text->data) == ret_text->size && api_names_events(ret_text) &&
         !read_names(api, ret_text, response))
         return false;
     return check_token(api, shown, ret_text, response);

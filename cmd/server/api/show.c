@@ -2,12 +2,36 @@
 #include "cmd/server/api/state.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "cmd/answers/fields.h"
 #include "cmd/answers/json.h"
 #include "cmd/answers/plain_retention.h"
 #include "cmd/answers/problems.h"
 #include "gossip/library/host.h"
+
+/* Scripts pass this text on. So a short token stands for the folded authors, or none is folded. */
+static void add_whole_clock(const struct subject *subject, struct text *body)
+{
+    const struct gossip_vclock *clock = gossip_clock(subject->gossip);
+    char *token = NULL;
+    char *whole = NULL;
+
+    plain_clock(subject->names, clock, body);
+    if (body->failed || subject->folding == FOLD_ALL || body->data[body->size - 1] == '}')
+        return;
+    if (token_of_clock(subject->gossip, 0, &token) >= 0 && strncmp(token, "c2", 2) == 0) {
+        text_print(body, " (%s)", token);
+    } else if (gossip_vclock_to_text(clock, names_write, (void *)(uintptr_t)subject->names,
+                                     &whole) >= 0) {
+        body->size = 0;
+        text_add(body, whole);
+    } else {
+        body->failed = true;
+    }
+    free(token);
+    free(whole);
+}
 
 void api_answer_clock(const struct subject *subject, const char *token, bool plain,
                       struct api_response *response)
@@ -17,7 +41,7 @@ void api_answer_clock(const struct subject *subject, const char *token, bool pla
     else if (token)
         text_add(&response->body, token);
     else
-        plain_clock(subject->names, gossip_clock(subject->gossip), &response->body);
+        add_whole_clock(subject, &response->body);
     text_add(&response->body, plain ? "\n" : "");
     api_answer(response, plain);
 }

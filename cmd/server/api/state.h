@@ -128,8 +128,9 @@ bool api_read_member(const struct subject *subject, const char *name,
 bool api_read_dot(const struct subject *subject, const char *text, struct gossip_dot *ret_dot,
                   struct api_response *response);
 
-/* Whether text names events, as n1:3 or {n1:3 n2:1}, and is no token. */
-bool api_names_events(const char *text);
+/* Whether text names events, as n1:3 or {n1:3 n2:1}, and is no token. A folded clock is replaced
+ * by the token at its end. */
+bool api_names_events(struct text *text);
 
 /* Makes a token of such a text; the caller clears it. NOT_FOUND (an author is not known), INVALID;
  * ret_explanation then gets the reason. NOMEM. */

@@ -320,7 +320,7 @@ static bool read_condition(const struct subject *subject, const struct api_reque
     }
     wait->condition = &clock_reached;
     wait->body = clock;
-    if (clock.size > 0 && api_names_events(clock.data))
+    if (clock.size > 0 && api_names_events(&wait->body))
         error = api_read_events(subject->gossip, clock.data, &wait->token, &explanation);
     else
         error = token_read(gossip_identity_cluster(subject->identity),
