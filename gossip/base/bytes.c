@@ -10,6 +10,10 @@ uint64_t get_fixed(const uint8_t *data, size_t size)
     uint64_t value = 0;
 
     assert(size <= 8);
+    if (size == 8) /* Compilers make one load of this. */
+        return (uint64_t)data[0] << 56 | (uint64_t)data[1] << 48 | (uint64_t)data[2] << 40 |
+               (uint64_t)data[3] << 32 | (uint64_t)data[4] << 24 | (uint64_t)data[5] << 16 |
+               (uint64_t)data[6] << 8 | data[7];
     for (size_t i = 0; i < size; i++)
         value = value << 8 | data[i];
     return value;

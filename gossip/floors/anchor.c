@@ -15,7 +15,7 @@ void anchor_write(const struct gossip_node *node, const struct floor_marks *mark
 
     for (size_t i = 0; mentions == NULL && i < context->count; i++) {
         writer_reserve(&own, PAGE_MENTION_SIZE);
-        write_bytes(&own, node->authors.items[mentions_get(&node->authors, author, i)]->stored.id,
+        write_bytes(&own, node->authors.ids[mentions_get(&node->authors, author, i)],
                     GOSSIP_ID_SIZE);
         write_fixed(&own, gossip_vclock_get(context, mentions_get(&node->authors, author, i)), 8);
     }

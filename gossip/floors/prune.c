@@ -157,8 +157,8 @@ static int ask_members(struct slice *slice, struct gossip_dot dot)
     uint64_t most = 0;
     int error;
 
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.items[i];
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.current[i]];
         const struct holdings *holdings = &peer->holdings;
         uint64_t has = (holdings->flags & RECEIPT_TAKES_FLOORS) == 0
                            ? 0
@@ -166,7 +166,7 @@ static int ask_members(struct slice *slice, struct gossip_dot dot)
 
         if (holdings_is_present(node, peer) && has < least) {
             least = has;
-            slice->pruned->member = i;
+            slice->pruned->member = peer->number;
         }
         if (!holdings_takes_part(peer) || (is_limited && coverage_is_limited(peer)) ||
             (holdings->has_receipt && !holdings_keeps_events(node, peer)))
@@ -367,8 +367,8 @@ static int pass_behind(struct slice *slice)
 
 static bool has_overtaken(const struct gossip_node *node)
 {
-    for (size_t i = 0; i < node->peers.count; i++) {
-        if (holdings_is_overtaken(node, node->peers.items[i]))
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        if (holdings_is_overtaken(node, node->peers.items[node->peers.current[i]]))
             return true;
     }
     return false;

@@ -245,9 +245,10 @@ static int read_context(const struct gossip_node *node, const struct take *take,
         const uint8_t *id = shown->mentions + i * PAGE_MENTION_SIZE;
         uint32_t other = authors_find(&node->authors, id);
         uint64_t seq = get_fixed(id + GOSSIP_ID_SIZE, 8);
+        uint64_t floor = gossip_vclock_get(&take->floors, other);
 
         if (other == NO_AUTHOR ||
-            counting(node->authors.items[other], seq) > gossip_vclock_get(&take->floors, other))
+            (seq > floor && counting(node->authors.items[other], seq) > floor))
             error = GOSSIP_ERR_NOT_FOUND;
         else if (seq == 0 || seq > GOSSIP_COUNTER_MAX || counters[other] != 0 ||
                  memcmp(id, shown->last.author, GOSSIP_ID_SIZE) == 0)

@@ -85,7 +85,9 @@ int roster_read(const uint8_t *bytes, size_t size, struct roster *roster)
 static bool list_add(struct list *list, uint32_t place)
 {
     uint32_t *places =
-        array_reserve(list->places, &list->capacity, list->count + 1, sizeof(*places));
+        list->count < list->capacity
+            ? list->places
+            : array_reserve(list->places, &list->capacity, list->count + 1, sizeof(*places));
 
     if (places == NULL)
         return false;
@@ -255,20 +257,25 @@ static int unpack_list(const struct roster *roster, struct reader *packed, struc
     int error = read_stretches(roster, packed, list);
     uint64_t exception = read_varint(packed);
 
+    writer_reserve(plain, list->count * (GOSSIP_ID_SIZE + VARINT_MAX_SIZE));
+    if (plain->failed)
+        return GOSSIP_ERR_NOMEM;
     for (size_t i = 0; i < list->count && error >= 0; i++) {
         const struct roster_entry *entry = &roster->entries[list->places[i]];
+        uint8_t *bytes = plain->data + plain->size;
         uint64_t seq = entry->seq;
 
         if (exception == i + 1) {
             seq = read_varint(packed);
             exception = read_varint(packed);
         }
-        writer_reserve(plain, GOSSIP_ID_SIZE + VARINT_MAX_SIZE);
-        write_bytes(plain, entry->id, GOSSIP_ID_SIZE);
-        if (list->is_fixed)
-            write_fixed(plain, seq, 8);
-        else
+        memcpy(bytes, entry->id, GOSSIP_ID_SIZE);
+        memset(bytes + GOSSIP_ID_SIZE, 0, 8);
+        plain->size += GOSSIP_ID_SIZE + (list->is_fixed ? 8 : 0);
+        if (!list->is_fixed)
             write_varint(plain, seq);
+        for (bytes += GOSSIP_ID_SIZE + 8; list->is_fixed && seq > 0; seq >>= 8)
+            *--bytes = (uint8_t)seq;
     }
     return error >= 0 && (exception != 0 || packed->offset == packed->size) ? GOSSIP_ERR_FORGED
                                                                             : error;

@@ -67,6 +67,7 @@ int branch_chain(struct gossip_node *node, uint32_t number, uint64_t seq, struct
     const struct gossip_vclock *context;
     struct walk walk = {.node = node};
     uint64_t start = seq - seq % GOSSIP_SEAL_EVERY;
+    struct chain known = author_stored_chain(author);
     int error;
 
     assert(seq <= author->stored.have);
@@ -99,9 +100,13 @@ int branch_chain(struct gossip_node *node, uint32_t number, uint64_t seq, struct
         return error;
     if (walk.chain.seq != seq || walk.chain.mentions > author->stored.mentions)
         return GOSSIP_ERR_DAMAGED;
-    for (uint64_t i = 0; i < walk.chain.mentions; i++)
+    /* Few mentions lie between the event and one whose hash of them is stored. */
+    if (known.mentions != walk.chain.mentions)
+        known = author->base != NULL ? author->base->chain : (struct chain){0};
+    memcpy(walk.chain.mentions_hash, known.mentions_hash, GOSSIP_HASH_SIZE);
+    for (uint64_t i = known.mentions; i < walk.chain.mentions; i++)
         mentions_hash_add(node->crypto, walk.chain.mentions_hash,
-                          node->authors.items[mentions_get(&node->authors, author, i)]->stored.id);
+                          node->authors.ids[mentions_get(&node->authors, author, i)]);
     *ret_chain = walk.chain;
     return GOSSIP_OK;
 }

@@ -31,6 +31,8 @@ static void note(struct gossip_node *node, const uint8_t *key, bool has_left)
         node->peers.items[peer]->has_left = has_left;
     else if (memcmp(key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
         node->has_left = has_left;
+    if (peer != NO_PEER)
+        peers_note_standing(&node->peers, node->peers.items[peer]);
     if (peer != NO_PEER && has_left)
         targets_hand_over(&node->peers, peer);
     node->lasting.departures++;

@@ -116,8 +116,8 @@ const struct proof_half *witness_of_run(const struct gossip_node *node, uint32_t
                        proof_half_follows(node->step.imported_witness, owner, chain)
                    ? node->step.imported_witness
                    : NULL;
-    for (size_t i = 0; i < WITNESSES_OF_PEER; i++) {
-        const struct proof_half *half = node->peers.items[peer]->witnesses[i];
+    for (size_t i = 0; i < WITNESSES_OF_PEER && node->peers.items[peer]->has_boot; i++) {
+        const struct proof_half *half = node->peers.items[peer]->rings->witnesses[i];
 
         if (half != NULL && proof_half_follows(half, owner, chain))
             return half;
@@ -131,14 +131,14 @@ enum gossip_verdict witness_receive(struct gossip_node *node, uint32_t number,
     struct peer *peer;
     uint8_t hash[GOSSIP_HASH_SIZE];
 
-    if (number == NO_PEER)
+    if (number == NO_PEER || !node->peers.items[number]->has_boot)
         return GOSSIP_DATAGRAM_UNASKED;
     if (node->space.is_read_only)
         return GOSSIP_DATAGRAM_NO_ROOM;
     peer = node->peers.items[number];
     if (!proof_half_verify(node->crypto, node->identity->cluster, half, hash))
         return GOSSIP_DATAGRAM_FORGED;
-    *ret_error = keep(&peer->witnesses[peer->next_witness], half);
+    *ret_error = keep(&peer->rings->witnesses[peer->next_witness], half);
     peer->next_witness = (peer->next_witness + 1) % WITNESSES_OF_PEER;
     return GOSSIP_DATAGRAM_ACCEPTED;
 }

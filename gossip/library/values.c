@@ -380,10 +380,11 @@ uint64_t values_revision(const struct gossip *gossip)
     const struct gossip_node *node = gossip->node;
     uint64_t sum = node->floor.marks.taken + node->floor.marks.found;
 
-    for (size_t i = 0; i < node->authors.count; i++) {
-        const struct gossip_author_record *stored = &node->authors.items[i]->stored;
+    for (const struct author *author = node->authors.cut; author != NULL;
+         author = author->next_cut) {
+        const struct gossip_author_record *stored = &author->stored;
 
-        if (stored->cut != 0 && stored->cut <= stored->have)
+        if (stored->cut <= stored->have)
             sum += (get_fixed(stored->id, 8) | 1) * stored->cut;
     }
     return sum;

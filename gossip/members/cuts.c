@@ -245,7 +245,7 @@ static int cut_author(struct gossip_node *node, struct author *author, uint64_t 
     author->proof = proof;
     if (error >= 0 && proof != NULL)
         error = node_save_record(node, proof);
-    author->stored.cut = cut;
+    authors_set_cut(&node->authors, author, cut);
     author->is_void = cut == 1 && proof == NULL;
     authors_mark_dirty(&node->authors, author->stored.number);
     author->has_cut_link = false;

@@ -131,6 +131,8 @@ uint64_t holdings_lacks(const struct gossip_node *node, const struct peer *peer)
 {
     uint64_t lacks = 0;
 
+    if (peer->holdings.clock.count == 0 && !holdings_takes_part(peer))
+        return node->authors.counted;
     for (size_t i = 0; i < node->have.count; i++) {
         uint64_t has = gossip_vclock_get(&peer->holdings.clock, node->have.authors[i]);
 
@@ -195,6 +197,7 @@ void holdings_check(const struct gossip_node *node, const struct sample *sample)
     const struct peer *peer = sample->peer;
     const struct author *author = sample->author;
 
+    assert(author->counted == author_have(author));
     if (peer == NULL)
         return;
     assert(gossip_vclock_get(&peer->holdings.clock, author->stored.number) <= author->stored.have ||

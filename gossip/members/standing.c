@@ -153,6 +153,7 @@ int standing_review(struct gossip_node *node, uint32_t number)
 
     peer->end = standing_end(node, peer->certificate.key);
     node->peers.out_count = node->peers.out_count - was_out + (peer->end != NULL);
+    peers_note_standing(&node->peers, peer);
     if (peer->end == NULL || was_out)
         return GOSSIP_OK;
     if (peer->state == GOSSIP_PEER_ALIVE)

@@ -7,7 +7,7 @@
 #include "gossip/gossip.h"
 #include "gossip/state/held.h"
 
-enum { HINTS_PER_AUTHOR = 8 };
+enum { HINTS_PER_AUTHOR = 4, HINTS_TRIED = 4 };
 
 void authors_clear(struct authors *authors)
 {
@@ -25,6 +25,7 @@ void authors_clear(struct authors *authors)
     }
     free(authors->items);
     free(authors->by_id);
+    free(authors->ids);
     free(authors->cache);
     free(authors->hints);
     trie_clear(&authors->trie);
@@ -39,7 +40,7 @@ size_t authors_place(const struct authors *authors, const uint8_t id[GOSSIP_ID_S
     while (low < high) {
         size_t middle = low + (high - low) / 2;
 
-        if (memcmp(authors->items[authors->by_id[middle]]->stored.id, id, GOSSIP_ID_SIZE) < 0)
+        if (memcmp(authors->ids[authors->by_id[middle]], id, GOSSIP_ID_SIZE) < 0)
             low = middle + 1;
         else
             high = middle;
@@ -50,18 +51,23 @@ size_t authors_place(const struct authors *authors, const uint8_t id[GOSSIP_ID_S
 static uint32_t *hint_of(const struct authors *authors, const uint8_t *id)
 {
     uint32_t bits;
+    uint32_t *hint;
 
     memcpy(&bits, id, sizeof(bits));
-    return &authors->hints[bits & (authors->capacity * HINTS_PER_AUTHOR - 1)];
+    hint = &authors->hints[bits & (authors->capacity * HINTS_PER_AUTHOR - 1)];
+    for (int i = 1;
+         i < HINTS_TRIED && *hint != 0 && memcmp(authors->ids[*hint], id, GOSSIP_ID_SIZE) != 0; i++)
+        hint++;
+    return hint;
 }
 
 uint32_t authors_find(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE])
 {
+    uint32_t hint = authors->count == 0 ? NO_AUTHOR : *hint_of(authors, id);
     size_t place;
 
-    if (authors->count > 0 &&
-        memcmp(authors->items[*hint_of(authors, id)]->stored.id, id, GOSSIP_ID_SIZE) == 0)
-        return *hint_of(authors, id);
+    if (hint == NO_AUTHOR || memcmp(authors->ids[hint], id, GOSSIP_ID_SIZE) == 0)
+        return hint;
     place = authors_place(authors, id);
     if (place == authors->count)
         return NO_AUTHOR;
@@ -83,6 +89,7 @@ static int authors_reserve(struct authors *authors)
     struct author **items;
     uint32_t *by_id;
     uint32_t *hints;
+    void *ids;
     struct mentions_cache *cache;
 
     if (authors->count < authors->capacity)
@@ -95,6 +102,10 @@ static int authors_reserve(struct authors *authors)
     if (by_id == NULL)
         return GOSSIP_ERR_NOMEM;
     authors->by_id = by_id;
+    ids = realloc(authors->ids, capacity * GOSSIP_ID_SIZE);
+    if (ids == NULL)
+        return GOSSIP_ERR_NOMEM;
+    authors->ids = ids;
     if (trie_reserve(&authors->trie, capacity) < 0)
         return GOSSIP_ERR_NOMEM;
     cache = realloc(authors->cache, sizeof(*cache) + capacity * sizeof(*cache->spare));
@@ -103,7 +114,7 @@ static int authors_reserve(struct authors *authors)
     if (authors->cache == NULL)
         cache->count = 0;
     authors->cache = cache;
-    hints = calloc(capacity * HINTS_PER_AUTHOR, sizeof(*hints));
+    hints = calloc(capacity * HINTS_PER_AUTHOR + HINTS_TRIED, sizeof(*hints));
     if (hints == NULL)
         return GOSSIP_ERR_NOMEM;
     free(authors->hints);
@@ -123,6 +134,15 @@ void authors_mark_dirty(struct authors *authors, uint32_t number)
         authors->dirty_end = number + 1;
 }
 
+void authors_set_cut(struct authors *authors, struct author *author, uint64_t cut)
+{
+    if (author->stored.cut == 0 && cut != 0) {
+        author->next_cut = authors->cut;
+        authors->cut = author;
+    }
+    author->stored.cut = cut;
+}
+
 void author_note_saved(struct author *author)
 {
     author->saved = author->stored.have;
@@ -132,6 +152,8 @@ void author_note_saved(struct author *author)
 
 void author_stir(struct authors *authors, struct author *author)
 {
+    authors->counted += author_have(author) - author->counted;
+    author->counted = author_have(author);
     author->leaf_fits = false;
     trie_stir(&authors->trie, author->stored.id);
 }
@@ -160,6 +182,7 @@ int authors_add(struct authors *authors, const struct gossip_author_record *reco
     author = calloc(1, sizeof(*author));
     if (author == NULL)
         return GOSSIP_ERR_NOMEM;
+    authors_set_cut(authors, author, record->cut);
     author->stored = *record;
     author_note_saved(author);
     author->batch_first = NO_INDEX;
@@ -172,6 +195,7 @@ int authors_add(struct authors *authors, const struct gossip_author_record *reco
     memmove(authors->by_id + place + 1, authors->by_id + place,
             (authors->count - place) * sizeof(*authors->by_id));
     authors->by_id[place] = record->number;
+    memcpy(authors->ids[record->number], record->id, GOSSIP_ID_SIZE);
     *hint_of(authors, record->id) = record->number;
     authors->items[authors->count++] = author;
     author_stir(authors, author);

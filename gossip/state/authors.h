@@ -83,6 +83,7 @@ struct author {
     /* Hash of the event before the cut (stored.cut), if the cut is at or before the last stored
      * event. */
     uint8_t cut_hash[GOSSIP_HASH_SIZE];
+    struct author *next_cut;
     struct signed_record *proof; /* Proof of the fork that made the cut; else NULL. */
     /* cut_link is set. It stands for event cut, which is not stored here, and proves the event
      * before it. */
@@ -106,6 +107,7 @@ struct author {
     } in_run;
     uint64_t expired_ms; /* When its last delete of an expired value came; 0: not in this run. */
 
+    uint64_t counted;               /* Its share of the authors' sum. */
     uint8_t leaf[GOSSIP_HASH_SIZE]; /* Its leaf in the digest's trie. */
     bool leaf_fits;                 /* Whether leaf is up to date. */
 };
@@ -115,9 +117,12 @@ struct authors {
     size_t count;
     size_t capacity;
     uint32_t *by_id; /* Numbers, ascending by id. */
-    uint32_t *hints; /* By some bits of an id: the last author that was added with these. */
+    uint8_t (*ids)[GOSSIP_ID_SIZE]; /* By number, close together for searches. */
+    uint32_t *hints;  /* From the place of some bits of an id on: most authors with these. */
+    uint64_t counted; /* The sum of author_have(), modulo 2^64. */
     struct mentions_cache *cache;
     struct trie trie;
+    struct author *cut; /* The authors that have a cut, linked by next_cut. */
     /* Each dirty author has dirty_from <= number < dirty_end. A batch looks only at these. */
     uint32_t dirty_from;
     uint32_t dirty_end;
@@ -127,6 +132,9 @@ void authors_clear(struct authors *authors);
 
 /* Call this when the stored state of an author has changed. The batch then saves it. */
 void authors_mark_dirty(struct authors *authors, uint32_t number);
+
+/* Gives an author its first cut, or a lower one. */
+void authors_set_cut(struct authors *authors, struct author *author, uint64_t cut);
 
 /* Call this when the stored state of an author is on disk. */
 void author_note_saved(struct author *author);

@@ -8,7 +8,7 @@
 #include "gossip/gossip.h"
 #include "gossip/state/authors.h"
 
-enum { BLOCK = 32, SEARCHED_WORDS = 256, CACHED_MAX = 1 << 20 };
+enum { BLOCK = 32, BLOCKS_PER_WORD = 2, CACHED_MAX = 1 << 19 };
 
 void mentions_clear(struct author *author)
 {
@@ -96,8 +96,7 @@ int mentions_pack(const struct authors *authors, const struct words *numbers, si
         size_t start = words->count;
 
         while (end < numbers->count &&
-               memcmp(authors->items[items[end - 1]]->stored.id,
-                      authors->items[items[end]]->stored.id, GOSSIP_ID_SIZE) < 0)
+               memcmp(authors->ids[items[end - 1]], authors->ids[items[end]], GOSSIP_ID_SIZE) < 0)
             end++;
         if (least != 0 && end - first >= least) {
             error = add_set(items + first, end - first, authors->count, words);
@@ -167,7 +166,9 @@ int mentions_add(struct author *author, uint32_t word, size_t author_count)
                                   : word < author_count && !mentions_have(author, word);
     if (count == 0 || author->stored.mentions + count > author_count)
         return GOSSIP_ERR_DAMAGED;
-    if (mentions->words.count > SEARCHED_WORDS && update_bits(mentions, author_count) < 0) {
+    if ((mentions->bits != NULL ||
+         mentions->words.count * BLOCKS_PER_WORD > author_count / BLOCK) &&
+        update_bits(mentions, author_count) < 0) {
         mentions->words.count--;
         return GOSSIP_ERR_NOMEM;
     }

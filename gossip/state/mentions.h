@@ -33,7 +33,7 @@ struct mentions {
     size_t packed_words; /* The last set ends after so many words, */
     size_t packed;       /* and so many mentions. */
     uint32_t *unpacked;  /* These mentions, while they are cached; else NULL. */
-    uint32_t *bits;      /* With many words: all mentions, by number. Else NULL. */
+    uint32_t *bits;      /* All mentions, by number; NULL while the words are much smaller. */
     size_t block_count;
     uint64_t hint; /* What mentions_find() has last found for this author. */
 };

@@ -139,13 +139,10 @@ int node_save_record(struct gossip_node *node, const struct signed_record *recor
 
 uint64_t cuts_sum(const struct gossip_node *node)
 {
-    uint64_t sum = 0;
+    uint64_t sum = node->records.eviction_sum;
 
-    for (size_t i = 0; i < node->records.eviction_count; i++)
-        sum += get_fixed(node->records.evictions[i]->id, 8);
-    for (size_t i = 0; i < node->authors.count; i++) {
-        const struct author *author = node->authors.items[i];
-
+    for (const struct author *author = node->authors.cut; author != NULL;
+         author = author->next_cut) {
         if (author->proof != NULL)
             sum += (get_fixed(author->stored.id, 8) | 1) * author->stored.cut;
     }

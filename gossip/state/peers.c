@@ -51,6 +51,12 @@ void peer_note_alive(struct peers *peers, struct peer *peer)
     }
 }
 
+void peer_note_saved(struct peers *peers, struct peer *peer)
+{
+    peer->saved = peer->address;
+    peers->has_saved = true;
+}
+
 void peer_note_lost(struct peer *peer, enum gossip_peer_state state)
 {
     peer->state = state;
@@ -133,10 +139,10 @@ void peers_stir_leaning(struct peers *peers)
 {
     bool has_leaning = false;
 
-    for (size_t i = 0; i < peers->count; i++) {
-        if (!peer_leans(peers->items[i]))
+    for (size_t i = 0; i < peers->met_count; i++) {
+        if (!peer_leans(peers->items[peers->met[i]]))
             continue;
-        peer_stir(peers, peers->items[i]);
+        peer_stir(peers, peers->items[peers->met[i]]);
         has_leaning = true;
     }
     peers->has_leaning = has_leaning;
@@ -161,14 +167,16 @@ void peers_clear(struct peers *peers)
         free(peers->items[i]->spread.ids);
         path_drop_pieces(&peers->items[i]->path);
         gossip_vclock_clear(&peers->items[i]->holdings.clock);
-        for (size_t j = 0; j < WITNESSES_OF_PEER; j++)
-            free(peers->items[i]->witnesses[j]);
+        for (size_t j = 0; j < WITNESSES_OF_PEER && peers->items[i]->rings != NULL; j++)
+            free(peers->items[i]->rings->witnesses[j]);
+        free(peers->items[i]->rings);
         free(peers->items[i]);
     }
     free(peers->items);
     free(peers->by_node);
     free(peers->by_key);
     free(peers->met);
+    free(peers->current);
     free(peers->targets);
     deadlines_clear(&peers->due);
     memset(peers, 0, sizeof(*peers));
@@ -246,7 +254,7 @@ static int peers_reserve(struct peers *peers)
 {
     size_t capacity = peers->capacity == 0 ? 16 : peers->capacity * 2;
     struct peer **items;
-    uint32_t *numbers;
+    uint32_t **lists[] = {&peers->by_node, &peers->by_key, &peers->met, &peers->current};
 
     if (peers->count < peers->capacity)
         return GOSSIP_OK;
@@ -254,18 +262,13 @@ static int peers_reserve(struct peers *peers)
     if (items == NULL)
         return GOSSIP_ERR_NOMEM;
     peers->items = items;
-    numbers = realloc(peers->by_node, capacity * sizeof(*numbers));
-    if (numbers == NULL)
-        return GOSSIP_ERR_NOMEM;
-    peers->by_node = numbers;
-    numbers = realloc(peers->by_key, capacity * sizeof(*numbers));
-    if (numbers == NULL)
-        return GOSSIP_ERR_NOMEM;
-    peers->by_key = numbers;
-    numbers = realloc(peers->met, capacity * sizeof(*numbers));
-    if (numbers == NULL)
-        return GOSSIP_ERR_NOMEM;
-    peers->met = numbers;
+    for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++) {
+        uint32_t *numbers = realloc(*lists[i], capacity * sizeof(*numbers));
+
+        if (numbers == NULL)
+            return GOSSIP_ERR_NOMEM;
+        *lists[i] = numbers;
+    }
     if (deadlines_reserve(&peers->due, capacity) < 0)
         return GOSSIP_ERR_NOMEM;
     peers->capacity = capacity;
@@ -277,6 +280,35 @@ static void insert(uint32_t *index, size_t count, size_t place, uint32_t number)
 {
     memmove(index + place + 1, index + place, (count - place) * sizeof(*index));
     index[place] = number;
+}
+
+static int compare_numbers(const void *item, const void *key)
+{
+    return *(const uint32_t *)item < *(const uint32_t *)key ? -1 : 1;
+}
+
+void peers_note_standing(struct peers *peers, const struct peer *peer)
+{
+    uint32_t *list = peers->current;
+    size_t place =
+        array_place(list, peers->current_count, sizeof(*list), &peer->number, compare_numbers);
+    bool is_listed = place < peers->current_count && list[place] == peer->number;
+
+    if (is_listed == (peer->end == NULL && !peer->has_left))
+        return;
+    if (is_listed)
+        memmove(list + place, list + place + 1, (--peers->current_count - place) * sizeof(*list));
+    else
+        insert(list, peers->current_count++, place, peer->number);
+}
+
+uint32_t peers_met_from(const struct peers *peers, size_t start, size_t turn)
+{
+    uint32_t first = (uint32_t)(start % peers->count);
+    size_t place =
+        array_place(peers->met, peers->met_count, sizeof(first), &first, compare_numbers);
+
+    return peers->met[(place + turn) % peers->met_count];
 }
 
 int peers_add(struct peers *peers, const struct certificate *certificate, uint32_t *ret_peer)
@@ -298,6 +330,7 @@ int peers_add(struct peers *peers, const struct certificate *certificate, uint32
     peers->items[number] = peer;
     insert(peers->by_node, number, place_of_node(peers, certificate->node), number);
     insert(peers->by_key, number, peers_place_of_key(peers, certificate->key), number);
+    peers->current[peers->current_count++] = number;
     peers->count++;
     peer_stir(peers, peer);
     *ret_peer = number;
@@ -315,18 +348,20 @@ void peer_forget_holdings(struct peer *peer)
     peer->holdings = (struct holdings){0};
 }
 
-void peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
+int peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
 {
     size_t place = peer->past_boot_count;
 
+    if (peer->rings == NULL && (peer->rings = calloc(1, sizeof(*peer->rings))) == NULL)
+        return GOSSIP_ERR_NOMEM;
     for (size_t i = 0; i < past_boots_kept(peer); i++) {
-        if (peer->past_boots[i] == boot_id)
+        if (peer->rings->past_boots[i] == boot_id)
             /* This old boot is alive after all: swap it with the boot that we took for its
              * successor. */
             place = i;
     }
     if (peer->has_boot) {
-        peer->past_boots[place % PAST_BOOTS_KEPT] = peer->boot_id;
+        peer->rings->past_boots[place % PAST_BOOTS_KEPT] = peer->boot_id;
         peer->past_boot_count += place == peer->past_boot_count;
     }
     peer->has_boot = true;
@@ -349,12 +384,13 @@ void peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter)
         /* The new process has told us nothing yet, and we have told it nothing. */
         (struct spread_peer){0};
     replay_reset(&peer->window, counter);
+    return GOSSIP_OK;
 }
 
 bool peer_boot_is_past(const struct peer *peer, uint64_t boot_id)
 {
     for (size_t i = 0; i < past_boots_kept(peer); i++) {
-        if (peer->past_boots[i] == boot_id)
+        if (peer->rings->past_boots[i] == boot_id)
             return true;
     }
     return false;

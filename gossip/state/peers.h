@@ -86,8 +86,7 @@ struct pull {
 
 /* What this node must get to have caught up with a peer: goals.h. */
 struct goal {
-    uint64_t asked[EXCHANGES_KEPT]; /* The node's mark when each exchange in the ring began, */
-    uint64_t answered;              /* and when the last one began that was answered. */
+    uint64_t answered; /* The node's mark when the last exchange began that was answered. */
     uint64_t reached;               /* We have all that the peer had when this mark was made. */
     uint64_t mark;                  /* The same, once we have events; 0: none are being listed. */
     uint64_t boot_id;
@@ -169,6 +168,15 @@ enum peer_shown {
     SHOWN_ALL, /* It has no event at all that is missing here. */
 };
 
+/* The last few of each. Most former members never need this memory. */
+struct peer_rings {
+    uint64_t past_boots[PAST_BOOTS_KEPT];
+    /* Our exchanges with it. An answer may come after we have stopped waiting. */
+    uint8_t asked[EXCHANGES_KEPT][GOSSIP_NONCE_SIZE];
+    uint64_t marks[EXCHANGES_KEPT];                  /* The node's mark when each began: goals.h. */
+    struct proof_half *witnesses[WITNESSES_OF_PEER]; /* That it has shown: history/witness.h. */
+};
+
 /* Another member of the cluster. Below, "it" is this peer, and "we" are this node.
  *
  * An alive peer has a proven boot and address, and is not out. It is due in time for the exchange
@@ -193,7 +201,7 @@ struct peer {
     struct bucket digests; /* Limits the digests and trie walks that it sends. */
     bool has_boot;         /* boot_id and address are proven. */
     uint64_t boot_id;
-    uint64_t past_boots[PAST_BOOTS_KEPT]; /* Earlier boots, in a ring. */
+    struct peer_rings *rings;             /* Not NULL once it has a boot. */
     size_t past_boot_count;               /* How many earlier boots there were. */
     struct replay_window window;
     uint64_t counter;  /* Counter of the last box that we sent to it. */
@@ -231,8 +239,6 @@ struct peer {
     enum exchange_state exchange;
     uint64_t asked_ms; /* When we last began an exchange with it. */
     uint64_t asked_at; /* Number of the last delivery here at asked_ms. */
-    /* Our last exchanges with it, in a ring. An answer may come after we have stopped waiting. */
-    uint8_t asked[EXCHANGES_KEPT][GOSSIP_NONCE_SIZE];
     size_t asked_next;
     unsigned missed; /* Exchanges without an answer, in a row. */
     bool answered;   /* We have answered its exchange, and it may close that exchange. */
@@ -263,8 +269,6 @@ struct peer {
     unsigned wholes;   /* Windows of that size that came whole since then. */
     unsigned patience; /* Try a larger window after this many. */
     bool failed;       /* It did not bring what it had promised. Ask others for the same. */
-    /* The last ones that it has shown; see history/witness.h. */
-    struct proof_half *witnesses[WITNESSES_OF_PEER];
     size_t next_witness;
     bool passed_over; /* We did not ask it for something that another peer was bringing. */
 
@@ -334,7 +338,9 @@ struct peers {
     size_t count;
     uint32_t *met; /* Ascending: all alive peers, and some that were alive. */
     size_t met_count;
-    size_t out_count; /* Of those, how many are out of the cluster. */
+    uint32_t *current; /* Ascending: the peers that are not out and have not left. */
+    size_t current_count;
+    size_t out_count; /* How many peers are out of the cluster. */
     size_t capacity;
     struct target *targets;
     size_t target_count;
@@ -347,6 +353,7 @@ struct peers {
     uint64_t verdict_ms;    /* No peer's verdict_ms is earlier. */
     size_t next_woken;      /* The target that an own event wakes first. */
     struct hearing hearing;
+    bool has_saved;   /* The store has the address of some peer. */
     bool has_leaning; /* Some peer hears of events only from us, or did. */
 };
 
@@ -378,6 +385,14 @@ void peer_end_exchange(struct peer *peer); /* It was answered, or we wait no lon
 void peer_note_heard(struct peer *peer, uint64_t now_ms);
 
 void peer_note_alive(struct peers *peers, struct peer *peer);
+
+void peer_note_saved(struct peers *peers, struct peer *peer); /* The store has its address. */
+
+/* Call this when end or has_left of a peer may have changed. */
+void peers_note_standing(struct peers *peers, const struct peer *peer);
+
+/* The peers of met in a circle that begins at the number start; turn is below met_count. */
+uint32_t peers_met_from(const struct peers *peers, size_t start, size_t turn);
 
 /* Notes that peer is silent, or out. We wait for nothing of it any more. */
 void peer_note_lost(struct peer *peer, enum gossip_peer_state state);
@@ -427,8 +442,8 @@ uint32_t peers_find_key(const struct peers *peers, const uint8_t key[GOSSIP_KEY_
 
 void peer_forget_holdings(struct peer *peer);
 
-/* Notes that the peer has proven a new boot. */
-void peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter);
+/* Notes that the peer has proven a new boot. NOMEM. */
+int peer_set_boot(struct peer *peer, uint64_t boot_id, uint64_t counter);
 
 /* Whether a later boot has followed this one. */
 bool peer_boot_is_past(const struct peer *peer, uint64_t boot_id);

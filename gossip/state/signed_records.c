@@ -157,8 +157,10 @@ int records_add(struct records *records, const struct gossip_crypto *crypto, con
 
     assert(records_find(records, record->id) == NULL);
     insert(records->items, &records->count, record);
-    if (record->type == GOSSIP_SIGNED_EVICTION)
+    if (record->type == GOSSIP_SIGNED_EVICTION) {
         insert(records->evictions, &records->eviction_count, record);
+        records->eviction_sum += get_fixed(record->id, 8);
+    }
     records->renewal_count += record->type == GOSSIP_SIGNED_RENEWAL;
     add_names(records, crypto, record);
     records->is_hashed = false;

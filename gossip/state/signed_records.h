@@ -28,6 +28,7 @@ struct records {
     struct gossip_piece *pieces;      /* Memory for hashing all records. */
     size_t count;
     size_t eviction_count;
+    uint64_t eviction_sum; /* Of the first 64 bits of their ids. */
     size_t renewal_count;
     size_t capacity;
     struct record_name *names; /* For records_next_about(). */

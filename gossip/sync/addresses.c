@@ -59,8 +59,8 @@ int addresses_introduce(struct gossip_node *node, uint32_t number)
     size_t size = 0;
     size_t start = (size_t)random_below(&node->random, node->peers.count);
 
-    for (size_t i = 0; i < node->peers.count; i++) {
-        uint32_t other = (uint32_t)((start + i) % node->peers.count);
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        uint32_t other = peers_met_from(&node->peers, start, i);
         int error;
 
         if (other == number || node->peers.items[other]->state != GOSSIP_PEER_ALIVE ||

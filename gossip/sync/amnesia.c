@@ -109,16 +109,6 @@ static int look_at_file(struct gossip_node *node, unsigned *evidence)
     return GOSSIP_OK;
 }
 
-/* Whether some peer could know more about this node than its store does. */
-static bool has_met_anybody(const struct gossip_node *node)
-{
-    for (size_t i = 0; i < node->peers.count; i++) {
-        if (node->peers.items[i]->saved.port != 0)
-            return true;
-    }
-    return false;
-}
-
 int amnesia_load(struct gossip_node *node, const struct gossip_meta_record *meta)
 {
     struct amnesia *amnesia = &node->amnesia;
@@ -182,7 +172,7 @@ int amnesia_start(struct gossip_node *node, const struct gossip_node_config *con
     /* With evidence this node waits even if it knows no peer: its store may have lost the peers. */
     if (config->is_offline || config->is_uncounted || node->lasting.has_waited)
         amnesia->start = START_OVER;
-    else if (evidence == 0 && !amnesia->yielded_before && !has_met_anybody(node) &&
+    else if (evidence == 0 && !amnesia->yielded_before && !node->peers.has_saved &&
              config->options.join_count == 0 && node->options.joins_awaited == 0)
         amnesia->start = is_new ? START_OVER : START_ALONE;
     else
@@ -271,7 +261,10 @@ static int ask_peers(struct gossip_node *node)
 {
     struct amnesia *amnesia = &node->amnesia;
 
-    for (uint32_t i = 0; i < node->peers.count && amnesia->asked_count < AMNESIA_ASKED_MAX; i++) {
+    for (size_t at = 0; at < node->peers.met_count && amnesia->asked_count < AMNESIA_ASKED_MAX;
+         at++) {
+        uint32_t i = node->peers.met[at];
+
         if (node->peers.items[i]->state != GOSSIP_PEER_ALIVE || is_asked(amnesia, i))
             continue;
         memset(&amnesia->asked[amnesia->asked_count], 0, sizeof(amnesia->asked[0]));
@@ -401,7 +394,7 @@ static bool has_joined_itself(const struct gossip_node *node)
 {
     const struct peers *peers = &node->peers;
 
-    if (node->amnesia.may_be_copy || node->options.joins_awaited > 0 || has_met_anybody(node))
+    if (node->amnesia.may_be_copy || node->options.joins_awaited > 0 || node->peers.has_saved)
         return false;
     for (size_t i = 0; i < peers->target_count; i++) {
         if (!peers->targets[i].is_self)

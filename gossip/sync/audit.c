@@ -56,8 +56,9 @@ bool audit_is_needed(const struct gossip_node *node)
 {
     if (!node->floor.exists || node->floor.marks.taken > 0 || node->floor.marks.is_thinned)
         return node->floor.exists;
-    for (size_t i = 0; i < node->authors.count; i++) {
-        if (author_is_contested(node->authors.items[i], node->authors.items[i]->stored.floor))
+    for (const struct author *author = node->authors.cut; author != NULL;
+         author = author->next_cut) {
+        if (author_is_contested(author, author->stored.floor))
             return true;
     }
     return false;

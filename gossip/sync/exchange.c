@@ -65,7 +65,7 @@ int exchange_begin(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
     struct wire_digest digest = {.step = STEP_OPEN};
-    uint8_t *exchange = peer->asked[peer->asked_next++ % EXCHANGES_KEPT];
+    uint8_t *exchange = peer->rings->asked[peer->asked_next++ % EXCHANGES_KEPT];
     int error = spread_tell_again(node, number);
 
     if (error < 0)
@@ -92,7 +92,7 @@ int exchange_begin(struct gossip_node *node, uint32_t number)
 static size_t place_of(const struct peer *peer, const uint8_t *exchange)
 {
     for (size_t i = 0; i < peer->asked_next && i < EXCHANGES_KEPT; i++) {
-        if (gossip_equal(peer->asked[i], exchange, GOSSIP_NONCE_SIZE))
+        if (gossip_equal(peer->rings->asked[i], exchange, GOSSIP_NONCE_SIZE))
             return i;
     }
     return EXCHANGES_KEPT;
@@ -104,7 +104,7 @@ static bool take_exchange(struct peer *peer, const uint8_t *exchange)
     size_t place = place_of(peer, exchange);
 
     if (place < EXCHANGES_KEPT)
-        memset(peer->asked[place], 0, GOSSIP_NONCE_SIZE);
+        memset(peer->rings->asked[place], 0, GOSSIP_NONCE_SIZE);
     return place < EXCHANGES_KEPT;
 }
 
@@ -324,8 +324,9 @@ static void revisit(struct gossip_node *node)
 {
     if (node->now_ms - node->pace.woken_ms < node_periods(node, CALM_PERIODS))
         return;
-    for (size_t i = 0; i < node->peers.count; i++) {
-        struct peer *peer = node->peers.items[(node->turns.next_peer + i) % node->peers.count];
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer =
+            node->peers.items[peers_met_from(&node->peers, node->turns.next_peer, i)];
 
         if (peer->state == GOSSIP_PEER_ALIVE && peer->exchange == EXCHANGE_NONE &&
             peer->revisits < REVISITS_MAX && !is_settled(node, peer)) {
@@ -343,14 +344,14 @@ static void slow_down(struct gossip_node *node)
     uint64_t limit = GOSSIP_PERIOD_MAX_MS;
     size_t alive = 0;
 
-    for (size_t i = 0; i < node->peers.count; i++) {
-        if (node->peers.items[i]->state != GOSSIP_PEER_ALIVE)
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        if (node->peers.items[node->peers.met[i]]->state != GOSSIP_PEER_ALIVE)
             continue;
-        if (!is_settled(node, node->peers.items[i])) {
+        if (!is_settled(node, node->peers.items[node->peers.met[i]])) {
             revisit(node);
             return;
         }
-        alive += !liveness_leaves_to_gateway(node, node->peers.items[i]);
+        alive += !liveness_leaves_to_gateway(node, node->peers.items[node->peers.met[i]]);
     }
     if (alive == 1)
         limit = KEEP_LEAST_MS;

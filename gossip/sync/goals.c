@@ -62,9 +62,9 @@ bool goals_is_reached(struct gossip_node *node, struct peer *peer, uint64_t mark
 
     node->goals.are_wanted = true;
     review(node, peer);
-    if (goal->reached < mark && (goal->mark == 0 || !goal->is_listed) &&
+    if (goal->reached < mark && (goal->mark == 0 || !goal->is_listed) && peer->has_boot &&
         peer->exchange == EXCHANGE_NONE &&
-        (goal->asked[(peer->asked_next - 1) % EXCHANGES_KEPT] < mark ||
+        (peer->rings->marks[(peer->asked_next - 1) % EXCHANGES_KEPT] < mark ||
          node->now_ms - peer->asked_ms >= node->options.period_ms))
         want_exchange(node, peer);
     return goal->reached >= mark;
@@ -89,7 +89,7 @@ void goals_ask(const struct gossip_node *node, struct peer *peer,
 {
     struct goal *goal = &peer->goal;
 
-    goal->asked[(peer->asked_next - 1) % EXCHANGES_KEPT] = 1 + node->lasting.marks;
+    peer->rings->marks[(peer->asked_next - 1) % EXCHANGES_KEPT] = 1 + node->lasting.marks;
     if (!node->goals.are_wanted || goal->mark == 0 || goal->is_listed)
         return;
     memcpy(exchange + FIRST_OFFSET, goal->listed, FIRST_SIZE);
@@ -128,7 +128,7 @@ int goals_note_answer(struct gossip_node *node, struct peer *peer, size_t place,
                       const struct wire_list *authors)
 {
     struct goal *goal = &peer->goal;
-    uint64_t mark = goal->asked[place];
+    uint64_t mark = peer->rings->marks[place];
     int error;
 
     goal->answered = most(goal->answered, mark);

@@ -117,7 +117,7 @@ static int save_address(struct gossip_node *node, struct peer *peer)
 
     if (node->space.is_read_only || address_equal(&peer->address, &peer->saved))
         return GOSSIP_OK;
-    peer->saved = peer->address;
+    peer_note_saved(&node->peers, peer);
     memcpy(record.as.peer.key, peer->certificate.key, GOSSIP_KEY_SIZE);
     record.as.peer.address = peer->address;
     return batch_save(&node->batch, &record);
@@ -156,7 +156,8 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     if (is_new)
         peer->near_ms = most(peer->rtt_ms, RTT_UNKNOWN_MS); /* It may be on another path now. */
     if (!peer->has_boot || peer->boot_id != boot_id) {
-        peer_set_boot(peer, boot_id, counter);
+        if (peer_set_boot(peer, boot_id, counter) < 0)
+            return GOSSIP_ERR_NOMEM;
         flow_reset(node, peer);
         pace_note_start_of_peer(node);
     }

@@ -69,8 +69,7 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
 {
     bool has_answered = peer->goal.answered > 0 || peer->in_step;
 
-    tally->has_met |= peer->saved.port != 0;
-    if (!holdings_takes_part(peer) || peer->stage == FILL_NEVER)
+    if (peer->stage == FILL_NEVER)
         return;
     tally->members++;
     if (peer->state != GOSSIP_PEER_ALIVE)
@@ -98,11 +97,11 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
 
 static struct tally count_all(struct gossip_node *node)
 {
-    struct tally tally = {0};
+    struct tally tally = {.has_met = node->peers.has_saved};
     bool has_addresses = false;
 
-    for (size_t i = 0; i < node->peers.count; i++)
-        count_peer(node, node->peers.items[i], &tally);
+    for (size_t i = 0; i < node->peers.current_count; i++)
+        count_peer(node, node->peers.items[node->peers.current[i]], &tally);
     for (size_t i = 0; i < node->peers.target_count; i++) {
         const struct target *target = &node->peers.targets[i];
 

@@ -273,7 +273,8 @@ static int ask_all(struct gossip_node *node)
     struct receipts *receipts = &node->receipts;
     int error = GOSSIP_OK;
 
-    for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
+    for (size_t at = 0; at < node->peers.met_count && error >= 0; at++) {
+        uint32_t i = node->peers.met[at];
         const struct peer *peer = node->peers.items[i];
 
         if (peer->state == GOSSIP_PEER_ALIVE && is_in_doubt(node, &peer->holdings))

@@ -115,8 +115,8 @@ static bool is_in_doubt(const struct gossip_node *node, const struct peer *membe
 
 static bool any_member(const struct gossip_node *node, enum scope scope, bool is_holding)
 {
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *member = node->peers.items[i];
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *member = node->peers.items[node->peers.current[i]];
 
         if (is_unheard(node, member, scope) &&
             (!is_holding || (absence_is_indirect(node, member) && is_in_doubt(node, member))))
@@ -130,9 +130,11 @@ static uint64_t round_ms(const struct gossip_node *node)
 {
     uint64_t ms = least(ROUND_MS, node->options.absent_ms / 4);
 
-    for (size_t i = 0; i < node->peers.count; i++) {
-        if (is_unheard(node, node->peers.items[i], SCOPE_PRESENT))
-            ms = least(ms, absence_limit_ms(node, &node->peers.items[i]->certificate) / 4);
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        if (is_unheard(node, node->peers.items[node->peers.current[i]], SCOPE_PRESENT))
+            ms = least(ms, absence_limit_ms(
+                               node, &node->peers.items[node->peers.current[i]]->certificate) /
+                               4);
     }
     return most(ms, node->options.period_ms);
 }
@@ -143,8 +145,8 @@ static uint64_t next_round_ms(const struct gossip_node *node)
 {
     uint64_t ms = round_ms(node);
 
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *member = node->peers.items[i];
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *member = node->peers.items[node->peers.current[i]];
         uint64_t expiry_ms = rights_expiry_ms(member->certificate.rights);
 
         if (expiry_ms != 0 && is_unheard(node, member, SCOPE_PRESENT) &&
@@ -304,8 +306,8 @@ static int ask_about(struct gossip_node *node, enum scope scope, unsigned hops, 
     uint64_t count = 0;
     int error = GOSSIP_OK;
 
-    for (size_t i = 0; i < node->peers.count && error >= 0; i++) {
-        const struct peer *member = node->peers.items[i];
+    for (size_t i = 0; i < node->peers.current_count && error >= 0; i++) {
+        const struct peer *member = node->peers.items[node->peers.current[i]];
 
         if (!is_unheard(node, member, scope) || (only_doubts && !is_in_doubt(node, member)))
             continue;

@@ -21,14 +21,29 @@ enum {
  * last key the first. So each node has one watcher, however large the cluster is. */
 static void find_watched(struct gossip_node *node)
 {
-    size_t place = peers_place_of_key(&node->peers, node->identity->key);
+    const struct peers *peers = &node->peers;
+    size_t place = peers_place_of_key(peers, node->identity->key);
+    uint64_t nearest = UINT64_MAX;
     uint32_t watched = NO_PEER;
+    bool is_near;
 
-    for (size_t i = 0; i < node->peers.count && watched == NO_PEER; i++) {
-        uint32_t number = node->peers.by_key[(place + i) % node->peers.count];
+    for (size_t i = 0; i < peers->met_count && watched == NO_PEER; i++) {
+        uint32_t number = peers->by_key[(place + i) % peers->count];
 
-        if (node->peers.items[number]->state == GOSSIP_PEER_ALIVE)
+        if (peers->items[number]->state == GOSSIP_PEER_ALIVE)
             watched = number;
+    }
+    /* Among many former members, it is quicker to look at all alive ones. */
+    is_near = watched != NO_PEER;
+    for (size_t i = 0; i < peers->met_count && !is_near; i++) {
+        const struct peer *peer = peers->items[peers->met[i]];
+        uint64_t distance =
+            peer_key_digits(&peer->certificate) - peer_key_digits(&node->identity->certificate);
+
+        if (peer->state == GOSSIP_PEER_ALIVE && distance <= nearest) {
+            nearest = distance;
+            watched = peer->number;
+        }
     }
     if (watched != NO_PEER && watched != node->turns.watched)
         peer_stir(&node->peers, node->peers.items[watched]);
@@ -70,8 +85,8 @@ static uint32_t choose(struct gossip_node *node)
                      (node->options.choice == GOSSIP_CHOOSE_MOST_RELIABLE &&
                       random_below(&node->random, 4) == 0);
 
-    for (size_t i = 0; i < node->peers.count; i++) {
-        uint32_t number = (uint32_t)((node->turns.next_peer + i) % node->peers.count);
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        uint32_t number = peers_met_from(&node->peers, node->turns.next_peer, i);
         const struct peer *peer = node->peers.items[number];
 
         if (peer->state != GOSSIP_PEER_ALIVE || peer_has_open_exchange(peer) ||

@@ -85,8 +85,8 @@ static void check_missed(struct gossip_node *node, const struct spread_peer *tel
 {
     if (teller->id_count == 0 && !teller->hears_only)
         return; /* The peer hears all nodes. */
-    for (size_t i = 0; i < node->peers.count; i++) {
-        struct peer *peer = node->peers.items[i];
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer = node->peers.items[node->peers.met[i]];
 
         if (peer->state == GOSSIP_PEER_ALIVE &&
             (peer->in_step_number != node->delivery || liveness_is_unheard(node, peer)) &&
@@ -194,8 +194,8 @@ static int tell(struct gossip_node *node, uint32_t number)
     struct wire_spread spread = {0};
     size_t heard = 0;
 
-    for (size_t i = 0; i < node->peers.count; i++)
-        heard += node->peers.items[i]->state == GOSSIP_PEER_ALIVE;
+    for (size_t i = 0; i < node->peers.met_count; i++)
+        heard += node->peers.items[node->peers.met[i]]->state == GOSSIP_PEER_ALIVE;
     if (heard < node->peers.count - heard && heard <= GOSSIP_SPREAD_IDS)
         spread.hears = collect(node, true, ids);
     else
@@ -218,8 +218,8 @@ int spread_tell_again(struct gossip_node *node, uint32_t number)
 
 void spread_pass_on_return(struct gossip_node *node, const uint8_t informant[GOSSIP_ID_SIZE])
 {
-    for (size_t i = 0; i < node->peers.count; i++) {
-        struct peer *peer = node->peers.items[i];
+    for (size_t i = 0; i < node->peers.met_count; i++) {
+        struct peer *peer = node->peers.items[node->peers.met[i]];
 
         if (peer->state == GOSSIP_PEER_ALIVE && !spread_hears(&peer->spread, informant) &&
             memcmp(peer->certificate.node, informant, GOSSIP_ID_SIZE) != 0) {
@@ -247,7 +247,8 @@ int spread_time(struct gossip_node *node)
     if (!pace_takes_telling(node))
         return GOSSIP_OK;
     set = unheard(node);
-    for (uint32_t i = 0; i < node->peers.count; i++) {
+    for (size_t at = 0; at < node->peers.met_count; at++) {
+        uint32_t i = node->peers.met[at];
         struct peer *peer = node->peers.items[i];
         int error;
 

@@ -251,15 +251,23 @@ static int add_candidates(struct walk *walk, struct gossip_dot last, struct sibl
  * context that it spares. */
 static int remove_replaced(struct walk *walk, struct siblings *siblings, struct beside *ret_spared)
 {
+    const struct keyed_event *e = &walk->event;
+    const struct gossip_vclock *context = NULL;
+
     ret_spared->count = 0;
     for (size_t i = siblings->count; i-- > 0;) {
         const struct keyed_event *x = &siblings->events[i];
-        int is_seen = x->delivery == 0; /* An author has seen its own events below the floor. */
+        bool is_seen = x->delivery == 0; /* An author has seen its own events below the floor. */
 
-        if (x->dot.author != walk->event.dot.author)
-            is_seen = is_in_context(walk->node, x, &walk->event);
-        if (is_seen < 0)
-            return is_seen;
+        if (x->dot.author != e->dot.author && x->delivery <= e->delivery) {
+            int error = context != NULL ? GOSSIP_OK
+                                        : context_of(&walk->node->contexts, e->dot.author,
+                                                     e->dot.seq, &context);
+
+            if (error < 0)
+                return error;
+            is_seen = gossip_vclock_covers_dot(context, x->dot.author, x->dot.seq);
+        }
         if (is_seen && beside_names(&walk->beside, x->hash))
             name(ret_spared, x);
         else if (is_seen)

@@ -3,13 +3,15 @@
 
     former.py GOSSIP BENCHMARK_FORMER AUTHORS [LIVE [DIRECTORY]]
 
-One node imports a made-up history and prunes it. LIVE - 1 others join, and all write. DIRECTORY
-is kept. With 0 authors, the figures are those of a new cluster.
+One node imports a made-up history and prunes it. A second joins it, the others begin with a copy of
+its rows, and all write. DIRECTORY keeps the pruned store for the next run.
+With 0 authors, the figures are those of a new cluster.
 """
 import contextlib
 import json
 import os
 import re
+import shutil
 import sqlite3
 import subprocess
 import sys
@@ -84,7 +86,7 @@ def used(name):
 
 
 def prepare():
-    run("n0", "init", "--name", "n0")
+    run("n0", "init", "--name", "founder")
     with open("n0/cluster.key", "rb") as key, open("archive", "wb") as archive:
         subprocess.run([FORMER, str(AUTHORS)], stdin=key, stdout=archive, check=True)
     with growth("import, s", lambda: sum(os.times()[2:4])):
@@ -96,11 +98,23 @@ def prepare():
     with growth("pruning, s", lambda: cpu("n0")):
         assert json.loads(run("n0", "prune", "--older-than", "0s", "--json"))["pruned"] > 2 * AUTHORS
     stop("n0")
-    show("pruned store, MB", used("n0"))
+    os.rename("n0", "pruned")
+
+
+def copy(name):
+    """Makes a new member with the pruned history, which saves the time of a join."""
+    run(name, "init", "--name", name, "--cluster", "pruned/cluster.key")
+    start(name)
+    stop(name)
+    with contextlib.closing(sqlite3.connect(f"{name}/store.db")) as store:
+        store.executescript("ATTACH 'pruned/store.db' AS old; UPDATE authors SET number = (SELECT count(*) FROM old.authors);"
+                            "INSERT OR REPLACE INTO meta SELECT * FROM old.meta WHERE name LIKE 'reference %' OR name = 'hlc'")
+        for table in "authors", "mentions", "records", "entries", "events", "contexts":
+            store.executescript(f"INSERT OR REPLACE INTO {table} SELECT * FROM old.{table}")
 
 
 def join(name, address):
-    run(name, "init", "--name", name, "--cluster", "n0/cluster.key")
+    run(name, "init", "--name", name, "--cluster", "pruned/cluster.key")
     start(name, "--join", address)
     await_line(name, "event=floor")
 
@@ -111,10 +125,16 @@ def settle():
 
 
 def measure():
-    prepare()
+    for name in Path().glob("n*/store.db"):
+        shutil.rmtree(name.parent)
+    if not Path("pruned").exists():
+        prepare()
+    show("pruned store, MB", used("pruned"))
+    copy("n0")
     address = start("n0")
     show("start, s", cpu("n0"))
     show("memory at the start, MB", memory("n0", "VmRSS"))
+    run("n0", "remove", "founder", "--cluster", "pruned/cluster.key")
     with growth("join: sent, MB", sent, 1e-6), growth("join: giver, s", lambda: cpu("n0")):
         with growth("join: wall clock, s", time.monotonic):
             join("n1", address)
@@ -122,7 +142,8 @@ def measure():
     show("join, s", cpu("n1"))
     show("join: peak, MB", memory("n1", "VmHWM"))
     for number in range(2, LIVE):
-        join(f"n{number}", address)
+        copy(f"n{number}")
+        start(f"n{number}", "--join", address)
     for name in [*running, "n0"]:
         run(name, "publish", "first", "--timeout", "1h")
     settle()
@@ -134,7 +155,7 @@ def measure():
         for _ in range(SINGLE_WRITES):
             run("n0", "publish", "0123456789")
     show("memory in use, MB", memory("n0", "VmRSS"))
-    for words in ("clock --token", "clock", "status", "members", "log --limit 1"):
+    for words in ("clock --token", "clock", "status", "members", "peers", "log --limit 1"):
         show(words + ", B", len(run("n0", *words.split())))
     time.sleep(IDLE_S)
     with growth("idle node, B/s", sent, 1 / IDLE_S / LIVE):

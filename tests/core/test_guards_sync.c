@@ -879,8 +879,8 @@ GUARD(lists_of_a_goal_must_leave_no_hole)
         halt(2);
         peer = peer_of(n1, n2);
         mark = goals_mark(n1);
-        peer->goal.asked[0] = mark + 1;
-        peer->goal.asked[1] = mark + (why != OLDER_ANSWER);
+        peer->rings->marks[0] = mark + 1;
+        peer->rings->marks[1] = mark + (why != OLDER_ANSWER);
         peer->in_step = false;
         OK(goals_note_answer(n1, peer, 0, &(struct wire_list){.present = true, .last = ids[1]}));
         OK(goals_note_answer(n1, peer, 0, &(struct wire_list){.present = true, .last = ids[0]}));
@@ -936,7 +936,7 @@ static enum gossip_verdict answer_with(struct wire_list authors, struct wire_lis
     uint8_t message[GOSSIP_PLAIN_MAX];
 
     OK(exchange_begin(n1, peer->number));
-    digest.exchange = peer->asked[(peer->asked_next - 1) % EXCHANGES_KEPT];
+    digest.exchange = peer->rings->asked[(peer->asked_next - 1) % EXCHANGES_KEPT];
     return tell(n2, n1, MESSAGE_DIGEST, message,
                 wire_encode_digest(&digest, message, sizeof(message)));
 }

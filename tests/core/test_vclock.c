@@ -96,6 +96,25 @@ static void test_pairs(void **state)
     }
 }
 
+static void test_long_clocks_that_differ_in_one_entry(void **state)
+{
+    struct gossip_vclock whole = {0};
+    struct gossip_vclock less = {0};
+
+    (void)state;
+    for (uint32_t i = 0; i < 100; i++)
+        assert_int_equal(gossip_vclock_set(&whole, 2 * i, 2), GOSSIP_OK);
+    for (uint32_t i = 0; i < 200; i++) {
+        assert_int_equal(gossip_vclock_copy(&less, &whole), GOSSIP_OK);
+        assert_int_equal(gossip_vclock_set(&less, i - i % 2, i % 2), GOSSIP_OK);
+        assert_true(gossip_vclock_covers(&whole, &less) && !gossip_vclock_covers(&less, &whole));
+        assert_int_equal(gossip_vclock_set(&less, i | 1, 2), GOSSIP_OK);
+        assert_false(gossip_vclock_covers(&whole, &less) || gossip_vclock_covers(&less, &whole));
+    }
+    gossip_vclock_clear(&whole);
+    gossip_vclock_clear(&less);
+}
+
 static void test_counters(void **state)
 {
     struct gossip_vclock clock = {0};
@@ -501,6 +520,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_pairs),
         cmocka_unit_test(test_counters),
+        cmocka_unit_test(test_long_clocks_that_differ_in_one_entry),
         cmocka_unit_test(test_limit),
         cmocka_unit_test(test_relation_names),
         cmocka_unit_test(test_pairs_as_naive),

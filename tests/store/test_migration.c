@@ -14,6 +14,7 @@
 #include "gossip/gossip.h"
 #include "store/sqlite/migration.h"
 #include "store/sqlite/schema.h"
+#include "store/sqlite/sqlite.h"
 #include "store/virtual/virtual_operations.h"
 #include "tests/support/scratch.h"
 

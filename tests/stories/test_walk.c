@@ -62,8 +62,9 @@ static void open_as_old(unsigned from, unsigned to, const struct gossip_datagram
     exchange[GOSSIP_NONCE_SIZE - 1] ^= 1;
     for (size_t i = 0; i < node->peers.count; i++) {
         for (size_t j = 0; j < EXCHANGES_KEPT; j++) {
-            if (memcmp(node->peers.items[i]->asked[j], opening->exchange, sizeof(exchange)) == 0)
-                memcpy(node->peers.items[i]->asked[j], exchange, sizeof(exchange));
+            if (node->peers.items[i]->has_boot && memcmp(node->peers.items[i]->rings->asked[j],
+                                                         opening->exchange, sizeof(exchange)) == 0)
+                memcpy(node->peers.items[i]->rings->asked[j], exchange, sizeof(exchange));
         }
     }
     digest_trie(&node->authors, crypto, trie);

@@ -128,7 +128,8 @@ static bool has_left(const struct checker *checker, unsigned number, const uint8
     const struct node_record *node = &checker->nodes[number];
     const struct history *history = &checker->history;
 
-    for (uint32_t i = 0; history->has_leavers && i < history->author_count; i++) {
+    for (size_t at = 0; at < history->leaver_count; at++) {
+        uint32_t i = history->leavers[at];
         uint32_t last = checker_held_event(node, i, counts_get(&node->have, i));
 
         if (last != HISTORY_NONE && history->events[last].kind == GOSSIP_EVENT_LEAVE &&

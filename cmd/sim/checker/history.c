@@ -45,6 +45,7 @@ void history_clear(struct history *history)
         clear_event(&history->events[i]);
     free(history->authors);
     free(history->events);
+    free(history->leavers);
     *history = (struct history){0};
 }
 
@@ -248,7 +249,8 @@ uint32_t history_add(struct history *history, uint32_t number, uint32_t before, 
     event.hlc = frame.hlc;
     event.wall_ms = frame_time_ms(&frame);
     event.kind = frame.kind;
-    history->has_leavers |= frame.kind == GOSSIP_EVENT_LEAVE;
+    if (frame.kind == GOSSIP_EVENT_LEAVE)
+        *ROOM_ADD(history->leavers, history->leaver_count, history->leaver_capacity) = event.author;
     event.size = record->body_size;
     event.body = room_new(record->body_size + 1);
     memcpy(event.body, record->body, record->body_size);

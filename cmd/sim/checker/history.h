@@ -93,7 +93,9 @@ struct history {
     struct history_event *events;
     size_t event_count;
     size_t event_capacity;
-    bool has_leavers;     /* Some event says that its author leaves. */
+    uint32_t *leavers; /* The authors of the events that say that they leave. */
+    size_t leaver_count;
+    size_t leaver_capacity;
     uint64_t pairs;       /* Checked. */
     uint64_t pairs_exact; /* Of those, against bit sets. */
 };

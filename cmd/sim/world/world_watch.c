@@ -75,7 +75,7 @@ static int compare_loaded(void *context, const struct gossip_record *record)
         search->found = search->found || (record->as.author.number == wanted->as.author.number &&
                                           record->as.author.have == wanted->as.author.have &&
                                           record->as.author.floor == wanted->as.author.floor);
-    return 0;
+    return search->found;
 }
 
 static int compare_read(void *context, const struct gossip_record *record)
