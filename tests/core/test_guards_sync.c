@@ -1678,7 +1678,7 @@ GUARD(addresses_of_many_members_fit_a_datagram)
     assert_in_range(last_sent(n1, n2, MESSAGE_ADDRESSES).size, 32 * GOSSIP_ID_SIZE,
                     33 * GOSSIP_ID_SIZE);
     for (size_t i = 1; i < n1->peers.count; i++) {
-        n1->peers.items[i]->state = GOSSIP_PEER_ALIVE;
+        peer_note_alive(&n1->peers, n1->peers.items[i]);
         n1->peers.items[i]->address = (struct gossip_address){.ip = {0xfd}, .port = 1};
     }
     OK(addresses_introduce(n1, 0));
