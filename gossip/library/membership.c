@@ -126,8 +126,8 @@ static int count_receipts(const struct gossip *gossip, struct gossip_dot dot, bo
         return 1;
     if (dot.seq == 0 || !gossip_vclock_covers_dot(&node->have, dot.author, dot.seq))
         return GOSSIP_ERR_NOT_FOUND;
-    for (size_t i = 0; i < node->peers.count; i++) {
-        const struct peer *peer = node->peers.items[i];
+    for (size_t i = 0; i < node->peers.current_count; i++) {
+        const struct peer *peer = node->peers.items[node->peers.current[i]];
 
         count += holdings_takes_part(peer) && !(is_direct && peer->holdings.is_reported) &&
                  gossip_vclock_covers_dot(&peer->holdings.clock, dot.author, dot.seq) &&

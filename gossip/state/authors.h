@@ -116,7 +116,7 @@ struct authors {
     struct author **items; /* By number. */
     size_t count;
     size_t capacity;
-    uint32_t *by_id; /* Numbers, ascending by id. */
+    uint32_t *by_id;                /* Numbers, ascending by id. */
     uint8_t (*ids)[GOSSIP_ID_SIZE]; /* By number, close together for searches. */
     uint32_t *hints;  /* From the place of some bits of an id on: most authors with these. */
     uint64_t counted; /* The sum of author_have(), modulo 2^64. */

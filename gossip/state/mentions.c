@@ -8,7 +8,10 @@
 #include "gossip/gossip.h"
 #include "gossip/state/authors.h"
 
-enum { BLOCK = 32, BLOCKS_PER_WORD = 2, CACHED_MAX = 1 << 19 };
+/* Sets need no reference, so they pay off for much shorter lists than contexts do. */
+enum { SET_LEAST = 16 };
+
+enum { BLOCK = 32, BLOCKS_PER_WORD = 2, CACHED_MAX = 1 << 20 };
 
 void mentions_clear(struct author *author)
 {
@@ -98,7 +101,7 @@ int mentions_pack(const struct authors *authors, const struct words *numbers, si
         while (end < numbers->count &&
                memcmp(authors->ids[items[end - 1]], authors->ids[items[end]], GOSSIP_ID_SIZE) < 0)
             end++;
-        if (least != 0 && end - first >= least) {
+        if (least != 0 && end - first >= (least == PACK_LEAST ? SET_LEAST : least)) {
             error = add_set(items + first, end - first, authors->count, words);
             if (words->count - start < end - first || least < PACK_LEAST)
                 continue;

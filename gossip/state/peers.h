@@ -87,8 +87,8 @@ struct pull {
 /* What this node must get to have caught up with a peer: goals.h. */
 struct goal {
     uint64_t answered; /* The node's mark when the last exchange began that was answered. */
-    uint64_t reached;               /* We have all that the peer had when this mark was made. */
-    uint64_t mark;                  /* The same, once we have events; 0: none are being listed. */
+    uint64_t reached;  /* We have all that the peer had when this mark was made. */
+    uint64_t mark;     /* The same, once we have events; 0: none are being listed. */
     uint64_t boot_id;
     bool is_listed;                 /* Else the peer has listed its authors only */
     uint8_t listed[GOSSIP_ID_SIZE]; /* up to this one. */
@@ -201,8 +201,8 @@ struct peer {
     struct bucket digests; /* Limits the digests and trie walks that it sends. */
     bool has_boot;         /* boot_id and address are proven. */
     uint64_t boot_id;
-    struct peer_rings *rings;             /* Not NULL once it has a boot. */
-    size_t past_boot_count;               /* How many earlier boots there were. */
+    struct peer_rings *rings; /* Not NULL once it has a boot. */
+    size_t past_boot_count;   /* How many earlier boots there were. */
     struct replay_window window;
     uint64_t counter;  /* Counter of the last box that we sent to it. */
     bool has_token;    /* It gave us a token; our digests carry the token back. */

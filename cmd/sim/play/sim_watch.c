@@ -22,44 +22,30 @@ static unsigned node_of_key(const struct sim *sim, const uint8_t key[GOSSIP_KEY_
 
 /* Clocks are read each second, and a search for each author would cost the square of their number.
  */
-static uint32_t journal_number(struct sim *sim, struct gossip *gossip, uint32_t number,
-                               struct gossip_author *ret_author)
-{
-    struct journal *journal = sim->base.journal;
-    uint32_t *hint;
-
-    if (gossip_author(gossip, number, ret_author) < 0)
-        abort(); /* The number is from a clock of this node, so it is known. */
-    hint = &sim->authors[(ret_author->id[0] << 8 | ret_author->id[1]) % SIM_HINTS];
-    if (*hint >= journal->author_count ||
-        memcmp(journal->authors[*hint].id, ret_author->id, GOSSIP_ID_SIZE) != 0)
-        *hint = journal_author(journal, ret_author->id, node_of_key(sim, ret_author->key));
-    return *hint;
-}
-
 uint32_t sim_author(struct sim *sim, struct gossip *gossip, uint32_t number)
 {
-    struct gossip_author author;
+    struct journal *journal = sim->base.journal;
+    const struct authors *authors = &gossip->node->authors;
+    const uint8_t *id = authors->ids[number];
+    uint32_t *hint = &sim->authors[(id[0] << 8 | id[1]) % SIM_HINTS];
 
-    return journal_number(sim, gossip, number, &author);
+    if (*hint >= journal->author_count ||
+        memcmp(journal->authors[*hint].id, id, GOSSIP_ID_SIZE) != 0)
+        *hint = journal_author(journal, id, node_of_key(sim, authors->items[number]->stored.key));
+    return *hint;
 }
 
 void sim_copy_clock(struct sim *sim, struct gossip *gossip, const struct gossip_vclock *clock,
                     struct counts *ret_counts)
 {
-    for (size_t i = 0; i < clock->count; i++) {
-        struct gossip_author author;
-        uint32_t number = journal_number(sim, gossip, clock->authors[i], &author);
-
-        counts_set(ret_counts, number, clock->counters[i]);
-    }
+    for (size_t i = 0; i < clock->count; i++)
+        counts_set(ret_counts, sim_author(sim, gossip, clock->authors[i]), clock->counters[i]);
 }
 
 void sim_see_floor(struct sim *sim, unsigned number)
 {
     struct gossip *gossip = world_gossip(sim->world, number);
     struct gossip_floor floor = {.size = sizeof(floor)};
-    struct gossip_author author;
     struct sim_copied *copied = &sim->copied[sim->nodes[number]];
     struct counts counts = {0};
 
@@ -68,11 +54,11 @@ void sim_see_floor(struct sim *sim, unsigned number)
     if (copied->pruned == floor.events + 1 && copied->taken == floor.taken)
         return;
     *copied = (struct sim_copied){.pruned = floor.events + 1, .taken = floor.taken};
-    for (uint32_t i = 0; gossip_author(gossip, i, &author) == GOSSIP_OK; i++) {
-        uint64_t seq = author.floor;
+    for (uint32_t i = 0; i < gossip->node->authors.count; i++) {
+        uint64_t seq = gossip->node->authors.items[i]->stored.floor;
 
         if (seq > 0)
-            counts_set(&counts, journal_number(sim, gossip, i, &author), seq);
+            counts_set(&counts, sim_author(sim, gossip, i), seq);
     }
     journal_floor(sim->base.journal, world_now(sim->world), sim->nodes[number], &counts,
                   floor.taken > 0);
@@ -96,7 +82,7 @@ static void see_event(struct sim *sim, unsigned number, const struct gossip_even
     struct gossip *gossip = world_gossip(sim->world, number);
     struct gossip_author author;
     struct counts clock = {0};
-    uint32_t written_by = journal_number(sim, gossip, event->dot.author, &author);
+    uint32_t written_by = sim_author(sim, gossip, event->dot.author);
     bool is_pulled = false;
     const struct gossip_address *sender = senders_find(
         &gossip->node->deliveries.senders, &gossip->node->peers, event->delivery, &is_pulled);
@@ -105,6 +91,8 @@ static void see_event(struct sim *sim, unsigned number, const struct gossip_even
     const struct event_copy *copy;
     struct frame frame;
 
+    if (gossip_author(gossip, event->dot.author, &author) < 0)
+        abort(); /* The event is from this node, so its author is known. */
     if (event_frame_read(gossip, event->dot, &other, &copy, &frame) < 0 ||
         !frame_copy_key(&frame, key))
         key[0] = '\0';
@@ -186,9 +174,16 @@ static void see_peers(void *context, unsigned number)
     for (size_t i = 0; i < peers->count; i++) {
         const struct peer *peer = peers->items[i];
         struct sim_peer *last = &seen->items[i];
+        bool is_silent;
+
+        /* Most former members stay so. */
+        if (peer->state == GOSSIP_PEER_UNREACHED && !last->is_silent && last->exchanges == 0 &&
+            peer->exchanges == 0 &&
+            memcmp(last->key, peer->certificate.key, sizeof(last->key)) == 0)
+            continue;
         /* As its notice says it: after the node has asked others. */
-        bool is_silent = peer->state == GOSSIP_PEER_SILENT && !peer->has_left &&
-                         peer->verdict_ms == UINT64_MAX && !gossip_peer_is_indirect(gossip, i);
+        is_silent = peer->state == GOSSIP_PEER_SILENT && !peer->has_left &&
+                    peer->verdict_ms == UINT64_MAX && !gossip_peer_is_indirect(gossip, i);
 
         /* A node that has taken a floor makes its peers anew. */
         if (peer->exchanges < last->exchanges ||
