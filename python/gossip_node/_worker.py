@@ -112,8 +112,9 @@ class Worker:
     def refresh(self) -> bool:
         driver, now = self.driver, time.monotonic()
         if now > driver.fresh_until or self._pid != os.getpid():
-            end, driver.is_read = now + CATCH_UP_S + PATIENCE_S, True
+            end = now + CATCH_UP_S + PATIENCE_S
             with self.waited():
+                driver.is_read = True  # Only now: noticing a fork clears it.
                 self.wake()
                 while self._error is None and _system.may_wait() and driver.fresh_until < now < end:
                     _system.sleep(0.0005)

@@ -17,6 +17,11 @@ from gossip_node import aio
 ROOT = Path(__file__).resolve().parents[2]
 PATIENCE = 60  # Seconds, for what must come.
 QUICK = {"listen": "127.0.0.1:0", "period": "20ms", "alone_after": "1ms", "log_fd": "none"}
+# For a node that starts again on its port: no other test takes ports of this address.
+OWN_ADDRESS = "127.%d.%d.%d:0" % tuple((1 << 23 | os.getpid()).to_bytes(3, "big"))
+# After these times the package gives up on a node. A busy machine can stall one for longer.
+LIMITS = ["gossip_node." + name for name in (
+    "_front.ANSWER_S", "_remote.CATCH_UP_S", "_remote.STALL_S", "_worker.CATCH_UP_S", "_worker.STALL_S")]
 FLAVOURS = ["node", "node-aio", "connect", "connect-aio"]
 
 

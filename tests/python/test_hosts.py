@@ -7,7 +7,7 @@ import os
 import signal
 
 import pytest
-from support import PATIENCE, gossip, program, service, until
+from support import LIMITS, PATIENCE, gossip, program, service, until
 
 import gossip_node
 
@@ -15,6 +15,7 @@ OPENINGS = ["Node(sys.argv[1], **QUICK)", "connect(sys.argv[1])"]
 FORKS = {"python": "os.fork()", "c": "ctypes.PyDLL(None).fork()"}
 # Other threads get no GIL meanwhile, as under uWSGI between requests.
 HOLD = 'ctypes.PyDLL(None).system(b"%s; sleep 0.5")'
+BE_PATIENT = " = ".join([*LIMITS, str(PATIENCE)])
 
 
 def needs(module):
@@ -62,11 +63,14 @@ UNTIL_IDLE = """
 def test_connect_goes_on_in_a_child_and_in_its_child(directory, served, fork):
     assert said_by(f"""
         import ctypes, threading, time
+        {BE_PATIENT}
         node = gossip_node.connect(sys.argv[1])
         node.put("k", b"0")
         view, events = node.view(), node.events()
         changes = view.changes()
         next(events), next(changes)
+        while node._port.driver._idle:  # The thread wakes to close these.
+            time.sleep(0.01)
         {UNTIL_IDLE}
         for data in "1", "2":
             if pid := {FORKS[fork]}:
@@ -101,7 +105,7 @@ def test_a_node_says_what_to_do_after_a_fork_from_c(directory):
 def test_a_view_whose_thread_was_held_up_is_not_read_old(directory, served):
     assert said_by(f"""
         import ctypes
-        gossip_node._remote.CATCH_UP_S = gossip_node._worker.CATCH_UP_S = {PATIENCE}
+        {BE_PATIENT}
         sys.setswitchinterval({PATIENCE})
         view = gossip_node.connect(sys.argv[1]).view()
         len(view)
@@ -206,6 +210,7 @@ def test_views_and_readers_outlast_a_lack_of_descriptors(directory, served, monk
         with monkeypatch.context() as patch:
             patch.setattr(gossip_node._remote, "Link", link)
             served.kill()
+            served.wait()
             with pytest.raises(gossip_node.TimedOut):
                 next(events)
             until(lambda: len(tries) > 6)
@@ -218,7 +223,7 @@ def test_views_and_readers_outlast_a_lack_of_descriptors(directory, served, monk
 @pytest.mark.parametrize("place", ["connect", "connect-aio"], indirect=True)
 def test_every_call_ends_at_a_frozen_node(place, node, monkeypatch, caplog):
     token, view = node.token(), node.view()
-    assert view.is_live
+    until(lambda: view.is_live)
     monkeypatch.setattr(gossip_node._remote, "STALL_S", 0.2)
     monkeypatch.setattr(gossip_node._remote, "PROBE_S", 0.05)
     for module in gossip_node._front, gossip_node._plain, gossip_node.aio:
