@@ -26,6 +26,7 @@ PR_SET_PDEATHSIG = 1
 PR_SET_CHILD_SUBREAPER = 36
 
 LIBC = ctypes.CDLL(None, use_errno=True)
+given_ports: set[int] = set()
 
 
 class CannotRun(Exception):
@@ -65,14 +66,16 @@ def traffic() -> tuple[int, int]:
 
 
 def free_port() -> int:
-    """A port that neither TCP nor UDP uses."""
+    """A port that neither TCP nor UDP uses, and that no server was given which has yet to start."""
     while True:
         with socket.socket() as stream, socket.socket(type=socket.SOCK_DGRAM) as datagrams:
             stream.bind((LOOPBACK, 0))
             port = int(stream.getsockname()[1])
             with contextlib.suppress(OSError):
                 datagrams.bind((LOOPBACK, port))
-                return port
+                if port not in given_ports:
+                    given_ports.add(port)
+                    return port
 
 
 def end_with_parent() -> None:

@@ -19,8 +19,8 @@ import sys
 import unittest
 from pathlib import Path
 
-from fixture import (CONFIGURATION, GOSSIP, LOCKED, OK, PATIENCE, PERMISSION, USAGE, VERBS, CommandFixture,
-                     environment, gossip, is_sanitized)
+from fixture import (CONFIGURATION, GOSSIP, LOCKED, OK, OWN_ADDRESS, PATIENCE, PERMISSION, USAGE, VERBS,
+                     CommandFixture, environment, gossip, is_sanitized)
 
 CLEAN = """# One node.
 listen = 127.0.0.1:0
@@ -127,7 +127,9 @@ class ConfigTest(CommandFixture):
         arguments = "--config", self.file(CLEAN + "readers = read\nhttp = 127.0.0.1:0\n")
         for state in "new", "running", "killed":
             if state == "running":
-                node = self.start(self.directory, "--readers", self.path("read"))
+                node = self.start(self.directory, "--readers", self.path("read"), listen=OWN_ADDRESS)
+                node.process.send_signal(signal.SIGSTOP)  # Or it may write to its files itself.
+                os.waitpid(node.process.pid, os.WUNTRACED)
                 arguments += "--listen", node.address
             elif state == "killed":
                 node.end(signal.SIGKILL)

@@ -15,8 +15,8 @@ import subprocess
 import sys
 import unittest
 
-from fixture import (CONFIGURATION, DAMAGED, GOSSIP, LOCKED, NO, OK, PATIENCE, PERMISSION, TIMED_OUT,
-                     USAGE, CommandFixture, gossip, wait_until)
+from fixture import (CONFIGURATION, DAMAGED, GOSSIP, LOCKED, NO, OK, OWN_ADDRESS, PATIENCE, PERMISSION,
+                     TIMED_OUT, USAGE, CommandFixture, gossip, wait_until)
 
 
 def contents(path):
@@ -49,7 +49,7 @@ class ConventionsTest(CommandFixture):
         self.addCleanup(os.chdir, os.getcwd())
         os.chdir(self.root)
         self.init(directory="n1")
-        self.node = self.start("n1")
+        self.node = self.start("n1", listen=OWN_ADDRESS)
         self.do("publish", "one")
 
     def do(self, verb, *words, directory="n1", **keywords):

@@ -10,7 +10,7 @@ import sys
 import time
 import unittest
 
-from fixture import NO, OK, USAGE, wait_until
+from fixture import NO, OK, PATIENCE, USAGE, wait_until
 from members import MembersFixture
 
 
@@ -45,6 +45,7 @@ class ReturnTest(MembersFixture):
     def test_another_hub_in_the_place_of_one_that_has_left(self):
         self.add("b")
         self.do("a", "leave")
+        self.assertEqual(self.running["a"].process.wait(PATIENCE), OK)
         self.down("b")
         self.up("b")
         self.do("c", "init", "--name", "c", "--cluster", self.key)

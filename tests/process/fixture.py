@@ -1,6 +1,6 @@
 """What the tests of the command share. The command is the first argument of each.
 
-Nodes listen on ports of 127.0.0.1 that the system chooses. Nothing is waited for by the clock: where
+Nodes listen on ports of loopback that the system chooses. Nothing is waited for by the clock: where
 a test waits, it waits for something to happen, and gives up after a minute.
 """
 
@@ -22,6 +22,8 @@ import unittest
 
 GOSSIP = os.path.abspath(sys.argv[1])
 PATIENCE = 60
+# For a node that starts again on its port: no other test takes ports of this address.
+OWN_ADDRESS = "127.%d.%d.%d:0" % tuple((1 << 23 | os.getpid()).to_bytes(3, "big"))
 
 OK, NO, USAGE, NO_NODE, TIMED_OUT = range(5)
 DAMAGED, INPUT_OUTPUT, LOCKED, PERMISSION, CONFIGURATION = 65, 74, 75, 77, 78

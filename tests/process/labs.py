@@ -16,14 +16,17 @@ PATIENCE = 240
 OK, NO, USAGE, DAMAGED = 0, 1, 2, 65
 
 # After this n1 and n2 agree, n3 has written apart, n4 has stopped, and n5 has never heard anybody.
+# With its long period n1 does not call n2 silent if that stalls.
 STORY = """nodes 5 down n5
     period 100ms
+    config n1 period = 2s
+    config n1 keep = 1ms
     config n2 payload-max = 1KiB
     config n3 unheard-after = 1s
+    expect member n2..n4 alive on n1 within 60s
     put n1 "k" "old"
     expect no-loss within 60s
     expect ready within 60s
-    every 100ms for 1s prune n1
     expect pruned n1 1 within 60s
     stop n4
     partition n3 | n5 | *
@@ -33,7 +36,8 @@ STORY = """nodes 5 down n5
     publish n2 of 2KiB
     expect converged n1 n2 within 60s
     expect not healthy n3 within 60s
-    expect member n4 silent on n1 within 60s
+    expect member n4 silent on n1 within 120s
+    expect member n2 alive on n1 within 60s
     """
 # What is true then, and what is false.
 EXPECTATIONS = {

@@ -3,7 +3,7 @@
 import json
 import os
 
-from fixture import OK, TIMED_OUT, CommandFixture, gossip, wait_until
+from fixture import OK, OWN_ADDRESS, TIMED_OUT, CommandFixture, gossip, wait_until
 
 
 class MembersFixture(CommandFixture):
@@ -20,7 +20,7 @@ class MembersFixture(CommandFixture):
         """Starts a node, on its old address if it has run before."""
         old = self.running.get(name)
         self.running[name] = self.start(self.path(name), "--period", "50", *options,
-                                        listen=old.address if old else "127.0.0.1:0")
+                                        listen=old.address if old else OWN_ADDRESS)
         return self.running[name]
 
     def down(self, name):

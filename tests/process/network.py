@@ -344,8 +344,8 @@ class NetworkTest(unittest.TestCase):
     def test_guest_expires(self):
         one = self.node("n1")
         one.start("--listen", "127.0.0.1:7001", "--period", "100ms")
-        line = one.gossip("invite", "--expire-after", "2s").strip()
-        self.assertEqual(json.loads(one.gossip("invite", "--list", "--json"))["expire_after_ms"], 2000)
+        line = one.gossip("invite", "--expire-after", "6s").strip()
+        self.assertEqual(json.loads(one.gossip("invite", "--list", "--json"))["expire_after_ms"], 6000)
         guest = self.node("n2")
         shutil.rmtree(guest.directory)
         guest.gossip("join", "--name", "n2", line)

@@ -1,7 +1,13 @@
 import contextlib
 
 import pytest
-from support import FLAVOURS, Place
+from support import FLAVOURS, LIMITS, PATIENCE, Place
+
+
+@pytest.fixture
+def patient(monkeypatch):
+    for name in LIMITS:
+        monkeypatch.setattr(name, PATIENCE)
 
 
 @pytest.fixture(params=FLAVOURS)

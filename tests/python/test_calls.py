@@ -73,8 +73,7 @@ def test_errors_of_many_name_the_key(node):
         node.get_many("ab")
 
 
-def test_unconfirmed_means_that_all_of_many_are_written(node, monkeypatch):
-    monkeypatch.setattr("gossip_node._front.ANSWER_S", PATIENCE)
+def test_unconfirmed_means_that_all_of_many_are_written(node, patient):
     items = {f"k/{i}": b"x" * 65536 for i in range(9)}
     node.put("first", b"")
     with pytest.raises(gossip_node.Unconfirmed):
@@ -153,7 +152,7 @@ def test_what_is_of_another_cluster_is_refused(place, node):
         node.wait(place.start("stranger").token(), 0)
 
 
-def test_a_view_shows_own_writes_at_once(node):
+def test_a_view_shows_own_writes_at_once(node, patient):
     node.put("flag/before", b"1")
     node.put("other", b"1")
     view = node.view("flag/")
@@ -199,7 +198,7 @@ def test_a_full_store_refuses_writes_and_goes_on(place):
     assert len(node.view()) == i > 0
 
 
-def test_changes_begin_with_all_keys_and_gather_until_asked(node):
+def test_changes_begin_with_all_keys_and_gather_until_asked(node, patient):
     node.put("a", b"")
     view = node.view()
     changes = view.changes(timeout=PATIENCE)
@@ -272,7 +271,7 @@ def test_a_token_gives_own_writes_at_another_node(place, node):
     assert take(node.events(timeout=PATIENCE), 10)[0] == take(other.events(timeout=PATIENCE), 10)[0]
 
 
-def test_a_write_waits_for_copies(place, node):
+def test_a_write_waits_for_copies(place, node, patient):
     with pytest.raises(gossip_node.Unconfirmed, match="It is written") as raised:
         node.put("k", b"v", once="a", received_by=1, timeout=0.02)
     other = place.start("n2", node)
@@ -364,7 +363,7 @@ def test_a_limited_node(place, node):
             shop.put("pay", b"off")
 
 
-def test_with_closes_views_and_iterators(node):
+def test_with_closes_views_and_iterators(node, patient):
     view, events = node.view(), node.events()
     with getattr(view, "inner", view) as entered, getattr(events, "inner", events):
         assert entered.is_live
@@ -421,7 +420,7 @@ def test_gossip_stop_ends_a_node_and_its_views_say_so(place, node):
 
 @only_remote
 @pytest.mark.parametrize("end", ["kill", "terminate"])
-def test_views_and_events_outlast_the_service(place, node, end):
+def test_views_and_events_outlast_the_service(place, node, end, patient):
     node.put("old", b"")
     view, events = node.view(), node.events("now", timeout=PATIENCE)
     node.put("kept", b"")

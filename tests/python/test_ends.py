@@ -9,7 +9,7 @@ import socket
 import threading
 
 import pytest
-from support import PATIENCE, QUICK, gossip, program, service, take, until
+from support import OWN_ADDRESS, PATIENCE, QUICK, gossip, program, service, take, until
 
 import gossip_node
 from gossip_node import Node, aio, connect
@@ -201,13 +201,13 @@ def test_a_call_that_is_queued_at_the_fork_ends_in_the_child(directory, opening)
 
 def test_a_node_starts_again_while_a_child_of_the_killed_one_lives(directory):
     with program("""
-        node = gossip_node.Node(sys.argv[1], **QUICK)
+        node = gossip_node.Node(sys.argv[1], **QUICK | {"listen": sys.argv[2]})
         print(node.ask("GET /v1/status")["address"])
         input()
         if os.fork() == 0:
             print("child")
         sys.stdin.read()
-        """, directory) as parent:
+        """, directory, OWN_ADDRESS) as parent:
         address = parent.stdout.readline().strip()
         view = connect(directory).view()
         print(file=parent.stdin, flush=True)

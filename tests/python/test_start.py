@@ -11,7 +11,7 @@ import typing
 from datetime import timedelta
 
 import pytest
-from support import PATIENCE, QUICK, ROOT, gossip, program, service, until
+from support import OWN_ADDRESS, PATIENCE, QUICK, ROOT, gossip, program, service, until
 
 import gossip_node
 from gossip_node import Node, aio, connect
@@ -69,7 +69,7 @@ def test_the_log_goes_to_logging(tmp_path, caplog, capfd):
     assert '"event":"ready"' in capfd.readouterr().err
 
 
-def test_connect_waits_for_a_node_that_starts(tmp_path):
+def test_connect_waits_for_a_node_that_starts(tmp_path, patient):
     async def main():
         start = asyncio.ensure_future(aio.connect(tmp_path / "n1", wait=PATIENCE))
         with pytest.raises(gossip_node.Away):
@@ -177,7 +177,7 @@ def test_a_missing_library_is_named_by_its_package(monkeypatch, file, package):
 
 @pytest.mark.parametrize("is_remote", [False, True])
 def test_a_view_says_whether_it_is_complete(tmp_path, is_remote):
-    with Node(tmp_path / "n1", name="n1", founds=True, **QUICK) as first:
+    with Node(tmp_path / "n1", name="n1", founds=True, **QUICK | {"listen": OWN_ADDRESS}) as first:
         first.put("flag", b"on")
         address = first.ask("GET /v1/status")["address"]
         gossip("join", first.invite(), "--dir", tmp_path / "n2", "--name", "n2")

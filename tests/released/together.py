@@ -10,6 +10,7 @@ Where a test has a `first` and a `second` version, it is told twice, with the tw
 
 import json
 import os
+import re
 import signal
 import sys
 import unittest
@@ -67,6 +68,10 @@ class Member:
         """Each with its clock, by hash. Versions may call an author by names of different length."""
         return {event["hash"]: (event["seq"], event.get("data"), sorted(event["clock"].values()))
                 for event in self.lines("log", "--all")}
+
+    def wait_ready(self):
+        """Before that, a write may say on stderr that it waits."""
+        wait_until(lambda: self.lines("status")[0]["start"]["state"] == "ready", self.name + " writes")
 
     def alive(self):
         return {peer["name"] for peer in self.lines("peers") if peer["state"] == "alive"}
@@ -215,7 +220,7 @@ class RightsTest(TogetherFixture):
         self.check(gossip(*join), OK)
         late = self.member("late", RELEASE, a)
         wait_until(lambda: "too-old" in gossip("status", "--dir", a.directory, "--exit-code").err, "it is told")
-        self.assertRegex(a.run("status"), "late is too-old: .*limited.*upgrade it")
+        wait_until(lambda: re.search("late is too-old: .*limited.*upgrade it", a.run("status")), "it says why")
         self.start(self.path("shop"))
         self.assertEqual(gossip("put", "--dir", self.path("shop"), "shop/till", "9").code, OK)
         late.stop()
@@ -319,8 +324,10 @@ class ValuesTest(TogetherFixture):
     @unittest.skipIf(IS_FIRST, "0.1.0 has no values")
     def test_expiry(self):
         """The release passes a put that expires on, and obeys its delete. 0.2.0 would drop a ttl."""
-        a = self.member("a", GOSSIP)
-        old = self.member("old", RELEASE, a)
+        slow = "--period", "5000"  # If a writer is two periods late, the other deletes too.
+        a = self.member("a", GOSSIP, options=slow)
+        old = self.member("old", RELEASE, a, options=slow)
+        old.wait_ready()
         result = gossip("put", "--dir", old.directory, "--ttl", "500ms", "short", "x")
         self.check(result, *((1, None, "too old for --ttl") if IS_BEFORE_THIRD else (OK,)))
         a.run("put", "--ttl", "500ms", "brief", "x")
@@ -333,6 +340,7 @@ class ValuesTest(TogetherFixture):
         """The release confirms a write. A node of 0.2.0 would not wait, so it is not asked to."""
         a = self.member("a", GOSSIP)
         old = self.member("old", RELEASE, a)
+        old.wait_ready()
         for words in ("put", "k", "x"), ("delete", "k"), ("publish", "x"):
             self.check(gossip(*words, "--dir", old.directory, "--received-by", "1", "--timeout", "60s"),
                        *((1, None, "too old for --received-by") if IS_BEFORE_THIRD else (OK,)))
