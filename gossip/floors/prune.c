@@ -402,6 +402,22 @@ static int run(struct slice *slice)
     return error == GOSSIP_ERR_NOT_FOUND ? GOSSIP_KEPT_UNSEALED : error;
 }
 
+/* Whether no member is left, and the node has started or heard a stranger within ms. After a
+ * restore, that stranger may be a member with another branch of our events. */
+static bool is_alone_lately(const struct gossip_node *node, uint64_t ms)
+{
+    const struct strangers *refused = &node->lasting.start.refused;
+    bool is_lately = node->now_ms - node->lasting.start.ms < ms;
+
+    for (size_t i = 0; i < refused->count; i++)
+        is_lately = is_lately || node->now_ms - refused->items[i].heard_ms < ms;
+    for (size_t i = 0; i < node->peers.count && is_lately; i++) {
+        if (holdings_takes_part(node->peers.items[i]))
+            return false;
+    }
+    return is_lately;
+}
+
 /* Why nothing may be pruned now; NULL: there is no reason. */
 static const char *why_busy(const struct gossip_node *node,
                             const struct gossip_retention *retention, unsigned flags)
@@ -412,7 +428,7 @@ static const char *why_busy(const struct gossip_node *node,
         return "a peer needs our floor";
     if (!start_is_over(&node->amnesia))
         return "the store may have been set back";
-    if (node->peers.count == 0 && node->now_ms - node->lasting.start.ms < retention->alone_ms)
+    if (is_alone_lately(node, retention->alone_ms))
         return "we may not be alone";
     return NULL;
 }
