@@ -4,7 +4,6 @@
 
 #include "gossip/history/branch.h"
 #include "gossip/history/issued.h"
-#include "gossip/members/members.h"
 #include "gossip/publish/originals.h"
 #include "gossip/state/museum.h"
 #include "gossip/values/kept.h"
@@ -20,9 +19,14 @@ int diverged_compare(struct gossip_node *node, const struct author *author, uint
     return memcmp(own, hash, sizeof(own)) == 0 ? CHAIN_SAME : CHAIN_OTHER;
 }
 
+bool diverged_is_own(const struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    return identity_seed_of(node->identity, key) != NULL;
+}
+
 bool diverged_may_yield(const struct gossip_node *node, const struct author *author, uint64_t seq)
 {
-    return members_is_self(node, author->stored.key) && node->standing.end == NULL &&
+    return diverged_is_own(node, author->stored.key) && node->standing.end == NULL &&
            !node->has_left && seq > author->stored.floor && seq > author->in_run.confirmed &&
            !MUSEUM(KEEP_BRANCH);
 }
@@ -146,7 +150,10 @@ static void make_proof(const struct gossip_node *node, const struct author *auth
 {
     struct chain_owner owner = {node->identity->cluster, author->stored.key, author->stored.epoch};
     struct proof_branch branches[2];
+    uint8_t key[GOSSIP_KEY_SIZE];
+    uint8_t secret[GOSSIP_SECRET_SIZE];
 
+    node->crypto->key_pair(identity_seed_of(node->identity, owner.key), key, secret);
     for (size_t i = 0; i < 2; i++) {
         struct proof_link link = {.body_size = 1, .inner = {(uint8_t)i}};
         uint8_t hash[GOSSIP_HASH_SIZE];
@@ -155,8 +162,9 @@ static void make_proof(const struct gossip_node *node, const struct author *auth
         memcpy(branches[i].previous, last->hash, GOSSIP_HASH_SIZE);
         event_hash(node->crypto, &owner, last->seq + 1, last->hash, link.body_size, link.inner,
                    hash);
-        seal_sign(node->crypto, hash, node->identity->secret, branches[i].seal);
+        seal_sign(node->crypto, hash, secret, branches[i].seal);
     }
+    gossip_wipe(secret, sizeof(secret));
     proof_make(node->crypto, &owner, last->seq + 1, &branches[0], &branches[1], ret_proof);
 }
 

@@ -15,6 +15,9 @@ enum chain_match { CHAIN_UNKNOWN, CHAIN_SAME, CHAIN_OTHER };
 int diverged_compare(struct gossip_node *node, const struct author *author, uint64_t seq,
                      const uint8_t hash[GOSSIP_HASH_SIZE]);
 
+/* Whether this node mends the forks of a key: its present one, or the one before. */
+bool diverged_is_own(const struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE]);
+
 /* Whether we may give up our chain of an author from seq on, although it is longer. */
 bool diverged_may_yield(const struct gossip_node *node, const struct author *author, uint64_t seq);
 

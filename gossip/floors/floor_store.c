@@ -469,5 +469,5 @@ void floor_check(const struct gossip_node *node, const struct sample *sample)
     assert(author->base == NULL || (author->base->chain.seq == floor && node->floor.exists));
     assert(!node->reissue.has_diverged || floor_is_taking(&node->floor));
     assert(author->diverged == 0 ||
-           (node->reissue.has_diverged && members_is_self(node, author->stored.key)));
+           (node->reissue.has_diverged && identity_had_key(node->identity, author->stored.key)));
 }

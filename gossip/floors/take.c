@@ -297,7 +297,7 @@ int take_has_other_branch(struct gossip_node *node, const struct take *take)
     for (size_t i = 0; i < take->count && match >= 0 && match != CHAIN_OTHER; i++) {
         const struct page_author *shown = &take->authors[i];
 
-        if (members_is_self(node, shown->key) && shown->last.seal != NULL)
+        if (diverged_is_own(node, shown->key) && shown->last.seal != NULL)
             match =
                 compare_last(node, authors_get(&node->authors, shown->last.author), &shown->last);
     }
@@ -413,7 +413,7 @@ int take_accept(struct gossip_node *node, struct take *take)
 
         if (last->seq > 0)
             hlc_merge(&node->hlc, last->frame.hlc, node->wall_ms);
-        result = members_is_self(node, author->stored.key) ? is_replaced(node, author, last) : 0;
+        result = diverged_is_own(node, author->stored.key) ? is_replaced(node, author, last) : 0;
         if (result <= 0)
             continue;
         was_set_back = was_set_back || author->stored.number == node->self;

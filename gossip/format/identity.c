@@ -130,10 +130,26 @@ void identity_limit(const struct gossip_crypto *crypto, const struct gossip_clus
 void identity_succeed(struct gossip_identity *identity, const struct gossip_identity *older)
 {
     size_t kept = older->previous_count - (older->previous_count == PREVIOUS_KEYS_MAX);
+    const struct certificate *now = &identity->certificate;
+    const struct certificate *before = &older->certificate;
 
     memcpy(identity->previous[0], older->key, GOSSIP_KEY_SIZE);
     memcpy(identity->previous + 1, older->previous, kept * GOSSIP_KEY_SIZE);
     identity->previous_count = kept + 1;
+    identity->has_former =
+        (before->rights & ~now->rights & RIGHTS_MASK) == 0 &&
+        (!now->limit.is_set ||
+         (before->limit.is_set && strcmp(before->limit.prefix, now->limit.prefix) == 0));
+    if (identity->has_former)
+        memcpy(identity->former, older->seed, GOSSIP_SEED_SIZE);
+}
+
+const uint8_t *identity_seed_of(const struct gossip_identity *identity,
+                                const uint8_t key[GOSSIP_KEY_SIZE])
+{
+    if (identity->has_former && memcmp(identity->previous[0], key, GOSSIP_KEY_SIZE) == 0)
+        return identity->former;
+    return memcmp(identity->key, key, GOSSIP_KEY_SIZE) == 0 ? identity->seed : NULL;
 }
 
 bool identity_had_key(const struct gossip_identity *identity, const uint8_t key[GOSSIP_KEY_SIZE])
@@ -281,6 +297,8 @@ void gossip_identity_to_text(const struct gossip_identity *identity,
     if (identity->previous_count > 0)
         put_hex(ret_text, "previous", (const uint8_t *)identity->previous,
                 identity->previous_count * GOSSIP_KEY_SIZE);
+    if (identity->has_former)
+        put_hex(ret_text, "former", identity->former, GOSSIP_SEED_SIZE);
 }
 
 static bool title_follows(struct typed *typed, const char *const titles[2], bool *ret_is_renewed)
@@ -396,6 +414,18 @@ static bool certificate_follows(struct typed *typed, const char *word,
            certificate_read(gossip_crypto_sodium(), &arena, bytes, size, ret_certificate);
 }
 
+static bool former_follows(struct typed *typed, struct gossip_identity *identity)
+{
+    uint8_t key[GOSSIP_KEY_SIZE];
+    uint8_t secret[GOSSIP_SECRET_SIZE];
+
+    if (!key_follows(typed, "former", identity->former))
+        return false;
+    gossip_crypto_sodium()->key_pair(identity->former, key, secret);
+    gossip_wipe(secret, sizeof(secret));
+    return memcmp(key, identity->previous[0], sizeof(key)) == 0;
+}
+
 /* Reads the lines of version 2. Each may be missing. */
 static bool read_renewals(struct typed *typed, struct gossip_identity *identity)
 {
@@ -408,7 +438,10 @@ static bool read_renewals(struct typed *typed, struct gossip_identity *identity)
                      &size))
         return false;
     identity->previous_count = size / GOSSIP_KEY_SIZE;
-    return size % GOSSIP_KEY_SIZE == 0;
+    if (size % GOSSIP_KEY_SIZE != 0)
+        return false;
+    identity->has_former = is_next(*typed, "former");
+    return !identity->has_former || former_follows(typed, identity);
 }
 
 int gossip_identity_from_text(const char *text, size_t size, struct gossip_identity **ret_identity,

@@ -33,6 +33,9 @@ struct gossip_identity {
     struct certificate issuer;
     uint8_t previous[PREVIOUS_KEYS_MAX][GOSSIP_KEY_SIZE]; /* The newest first. */
     size_t previous_count;
+    /* The seed of previous[0]. It signs only the end of a forked chain: diverged.h. */
+    bool has_former;
+    uint8_t former[GOSSIP_SEED_SIZE];
     bool is_public; /* It has no secrets, and serves only to read a copy of its node's store. */
 };
 
@@ -60,8 +63,13 @@ struct signer identity_signer(const struct gossip_identity *identity);
 int identity_begin(const struct gossip_crypto *crypto, const uint8_t *seed,
                    struct gossip_identity **ret_identity);
 
-/* Notes that identity takes the place of an older one, whose store it may then use. */
+/* Notes that identity takes the place of an older one, whose store it may then use. It keeps
+ * the older seed, unless that would give a thief more rights or a wider limit. */
 void identity_succeed(struct gossip_identity *identity, const struct gossip_identity *older);
+
+/* The seed of the node's key or of its former one, lent from identity; NULL for any other key. */
+const uint8_t *identity_seed_of(const struct gossip_identity *identity,
+                                const uint8_t key[GOSSIP_KEY_SIZE]);
 
 /* Whether key is the node's key, or one that it had before. */
 bool identity_had_key(const struct gossip_identity *identity, const uint8_t key[GOSSIP_KEY_SIZE]);

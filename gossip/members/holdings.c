@@ -6,12 +6,11 @@
 #include "gossip/history/branch.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/lacks.h"
-#include "gossip/members/members.h"
 #include "gossip/membership.h"
 
 static bool is_own(const struct gossip_node *node, uint32_t author)
 {
-    return members_is_self(node, node->authors.items[author]->stored.key);
+    return identity_seed_of(node->identity, node->authors.items[author]->stored.key) != NULL;
 }
 
 int holdings_note_all(struct gossip_node *node, struct peer *peer)

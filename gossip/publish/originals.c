@@ -6,6 +6,7 @@
 #include "gossip/base/array.h"
 #include "gossip/history/coverage.h"
 #include "gossip/history/issued.h"
+#include "gossip/members/cuts.h"
 #include "gossip/members/members.h"
 #include "gossip/publish/branch_fetch.h"
 #include "gossip/values/kept.h"
@@ -164,6 +165,14 @@ int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t s
     return GOSSIP_OK;
 }
 
+/* What an eviction has taken back from a former key stays lost. */
+static bool is_taken_back(const struct gossip_node *node, const struct author *author, uint64_t seq)
+{
+    uint64_t cut = cuts_of_key(node, author->stored.key, author->stored.epoch);
+
+    return cut != 0 && seq >= cut;
+}
+
 struct stored_branch {
     struct gossip_node *node;
     struct lineage *lineage;
@@ -177,6 +186,8 @@ static int find_original(void *context, const struct gossip_record *record)
 
     if (!frame_read(event->body, event->body_size, &frame))
         return GOSSIP_ERR_DAMAGED;
+    if (is_taken_back(branch->node, branch->node->authors.items[event->author], event->seq))
+        return GOSSIP_OK;
     return originals_note(branch->node, branch->lineage, event->seq, event->hash, &frame);
 }
 
@@ -194,7 +205,8 @@ static int find_kept(struct gossip_node *node, const struct author *author, bool
             (author_is_contested(author, kept.excerpt.seq) ||
              (are_below && author->diverged != 0 && kept.excerpt.seq >= author->diverged)) &&
             (kept.excerpt.seq <= author->stored.floor) == are_below &&
-            memcmp(kept.excerpt.author, author->stored.id, GOSSIP_ID_SIZE) == 0)
+            memcmp(kept.excerpt.author, author->stored.id, GOSSIP_ID_SIZE) == 0 &&
+            !is_taken_back(node, author, kept.excerpt.seq))
             result = originals_note(node, lineage, kept.excerpt.seq, kept.excerpt.hash,
                                     &kept.excerpt.frame);
     }

@@ -352,6 +352,68 @@ static void fork_without_proof(struct story *story)
     end_with(story, "V");
 }
 
+/* n2 forks where n1 has pruned, and has a new key before they meet. Its branch is the longer one,
+ * or the shorter. */
+static void fork_of_a_former_key(struct story *story)
+{
+    struct world *world = begin(story, 2, 0);
+    bool is_renewed = story->seed % 3 == 0;
+
+    story_back_up(world, 1);
+    story_puts(world, 1, "V");
+    story_tells(world, 1, "forgotten");
+    prunes_all(world, 0);
+    story_set_back(world, 1);
+    if (story->seed % 3 != 2) {
+        story_puts(world, 1, "W");
+        story_puts(world, 1, "X");
+    }
+    story_puts(world, 1, "Y");
+    world_stop(world, 1);
+    assert_true(is_renewed || world_remove(world, 1, 0, false));
+    assert_int_equal(is_renewed ? world_renew_node(world, 1) : world_join_again(world, 1, 0),
+                     GOSSIP_OK);
+    world_start(world, 1);
+    world_heal(world);
+    world_run(world, ABSENT);
+    restart(world, 1);
+    world_add(world);
+    settle(world);
+    end_with(story, "Y V");
+}
+
+/* n1 is set back to a time before n3 came, and removes the one member that it knows. n3 finds it
+ * within minutes; or is a stranger for long, because the cluster has a new key. */
+static void founder_keeps_its_branch(struct story *story)
+{
+    const struct gossip_retention rules = {.size = sizeof(rules), .alone_ms = GOSSIP_ALONE_MS};
+    struct world *world = begin(story, 2, 0);
+    bool is_stranger = story->seed % 2 == 0;
+    struct gossip_pruned pruned;
+
+    world_retire(world, 1);
+    story_back_up(world, 0);
+    world_add(world);
+    settle(world);
+    story_puts(world, 0, "V");
+    story_tells(world, 0, "forgotten");
+    settle(world);
+    story_set_back(world, 0);
+    story_puts(world, 0, "W");
+    assert_true(world_remove(world, 1, 0, false));
+    if (is_stranger) {
+        assert_true(world_renew(world, 0));
+        world_heal(world);
+        world_run(world, 2 * GOSSIP_ALONE_MS);
+    }
+    assert_int_equal(world_prune(world, 0, &rules, &pruned), GOSSIP_OK);
+    assert_int_equal(pruned.events, 0);
+    assert_true(!is_stranger || world_admit(world, 2, 0));
+    world_heal(world);
+    world_run(world, ABSENT);
+    end_with(story, "W V");
+}
+
 static void evicts_many_epochs(struct story *story)
 {
     enum { EPOCHS = 70 };
@@ -461,6 +523,18 @@ static void test_fork_without_proof(void **state)
 {
     (void)state;
     story_tell_over(fork_without_proof, WORLD_SQLITE, 1);
+}
+
+static void test_fork_of_a_former_key(void **state)
+{
+    (void)state;
+    story_tell_over(fork_of_a_former_key, WORLD_SQLITE, 3);
+}
+
+static void test_founder_keeps_its_branch(void **state)
+{
+    (void)state;
+    story_tell_over(founder_keeps_its_branch, WORLD_SQLITE, 2);
 }
 
 static void test_eviction_names_other_branch(void **state)
@@ -577,6 +651,8 @@ int main(void)
         STORY_TEST(evicts_many_epochs),
         STORY_TEST(fork_below_floor),
         STORY_TEST(fork_without_proof),
+        STORY_TEST(fork_of_a_former_key),
+        STORY_TEST(founder_keeps_its_branch),
         STORY_TEST(eviction_names_other_branch),
         STORY_TEST(returns_to_full_disk),
         STORY_TEST(returns_unsaved),

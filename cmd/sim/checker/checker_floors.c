@@ -216,7 +216,7 @@ static bool yields(const struct checker *checker, unsigned number,
     const struct node_record *node = &checker->nodes[number];
     uint32_t author = checker_author(node, record->number);
 
-    return checker_is_own(checker, number, author) && record->have == record->floor &&
+    return identity_had_key(node->identity, record->key) && record->have == record->floor &&
            record->cut == record->floor + 1 && counts_get(&node->have, author) > record->floor &&
            !event_set_has(&node->delivered, last_of(checker, node, record));
 }

@@ -89,9 +89,6 @@ void checker_rekeyed(struct checker *checker, unsigned number,
         checker_report(checker, INVARIANT_LIMITS, "a new key changes the limit of n%u", number + 1);
     event_set_copy(&old->delivered, &node->delivered);
     counts_copy(&old->durable, &node->have);
-    /* A node with another key holds them now, and cannot give up a branch among them. */
-    for (uint32_t i = 0; i < checker->history.event_count; i++)
-        checker->history.events[i].is_spread |= event_set_has(&node->delivered, i);
     node->identity = identity;
     node->reasons++;
     checker->pairs = room_new((size_t)checker->node_max * checker->node_max * sizeof(*pairs));

@@ -284,8 +284,10 @@ static int invite(struct world_node *guest, struct gossip_identity *identity, un
         return error;
     if (!admit_accept(world->crypto, &grant, identity))
         return GOSSIP_ERR_FORGED;
-    if (identity != guest->identity)
+    if (identity != guest->identity) {
+        identity_succeed(identity, guest->identity);
         change_identity(guest, identity);
+    }
     guest->inviter = world_name(inviter);
     world_narrate(world, "n%u invites n%u", inviter + 1, guest->number + 1);
     world_run(world, 0); /* The inviter saves the certificate before it answers. */
@@ -312,7 +314,6 @@ int world_join_again(struct world *world, unsigned number, unsigned inviter)
                           seed, &identity);
     if (error < 0)
         return error;
-    identity_succeed(identity, guest->identity);
     error = invite(guest, identity, inviter, guest->identity->certificate.rights);
     if (error < 0)
         gossip_identity_destroy(identity);
