@@ -282,7 +282,8 @@ struct peer {
     struct holdings holdings;
     struct records_first records_first;
     struct goal goal;
-    enum fill_stage stage; /* As it has told. */
+    enum fill_stage stage;     /* As it has told. */
+    uint64_t awaited_until_ms; /* readiness.c: for word of what it has; 0: it is not awaited. */
     struct absence absence;
     struct reported reported;
     struct reporter reporter;

@@ -173,6 +173,7 @@ struct goals {
         enum fill_stage stage;
         enum fill_stage saved;
         enum supply supply;
+        uint64_t limited_until_ms; /* A new node waits so long for limited members; 0: none. */
         bool is_offline;
     } readiness;
 };

@@ -4,6 +4,7 @@
 
 #include "gossip/base/least.h"
 #include "gossip/history/coverage.h"
+#include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/lacks.h"
 #include "gossip/state/outbox.h"
@@ -11,7 +12,7 @@
 #include "gossip/sync/goals.h"
 
 /* The word stands in the nonce of an exchange. */
-enum { EARLY_MS = 3000, LIMITED_MS = 60000, WORD_OFFSET = 4, WORD_SIZE = 4 };
+enum { EARLY_MS = 3000, PATIENCE_MS = 60000, WORD_OFFSET = 4, WORD_SIZE = 4 };
 
 static const char name[] = "stage";
 static const char *const words[] = {
@@ -53,7 +54,8 @@ struct tally {
     bool has_source; /* One of those that are reached has had all values. */
     bool has_elder;  /* One that is heard is not new. */
     bool has_met;
-    size_t joins; /* Without this node's own address. */
+    bool has_limited;
+    size_t joins;     /* Without this node's own address. */
     size_t joined;
 };
 
@@ -65,10 +67,30 @@ static bool has_shown_floor(const struct gossip_node *node, const struct peer *p
     return gap == GOSSIP_GAP_IGNORED || gap == GOSSIP_GAP_UNSAVED || gap == GOSSIP_GAP_TAKING;
 }
 
+static bool is_bringing(const struct gossip_node *node, const struct peer *peer)
+{
+    enum gossip_progress progress = lacks_judge_ours(node, peer);
+
+    return progress == GOSSIP_PROGRESS_FOLLOWING || progress == GOSSIP_PROGRESS_BEHIND ||
+           has_shown_floor(node, peer);
+}
+
+/* Counts a peer that has not said what it has; but after a minute it is as one that is not heard.
+ */
+static void await(const struct gossip_node *node, struct peer *peer, uint64_t until_ms,
+                  size_t *count)
+{
+    peer->awaited_until_ms = until_ms != 0 ? until_ms : node->now_ms + PATIENCE_MS;
+    *count += node->now_ms < peer->awaited_until_ms;
+}
+
 static void count_peer(struct gossip_node *node, struct peer *peer, struct tally *tally)
 {
     bool has_answered = peer->goal.answered > 0 || peer->in_step;
+    uint64_t until_ms = peer->awaited_until_ms;
 
+    peer->awaited_until_ms = 0;
+    tally->has_limited |= coverage_is_limited(peer);
     if (peer->stage == FILL_NEVER)
         return;
     tally->members++;
@@ -78,12 +100,12 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
     /* A limited member must not keep the values of others from being served. */
     if (!coverage_is_limited(peer) || has_answered)
         tally->has_elder |= peer->stage > FILL_NEW;
-    if (coverage_is_limited(peer) && node->now_ms - node->lasting.start.ms >= LIMITED_MS &&
+    if (coverage_is_limited(peer) && node->now_ms - node->lasting.start.ms >= PATIENCE_MS &&
         (peer->stage == FILL_UNKNOWN || !(peer->in_step || goals_has_start(node, peer))))
         return;
     if (!has_answered ||
         (peer->stage == FILL_UNKNOWN && node->goals.readiness.stage != FILL_DONE)) {
-        tally->awaited++;
+        await(node, peer, is_bringing(node, peer) ? 0 : until_ms, &tally->awaited);
     } else if (peer->in_step || goals_has_start(node, peer)) {
         tally->reached++;
         tally->has_source |= peer->stage == FILL_DONE;
@@ -91,7 +113,8 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
                !has_shown_floor(node, peer)) {
         tally->stuck++;
     } else {
-        tally->ahead++;
+        await(node, peer, is_bringing(node, peer) || peer->goal.count > 0 ? 0 : until_ms,
+              &tally->ahead);
     }
 }
 
@@ -117,10 +140,34 @@ static struct tally count_all(struct gossip_node *node)
     return tally;
 }
 
+/* A limited member can claim an older cluster, but not the certificates of one. So the cluster is
+ * new if each unlimited member that there ever was has the same as we. The first node of a line
+ * compares only with its neighbours. */
+static bool is_kept_only_by_limited(const struct gossip_node *node, const struct tally *tally)
+{
+    uint64_t until_ms = node->goals.readiness.limited_until_ms;
+    bool has_witness = tally->joins == 0;
+
+    if (until_ms == 0 || node->now_ms < until_ms)
+        return false;
+    for (size_t i = 0; i < node->peers.count; i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        if (coverage_is_limited(peer) || peer->stage == FILL_NEVER ||
+            identity_had_key(node->identity, peer->certificate.key) ||
+            (tally->joins == 0 && tally->in_step > 0 && absence_is_indirect(node, peer)))
+            continue;
+        if (peer->state != GOSSIP_PEER_ALIVE || !peer->in_step)
+            return false;
+        has_witness = true;
+    }
+    return has_witness;
+}
+
 /* Whether a node that lacks nothing of the peers that answer has all values. */
 static bool is_filled(const struct gossip_node *node, const struct tally *tally)
 {
-    if (tally->has_source)
+    if (tally->has_source || is_kept_only_by_limited(node, tally))
         return true;
     /* No member is left that could have more. */
     if (node->goals.readiness.stage == FILL_BEGUN)
@@ -153,6 +200,8 @@ static void judge(struct gossip_node *node, const struct tally *tally)
 
     if (own->stage == FILL_NEW && tally->has_elder)
         own->stage = FILL_BEGUN;
+    if (own->limited_until_ms == 0 && tally->has_limited && tally->has_met)
+        own->limited_until_ms = node->now_ms + PATIENCE_MS;
     /* One member that promises events and brings none must not stop all others. */
     if (tally->ahead > 0 || (tally->stuck > 0 && tally->reached == 0)) {
         own->supply = SUPPLY_LACKING;

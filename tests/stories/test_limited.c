@@ -203,6 +203,48 @@ static void mute_member_stops_no_new_cluster(struct story *story)
     story_end(story);
 }
 
+/* It says that it is older, and promises events. The others join in a line meanwhile, or never. */
+static void claims_stop_no_new_cluster(struct story *story)
+{
+    struct world *world = story_begin_with(story, 1, &(struct world_options){.rogue = &rogue_ops});
+    struct text reason = {0};
+
+    rogue_limit(world, &shop);
+    world_go_wrong(world, &(struct world_wrongs){.kinds = 1U << WRONG_RECEIPTS | 1U << WRONG_CLAIMS,
+                                                 .every_ms = 200});
+    world_run(world, 20 * STORY_SECOND_MS);
+    assert_int_equal(world_gossip(world, OFFICE)->node->goals.readiness.stage, FILL_BEGUN);
+    for (unsigned i = 0; i < story->seed % 3; i++)
+        world_add(world);
+    if (world_nodes(world) == 3) {
+        world_cut(world, OFFICE, OTHER);
+        world_cut(world, OTHER, OFFICE);
+    }
+    world_run(world, 2 * STORY_MINUTE_MS);
+    for (unsigned i = 0; i < world_nodes(world); i++)
+        assert_true(world_is_ready(world, i, &reason));
+    story_end(story);
+}
+
+/* A member without a limit is waited for, but only a minute if it does not say what it has. */
+static void mute_peer_keeps_nobody_unready(struct story *story)
+{
+    struct world *world = story_begin_with(story, 2, &(struct world_options){.rogue = &rogue_ops});
+    struct text reason = {0};
+
+    story_meet(world);
+    world_go_wrong(world, &(struct world_wrongs){.kinds = 1U << WRONG_RECEIPTS, .every_ms = 200});
+    world_stop(world, 1);
+    world_stop(world, OFFICE);
+    world_start(world, OFFICE);
+    world_run(world, 50 * STORY_SECOND_MS);
+    assert_false(world_is_ready(world, OFFICE, &reason));
+    world_run(world, 20 * STORY_SECOND_MS);
+    assert_true(world_is_ready(world, OFFICE, &reason));
+    text_clear(&reason);
+    story_end(story);
+}
+
 /* A new node has only a part from a limited member, and then meets another new node. */
 static void part_from_a_shop_is_not_the_whole(struct story *story)
 {
@@ -282,6 +324,46 @@ static void test_certificates_that_no_node_reads(void **state)
     }
 }
 
+static void test_former_seed_gives_a_thief_no_more(void **state)
+{
+    static const struct {
+        struct write_limit limits[2]; /* Of the old key and of the new one. */
+        unsigned rights[2];
+        bool is_kept;
+    } cases[] = {
+        {{{0}, {0}}, {0, GOSSIP_RIGHT_ADMIT}, true}, {{{0}, {0}}, {GOSSIP_RIGHT_ADMIT, 0}, false},
+        {{{true, "a/"}, {true, "a/"}}, {0}, true},   {{{true, "a/"}, {0}}, {0}, true},
+        {{{true, "a/"}, {true, "b/"}}, {0}, false},  {{{0}, {true, ""}}, {0}, false},
+    };
+    struct gossip_cluster *cluster;
+
+    (void)state;
+    assert_int_equal(gossip_cluster_create(gossip_system_time(), &cluster), GOSSIP_OK);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        char text[GOSSIP_IDENTITY_TEXT_MAX];
+        struct gossip_identity *keys[3];
+
+        for (size_t j = 0; j < 2; j++) {
+            assert_int_equal(gossip_identity_create(cluster, "n", cases[i].rights[j],
+                                                    gossip_system_time(), &keys[j]),
+                             GOSSIP_OK);
+            identity_limit(gossip_crypto_sodium(), cluster, &cases[i].limits[j], keys[j]);
+        }
+        identity_succeed(keys[1], keys[0]);
+        gossip_identity_to_text(keys[1], text);
+        assert_int_equal(gossip_identity_from_text(text, strlen(text), &keys[2], NULL), GOSSIP_OK);
+        assert_int_equal(identity_seed_of(keys[2], keys[0]->key) != NULL, cases[i].is_kept);
+        keys[1]->has_former = true;
+        keys[1]->former[0] ^= 1;
+        gossip_identity_to_text(keys[1], text);
+        assert_int_equal(gossip_identity_from_text(text, strlen(text), &keys[2], NULL),
+                         GOSSIP_ERR_INVALID);
+        for (size_t j = 0; j < 3; j++)
+            gossip_identity_destroy(keys[j]);
+    }
+    gossip_cluster_destroy(cluster);
+}
+
 /* With a renewed issuer, and the greatest counters. */
 static void test_longest_certificate_fits(void **state)
 {
@@ -322,7 +404,7 @@ static void test_longest_certificate_fits(void **state)
     welcome.issuer = (struct wire_bytes){guest->issuer.bytes, guest->issuer.size};
     assert_in_range(greeting_write(crypto, guest, DATAGRAM_WELCOME, &welcome, zeros, data), 1,
                     sizeof(data));
-    guest->has_issuer = true;
+    guest->has_issuer = guest->has_former = true;
     guest->previous_count = PREVIOUS_KEYS_MAX;
     gossip_identity_to_text(guest, text);
     gossip_identity_destroy(guest);
@@ -334,6 +416,8 @@ STORY_OF_DISKS(fork_across_the_limit)
 LONG_STORY(floor_only_by_order, 1)
 LONG_STORY(liar_keeps_nobody_unready, 1)
 LONG_STORY(mute_member_stops_no_new_cluster, 3)
+LONG_STORY(claims_stop_no_new_cluster, 3)
+LONG_STORY(mute_peer_keeps_nobody_unready, 1)
 LONG_STORY(part_from_a_shop_is_not_the_whole, 2)
 
 int main(void)
@@ -341,12 +425,15 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_what_a_certificate_covers),
         cmocka_unit_test(test_certificates_that_no_node_reads),
+        cmocka_unit_test(test_former_seed_gives_a_thief_no_more),
         cmocka_unit_test(test_longest_certificate_fits),
         STORY_TEST(widest_certificate_counts),
         STORY_TEST(fork_across_the_limit),
         STORY_TEST(floor_only_by_order),
         STORY_TEST(liar_keeps_nobody_unready),
         STORY_TEST(mute_member_stops_no_new_cluster),
+        STORY_TEST(claims_stop_no_new_cluster),
+        STORY_TEST(mute_peer_keeps_nobody_unready),
         STORY_TEST(part_from_a_shop_is_not_the_whole),
     };
 
