@@ -26,6 +26,10 @@ void plan_limited(struct plan *plan, uint64_t seed)
         1U << WRONG_EVENTS | 1U << WRONG_EPOCHS | 1U << WRONG_RECEIPTS | 1U << WRONG_FLOORS;
     if (splitmix_below(&lots, 2) == 0)
         action.wrongs.kinds |= 1U << WRONG_SEALS;
+    if (seed % 8 == 1) { /* It promises events, before the cluster has met. */
+        action.wrongs.kinds |= 1U << WRONG_CLAIMS;
+        action.at_ms = 0;
+    }
     plan_add(plan, &action);
     plan_sort(plan);
 }

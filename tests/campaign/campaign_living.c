@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "cmd/base/allocate.h"
 #include "gossip/base/least.h"
@@ -138,8 +139,12 @@ void living_judge_report(struct checker *checker, unsigned number, uint32_t even
     if (!living_is_expiry(&history->events[event]))
         return;
     put = put_of(checker, &history->events[event]);
-    if (history->authors[put->author].fork != 0)
-        return; /* It may be a copy that has expired. */
+    for (uint32_t i = 0; i < event; i++) {
+        const uint8_t *original = history->events[i].supersedes;
+
+        if (original != NULL && memcmp(original, put->hash, GOSSIP_HASH_SIZE) == 0)
+            return; /* A copy has the same ttl, and nothing has renewed that one. */
+    }
     for (size_t i = 0; i < node->delivery_count && node->deliveries[i] != event; i++) {
         const struct history_event *write =
             node->deliveries[i] == HISTORY_NONE ? put : &history->events[node->deliveries[i]];

@@ -18,6 +18,8 @@ static void configure(struct campaign *campaign, unsigned node, bool joins)
     struct text lines = {0};
 
     plan_settings(campaign->plan, &lines);
+    if (campaign->world->options.store_max > 0)
+        text_print(&lines, "store-max = %" PRIu64 "B\n", campaign->world->options.store_max);
     if (joins && campaign->layout.parents[node] != node)
         text_print(&lines, "join = %s\n", world_name(campaign->layout.parents[node]).text);
     if (lines.failed)
@@ -167,8 +169,11 @@ static bool raise_limit(struct campaign *campaign, unsigned node)
         !(room.values > room.values_most || holds_contested(world_gossip(world, node))))
         return false;
     world_raise_limit(world, 4);
-    for (unsigned i = 0; i < world->count; i++)
+    for (unsigned i = 0; i < world->count; i++) {
         world_stop(world, i);
+        if (world->nodes[i].config != NULL)
+            configure(campaign, i, strstr(world->nodes[i].config, "join =") != NULL);
+    }
     for (unsigned i = 0; i < world->count; i++)
         world_start(world, i);
     return true;

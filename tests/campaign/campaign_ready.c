@@ -42,11 +42,6 @@ static uint32_t find_lacking(const struct campaign *campaign, unsigned number, u
     const struct checker *checker = campaign->world->checker;
     const struct node_record *peer = &checker->nodes[other];
 
-    /* A node takes no floor of a limited member, and waits for it only so long. */
-    if (peer->identity->certificate.limit.is_set &&
-        (!counts_cover(&checker->nodes[number].have, &peer->floors) ||
-         campaign->nodes[number].started_ms + LIMITED_MS <= campaign->world->now_ms))
-        return HISTORY_NONE;
     if (peer->was_set_back && peer->set_back_ms >= campaign->nodes[number].started_ms)
         return HISTORY_NONE;
     for (uint32_t i = 0; i < checker->history.author_count; i++) {
@@ -58,6 +53,19 @@ static uint32_t find_lacking(const struct campaign *campaign, unsigned number, u
             return checker_held_event(peer, i, next);
     }
     return HISTORY_NONE;
+}
+
+/* A node takes no floor of a limited member, and waits for it only so long. */
+static bool excuse_limited(const struct campaign *campaign, unsigned number, unsigned other)
+{
+    struct checker *checker = campaign->world->checker;
+    const struct node_record *peer = &checker->nodes[other];
+    bool is_excused = peer->identity->certificate.limit.is_set &&
+                      (!counts_cover(&checker->nodes[number].have, &peer->floors) ||
+                       campaign->nodes[number].started_ms + LIMITED_MS <= campaign->world->now_ms);
+
+    checker->stats.excuses[EXCUSE_LIMITED] |= is_excused;
+    return is_excused;
 }
 
 /* Returns whether any peer answers. */
@@ -81,7 +89,7 @@ static bool judge_yes(struct campaign *campaign, unsigned number)
                              : HISTORY_NONE;
 
         is_answered = is_answered || peer->answers > 0;
-        if (event != HISTORY_NONE)
+        if (event != HISTORY_NONE && !excuse_limited(campaign, number, other))
             checker_report(
                 world->checker, INVARIANT_READY,
                 "n%u is ready, and lacks what n%u, which answers, had at its start\n  %s",

@@ -18,6 +18,8 @@ enum {
     LINE_MAX_NODES = 9,
     GUESTS_MAX = 3,
     FAULTS_MAX = 60, /* Actions that stay of the plan with retention. */
+    STORE_MAX_EVERY = 16,
+    STORE_MAX_REST = 13, /* The seeds with this remainder have --store-max. */
     WILD_MS = 300 * SECOND_MS,
 };
 
@@ -225,6 +227,29 @@ static void draw_undone_leaving(struct drawing *drawing)
     then(drawing, &action, 0, ACTION_START);
 }
 
+/* In half of these plans the nodes write more than fits. */
+static void draw_store_max(struct drawing *drawing)
+{
+    struct plan *plan = drawing->plan;
+
+    plan->options.store_max = GOSSIP_STORE_MAX_LEAST;
+    if (one_in(drawing, 2))
+        return;
+    plan->options.rate_max *= 16;
+    if (!one_in(drawing, 4))
+        plan->retention =
+            (struct gossip_retention){.size = sizeof(plan->retention), .keep_events = 1000000};
+    for (uint64_t bytes = 0; bytes < GOSSIP_STORE_MAX_LEAST;) {
+        struct action action = somewhere(drawing);
+
+        action.node %= plan->options.nodes;
+        action.number = between(drawing, 1, 12);
+        action.size = between(drawing, 2000, 30000);
+        bytes += action.number * action.size;
+        then(drawing, &action, 0, ACTION_PUBLISH);
+    }
+}
+
 /* Each has its own random numbers, so a new row at the end leaves the others as they are. */
 static const struct {
     void (*draw)(struct drawing *drawing);
@@ -338,6 +363,8 @@ void plan_draw_joint(struct plan *plan, uint64_t seed)
         for (uint64_t times = between(&own, 1, features[i].most); times > 0; times--)
             features[i].draw(&own);
     }
+    if (!is_large && seed % STORE_MAX_EVERY == STORE_MAX_REST)
+        draw_store_max(&drawing);
     plan_sort(plan);
 }
 

@@ -70,6 +70,7 @@ enum checker_excuse {
     EXCUSE_APART,      /* or nodes stay apart. */
     EXCUSE_LIAR,       /* The rogue has left a value out of a floor, or forked its own past. */
     EXCUSE_DAMAGED,    /* A value is missing that a recovery has reported as lost. */
+    EXCUSE_LIMITED,    /* A node is ready without what a limited peer has. */
     EXCUSES,
 };
 

@@ -424,6 +424,7 @@ const char *checker_excuse_name(enum checker_excuse excuse)
         [EXCUSE_APART] = "split, nodes stay apart",
         [EXCUSE_LIAR] = "a member lies",
         [EXCUSE_DAMAGED] = "value lost to bad bits",
+        [EXCUSE_LIMITED] = "a peer is limited",
     };
 
     return names[excuse];
