@@ -51,8 +51,9 @@ struct tally {
     size_t ahead;   /* They have shown events that are missing here, */
     size_t stuck;   /* or events that do not come. */
     size_t reached;
-    bool has_source; /* One of those that are reached has had all values. */
-    bool has_elder;  /* One that is heard is not new. */
+    bool has_source;  /* One of those that are reached has had all values. */
+    bool has_elder;   /* One that is heard is not new. */
+    bool has_witness; /* One that is heard is believed: is_believed(). */
     bool has_met;
     bool has_limited;
     size_t joins;     /* Without this node's own address. */
@@ -84,6 +85,18 @@ static void await(const struct gossip_node *node, struct peer *peer, uint64_t un
     *count += node->now_ms < peer->awaited_until_ms;
 }
 
+/* A limited member could show a new node a part for the whole. So a node that has addresses to join
+ * believes it only at one of these. */
+static bool is_believed(const struct gossip_node *node, const struct peer *peer,
+                        const struct tally *tally)
+{
+    bool is = !coverage_is_limited(peer) || tally->joins == 0;
+
+    for (size_t i = 0; i < node->peers.target_count && !is; i++)
+        is = node->peers.targets[i].configured && node->peers.targets[i].peer == peer->number;
+    return is;
+}
+
 static void count_peer(struct gossip_node *node, struct peer *peer, struct tally *tally)
 {
     bool has_answered = peer->goal.answered > 0 || peer->in_step;
@@ -97,6 +110,7 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
     if (peer->state != GOSSIP_PEER_ALIVE)
         return;
     tally->in_step += peer->in_step;
+    tally->has_witness |= is_believed(node, peer, tally);
     /* A limited member must not keep the values of others from being served. */
     if (!coverage_is_limited(peer) || has_answered)
         tally->has_elder |= peer->stage > FILL_NEW;
@@ -108,7 +122,7 @@ static void count_peer(struct gossip_node *node, struct peer *peer, struct tally
         await(node, peer, is_bringing(node, peer) ? 0 : until_ms, &tally->awaited);
     } else if (peer->in_step || goals_has_start(node, peer)) {
         tally->reached++;
-        tally->has_source |= peer->stage == FILL_DONE;
+        tally->has_source |= peer->stage == FILL_DONE && is_believed(node, peer, tally);
     } else if (lacks_judge_ours(node, peer) == GOSSIP_PROGRESS_STUCK &&
                !has_shown_floor(node, peer)) {
         tally->stuck++;
@@ -123,8 +137,6 @@ static struct tally count_all(struct gossip_node *node)
     struct tally tally = {.has_met = node->peers.has_saved};
     bool has_addresses = false;
 
-    for (size_t i = 0; i < node->peers.current_count; i++)
-        count_peer(node, node->peers.items[node->peers.current[i]], &tally);
     for (size_t i = 0; i < node->peers.target_count; i++) {
         const struct target *target = &node->peers.targets[i];
 
@@ -137,6 +149,8 @@ static struct tally count_all(struct gossip_node *node)
     }
     if (!has_addresses)
         tally.joins = node->options.joins_awaited;
+    for (size_t i = 0; i < node->peers.current_count; i++)
+        count_peer(node, node->peers.items[node->peers.current[i]], &tally);
     return tally;
 }
 
@@ -171,7 +185,7 @@ static bool is_filled(const struct gossip_node *node, const struct tally *tally)
         return true;
     /* No member is left that could have more. */
     if (node->goals.readiness.stage == FILL_BEGUN)
-        return tally->in_step == tally->members;
+        return tally->in_step == tally->members && (tally->has_witness || tally->members == 0);
     /* New nodes that find only each other are a new cluster, and so is one that writes alone. */
     if (tally->reached > 0)
         return tally->joined == tally->joins ||

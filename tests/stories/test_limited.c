@@ -245,6 +245,35 @@ static void mute_peer_keeps_nobody_unready(struct story *story)
     story_end(story);
 }
 
+/* The new node is to join the office, which is down. Only a shop finds it. */
+static void shop_alone_makes_nobody_ready(struct story *story)
+{
+    struct world *world =
+        story_begin_with(story, 3, &(struct world_options){.stopped = true, .unconnected = true});
+    struct text reason = {0};
+
+    world_limit(world, SHOP, &shop);
+    world_introduce(world, SHOP, OFFICE);
+    world_introduce(world, SHOP, OTHER);
+    world_introduce(world, OTHER, OFFICE);
+    world_start(world, OFFICE);
+    world_start(world, SHOP);
+    story_puts(world, OFFICE, "on");
+    world_run(world, STORY_MINUTE_MS);
+    world_stop(world, OFFICE);
+    world_start(world, OTHER);
+    world_run(world, 3 * STORY_MINUTE_MS);
+    assert_string_equal(story_values(world, OTHER), "on");
+    assert_false(world_is_ready(world, OTHER, &reason));
+    world_stop(world, OTHER);
+    world_introduce(world, OTHER, SHOP);
+    world_start(world, OTHER);
+    world_run(world, STORY_MINUTE_MS);
+    assert_true(world_is_ready(world, OTHER, &reason));
+    text_clear(&reason);
+    story_end(story);
+}
+
 /* A new node has only a part from a limited member, and then meets another new node. */
 static void part_from_a_shop_is_not_the_whole(struct story *story)
 {
@@ -418,6 +447,7 @@ LONG_STORY(liar_keeps_nobody_unready, 1)
 LONG_STORY(mute_member_stops_no_new_cluster, 3)
 LONG_STORY(claims_stop_no_new_cluster, 3)
 LONG_STORY(mute_peer_keeps_nobody_unready, 1)
+LONG_STORY(shop_alone_makes_nobody_ready, 1)
 LONG_STORY(part_from_a_shop_is_not_the_whole, 2)
 
 int main(void)
@@ -434,6 +464,7 @@ int main(void)
         STORY_TEST(mute_member_stops_no_new_cluster),
         STORY_TEST(claims_stop_no_new_cluster),
         STORY_TEST(mute_peer_keeps_nobody_unready),
+        STORY_TEST(shop_alone_makes_nobody_ready),
         STORY_TEST(part_from_a_shop_is_not_the_whole),
     };
 
