@@ -110,10 +110,12 @@ static bool is_of_store(const char *name)
     return false;
 }
 
-/* What a repair has set aside, or a backup that is being printed, must push out no events. */
+/* What a repair has set aside or left, or a backup that is being printed, pushes out no events. */
 static bool is_set_aside(const char *name)
 {
     return fnmatch(DIRECTORY_STORE ".[0-9]*T*Z*", name, 0) == 0 ||
+           fnmatch(DIRECTORY_STORE ".salvage*", name, 0) == 0 ||
+           fnmatch(DIRECTORY_STORE ".recover*", name, 0) == 0 ||
            fnmatch("printing-*.db*", name, 0) == 0;
 }
 

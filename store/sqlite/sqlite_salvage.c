@@ -344,7 +344,7 @@ static int open_copy(struct file_system *files, const char *path, sqlite3 **ret_
 
     if (code == SQLITE_OK)
         code = sqlite3_exec(*ret_db,
-                            "PRAGMA writable_schema = ON; "
+                            "PRAGMA locking_mode = EXCLUSIVE; PRAGMA writable_schema = ON; "
                             "PRAGMA trusted_schema = OFF; PRAGMA cell_size_check = ON; "
                             "PRAGMA mmap_size = 0; PRAGMA temp_store = MEMORY",
                             NULL, NULL, NULL);
@@ -435,18 +435,30 @@ static void mend_start(sqlite3_file *file, struct start *ret_start)
                            file->pMethods->xWrite(file, sound, START_SIZE, 0) == SQLITE_OK;
 }
 
-/* Copies the log into the file. After damage the file is read as it is. A failed write is an error:
+/* Copies the log into the file. After damage the file is read as it is. Other failures are errors:
  * the newest events would be left out. */
 static int take_log(sqlite3 *db)
 {
     /* SQLite opens the log at the first read. */
     int code = sqlite3_exec(db, "PRAGMA schema_version", NULL, NULL, NULL);
+    sqlite3_file *log = NULL;
+    int refusal = 0;
 
     if (code == SQLITE_OK)
         code = sqlite3_wal_checkpoint_v2(db, "main", SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
-    if (code == SQLITE_FULL || code == SQLITE_IOERR_SHMSIZE)
+    /* SQLite calls it damage if the disk refuses a read. */
+    if (code == SQLITE_CORRUPT &&
+        sqlite3_file_control(db, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log) == SQLITE_OK &&
+        log != NULL && log->pMethods != NULL &&
+        log->pMethods->xFileControl(log, SQLITE_FCNTL_LAST_ERRNO, &refusal) == SQLITE_OK &&
+        refusal != 0)
+        return GOSSIP_ERR_IO;
+    if (code == SQLITE_FULL)
         return GOSSIP_ERR_FULL;
-    return code == SQLITE_IOERR_WRITE || code == SQLITE_IOERR_FSYNC || code == SQLITE_IOERR_SHMOPEN
+    if ((code & 0xff) == SQLITE_NOMEM || code == SQLITE_IOERR_NOMEM)
+        return GOSSIP_ERR_NOMEM;
+    return (code & 0xff) == SQLITE_CANTOPEN ||
+                   ((code & 0xff) == SQLITE_IOERR && code != SQLITE_IOERR_SHORT_READ)
                ? GOSSIP_ERR_IO
                : GOSSIP_OK;
 }

@@ -235,6 +235,7 @@ class DiskTest(RetentionFixture):
             self.do("a", "recover")  # It completes the switch.
         self.do("a", "verify")
         self.assertEqual(self.do("a", "clock"), clock)
+        self.assertEqual(self.do("a", "get", "key"), "value")
         if os.path.exists(self.path("a/copy")):
             self.assertEqual(subprocess.run([GOSSIP, "verify", self.path("a/copy")], capture_output=True, check=False).returncode, OK)
 
@@ -298,8 +299,10 @@ class DiskTest(RetentionFixture):
         clock = self.do("a", "clock")
         a.end(signal.SIGKILL)
         shutil.copytree(self.path("a"), self.path("before"), dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.sock"))
-        self.assertGreater(run(["recover", "--force"], "pwrite64", "-P", self.path("a/store.db.salvage"),
-                               "-e", "inject=pwrite64:error=ENOSPC"), 0)
+        for call, ending, error in ("pwrite64", "", "ENOSPC"), ("openat", "-wal", "ENFILE"), ("pread64", "-wal", "EIO"):
+            with self.subTest(call=call):
+                self.assertGreater(run(["recover", "--force"], call, "-P", self.path("a/store.db.salvage" + ending),
+                                       "-e", f"inject={call}:error={error}"), 0)
 
     @with_mounts
     def test_volume_by_the_manual(self):
@@ -307,14 +310,17 @@ class DiskTest(RetentionFixture):
         self.assertIn("less than 4MiB", self.call("a", "node", "--listen", "127.0.0.1:0", "--store-max", "10%").err)
         self.up("a", "--store-max", "30%")
         self.write("a", 1000, 5000)
-        self.assertAlmostEqual(self.one("a", "status")["disk"]["limit"], 6 * MIB, delta=MIB)
+        disk = self.one("a", "status")["disk"]
+        self.assertAlmostEqual(disk["limit"], 6 * MIB, delta=MIB)
         self.do("a", "stop")
         self.do("a", "backup", self.path("copy"))
         for verb in ["compact"], ["restore", self.path("copy")], ["recover", "--force"]:
             self.do("a", *verb)
+        for left in "salvage", "recovering":  # As after a repair that was killed.
+            with open(self.path("a/store.db." + left), "wb") as file:
+                file.write(bytes(MIB))
         self.up("a", "--store-max", "30%", "--alone-after", "100ms")
-        disk = self.one("a", "status")["disk"]
-        self.assertLess(disk["used"], disk["prunes_at"] * 1.1)  # The old files take nothing of the limit.
+        self.assertGreater(self.one("a", "status")["disk"]["prunes_at"], disk["prunes_at"] * 0.9)  # The old files take nothing of the limit.
 
     @with_mounts
     def test_nightly_backups_leave_room(self):
@@ -341,6 +347,16 @@ class DiskTest(RetentionFixture):
         with self.only_free("a-volume", 4 * MIB):
             self.assertEqual(back_up(), INPUT_OUTPUT)
         self.assertEqual(len(os.listdir(folder)), 1)
+        # On a volume of their own, the room for one copy is too little for a pruned store.
+        self.write("a", 100, 5000)
+        self.prune("a", "--keep", "199")
+        self.do("a", "stop")
+        self.mount("b", 8 * MIB)
+        folder = self.path("b-volume")
+        for name in old[:2]:
+            shutil.copy(self.path("a/store.db"), f"{folder}/{name}")
+        with self.only_free("b-volume", os.path.getsize(self.path("a/store.db")) * 3 // 2):
+            self.assertEqual(back_up(), OK)
 
     @contextlib.contextmanager
     def only_free(self, volume, room):
