@@ -23,7 +23,7 @@ void anchor_write(const struct gossip_node *node, const struct floor_marks *mark
     write_varint(blob, author->stored.number);
     write_varint(blob, marks->taken);
     write_varint(blob, marks->passed);
-    write_varint(blob, marks->side % SIDE_PATCHED);
+    write_varint(blob, marks->side);
     write_varint(blob, size);
     if (certificate != NULL)
         write_bytes(blob, certificate->bytes, size);
@@ -52,7 +52,7 @@ bool anchor_read(const uint8_t *bytes, size_t size, struct anchor *ret_anchor)
     ret_anchor->side = read_varint(&reader);
     ret_anchor->certificate.size = (size_t)read_varint(&reader);
     ret_anchor->certificate.data = read_bytes(&reader, ret_anchor->certificate.size);
-    return page_next(&reader, &item) && reader.offset == size && ret_anchor->side <= 1 &&
-           item.kind == PAGE_AUTHOR && page_read_author(&item, &ret_anchor->shown) &&
-           ret_anchor->shown.last.seq > 0;
+    return page_next(&reader, &item) && reader.offset == size &&
+           ret_anchor->side <= 1 + SIDE_PATCHED && item.kind == PAGE_AUTHOR &&
+           page_read_author(&item, &ret_anchor->shown) && ret_anchor->shown.last.seq > 0;
 }

@@ -392,6 +392,32 @@ static int choose_list(const struct left_floor *floor, struct kept *ret_list)
     return result;
 }
 
+/* Whether the patch has an entry at this place, among the ROWS or the LISTED: 1 or 0. */
+static int is_in_patch(const struct left_floor *floor, uint32_t spaces, const struct place *place)
+{
+    struct kept patch = side_of(floor, spaces);
+
+    patch.side ^= SIDE_PATCHED | 1;
+    return floor->marks.side & SIDE_PATCHED ? kept_has(patch, place) : 0;
+}
+
+enum { PLACE_LOST, PLACE_SAVED, PLACE_EMPTY };
+
+/* The index lists a tombstone like a value. If a row of a patch is lost, the old one under it must
+ * not come back. */
+static int save_place(struct left_floor *floor, struct take *take, struct kept_event *event)
+{
+    int result = is_in_patch(floor, ROWS, &event->place);
+
+    if (result == 0 && (result = is_in_patch(floor, LISTED, &event->place)) > 0)
+        return PLACE_LOST;
+    if (result > 0 && (result = kept_has(side_of(floor, ROWS), &event->place)) == 0)
+        return PLACE_EMPTY;
+    if (result < 0)
+        return result;
+    return take == NULL ? PLACE_LOST : save_event(floor, take, event);
+}
+
 /* take is NULL: all are lost. */
 static int save_events(struct left_floor *floor, struct take *take)
 {
@@ -401,10 +427,10 @@ static int save_events(struct left_floor *floor, struct take *take)
     int result = choose_list(floor, &list);
 
     while (result >= 0 && (result = kept_next_place(list, &event.place)) > 0) {
-        result = take == NULL ? 0 : save_event(floor, take, &event);
-        report->kept += result > 0;
-        report->lost += result == 0;
-        if (result == 0 && report->tell_lost != NULL && place_key(&event.place)[0] != '\0')
+        result = save_place(floor, take, &event);
+        report->kept += result == PLACE_SAVED;
+        report->lost += result == PLACE_LOST;
+        if (result == PLACE_LOST && report->tell_lost != NULL && place_key(&event.place)[0] != '\0')
             report->tell_lost(report->context, place_key(&event.place));
     }
     kept_event_clear(&event);
